@@ -34,6 +34,8 @@ interface ChangeRecord {
   isAll: boolean;
 }
 
+export type MayHaveChanged = (database: number, key: Uint8Array) => boolean;
+
 export class ChangedKeys implements KeyObserver {
   readonly #records: ChangeRecord[] = [];
 
@@ -76,23 +78,20 @@ export class ChangedKeys implements KeyObserver {
     if (record !== undefined) record.isAll = true;
   }
 
-  /** Returns true if the records cover all changes after `position`. */
-  reachesBack(position: StreamPosition): boolean {
-    return this.#firstOf(position) >= 0;
-  }
-
   /**
-   * Returns true if the key may have changed after `position`. Requires `reachesBack(position)`.
+   * Returns a function that tells whether a key may have changed after the position, or undefined
+   * if the records do not reach back that far.
    */
-  mayHaveChanged(position: StreamPosition, database: number, key: Uint8Array): boolean {
-    const bit = bitOf(database, key, 0, key.length);
-    return this.#records
-      .slice(Math.max(0, this.#firstOf(position)))
-      .some(({ bits, isAll }) => isAll || (bits[bit >>> 3] & (1 << (bit & 7))) !== 0);
-  }
-
-  #firstOf({ id, offset }: StreamPosition): number {
-    return this.#records.findLastIndex(({ since }) => since.id === id && since.offset <= offset);
+  after({ id, offset }: StreamPosition): MayHaveChanged | undefined {
+    const first = this.#records.findLastIndex(
+      ({ since }) => since.id === id && since.offset <= offset,
+    );
+    if (first < 0) return undefined;
+    const records = this.#records.slice(first);
+    return (database, key) => {
+      const bit = bitOf(database, key, 0, key.length);
+      return records.some(({ bits, isAll }) => isAll || (bits[bit >>> 3] & (1 << (bit & 7))) !== 0);
+    };
   }
 
   /** Like `begin`, for a position in the form `<id>:<offset>`. */

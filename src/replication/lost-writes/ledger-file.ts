@@ -12,7 +12,7 @@
  *
  * (1) If the PING is missing or lists the wrong number of units, the units have no positions.
  */
-import { latin1 } from '../../base/bytes.ts';
+import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import type { KeptRequest } from '../../engine/args.ts';
 import { encodeRequest } from '../../resp/request-writer.ts';
 import { IntRows, newBuffer } from '../../structures/int-rows.ts';
@@ -59,7 +59,9 @@ export class LedgerContent {
     if (this.#offsets === undefined) return undefined;
     const at = this.#units.get(unit, idColumn);
     if (at !== this.#lastId.at) {
-      this.#lastId = { at, id: this.#header.slice(at, this.#header.indexOf(':', at)) };
+      // V8 compares a copy several times faster than a slice of the header.
+      const id = latin1Bytes(this.#header.slice(at, this.#header.indexOf(':', at)));
+      this.#lastId = { at, id: latin1(id, 0, id.length) };
     }
     return { id: this.#lastId.id, offset: this.#offsets[unit] };
   }

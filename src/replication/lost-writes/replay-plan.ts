@@ -22,7 +22,7 @@ import type { Hasher } from '../../structures/hasher.ts';
 import { IntRows } from '../../structures/int-rows.ts';
 import { NameMap } from '../../structures/name-map.ts';
 import type { Ancestors } from './ancestors.ts';
-import type { ChangedKeys } from './changed-keys.ts';
+import type { ChangedKeys, MayHaveChanged } from './changed-keys.ts';
 import type { LedgerContent } from './ledger-file.ts';
 import { type Range, ReplayedWrites, rangesMax } from './replayed-writes.ts';
 
@@ -90,6 +90,7 @@ export class ReplayPlan {
   writes = 0;
   readonly #content: LedgerContent;
   readonly #host: ReplayHost;
+  readonly #mayHaveChanged: MayHaveChanged | undefined;
   readonly #units = new IntRows(unitColumns);
   readonly #keys: NameMap;
   readonly #positions = new KeyPositions();
@@ -98,6 +99,7 @@ export class ReplayPlan {
   constructor(content: LedgerContent, host: ReplayHost) {
     this.#content = content;
     this.#host = host;
+    this.#mayHaveChanged = content.divergedAt && host.changed.after(content.divergedAt);
     this.#keys = new NameMap(host.hasher, keyFields);
     while (this.#units.length < content.units) this.#plan(this.#units.add());
     for (let unit = 0; this.isWide && unit < content.units; unit++) {
@@ -244,10 +246,12 @@ export class ReplayPlan {
         const end = request.bounds[2 * positions.indexes[i] + 1];
         const key =
           this.#keys.find(database, request.bytes, start, end) ||
-          this.#addKey(unit, database, request.bytes.subarray(start, end));
+          this.#keys.add(database, request.bytes, start, end);
         if (isElsewhere) this.#judge(key, movedRank);
         // A unit that is already applied does not join its keys into a group.
         if (isPresent) continue;
+        if (this.#keys.get(key, lastUnitField) === 0)
+          this.#judge(key, verdicts.indexOf(this.#verdictFor(key, unit)));
         this.#keys.set(key, lastUnitField, unit + 1);
         if (first === 0) first = key;
         else this.#join(first, key);
@@ -273,14 +277,8 @@ export class ReplayPlan {
     return isPresent;
   }
 
-  #addKey(unit: number, database: number, name: Uint8Array): number {
-    const key = this.#keys.add(database, name, 0, name.length);
-    const id = this.#content.positionOf(unit)?.id ?? '';
-    this.#judge(key, verdicts.indexOf(this.#verdictFor(database, name, id)));
-    return key;
-  }
-
   #judge(key: number, rank: number): void {
+    if (rank <= this.#keys.get(key, ownVerdictField)) return;
     this.#keys.set(key, ownVerdictField, rank);
     this.#worsen(key, rank);
   }
@@ -298,14 +296,11 @@ export class ReplayPlan {
   }
 
   /** Implements invariant (1). */
-  #verdictFor(database: number, name: Uint8Array, id: string): Verdict {
-    const { changed } = this.#host;
-    const { divergedAt } = this.#content;
-    const isKnown = divergedAt !== undefined && changed.reachesBack(divergedAt);
-    const isSafe = isKnown
-      ? !changed.mayHaveChanged(divergedAt, database, name)
-      : !this.#host.hasKey(database, name);
-    if (isSafe || this.#host.isOurs(database, name, id)) return 'safe';
-    return isKnown ? 'changed' : 'unknown';
+  #verdictFor(key: number, unit: number): Verdict {
+    const { database, name } = this.keyAt(key);
+    const mayConflict = this.#mayHaveChanged?.(database, name) ?? this.#host.hasKey(database, name);
+    if (!mayConflict) return 'safe';
+    if (this.#host.isOurs(database, name, this.#content.positionOf(unit)?.id ?? '')) return 'safe';
+    return this.#mayHaveChanged === undefined ? 'unknown' : 'changed';
   }
 }

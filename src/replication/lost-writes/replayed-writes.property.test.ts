@@ -70,18 +70,18 @@ test('a key changed since a divergence is found, across saves and merges', () =>
       for (const text of changed.texts) read.read(text);
       changed = read;
     }
-    assert.equal(changed.reachesBack({ id: first, offset: 99 }), false);
-    assert.equal(changed.reachesBack({ id: second, offset: 500 }), false);
+    assert.equal(changed.after({ id: first, offset: 99 }), undefined);
+    assert.equal(changed.after({ id: second, offset: 500 }), undefined);
     let wrong = 0;
     for (const [i, position] of partings.entries()) {
       for (let key = 0; key < keysEach; key++) {
         const name = latin1Bytes(`key:${i}:${key}`);
-        assert.ok(changed.mayHaveChanged(position, i, name));
-        if (i === 3 && changed.mayHaveChanged(partings[4], i, name)) wrong++;
+        assert.ok(changed.after(position)?.(i, name));
+        if (i === 3 && changed.after(partings[4])?.(i, name)) wrong++;
       }
     }
     assert.ok(wrong <= keysEach / 20, `${wrong} keys were taken for changed`);
     changed.allChanged();
-    assert.ok(changed.mayHaveChanged(partings[4], 0, latin1Bytes('any')));
+    assert.ok(changed.after(partings[4])?.(0, latin1Bytes('any')));
   }
 });
