@@ -20,6 +20,10 @@ function assertOne(problems: string[], expected: RegExp): void {
   assert.match(problems[0] ?? '', expected);
 }
 
+test('a command does not ask whether it runs in Raft mode', () => {
+  assertOne(problemsOf('src/commands/x.ts', 'use(gates.raft, draft);\n'), /do not know about Raft/);
+});
+
 describe('imports', () => {
   const low: [string, string] = ['src/base/low.ts', note];
   const high: [string, string] = ['src/engine/high.ts', note];

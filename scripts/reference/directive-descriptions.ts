@@ -96,6 +96,8 @@ export const ownDirectives: Descriptions = {
     'How long a command waits for a leader before it fails with `NOLEADER`, in milliseconds.',
   'raft-upgrade-delay':
     'A Raft group moves to a new version once all members have run a release that supports it for this many seconds. With -1, only RAFT UPGRADE moves it.',
+  'raft-clone':
+    'Makes copies of the directories of a Raft deployment independent of the original. Give all copies the same name.',
   'raft-priority':
     'The member with the lowest number leads when it is up and in sync. A member with 0 does not lead. See [Priorities and zones](../operations/raft.md#priorities-and-zones).',
   'raft-tls':

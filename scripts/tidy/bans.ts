@@ -67,7 +67,19 @@ const oldRoles = /[\w$]*(?:slave|master)[\w$]*/gi;
 const oldRolesStay = "Redis's old terms may appear only in strings";
 
 export function checkBans(source: Source): string[] {
-  return [...purity(source), ...leftoverNotes(source), ...words(source), ...newApis(source)];
+  return [
+    ...purity(source),
+    ...leftoverNotes(source),
+    ...words(source),
+    ...newApis(source),
+    ...raft(source),
+  ];
+}
+
+function raft(source: Source): string[] {
+  if (!/^src\/(commands|types|scripting)\//.test(source.path) || isTest(source.path)) return [];
+  const say = (): string => 'commands do not know about Raft: use a trait or the mode';
+  return [source.code, source.strings].flatMap((text) => hits(source, text, /\braft|Raft/g, say));
 }
 
 /**

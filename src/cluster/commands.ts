@@ -78,7 +78,7 @@ function readsReplicas(is: boolean, inCluster: (act: Act) => Handler): Handler {
     reply.ok();
   };
   return (ctx) => {
-    const isAllowed = ctx.session.takesRedirects || ctx.engine.gates.raft !== undefined;
+    const isAllowed = ctx.session.takesRedirects || ctx.engine.mode.isRaft;
     return isAllowed ? set(ctx) : inCluster(set)(ctx);
   };
 }

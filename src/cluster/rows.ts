@@ -7,6 +7,7 @@ export const clusterRows = {
   readonly: {
     arity: 1,
     flags: 'fast loading stale',
+    traits: 'on_member',
     group: 'cluster',
     categories: 'connection',
     since: '3.0.0',
@@ -14,6 +15,7 @@ export const clusterRows = {
   readwrite: {
     arity: 1,
     flags: 'fast loading stale',
+    traits: 'on_member',
     group: 'cluster',
     categories: 'connection',
     since: '3.0.0',
@@ -28,6 +30,7 @@ export const clusterRows = {
   clusterscan: {
     arity: -2,
     flags: 'readonly touches_arbitrary_keys',
+    traits: 'on_leader',
     group: 'cluster',
     categories: 'keyspace',
     keys: [keyAt(1, 'not_key')],
@@ -37,6 +40,7 @@ export const clusterRows = {
   cluster: {
     arity: -2,
     flags: '',
+    traits: 'on_member',
     group: 'cluster',
     categories: '',
     since: '3.0.0',
@@ -73,7 +77,13 @@ export const clusterRows = {
         since: '3.0.0',
         tips: ['nondeterministic_output'],
       },
-      countkeysinslot: { arity: 3, flags: 'stale', categories: '', since: '3.0.0' },
+      countkeysinslot: {
+        arity: 3,
+        flags: 'stale',
+        categories: '',
+        since: '3.0.0',
+        traits: 'on_reader',
+      },
       delslots: {
         arity: -3,
         flags: 'no_async_loading admin stale',
@@ -95,6 +105,7 @@ export const clusterRows = {
       flushslot: {
         arity: -3,
         flags: 'write no_async_loading admin',
+        traits: 'on_leader',
         categories: 'keyspace',
         since: '9.0.0',
       },
@@ -108,6 +119,7 @@ export const clusterRows = {
       getkeysinslot: {
         arity: 4,
         flags: 'stale',
+        traits: 'on_reader',
         categories: '',
         since: '3.0.0',
         tips: ['nondeterministic_output'],
@@ -216,6 +228,7 @@ export const clusterRows = {
       'slot-stats': {
         arity: -4,
         flags: 'stale loading',
+        traits: 'on_leader',
         categories: '',
         since: '8.0.0',
         tips: ['nondeterministic_output', 'request_policy:all_shards'],

@@ -11,7 +11,6 @@
  */
 import type { Handler } from '../engine/command.ts';
 import type { Context } from '../engine/context.ts';
-import { RequestBuilder } from '../engine/large-requests/request-builder.ts';
 import { fail } from '../engine/reply-error.ts';
 import { eventClasses } from '../keyspace/events.ts';
 import { noField, noTime } from '../values/hash.ts';
@@ -226,9 +225,7 @@ export function fieldsDeleted(
   ctx.dirty(deleted.length - 1);
   if (isEmpty) ctx.notify(1, eventClasses.generic, 'del');
   if (!ctx.isFed) return;
-  for (const index of deleted) {
-    RequestBuilder.of(kind.deletion).addArgument(args, 1).addArgument(args, index).propagate(ctx);
-  }
+  for (const index of deleted) ctx.propagateAs(kind.deletion, args.copy(1), args.copy(index));
 }
 
 /** Propagates the new expiry of the fields at these argument indexes. */
@@ -239,10 +236,16 @@ export function propagateTime(
   fields: readonly number[],
 ): void {
   if (!ctx.isFed) return;
-  const { args } = ctx;
-  RequestBuilder.of(kind.timeSetter, args.slice(1), atMs, kind.keyword, fields.length)
-    .addEach(args, fields)
-    .propagate(ctx);
+  const { args, db, engine } = ctx;
+  const names = fields.map((index) => args.copy(index));
+  engine.propagateAs(db.index, [
+    kind.timeSetter,
+    args.copy(1),
+    atMs,
+    kind.keyword,
+    names.length,
+    ...names,
+  ]);
 }
 
 /** Replies with the fields' expiry times relative to `baseMs`, rounded up to units of `unitMs`. */

@@ -14,12 +14,15 @@
  * (2) A command's name and id never change. Renaming a command changes only the name by which it is
  *     looked up.
  */
+
 import { assert } from '../base/assert.ts';
 import type { Context } from './context.ts';
 import { type FlagTable, maskOf } from './registry/flag-words.ts';
 import { type KeyFinderName, keyFinders } from './registry/key-finders.ts';
 import { type KeyFinder, type KeySpec, keyFlags } from './registry/key-specs.ts';
 import { NameTable } from './registry/name-table.ts';
+import type { Trait } from './registry/traits.ts';
+import { traitsOf } from './registry/traits.ts';
 import type { RequestBatch } from './request-batch.ts';
 
 export type Handler = (ctx: Context) => void;
@@ -51,6 +54,8 @@ export interface SubcommandRow {
   readonly extraKeywords?: readonly string[];
   /** Words from `commandFlagWords`. */
   readonly flags: string;
+  /** Words from `registry/traits.ts`. */
+  readonly traits?: string;
   /** ACL categories, as words from `categoryWords`. Those that the flags imply are omitted. */
   readonly categories: string;
   readonly since: string;
@@ -276,6 +281,8 @@ export class Command {
   /** Bits of `aclCategories`, including those implied by the flags. */
   readonly categories: number;
   readonly isWrite: boolean;
+  /** Its own traits come before those of its container. */
+  readonly traits: readonly Trait[];
   /**
    * A bit mask of the gates that apply to this command, set by the registry. A gate is a check that
    * can refuse or queue a command before it runs, such as ACL (see gates/gates.ts).
@@ -319,6 +326,7 @@ export class Command {
     this.isWrite = (this.flags & commandFlags.write) !== 0;
     const isFast = (this.flags & commandFlags.fast) !== 0 || row.isConstant === true;
     this.isSmall = isFast && (this.flags & commandFlags.blocking) === 0;
+    this.traits = traitsOf(row.traits, parent?.traits);
     this.keySpecs = keySpecs;
     this.keyFinder = row.keyFinder === undefined ? undefined : keyFinders[row.keyFinder];
     this.firstKey = legacy.first;
@@ -331,6 +339,10 @@ export class Command {
     this.row = row;
     this.subcommands = definition.subcommands.map((sub) => new Command(sub, this, nextId));
     this.subcommandNames = tableOf(definition.subcommands, this.subcommands);
+  }
+
+  has(trait: Trait): boolean {
+    return this.traits.includes(trait);
   }
 }
 

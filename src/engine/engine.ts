@@ -5,6 +5,7 @@
  * For each request, execute.ts looks up the command, checks the gates and calls the handler. A gate
  * is a check, such as ACL or `maxmemory`, that can refuse or queue a command before it runs.
  */
+
 import type { Database } from '../keyspace/database.ts';
 import { eventClasses, type KeyspaceListener } from '../keyspace/events.ts';
 import { HeapUse } from '../keyspace/heap-use.ts';
@@ -22,6 +23,8 @@ import { detach } from './clients/detach.ts';
 import type { ClusterHooks } from './cluster-hooks.ts';
 import { type Command, commandFlags } from './command.ts';
 import type { Config } from './config/config.ts';
+import type { Mode } from './config/mode.ts';
+import { modeOf } from './config/mode.ts';
 import { Context } from './context.ts';
 import { EventTime } from './event-time.ts';
 import { executeAgain } from './execute.ts';
@@ -80,6 +83,7 @@ export class Engine implements KeyspaceListener {
   readonly keyspace: Keyspace;
   readonly registry: Registry;
   readonly config: Config;
+  readonly mode: Mode;
   readonly stats: Stats;
   readonly switches = new Switches();
   readonly acl: Acl;
@@ -140,6 +144,7 @@ export class Engine implements KeyspaceListener {
     this.keyspace = options.keyspace;
     this.registry = options.registry;
     this.config = options.config;
+    this.mode = modeOf(options.config);
     this.monotonicUs = options.monotonicUs;
     this.acl = new Acl(options.registry, options.config);
     this.#silence.guard = { allows: () => false };
@@ -314,13 +319,13 @@ export class Engine implements KeyspaceListener {
   /** What clients are told. A Raft group with `cluster-enabled` may not have become a shard yet. */
   get isClusterMode(): boolean {
     if (this.#cluster !== undefined) return true;
-    return this.config.bool('cluster-enabled') && (this.gates.raft === undefined || this.isLoading);
+    return this.config.bool('cluster-enabled') && (!this.mode.isRaft || this.isLoading);
   }
 
   /** True in a cluster that has only database 0, as a cluster of Raft groups always does. */
   get hasOneClusterDatabase(): boolean {
     if (this.#cluster === undefined) return false;
-    return this.keyspace.databases.length === 1 || this.gates.raft !== undefined;
+    return this.keyspace.databases.length === 1 || this.mode.isRaft;
   }
 
   /** Restrictions of the replication role, or undefined if there are none. */
@@ -494,7 +499,7 @@ export class Engine implements KeyspaceListener {
     event: string,
     database: number,
     key: Uint8Array,
-    fields: Iterable<Uint8Array>,
+    fields: readonly Uint8Array[],
   ): void {
     if ((this.notifyFlags & eventClass) === 0 || this.pubsub.isQuiet) return;
     if (!this.notifiesFieldEvents || this.keyspace.isSilent(key, 0, key.length)) return;
@@ -507,7 +512,7 @@ export class Engine implements KeyspaceListener {
     if (this.running === undefined) this.feed.unitEnds(false);
   }
 
-  fieldsDeleted(database: number, verb: string, key: Uint8Array, all: Iterable<Uint8Array>): void {
+  fieldsDeleted(database: number, verb: string, key: Uint8Array, all: readonly Uint8Array[]): void {
     if (this.feed === undefined) return;
     for (const field of all) this.feed.command(database, [verb, key, field]);
     if (this.running === undefined) this.feed.unitEnds(false);

@@ -11,6 +11,7 @@
 import { latin1, latin1Bytes, textBytesMax } from '../base/bytes.ts';
 import { globMatch } from '../base/glob.ts';
 import type { HeapUse } from '../keyspace/heap-use.ts';
+import type { Args } from './args.ts';
 import type { Session } from './session.ts';
 
 export type SubscriptionKind = 'channels' | 'patterns' | 'shardChannels';
@@ -38,6 +39,8 @@ function newTopics(): Topics {
 }
 
 export class PubSub {
+  /** Returns an error reply if clients may not publish to the channel in argument 1. */
+  refusal: ((args: Args) => string | undefined) | undefined;
   /** Called when a session gains or loses a subscription. */
   changed:
     | ((session: Session, kind: SubscriptionKind, name: string, isOn: boolean) => void)

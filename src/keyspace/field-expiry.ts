@@ -8,7 +8,6 @@
  * (1) A hash that loses its last field is deleted too.
  */
 import type { Arena } from '../memory/arena.ts';
-import { ByteList } from '../structures/byte-list.ts';
 import { keyAt, keyLength } from '../structures/record.ts';
 import type { ElementTimes } from '../values/member-times.ts';
 import { hasTimes, indexedAt } from '../values/timed-root.ts';
@@ -56,20 +55,20 @@ export class FieldExpiry {
   deleteNamed(db: Database, ref: number, named: NamedFields): boolean {
     const times = this.#timesOf(ref);
     const { bounds, bytes, end, first, step } = named;
-    const names = new ByteList();
+    const names: Uint8Array[] = [];
     for (let i = first; i < end; i += step) {
       const start = bounds[2 * i];
       const to = bounds[2 * i + 1];
       // An expired field is hidden from `has`, but `delete` still finds it.
       if (times.has(ref, bytes, start, to) || !times.delete(ref, bytes, start, to)) continue;
-      names.push(bytes, start, to);
+      names.push(bytes.slice(start, to));
     }
     return this.#deleted(db, ref, names);
   }
 
   /** Deletes up to `most` expired fields. Returns false if the hash was deleted too. */
   deleteOldest(db: Database, ref: number, most: number): boolean {
-    const names = new ByteList();
+    const names: Uint8Array[] = [];
     this.#timesOf(ref).deleteOldest(ref, this.#host.nowMs, most, names);
     return this.#deleted(db, ref, names);
   }
@@ -78,7 +77,7 @@ export class FieldExpiry {
     return this.#host.values.timesOf(typeOf(this.#host.arena, ref));
   }
 
-  #deleted(db: Database, ref: number, names: ByteList): boolean {
+  #deleted(db: Database, ref: number, names: readonly Uint8Array[]): boolean {
     const { arena, listener } = this.#host;
     db.fieldsChanged(ref);
     if (names.length === 0) return true;

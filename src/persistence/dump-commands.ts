@@ -7,8 +7,7 @@
 import { hiOfBigint, loOfBigint } from '../base/number.ts';
 import { type CommandDefinition, family } from '../engine/command.ts';
 import type { Context } from '../engine/context.ts';
-import { logsForVersion1, requireVersion2 } from '../engine/gates/raft.ts';
-import { RequestBuilder } from '../engine/large-requests/request-builder.ts';
+import { hasOlderReplicas, requireCurrentReplicas } from '../engine/gates/older-replicas.ts';
 import { fail, replyErrors } from '../engine/reply-error.ts';
 import { clockOfIdle, lfuClock } from '../keyspace/access.ts';
 import { eventClasses, notifyOverwritten } from '../keyspace/events.ts';
@@ -60,7 +59,7 @@ class Dumps {
     const ttl = args.int64(2);
     if (ttl < 0n) fail('ERR Invalid TTL value, must be >= 0');
     const made = this.#read(ctx);
-    const rewritten = logsForVersion1(ctx) ? payloadForVersion1(ctx, made) : undefined;
+    const rewritten = hasOlderReplicas(ctx) ? payloadForVersion1(ctx, made) : undefined;
     const isTypeChanged = had !== 0 && typeOf(keyspace.arena, had) !== typeOf(keyspace.arena, made);
     if (had !== 0 && isNoEvict(keyspace.arena, had)) setNoEvict(keyspace.arena, made, true);
     if (had !== 0) keyspace.remove(db, had, false);
@@ -167,7 +166,7 @@ function payloadForVersion1(ctx: Context, ref: number): Uint8Array {
   writer.write(ref, true, false);
   if (writer.hasLaterEncoding) {
     ctx.keyspace.values.free(ref);
-    requireVersion2(ctx, 'This payload');
+    requireCurrentReplicas(ctx, 'This payload');
   }
   return writer.bytes.subarray(0, writer.length);
 }
@@ -176,10 +175,10 @@ function payloadForVersion1(ctx: Context, ref: number): Uint8Array {
 function propagateRestore(ctx: Context, atMs: bigint, payload: Uint8Array | undefined): void {
   if (!ctx.isFed) return;
   const { args } = ctx;
-  RequestBuilder.of(args.slice(0), args.slice(1), atMs.toString(), payload ?? args.slice(3))
-    .addRange(args, 4)
-    .add('ABSTTL')
-    .propagate(ctx);
+  const parts: (string | Uint8Array)[] = [args.copy(0), args.copy(1), atMs.toString()];
+  parts.push(payload ?? args.copy(3));
+  for (let i = 4; i < args.count; i++) parts.push(args.copy(i));
+  ctx.propagateAs(...parts, 'ABSTTL');
 }
 
 /** Sets the LRU or LFU clock, whichever `maxmemory-policy` uses. */

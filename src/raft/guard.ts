@@ -10,7 +10,7 @@ import type { Session } from '../engine/session.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
 import type { StatusHost } from './admin/status.ts';
 import type { Applier } from './applier.ts';
-import { isPaged, pageRefusal } from './clients/paging.ts';
+import { pageRefusal } from './clients/paging.ts';
 import type { Router } from './clients/router.ts';
 import { isEventChannel } from './discovery/events.ts';
 import { replyRole, sentinelSections } from './discovery/sentinel-port.ts';
@@ -33,10 +33,12 @@ export class RaftGuard implements RaftHooks {
 
   constructor(raft: GuardHost) {
     this.#raft = raft;
+    raft.host.engine.pubsub.refusal = (args) => this.#publishRefusal(args);
   }
 
-  refusal(session: Session, { name }: Command, args: Args): string | undefined {
-    if (isPaged(name)) return pageRefusal(session, args, this.#dataCopy);
+  refusal(session: Session, command: Command, args: Args): string | undefined {
+    const { name } = command;
+    if (command.has('pages')) return pageRefusal(session, args, this.#dataCopy);
     if (name === 'save') return refused('SAVE could store uncommitted writes. Use BGSAVE');
     if (name === 'bgrewriteaof') return refused('the Raft log replaces the AOF');
     if (name === 'script|debug') {
@@ -72,12 +74,12 @@ export class RaftGuard implements RaftHooks {
     return `${host.runId.slice(0, 12)}-${changes}`;
   }
 
-  logsForVersion1(session: Session): boolean {
+  hasOlderReplicas(session: Session): boolean {
     const { applier } = this.#raft;
     return !hasFeature(this.#raft.version, 'newCommands') && session !== applier.session;
   }
 
-  publishRefusal(args: Args): string | undefined {
+  #publishRefusal(args: Args): string | undefined {
     if (!isEventChannel(args, 1)) return undefined;
     return refused('Sentinel-aware clients trust this channel, so only the group publishes to it');
   }

@@ -79,6 +79,8 @@ export interface Sharding {
   takesEdits(edits: readonly SettingChange[], origin: string, runId: string): boolean;
   /** True once the cluster has taken this process's edits, even if they were changed again. */
   readonly hasTakenEdits: boolean;
+  /** True until the cluster's key has been replaced after the group's. */
+  readonly isRekeying: boolean;
   tick(): void;
 }
 

@@ -182,8 +182,8 @@ export class ScriptCalls {
   #run(run: ScriptRun, command: Command): void {
     const engine = this.#engine;
     const { feed } = engine;
-    // In Raft mode, a write that is not in the log would vanish at the next change of leader.
-    const followers = engine.gates.raft === undefined ? run.followers : propagationTargets.all;
+    // A write that exact replicas do not get would vanish at the next failover.
+    const followers = engine.mode.hasExactReplicas ? propagationTargets.all : run.followers;
     if (followers === propagationTargets.none) engine.feed = undefined;
     else if (followers !== propagationTargets.all) {
       engine.feed = feed?.part(followers === propagationTargets.log ? 'log' : 'replicas');

@@ -36,13 +36,14 @@ export const functionRows = {
     categories: '',
     since: '7.0.0',
     subcommands: {
-      delete: { ...changes, arity: 3, flags: 'write noscript' },
+      delete: { ...changes, arity: 3, flags: 'write noscript', traits: 'settings' },
       dump: { arity: 2, flags: 'noscript', categories: 'scripting', since: '7.0.0' },
-      flush: { ...changes, arity: -2, flags: 'write noscript' },
+      flush: { ...changes, arity: -2, flags: 'write noscript', traits: 'settings' },
       help: { arity: 2, flags: 'loading stale', categories: 'scripting', since: '7.0.0' },
       kill: {
         arity: 2,
         flags: 'noscript allow_busy',
+        traits: 'kills_script',
         categories: 'scripting',
         since: '7.0.0',
         tips: ['request_policy:all_shards', 'response_policy:one_succeeded'],
@@ -54,8 +55,8 @@ export const functionRows = {
         since: '7.0.0',
         tips: ['nondeterministic_output_order'],
       },
-      load: { ...changes, arity: -3, flags: 'write denyoom noscript' },
-      restore: { ...changes, arity: -3, flags: 'write denyoom noscript' },
+      load: { ...changes, arity: -3, flags: 'write denyoom noscript', traits: 'settings' },
+      restore: { ...changes, arity: -3, flags: 'write denyoom noscript', traits: 'settings' },
       stats: {
         arity: 2,
         flags: 'noscript allow_busy',

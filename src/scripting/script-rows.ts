@@ -36,7 +36,13 @@ export const scriptRows = {
     categories: '',
     since: '2.6.0',
     subcommands: {
-      debug: { arity: 3, flags: 'noscript', categories: 'scripting', since: '3.2.0' },
+      debug: {
+        arity: 3,
+        flags: 'noscript',
+        categories: 'scripting',
+        since: '3.2.0',
+        traits: 'unlogged',
+      },
       exists: {
         arity: -3,
         flags: 'noscript',
@@ -55,6 +61,7 @@ export const scriptRows = {
       kill: {
         arity: 2,
         flags: 'noscript allow_busy',
+        traits: 'kills_script',
         categories: 'scripting',
         since: '2.6.0',
         tips: ['request_policy:all_shards', 'response_policy:one_succeeded'],

@@ -142,7 +142,9 @@ export function adminFamilies(server: () => Server): (readonly CommandDefinition
         return (slot) => slots.owners[slot] === myself.head;
       },
     }),
-    infoFamily(() => {
+    infoFamily(({ isSentinelClient }) => {
+      const { raft } = server().engine.gates;
+      if (isSentinelClient && raft !== undefined) return raft.sentinelSections();
       sections ??= infoSections(server());
       return sections;
     }),

@@ -1,4 +1,5 @@
 /** Starts Raft mode on a server: locks and opens its directory, and supplies its earlier data. */
+import { modeOf } from '../engine/config/mode.ts';
 import { isMissing } from '../persistence/aof/directory.ts';
 import { lockCheckUs } from '../persistence/aof/log.ts';
 import { pathIn } from '../persistence/rdb-file.ts';
@@ -14,7 +15,7 @@ const directoryName = 'raft';
 
 /** Returns why the configuration cannot be used, if it cannot. */
 export function raftConflict(config: Server['config']): string | undefined {
-  const isMember = config.text('raft-members') !== '';
+  const isMember = modeOf(config).isRaft;
   if (config.text('cluster-join') !== '' && !(isMember && config.bool('cluster-enabled'))) {
     return 'cluster-join needs raft-members and cluster-enabled yes. Exiting.';
   }

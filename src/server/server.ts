@@ -7,7 +7,9 @@
  * long as running many requests. The turn is therefore extended so that more requests share the
  * fsync (group commit, see `persistence/group-commit.ts`).
  */
+
 import type { Migration } from '../cluster/migrate.ts';
+import { modeOf } from '../engine/config/mode.ts';
 import { ChangeFeed, timeMark } from '../engine/feed.ts';
 import { expiryHzMin } from '../engine/keyspace-settings.ts';
 import type { Session } from '../engine/session.ts';
@@ -125,7 +127,7 @@ export class Server extends Runtime {
     this.backups = new Backups(this);
     this.shutdown = new Shutdown(this);
     this.oomScore = new OomScore(config, platform.host, options.log);
-    const hasBus = config.bool('cluster-enabled') && config.text('raft-members') === '';
+    const hasBus = modeOf(config).hasClusterBus;
     this.cluster = hasBus ? new ClusterMode(this) : undefined;
     this.migration = migrationOf(this);
     this.scripting = new Scripting(this);

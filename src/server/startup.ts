@@ -1,7 +1,9 @@
 /** Starts a data server: checks the configuration, loads the data and starts replication. */
+
 import { infoFields } from '../cluster/topology.ts';
 import type { CommandDefinition } from '../engine/command.ts';
 import type { LoadedLines, LoadFailure } from '../engine/config/config-file.ts';
+import { modeOf } from '../engine/config/mode.ts';
 import type { Arena } from '../memory/arena.ts';
 import { removeLeftovers } from '../persistence/leftovers.ts';
 import { restoreOrLoad } from '../services/backup/restore-on-start.ts';
@@ -61,7 +63,7 @@ class ServerLaunch extends Launch<Server> {
   }
 
   protected override modeCommands(server: () => Server): readonly CommandDefinition[] {
-    return this.config.text('raft-members') === '' ? [] : raftModeCommands(server);
+    return !modeOf(this.config).isRaft ? [] : raftModeCommands(server);
   }
 
   protected get mode(): string {
@@ -79,8 +81,7 @@ class ServerLaunch extends Launch<Server> {
   }
 
   #strayRaftData(): string | undefined {
-    const isRelevant =
-      this.#options.beginsEmpty !== true && this.config.text('raft-members') === '';
+    const isRelevant = this.#options.beginsEmpty !== true && !modeOf(this.config).isRaft;
     return isRelevant ? strayRaftData(this.options.platform) : undefined;
   }
 
@@ -89,7 +90,7 @@ class ServerLaunch extends Launch<Server> {
   }
 
   protected override lockFiles(server: Server, locked: () => void): void {
-    if (this.config.text('raft-members') !== '') {
+    if (modeOf(this.config).isRaft) {
       openRaft(server, locked);
       return;
     }

@@ -9,8 +9,6 @@ import type { Command } from '../engine/command.ts';
 import { userPrefix } from '../raft/settings/names.ts';
 import type { Shard } from './shard.ts';
 
-const operatorCommands = new Set(['acl', 'shard', 'shardlink']);
-
 export class Admission {
   isClosed = false;
   readonly #shard: Shard;
@@ -23,10 +21,10 @@ export class Admission {
 
   /** Returns true if the command may run although the shard is closed. */
   allows(command: Command): boolean {
-    if (command.name === 'sync' || command.name === 'psync') return false;
+    if (command.has('full_sync')) return false;
     const placement = this.#shard.raft.router.placements.of(command);
     if (!['leader', 'read', 'foreignScan'].includes(placement)) return true;
-    return command.group === 'connection' || operatorCommands.has((command.parent ?? command).name);
+    return command.group === 'connection' || command.has('repairs');
   }
 
   /** Must be called when the state or the leader has changed, and soon after RAFT RECOVER. */

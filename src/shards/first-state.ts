@@ -6,8 +6,10 @@
 
 import { auxiliaryKind } from '../keyspace/auxiliary.ts';
 import { hasFeature } from '../raft/features.ts';
+import { cloned } from '../raft/membership/clone.ts';
 import { newKey } from '../raft/membership/group-key.ts';
 import { printable } from '../raft/settings/names.ts';
+import type { MemberState } from '../raft/storage/state-file.ts';
 import { searchDefinitions } from '../types/search/descriptor.ts';
 import { shardIdDigits } from './map/map-text.ts';
 import { firstMap } from './map/shard-map.ts';
@@ -50,4 +52,17 @@ function indexRefusal({ server: { engine } }: Shard): string | undefined {
   const { entries } = searchDefinitions().catalogOf(engine.keyspace);
   const found = entries.find(({ subset }) => subset !== undefined);
   return found && `the index ${printable(found.definition.name)} has SKIPINITIALSCAN`;
+}
+
+/** The state of a copy under `raft-clone`. The map's addresses are those of the original. */
+export function clonedState(state: ShardState, { clone, group }: MemberState): ShardState {
+  const derive = (digits: string): string => cloned(digits, clone?.name ?? '');
+  const { cluster, id, key, map } = state;
+  const rotation = state.rotation && {
+    ...state.rotation,
+    next: state.rotation.next.map(derive),
+    retired: [],
+  };
+  const displaced = Object.keys(map?.rosters ?? {}).filter((other) => other !== id);
+  return { ...state, cluster: derive(cluster), key: derive(key), rotation, group, displaced };
 }

@@ -79,7 +79,10 @@ export interface ShardGroup extends LocalMember {
   readonly router: Pick<Router, 'isLeading' | 'placements' | 'routeOf'>;
   readonly snapshots: Pick<Snapshots, 'backlogBytes' | 'isWanted' | 'thresholdBytes'>;
   readonly leader: Pick<Leader, 'afterCommit' | 'hasEnded'> | undefined;
-  readonly leaderRole: { readonly transfer: { readonly isRunning: boolean } };
+  readonly leaderRole: {
+    readonly elections: { readonly count: number };
+    readonly transfer: { readonly isRunning: boolean };
+  };
   readonly import: { readonly isFollowed: boolean };
   readonly hasChanges: boolean;
 }

@@ -21,7 +21,7 @@ export class Joining {
 
   constructor(leader: ShardLeader) {
     this.#leader = leader;
-    this.#link = new ShardLink(leader, { peer: undefined, replyMsMax });
+    this.#link = new ShardLink(leader, { peer: undefined, isGuest: true, replyMsMax });
   }
 
   tick(): void {
@@ -39,14 +39,12 @@ export class Joining {
 
   #answered(reply: Reply): void {
     const { shard, state } = this.#leader;
-    const found = /^([0-9a-f]{40}) ([0-9a-f]{64}) (.*)$/s.exec(textOf(reply));
-    const map = parseMap(found?.[3] ?? '');
-    const key = found && this.#link.handshake?.seal(found[2]);
-    if (!found || !key || map === undefined) this.#failed(problemOf(reply));
+    const { cluster = '', key, map } = parseWelcome(reply, this.#link) ?? {};
+    if (key === undefined || map === undefined) this.#failed(problemOf(reply));
     // With a map that lists no member, this shard could never announce itself.
     else if (Object.keys(map.rosters).length === 0) this.#failed('it is still starting');
     else if (map.plan.shards.length >= shardsMax) this.#failed(`it has ${shardsMax} shards`);
-    else shard.change({ ...state, cluster: found[1], key, map });
+    else shard.change({ ...state, cluster, key, map });
   }
 
   #failed(problem: string): void {
@@ -58,4 +56,12 @@ export class Joining {
   close(): void {
     this.#link.close();
   }
+}
+
+/** Parses the reply to JOIN or REJOIN. A removed shard gets no key. */
+export function parseWelcome(reply: Reply, { handshake }: ShardLink) {
+  const [, cluster, sealed, text] =
+    /^([0-9a-f]{40}) ([0-9a-f]{64})? (.*)$/s.exec(textOf(reply)) ?? [];
+  const map = parseMap(text ?? '');
+  return map && { cluster, key: sealed && handshake?.seal(sealed), map };
 }

@@ -32,7 +32,6 @@ import type { Shard } from './shard.ts';
 const unverified = 'CLUSTERDOWN The cluster is down';
 const outdated = 'CLUSTERDOWN This shard was removed from the cluster';
 const otherDatabase = 'ERR This group has become a shard, which has only database 0';
-const slotInspections = new Set(['cluster|countkeysinslot', 'cluster|getkeysinslot']);
 const aboutKeys = commandFlags.write | commandFlags.readonly;
 
 export class Routing implements ClusterReader, Handovers {
@@ -98,6 +97,7 @@ export class Routing implements ClusterReader, Handovers {
   }
 
   holds(slot: number): 'all' | 'overdue' | undefined {
+    if (this.#shard.leader?.identity.isStarting) return 'all';
     if (!this.#frozen.has(slot)) return undefined;
     return this.isOverdue ? 'overdue' : 'all';
   }
@@ -110,7 +110,7 @@ export class Routing implements ClusterReader, Handovers {
     this.cluster.show(state, { member: ownMember(this.#shard), isLeader, isVerified });
     this.#frozen = new SlotSet();
     for (const slot of frozen) this.#frozen.add(slot);
-    this.isHolding = frozen.length > 0;
+    this.isHolding = frozen.length > 0 || this.#shard.leader?.identity.isStarting === true;
     this.isOverdue &&= this.isHolding;
     server.engine.cluster = state === undefined ? undefined : this.#hooks;
     this.#isOutdated = !!state?.map && isRemoved(state) && state.settings < state.map.settings;
@@ -133,7 +133,7 @@ export class Routing implements ClusterReader, Handovers {
     if (admission.isClosed && !admission.allows(command)) return unverified;
     if (this.#isOutdated && keySpecs.length === 0 && !admission.allows(command)) return outdated;
     // A script's commands pass no other gate.
-    if (session.isScript && name === 'ft.config') return this.#shard.intercept(session, command);
+    if (session.isScript && command.has('settings')) return this.#shard.intercept(session, command);
     if (session.database !== 0 && (keySpecs.length > 0 || (flags & aboutKeys) !== 0)) {
       return otherDatabase;
     }
@@ -165,12 +165,14 @@ export class Routing implements ClusterReader, Handovers {
   }
 }
 
-function mayChangeKeys({ group, isWrite, name }: Command, args: Args): boolean {
+function mayChangeKeys({ group, isWrite, name, traits }: Command, args: Args): boolean {
   if (group !== 'search') return isWrite;
-  return name === 'ft._sync' ? args.count > 1 && args.is(1, 'purge') : name.includes('drop');
+  return name === 'ft._sync'
+    ? args.count > 1 && args.is(1, 'purge')
+    : traits.includes('drops_keys');
 }
 
-function concernsAllKeys({ flags, group, keySpecs, name, parent }: Command): boolean {
-  if (keySpecs.length > 0 || group === 'scripting' || parent?.name === 'shardlink') return false;
-  return (flags & aboutKeys) === 0 ? slotInspections.has(name) : name !== 'lolwut';
+function concernsAllKeys({ flags, group, keySpecs, traits }: Command): boolean {
+  if (keySpecs.length > 0 || group === 'scripting' || traits.includes('no_data')) return false;
+  return (flags & aboutKeys) !== 0 || traits.includes('on_reader');
 }

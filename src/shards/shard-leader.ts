@@ -5,10 +5,12 @@
 
 import { assert } from '../base/assert.ts';
 import { SlotSet } from '../cluster/slot-set.ts';
-import { conversionRefusal, firstState } from './first-state.ts';
+import { clonedState, conversionRefusal, firstState } from './first-state.ts';
 import type { ShardGroup, ShardHost } from './host.ts';
 import { Joining } from './joining.ts';
+import { ClusterKey } from './links/cluster-key.ts';
 import { Gossip } from './links/gossip.ts';
+import { ShardIdentity } from './links/identity.ts';
 import { Logins } from './links/logins.ts';
 import { QueryLinks } from './links/query-links.ts';
 import { logChanges } from './log-changes.ts';
@@ -31,6 +33,8 @@ export class ShardLeader {
   readonly raft: ShardGroup;
   readonly logins: Logins;
   readonly gossip: Gossip;
+  readonly identity: ShardIdentity;
+  readonly key: ClusterKey;
   readonly moves: Moves;
   readonly imports: Imports;
   readonly joining: Joining;
@@ -51,6 +55,8 @@ export class ShardLeader {
     this.raft = shard.raft;
     this.logins = new Logins(this);
     this.gossip = new Gossip(this);
+    this.identity = new ShardIdentity(this);
+    this.key = new ClusterKey(this);
     this.moves = new Moves(this);
     this.imports = new Imports(this);
     this.joining = new Joining(this);
@@ -93,9 +99,12 @@ export class ShardLeader {
     const { committed, phase, server } = this.shard;
     if (server.engine.gates.busy !== undefined) return;
     if (phase === 'group') this.#convert();
-    else if (phase === 'joining') this.joining.tick();
+    else if (this.state.group === (this.raft.state.clone?.from || undefined)) {
+      this.shard.change(clonedState(this.state, this.raft.state));
+    } else if (phase === 'joining') this.joining.tick();
     else if (committed?.map !== undefined) {
       this.gossip.tick();
+      this.identity.tick();
       this.queries.tick();
       this.relay.tick();
       if (phase === 'removed' || !this.#speaksForShard()) return;
@@ -114,12 +123,14 @@ export class ShardLeader {
    */
   #speaksForShard(): boolean {
     const { gossip, map, shard, state } = this;
-    this.obstacle = '';
+    this.obstacle = state.group === '' ? 'another cluster expects its shard here; see the log' : '';
+    if (this.obstacle !== '') return false;
     if (shard.phase !== 'recovering' || gossip.others.length === 0) return true;
     this.#survey ??= new Survey(this, state.id);
     this.#survey.advance();
     const isUnlisted = map.rosters[state.id]?.members.every(({ id }) => id !== shard.raft.state.id);
-    if (!this.#survey.hasAnswer) this.obstacle = this.#survey.problem;
+    if (!this.#survey.hasAnswer)
+      this.obstacle = [this.#survey.problem, this.identity.refusal].filter(Boolean).join('. ');
     else if (isUnlisted) this.obstacle = 'the cluster lists other members, which may be serving';
     return this.obstacle === '';
   }
@@ -137,6 +148,7 @@ export class ShardLeader {
     if (isController && !lags) this.shard.publish(reviewPlan(this.map, this.state.unreachable));
     if (!this.moves.defersCleaning) this.imports.tick();
     this.moves.tick();
+    this.key.tick();
   }
 
   /**
@@ -172,6 +184,10 @@ export class ShardLeader {
     const problem = (why ?? '').replace(/[^ -~]/g, '?').slice(0, problemLengthMax);
     const isSame = before?.members === members && before.hasLeft === hasLeft;
     if (members.length === 0 || (isSame && before.problem === problem)) return;
+    const hasMoved = before?.members.every((old) =>
+      members.every(({ address }) => address !== old.address),
+    );
+    if (hasMoved && this.gossip.others.length > 0) shard.change({ ...this.state, hasMoved });
     shard.publish(withMemberList(map, id, { members, hasLeft, problem }));
   }
 
@@ -217,6 +233,8 @@ export class ShardLeader {
     this.joining.close();
     this.changes.close();
     this.gossip.close();
+    this.identity.close();
+    this.key.close();
     this.queries.close();
     this.relay.close();
     this.logins.closeAll();

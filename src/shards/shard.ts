@@ -17,6 +17,7 @@ import { Admission } from './admission.ts';
 import { ShardBackup } from './backup.ts';
 import { firstState, foundingRefusal } from './first-state.ts';
 import type { ShardGroup, ShardHost } from './host.ts';
+import { rotationOf } from './links/cluster-key.ts';
 import type { ShardMap } from './map/shard-map.ts';
 import type { ShardPhase } from './map/shard-state.ts';
 import { phaseOf, type ShardState, withMap } from './map/shard-state.ts';
@@ -28,6 +29,7 @@ import { ShardLeader } from './shard-leader.ts';
 export class Shard implements Sharding, SettingOwner {
   readonly server: ShardHost;
   readonly raft: ShardGroup;
+  readonly hasStartedEmpty: boolean;
   readonly routing: Routing;
   readonly outbox: Outbox;
   readonly admission = new Admission(this);
@@ -45,6 +47,7 @@ export class Shard implements Sharding, SettingOwner {
   constructor(server: ShardHost, raft: ShardGroup) {
     this.server = server;
     this.raft = raft;
+    this.hasStartedEmpty = raft.state.group === '';
     this.routing = new Routing(this);
     this.outbox = new Outbox(this);
     server.engine.gates.set('sharedSetting', true);
@@ -147,6 +150,12 @@ export class Shard implements Sharding, SettingOwner {
 
   takesEdits(edits: readonly SettingChange[], origin: string, runId: string): boolean {
     return this.leader?.changes.takesEdits(edits, origin, runId) === true;
+  }
+
+  get isRekeying(): boolean {
+    if (this.state?.map === undefined) return false;
+    const { groupKey, next } = rotationOf(this.state);
+    return next.length > 0 || groupKey < (this.raft.state.keyGeneration ?? '');
   }
 
   get hasTakenEdits(): boolean {

@@ -11,9 +11,12 @@ export class Survey {
   readonly sinceMs: number;
   readonly #leader: ShardLeader;
   readonly #subject: ShardId;
+  readonly #lost: readonly ShardId[];
   readonly #progress = new Map<ShardId, 'asked' | 'heard'>();
 
-  constructor(leader: ShardLeader, subject: ShardId) {
+  /** The `lost` shards are not asked. */
+  constructor(leader: ShardLeader, subject: ShardId, lost = [subject]) {
+    this.#lost = lost;
     this.sinceMs = leader.nowMs;
     this.#leader = leader;
     this.#subject = subject;
@@ -29,7 +32,7 @@ export class Survey {
     const { gossip } = this.#leader;
     const progress = this.#progress;
     const awaited = gossip.others.filter((id) => {
-      return id !== this.#subject && progress.get(id) !== 'heard';
+      return !this.#lost.includes(id) && progress.get(id) !== 'heard';
     });
     for (const id of awaited.filter((one) => !progress.has(one))) {
       progress.set(id, 'asked');

@@ -42,6 +42,7 @@ export const clientRows = {
       getname: {
         arity: 2,
         flags: 'noscript loading stale sentinel',
+        traits: 'on_session discovery',
         categories: 'connection',
         since: '2.6.9',
       },
@@ -54,6 +55,7 @@ export const clientRows = {
       id: {
         arity: 2,
         flags: 'noscript loading stale sentinel',
+        traits: 'login discovery',
         categories: 'connection',
         since: '5.0.0',
       },
@@ -110,6 +112,7 @@ export const clientRows = {
       setinfo: {
         arity: 4,
         flags: 'noscript loading stale sentinel',
+        traits: 'on_session discovery',
         categories: 'connection',
         since: '7.2.0',
         tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
@@ -117,6 +120,7 @@ export const clientRows = {
       setname: {
         arity: 3,
         flags: 'noscript loading stale sentinel',
+        traits: 'login discovery',
         categories: 'connection',
         since: '2.6.9',
         tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
@@ -141,6 +145,7 @@ export const connectionRows = {
   auth: {
     arity: -2,
     flags: 'noscript loading stale fast no_auth allow_busy sentinel',
+    traits: 'login discovery',
     group: 'connection',
     categories: 'connection',
     since: '1.0.0',
@@ -148,6 +153,7 @@ export const connectionRows = {
   echo: {
     arity: 2,
     flags: 'loading stale fast',
+    traits: 'on_session',
     group: 'connection',
     categories: 'connection',
     since: '1.0.0',
@@ -155,6 +161,7 @@ export const connectionRows = {
   hello: {
     arity: -1,
     flags: 'noscript loading stale fast no_auth allow_busy sentinel',
+    traits: 'login discovery',
     group: 'connection',
     categories: 'connection',
     since: '6.0.0',
@@ -162,6 +169,7 @@ export const connectionRows = {
   ping: {
     arity: -1,
     flags: 'fast sentinel',
+    traits: 'on_session discovery',
     group: 'connection',
     categories: 'connection',
     since: '1.0.0',
@@ -170,6 +178,7 @@ export const connectionRows = {
   quit: {
     arity: -1,
     flags: 'noscript loading stale fast no_auth allow_busy',
+    traits: 'on_member discovery',
     group: 'connection',
     categories: 'connection',
     since: '1.0.0',
@@ -187,6 +196,7 @@ export const connectionRows = {
   select: {
     arity: 2,
     flags: 'loading stale fast',
+    traits: 'on_session',
     group: 'connection',
     categories: 'connection',
     since: '1.0.0',

@@ -21,6 +21,7 @@ export const genericRows = {
       help: { ...blessRow, arity: 2, flags: 'loading stale' },
       scan: {
         ...blessRow,
+        traits: 'cursor',
         arity: -4,
         flags: 'readonly',
         tips: ['nondeterministic_output', 'request_policy:special', 'response_policy:special'],
@@ -210,6 +211,7 @@ export const genericRows = {
   scan: {
     arity: -2,
     flags: 'readonly touches_arbitrary_keys',
+    traits: 'cursor',
     group: 'generic',
     categories: 'keyspace',
     since: '2.8.0',
@@ -218,6 +220,7 @@ export const genericRows = {
   sort: {
     arity: -2,
     flags: 'write denyoom',
+    traits: 'pages',
     group: 'generic',
     categories: 'set sortedset list dangerous',
     keys: [
@@ -231,6 +234,7 @@ export const genericRows = {
   sort_ro: {
     arity: -2,
     flags: 'readonly',
+    traits: 'pages',
     group: 'generic',
     categories: 'set sortedset list dangerous',
     keys: [

@@ -159,7 +159,7 @@ export function scanCursor({ args, engine, keyspace }: Context, index: number): 
     value = value * 10n + BigInt(digit);
     if (value > cursorMax) fail(replyErrors.invalidCursor);
   }
-  if (engine.gates.raft !== undefined && isForeignCursor(keyspace.hasher, Number(value))) return 0;
+  if (engine.mode.movesSessions && isForeignCursor(keyspace.hasher, Number(value))) return 0;
   return Number(BigInt.asUintN(32, isNegative ? -value : value));
 }
 
@@ -169,7 +169,7 @@ export function scanCursor({ args, engine, keyspace }: Context, index: number): 
  */
 export function beginScanReply({ engine, keyspace, reply }: Context, next: number): number {
   reply.array(2);
-  reply.bulkInteger(engine.gates.raft === undefined ? next : taggedCursor(keyspace.hasher, next));
+  reply.bulkInteger(engine.mode.movesSessions ? taggedCursor(keyspace.hasher, next) : next);
   return reply.deferArray();
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
-import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
+import type { FeedPart } from '../../engine/feed.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import { noTime } from '../../values/hash.ts';
@@ -49,7 +49,7 @@ export function hgetdel(ctx: Context): void {
   notifyFields(ctx, 'hdel', deleted);
   ctx.dirty(deleted.length - 1);
   if (isEmpty) ctx.notify(1, eventClasses.generic, 'del');
-  if (ctx.isFed) RequestBuilder.of('HDEL', args.slice(1)).addEach(args, deleted).propagate(ctx);
+  if (ctx.isFed) ctx.propagateAs('HDEL', args.copy(1), ...deleted.map((i) => args.copy(i)));
 }
 
 /**
@@ -79,9 +79,8 @@ export function hgetex(ctx: Context): void {
   if (!isPersist) {
     propagateTime(ctx, hashKind, atMs, found);
   } else if (ctx.isFed) {
-    RequestBuilder.of('HPERSIST', args.slice(1), 'FIELDS', found.length)
-      .addEach(args, found)
-      .propagate(ctx);
+    const names = found.map((index) => args.copy(index));
+    ctx.propagateAs('HPERSIST', args.copy(1), 'FIELDS', `${names.length}`, ...names);
   }
 }
 
@@ -153,10 +152,10 @@ export function hsetex(ctx: Context): void {
   notifyFields(ctx, 'hset', fields);
   ctx.dirty(fields.length - 1);
   if (isDeletion) {
-    // The fields may be new. A Raft member must see a write even then, because a write adds the key
-    // to an index that has skipped it.
-    const isRaft = ctx.engine.gates.raft !== undefined;
-    if (isRaft) ctx.propagateAs('HSET', args.copy(1), args.copy(fields[0]), '');
+    // The fields may be new. An exact replica must see a write even then, because a write adds the
+    // key to an index that has skipped it.
+    if (ctx.engine.mode.hasExactReplicas)
+      ctx.propagateAs('HSET', args.copy(1), args.copy(fields[0]), '');
     for (const i of fields) hashes.delete(ref, bytes, args.start(i), args.end(i));
     fieldsDeleted(ctx, hashKind, ref, fields);
     return;
@@ -175,10 +174,10 @@ export function hsetex(ctx: Context): void {
  * Propagates HSETEX KEEPTTL without the NX, XX, FNX and FXX conditions, and with the arguments in
  * the order that Redis 8.0 and Valkey require.
  */
-function propagateKeeping(ctx: Context, { end, first }: Options): void {
-  RequestBuilder.of('HSETEX', ctx.args.slice(1), 'KEEPTTL', 'FIELDS', (end - first) / 2)
-    .addRange(ctx.args, first, end)
-    .propagate(ctx);
+function propagateKeeping({ args, db, engine }: Context, { end, first }: Options): void {
+  const parts: FeedPart[] = ['HSETEX', args.copy(1), 'KEEPTTL', 'FIELDS', (end - first) / 2];
+  for (let i = first; i < end; i++) parts.push(args.copy(i));
+  engine.propagateAs(db.index, parts);
 }
 
 /**
@@ -191,7 +190,9 @@ function propagateSet(
   fields: readonly number[],
 ): void {
   const { args } = ctx;
-  RequestBuilder.of('HSET', args.slice(1)).addRange(args, first, end).propagate(ctx);
+  const pairs: Uint8Array[] = [];
+  for (let i = first; i < end; i++) pairs.push(args.copy(i));
+  ctx.engine.propagateAs(ctx.db.index, ['HSET', args.copy(1), ...pairs]);
   if (atMs !== noTime) propagateTime(ctx, hashKind, atMs, fields);
 }
 

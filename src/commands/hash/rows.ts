@@ -197,6 +197,7 @@ export const hashRows = {
   hscan: {
     arity: -3,
     flags: 'readonly',
+    traits: 'cursor',
     group: 'hash',
     categories: 'hash',
     keys: [keyAt(1, 'RO access')],

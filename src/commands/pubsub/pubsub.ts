@@ -4,7 +4,6 @@ import { latin1Bytes } from '../../base/bytes.ts';
 import { globMatch } from '../../base/glob.ts';
 import { type CommandDefinition, family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
-import { requireHeap } from '../../engine/large-requests/heap-guard.ts';
 import type { SubscriptionKind } from '../../engine/pubsub.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { replyHelp } from '../help.ts';
@@ -14,7 +13,7 @@ import { pubsubRows } from './rows.ts';
 function publish(ctx: Context): void {
   const { args, engine, reply, session } = ctx;
   const { bytes } = args;
-  const refusal = session.isPrimary ? undefined : engine.gates.raft?.publishRefusal(args);
+  const refusal = session.isPrimary ? undefined : engine.pubsub.refusal?.(args);
   if (refusal !== undefined) fail(refusal);
   reply.integer(
     engine.pubsub.publish(bytes, args.start(1), args.end(1), bytes, args.start(2), args.end(2)),
@@ -32,10 +31,10 @@ function spublish(ctx: Context): void {
   passOn(ctx, true);
 }
 
-/** The cluster bus reaches the replicas too. In Raft mode, every message belongs to an entry. */
+/** The cluster bus reaches the replicas too. */
 function passOn({ args, db, engine }: Context, isSharded: boolean): void {
-  const { cluster, feed, gates } = engine;
-  if (cluster === undefined || gates.raft !== undefined) feed?.message(db.index, args);
+  const { cluster, feed, mode } = engine;
+  if (cluster === undefined || !mode.hasClusterBus) feed?.message(db.index, args);
   cluster?.spread(isSharded, args.slice(1), args.slice(2));
 }
 
@@ -47,7 +46,6 @@ function subscribing(kind: SubscriptionKind, name: string): (ctx: Context) => vo
     if (session.deniesBlocking && kind === 'shardChannels') {
       fail(`ERR ${name} isn't allowed for a DENY BLOCKING client`);
     }
-    requireHeap(engine.heapUse, args.count - 1);
     for (const name of args.texts(1)) engine.pubsub.subscribe(session, kind, name);
   };
 }

@@ -10,6 +10,7 @@ export const pubsubRows = {
   psubscribe: {
     arity: -2,
     flags: 'pubsub noscript loading stale sentinel',
+    traits: 'discovery',
     group: 'pubsub',
     categories: '',
     since: '2.0.0',
@@ -69,6 +70,7 @@ export const pubsubRows = {
   punsubscribe: {
     arity: -1,
     flags: 'pubsub noscript loading stale sentinel',
+    traits: 'discovery',
     group: 'pubsub',
     categories: '',
     since: '2.0.0',
@@ -92,6 +94,7 @@ export const pubsubRows = {
   subscribe: {
     arity: -2,
     flags: 'pubsub noscript loading stale sentinel',
+    traits: 'discovery',
     group: 'pubsub',
     categories: '',
     since: '2.0.0',
@@ -107,6 +110,7 @@ export const pubsubRows = {
   unsubscribe: {
     arity: -1,
     flags: 'pubsub noscript loading stale sentinel',
+    traits: 'discovery',
     group: 'pubsub',
     categories: '',
     since: '2.0.0',

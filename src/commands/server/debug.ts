@@ -189,8 +189,8 @@ function populate(ctx: Context): void {
     db.addString(key, 0, text.keyLength, value, 0, text.valueLength);
     engine.changed(db.index, key, 0, text.keyLength);
   }
-  // Redis does not propagate this command, but the members of a Raft group must not differ.
-  if (engine.gates.raft !== undefined) ctx.dirty(1);
+  // Redis does not propagate this command, but exact replicas must not differ.
+  if (engine.mode.hasExactReplicas) ctx.dirty(1);
   reply.ok();
 }
 

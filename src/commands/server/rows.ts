@@ -9,6 +9,7 @@ export const commandRows = {
   command: {
     arity: -1,
     flags: 'loading stale sentinel',
+    traits: 'on_member discovery',
     group: 'server',
     categories: 'connection',
     since: '2.8.13',
@@ -68,6 +69,7 @@ export const configRows = {
   config: {
     arity: -2,
     flags: '',
+    traits: 'on_member',
     group: 'server',
     categories: '',
     since: '2.0.0',
@@ -101,6 +103,7 @@ export const configRows = {
       set: {
         arity: -4,
         flags: 'admin noscript loading stale',
+        traits: 'unlogged settings',
         categories: '',
         since: '2.0.0',
         tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
@@ -113,6 +116,7 @@ export const debugRows = {
   debug: {
     arity: -2,
     flags: 'admin noscript loading stale protected',
+    traits: 'on_member unlogged',
     group: 'server',
     categories: '',
     since: '1.0.0',
@@ -124,6 +128,7 @@ export const hotkeysRows = {
   hotkeys: {
     arity: -2,
     flags: '',
+    traits: 'on_group',
     group: 'server',
     categories: '',
     since: '8.6.0',
@@ -166,6 +171,7 @@ export const latencyRows = {
   latency: {
     arity: -2,
     flags: '',
+    traits: 'on_member',
     group: 'server',
     categories: '',
     since: '2.8.13',
@@ -193,6 +199,7 @@ export const latencyRows = {
       histogram: {
         arity: -2,
         flags: 'admin noscript loading stale',
+        traits: 'on_group',
         categories: '',
         since: '7.0.0',
         tips: ['nondeterministic_output', 'request_policy:all_nodes', 'response_policy:special'],
@@ -226,6 +233,7 @@ export const memoryRows = {
   memory: {
     arity: -2,
     flags: '',
+    traits: 'on_member',
     group: 'server',
     categories: '',
     since: '4.0.0',
@@ -267,6 +275,7 @@ export const memoryRows = {
       usage: {
         arity: -3,
         flags: 'readonly',
+        traits: 'on_reader',
         categories: '',
         keys: [keyAt(2, 'RO')],
         since: '4.0.0',
@@ -281,6 +290,7 @@ export const commandlogRows = {
   commandlog: {
     arity: -2,
     flags: '',
+    traits: 'on_group',
     group: 'server',
     categories: '',
     since: '8.1.0',
@@ -309,6 +319,7 @@ export const slowlogRows = {
   slowlog: {
     arity: -2,
     flags: '',
+    traits: 'on_group',
     group: 'server',
     categories: '',
     since: '2.2.12',
@@ -348,6 +359,7 @@ export const serverRows = {
   bgsave: {
     arity: -1,
     flags: 'admin noscript no_async_loading',
+    traits: 'on_member unlogged',
     group: 'server',
     categories: '',
     since: '1.0.0',
@@ -379,6 +391,7 @@ export const serverRows = {
   bgrewriteaof: {
     arity: 1,
     flags: 'admin noscript no_async_loading',
+    traits: 'on_member unlogged',
     group: 'server',
     categories: '',
     since: '1.0.0',
@@ -386,6 +399,7 @@ export const serverRows = {
   info: {
     arity: -1,
     flags: 'loading stale sentinel',
+    traits: 'on_member discovery',
     group: 'server',
     categories: 'dangerous',
     since: '1.0.0',
@@ -394,6 +408,7 @@ export const serverRows = {
   lastsave: {
     arity: 1,
     flags: 'loading stale fast',
+    traits: 'on_member',
     group: 'server',
     categories: 'admin dangerous',
     since: '1.0.0',
@@ -402,6 +417,7 @@ export const serverRows = {
   lolwut: {
     arity: -1,
     flags: 'readonly fast',
+    traits: 'on_member no_data',
     group: 'server',
     categories: '',
     since: '5.0.0',
@@ -409,6 +425,7 @@ export const serverRows = {
   module: {
     arity: -2,
     flags: '',
+    traits: 'on_member',
     group: 'server',
     categories: '',
     since: '4.0.0',
@@ -456,6 +473,7 @@ export const serverRows = {
   save: {
     arity: 1,
     flags: 'admin noscript no_async_loading no_multi',
+    traits: 'on_member unlogged',
     group: 'server',
     categories: '',
     since: '1.0.0',
@@ -463,6 +481,7 @@ export const serverRows = {
   shutdown: {
     arity: -1,
     flags: 'admin noscript loading stale no_multi allow_busy sentinel',
+    traits: 'on_member',
     group: 'server',
     categories: '',
     since: '1.0.0',

@@ -148,6 +148,7 @@ export const setRows = {
   sscan: {
     arity: -3,
     flags: 'readonly',
+    traits: 'cursor',
     group: 'set',
     categories: 'set',
     keys: [keyAt(1, 'RO access')],

@@ -289,6 +289,7 @@ export const sortedSetRows = {
   zscan: {
     arity: -3,
     flags: 'readonly',
+    traits: 'cursor',
     group: 'sorted-set',
     categories: 'sortedset',
     keys: [keyAt(1, 'RO access')],

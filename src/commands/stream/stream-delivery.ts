@@ -7,7 +7,6 @@
 import type { Context } from '../../engine/context.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { Id } from '../../structures/id.ts';
-import { IdList } from '../../structures/id-list.ts';
 import { IdCursor } from '../../structures/id-tree.ts';
 import { greatestId, streamWords } from '../../values/stream/stream-cursor.ts';
 import { readOrdered } from '../../values/stream/stream-deliveries.ts';
@@ -36,7 +35,7 @@ export const delivery = {
   /** NOACK: entries do not become pending. */
   isFinal: false,
   /** The entries that CLAIM takes over; undefined without CLAIM. */
-  claimed: undefined as IdList | undefined,
+  claimed: undefined as readonly Id[] | undefined,
   /** True if the stream has entries that the group has not read. */
   hasNew: false,
 };
@@ -55,7 +54,7 @@ const checkIntervalMs = 100;
 
 /** The entries that can be claimed now, and when to check again. */
 export interface Claimable {
-  readonly ids: IdList;
+  readonly ids: readonly Id[];
   /** Unix milliseconds. */
   readonly nextMs: number;
 }
@@ -69,7 +68,7 @@ export function findClaimable(
 ): Claimable {
   const { arena } = keyspace;
   const { streams } = keyspace.values;
-  const ids = new IdList();
+  const ids: Id[] = [];
   const order = new IdCursor(arena);
   let isMore = order.first(streams.groups.orderOf(group));
   for (; isMore; isMore = order.next()) {

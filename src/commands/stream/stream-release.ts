@@ -8,10 +8,9 @@
  * that has been trimmed or deleted, so the release of such an entry is sent in a PING instead.
  */
 import type { Context } from '../../engine/context.ts';
-import { logsForVersion1, requireVersion2 } from '../../engine/gates/raft.ts';
+import { hasOlderReplicas, requireCurrentReplicas } from '../../engine/gates/older-replicas.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { Id } from '../../structures/id.ts';
-import { IdList } from '../../structures/id-list.ts';
 import { producedMark, releasedText } from '../../values/stream/produced-text.ts';
 import { deliveriesMax, isKeeper } from '../../values/stream/stream-groups.ts';
 import { streamIdText } from '../../values/stream/stream-id.ts';
@@ -25,7 +24,7 @@ const modes = ['silent', 'fail', 'fatal'] as const;
 
 interface Release {
   readonly mode: (typeof modes)[number];
-  readonly ids: IdList;
+  readonly ids: readonly Id[];
   /** RETRYCOUNT, or undefined if the mode decides the delivery count. */
   readonly deliveries: number | undefined;
   /** FORCE: also release entries that are not pending. */
@@ -42,9 +41,8 @@ export function xnack(ctx: Context): void {
   const release = readRelease(ctx);
   const isDeleted = (id: Id): boolean =>
     groups.findPending(group, id) !== 0 && !streams.has(ref, id);
-  if (logsForVersion1(ctx)) {
-    for (const id of release.ids)
-      if (isDeleted(id)) requireVersion2(ctx, 'XNACK of a deleted entry');
+  if (hasOlderReplicas(ctx) && release.ids.some(isDeleted)) {
+    requireCurrentReplicas(ctx, 'XNACK of a deleted entry');
   }
   let released = 0;
   for (const id of release.ids) {
@@ -92,7 +90,7 @@ function deliveriesOf({ deliveries, mode }: Release, before: number): number {
 function readRelease({ args }: Context): Release {
   const mode =
     modes.find((word) => args.is(3, word)) ?? fail('ERR mode must be SILENT, FAIL, or FATAL');
-  let ids: IdList | undefined;
+  let ids: Id[] | undefined;
   let deliveries: number | undefined;
   let isForced = false;
   for (let i = 4; i < args.count; i++) {
@@ -103,8 +101,7 @@ function readRelease({ args }: Context): Release {
       const count = args.integerIn(i + 1, 1, most, 'ERR numids must be a positive integer');
       const from = i + 2;
       if (count > args.count - from) fail("ERR number of IDs doesn't match numids");
-      ids = new IdList();
-      for (let at = from; at < from + count; at++) ids.push(idArgument(args, at, new Id()));
+      ids = Array.from({ length: count }, (_, at) => idArgument(args, from + at, new Id()));
       i = from + count - 1;
     } else if (args.is(i, 'force')) {
       isForced = true;

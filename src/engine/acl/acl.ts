@@ -2,11 +2,13 @@
  * Access control: the users, permission checks and the handling of denials. The permission check
  * before each command (the `acl` gate) is enabled only for sessions whose user is restricted.
  */
+
 import { asciiLower } from '../../base/ascii.ts';
 import { latin1 } from '../../base/bytes.ts';
 import { clientLine } from '../client-line.ts';
 import type { Command } from '../command.ts';
 import type { Config } from '../config/config.ts';
+import { modeOf } from '../config/mode.ts';
 import type { Engine } from '../engine.ts';
 import type { Request } from '../registry/key-specs.ts';
 import type { Registry } from '../registry/registry.ts';
@@ -50,7 +52,7 @@ export class Acl implements UserDefaults {
   readonly #databases: DatabaseContext;
 
   constructor(registry: Registry, config: Config) {
-    const hasBus = config.bool('cluster-enabled') && config.text('raft-members') === '';
+    const hasBus = modeOf(config).hasClusterBus;
     const name = hasBus ? 'cluster-databases' : 'databases';
     this.#databases = { current: 0, count: config.integer(name) };
     config.watch(['acl-pubsub-default'], () => {

@@ -13,9 +13,11 @@
  * to standard error (or logs, if a file cannot be opened), with passwords redacted. The process
  * must then exit with code 1.
  */
+
 import { asciiLower } from '../../base/ascii.ts';
 import type { Config, Entry } from './config.ts';
 import { likelyDirective, obsoleteDirectives, portDirectives } from './likely-directive.ts';
+import { modeOf } from './mode.ts';
 import { hasWildcard, type ListDirectory, matchingPaths } from './path-pattern.ts';
 import { shownLine } from './shown-line.ts';
 import type { Origin, SetOutcome } from './slots/slot.ts';
@@ -320,7 +322,7 @@ class Loader {
     const databases = config.integer('databases');
     const clustered = config.integer('cluster-databases');
     // The members of a Raft group must agree on `databases` while they gain `cluster-enabled`.
-    if (isCluster && databases !== clustered && config.text('raft-members') === '') {
+    if (isCluster && databases !== clustered && !modeOf(config).isRaft) {
       const change = `Changing databases number from ${databases} to ${clustered}`;
       config.log('warning', `WARNING: ${change} since we are in cluster mode`);
       config.decide('databases', String(clustered));

@@ -353,6 +353,7 @@ const ownHidden = [
   'huge-pages yes',
   'cluster-join',
   'raft-members',
+  'raft-clone',
   'raft-sentinel-port 0',
   'restore-from',
   'restore-identity',

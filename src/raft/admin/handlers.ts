@@ -7,11 +7,12 @@ import { fail, replyErrors } from '../../engine/reply-error.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import type { Comparison } from '../comparison/comparison.ts';
 import type { MemberId } from '../core/membership.ts';
+import { hasFeature } from '../features.ts';
 import type { RecoveryHost } from '../membership/recover.ts';
 import { recover, recoveryRefusal, recoveryReport } from '../membership/recover.ts';
 import type { Orders } from './orders.ts';
 import type { StatusHost } from './status.ts';
-import { isServing, membersOf, stopRisk } from './status.ts';
+import { isServing, membersOf, stopRisk, whyUnready } from './status.ts';
 
 export interface AdminHost extends RecoveryHost {
   readonly comparison: StatusHost['comparison'] & Pick<Comparison, 'isSupported' | 'requests'>;
@@ -46,6 +47,15 @@ export const handlers = {
     if (refusal !== undefined) fail(`ERR Can't upgrade: ${refusal}`);
     if (raft.members.upgrade.isNewest) reply.ok();
     else raft.orders.give(session, { kind: 'upgrade', subject: '' });
+  },
+
+  rekey({ session }: Context, raft: AdminHost): void {
+    if (!hasFeature(raft.version, 'keyRotation'))
+      fail("ERR Can't rekey: the group needs RAFT UPGRADE first");
+    // A member that lags could take an earlier replacement for this one.
+    const unready = whyUnready(raft);
+    if (unready !== undefined) fail(`ERR Can't rekey: ${unready}`);
+    raft.orders.give(session, { kind: 'rekey', subject: raft.state.keyGeneration ?? '' });
   },
 
   canstop(ctx: Context, raft: AdminHost): void {

@@ -1,13 +1,14 @@
 /**
- * Operators' commands that the leader carries out: RAFT ADD, REMOVE and TRANSFER. An order names a
- * goal, so it can be repeated. The member that received the command repeats it to each leader,
- * and replies when it sees that the goal is reached. RAFT UPGRADE only waits here, because
+ * Operators' commands that the leader carries out: RAFT ADD, REMOVE, TRANSFER and REKEY. An order
+ * names a goal, so it can be repeated. The member that received the command repeats it to each
+ * leader, and replies when it sees that the goal is reached. RAFT UPGRADE only waits here, because
  * pings carry it to the leader.
  */
 
 import type { Session } from '../../engine/session.ts';
 import type { Router } from '../clients/router.ts';
 import { memberOf } from '../core/membership.ts';
+import type { Sharding } from '../host.ts';
 import type { LeaderRole } from '../leadership/leader-role.ts';
 import type { LocalMember } from '../local-member.ts';
 import type { Members } from '../membership/members.ts';
@@ -17,20 +18,25 @@ import type { Transport } from '../transport/transport.ts';
 
 const timeoutMs = 10_000;
 const repeatMs = 200;
+const hints: Readonly<Record<string, string>> = {
+  rekey: 'all members and shards must be up, and run this release',
+};
 
 /**
- * `subject` is an address for `add`, and otherwise a member ID. `leave` hands over from that one.
+ * `subject` is an address for `add`, the key's generation for `rekey`, and otherwise a member ID.
+ * `leave` hands over from that one.
  */
 export interface Order {
-  readonly kind: 'add' | 'remove' | 'transfer' | 'leave' | 'upgrade';
+  readonly kind: 'add' | 'remove' | 'transfer' | 'leave' | 'upgrade' | 'rekey';
   readonly subject: string;
 }
 
 export interface OrdersHost extends LocalMember {
-  readonly members: Pick<Members, 'invite' | 'remove' | 'upgrade'>;
+  readonly members: Pick<Members, 'invite' | 'key' | 'remove' | 'upgrade'>;
   readonly leaderRole: Pick<LeaderRole, 'transfer'>;
   readonly transport: Pick<Transport, 'inbound' | 'peers'>;
   readonly router: Pick<Router, 'isAttached' | 'isLeading'>;
+  readonly sharding: Pick<Sharding, 'isRekeying'> | undefined;
   readonly whyUnavailable: string;
 }
 
@@ -80,6 +86,12 @@ export class Orders {
     const { consensus, log, router } = this.#raft;
     const membership = log.membershipAt(consensus.commitIndex);
     if (kind === 'upgrade') return this.#raft.members.upgrade.isNewest;
+    if (kind === 'rekey') {
+      const { formerKeys, keyGeneration = '' } = this.#raft.state;
+      return (
+        keyGeneration > subject && formerKeys === undefined && !this.#raft.sharding?.isRekeying
+      );
+    }
     if (kind === 'add') return membership.members.some(({ address }) => address === subject);
     if (kind === 'remove') return memberOf(membership, subject) === undefined;
     const isServed = router.isAttached || router.isLeading;
@@ -89,7 +101,7 @@ export class Orders {
   #lateText({ kind, subject }: Order): string {
     const { consensus } = this.#raft;
     const { peers } = this.#raft.transport;
-    const problem = kind === 'add' ? peers.problemAt(subject) : '';
+    const problem = kind === 'add' ? peers.problemAt(subject) : (hints[kind] ?? '');
     const why = consensus.leader === undefined ? this.#raft.whyUnavailable : problem;
     const text = `not done within ${timeoutMs / 1000} seconds${why === '' ? '' : ` (${why})`}`;
     return `${text}. It may still take effect; see RAFT STATUS`;
@@ -106,6 +118,7 @@ export class Orders {
   #carryOut({ kind, subject }: { kind: string; subject: string }): string | undefined {
     const { members, state } = this.#raft;
     const { transfer } = this.#raft.leaderRole;
+    if (kind === 'rekey') members.key.replace(subject);
     if (kind === 'add') return members.invite(subject, true);
     if (kind === 'remove') return members.remove(subject);
     if (kind === 'transfer') return transfer.begin('an operator asked for it', subject);

@@ -11,6 +11,7 @@ export const raftRows = {
   raft: {
     arity: -2,
     flags: '',
+    traits: 'on_member',
     group: 'server',
     categories: '',
     since,
@@ -22,6 +23,7 @@ export const raftRows = {
       help: { arity: 2, flags: 'loading stale', categories: '', since },
       members: { arity: 2, ...varying },
       recover: { arity: -2, ...order },
+      rekey: { arity: 2, ...order, since: '0.3.0' },
       remove: { arity: 3, ...order },
       status: { arity: 2, ...varying },
       transfer: { arity: -2, ...order },
@@ -62,6 +64,10 @@ export const raftDocs: DocsOf<typeof raftRows> = {
         summary: 'Say what is lost if this member becomes a new group; with FORCE, make it one',
         complexity: 'O(1)',
         arguments: [{ name: 'force', type: 'pure-token', token: 'FORCE', optional: true }],
+      },
+      rekey: {
+        summary: 'Replace the keys with which members and shards authenticate to each other',
+        complexity: perMember,
       },
       remove: {
         summary: 'Remove a member, given by its ID or address',

@@ -22,7 +22,10 @@ import type { Transport } from '../transport/transport.ts';
 
 export interface StatusHost extends LocalMember {
   readonly applier: Pick<Applier, 'appliedIndex' | 'rollbacks' | 'state'>;
-  readonly transport: Pick<Transport, 'isResponsive' | 'of' | 'ownAddress' | 'peers' | 'timeoutMs'>;
+  readonly transport: Pick<
+    Transport,
+    'copies' | 'isResponsive' | 'of' | 'ownAddress' | 'peers' | 'timeoutMs'
+  >;
   readonly members: Pick<Members, 'formation' | 'upgrade' | 'zones'>;
   readonly leaderRole: Pick<
     LeaderRole,
@@ -174,6 +177,7 @@ export function whyUnavailable(raft: StatusHost): string {
   const { formation } = raft.members;
   const { awaited, removed } = log.membership;
   if (state.group === '') return formation.status;
+  if (raft.transport.copies.obstacle !== undefined) return raft.transport.copies.obstacle;
   if (removed.includes(state.id)) return 'this server was removed from the Raft group';
   if (memberOf(log.membership, state.id) === undefined) return 'this server is joining the group';
   if (awaited.length > 0) return `the new group is waiting for ${awaited.join(', ')}`;

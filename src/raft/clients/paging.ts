@@ -6,14 +6,9 @@
 import type { Args } from '../../engine/args.ts';
 import type { Session } from '../../engine/session.ts';
 
-const searches = new Set(['ft.aggregate', 'ft.hybrid', 'ft.search']);
 const reordered =
   'ERR The Raft leader has changed or slots have moved since the previous page, and the order ' +
   'of results may differ. Start again at offset 0';
-
-export function isPaged(commandName: string): boolean {
-  return searches.has(commandName) || commandName === 'sort' || commandName === 'sort_ro';
-}
 
 /** Notes that `copy` serves the request. Returns an error if it continues another copy's pages. */
 export function pageRefusal(session: Session, args: Args, copy: string): string | undefined {

@@ -11,10 +11,12 @@
  *                again where its cursor is foreign, and would never end if it kept changing members
  *   leader       on the leader
  */
+
 import { asciiLower } from '../../base/ascii.ts';
 import { latin1 } from '../../base/bytes.ts';
 import { type Command, commandFlags } from '../../engine/command.ts';
 import type { Engine } from '../../engine/engine.ts';
+import type { Trait } from '../../engine/registry/traits.ts';
 import type { RequestParser } from '../../resp/request-parser.ts';
 import { isForeignCursor } from '../../structures/scan-cursor.ts';
 import { isSharedDirective } from '../settings/shared-directives.ts';
@@ -28,30 +30,18 @@ export type Placement =
   | 'foreignScan'
   | 'leader';
 
-/** A subcommand has the placement of its container unless it is listed itself. */
-const named: Readonly<Record<string, Placement>> = Object.fromEntries(
-  Object.entries({
-    member:
-      'acl|save backup bgrewriteaof bgsave cluster command config debug failover info journal ' +
-      'lastsave latency lolwut memory module psync quit raft readonly readwrite replconf ' +
-      'replication role save sentinel shard|help shard|list shard|status shardlink|challenge ' +
-      'shutdown sync',
-    group: 'acl|log commandlog hotkeys latency|histogram slowlog',
-    session: 'client|getname client|setinfo echo ping select',
-    login: 'auth client|id client|setname hello',
-    read: 'cluster|countkeysinslot cluster|getkeysinslot memory|usage',
-    leader: 'cluster|flushslot cluster|slot-stats clusterscan',
-  }).flatMap(([placement, names]) => names.split(' ').map((name) => [name, placement])),
-) as Record<string, Placement>;
+const byTrait: Readonly<Partial<Record<Trait, Placement>>> = {
+  on_member: 'member',
+  on_group: 'group',
+  on_session: 'session',
+  on_reader: 'read',
+  on_leader: 'leader',
+  login: 'login',
+  cursor: 'foreignScan',
+};
 
 /** The sections of INFO that describe commands. */
 const commandSections = new Set(['commandstats', 'errorstats', 'latencystats']);
-
-/** The argument that holds the cursor. */
-const cursorIndexes = new Map([
-  ['scan', 1],
-  ...['bless|scan', 'hscan', 'sscan', 'zscan'].map((name) => [name, 2] as const),
-]);
 
 /** Longer arguments are not the name of a directive or a subcommand. */
 const nameBytesMax = 128;
@@ -81,15 +71,14 @@ export class Placements {
     const { config, gates, keyspace } = this.#engine;
     const placement = this.of(command);
     if (placement === 'foreignScan') {
-      const index = cursorIndexes.get(name) as number;
+      const index = command.parent === undefined ? 1 + command.keySpecs.length : 2;
       const cursor = index < count ? Number(wordOf(parser, index)) : 0;
       return isForeignCursor(keyspace.hasher, cursor) ? placement : 'read';
     }
     if (placement === 'read' && this.#engine.cluster !== undefined && spansShards(command))
       return 'leader';
     // A slow read-only script of a READONLY client runs on its follower.
-    if (gates.busy !== undefined && (name === 'script|kill' || name === 'function|kill'))
-      return 'member';
+    if (gates.busy !== undefined && command.has('kills_script')) return 'member';
     if (placement !== 'member' || count === 1) return placement;
     if (name === 'debug') return wordOf(parser, 1) === 'populate' ? 'leader' : 'member';
     for (let i = 2; name === 'config|set' && i < count; i += 2) {
@@ -116,9 +105,8 @@ function wordOf({ bounds, source }: RequestParser, index: number): string {
   return asciiLower(latin1(source, start, Math.min(bounds[2 * index + 1], start + nameBytesMax)));
 }
 
-function placementOf({ flags, name, parent }: Command): Placement {
-  if (cursorIndexes.has(name)) return 'foreignScan';
-  const placement = named[name] ?? (parent === undefined ? undefined : named[parent.name]);
+function placementOf({ flags, traits }: Command): Placement {
+  const [placement] = traits.flatMap((trait) => byTrait[trait] ?? []);
   if (placement !== undefined) return placement;
   const isRead =
     (flags & (commandFlags.readonly | commandFlags.mayReplicate)) === commandFlags.readonly;

@@ -164,8 +164,8 @@ function modesOf(engine: Engine, session: Session): Modes {
 
 /** A read, or a command that waits for keys, a pause or replicas, has had no effect yet. */
 export function isRepeatable({ command, ended }: BlockedState): boolean {
-  const { flags, name } = command.command;
-  return ended === undefined || name.startsWith('wait') || (flags & commandFlags.readonly) !== 0;
+  const { flags, traits } = command.command;
+  return ended === undefined || traits.includes('waits') || (flags & commandFlags.readonly) !== 0;
 }
 
 function blockedRequest(blocked: BlockedState): BlockedRequest {

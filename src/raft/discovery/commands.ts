@@ -15,6 +15,7 @@ const rows = {
   sentinel: {
     arity: -2,
     flags: '',
+    traits: 'on_member discovery',
     group: 'sentinel',
     categories: '',
     since: row.since,

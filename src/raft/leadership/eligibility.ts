@@ -173,6 +173,7 @@ export class Eligibility {
     const { transfers } = this.#raft.snapshots;
     const diskProblem = this.#checkDisk();
     if (this.#leaving !== undefined) return 'it is shutting down';
+    if (transport.copies.obstacle !== undefined) return transport.copies.obstacle;
     if (diskProblem !== '') return `it cannot write its log: ${diskProblem}`;
     if (comparison.repair.obstacle !== undefined) return comparison.repair.obstacle;
     if (applier.state !== 'ready' || transfers.isReceiving) return 'its data set is not loaded';

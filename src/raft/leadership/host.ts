@@ -20,7 +20,7 @@ export interface LeaderHost extends LocalMember {
   >;
   readonly transport: Pick<
     Transport,
-    'inbound' | 'isClockAhead' | 'isResponsive' | 'of' | 'timeoutMs'
+    'copies' | 'inbound' | 'isClockAhead' | 'isResponsive' | 'of' | 'timeoutMs'
   >;
   readonly settings: Pick<SharedSettings, 'changedBytes' | 'hasChanges' | 'takeChanges'>;
   readonly snapshots: {

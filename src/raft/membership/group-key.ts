@@ -1,6 +1,6 @@
 /**
- * Replaces the group's key after a member has been removed, so that the copy in its directory
- * becomes worthless. Needs version 2.
+ * Replaces the group's key after a member has been removed, or on RAFT REKEY, so that the copies
+ * in other directories become worthless. Needs version 2.
  *
  *   the leader logs a new key ──▶ members accept both ──▶ all have the new one: the old one ends
  *
@@ -26,6 +26,7 @@ export class GroupKey implements SettingOwner {
   /** The group's ID, the key, its generation, and a digest of the removed members. */
   text: string | undefined;
   readonly #raft: MembersHost;
+  #isRequested = false;
   readonly #proofs = new WeakMap<Channel, string>();
 
   constructor(raft: MembersHost) {
@@ -62,6 +63,12 @@ export class GroupKey implements SettingOwner {
     if (state.formerKeys !== undefined) this.#endFormerKeys();
   }
 
+  /** On the leader, asks for a key that is newer than the one of this generation. */
+  replace(generation: string): void {
+    const [group, , latest] = this.text?.split(' ') ?? [];
+    this.#isRequested ||= group !== this.#raft.state.group || latest <= generation;
+  }
+
   /** Makes a key the current one, unless it is older; see (2). */
   take(key: string, generation = ''): void {
     const { state } = this.#raft;
@@ -84,13 +91,15 @@ export class GroupKey implements SettingOwner {
       !consensus.mayChangeMembership
     )
       return;
-    if (removed.length === 0 && lastRemoved === undefined) return;
     const digest = sha256Hex(latin1Bytes(removed.join())).slice(0, 16);
     const readers = [state.id, ...(consensus.leadership?.peers.keys() ?? [])];
-    if (digest === lastRemoved || readers.some((id) => !memberOf(membership, id))) return;
+    const hasRemoved = lastRemoved === undefined ? removed.length > 0 : digest !== lastRemoved;
+    if (!(hasRemoved || this.#isRequested) || readers.some((id) => !memberOf(membership, id)))
+      return;
     const generation = [consensus.term, log.lastIndex]
       .map((n) => `${n}`.padStart(16, '0'))
       .join('');
+    this.#isRequested = false;
     this.text = [state.group, newKey(this.#raft), generation, digest].join(' ');
     settings.changed(setting);
   }

@@ -17,6 +17,7 @@ export interface RecoveryHost extends StatusHost {
 
 /** Returns why this member cannot be recovered from. */
 export function recoveryRefusal(raft: RecoveryHost): string | undefined {
+  if (raft.transport.copies.obstacle !== undefined) return raft.transport.copies.obstacle;
   if (raft.consensus.leader !== undefined) return 'the group has a leader';
   if (raft.applier.state !== 'ready') return "this member does not have the group's data";
   if (raft.consensus.conflictIndex > 0) return undefined;

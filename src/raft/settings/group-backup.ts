@@ -53,8 +53,16 @@ export class GroupBackup implements SettingOwner {
 
   /** Undefined in version 1. Unlike the group's ID, the tag survives RAFT RECOVER. */
   get origin(): { tag: string; foundedMs: number; source: string } | undefined {
-    const [tag, foundedMs, source] = this.#settings.get(setting)?.split(' ') ?? [];
+    const [tag, foundedMs, source] = this.#ownOrigin(this.#settings.get(setting))?.split(' ') ?? [];
     return tag === undefined ? undefined : { tag, foundedMs: Number(foundedMs), source };
+  }
+
+  /** A clone must not continue the backup of the original. Its origin ends with that group's ID. */
+  #ownOrigin(text: string | undefined): string | undefined {
+    const { clone, group } = this.#raft.state;
+    if (!clone?.from || text === undefined || text.endsWith(clone.from)) return text;
+    const { nowMs } = this.#raft.host.engine.keyspace;
+    return `${group.slice(0, tagDigits)} ${nowMs} empty ${clone.from}`;
   }
 
   get term(): number {
@@ -83,17 +91,14 @@ export class GroupBackup implements SettingOwner {
     return JSON.stringify(saved);
   }
 
-  /** Gives an origin to a group that has moved up from version 1. */
+  /** Gives an origin to a group that has moved up from version 1, or was cloned. */
   tick(): void {
     const { state } = this.#raft;
     const settings = this.#settings;
-    if (
-      !this.#raft.isLeading ||
-      !hasFeature(this.#raft.version, 'backupOrigin') ||
-      this.text !== undefined
-    )
-      return;
-    this.text = `${state.group.slice(0, tagDigits)} 0 data`;
+    if (!this.#raft.isLeading || !hasFeature(this.#raft.version, 'backupOrigin')) return;
+    const text = this.#ownOrigin(this.text ?? `${state.group.slice(0, tagDigits)} 0 data`);
+    if (text === this.text) return;
+    this.text = text;
     settings.changed(setting);
   }
 

@@ -43,6 +43,8 @@ export type HandshakeStep =
       readonly send?: Message;
     };
 
+export const sameDirectory = 'two servers use copies of the same directory';
+export const otherGroup = 'it belongs to another Raft group';
 export const wrongSecret = 'the password or the group key is different';
 
 export class Handshake {
@@ -106,9 +108,9 @@ export class Handshake {
 
   #welcome(hello: MessageOf<'hello'>): HandshakeStep {
     const { identity } = this.#own;
-    const otherGroup = this.#chooseSecrets(hello.nonce, hello.group);
+    const unrelated = this.#chooseSecrets(hello.nonce, hello.group);
     const secret = this.#secretOf(hello.proofs.split(' '), 'dialer', hello);
-    const reason = otherGroup ?? (secret === undefined ? wrongSecret : this.#mismatch(hello));
+    const reason = unrelated ?? (secret === undefined ? wrongSecret : this.#mismatch(hello));
     if (reason !== undefined) return { is: 'failed', reason, send: { type: 'refusal', reason } };
     const proof = this.#prove(this.#secret, 'acceptor', identity);
     const send: Message = { ...identity, type: 'welcome', proof };
@@ -128,7 +130,7 @@ export class Handshake {
     const { identity, keys, passwords } = this.#own;
     this.#theirNonce = `:${nonce}`;
     this.#isSameGroup = group !== '' && identity.group !== '';
-    if (this.#isSameGroup && group !== identity.group) return 'it belongs to another Raft group';
+    if (this.#isSameGroup && group !== identity.group) return otherGroup;
     const fallBack = hasFeature(identity.markedVersion, 'keyRotation') ? passwords : [];
     this.#secrets = this.#isSameGroup ? [...keys, ...fallBack] : passwords;
     return undefined;
@@ -138,7 +140,7 @@ export class Handshake {
     const { databases, id, runId } = this.#own.identity;
     if (peer.databases !== databases) return "the 'databases' directive is different";
     const isClone = peer.id === id && peer.runId !== runId;
-    return isClone ? 'two servers use copies of the same directory' : this.#versionMismatch(peer);
+    return isClone ? sameDirectory : this.#versionMismatch(peer);
   }
 
   #versionMismatch(peer: Identity): string | undefined {

@@ -22,8 +22,11 @@ import type { Connecting, Connection, Network, TcpEndpoint } from '../../platfor
 import type { MemberId } from '../core/membership.ts';
 import type { TlsPolicy } from './address.ts';
 import { Channel, type ChannelOwner } from './channel.ts';
+import type { Copies } from './copies.ts';
 import type { Dialer } from './dialer.ts';
+import type { HandshakeStep } from './handshake.ts';
 import { type Credentials, greeting, Handshake, wrongSecret } from './handshake.ts';
+import type { Identity } from './messages.ts';
 import { frameOf, type Message, type MessageOf } from './messages.ts';
 
 const redialMs = 200;
@@ -41,6 +44,7 @@ const inClear =
 export interface PeersHost extends Omit<ChannelOwner, 'closed'> {
   readonly network: Network;
   readonly dialer: Dialer;
+  readonly copies: Pick<Copies, 'refusal'>;
   readonly timeoutMs: number;
   readonly tls: TlsPolicy;
   /** `isLocal` is false if the peer connected from another machine. */
@@ -245,12 +249,12 @@ export class Peers implements ChannelOwner {
     const handshake = this.#handshakes.get(channel) as Handshake;
     const dial = this.#dials.get(channel.dialed ?? '');
     if (dial !== undefined) dial.unanswered = undefined;
-    const step = handshake.take(message);
+    const step = this.#admit(channel, handshake.take(message));
     if (step.send !== undefined) channel.send(step.send);
     if (step.is === 'failed') this.#refused(channel, step.reason);
     if (step.is !== 'done') return;
     this.#handshakes.delete(channel);
-    const isSelf = step.peer.runId === this.#host.credentials(true).identity.runId;
+    const isSelf = this.#isOwn(step.peer);
     if (dial !== undefined) Object.assign(dial, { isSelf, id: step.peer.id, doublings: 0 });
     if (isSelf) {
       channel.close('', true);
@@ -263,6 +267,21 @@ export class Peers implements ChannelOwner {
     channel.token = handshake.token;
     if (step.isMember) this.#register(channel);
     else this.#guests.set(channel, handshake);
+  }
+
+  #admit({ dialed }: Channel, step: HandshakeStep): HandshakeStep {
+    if (step.is !== 'done' || this.#isOwn(step.peer)) return step;
+    const reason = this.#host.copies.refusal(step.peer, dialed);
+    if (reason === undefined) return step;
+    return {
+      is: 'failed',
+      reason,
+      ...(dialed === undefined && { send: { type: 'refusal', reason } }),
+    };
+  }
+
+  #isOwn({ runId }: Identity): boolean {
+    return runId === this.#host.credentials(true).identity.runId;
   }
 
   #busy(beacon: Channel, { term, token }: MessageOf<'busy'>): void {

@@ -19,11 +19,13 @@ import { type MemberId, memberOf, votersOf } from '../core/membership.ts';
 import { hasFeature } from '../features.ts';
 import type { Sharding } from '../host.ts';
 import type { LocalMember } from '../local-member.ts';
+import { applyClone } from '../membership/clone.ts';
 import type { Formation } from '../membership/formation.ts';
 import type { GroupKey } from '../membership/group-key.ts';
 import type { Members } from '../membership/members.ts';
 import { listedAddresses, type TlsPolicy, tlsPolicyOf } from './address.ts';
 import type { Channel } from './channel.ts';
+import { Copies } from './copies.ts';
 import { Dialer } from './dialer.ts';
 import type { Credentials } from './handshake.ts';
 import type { Message, MessageOf } from './messages.ts';
@@ -66,6 +68,7 @@ export interface TransportHost extends LocalMember {
 export class Transport implements PeersHost {
   readonly network: Network;
   readonly dialer: Dialer;
+  readonly copies: Copies;
   readonly peers: Peers = new Peers(this);
   readonly #raft: TransportHost;
   readonly #contacts = new Map<MemberId, Contact>();
@@ -78,6 +81,8 @@ export class Transport implements PeersHost {
 
   constructor(raft: TransportHost) {
     this.#raft = raft;
+    applyClone(raft);
+    this.copies = new Copies(raft, this);
     this.dialer = new Dialer(raft.host.config);
     this.network = raft.host.platform.network;
     this.#firstPasswords = this.#passwords();
@@ -140,6 +145,7 @@ export class Transport implements PeersHost {
   // Pings.
 
   tick(pressure: number): void {
+    this.copies.tick();
     const { consensus, log, state } = this.#raft;
     const announced = [consensus.mayLead, consensus.integrity, state.version, pressure].join();
     const isDue = consensus.nowMs - this.#pingedMs >= consensus.electionTimeoutMs / pingsPerTimeout;
@@ -265,6 +271,8 @@ export class Transport implements PeersHost {
   }
 
   addresses(): ReadonlySet<string> {
+    const { allowedAddresses } = this.copies;
+    if (allowedAddresses !== undefined) return new Set(allowedAddresses);
     const { host, log } = this.#raft;
     const { awaited, members } = log.membership;
     const announced = [...this.#contacts.values()].map(({ ping }) => ping.address);

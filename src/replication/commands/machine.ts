@@ -160,7 +160,7 @@ export class ServerReplication implements ReplicationMachine {
 
   get hasLog(): boolean {
     const { config, engine } = this.#server();
-    return config.bool('appendonly') || engine.gates.raft !== undefined;
+    return config.bool('appendonly') || engine.mode.isRaft;
   }
 
   waitFor(session: Session, replicas: number, timeoutMs: number): void {

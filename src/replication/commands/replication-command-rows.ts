@@ -11,6 +11,7 @@ export const replicationCommandRows = {
   replication: {
     arity: -2,
     flags: '',
+    traits: 'on_member',
     group: 'server',
     categories: '',
     since,

@@ -17,6 +17,7 @@ export const replicationRows = {
   failover: {
     arity: -1,
     flags: 'admin noscript stale',
+    traits: 'on_member',
     group: 'server',
     categories: '',
     since: '6.2.0',
@@ -24,6 +25,7 @@ export const replicationRows = {
   psync: {
     arity: -3,
     flags: 'admin noscript no_async_loading no_multi',
+    traits: 'on_member unlogged full_sync',
     group: 'server',
     categories: '',
     since: '2.8.0',
@@ -31,6 +33,7 @@ export const replicationRows = {
   replconf: {
     arity: -1,
     flags: 'admin noscript loading stale allow_busy',
+    traits: 'on_member',
     group: 'server',
     categories: '',
     since: '3.0.0',
@@ -40,6 +43,7 @@ export const replicationRows = {
   role: {
     arity: 1,
     flags: 'noscript loading stale fast sentinel',
+    traits: 'on_member discovery',
     group: 'server',
     categories: 'admin dangerous',
     since: '2.8.12',
@@ -54,6 +58,7 @@ export const replicationRows = {
   sync: {
     arity: 1,
     flags: 'admin noscript no_async_loading no_multi',
+    traits: 'on_member unlogged full_sync',
     group: 'server',
     categories: '',
     since: '1.0.0',
@@ -61,6 +66,7 @@ export const replicationRows = {
   wait: {
     arity: 3,
     flags: '',
+    traits: 'waits',
     group: 'generic',
     categories: 'connection',
     since: '3.0.0',
@@ -69,6 +75,7 @@ export const replicationRows = {
   waitaof: {
     arity: 4,
     flags: 'blocking',
+    traits: 'waits',
     group: 'generic',
     categories: 'connection',
     since: '7.2.0',

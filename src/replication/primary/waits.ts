@@ -66,7 +66,7 @@ export class Waits {
   /** Unblocks finished waits. Called after a replica's ACK or a change of the AOF's state. */
   check(): void {
     if (this.#waiting.size === 0) return;
-    const hasLog = this.#server.config.bool('appendonly') || this.#engine.gates.raft !== undefined;
+    const hasLog = this.#server.config.bool('appendonly') || this.#engine.mode.isRaft;
     for (const [session, { ended, wait }] of this.#waiting) {
       if (session.blocked?.ended !== ended) {
         this.#waiting.delete(session);

@@ -2,8 +2,10 @@
  * Applies the TLS configuration. The network layer receives all settings whenever one changes. If
  * they are invalid, both the network layer and the configuration keep the old settings.
  */
+
 import type { Config } from '../../engine/config/config.ts';
 import type { DirectiveName } from '../../engine/config/directives/table.ts';
+import { modeOf } from '../../engine/config/mode.ts';
 import type { TlsSettings } from '../../platform/network.ts';
 import { usesTls } from '../../raft/transport/address.ts';
 import type { Runtime } from '../runtime.ts';
@@ -54,7 +56,7 @@ export function ownPort(config: Config): number {
 }
 
 export function peersUseTls(config: Config): boolean {
-  const isForRaft = config.text('raft-members') !== '' && usesTls(config);
+  const isForRaft = modeOf(config).isRaft && usesTls(config);
   return config.bool('tls-replication') || config.bool('tls-cluster') || isForRaft;
 }
 

@@ -26,7 +26,7 @@ import { findLogEnd } from './resumption.ts';
 import { Snapshotter } from './snapshotter.ts';
 import { accessOf, openStore } from './stores.ts';
 import { StreamTime } from './stream-time.ts';
-import { isRaftMode, noStream, sharedDirectory, Target } from './target.ts';
+import { noStream, sharedDirectory, Target } from './target.ts';
 
 /** If any of these directives changes, the destination is opened and listed again. */
 const destinationDirectives = [
@@ -226,7 +226,7 @@ export class Backups implements BackupActivity {
       return;
     }
     // The directory is named after the shard or the Raft group, which this server may have joined.
-    const isGrouped = cluster !== undefined || isRaftMode(this.#server);
+    const isGrouped = cluster !== undefined || this.#server.engine.mode.isRaft;
     const name = config.text('backup-name');
     if (shard?.backup.isJoining === true) return;
     if (isGrouped && this.#target.directory !== sharedDirectory(this.#server, name))

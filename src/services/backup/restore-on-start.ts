@@ -10,7 +10,9 @@
  * (4) With `restore-if-empty`, a server without persistence keeps no file of the restored data. It
  *     would never update that file, and would load it at the next start instead of the backup.
  */
+
 import type { Config } from '../../engine/config/config.ts';
+import { modeOf } from '../../engine/config/mode.ts';
 import { loadedFiles, type Manifest } from '../../persistence/aof/manifest.ts';
 import { pathIn } from '../../persistence/rdb-file.ts';
 import type { ArrivingFile } from '../../persistence/rdb-load.ts';
@@ -156,7 +158,7 @@ function ownBackup(config: Config): string | Failure | undefined {
   const name = config.text('backup-name');
   const own = name === '' ? to : `${to}/${name}`;
   if (to === '' || (from !== to && from !== own)) return undefined;
-  const hasBus = config.bool('cluster-enabled') && config.text('raft-members') === '';
+  const hasBus = modeOf(config).hasClusterBus;
   if (name !== '' || !hasBus) return own;
   return new Failure('EINVAL', "in a cluster, restore-from must name one shard's directory");
 }

@@ -95,7 +95,7 @@ export class Target {
     const { cluster, config, engine } = server;
     this.#server = server;
     this.store = store;
-    this.isShareable = name !== '' || config.bool('cluster-enabled') || isRaftMode(server);
+    this.isShareable = name !== '' || config.bool('cluster-enabled') || server.engine.mode.isRaft;
     const address = hostAndPort(server);
     const own = this.isShareable ? address : defaultName(server);
     this.directory = sharedDirectory(server, name) || own;
@@ -309,14 +309,10 @@ export function overdueAfterMs(everySeconds: number): number {
   return lateIntervals * everySeconds * 1000 + lateMs;
 }
 
-export function isRaftMode({ config }: BackupHost): boolean {
-  return config.text('raft-members') !== '';
-}
-
 /** Returns the directory that this server shares with others, or an empty string. */
 export function sharedDirectory(server: BackupHost, name: string): string {
   const { cluster, replication, shard } = server;
   if (name !== '') return name + (shard?.backup.nameSuffix ?? '');
-  if (isRaftMode(server)) return `raft-${replication.id.slice(0, 12)}`;
+  if (server.engine.mode.isRaft) return `raft-${replication.id.slice(0, 12)}`;
   return cluster === undefined ? '' : `shard-${cluster.cluster.myself.shardId.slice(0, 12)}`;
 }

@@ -121,7 +121,7 @@ export class ConsoleLogin {
     const { session } = this;
     const { engine } = this.#host;
     if (session === undefined || session.isClosed) return;
-    if (engine.gates.raft === undefined) {
+    if (!engine.mode.isRaft) {
       engine.discard(session);
       session.database = 0;
       session.resetModes();

@@ -9,6 +9,7 @@ export const journalRows = {
   journal: {
     arity: -1,
     flags: 'admin noscript loading stale sentinel',
+    traits: 'on_member',
     group: 'server',
     categories: '',
     since: '0.1.0',

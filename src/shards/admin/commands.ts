@@ -22,6 +22,8 @@ const help = [
   'REMOVE <shard> [FORCE]',
   "    Drain and remove a shard, given by its ID or a member's address. With FORCE, give up",
   '    a lost shard and its keys.',
+  'REMOVE <shard> <shard> ... FORCE',
+  '    Give up several lost shards.',
   'KEEP <shard>',
   '    Cancel the removal of a shard.',
   'RECOVER FORCE',

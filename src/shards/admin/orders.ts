@@ -12,7 +12,7 @@ import {
   type Order,
   refusalToRemove,
 } from '../map/plan.ts';
-import { type ShardId, withNewEra } from '../map/shard-map.ts';
+import { type ShardId, shardsMax, withNewEra } from '../map/shard-map.ts';
 import { isRemoved } from '../map/shard-state.ts';
 import type { Shard } from '../shard.ts';
 import type { ShardLeader } from '../shard-leader.ts';
@@ -34,12 +34,12 @@ export const orders = {
   },
 
   remove(ctx: Context, shard: Shard): void {
-    const isForced = ctx.args.count === 4 && ctx.args.is(3, 'force');
-    if (ctx.args.count > 3 && !isForced) fail(replyErrors.syntax);
+    const isForced = ctx.args.count > 3 && ctx.args.is(ctx.args.count - 1, 'force');
+    if (ctx.args.count > (isForced ? shardsMax + 3 : 3)) fail(replyErrors.syntax);
     const leader = leaderOf(shard);
-    const subject = shardAt(ctx, leader);
-    if (isForced) removeByForce(ctx, leader, subject);
-    else give(ctx, leader, { kind: 'remove', subject });
+    const lost = Array.from({ length: ctx.args.count - 3 }, (_, i) => shardAt(ctx, leader, 2 + i));
+    if (isForced) removeByForce(ctx, leader, [...new Set(lost)]);
+    else give(ctx, leader, { kind: 'remove', subject: shardAt(ctx, leader) });
   },
 
   recover({ args, reply }: Context, shard: Shard): void {
@@ -61,10 +61,10 @@ function leaderOf({ committed, leader }: Shard): ShardLeader {
   return leader;
 }
 
-/** Finds the shard that argument 2 names by its ID or by the address of a member. */
-function shardAt({ args }: Context, { map }: ShardLeader): ShardId {
-  const word = args.word(2);
-  const found = map.plan.shards.filter((id) => {
+/** Finds the shard that an argument names by its ID or by the address of a member. */
+function shardAt({ args }: Context, { gossip, map, state }: ShardLeader, index = 2): ShardId {
+  const word = args.word(index);
+  const found = [state.id, ...gossip.others].filter((id) => {
     const isMember = map.rosters[id]?.members.some(({ address }) => address === word) === true;
     return isMember || word === id || (word.length === 40 && word.startsWith(id));
   });
@@ -106,26 +106,34 @@ function give(ctx: Context, leader: ShardLeader, order: Order): void {
   send(1);
 }
 
-function removeByForce(ctx: Context, leader: ShardLeader, subject: ShardId): void {
+function removeByForce(ctx: Context, leader: ShardLeader, lost: ShardId[]): void {
   const { shard } = leader;
   const refusal = (): string | undefined => {
     const { id, unreachable } = leader.state;
-    if (subject === id) return 'it is this shard';
-    if (!unreachable.includes(subject)) return 'it has not been silent for cluster-node-timeout';
-    return refusalToRemove(leader.map, subject);
+    if (lost.includes(id)) return 'it is this shard';
+    if (!lost.every((one) => unreachable.includes(one)))
+      return 'it has not been silent for cluster-node-timeout';
+    return refusalToRemove(leader.map, lost);
   };
   const refused = (why: string): string => `ERR Can't remove the shard by force: ${why}`;
   if (refusal() !== undefined) fail(refused(refusal() as string));
-  const survey = new Survey(leader, subject);
+  // Any other silent shard may have taken slots from a lost one, so it must answer or be named too.
+  const surveys = lost.map((subject) => new Survey(leader, subject, lost));
   const finish = hold(ctx);
   const deadlineMs = leader.nowMs + shard.server.config.integer('raft-wait-timeout');
   const advance = (): void => {
-    const isDone = survey.advance();
-    const why = refusal() ?? (isDone || leader.nowMs < deadlineMs ? undefined : survey.problem);
+    const [survey] = surveys.filter((one) => !one.advance());
+    const isDone = survey === undefined;
+    const why =
+      refusal() ??
+      (isDone || leader.nowMs < deadlineMs
+        ? undefined
+        : `${survey.problem}. Name all lost shards in one command`);
     if (why !== undefined) finish(refused(why));
     else if (isDone) {
-      leader.log('warning', `Removing shard ${subject} by force. The keys of its slots are lost`);
-      shard.publish(forceRemoval(leader.map, subject, leader.state.id));
+      for (const subject of lost)
+        leader.log('warning', `Removing shard ${subject} by force. The keys of its slots are lost`);
+      shard.publish(forceRemoval(leader.map, lost, leader.state.id));
       finish(undefined);
     } else leader.after(surveyPeriodMs, advance);
   };

@@ -19,15 +19,16 @@ const login = { ...order, flags: 'admin noscript no_multi no_auth loading stale'
 export const shardRows = {
   shard: {
     ...container,
+    traits: 'repairs',
     subcommands: {
-      help: { arity: 2, flags: 'loading stale', ...common },
+      help: { arity: 2, flags: 'loading stale', ...common, traits: 'on_member' },
       keep: { arity: 3, ...order },
-      list: view,
+      list: { ...view, traits: 'on_member' },
       pause: { arity: 2, ...order },
       recover: { arity: 3, ...order },
       remove: { arity: -3, ...order },
       resume: { arity: 2, ...order },
-      status: view,
+      status: { ...view, traits: 'on_member' },
     },
   },
 } as const satisfies CommandRows;
@@ -35,11 +36,14 @@ export const shardRows = {
 export const shardLinkRows = {
   shardlink: {
     ...container,
+    traits: 'repairs no_data',
     docFlags: 'syscmd',
     subcommands: {
-      challenge: { arity: 2, ...login },
+      challenge: { arity: 2, ...login, traits: 'on_member' },
       hello: { arity: 3, ...login },
       join: { arity: 2, ...order, flags: 'admin noscript no_multi no_auth' },
+      rejoin: { arity: 3, ...order, flags: 'admin noscript no_multi no_auth' },
+      key: { arity: 4, ...order },
       map: { arity: -3, ...order },
       order: { arity: 5, ...order },
       import: { arity: 4, ...order },
@@ -73,9 +77,12 @@ export const shardDocs: DocsOf<typeof shardRows> = {
         arguments: [force],
       },
       remove: {
-        summary: 'Drain and remove a shard; with FORCE, give up a lost shard and its keys',
+        summary: 'Drain and remove a shard; with FORCE, give up lost shards and their keys',
         complexity,
-        arguments: [shard, { ...force, optional: true }],
+        arguments: [
+          { ...shard, multiple: true },
+          { ...force, optional: true },
+        ],
       },
       resume: { summary: 'Continue to move slots', complexity },
       status: { summary: 'Describe the shards and the progress of slot moves', complexity },

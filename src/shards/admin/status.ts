@@ -51,11 +51,14 @@ export function infoFields({ moveTotals, state }: Shard): InfoField[] {
   ];
 }
 
-function shardsOf({ unreachable }: ShardState, { claims, plan, rosters }: ShardMap): ShardStatus[] {
+function shardsOf(
+  { displaced, unreachable }: ShardState,
+  { claims, plan, rosters }: ShardMap,
+): ShardStatus[] {
   return [...new Set([...plan.shards, ...Object.keys(rosters)])].map((id) => {
     const [slots, planned] = [countOf(claims, id), countOf(plan.goals, id)];
     let state: ShardStatus['state'] = 'ok';
-    if (unreachable.includes(id)) state = 'unreachable';
+    if (unreachable.includes(id) || displaced?.includes(id)) state = 'unreachable';
     else if (!plan.shards.includes(id)) state = 'joining';
     else if (plan.draining.includes(id)) state = 'draining';
     else if (slots !== planned) state = slots < planned ? 'filling' : 'giving';
@@ -83,7 +86,9 @@ function statusLines({ leader, state }: Shard): string[] {
       row.map((cell, i) => cell.padEnd(i + 1 < row.length ? widths[i] : 0)).join('  '),
     ),
     ...shards.flatMap(({ id, problem }) => (problem === '' ? [] : [`Shard ${id}: ${problem}.`])),
-    ...(leader?.obstacle ? [`This recovered group does not serve: ${leader.obstacle}.`] : []),
+    ...(leader?.obstacle
+      ? [`This ${state.expectedBy ? 'new' : 'recovered'} group does not serve: ${leader.obstacle}.`]
+      : []),
     isRemoved(state)
       ? 'This shard was removed from the cluster, and can be stopped.'
       : `Shard ${map.plan.controller} is the controller.`,

@@ -16,6 +16,7 @@ const periodMsMin = 1000;
 const spacingMs = 100;
 
 interface Peer {
+  readonly id: ShardId;
   readonly link: ShardLink;
   dueMs: number;
   heardMs: number;
@@ -59,6 +60,10 @@ export class Gossip {
     return this.#peerOf(id).link;
   }
 
+  heardMsOf(id: ShardId): number {
+    return this.#peerOf(id).heardMs;
+  }
+
   /** Sends a request whose reply is the peer's map, merges that, and reports any problem. */
   fetchMap(
     link: ShardLink,
@@ -74,13 +79,12 @@ export class Gossip {
   }
 
   #peerOf(id: ShardId): Peer {
-    const { nowMs, shard, state } = this.#leader;
+    const { nowMs, state } = this.#leader;
     let peer = this.#peers.get(id);
     if (peer === undefined) {
-      const replyMsMax = shard.server.config.integer('raft-wait-timeout');
-      const link = new ShardLink(this.#leader, { peer: id, replyMsMax });
+      const link = new ShardLink(this.#leader, { peer: id });
       const heardMs = state.unreachable.includes(id) ? Number.NEGATIVE_INFINITY : nowMs;
-      peer = { link, dueMs: 0, heardMs, isAsked: false, lacksNews: false };
+      peer = { id, link, dueMs: 0, heardMs, isAsked: false, lacksNews: false };
       this.#peers.set(id, peer);
     }
     return peer;
@@ -129,9 +133,16 @@ export class Gossip {
     const share = lacksNews ? (1 + (shard.server.platform.random.next32() % 100)) / 100 : 1;
     Object.assign(peer, { isAsked: true, lacksNews: false, dueMs: nowMs + share * this.#periodMs });
     this.fetchMap(peer.link, words, (problem, map) => {
-      peer.isAsked = false;
-      if (problem === undefined) peer.heardMs = this.#leader.nowMs;
-      else peer.lacksNews ||= lacksNews;
+      const { identity } = this.#leader;
+      if (problem !== undefined) {
+        peer.lacksNews ||= lacksNews;
+        identity.failed(peer.id, peer.link, () => {
+          peer.isAsked = false;
+        });
+        return;
+      }
+      Object.assign(peer, { isAsked: false, heardMs: this.#leader.nowMs });
+      identity.heard(peer.id);
       // A peer that does not know this shard would never ask for its map.
       if (map !== undefined && !(this.#leader.state.id in map.rosters)) peer.lacksNews = true;
     });

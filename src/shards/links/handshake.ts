@@ -5,7 +5,12 @@
  */
 
 import { FieldReader, Malformed } from '../../raft/storage/fields.ts';
-import { Handshake, type HandshakeStep } from '../../raft/transport/handshake.ts';
+import {
+  Handshake,
+  type HandshakeStep,
+  otherGroup,
+  wrongSecret,
+} from '../../raft/transport/handshake.ts';
 import { frameOf, lengthBytes, type Message, readMessage } from '../../raft/transport/messages.ts';
 import type { ShardState } from '../map/shard-state.ts';
 import type { Shard } from '../shard.ts';
@@ -13,14 +18,37 @@ import type { Shard } from '../shard.ts';
 /** The version of the protocol between shards; see docs/formats/shards.md. */
 const version = 1;
 
-export function newHandshake({ raft, server, state }: Shard, isDialer: boolean): Handshake {
+/** A `guest` dials without claiming the cluster's key, as a new shard does. */
+export function newHandshake(
+  { raft, server, state }: Shard,
+  side: 'acceptor' | 'dialer' | 'guest',
+): Handshake {
   const { cluster, id, key } = state as ShardState;
-  const { identity, passwords } = raft.transport.credentials(true);
-  const place = { id, runId: id, group: cluster, address: '', listed: '', databases: 1 };
-  const own = { ...identity, ...place, version, markedVersion: version };
-  const keys = key === '' ? [] : [key];
-  return new Handshake({ identity: own, keys, passwords }, server.randomId(), isDialer);
+  const { next = [], retired = [] } = state?.rotation ?? {};
+  const { log, transport } = raft;
+  const { identity, passwords } = transport.credentials(true);
+  const others = log.membership.members.flatMap(
+    (member) => transport.of(member.id)?.ping.address ?? [],
+  );
+  const listed = [transport.ownAddress, ...others].join(' ');
+  const place = { id, runId: id, group: side === 'guest' ? '' : cluster, address: '', listed };
+  const own = { ...identity, ...place, databases: 1, version, markedVersion: version };
+  const keys = key === '' ? [] : [...next, key];
+  const guestSecrets = [...passwords, ...(side === 'acceptor' ? retired : keys)];
+  return new Handshake(
+    { identity: own, keys, passwords: guestSecrets },
+    server.randomId(),
+    side !== 'acceptor',
+  );
 }
+
+export const otherCluster = 'it belongs to another cluster';
+export const otherMembers = 'the cluster lists other members of this shard, which may be serving';
+export const wrongKey = 'the password or the cluster key is different';
+const reasons = new Map([
+  [otherGroup, otherCluster],
+  [wrongSecret, wrongKey],
+]);
 
 export function bytesOf(message: Message): Uint8Array {
   return frameOf(message).subarray(lengthBytes);
@@ -31,7 +59,7 @@ export function takeBytes(handshake: Handshake, bytes: Uint8Array): HandshakeSte
     const message = readMessage(new FieldReader(bytes));
     const step = message && handshake.take(message);
     if (step?.is === 'failed') {
-      const reason = step.reason.replace('Raft group', 'cluster').replace('group', 'cluster');
+      const reason = reasons.get(step.reason) ?? step.reason.replace('Raft group', 'cluster');
       return { is: 'failed', reason };
     }
     if (step !== undefined) return step;

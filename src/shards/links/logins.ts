@@ -3,8 +3,8 @@
  * replies pass the commit barrier like any other, but no user's permissions apply to them.
  *
  * (1) Such a connection ends with this leader. Its requests are never repeated on the next one.
- * (2) A password allows only JOIN. It can be revoked, which would not close a session that has no
- *     user.
+ * (2) A password allows only JOIN and REJOIN. It can be revoked, which would not close a session
+ *     that has no user.
  */
 
 import type { Context } from '../../engine/context.ts';
@@ -13,7 +13,7 @@ import type { Session } from '../../engine/session.ts';
 import { type Handshake, wrongSecret } from '../../raft/transport/handshake.ts';
 import type { ShardId } from '../map/shard-map.ts';
 import type { ShardLeader } from '../shard-leader.ts';
-import { bytesOf, newHandshake, takeBytes } from './handshake.ts';
+import { bytesOf, newHandshake, otherCluster, otherMembers, takeBytes } from './handshake.ts';
 
 interface Login {
   readonly handshake: Handshake;
@@ -37,7 +37,7 @@ export class Logins {
     if (isClear && shard.raft.transport.tls === 'refused') fail('ERR this shard requires TLS');
     if (shard.committed?.map === undefined) fail('ERR its group is not in a cluster yet');
     if (this.#logins.has(session)) fail('ERR the handshake has begun already');
-    const handshake = newHandshake(shard, false);
+    const handshake = newHandshake(shard, 'acceptor');
     const bytes = bytesOf(handshake.challenge);
     this.#logins.set(session, { handshake, is: 'unknown', peer: '' });
     reply.bulk(bytes, 0, bytes.length);
@@ -52,6 +52,10 @@ export class Logins {
       this.#logins.delete(session);
       fail(`ERR ${step.is === 'failed' ? step.reason : 'the handshake is invalid'}`);
     }
+    if (!this.#leader.identity.accepts(step.peer)) {
+      this.#logins.delete(session);
+      fail(`ERR ${otherMembers}`);
+    }
     const bytes = bytesOf(step.send);
     login.is = step.isMember ? 'shard' : 'joiner';
     login.peer = step.peer.id;
@@ -63,19 +67,25 @@ export class Logins {
     reply.bulk(bytes, 0, bytes.length);
   }
 
-  /** SHARDLINK JOIN */
-  join({ reply, session }: Context): void {
+  /** SHARDLINK JOIN, and SHARDLINK REJOIN cluster */
+  join({ args, reply, session }: Context): void {
     const login = this.#logins.get(session);
     if (login?.is !== 'joiner') fail('NOPERM Only a new shard may run this command');
-    const { settings, shard } = this.#leader;
+    const { identity, map, settings, shard, state } = this.#leader;
+    const { cluster } = state;
+    const isOut = map.plan.removed.includes(login.peer);
+    const { passwords } = shard.raft.transport.credentials(true);
+    if (!isOut && !login.handshake.provesOneOf(passwords)) fail(`ERR ${wrongSecret}`);
+    if (args.count > 2 && (args.length(2) !== cluster.length || args.text(2) !== cluster)) {
+      if (args.length(2) === cluster.length) identity.expected(args.text(2));
+      fail(`ERR ${otherCluster}`);
+    }
     // The password may be one that the cluster does not accept.
     if (settings.lags || !shard.isVerified) fail('TRYAGAIN its group lacks the latest users');
-    const { passwords } = shard.raft.transport.credentials(true);
-    if (!login.handshake.provesOneOf(passwords)) fail(`ERR ${wrongSecret}`);
-    const { cluster, key, map } = this.#leader.state;
+    const sealed = isOut ? '' : login.handshake.seal(state.key);
     // The map may exceed the output limit of unauthenticated clients. No further request runs.
     session.isAuthenticated = true;
-    reply.bulkText([cluster, login.handshake.seal(key), JSON.stringify(map)].join(' '));
+    reply.bulkText([cluster, sealed, JSON.stringify(map)].join(' '));
     session.carrier.close('afterReplies');
   }
 
@@ -85,11 +95,19 @@ export class Logins {
     return login?.is === 'shard' ? login.peer : undefined;
   }
 
+  /** Decrypts a key that a shard has sent on its connection. */
+  unseal(session: Session, sealed: string): string {
+    return (this.#logins.get(session) as Login).handshake.seal(sealed);
+  }
+
   sessionClosed(session: Session): void {
     this.#logins.delete(session);
   }
 
-  closeAll(): void {
-    for (const session of [...this.#logins.keys()]) session.carrier.close('now');
+  /** Spares the connections that have proved one of the keys. */
+  closeAll(keys: readonly string[] = []): void {
+    for (const [session, { handshake }] of [...this.#logins]) {
+      if (!handshake.provesOneOf(keys)) session.carrier.close('now');
+    }
   }
 }

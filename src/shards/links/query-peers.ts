@@ -26,6 +26,8 @@ export function queryPeers(shard: Shard): GroupPeers {
     ownRefusal() {
       const { isHolding, isOverdue } = shard.routing;
       if (!raft.isLeading) return notLeading;
+      const lost = shard.state?.displaced?.find((id) => shard.state?.map?.plan.shards.includes(id));
+      if (lost !== undefined) return `CLUSTERDOWN Shard ${lost} is unreachable`;
       if (isOverdue) return overdue;
       return isHolding ? slotsMoving : undefined;
     },

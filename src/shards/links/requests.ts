@@ -20,6 +20,16 @@ export const requests = {
   challenge: onLeader((ctx, { logins }) => logins.challenge(ctx)),
   hello: onLeader((ctx, { logins }) => logins.hello(ctx)),
   join: onLeader((ctx, { logins }) => logins.join(ctx)),
+  rejoin: onLeader((ctx, { logins }) => logins.join(ctx)),
+
+  /** KEY generation sealed */
+  key: fromShard(({ args, reply, session }, { key, logins, map }, peer) => {
+    args.hide(3);
+    if (args.length(3) !== 64 || map.plan.removed.includes(peer)) fail(replyErrors.syntax);
+    if (!key.take(args.integer(2), logins.unseal(session, args.text(3))))
+      fail('TRYAGAIN this shard has a later key');
+    reply.ok();
+  }),
 
   /** MAP digest [map] */
   map: fromShard((ctx, leader, peer) => {

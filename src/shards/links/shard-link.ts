@@ -7,6 +7,7 @@
  * (2) Each request gets one reply, in order, and never during the call. A failure is an error
  *     reply, and its `Outcome` says whether the request may have run.
  */
+
 import { assert } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
@@ -15,12 +16,22 @@ import type { Handshake } from '../../raft/transport/handshake.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { ShardId } from '../map/shard-map.ts';
 import type { ShardLeader } from '../shard-leader.ts';
-import { bytesOf, newHandshake, takeBytes } from './handshake.ts';
+import {
+  bytesOf,
+  newHandshake,
+  otherCluster,
+  otherMembers,
+  takeBytes,
+  wrongKey,
+} from './handshake.ts';
 
 export interface ShardLinkOptions {
-  /** Undefined for any shard of the cluster that this group is joining. */
+  /** Undefined for any other shard at `cluster-join`. */
   readonly peer: ShardId | undefined;
-  readonly replyMsMax: number;
+  /** True to prove only a password or a retired key, to whoever is at the address. */
+  readonly isGuest?: boolean;
+  /** By default, `raft-wait-timeout`. */
+  readonly replyMsMax?: number;
   readonly replyBytesMax?: number;
 }
 
@@ -37,6 +48,10 @@ const attemptsMax = 20;
 export class ShardLink {
   /** The handshake of the current connection. */
   handshake: Handshake | undefined;
+  /**
+   * Set if the latest connection found another cluster, or a shard that does not accept this one.
+   */
+  rejection: 'cluster' | 'credentials' | undefined;
   readonly #leader: ShardLeader;
   readonly #options: ShardLinkOptions;
   #link: Link | undefined;
@@ -66,6 +81,7 @@ export class ShardLink {
     this.#untried = this.#addresses;
     this.#expected = this.#untried[0];
     this.#tried.clear();
+    this.rejection = undefined;
     this.#problem = 'its members are unknown';
     this.#dialNext();
   }
@@ -110,6 +126,8 @@ export class ShardLink {
     const failed = (why: string): void => {
       if (this.#link !== link) return;
       if (!this.#hasAnswered) dialer.unanswered(address, to);
+      if (why === otherCluster) this.rejection = 'cluster';
+      if (why === wrongKey || why === otherMembers) this.rejection = 'credentials';
       this.#problem = `${address}: ${why}`;
       if (this.#isReady) this.close(why);
       else {
@@ -119,6 +137,7 @@ export class ShardLink {
       }
     };
     const link = new Link({
+      replyMsMax: server.config.integer('raft-wait-timeout'),
       ...this.#options,
       platform: server.platform,
       to,
@@ -133,7 +152,7 @@ export class ShardLink {
       if (!this.#isReady) failed('timed out');
     });
     link.open();
-    this.handshake = newHandshake(this.#leader.shard, true);
+    this.handshake = newHandshake(this.#leader.shard, this.#options.isGuest ? 'guest' : 'dialer');
     this.#shakeHands(link, ['SHARDLINK', 'CHALLENGE'], failed);
   }
 
@@ -148,18 +167,25 @@ export class ShardLink {
         failed(code === 'NOTLEADER' ? 'it is not the leader' : text.replace(/^ERR /, ''));
         return;
       }
-      const { peer } = this.#options;
       const step = takeBytes(this.handshake as Handshake, reply.bytes);
       if (step.is === 'failed') failed(step.reason);
       else if (step.is === 'continuing') {
         this.#shakeHands(link, ['SHARDLINK', 'HELLO', bytesOf(step.send)], failed);
-      } else if (peer !== undefined && (!step.isMember || step.peer.id !== peer)) {
+      } else if (!this.#options.isGuest && !(step.isMember && this.#isWanted(step.peer.id))) {
         failed('it belongs to another shard');
       } else {
         this.#isReady = true;
+        this.rejection = undefined;
         for (const request of this.#waiting.splice(0)) this.#send(request);
       }
     });
+  }
+
+  /** A shard that was removed by force may have claims that are void. */
+  #isWanted(id: ShardId): boolean {
+    const { map, state } = this.#leader;
+    const { peer } = this.#options;
+    return peer === undefined ? id !== state.id && !map.plan.removed.includes(id) : id === peer;
   }
 
   /** Fails the pending requests. The next request makes a new connection. */

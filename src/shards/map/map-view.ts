@@ -44,8 +44,10 @@ export class MapView implements ClusterView {
 
   /** Replaces all nodes. */
   show(state: ShardState | undefined, { isLeader, isVerified, member }: Viewer): void {
-    const { id: own = '', map, unreachable = [] } = state ?? {};
+    const { displaced = [], hasMoved, id: own = '', map, unreachable = [] } = state ?? {};
     const rosters = new Map(Object.entries(map?.rosters ?? {}).map(([id, r]) => [id, r.members]));
+    const isLost = hasMoved === true && rosters.size > 1 && unreachable.length >= rosters.size - 1;
+    for (const id of displaced) rosters.delete(id);
     // The member list may not have this member yet, or may name an earlier leader.
     const listed = rosters.get(own) ?? [];
     const others = listed.filter(({ id }) => id !== member.id);
@@ -75,7 +77,7 @@ export class MapView implements ClusterView {
     }
     const voters = [...primaries.values()].filter(({ isVoter }) => isVoter);
     this.currentEpoch = Math.max(0, ...voters.map(({ configEpoch }) => configEpoch));
-    this.health = { isOk: map !== undefined && isVerified, voters: voters.length };
+    this.health = { isOk: map !== undefined && isVerified && !isLost, voters: voters.length };
   }
 }
 

@@ -63,23 +63,23 @@ export function applyOrder(map: ShardMap, { kind, subject }: Order): ShardMap | 
   if (!shards.includes(subject)) return 'the shard is not in the cluster';
   if (draining.includes(subject) === (kind === 'remove')) return map;
   if (kind === 'remove') {
-    return refusalToRemove(map, subject) ?? rebalanced(map, { draining: [...draining, subject] });
+    return refusalToRemove(map, [subject]) ?? rebalanced(map, { draining: [...draining, subject] });
   }
   if (map.rosters[subject]?.hasLeft === true) return 'the shard has left already';
   return rebalanced(map, { draining: draining.filter((id) => id !== subject) });
 }
 
-export function refusalToRemove(map: ShardMap, subject: ShardId): string | undefined {
-  const isLast = stayingShards(map).every((id) => id === subject);
+export function refusalToRemove(map: ShardMap, subjects: readonly ShardId[]): string | undefined {
+  const isLast = stayingShards(map).every((id) => subjects.includes(id));
   return isLast ? 'no other shard could take its slots' : undefined;
 }
 
 /**
- * Removes a shard that is lost for good, and gives its slots, without their keys, to the others.
+ * Removes shards that are lost for good, and gives their slots, without their keys, to the others.
  * `by` becomes the controller. The map must have the latest claims of all other shards.
  */
-export function forceRemoval(map: ShardMap, subject: ShardId, by: ShardId): ShardMap {
-  return withNewEra(withOrphansAdopted(rebalanced(without(map, subject), { controller: by })));
+export function forceRemoval(map: ShardMap, lost: readonly ShardId[], by: ShardId): ShardMap {
+  return withNewEra(withOrphansAdopted(rebalanced(lost.reduce(without, map), { controller: by })));
 }
 
 function withOrphansAdopted(map: ShardMap): ShardMap {

@@ -10,6 +10,8 @@ export interface ShardState {
   /** The ID of the cluster, and the secret of its shards. Empty until the shard has joined. */
   readonly cluster: string;
   readonly key: string;
+  /** Set once the key has been replaced, or while it is; see links/cluster-key.ts. */
+  readonly rotation?: KeyRotation | undefined;
   readonly map?: ShardMap | undefined;
   /** The version of the cluster's settings that the group has, or 0 while it has its own. */
   readonly settings: number;
@@ -24,6 +26,29 @@ export interface ShardState {
   readonly frozen?: Frozen | undefined;
   /** The shards that have not answered for `cluster-node-timeout`. */
   readonly unreachable: readonly ShardId[];
+  /** The shards whose recorded addresses lead to another cluster. No client is sent there. */
+  readonly displaced?: readonly ShardId[] | undefined;
+  /** True from when all members have got new addresses until another shard has answered. */
+  readonly hasMoved?: boolean | undefined;
+  /**
+   * Another cluster that expects one of its shards here. `group` is then empty until an operator
+   * decides.
+   */
+  readonly expectedBy?: string;
+}
+
+export interface KeyRotation {
+  /**
+   * The keys that not all shards are known to have, newest first, and the newest one's generation.
+   */
+  readonly next: readonly string[];
+  readonly generation: number;
+  readonly retired: readonly string[];
+  /**
+   * The generation of the group's key, and the last removed shard, at this shard's last rotation.
+   */
+  readonly groupKey: string;
+  readonly removed: ShardId;
 }
 
 export interface Frozen {

@@ -19,7 +19,7 @@ import {
 } from '../../cluster/slot-migration/slot-ranges.ts';
 import { slicedThreads } from '../../persistence/sliced-threads.ts';
 import type { SlotSource } from '../host.ts';
-import { problemOf, ShardLink } from '../links/shard-link.ts';
+import { codeOf, problemOf, ShardLink } from '../links/shard-link.ts';
 import { givesAll, type ShardId } from '../map/shard-map.ts';
 import type { ShardState } from '../map/shard-state.ts';
 import type { ShardLeader } from '../shard-leader.ts';
@@ -46,6 +46,8 @@ export class Export {
   readonly slots: readonly number[];
   readonly ranges: SlotRanges;
   sentBytes = 0;
+  /** True if the target has had no memory for a piece. */
+  isTooLarge = false;
   readonly #leader: ShardLeader;
   readonly #link: ShardLink;
   readonly #handover: HandoverSource;
@@ -195,6 +197,7 @@ export class Export {
     this.#unanswered++;
     this.#link.ask(['SHARDLINK', 'DATA', this.#pieces++, bytes], (reply) => {
       this.#unanswered--;
+      this.isTooLarge ||= codeOf(reply) === 'OOM';
       if (reply.is === 'simple') this.#advance();
       else this.end(problemOf(reply));
     });

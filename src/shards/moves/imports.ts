@@ -121,11 +121,17 @@ export class Imports {
     return problem && `ERR ${problem}`;
   }
 
-  /** Each attempt would otherwise fill the shard, whose own writes would fail meanwhile. */
+  /**
+   * Only a cache, whose every key may be evicted, makes room for an import. In any other shard,
+   * each attempt could evict all keys with a TTL and still fail.
+   */
   #hasMemoryFor(bytes: number): boolean {
-    const { keyspace, memoryLimit } = this.#leader.server.engine;
+    const { config, keyspace, memoryLimit } = this.#leader.server.engine;
     const { excessBytes, limitBytes } = memoryLimit;
-    if (limitBytes === 0 || keyspace.eviction.hasCandidates) return true;
+    const [{ expiringSize, size }] = keyspace.databases;
+    const isCache =
+      config.enumeration('maxmemory-policy').startsWith('allkeys') || expiringSize === size;
+    if (limitBytes === 0 || (isCache && keyspace.eviction.hasCandidates)) return true;
     return excessBytes + bytes + reservedShare * limitBytes <= 0;
   }
 

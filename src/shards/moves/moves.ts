@@ -5,6 +5,7 @@
  * (1) Orphaned keys are not deleted while a batch is copied. They are spread over all pages of the
  *     arena, so the batch's snapshot would copy the whole data set. They wait until the moves have
  *     ended or fail, unless memory is short.
+ * (2) A batch that does not fit is halved. A slot that does not fit alone waits behind all others.
  */
 
 import { compactRangesText } from '../../cluster/slot-migration/slot-ranges.ts';
@@ -33,6 +34,9 @@ export class Moves {
   problem = '';
   readonly totals: Shard['moveTotals'];
   readonly #leader: ShardLeader;
+  /** See (2). */
+  #slotsMax = batchSlotsMax;
+  readonly #deferred = new Set<number>();
   #failures = 0;
   #dueMs = 0;
   /** The map in which there was nothing to move. */
@@ -69,6 +73,7 @@ export class Moves {
     const all = map.plan.isPaused ? [] : misplacedSlots(map, state.id);
     if (all.length === 0) {
       this.#idleMap = map;
+      this.#deferred.clear();
       this.#isAdvancing = false;
       this.#failures = 0;
       this.problem = '';
@@ -78,7 +83,11 @@ export class Moves {
     const targets = [...new Set(all.map((slot) => goals[slot][2]))];
     // One target that is down must not hold up the others.
     const target = targets[this.totals.failures % targets.length];
-    const slots = this.#batchOf(all.filter((slot) => goals[slot][2] === target));
+    const wanted = all.filter((slot) => goals[slot][2] === target);
+    if (wanted.every((slot) => this.#deferred.has(slot))) {
+      for (const slot of wanted) this.#deferred.delete(slot);
+    }
+    const slots = this.#batchOf(wanted.filter((slot) => !this.#deferred.has(slot)));
     this.export = new Export(this.#leader, target, slots);
   }
 
@@ -90,14 +99,17 @@ export class Moves {
     const rate = config.integer('cluster-move-rate') || Number.POSITIVE_INFINITY;
     let bytesLeft = Math.min(batchBytesMax, batchSecondsMax * rate);
     let count = 0;
-    while (count < Math.min(slots.length, batchSlotsMax) && bytesLeft > 0) {
+    while (count < Math.min(slots.length, this.#slotsMax) && bytesLeft > 0) {
       bytesLeft -= keyBytes * database.sizeOfSlot(slots[slots.length - ++count]);
     }
     return slots.slice(-count);
   }
 
   /** Called by the export. If it has frozen its slots and failed, the outcome is still unknown. */
-  ended({ pausedMs, sentBytes, slots, target }: Export, problem: string | undefined): void {
+  ended(
+    { isTooLarge, pausedMs, sentBytes, slots, target }: Export,
+    problem: string | undefined,
+  ): void {
     const leader = this.#leader;
     const what = `slots ${compactRangesText(slots)} to shard ${target}`;
     this.export = undefined;
@@ -112,12 +124,16 @@ export class Moves {
       leader.log('notice', `Moved ${what} (${sentBytes} bytes, paused for ${pausedMs} ms)`);
       this.totals.slots += slots.length;
       this.#failures = 0;
-      this.problem = '';
+      this.#slotsMax = Math.min(2 * this.#slotsMax, batchSlotsMax);
+      if (this.#deferred.size === 0) this.problem = '';
       return;
     }
     const { random } = leader.server.platform;
     this.totals.failures++;
     this.#dueMs = leader.nowMs + backOffMs(backoff, ++this.#failures, random);
+    if (isTooLarge) this.#slotsMax = Math.ceil(slots.length / 2);
+    if (isTooLarge && slots.length === 1) this.#deferred.add(slots[0]);
+    else if (isTooLarge) this.#dueMs = leader.nowMs + backoff.firstMs;
     if (this.#failures < reportedFailures || problem === planChanged) return;
     this.#report(`Can't move slots: ${problem.replace(/\.$/, '')}`);
   }

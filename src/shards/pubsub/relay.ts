@@ -87,8 +87,7 @@ export class Relay {
   #peerOf(id: ShardId): Peer {
     let peer = this.#peers.get(id);
     if (peer === undefined) {
-      const replyMsMax = this.#leader.server.config.integer('raft-wait-timeout');
-      const link = new ShardLink(this.#leader, { peer: id, replyMsMax });
+      const link = new ShardLink(this.#leader, { peer: id });
       peer = { link, count: undefined, dueMs: 0 };
       this.#peers.set(id, peer);
     }

@@ -12,7 +12,6 @@ import { Args, joinRequest } from '../../engine/args.ts';
 import type { Command } from '../../engine/command.ts';
 import { raftMembersMax } from '../../engine/config/directives/raft.ts';
 import { kept } from '../../engine/gates/gate.ts';
-import { settingCommands } from '../../engine/gates/raft.ts';
 import type { Session } from '../../engine/session.ts';
 import { printable } from '../../raft/settings/names.ts';
 import type { SettingChange } from '../../raft/storage/record.ts';
@@ -88,8 +87,8 @@ export class SettingsChanges {
 
   /** A shard may have joined since the commands were queued. */
   #scopeOfQueue({ transaction }: Session): 'local' | 'cluster' {
-    const isShared = transaction?.queue.commands.some(({ name }, i) => {
-      if (!settingCommands.has(name)) return false;
+    const isShared = transaction?.queue.commands.some(({ name, traits }, i) => {
+      if (!traits.includes('settings')) return false;
       const { bounds, bytes, count } = transaction.queue.at(i);
       const args = new Args();
       args.set(bytes, bounds, count);

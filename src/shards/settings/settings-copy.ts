@@ -114,7 +114,10 @@ export function runCommand(server: ShardHost, name: string, words: readonly stri
 }
 
 /** `rename-command` does not change these names. */
-function commandNamed({ engine: { registry } }: ShardHost, name: string): Command | undefined {
+export function commandNamed(
+  { engine: { registry } }: ShardHost,
+  name: string,
+): Command | undefined {
   for (let id = 0; id < registry.idCount; id++) {
     if (registry.byId(id).name === name) return registry.byId(id);
   }

@@ -5,15 +5,15 @@
  *     A repetition succeeds and changes nothing. Where the command would fail or add a second
  *     selector, the repetition is recognized by the result that is already there.
  */
+
 import { asciiLower } from '../../base/ascii.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { sha256Hex } from '../../base/sha256.ts';
-import { settingCommands } from '../../engine/gates/raft.ts';
 import { ReplyError } from '../../engine/reply-error.ts';
 import { decodeLibraries } from '../../persistence/rdb/library-payload.ts';
 import { printable } from '../../raft/settings/names.ts';
 import type { ShardLeader } from '../shard-leader.ts';
-import { errorOf, parsePairs, runCommand, settingsText } from './settings-copy.ts';
+import { commandNamed, errorOf, parsePairs, runCommand, settingsText } from './settings-copy.ts';
 
 /**
  * `kind` is the name of a command, and `words` are its request. ACL LOAD has the path and the text
@@ -62,7 +62,8 @@ export class SettingsMaker {
       const error = raft.settings.configure(parsePairs(words[0]) ?? [], printable(origin));
       return error === undefined ? ok : failed(error.replace(/^ERR /, ''));
     }
-    if (!settingCommands.has(kind) || words.length < 2) return failed('the change is invalid');
+    if (!commandNamed(server, kind)?.has('settings') || words.length < 2)
+      return failed('the change is invalid');
     if (kind === 'acl|setuser' || kind === 'acl|setrole') return this.#setRules(change);
     if (kind !== 'acl|load') return this.#repeatedReply(change) ?? runCommand(server, kind, words);
     const users = server.readUsers({ path: words[0], text: words[1], error: '' });

@@ -30,7 +30,7 @@ test('a password lets a connection only join, and only until it is revoked', () 
   const second = cluster.add({ args: ['--cluster-join', `${first.leader.name}:1`] });
   const shakeHands = (): GroupClient => {
     const client = first.connect(first.leader);
-    const handshake = newHandshake(cluster.shardOf(second), true);
+    const handshake = newHandshake(cluster.shardOf(second), 'guest');
     const take = (...words: (string | Uint8Array)[]) =>
       takeBytes(handshake, latin1Bytes(String(first.ask(client, 'SHARDLINK', ...words))));
     const step = take('CHALLENGE');

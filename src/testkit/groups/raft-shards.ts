@@ -43,7 +43,9 @@ export function areShardsServing(shards: Shards): boolean {
       if (leaders[j].isCutFrom(leaders[i])) return [];
       return others.filter((node) => isAttached(node, leaders[j]));
     });
-    return shard?.isVerified === true && informed.every(isKnownTo);
+    return (
+      shard?.isVerified === true && !shard.leader?.identity.isStarting && informed.every(isKnownTo)
+    );
   });
 }
 

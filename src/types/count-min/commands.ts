@@ -2,7 +2,7 @@
 import { hiOf, hiOfBigint, loOf, loOfBigint } from '../../base/number.ts';
 import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
-import { requireVersion2 } from '../../engine/gates/raft.ts';
+import { requireCurrentReplicas } from '../../engine/gates/older-replicas.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { withKeyAccess } from '../key-access.ts';
 import {
@@ -75,7 +75,7 @@ function cellSizeOption({ args }: Context): number {
 
 function create(ctx: Context, width: number, depth: number): void {
   const size = cellSizeOption(ctx);
-  if (ctx.args.count > 4) requireVersion2(ctx, 'CELL_SIZE');
+  if (ctx.args.count > 4) requireCurrentReplicas(ctx, 'CELL_SIZE');
   const bytes = width * depth * size;
   if (bytes > sketchBytesMax || depth > depthMax) {
     fail('CMS: the sketch would exceed the limit of 500 MiB or 65536 rows');
@@ -95,7 +95,7 @@ function incrementBy(ctx: Context): void {
   const root = requireRoot(ctx, ctx.writeType(1, countMinTag), noKey);
   for (let i = 3; i < args.count; i += 2) {
     if (args.integer(i, 'CMS: Cannot parse number') < 0)
-      requireVersion2(ctx, 'A negative increment');
+      requireCurrentReplicas(ctx, 'A negative increment');
   }
   const isUsual = cellBytes(ctx.keyspace.arena, root) === usualCellBytes;
   const store = storeOf(ctx);

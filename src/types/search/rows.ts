@@ -9,7 +9,7 @@ const common = { arity: -1, group: 'search', categories: 'search', since: '8.0.0
 const reads = { ...common, flags: 'readonly' } as const;
 const adds = { ...common, flags: 'write denyoom' } as const;
 const removes = { ...common, flags: 'write' } as const;
-const drops = { ...removes, categories: 'dangerous search' } as const;
+const drops = { ...removes, categories: 'dangerous search', traits: 'drops_keys' } as const;
 const deprecated = { docFlags: 'deprecated', deprecatedSince: '8.0.0' } as const;
 /** Marks internal commands, such as those that a primary sends to its replicas. */
 const internal = { docFlags: 'syscmd' } as const;
@@ -24,14 +24,14 @@ export const searchRows = {
   'ft.info': reads,
   'ft._list': { ...reads, categories: 'admin search' },
   // Redis gives it the flag `readonly`, which here would put FT.CONFIG SET in @read.
-  'ft.config': { ...common, flags: '', categories: 'admin search' },
+  'ft.config': { ...common, flags: '', categories: 'admin search', traits: 'settings' },
   'ft.aliasadd': adds,
   'ft.aliasupdate': adds,
   'ft.aliasdel': removes,
   'ft.aliaslist': { ...reads, since: '8.10.0' },
-  'ft.search': reads,
-  'ft.aggregate': reads,
-  'ft.hybrid': { ...reads, since: '8.4.0' },
+  'ft.search': { ...reads, traits: 'pages' },
+  'ft.aggregate': { ...reads, traits: 'pages' },
+  'ft.hybrid': { ...reads, since: '8.4.0', traits: 'pages' },
   'ft.cursor': reads,
   'ft.explain': reads,
   'ft.explaincli': reads,

@@ -13,7 +13,6 @@ import { access } from '../../engine/acl/selector.ts';
 import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
 import { replyError } from '../../engine/execute.ts';
-import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import { rootOf, typeOf } from '../../values/value.ts';
@@ -126,7 +125,7 @@ export function multiAdd(ctx: Context): void {
   if (args.count % 3 !== 1) refuseArity(ctx);
   requireLinkedKeys(ctx);
   const { series } = storeOf(ctx);
-  const propagated = ctx.isFed ? RequestBuilder.of('TS.MADD') : undefined;
+  const propagated: (string | Uint8Array)[] = ['TS.MADD'];
   reply.array((args.count - 1) / 3);
   for (let i = 1; i < args.count; i += 3) {
     const value = valueAt(args, i + 2);
@@ -140,10 +139,7 @@ export function multiAdd(ctx: Context): void {
     const root = isSeries ? rootOf(keyspace.arena, ref) : 0;
     const outcome = isSeries ? addSample(ctx, root, time, value, undefined) : notSeries;
     if (outcome === undefined) {
-      propagated
-        ?.addArgument(args, i)
-        .add(String(time))
-        .addArgument(args, i + 2);
+      if (ctx.isFed) propagated.push(args.slice(i), String(time), args.slice(i + 2));
       ctx.changed(i, eventClasses.module, 'ts.add');
       replyTime(reply, time);
     } else if (outcome === ignored) {
@@ -153,7 +149,7 @@ export function multiAdd(ctx: Context): void {
       replyError(engine, session, errorText(outcome));
     }
   }
-  if (propagated !== undefined && propagated.count > 1) propagated.propagate(ctx);
+  if (propagated.length > 1) engine.propagateAs(ctx.db.index, propagated);
 }
 
 /** TS.INCRBY and TS.DECRBY key value [TIMESTAMP timestamp] [options] */

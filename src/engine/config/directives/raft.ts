@@ -60,6 +60,13 @@ export const raftDirectives = {
     check: (name: string) =>
       /^[!-~]{1,128}$/.test(name) ? undefined : 'the name must be one word',
   },
+  'raft-clone': {
+    kind: 'text',
+    default: '',
+    flags: ['immutable', 'hidden'],
+    check: (name: string) =>
+      /^[!-~]{0,128}$/.test(name) ? undefined : 'the name must be one word',
+  },
   'raft-sentinel-port': {
     kind: 'integer',
     default: 0,

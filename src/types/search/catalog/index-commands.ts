@@ -7,8 +7,6 @@
 import { asciiUpper } from '../../../base/ascii.ts';
 import type { Handler } from '../../../engine/command.ts';
 import type { Context } from '../../../engine/context.ts';
-import { requireHeap } from '../../../engine/large-requests/heap-guard.ts';
-import { RequestBuilder } from '../../../engine/large-requests/request-builder.ts';
 import { fail, wrongArity } from '../../../engine/reply-error.ts';
 import { refuse, searchError } from '../errors.ts';
 import type { QueryContext } from '../execute/query-context.ts';
@@ -71,7 +69,8 @@ export const indexHandlers = {
 /** Increments the dirty counter, propagates the command under the name `name`, and replies OK. */
 function succeed(ctx: Context, name: string): void {
   ctx.dirty(1);
-  if (ctx.isFed) RequestBuilder.of(name).addRange(ctx.args, 1).propagate(ctx);
+  const { args, db, engine } = ctx;
+  if (ctx.isFed) engine.propagateAs(db.index, [name, ...args.texts(1)]);
   ctx.reply.ok();
 }
 
@@ -81,7 +80,6 @@ function succeed(ctx: Context, name: string): void {
  */
 function checkDefinitionSize({ args, engine, session }: Context, extraBytes = 0): void {
   if (session.repeats) return;
-  requireHeap(engine.heapUse, args.count);
   const addedBytes = args.end(args.count - 1) - args.start(1) + extraBytes;
   if (indexerOf(engine).catalog.textBytes + addedBytes > textMegabytesMax * 2 ** 20) {
     refuse(
@@ -115,7 +113,12 @@ function create(ctx: Context, form: Form): void {
   }
   const isReplayed = ctx.engine.isLoading || ctx.session.isPrimary || form !== 'strict';
   const definition = parseDefinition(args.text(1), new Words(args.texts(2)), isReplayed);
-  if (definition.skipsInitialScan && !isReplayed && ctx.engine.cluster && ctx.engine.gates.raft) {
+  if (
+    definition.skipsInitialScan &&
+    !isReplayed &&
+    ctx.engine.cluster &&
+    ctx.engine.mode.movesSlots
+  ) {
     fail('ERR SKIPINITIALSCAN is not allowed in a shard: moving a key would add it to the index');
   }
   addIndex(ctx, { definition, aliases: new Set(), synonyms: new Synonyms() });
@@ -198,8 +201,8 @@ function drop(ctx: Context, form: Form): void {
   if (deletes) {
     const content = contentOf(ctx, entry);
     if (content === undefined) return;
-    // In Raft mode a command is atomic, also across a failover.
-    const mayBlock = !ctx.session.deniesBlocking && ctx.engine.gates.raft === undefined;
+    // With exact replicas a command is atomic, also across a failover.
+    const mayBlock = !ctx.session.deniesBlocking && !ctx.engine.mode.hasExactReplicas;
     if (mayBlock && indexer.mayPurge(entry) && purge(ctx, entry)) return;
     keys = keysOf(content);
     checkMayWrite(ctx, keys);

@@ -90,11 +90,11 @@ class Indexer implements KeyObserver {
   }
 
   /**
-   * True in Raft mode. A member rebuilds its indexes whenever it loads a snapshot, so their content
-   * must depend only on what a snapshot holds, not on when a key was indexed.
+   * True with exact replicas. Each rebuilds its indexes whenever it loads a snapshot, so their
+   * content must depend only on what a snapshot holds, not on when a key was indexed.
    */
   get isShared(): boolean {
-    return this.#engine.gates.raft !== undefined;
+    return this.#engine.mode.hasExactReplicas;
   }
 
   changed(database: number, key: Uint8Array, start: number, end: number): void {

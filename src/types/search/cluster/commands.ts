@@ -41,9 +41,9 @@ export function withCluster(definition: CommandDefinition): CommandDefinition {
   };
 }
 
-/** A local cursor would lose the documents that a Raft shard gives away before it is read. */
+/** A local cursor would lose the documents that a shard gives away before it is read. */
 function mayOutliveSlots({ args, engine }: Context): boolean {
-  if (engine.gates.raft === undefined) return false;
+  if (!engine.mode.movesSlots) return false;
   for (let i = 3; i < args.count; i++) if (args.is(i, 'withcursor')) return true;
   return false;
 }

@@ -22,12 +22,10 @@ export class Synonyms {
 
   add(word: string, group: string): void {
     const term = foldCase(word);
-    let groups = this.groups.get(term) ?? [];
+    const groups = this.groups.get(term) ?? [];
     const set = this.#sets.get(term);
     if (set?.has(group) ?? groups.includes(group)) return;
-    // `push` would reserve room for 16 more groups, which most terms never get.
-    if (groups.length === 0) groups = [group];
-    else groups.push(group);
+    groups.push(group);
     if (set !== undefined) set.add(group);
     else if (groups.length > searchedGroupsMax) this.#sets.set(term, new Set(groups));
     this.groups.set(term, groups);

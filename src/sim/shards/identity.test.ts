@@ -1,0 +1,127 @@
+/** Copied, emptied, moved and lost shards; see docs/decisions/raft-identity.md. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { boot, copyOf, stop } from '../raft/copies.ts';
+import type { Group } from '../raft/group.ts';
+import { keyIn, ShardedCluster } from './cluster.ts';
+
+const args = ['--cluster-node-timeout', '2000', '--raft-wait-timeout', '2000'];
+const [low, high] = [keyIn(0, 100), keyIn(16_000)];
+
+function clusterOf(shards: number): ShardedCluster {
+  const cluster = new ShardedCluster(1, shards, { size: 1, args });
+  for (const key of [low, high]) cluster.ask('SET', key, 1);
+  return cluster;
+}
+
+function copies({ groups }: ShardedCluster, ...more: string[]): Group[] {
+  const common = [...args, '--cluster-enabled', 'yes', '--cluster-join', 'x0-1:6379', ...more];
+  return groups.map((group, i) => copyOf(group, `x${i}-`, common));
+}
+
+const ask = (group: Group, ...words: string[]): string => String(group.ask(group.leader, ...words));
+
+test('copies do not take over a cluster, whether they start before it or after', () => {
+  for (const isCold of [false, true]) {
+    const cluster = clusterOf(2);
+    const [a, b] = cluster.groups;
+    if (isCold) stop(a, b);
+    boot(copies(cluster)[1]);
+    a.advance(3000);
+    boot(a, b);
+    a.advance(5000);
+    stop(b);
+    a.advance(5000);
+    assert.match(ask(a, 'GET', high), /MOVED \d+ b1:/);
+  }
+});
+
+test('a clone of a cluster never sends its clients to the original', () => {
+  const cluster = clusterOf(2);
+  const [x, y] = copies(cluster, '--raft-clone', 'staging');
+  boot(x);
+  x.advance(3000);
+  assert.match(ask(x, 'GET', high), /CLUSTERDOWN/);
+  boot(y);
+  x.advance(8000);
+  assert.match(ask(x, 'GET', high), /MOVED \d+ x1-1:/);
+  assert.equal(ask(y, 'INCR', high), '2');
+  assert.equal(cluster.ask('GET', high), '1');
+});
+
+test('shards that all have new addresses meet at cluster-join', () => {
+  const cluster = clusterOf(3);
+  stop(...cluster.groups);
+  const [x, y, z] = copies(cluster);
+  boot(y, z);
+  y.advance(6000);
+  assert.match(ask(y, 'CLUSTER', 'INFO'), /cluster_state:fail/);
+  boot(x);
+  cluster.groups.splice(0, 3, y, z, x);
+  x.advance(8000);
+  assert.deepEqual([cluster.ask('GET', low), cluster.ask('GET', high)], ['1', '1']);
+});
+
+test('a first shard that restarts empty serves nothing, and can be replaced', () => {
+  const cluster = clusterOf(2);
+  const [a, b] = cluster.groups;
+  const id = cluster.idOf(a);
+  stop(a);
+  a.members[0].restore(new Map());
+  boot(a);
+  assert.match(ask(a, 'SET', low, '2', 'NX'), /CLUSTERDOWN/);
+  assert.match(ask(b, 'GET', low), /CLUSTERDOWN/);
+  b.advance(4000);
+  assert.equal(ask(b, 'SHARD', 'REMOVE', id, 'FORCE'), 'OK');
+  assert.equal(ask(b, 'SET', low, '2'), 'OK');
+  assert.match(ask(a, 'GET', low), /CLUSTERDOWN/);
+});
+
+test('two lost shards are removed together, and take no write when they return', () => {
+  const cluster = clusterOf(3);
+  const [a, b, c] = cluster.groups;
+  const ids = [a, b].map((group) => cluster.idOf(group));
+  const { key } = cluster.shardOf(c).state ?? {};
+  stop(a, b);
+  c.advance(4000);
+  assert.match(ask(c, 'SHARD', 'REMOVE', ids[0], 'FORCE'), /Name all lost shards/);
+  assert.equal(ask(c, 'SHARD', 'REMOVE', ...ids, 'FORCE'), 'OK');
+  c.advance(7000);
+  assert.notEqual(cluster.shardOf(c).state?.key, key);
+  boot(a, b);
+  assert.match(ask(a, 'SET', low, '2'), /MOVED \d+ c1:/);
+});
+
+test('RAFT REKEY replaces the key of all shards, and a shard that missed it proves a password', () => {
+  const cluster = clusterOf(2);
+  const [a, b] = cluster.groups;
+  const keys = () => cluster.groups.map((group) => cluster.shardOf(group).state?.key);
+  const [former] = keys();
+  const files = b.members[0].files();
+  assert.equal(ask(a, 'RAFT', 'REKEY'), 'OK');
+  a.advance(1000);
+  const [key] = keys();
+  assert.notEqual(key, former);
+  assert.deepEqual(keys(), [key, key]);
+  stop(b);
+  b.members[0].restore(files);
+  boot(b);
+  a.advance(3000);
+  assert.deepEqual(keys(), [key, key]);
+});
+
+test('a slot that does not fit evicts nothing, and does not block the others', () => {
+  const cluster = clusterOf(2);
+  const [a, b] = cluster.groups;
+  for (const tag of [low, high]) {
+    for (let i = 0; i < 40; i++) cluster.ask('SETRANGE', `{${tag}}${i}`, 100_000, 'x');
+  }
+  cluster.ask('SET', `{${low}}session`, 'x', 'EX', 9999);
+  const used = Number(/used_memory:(\d+)/.exec(ask(a, 'INFO', 'memory'))?.[1]);
+  ask(a, 'CONFIG', 'SET', 'maxmemory-policy', 'volatile-lru', 'maxmemory', `${used + 2_000_000}`);
+  ask(a, 'SHARD', 'REMOVE', cluster.idOf(b));
+  a.advance(15_000);
+  assert.deepEqual(cluster.slotCounts, [16_383, 1]);
+  assert.equal(cluster.ask('GET', `{${low}}session`), 'x');
+  assert.match(ask(a, 'SHARD', 'STATUS'), /too close to maxmemory/);
+});
