@@ -147,6 +147,11 @@ async function kill(t: TestContext, nodes: Node[], random: Prng, key: string): P
   const enough = writesMin + random.below(writesMin);
   await until('enough is written', async () => reported.length > enough);
   cable.die();
+  // Each writer may still get one reply to a write that was replicated. Any further write is lost.
+  const replicatedMax = reported.length + writers;
+  if ((await info(primary, 'sync_writes_replicas')) === '') {
+    await until('a write is lost', () => reported.length > replicatedMax);
+  }
   await new Promise((done) => setTimeout(done, random.below(30)));
   primary.program.signal('SIGKILL');
   await primary.program.end();
