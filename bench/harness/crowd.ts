@@ -19,7 +19,7 @@ import { decodePacket } from '../../src/cluster/bus/codec.ts';
 import { isHeartbeat } from '../../src/cluster/bus/packet.ts';
 import { Cluster } from '../../src/cluster/cluster.ts';
 import type { DataState, Effect, Settings } from '../../src/cluster/effect.ts';
-import { Link } from '../../src/cluster/node.ts';
+import { BusLink } from '../../src/cluster/node.ts';
 import { readNodes } from '../../src/cluster/nodes-file.ts';
 import { settingsAtFirst } from '../../src/cluster/testing.ts';
 
@@ -47,7 +47,7 @@ export class Crowd {
    * Maps each end of a cluster bus connection to the node at the other end, and to that node's
    * `Link`.
    */
-  readonly #ends = new Map<Link, { readonly member: Member; readonly link: Link }>();
+  readonly #ends = new Map<BusLink, { readonly member: Member; readonly link: BusLink }>();
   #pending: (() => void)[] = [];
   readonly #spare: Uint8Array[] = [];
 
@@ -186,21 +186,21 @@ export class Crowd {
     else if (effect.do === 'send') this.#send(effect.link, effect.bytes);
   }
 
-  #connect(member: Member, link: Link, port: number): void {
+  #connect(member: Member, link: BusLink, port: number): void {
     const other = this.members[port - busPortDistance - portFirst];
     this.#pending.push(() => {
       if (!other.isAlive) {
         this.#input(member, () => member.cluster.ticks.lost(link));
         return;
       }
-      const far = new Link(undefined, this.nowMs);
+      const far = new BusLink(undefined, this.nowMs);
       this.#ends.set(link, { member: other, link: far });
       this.#ends.set(far, { member, link });
       this.#input(member, () => member.cluster.ticks.opened(link));
     });
   }
 
-  #disconnect(link: Link): void {
+  #disconnect(link: BusLink): void {
     const end = this.#ends.get(link);
     this.#ends.delete(link);
     if (end === undefined) return;
@@ -211,7 +211,7 @@ export class Crowd {
     });
   }
 
-  #send(link: Link, bytes: Uint8Array): void {
+  #send(link: BusLink, bytes: Uint8Array): void {
     this.sentBytes += bytes.length;
     this.packets++;
     const end = this.#ends.get(link);

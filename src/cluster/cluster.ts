@@ -29,7 +29,7 @@ import { Health } from './health.ts';
 import { ClusterJournal, type JournalEvent, lineOf } from './journal.ts';
 import { ManualFailover } from './manual-failover.ts';
 import { Membership } from './membership.ts';
-import { ClusterNode, type Link, nodeFlags } from './node.ts';
+import { type BusLink, ClusterNode, nodeFlags } from './node.ts';
 import { writeNodes } from './nodes-file.ts';
 import { OpenSlots } from './open-slots.ts';
 import { Operator } from './operator.ts';
@@ -243,7 +243,7 @@ export class Cluster {
 
   // Packets.
 
-  send(link: Link | undefined, body: Body, mark = 0): void {
+  send(link: BusLink | undefined, body: Body, mark = 0): void {
     if (link?.isOpen !== true) return;
     this.sendBytes(link, body.is, this.#encode(body, mark));
   }
@@ -271,7 +271,7 @@ export class Cluster {
     this.sendTo(nodes, { is: isSharded ? 'publishshard' : 'publish', channel, message });
   }
 
-  sendBytes(link: Link, type: PacketType, bytes: Uint8Array): void {
+  sendBytes(link: BusLink, type: PacketType, bytes: Uint8Array): void {
     this.sent.set(type, (this.sent.get(type) ?? 0) + 1);
     this.effect({ do: 'send', link, bytes });
   }

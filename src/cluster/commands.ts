@@ -12,7 +12,7 @@ import type { ClusterView } from './cluster-view.ts';
 import type { FanOut } from './fan-out/fan-out.ts';
 import { helpLines } from './help.ts';
 import { normalAddress } from './host-address.ts';
-import type { Link } from './node.ts';
+import type { BusLink } from './node.ts';
 import type { Operator, SlotOrder } from './operator.ts';
 import { clusterRows } from './rows.ts';
 import { clusterScan, flushSlot, slotStats } from './slot-commands.ts';
@@ -55,7 +55,7 @@ export interface ClusterService extends ClusterReader {
   readonly ends: MigrationEnds;
   /** Runs `work` as an input to the state machine and performs the effects. */
   run(work: () => void): void;
-  pendingBytes(link: Link): number;
+  pendingBytes(link: BusLink): number;
   /** Writes nodes.conf. Returns an error message on failure. */
   save(): string | undefined;
 }

@@ -7,7 +7,7 @@
  *     nodes.conf before any other node learns of it. Otherwise a crash could undo what we
  *     announced.
  */
-import type { Link } from './node.ts';
+import type { BusLink } from './node.ts';
 import type { MigrationStep } from './slot-migration/step.ts';
 import type { SlotSet } from './slot-set.ts';
 
@@ -16,9 +16,9 @@ export type LogLevel = 'debug' | 'verbose' | 'notice' | 'warning';
 export type Effect =
   /** Writes nodes.conf. The process exits if that fails. */
   | { readonly do: 'save'; readonly text: string; readonly isSynced: boolean }
-  | { readonly do: 'connect'; readonly link: Link; readonly host: string; readonly port: number }
-  | { readonly do: 'disconnect'; readonly link: Link }
-  | { readonly do: 'send'; readonly link: Link; readonly bytes: Uint8Array }
+  | { readonly do: 'connect'; readonly link: BusLink; readonly host: string; readonly port: number }
+  | { readonly do: 'disconnect'; readonly link: BusLink }
+  | { readonly do: 'send'; readonly link: BusLink; readonly bytes: Uint8Array }
   | { readonly do: 'lead' }
   /**
    * Replicates from the given address. If `isSamePrimary` is true, only the primary's address has

@@ -10,7 +10,7 @@
  */
 import type { Extensions, Gossip as GossipEntry, HeartbeatType } from './bus/packet.ts';
 import type { Cluster } from './cluster.ts';
-import { type ClusterNode, type Link, type NodeAddress, nodeFlags } from './node.ts';
+import { type BusLink, type ClusterNode, type NodeAddress, nodeFlags } from './node.ts';
 
 const entriesMin = 3;
 const drawsPerEntry = 3;
@@ -32,7 +32,7 @@ export class Gossip {
 
   // Sending.
 
-  sendHeartbeat(link: Link | undefined, is: HeartbeatType): void {
+  sendHeartbeat(link: BusLink | undefined, is: HeartbeatType): void {
     if (link?.isOpen !== true) return;
     const cluster = this.#cluster;
     const { node } = link;

@@ -17,7 +17,7 @@
  *     had a replica can be at offset 0 with any amount of data, and so is a new, empty replica.
  */
 import type { Cluster } from './cluster.ts';
-import type { ClusterNode, Link } from './node.ts';
+import type { BusLink, ClusterNode } from './node.ts';
 
 /** Upper bound on the primary's write pause, in multiples of the failover timeout. */
 const pauseTimeouts = 2;
@@ -96,7 +96,7 @@ export class ManualFailover {
   }
 
   /** Handles MFSTART from one of our replicas. */
-  requested(by: ClusterNode, link: Link): void {
+  requested(by: ClusterNode, link: BusLink): void {
     const cluster = this.#cluster;
     this.reset();
     this.#untilMs = cluster.nowMs + cluster.settings.manualFailoverMs;

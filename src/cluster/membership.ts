@@ -10,7 +10,7 @@
  * (2) `all` holds the values of `#nodes`, in insertion order.
  */
 import type { Cluster } from './cluster.ts';
-import { ClusterNode, type Link, type NodeAddress, nodeFlags } from './node.ts';
+import { type BusLink, ClusterNode, type NodeAddress, nodeFlags } from './node.ts';
 
 const banMs = 60_000;
 /** A margin for rounding: each node that forwards a ban rounds its TTL up to a whole second. */
@@ -150,14 +150,14 @@ export class Membership {
   // Links.
 
   /** Closes the link and detaches it from its node. */
-  drop(link: Link | undefined): void {
+  drop(link: BusLink | undefined): void {
     if (link === undefined) return;
     this.lost(link);
     this.#cluster.effect({ do: 'disconnect', link });
   }
 
   /** Detaches a closed link from its node. */
-  lost(link: Link): void {
+  lost(link: BusLink): void {
     const { node } = link;
     link.isOpen = false;
     link.node = undefined;
@@ -166,7 +166,7 @@ export class Membership {
   }
 
   /** Associates an inbound link with the node that opened it. */
-  bindInbound(link: Link, node: ClusterNode): void {
+  bindInbound(link: BusLink, node: ClusterNode): void {
     const { inboundLink } = node;
     if (inboundLink === link) return;
     // The node has reconnected, and we may not have seen the old connection close.

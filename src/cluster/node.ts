@@ -64,7 +64,7 @@ export function flagsOf(text: string): number | undefined {
 }
 
 /** An inbound or outbound cluster bus connection. */
-export class Link {
+export class BusLink {
   readonly isInbound: boolean;
   readonly createdMs: number;
   /** Undefined for an inbound link until its first packet. */
@@ -138,8 +138,8 @@ export class ClusterNode {
   offset = 0;
   /** The sequence number of the latest packet in which we gossiped about the node. */
   gossipedInPacket = 0;
-  link: Link | undefined;
-  inboundLink: Link | undefined;
+  link: BusLink | undefined;
+  inboundLink: BusLink | undefined;
   /** Failure reports: each reporter and the time of its latest report. */
   readonly reports = new Map<ClusterNode, number>();
 

@@ -24,7 +24,7 @@ import {
 } from './bus/packet.ts';
 import type { Cluster } from './cluster.ts';
 import { isSameAddress } from './gossip.ts';
-import { type ClusterNode, type Link, type NodeAddress, noAddress, nodeFlags } from './node.ts';
+import { type BusLink, type ClusterNode, type NodeAddress, noAddress, nodeFlags } from './node.ts';
 import { hasSlot } from './slot-set.ts';
 import { type AddressView, parseViews } from './views.ts';
 
@@ -44,7 +44,7 @@ export class Reception {
     this.#cluster = cluster;
   }
 
-  receive(link: Link, { body, header }: Packet): void {
+  receive(link: BusLink, { body, header }: Packet): void {
     const cluster = this.#cluster;
     cluster.received.set(body.is, (cluster.received.get(body.is) ?? 0) + 1);
     if (this.#dropIfMisdirected(link, header)) return;
@@ -65,7 +65,7 @@ export class Reception {
    * packet must not be attributed to the expected node. Otherwise we would record the packet's
    * epoch for that node, which could then wrongly take slots from their owners.
    */
-  #dropIfMisdirected(link: Link, { sender }: Header): boolean {
+  #dropIfMisdirected(link: BusLink, { sender }: Header): boolean {
     const cluster = this.#cluster;
     const { isInbound, node } = link;
     if (isInbound || node === undefined || node.isInHandshake || node.id === sender) return false;
@@ -79,7 +79,7 @@ export class Reception {
   }
 
   /** Returns the sender, or undefined if it is unknown. */
-  #senderOf(link: Link, header: Header): ClusterNode | undefined {
+  #senderOf(link: BusLink, header: Header): ClusterNode | undefined {
     const { node } = link;
     if (node !== undefined && !node.isInHandshake) return node;
     const { members, myself } = this.#cluster;
@@ -145,7 +145,7 @@ export class Reception {
   // PING, PONG and MEET.
 
   #handleHeartbeat(
-    link: Link,
+    link: BusLink,
     header: Header,
     body: Heartbeat,
     sender: ClusterNode | undefined,
@@ -176,7 +176,7 @@ export class Reception {
    * later arrives at the saved address, the host must have several addresses. We then switch back
    * to the saved address, and later pings no longer change it.
    */
-  #learnOwnAddress({ localHost }: Link, is: HeartbeatType, isMember: boolean): void {
+  #learnOwnAddress({ localHost }: BusLink, is: HeartbeatType, isMember: boolean): void {
     const cluster = this.#cluster;
     const { myself, settings } = cluster;
     const { host } = myself.address;
@@ -193,7 +193,7 @@ export class Reception {
   }
 
   /** Handles MEET from an unknown node by starting a handshake with it. */
-  #handleMeet(link: Link, header: Header, body: Heartbeat): void {
+  #handleMeet(link: BusLink, header: Header, body: Heartbeat): void {
     const { gossip, members } = this.#cluster;
     const address = this.#addressOf(link, header);
     if (address.host === '') return;
@@ -202,7 +202,12 @@ export class Reception {
   }
 
   /** Handles a packet on our outbound link. Returns false if the link has been dropped. */
-  #answered(link: Link, header: Header, body: Heartbeat, sender: ClusterNode | undefined): boolean {
+  #answered(
+    link: BusLink,
+    header: Header,
+    body: Heartbeat,
+    sender: ClusterNode | undefined,
+  ): boolean {
     const cluster = this.#cluster;
     const { failures, members, nowMs } = cluster;
     const { node } = link;
@@ -229,7 +234,7 @@ export class Reception {
     return true;
   }
 
-  #addressOf({ remoteHost }: Link, header: Header): NodeAddress {
+  #addressOf({ remoteHost }: BusLink, header: Header): NodeAddress {
     const { busPort, host, otherPort, port } = header;
     const { hasTls } = this.#cluster.settings;
     return {
@@ -241,7 +246,7 @@ export class Reception {
   }
 
   /** Updates a node's address if it connects from a different one. */
-  #hasMoved(sender: ClusterNode, link: Link, header: Header): void {
+  #hasMoved(sender: ClusterNode, link: BusLink, header: Header): void {
     const address = this.#addressOf(link, header);
     if (link === sender.link || address.host === '') return;
     if (!isSameAddress(address, sender.address)) this.#cluster.members.relocate(sender, address);
@@ -358,7 +363,7 @@ export class Reception {
   // All other packet types, which are accepted only from known nodes.
 
   #handleMessage(
-    link: Link,
+    link: BusLink,
     header: Header,
     body: Exclude<Body, Heartbeat>,
     sender: ClusterNode,

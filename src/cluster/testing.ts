@@ -14,7 +14,7 @@ import { decodePacket } from './bus/codec.ts';
 import { isHeartbeat } from './bus/packet.ts';
 import { Cluster } from './cluster.ts';
 import type { DataState, Effect, Settings } from './effect.ts';
-import { Link } from './node.ts';
+import { BusLink } from './node.ts';
 import { readNodes, writeNodes } from './nodes-file.ts';
 import type { MigrationStep } from './slot-migration/step.ts';
 
@@ -89,7 +89,7 @@ export class Lab {
   #late: () => void = () => {};
   readonly #random = new Prng(1);
   /** The other end of each connection. */
-  readonly #pairs = new Map<Link, { readonly node: LabNode; readonly link: Link }>();
+  readonly #pairs = new Map<BusLink, { readonly node: LabNode; readonly link: BusLink }>();
   readonly #pending: (() => void)[] = [];
   #paused: LabNode | undefined;
   /** Inputs queued for the paused node. */
@@ -269,7 +269,7 @@ export class Lab {
     }
   }
 
-  #connect(node: LabNode, link: Link, port: number): void {
+  #connect(node: LabNode, link: BusLink, port: number): void {
     this.#pending.push(() => {
       const other = [...this.nodes.values()].find((each) => {
         return each.isAlive && portOf(each.name) + busPortDistance === port;
@@ -279,7 +279,7 @@ export class Lab {
         return;
       }
       if (!this.reaches(node, other) || !this.reaches(other, node)) return;
-      const far = new Link(undefined, this.nowMs);
+      const far = new BusLink(undefined, this.nowMs);
       far.remoteHost = '127.0.0.1';
       far.localHost = '127.0.0.1';
       this.#pairs.set(link, { node: other, link: far });
@@ -288,7 +288,7 @@ export class Lab {
     });
   }
 
-  #disconnect(link: Link): void {
+  #disconnect(link: BusLink): void {
     const other = this.#pairs.get(link);
     this.#pairs.delete(link);
     if (other === undefined) return;
@@ -298,7 +298,7 @@ export class Lab {
     });
   }
 
-  #send(node: LabNode, link: Link, bytes: Uint8Array): void {
+  #send(node: LabNode, link: BusLink, bytes: Uint8Array): void {
     const packet = decodePacket(bytes);
     assert(typeof packet === 'object', 'lab: nodes send good packets');
     const { body } = packet;

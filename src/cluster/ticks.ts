@@ -11,7 +11,7 @@
  *     CLUSTER SLOTS lists only replicas that have data.
  */
 import type { Cluster } from './cluster.ts';
-import { type ClusterNode, Link, nodeFlags } from './node.ts';
+import { BusLink, type ClusterNode, nodeFlags } from './node.ts';
 import { parseViews } from './views.ts';
 
 const ticksPerSecond = 10;
@@ -132,13 +132,13 @@ export class Ticks {
     }
     if (node.link !== undefined) return;
     const { busPort, host } = node.address;
-    const link = new Link(node, nowMs);
+    const link = new BusLink(node, nowMs);
     node.link = link;
     cluster.effect({ do: 'connect', link, host, port: busPort });
   }
 
   /** Called when an outbound connection is established. */
-  opened(link: Link): void {
+  opened(link: BusLink): void {
     const { gossip } = this.#cluster;
     const { node } = link;
     if (node === undefined) return;
@@ -147,7 +147,7 @@ export class Ticks {
   }
 
   /** Called when a connection fails or closes. On an outbound link, this starts the ping timer. */
-  lost(link: Link): void {
+  lost(link: BusLink): void {
     const { members, nowMs } = this.#cluster;
     const { isInbound, node } = link;
     members.lost(link);
@@ -205,7 +205,7 @@ export class Ticks {
   }
 
   /** Returns true if the link looks broken and should be reopened. The node itself may be up. */
-  #isStuck({ dataReceivedMs, pingSentMs }: ClusterNode, { createdMs, isOpen }: Link): boolean {
+  #isStuck({ dataReceivedMs, pingSentMs }: ClusterNode, { createdMs, isOpen }: BusLink): boolean {
     const { nowMs, settings } = this.#cluster;
     const { nodeTimeoutMs } = settings;
     if (nowMs - createdMs <= nodeTimeoutMs) return false;

@@ -8,7 +8,7 @@ import { slotCount } from '../base/crc16.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
 import { packetTypes } from './bus/packet.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { byId, type ClusterNode, type Link } from './node.ts';
+import { type BusLink, byId, type ClusterNode } from './node.ts';
 import { type ClientEndpoint, nodeLine } from './nodes-file.ts';
 
 export type EndpointType = 'ip' | 'hostname' | 'unknown-endpoint';
@@ -160,7 +160,7 @@ export function replyFields(reply: ReplyWriter, fields: Fields): void {
 export function replyLinks(
   { members, wallShiftMs }: ClusterView,
   reply: ReplyWriter,
-  pendingBytes: (link: Link) => number,
+  pendingBytes: (link: BusLink) => number,
 ): void {
   const links = members.all.flatMap(({ inboundLink, link }) => [link, inboundLink]);
   const known = links.filter((link) => link !== undefined);

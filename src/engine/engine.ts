@@ -51,9 +51,24 @@ import { Tracking } from './tracking.ts';
 import { bindValueLimits } from './value-limits.ts';
 import type { WriteWatch } from './watches.ts';
 
+/**
+ * Makes a log line an event of the JOURNAL command. `journaled`: the event is recorded elsewhere.
+ */
+export type LogTopic =
+  | 'life'
+  | 'save'
+  | 'saveFailure'
+  | 'sync'
+  | 'reach'
+  | 'failover'
+  | 'replay'
+  | 'lostWrites'
+  | 'journaled';
+
 export type EngineLog = (
   level: 'debug' | 'verbose' | 'notice' | 'warning',
   message: string,
+  topic?: LogTopic,
 ) => void;
 
 /** A command with more arguments or argument bytes than this is timed individually. */

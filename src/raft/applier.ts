@@ -250,7 +250,11 @@ export class Applier {
 
   rollBack(): void {
     this.rollbacks++;
-    this.#raft.host.log.write('notice', 'Rolling back changes that the group did not commit');
+    this.#raft.host.log.write(
+      'notice',
+      'Rolling back changes that the group did not commit',
+      'sync',
+    );
     this.load();
   }
 
@@ -333,7 +337,7 @@ export class Applier {
     if (outcome === 'failed') {
       this.#fail(snapshot.index, `${snapshot.name}: ${load.errorLines.join('; ')}`);
     } else if (outcome === 'done') {
-      log.write('notice', `Loaded the Raft snapshot at entry ${snapshot.index}`);
+      log.write('notice', `Loaded the Raft snapshot at entry ${snapshot.index}`, 'sync');
       this.adopt(snapshot);
     } else {
       platform.clock.soon(() => {

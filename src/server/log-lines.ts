@@ -8,7 +8,9 @@
  * replica and `M` for a primary. The level is `.` for debug, `-` for verbose, `*` for notice and
  * `#` for warning.
  */
+
 import { dateOf, dayMs } from '../base/calendar.ts';
+import type { LogTopic } from '../engine/engine.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Log } from '../platform/log.ts';
 import { Notes } from '../services/journal/notes.ts';
@@ -23,7 +25,7 @@ export class LogLines {
   /** Lines below this level are dropped. */
   level: LogLevel = 'notice';
   role: 'X' | 'C' | 'S' | 'M' = 'C';
-  /** Notices and warnings, stored for the JOURNAL command. */
+  /** Warnings and lines with a topic, stored for the JOURNAL command. */
   readonly notes = new Notes();
   readonly #log: Log;
   readonly #clock: Clock;
@@ -40,18 +42,16 @@ export class LogLines {
     return logLevels.indexOf(level) >= logLevels.indexOf(this.level);
   }
 
-  write(level: LogLevel, message: string): void {
-    if (level === 'notice' || level === 'warning') {
-      this.notes.add(level, this.#clock.nowMs(), message);
+  write(level: LogLevel, message: string, topic?: LogTopic): void {
+    const isWarning = level === 'warning';
+    if (topic !== 'journaled' && (topic !== undefined || isWarning)) {
+      this.notes.addLine({
+        event: isWarning ? level : 'notice',
+        atMs: this.#clock.nowMs(),
+        text: message,
+        topic,
+      });
     }
-    this.writeOnly(level, message);
-  }
-
-  /**
-   * Like `write`, but does not add the message to `notes`. Use it for events that are recorded
-   * elsewhere, such as in a Sentinel's own journal.
-   */
-  writeOnly(level: LogLevel, message: string): void {
     if (!this.writes(level)) return;
     const nowMs = this.#clock.nowMs();
     const time = timeText(nowMs + this.#clock.utcOffsetMs(nowMs));

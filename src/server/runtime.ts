@@ -127,7 +127,7 @@ export abstract class Runtime {
       registry: options.registry,
       config,
       monotonicUs: () => clock.monotonicUs(),
-      log: (level, message) => this.log.write(level, message),
+      log: (level, message, topic) => this.log.write(level, message, topic),
     });
     this.engine.deadlineSet = (atMs) => {
       const delayMs = Math.min(Math.max(0, atMs - clock.nowMs()), delayMsMax);

@@ -110,7 +110,7 @@ export class Shutdown {
     this.#waiting.push(failed);
     if (this.#isInProgress) return;
     this.#isInProgress = true;
-    log.write('notice', 'User requested shutdown...');
+    log.write('notice', 'User requested shutdown...', 'life');
     if (this.#failsOver(options)) return;
     const { engine, raft } = this.#server;
     if (raft !== undefined && !options.now && engine.gates.busy === undefined) {

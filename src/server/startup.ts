@@ -180,7 +180,7 @@ class ServerLaunch extends Launch<Server> {
     if (loading.isRunning && server.raft === undefined) loading.end();
     server.clients.early.end();
     for (const kind of listeners.kinds) {
-      this.log.write('notice', `Ready to accept connections ${kind}`);
+      this.log.write('notice', `Ready to accept connections ${kind}`, 'life');
     }
     if (this.#options.beginsEmpty !== true) server.saving.warnIfUnwritable();
     server.oomScore.apply();

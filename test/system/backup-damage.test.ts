@@ -16,7 +16,7 @@ import { check } from '../../src/tools/backup/check.ts';
 import { parseOptions } from '../../src/tools/backup/options.ts';
 import { Report } from '../../src/tools/backup/report.ts';
 import { restore } from '../../src/tools/backup/restore.ts';
-import { Link, textsOf } from '../../src/tools/cluster/link.ts';
+import { NodeClient, textsOf } from '../../src/tools/cluster/link.ts';
 import { Client, scratchDirectory } from './program.ts';
 
 const platform = nodePlatform();
@@ -102,7 +102,7 @@ async function secondsIn(directory: string): Promise<number[]> {
 async function load(directory: string): Promise<number[]> {
   const appendonly = readdirSync(directory).includes('appendonlydir');
   const server = await startServer({ directives: { dir: directory, appendonly } });
-  const link = await Link.open(server, { user: undefined, password: undefined });
+  const link = await NodeClient.open(server, { user: undefined, password: undefined });
   assert(typeof link !== 'string');
   const values = textsOf(await link.ask('LRANGE', 'seconds', 0, -1));
   link.close();

@@ -159,7 +159,11 @@ export class LogLoader {
     if (outcome === 'ok' || outcome === 'truncated') {
       const kind = file.role === 'b' ? 'base' : 'incr';
       const seconds = (engine.monotonicUs() - startUs) / 1e6;
-      log('notice', `DB loaded from ${kind} file ${file.name}: ${seconds.toFixed(3)} seconds`);
+      log(
+        'notice',
+        `DB loaded from ${kind} file ${file.name}: ${seconds.toFixed(3)} seconds`,
+        'life',
+      );
     }
     const isGood = outcome === 'ok' || outcome === 'empty' || outcome === 'truncated';
     if (!isGood) this.#outcome = 'failed';

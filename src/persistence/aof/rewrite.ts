@@ -301,7 +301,7 @@ export class LogRewrite {
     if (state !== 'off') log.watchFiles();
     log.identifyBase();
     log.deleteHistory();
-    this.#host.log('notice', 'Background AOF rewrite finished successfully');
+    this.#host.log('notice', 'Background AOF rewrite finished successfully', 'save');
     if (isStarting) log.state = 'on';
     if (state !== 'on') this.#host.replaced(old);
     if (state !== 'off') writer.hasBase();

@@ -202,7 +202,7 @@ export class SourceLink extends UpstreamLink {
       if (progress === 'failed') this.#fail(payload.problem ?? '');
       else if (progress === 'done') {
         this.#fullSync = undefined;
-        log.write('notice', 'MASTER <-> REPLICA sync: Finished with success');
+        log.write('notice', 'MASTER <-> REPLICA sync: Finished with success', 'sync');
         this.#session.carriesMemberTimes = payload.isFromNewerRedis;
         this.#online({ id, offset, database: payload.database });
       }

@@ -57,7 +57,7 @@ export class Elections {
       const name = this.#leader === id ? 'This member' : this.#raft.nameOf(this.#leader);
       this.#previousAddress = this.#raft.nameOf(this.#leader);
       this.#lostUs = nowUs;
-      host.log.write('warning', `${name} is no longer the Raft leader: ${reason}`);
+      host.log.write('warning', `${name} is no longer the Raft leader: ${reason}`, 'journaled');
       journal.add('leader-lost', this.#previousAddress, reason);
     }
     if (role === 'candidate') {

@@ -201,7 +201,7 @@ function groupReplicaOf(ctx: Context, source: GroupSource | undefined): void {
     }
     if (source.isFollowed) {
       source.stop();
-      engine.log('notice', `MASTER MODE enabled (${request})`);
+      engine.log('notice', `MASTER MODE enabled (${request})`, 'failover');
     }
     reply.ok();
     return;
@@ -210,7 +210,7 @@ function groupReplicaOf(ctx: Context, source: GroupSource | undefined): void {
   const host = args.text(1);
   if (!/^[!-~]{1,255}$/.test(host)) fail('ERR Invalid master host');
   if (source.follow(host, port)) {
-    engine.log('notice', `REPLICAOF ${host}:${port} enabled (${request})`);
+    engine.log('notice', `REPLICAOF ${host}:${port} enabled (${request})`, 'failover');
     reply.ok();
   } else reply.simple('OK Already connected to specified master');
 }

@@ -71,13 +71,18 @@ export class ServerReplication implements ReplicationMachine {
         'notice',
         'REPLICAOF would result into synchronization with the master we are already connected ' +
           'with. No operation performed.',
+        'failover',
       );
       link.fence(0);
       return false;
     }
     replication.replicateFrom(host, port);
     const asker = engine.describe(session);
-    log.write('notice', `REPLICAOF ${host}:${port} enabled (user request from '${asker}')`);
+    log.write(
+      'notice',
+      `REPLICAOF ${host}:${port} enabled (user request from '${asker}')`,
+      'failover',
+    );
     return true;
   }
 
@@ -95,7 +100,7 @@ export class ServerReplication implements ReplicationMachine {
 
   takeOver(session: Session, id: string): string | undefined {
     const { engine, log } = this.#server();
-    log.write('notice', `Failover request received for replid ${id}.`);
+    log.write('notice', `Failover request received for replid ${id}.`, 'failover');
     if (!this.isReplica) return "ERR PSYNC FAILOVER can't be sent to a master.";
     if (!isSameId(id, this.#replication.history.id)) {
       return 'ERR PSYNC FAILOVER replid must match my replid.';
@@ -103,7 +108,7 @@ export class ServerReplication implements ReplicationMachine {
     if (!this.#replication.isPromotable) return "ERR This replica does not have its master's data.";
     this.#replication.promote();
     const asker = engine.describe(session);
-    log.write('notice', `MASTER MODE enabled (failover request from '${asker}')`);
+    log.write('notice', `MASTER MODE enabled (failover request from '${asker}')`, 'failover');
     return undefined;
   }
 
@@ -111,7 +116,11 @@ export class ServerReplication implements ReplicationMachine {
     const { engine, log } = this.#server();
     if (!this.isReplica) return;
     this.#replication.promote();
-    log.write('notice', `MASTER MODE enabled (user request from '${engine.describe(session)}')`);
+    log.write(
+      'notice',
+      `MASTER MODE enabled (user request from '${engine.describe(session)}')`,
+      'failover',
+    );
   }
 
   syncRefusal(): string | undefined {

@@ -138,7 +138,11 @@ function replayFile(ctx: Context, records: ReplicationRecords): void {
   const count = chosen.length === 0 ? 0 : replay(ctx, plan, chosen, records.divergence);
   const total = plan.writes;
   const more = count === total ? '' : ' REPLICATION PREVIEW shows why the others were skipped.';
-  engine.log('notice', `Lost writes: ${count} of ${total} commands were replayed.${more}`);
+  engine.log(
+    'notice',
+    `Lost writes: ${count} of ${total} commands were replayed.${more}`,
+    'replay',
+  );
   reply.integer(count);
 }
 

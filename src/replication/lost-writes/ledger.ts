@@ -419,7 +419,7 @@ export class Ledger {
   }
 
   #warn(line: string): void {
-    this.#server.log.write('warning', line);
+    this.#server.log.write('warning', line, 'lostWrites');
   }
 }
 

@@ -5,7 +5,9 @@
  *     cannot join the running sync wait for the next one.
  * (2) A replica joins a sync only while the backlog has all of the stream after the snapshot.
  */
+
 import { assert } from '../../base/assert.ts';
+import type { LogTopic } from '../../engine/engine.ts';
 import { rdbVersions } from '../../persistence/rdb/types.ts';
 import type { Backlog } from '../backlog.ts';
 import type { ReplicationHost } from '../host.ts';
@@ -194,12 +196,13 @@ export class FullSyncScheduler implements SyncOwner {
   disconnected(replica: Replica): void {
     replica.payload?.close?.();
     this.#sync?.remove(replica);
-    this.#log('notice', `Connection with replica ${replica.name} lost.`);
+    this.#log('notice', `Connection with replica ${replica.name} lost.`, 'reach');
     if (replica.isOnline && !replica.isLoaded && !replica.preferences.wantsDataOnly) {
       this.#log(
         'warning',
         `Synchronization with replica ${replica.name} failed: the replica disconnected after ` +
           "the transfer without acknowledging it. Check the replica's log.",
+        'sync',
       );
       const { keyspace } = this.#server.engine;
       const required = this.#incompatible.requiredCapabilityOf(replica.preferences, keyspace);
@@ -223,7 +226,7 @@ export class FullSyncScheduler implements SyncOwner {
     return this.#server.engine.keyspace.nowMs;
   }
 
-  #log(level: 'notice' | 'warning', line: string): void {
-    this.#server.log.write(level, line);
+  #log(level: 'notice' | 'warning', line: string, topic?: LogTopic): void {
+    this.#server.log.write(level, line, topic);
   }
 }

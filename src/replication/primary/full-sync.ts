@@ -190,7 +190,7 @@ export class SocketSync implements FullSync {
       done: (outcome) => this.#ended(outcome),
     });
     if (failed !== undefined) {
-      log.write('warning', `Can't save in background: fork: ${failed.message}`);
+      log.write('warning', `Can't save in background: fork: ${failed.message}`, 'saveFailure');
       return false;
     }
     log.write('notice', `Background RDB transfer started by pid ${platform.host.pid}`);

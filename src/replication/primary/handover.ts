@@ -106,6 +106,6 @@ export class Handover {
   }
 
   #log(line: string): void {
-    this.#server.log.write('notice', line);
+    this.#server.log.write('notice', line, 'failover');
   }
 }

@@ -4,8 +4,10 @@
  *
  * (1) A session is a replica from the reply to its SYNC or PSYNC until its connection closes.
  */
+
 import { assert } from '../../base/assert.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
+import type { LogTopic } from '../../engine/engine.ts';
 import type { Session } from '../../engine/session.ts';
 import { logUnexpectedError } from '../../engine/unexpected-error.ts';
 import { rdbVersions } from '../../persistence/rdb/types.ts';
@@ -156,7 +158,7 @@ export class Replicas {
     const what = replica.isOld
       ? 'finished: the replica does not report whether it loaded the data'
       : 'succeeded';
-    this.#log('notice', `Synchronization with replica ${replica.name} ${what}`);
+    this.#log('notice', `Synchronization with replica ${replica.name} ${what}`, 'sync');
   }
 
   // Online replicas.
@@ -291,7 +293,7 @@ export class Replicas {
       connection.wake();
     }
     if (replica.isOnline && !replica.isOld && this.#nowMs - replica.ackMs > timeoutMs) {
-      this.#log('warning', `Disconnecting timedout replica (streaming sync): ${name}`);
+      this.#log('warning', `Disconnecting timedout replica (streaming sync): ${name}`, 'reach');
       connection.close('now');
     } else if (
       state === 'transfer' &&
@@ -299,7 +301,7 @@ export class Replicas {
       connection.isDraining &&
       this.#nowMs - replica.progressMs > timeoutMs
     ) {
-      this.#log('warning', `Disconnecting timedout replica (full sync): ${name}`);
+      this.#log('warning', `Disconnecting timedout replica (full sync): ${name}`, 'reach');
       connection.close('now');
     }
   }
@@ -308,7 +310,7 @@ export class Replicas {
     return this.#server.engine.keyspace.nowMs;
   }
 
-  #log(level: 'notice' | 'warning', line: string): void {
-    this.#server.log.write(level, line);
+  #log(level: 'notice' | 'warning', line: string, topic?: LogTopic): void {
+    this.#server.log.write(level, line, topic);
   }
 }

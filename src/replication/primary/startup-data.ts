@@ -8,6 +8,7 @@
  * (2) While a replica asks for a failover, the primary serves no other replica, and fails the
  *     PINGs of Sentinels. Redis replicas and Redis Sentinels know nothing of rollbacks.
  */
+import type { LogTopic } from '../../engine/engine.ts';
 import { BaseCommands } from '../../persistence/aof/base-commands.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';
@@ -106,14 +107,17 @@ export class StartupData {
     commands.begin(databases.filter(({ size }) => size > 0).map(({ roots }) => roots));
     while (length <= earlyBytesMax && !commands.step(1));
     if (length > earlyBytesMax) {
-      this.#warn('Lost writes: the keys written since the restart are too large for a ledger.');
+      this.#warn(
+        'Lost writes: the keys written since the restart are too large for a ledger.',
+        'lostWrites',
+      );
       return;
     }
     for (const piece of pieces) this.#replication.producer.inject(piece);
   }
 
-  #warn(line: string): void {
-    this.#server.log.write('warning', line);
+  #warn(line: string, topic?: LogTopic): void {
+    this.#server.log.write('warning', line, topic);
   }
 
   get #nowUs(): number {

@@ -1,4 +1,5 @@
 /** Answers SYNC and PSYNC: chooses a partial or a full resync, and records the reason. */
+import type { LogTopic } from '../../engine/engine.ts';
 import type { Session } from '../../engine/session.ts';
 import type { Continuation } from '../history.ts';
 import type { ReplicationHost } from '../host.ts';
@@ -107,7 +108,7 @@ export class SyncRequests {
     const word = reasonNames[reason];
     syncReasons.set(word, (syncReasons.get(word) ?? 0) + 1);
     if (reason === 'continue') return;
-    this.#log('notice', `Full sync for replica ${name}: ${explain(resync)}.`);
+    this.#log('notice', `Full sync for replica ${name}: ${explain(resync)}.`, 'sync');
   }
 
   #refusalLines({ name }: Replica, wanted: PsyncRequest, answer: string): string[] {
@@ -142,7 +143,7 @@ export class SyncRequests {
     return this.#server.engine.keyspace.nowMs;
   }
 
-  #log(level: 'notice' | 'warning', line: string): void {
-    this.#server.log.write(level, line);
+  #log(level: 'notice' | 'warning', line: string, topic?: LogTopic): void {
+    this.#server.log.write(level, line, topic);
   }
 }

@@ -13,6 +13,7 @@
  *   RDB payload unusable    retry with exponential backoff (`sync-failures.ts`)
  */
 
+import type { LogTopic } from '../../engine/engine.ts';
 import type { StreamRefusal } from './stream.ts';
 import { SyncFailures } from './sync-failures.ts';
 
@@ -33,7 +34,12 @@ export type LinkEffect =
    * no state that the primary ever had.
    */
   | { readonly do: 'forget' }
-  | { readonly do: 'log'; readonly level: 'debug' | 'notice' | 'warning'; readonly text: string };
+  | {
+      readonly do: 'log';
+      readonly level: 'debug' | 'notice' | 'warning';
+      readonly text: string;
+      readonly topic?: LogTopic;
+    };
 
 const secondMs = 1000;
 const fastRetriesMax = 100;
@@ -107,7 +113,7 @@ export class LinkStateMachine {
       ];
     }
     if (this.state !== 'connected') return [...effects, disconnect];
-    effects.push(log('notice', 'Connection with master lost.'));
+    effects.push(log('notice', 'Connection with master lost.', 'reach'));
     if (this.canResume) effects.push(log('notice', 'Caching the disconnected master state.'));
     const most = this.canResume ? fastRetriesMax : fastRetriesAfterProtocolError;
     return [...effects, disconnect, ...this.#retryNow(this.#again, most)];
@@ -146,7 +152,7 @@ export class LinkStateMachine {
       `Lost writes: ${reason}. Until they are saved, this server keeps its data and does not ` +
       `replicate from ${this.#address}. Free some disk space. The next attempt is in ${seconds} ` +
       's; REPLICAOF with the same address retries immediately.';
-    return [disconnect, log('warning', text)];
+    return [disconnect, log('warning', text, 'lostWrites')];
   }
 
   /** The stream contains a protocol error. */
@@ -199,7 +205,10 @@ export class LinkStateMachine {
         return [log('warning', text), disconnect, ...this.#next(nowMs)];
       }
       if (this.state === 'connected') {
-        return [log('warning', 'MASTER timeout: no data nor PING received...'), ...this.lost('')];
+        return [
+          log('warning', 'MASTER timeout: no data nor PING received...', 'reach'),
+          ...this.lost(''),
+        ];
       }
     }
     return this.state === 'connect' ? this.#next(nowMs) : [];
@@ -224,6 +233,6 @@ export class LinkStateMachine {
   }
 }
 
-function log(level: 'debug' | 'notice' | 'warning', text: string): LinkEffect {
-  return { do: 'log', level, text };
+function log(level: 'debug' | 'notice' | 'warning', text: string, topic?: LogTopic): LinkEffect {
+  return { do: 'log', level, text, ...(topic && { topic }) };
 }

@@ -2,7 +2,9 @@
  * The replica's side of one full sync: receives the RDB payload, to disk or directly into memory,
  * and loads it. `PrimaryLink` owns the connection and reacts to the sync's success or failure.
  */
+
 import { assert } from '../../base/assert.ts';
+import type { LogTopic } from '../../engine/engine.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ReplicationHost } from '../host.ts';
 import { isUnwritable } from '../lost-writes/unsaved-files.ts';
@@ -126,12 +128,12 @@ export class PayloadReceiver {
     replication.adopt(id === '' ? this.#server.randomId() : id, Math.max(0, offset), database);
     replication.divergence.become(this.#reception.memos);
     engine.stats.dirty++;
-    this.#note('Finished with success');
+    this.#note('Finished with success', 'sync');
     this.#owner.loaded(database);
   }
 
-  #note(text: string): void {
-    this.#server.log.write('notice', `MASTER <-> REPLICA sync: ${text}`);
+  #note(text: string, topic?: LogTopic): void {
+    this.#server.log.write('notice', `MASTER <-> REPLICA sync: ${text}`, topic);
   }
 }
 

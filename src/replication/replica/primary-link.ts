@@ -236,7 +236,7 @@ export class PrimaryLink extends UpstreamLink {
     };
     journal.add(resync);
     if (outcome.is === 'continue') return;
-    this.log('notice', `Full sync from ${resync.peer}: ${explain(resync)}.`);
+    this.log('notice', `Full sync from ${resync.peer}: ${explain(resync)}.`, 'sync');
   }
 
   #continue(id: string): void {
@@ -247,7 +247,11 @@ export class PrimaryLink extends UpstreamLink {
     }
     // Without an RDB file, only the reply to INFO tells Redis from Starling.
     if (this.lineage !== undefined) this.session.carriesMemberTimes = !this.canReplay;
-    this.log('notice', 'MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.');
+    this.log(
+      'notice',
+      'MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.',
+      'sync',
+    );
     this.#online();
   }
 

@@ -5,9 +5,10 @@
  *
  * (1) Callbacks of an abandoned connection are ignored.
  */
+
 import { latin1 } from '../../base/bytes.ts';
 import type { Config } from '../../engine/config/config.ts';
-import type { Engine } from '../../engine/engine.ts';
+import type { Engine, LogTopic } from '../../engine/engine.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Connecting, Connection } from '../../platform/network.ts';
 import type { Platform } from '../../platform/platform.ts';
@@ -183,7 +184,7 @@ export abstract class UpstreamLink {
 
   protected perform(effects: readonly LinkEffect[]): void {
     for (const effect of effects) {
-      if (effect.do === 'log') this.log(effect.level, effect.text);
+      if (effect.do === 'log') this.log(effect.level, effect.text, effect.topic);
       else if (effect.do === 'connect') this.connect(effect.isQuiet);
       else if (effect.do === 'forget') this.losePosition();
       else this.abandon();
@@ -231,7 +232,7 @@ export abstract class UpstreamLink {
     this.#handshake = undefined;
   }
 
-  protected log(level: Parameters<Engine['log']>[0], line: string): void {
-    this.#server.log.write(level, line);
+  protected log(level: Parameters<Engine['log']>[0], line: string, topic?: LogTopic): void {
+    this.#server.log.write(level, line, topic);
   }
 }

@@ -8,17 +8,17 @@
 import { joinBytes } from '../../base/bytes.ts';
 import { decodePacket, packetLength, prefixBytes } from '../../cluster/bus/codec.ts';
 import type { Packet } from '../../cluster/bus/packet.ts';
-import type { Link } from '../../cluster/node.ts';
+import type { BusLink } from '../../cluster/node.ts';
 import type { Connecting, Connection, ConnectionHandler } from '../../platform/network.ts';
 
 export interface BusOwner {
   /** Runs `work` as an event of the server. */
   event(work: () => void): void;
-  packet(link: Link, packet: Packet): void;
+  packet(link: BusLink, packet: Packet): void;
   /** Called when a packet is dropped. */
-  unread(link: Link, why: string): void;
-  lost(link: Link, reason: string): void;
-  packetBytesMax(link: Link): number;
+  unread(link: BusLink, why: string): void;
+  lost(link: BusLink, reason: string): void;
+  packetBytesMax(link: BusLink): number;
 }
 
 const heldBytesMin = 4096;
@@ -28,7 +28,7 @@ const spares: Uint8Array<ArrayBuffer>[] = [];
 const sparesMax = 16;
 
 export class BusConnection implements ConnectionHandler {
-  readonly link: Link;
+  readonly link: BusLink;
   connecting: Connecting | undefined;
   connection: Connection | undefined;
   readonly #owner: BusOwner;
@@ -39,7 +39,7 @@ export class BusConnection implements ConnectionHandler {
   #queue: Uint8Array[] = [];
   #queuedBytes = 0;
 
-  constructor(link: Link, owner: BusOwner) {
+  constructor(link: BusLink, owner: BusOwner) {
     this.link = link;
     this.#owner = owner;
   }

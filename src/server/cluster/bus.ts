@@ -7,7 +7,7 @@
  *     `cluster-link-sendbuf-limit`.
  */
 import { headerBytes, type Packet, type PacketType } from '../../cluster/bus/packet.ts';
-import { Link } from '../../cluster/node.ts';
+import { BusLink } from '../../cluster/node.ts';
 import { busPort } from '../../cluster/settings.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Address, Connection } from '../../platform/network.ts';
@@ -37,7 +37,7 @@ export class Bus implements BusOwner {
   readonly #server: Server;
   readonly #mode: ClusterMode;
   readonly #listeners: Listeners;
-  readonly #connections = new Map<Link, BusConnection>();
+  readonly #connections = new Map<BusLink, BusConnection>();
   readonly #unsent: BusConnection[] = [];
 
   constructor(server: Server, mode: ClusterMode) {
@@ -88,7 +88,7 @@ export class Bus implements BusOwner {
       connection.destroy();
       return;
     }
-    const link = new Link(undefined, this.#mode.cluster.nowMs);
+    const link = new BusLink(undefined, this.#mode.cluster.nowMs);
     link.remoteHost = hostOf(connection.remote);
     link.localHost = hostOf(connection.local);
     const bus = new BusConnection(link, this);
@@ -97,7 +97,7 @@ export class Bus implements BusOwner {
     this.#connections.set(link, bus);
   }
 
-  connect(link: Link, host: string, port: number): void {
+  connect(link: BusLink, host: string, port: number): void {
     const { config, platform } = this.#server;
     const bus = new BusConnection(link, this);
     this.#connections.set(link, bus);
@@ -126,7 +126,7 @@ export class Bus implements BusOwner {
     this.#mode.run(() => this.#mode.cluster.ticks.opened(link));
   }
 
-  disconnect(link: Link): void {
+  disconnect(link: BusLink): void {
     this.#connections.get(link)?.close();
     this.#connections.delete(link);
   }
@@ -140,7 +140,7 @@ export class Bus implements BusOwner {
    * Queues a packet. All packets that are queued in one iteration of the event loop are written
    * together at the end of that iteration.
    */
-  send(link: Link, bytes: Uint8Array): void {
+  send(link: BusLink, bytes: Uint8Array): void {
     const bus = this.#connections.get(link);
     if (bus?.queue(bytes) !== true) return;
     if (this.#unsent.length === 0) this.#server.platform.clock.soon(this.#flush);
@@ -151,7 +151,7 @@ export class Bus implements BusOwner {
     for (const bus of this.#unsent.splice(0)) bus.flush();
   };
 
-  pendingBytes(link: Link): number {
+  pendingBytes(link: BusLink): number {
     return this.#connections.get(link)?.pendingBytes ?? 0;
   }
 
@@ -178,17 +178,17 @@ export class Bus implements BusOwner {
     this.#server.event(work);
   }
 
-  packet(link: Link, packet: Packet): void {
+  packet(link: BusLink, packet: Packet): void {
     if (packet.body.is === this.unheard) return;
     this.#mode.run(() => this.#mode.cluster.reception.receive(link, packet));
   }
 
-  unread(link: Link, why: string): void {
+  unread(link: BusLink, why: string): void {
     this.packetsDropped++;
     this.#server.log.write('warning', `${why} from ${link.remoteHost}`);
   }
 
-  lost(link: Link, reason: string): void {
+  lost(link: BusLink, reason: string): void {
     this.#connections.delete(link);
     const { cluster } = this.#mode;
     if (reason !== '' && link.node !== undefined) {
@@ -200,7 +200,7 @@ export class Bus implements BusOwner {
     this.#mode.run(() => cluster.ticks.lost(link));
   }
 
-  packetBytesMax({ node }: Link): number {
+  packetBytesMax({ node }: BusLink): number {
     if (node === undefined || node.isInHandshake) return unknownNodeBytesMax;
     return headerBytes + 8 + 2 * this.#server.requestLimits.maxBulkBytes;
   }

@@ -16,7 +16,7 @@ import type { Effect } from '../../cluster/effect.ts';
 import type { FanOut } from '../../cluster/fan-out/fan-out.ts';
 import * as deferredFanOut from '../../cluster/fan-out/fan-out.ts';
 import { JournalFile } from '../../cluster/journal-file.ts';
-import { type Link, nodeFlags } from '../../cluster/node.ts';
+import { type BusLink, nodeFlags } from '../../cluster/node.ts';
 import { readNodes, writeNodes } from '../../cluster/nodes-file.ts';
 import { NodesStore } from '../../cluster/nodes-store.ts';
 import { Redirects } from '../../cluster/redirects.ts';
@@ -306,7 +306,7 @@ export class ClusterMode implements ClusterService {
         this.#journal.add(effect.line);
         return;
       case 'log':
-        log.writeOnly(effect.level, effect.text);
+        log.write(effect.level, effect.text, 'journaled');
         return;
     }
   }
@@ -363,7 +363,7 @@ export class ClusterMode implements ClusterService {
     return this.bus.linksOverLimit;
   }
 
-  pendingBytes(link: Link): number {
+  pendingBytes(link: BusLink): number {
     return this.bus.pendingBytes(link);
   }
 

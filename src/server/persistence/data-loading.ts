@@ -223,7 +223,7 @@ function loadLog(server: Server, loaded: () => void): void {
   log.load((found) => {
     if (found !== undefined && found.outcome !== 'none') {
       const line = `DB loaded from append only file: ${secondsPassed()} seconds`;
-      server.log.write('notice', line);
+      server.log.write('notice', line, 'life');
     }
     const isEnabled = server.config.bool('appendonly');
     if (found === undefined || (isEnabled && !log.open())) {
@@ -252,7 +252,7 @@ function loadSnapshot(server: Server, loaded: () => void, arriving?: ArrivingFil
       }
       if (outcome === 'ok') {
         server.replication.restart.rdbLoaded();
-        log.write('notice', `DB loaded from disk: ${secondsPassed()} seconds`);
+        log.write('notice', `DB loaded from disk: ${secondsPassed()} seconds`, 'life');
       }
       logSource(
         server,

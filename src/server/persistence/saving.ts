@@ -12,7 +12,9 @@
  *     cancelled, so an older snapshot never replaces a newer one.
  * (2) `dirty` counts unsaved changes, including those made while a background save was running.
  */
+
 import { assert } from '../../base/assert.ts';
+import type { LogTopic } from '../../engine/engine.ts';
 import { keyDelayUs } from '../../persistence/key-pace.ts';
 import type { RdbReceiver } from '../../persistence/rdb/rdb-writer.ts';
 import {
@@ -178,7 +180,7 @@ export class Saving {
       done?.(end.is === 'saved');
     });
     if (failed !== undefined) {
-      this.#log('warning', `Can't save in background: fork: ${failed.message}`);
+      this.#log('warning', `Can't save in background: fork: ${failed.message}`, 'saveFailure');
       this.failuresInARow++;
       this.#refuseWrites();
       return 'failed';
@@ -249,7 +251,7 @@ export class Saving {
     const passed = this.#monotonicSeconds - this.#savedAtSeconds;
     for (const { changes, seconds } of config.savePoints()) {
       if (dirty < changes || passed <= seconds) continue;
-      this.#log('notice', `${changes} changes in ${seconds} seconds. Saving...`);
+      this.#log('notice', `${changes} changes in ${seconds} seconds. Saving...`, 'save');
       this.saveInBackground();
       return;
     }
@@ -342,7 +344,7 @@ export class Saving {
     }
     if (end.is === 'failed') {
       this.#log('warning', end.line);
-      this.#log('warning', 'Background saving error');
+      this.#log('warning', 'Background saving error', 'saveFailure');
       this.failuresInARow++;
     } else {
       this.latestCopiedBytes = this.#server.snapshots.copiedBytes;
@@ -355,7 +357,7 @@ export class Saving {
 
   /** Records a successful save. */
   #saved(): void {
-    this.#log('notice', 'DB saved on disk');
+    this.#log('notice', 'DB saved on disk', 'save');
     this.lastSaveSeconds = this.#nowSeconds;
     this.#savedAtSeconds = this.#monotonicSeconds;
     this.failuresInARow = 0;
@@ -411,8 +413,8 @@ export class Saving {
     return Math.floor(this.#server.engine.monotonicUs() / 1_000_000);
   }
 
-  #log(level: 'notice' | 'warning', line: string): void {
-    this.#server.log.write(level, line);
+  #log(level: 'notice' | 'warning', line: string, topic?: LogTopic): void {
+    this.#server.log.write(level, line, topic);
   }
 }
 

@@ -106,7 +106,7 @@ export class SentinelNode extends Runtime implements SentinelMachine {
 
   /** Saves the state and exits the process. */
   end(): void {
-    this.log.write('notice', 'User requested shutdown...');
+    this.log.write('notice', 'User requested shutdown...', 'life');
     this.save();
     if (this.pidFile !== '') {
       this.log.write('notice', 'Removing the pid file.');
@@ -181,7 +181,7 @@ export class SentinelNode extends Runtime implements SentinelMachine {
   }
 
   #logEvent({ level, text, type }: Extract<Effect, { do: 'event' }>): void {
-    this.log.writeOnly(level, oneLine(`${type} ${text}`));
+    this.log.write(level, oneLine(`${type} ${text}`), 'journaled');
     if (level === 'debug') return;
     const channel = latin1Bytes(type);
     const message = latin1Bytes(text);

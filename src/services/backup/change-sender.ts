@@ -227,7 +227,7 @@ export class ChangeSender {
     this.#failedUs = engine.monotonicUs();
     if (this.error === undefined || this.#failedUs - this.#loggedUs >= logPeriodUs) {
       this.#loggedUs = this.#failedUs;
-      log.write('warning', `Backup of changes failed: ${why}`);
+      log.write('warning', `Backup of changes failed: ${why}`, 'saveFailure');
     }
     this.error = why;
   }

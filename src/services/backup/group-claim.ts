@@ -154,7 +154,7 @@ export class GroupClaim {
 
   #report(failed: Failure | undefined): void {
     if (failed !== undefined && this.#failure === undefined) {
-      this.#server.log.write('warning', `Backup failed: ${failed.message}`);
+      this.#server.log.write('warning', `Backup failed: ${failed.message}`, 'saveFailure');
     }
     this.#failure = failed?.message;
   }

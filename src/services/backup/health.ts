@@ -10,6 +10,7 @@
 
 import { isoText } from '../../base/calendar.ts';
 import { nextTime, type Schedule } from '../../base/cron.ts';
+import type { LogTopic } from '../../engine/engine.ts';
 import { skewMsMax } from './change-buffer.ts';
 import type { ChangeSender } from './change-sender.ts';
 import type { BackupHost } from './host.ts';
@@ -141,7 +142,10 @@ export class BackupHealth {
     const isLost = this.#hasLostPrimary;
     if (this.#begins('link', isLost)) this.#warn(`Backups are not advancing: ${noPrimary}`);
     if (this.#begins('skipped', isLost && this.#isSnapshotDue)) {
-      this.#warn(`Backup failed: the scheduled snapshot is postponed because ${noPrimary}`);
+      this.#warn(
+        `Backup failed: the scheduled snapshot is postponed because ${noPrimary}`,
+        'saveFailure',
+      );
     }
     const wasStale = this.#logged.has('stale');
     if (this.#begins('stale', ageMs > ageLimitMs)) {
@@ -158,8 +162,8 @@ export class BackupHealth {
     return isNew;
   }
 
-  #warn(line: string): void {
-    this.#server.log.write('warning', line);
+  #warn(line: string, topic?: LogTopic): void {
+    this.#server.log.write('warning', line, topic);
   }
 
   report(): HealthReport {

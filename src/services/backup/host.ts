@@ -16,7 +16,7 @@ interface ServiceHost {
   readonly platform: Platform;
   readonly config: Config;
   readonly engine: Engine;
-  readonly log: { write(level: 'notice' | 'warning', message: string): void };
+  readonly log: { readonly write: Engine['log'] };
   readonly aof: { readonly log: AppendOnlyLog };
   readonly snapshots: SnapshotJobs;
   /** The current format of RDB files. */

@@ -169,7 +169,7 @@ export class Snapshotter {
     });
     if (failed === undefined) {
       this.#running = running;
-      log.write('notice', 'Backup started');
+      log.write('notice', 'Backup started', 'save');
     } else {
       this.fail(failed.message);
     }
@@ -255,7 +255,7 @@ export class Snapshotter {
     running.target.advanceSafeTime(running.atMs);
     this.latestBytes = sizeBytes;
     this.latestSeconds = Math.floor((engine.monotonicUs() - running.startedUs) / 1_000_000);
-    log.write('notice', `Backup done: ${running.keys} keys, ${sizeBytes} bytes`);
+    log.write('notice', `Backup done: ${running.keys} keys, ${sizeBytes} bytes`, 'save');
     this.#prune(running.target);
   }
 
@@ -266,7 +266,7 @@ export class Snapshotter {
     this.error = why;
     if (this.request === 'running') this.request = 'err';
     this.#listener.notStored();
-    this.#server.log.write('warning', `Backup failed: ${why}`);
+    this.#server.log.write('warning', `Backup failed: ${why}`, 'saveFailure');
   }
 
   #prune(target: Target): void {

@@ -67,14 +67,12 @@ function heldUp(name: string, { atSeconds, ms }: { atSeconds: number; ms: number
   return own(atSeconds * secondMs, { kind: 'pause', level: 'warning', text, reason: name });
 }
 
-function noted({ atMs, count, event, text }: Note): NodeEvent[] {
+function noted({ atMs, count, event, text, topic }: Note): NodeEvent[] {
   const of = (eventText: EventText): NodeEvent[] => [own(atMs, eventText)];
   switch (event) {
     case 'notice':
-    case 'warning': {
-      const eventText = eventOfLogLine(event === 'warning', text);
-      return eventText === undefined ? [] : of(eventText);
-    }
+    case 'warning':
+      return of(eventOfLogLine(event === 'warning', text, topic));
     case 'config':
       return of({ kind: 'config', level: 'info', text, reason: '' });
     case 'evicted':

@@ -7,12 +7,14 @@
  *     minute. If a new note were added every second instead, these notes would push out all earlier
  *     events.
  */
+import type { LogTopic } from '../../engine/engine.ts';
 export interface Note {
   readonly atMs: number;
   /** The type of the note. A `notice` or `warning` note holds a log line of that level. */
   readonly event: 'notice' | 'warning' | 'config' | 'evicted' | 'paused' | 'stalled';
   readonly text: string;
   readonly count: number;
+  readonly topic?: Exclude<LogTopic, 'journaled'> | undefined;
 }
 
 const entriesMax = 1000;
@@ -24,7 +26,11 @@ export class Notes {
   #entries: Note[] = [];
 
   add(event: Note['event'], atMs: number, text: string, count = 1): void {
-    this.#entries.push({ atMs, event, text: text.slice(0, textMax), count });
+    this.addLine({ atMs, event, text }, count);
+  }
+
+  addLine(note: Omit<Note, 'count'>, count = 1): void {
+    this.#entries.push({ ...note, text: note.text.slice(0, textMax), count });
     if (this.#entries.length > 2 * entriesMax) this.#entries = this.#entries.slice(-entriesMax);
   }
 

@@ -5,7 +5,7 @@
 import { latin1Bytes } from '../../base/bytes.ts';
 import { sha1Hex } from '../../base/sha1.ts';
 import type { ClusterView, Handovers } from '../../cluster/cluster-view.ts';
-import { ClusterNode, Link, nodeFlags } from '../../cluster/node.ts';
+import { BusLink, ClusterNode, nodeFlags } from '../../cluster/node.ts';
 import { SlotMap } from '../../cluster/slot-map.ts';
 import { parseViews } from '../../cluster/views.ts';
 import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
@@ -58,7 +58,7 @@ export class MapView implements ClusterView {
       for (const one of members) {
         const node = nodeOf(one, shard, primaries.get(shard));
         if (one.isDown || unreachable.includes(shard)) node.set(nodeFlags.failed, true);
-        else (node.link as Link).isOpen = true;
+        else (node.link as BusLink).isOpen = true;
         if (one === member) this.myself = node;
         if (node.isPrimary) primaries.set(shard, node);
         this.#shards.set(node, shard);
@@ -90,7 +90,7 @@ function nodeOf(member: ShardMember, shard: ShardId, primary?: ClusterNode): Clu
   node.hostname = hostname;
   node.views = parseViews(views) ?? [];
   node.offset = offset;
-  node.link = new Link(node, 0);
+  node.link = new BusLink(node, 0);
   node.setPrimary(primary);
   return node;
 }

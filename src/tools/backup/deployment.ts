@@ -14,7 +14,7 @@ import { socketOfDirectory } from '../cli/database-directory.ts';
 import { exactVariable } from '../cli/exact-words.ts';
 import { replyText } from '../cli/format.ts';
 import { parseUri } from '../cli/uri.ts';
-import { errorOf, Link, type Login, textsOf } from '../cluster/link.ts';
+import { errorOf, type Login, NodeClient, textsOf } from '../cluster/link.ts';
 import { isPrimary, type NodeAddress, readAddress, readNodes } from '../cluster/node.ts';
 import type { Options } from './options.ts';
 import { refusal, required } from './outcome.ts';
@@ -48,7 +48,7 @@ export class Deployment {
   readonly seeds: readonly NodeAddress[];
   /** The credentials and TLS options for the data nodes. */
   readonly login: Login;
-  readonly #links = new Map<string, Link>();
+  readonly #links = new Map<string, NodeClient>();
   #peers: readonly NodeAddress[] = [];
   #view: View | undefined;
   #round = 0;
@@ -226,14 +226,14 @@ export class Deployment {
   }
 
   /** A Sentinel may require its own password, the password of the data nodes, or no password. */
-  async #connect(node: NodeAddress, isSentinel: boolean): Promise<Link | string> {
-    if (!isSentinel) return Link.open(node, this.login);
+  async #connect(node: NodeAddress, isSentinel: boolean): Promise<NodeClient | string> {
+    if (!isSentinel) return NodeClient.open(node, this.login);
     const password = exactVariable('STARLING_SENTINEL_AUTH');
-    const link = await Link.open(node, { ...this.login, user: undefined, password });
+    const link = await NodeClient.open(node, { ...this.login, user: undefined, password });
     if (typeof link === 'string' || !errorOf(await link.askSoon('PING'))?.startsWith('NOAUTH'))
       return link;
     link.close();
-    return Link.open(node, this.login);
+    return NodeClient.open(node, this.login);
   }
 
   close(): void {

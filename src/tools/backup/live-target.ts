@@ -12,7 +12,7 @@ import { type RdbVersion, rdbVersions } from '../../persistence/rdb/types.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { BackLengthForm } from '../../structures/listpack-boundary.ts';
 import { replyText } from '../cli/format.ts';
-import { errorOf, Link, numberOf, textsOf } from '../cluster/link.ts';
+import { errorOf, NodeClient, numberOf, textsOf } from '../cluster/link.ts';
 import { addressText, Deployment, infoField, type Primary } from './deployment.ts';
 import { slotOf } from './key-selection.ts';
 import type { Options } from './options.ts';
@@ -20,7 +20,7 @@ import { refusal } from './outcome.ts';
 import type { Definition, Entry, TargetLimits } from './staging-server.ts';
 
 interface Node extends Primary {
-  readonly link: Link;
+  readonly link: NodeClient;
   /** Set once an outage has lasted too long, so that later requests fail without waiting. */
   isDown?: boolean;
 }
@@ -46,7 +46,7 @@ export class LiveTarget implements TargetLimits {
     const target = new LiveTarget();
     try {
       for (const primary of await deployment.primaries()) {
-        const link = await Link.open(primary, deployment.login);
+        const link = await NodeClient.open(primary, deployment.login);
         if (typeof link === 'string') throw refusal(link);
         target.#nodes.push({ ...primary, link });
       }

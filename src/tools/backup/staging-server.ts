@@ -14,7 +14,7 @@ import type { Reply } from '../../resp/reply.ts';
 import type { BackLengthForm } from '../../structures/listpack-boundary.ts';
 import { expiryOf, isNoEvict } from '../../values/value.ts';
 import { replyText } from '../cli/format.ts';
-import { errorOf, Link, numberOf, textsOf } from '../cluster/link.ts';
+import { errorOf, NodeClient, numberOf, textsOf } from '../cluster/link.ts';
 import type { Context, LocalServer } from './context.ts';
 import { refusal } from './outcome.ts';
 
@@ -63,11 +63,15 @@ export class StagingServer {
   /** The commands that recreate data other than keys, such as search indexes. */
   readonly definitions: readonly Definition[];
   readonly #local: LocalServer;
-  readonly #link: Link;
+  readonly #link: NodeClient;
   readonly #writer: PayloadWriter;
   #database = 0;
 
-  private constructor(local: LocalServer, link: Link, { backLength, rdbVersion }: TargetLimits) {
+  private constructor(
+    local: LocalServer,
+    link: NodeClient,
+    { backLength, rdbVersion }: TargetLimits,
+  ) {
     this.#local = local;
     this.#link = link;
     const { keyspace } = local.server.engine;
@@ -100,7 +104,7 @@ export class StagingServer {
         loading.expiryMode = 'off';
       },
     });
-    const link = await Link.open(
+    const link = await NodeClient.open(
       { host: '127.0.0.1', port: local.port },
       { user: undefined, password },
     );

@@ -9,7 +9,7 @@ import { replyText } from '../cli/format.ts';
 import { failure, print, printError } from '../cli/output.ts';
 import { textToUtf8 } from '../cli/words.ts';
 import { address } from '../cluster/description.ts';
-import { errorOf, Link } from '../cluster/link.ts';
+import { errorOf, NodeClient } from '../cluster/link.ts';
 import { findMembers, type Member, primariesOf } from '../cluster/members.ts';
 import type { Target } from './client.ts';
 import type { BenchmarkOptions } from './options.ts';
@@ -27,7 +27,7 @@ const letters = '0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ'
 export async function findTargets(options: BenchmarkOptions): Promise<Targets> {
   if (options.isCluster) return findPrimaries(options);
   const { host, port, socketPath } = options;
-  const link = await Link.open(options, options, socketPath);
+  const link = await NodeClient.open(options, options, socketPath);
   if (typeof link === 'string') throw failure(link);
   const settings = await askSettings(link);
   link.close();
@@ -61,7 +61,7 @@ async function findPrimaries(options: BenchmarkOptions): Promise<Targets> {
   };
 }
 
-async function askSettings(link: Link): Promise<(readonly [string, string])[] | undefined> {
+async function askSettings(link: NodeClient): Promise<(readonly [string, string])[] | undefined> {
   const names = ['save', 'appendonly'];
   const replies = await link.askAll(names.map((name) => ['CONFIG', 'GET', name]));
   const error = errorOf(replies[0]);

@@ -3,7 +3,7 @@
  * state includes the server's role, its primary, and advice on writes that were lost in a failover.
  */
 import { replyText } from '../cli/format.ts';
-import { errorOf, Link, type Login } from './link.ts';
+import { errorOf, type Login, NodeClient } from './link.ts';
 import type { NodeAddress } from './node.ts';
 import { printLine } from './screen.ts';
 
@@ -29,7 +29,7 @@ export async function printCurrentState(
 
 async function answerOf(endpoint: NodeAddress, login: Login): Promise<Answer> {
   const address = `${endpoint.host}:${endpoint.port}`;
-  const link = await Link.open(endpoint, login);
+  const link = await NodeClient.open(endpoint, login);
   if (typeof link === 'string') return { address, error: link.slice(link.indexOf(': ') + 2) };
   const reply = await link.askSoon('INFO');
   link.close();

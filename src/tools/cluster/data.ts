@@ -11,7 +11,7 @@ import { fileName } from '../cli/words.ts';
 import { messageOf } from '../failure.ts';
 import { checkCluster } from './check.ts';
 import { address, nodeJson } from './description.ts';
-import { errorOf, Link, numberOf, textsOf } from './link.ts';
+import { errorOf, NodeClient, numberOf, textsOf } from './link.ts';
 import { findMembers, type Member, primariesOf } from './members.ts';
 import { isReplica, type NodeAddress, readAddress } from './node.ts';
 import { printLine, stop } from './screen.ts';
@@ -57,11 +57,11 @@ function sourceOf({ options }: ToolContext): NodeAddress {
   );
 }
 
-async function openSource({ options }: ToolContext, endpoint: NodeAddress): Promise<Link> {
+async function openSource({ options }: ToolContext, endpoint: NodeAddress): Promise<NodeClient> {
   const password = options.asksFromPassword
     ? await askPassword('Please input import source node password: ')
     : options.fromPassword;
-  const link = await Link.open(endpoint, { user: options.fromUser, password });
+  const link = await NodeClient.open(endpoint, { user: options.fromUser, password });
   if (typeof link === 'string') throw stop(link);
   const info = await link.ask('INFO', 'cluster');
   const error = errorOf(info);

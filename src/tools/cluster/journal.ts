@@ -6,7 +6,7 @@ import { replyText } from '../cli/format.ts';
 import { printCurrentState } from './current-state.ts';
 import { address } from './description.ts';
 import { printEvents, readJournal } from './journal-reply.ts';
-import { Link } from './link.ts';
+import { NodeClient } from './link.ts';
 import { askNodes, findMembers } from './members.ts';
 import { printRaftJournal } from './raft-journal.ts';
 import { stop } from './screen.ts';
@@ -16,7 +16,7 @@ import { addressOf, type ToolContext } from './tool-context.ts';
 
 export async function runJournal({ options, login, isVerbose }: ToolContext): Promise<boolean> {
   const endpoint = addressOf(options.words);
-  const link = await Link.open(endpoint, login);
+  const link = await NodeClient.open(endpoint, login);
   if (typeof link === 'string') throw stop(link);
   if (/^redis_mode:sentinel/m.test(replyText(await link.askSoon('INFO', 'server')) ?? '')) {
     return printSentinelJournal(endpoint, link, login, isVerbose);

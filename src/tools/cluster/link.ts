@@ -26,7 +26,7 @@ const answerMsMax = 5000;
 /** The pipeline batch size. The replies to one batch must fit in memory at both ends. */
 const requestsAtOnce = 1000;
 
-export class Link {
+export class NodeClient {
   readonly #connection: Connection;
   #latest: Promise<unknown> = Promise.resolve();
 
@@ -39,7 +39,7 @@ export class Link {
     endpoint: NodeAddress,
     login: Login,
     socketPath?: string,
-  ): Promise<Link | string> {
+  ): Promise<NodeClient | string> {
     const { host, port } = endpoint;
     const { tls } = login;
     const where = socketPath ?? (socketOfAddress(endpoint) ? host : `${host}:${port}`);
@@ -52,7 +52,7 @@ export class Link {
       if (!(error instanceof ConnectionLost)) throw error;
       return `Could not connect to Redis at ${where}: ${error.message}`;
     }
-    const link = new Link(connection);
+    const link = new NodeClient(connection);
     const refusal = errorOf(await link.#authenticate(login));
     if (refusal === undefined) return link;
     link.close();

@@ -12,7 +12,7 @@ import { replyText } from '../cli/format.ts';
 import { Info } from '../cli/modes/stat.ts';
 import { printError } from '../cli/output.ts';
 import { address } from './description.ts';
-import { errorOf, Link, type Login, textsOf } from './link.ts';
+import { errorOf, type Login, NodeClient, textsOf } from './link.ts';
 import {
   type ClusterNode,
   isPrimary,
@@ -24,7 +24,7 @@ import {
 import { printLine, stop } from './screen.ts';
 
 export interface Member extends ClusterNode {
-  readonly link: Link;
+  readonly link: NodeClient;
 }
 
 export interface Members {
@@ -91,7 +91,7 @@ export async function openNode(
   endpoint: NodeAddress,
   login: Login,
 ): Promise<{ readonly node: Member; readonly table: readonly ClusterNode[] }> {
-  const link = await Link.open(endpoint, login);
+  const link = await NodeClient.open(endpoint, login);
   if (typeof link === 'string') throw stop(link);
   const info = await link.askSoon('INFO');
   if (new Info(replyText(info) ?? '').number('cluster_enabled') !== 1) {
@@ -109,7 +109,7 @@ export async function openNode(
  */
 async function openMember(known: ClusterNode, login: Login): Promise<Member | string> {
   if (known.host === '' || known.port === 0) return '';
-  const link = await Link.open(known, login);
+  const link = await NodeClient.open(known, login);
   if (typeof link === 'string') return link;
   const table = await askNodes(link);
   if (typeof table === 'string') {
@@ -123,14 +123,18 @@ async function openMember(known: ClusterNode, login: Login): Promise<Member | st
 }
 
 /** Returns a node's parsed CLUSTER NODES reply, or an error message. */
-export async function askNodes(link: Link): Promise<ClusterNode[] | string> {
+export async function askNodes(link: NodeClient): Promise<ClusterNode[] | string> {
   const reply = await link.askSoon('CLUSTER', 'NODES');
   const nodes = readNodes(replyText(reply) ?? '');
   return errorOf(reply) ?? nodes ?? 'Error: invalid CLUSTER NODES reply';
 }
 
 /** Returns the node's own entry, with the address that was used to reach it. */
-function memberOf(table: readonly ClusterNode[], { host, port }: NodeAddress, link: Link): Member {
+function memberOf(
+  table: readonly ClusterNode[],
+  { host, port }: NodeAddress,
+  link: NodeClient,
+): Member {
   const own = table.find(({ flags }) => flags.includes('myself'));
   if (own === undefined) throw stop('Error: invalid CLUSTER NODES reply');
   return { ...own, host, port, link };

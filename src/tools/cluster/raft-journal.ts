@@ -6,12 +6,16 @@ import { hostAndPort } from '../../raft/transport/address.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { ObservedEvent } from '../../services/journal/timeline.ts';
 import { printEvents, readJournal } from './journal-reply.ts';
-import { errorOf, Link, type Login, textsOf } from './link.ts';
+import { errorOf, type Login, NodeClient, textsOf } from './link.ts';
 import { printLine } from './screen.ts';
 import { timeline } from './timeline.ts';
 
 /** `info` is the reply to INFO raft on `link`. Returns false if no member has sent a journal. */
-export async function printRaftJournal(link: Link, info: string, login: Login): Promise<boolean> {
+export async function printRaftJournal(
+  link: NodeClient,
+  info: string,
+  login: Login,
+): Promise<boolean> {
   const own = /^raft_address:(\S+)/m.exec(info)?.[1] ?? 'this server';
   const listed = [...info.matchAll(/^raft_member\d+:.*\baddress=([^,]+)/gm)].map((one) => one[1]);
   const addresses = [...new Set([own, ...listed])];
@@ -38,13 +42,13 @@ export async function printRaftJournal(link: Link, info: string, login: Login): 
   return responded > 0;
 }
 
-function journalOf(link: Link): Promise<Reply> {
+function journalOf(link: NodeClient): Promise<Reply> {
   return link.askSoon('JOURNAL', -1);
 }
 
 /** Returns a string if the member cannot be reached. */
 async function journalAt(address: string, login: Login): Promise<Reply | string> {
-  const link = await Link.open(hostAndPort(address), login);
+  const link = await NodeClient.open(hostAndPort(address), login);
   if (typeof link === 'string') return link;
   const reply = await journalOf(link);
   link.close();

@@ -9,7 +9,7 @@ import { replyText } from '../cli/format.ts';
 import { printCurrentState } from './current-state.ts';
 import { address } from './description.ts';
 import { printEvents, readJournal } from './journal-reply.ts';
-import { errorOf, Link, type Login, textsOf } from './link.ts';
+import { errorOf, type Login, NodeClient, textsOf } from './link.ts';
 import type { NodeAddress } from './node.ts';
 import { printLine } from './screen.ts';
 import { timeline } from './timeline.ts';
@@ -18,12 +18,12 @@ type Fields = ReadonlyMap<string, string>;
 
 interface Sentinel extends NodeAddress {
   readonly id: string;
-  readonly link: Link;
+  readonly link: NodeClient;
 }
 
 export async function printSentinelJournal(
   endpoint: NodeAddress,
-  link: Link,
+  link: NodeClient,
   login: Login,
   isVerbose: boolean,
 ): Promise<boolean> {
@@ -57,7 +57,10 @@ export async function printSentinelJournal(
   return hasResponded;
 }
 
-async function warnOfMissingMajorities(link: Link, primaries: readonly Fields[]): Promise<void> {
+async function warnOfMissingMajorities(
+  link: NodeClient,
+  primaries: readonly Fields[],
+): Promise<void> {
   for (const name of primaries.map((primary) => primary.get('name') ?? '')) {
     const error = errorOf(await link.askSoon('SENTINEL', 'CKQUORUM', name)) ?? '';
     if (!error.startsWith('NOQUORUM')) continue;
@@ -68,7 +71,7 @@ async function warnOfMissingMajorities(link: Link, primaries: readonly Fields[])
   }
 }
 
-async function idOf(link: Link): Promise<string> {
+async function idOf(link: NodeClient): Promise<string> {
   return replyText(await link.askSoon('SENTINEL', 'MYID')) ?? '';
 }
 
@@ -77,7 +80,7 @@ async function idOf(link: Link): Promise<string> {
  * Sentinel that is unreachable.
  */
 async function findOthers(
-  link: Link,
+  link: NodeClient,
   login: Login,
   primaries: readonly Fields[],
 ): Promise<(Sentinel | undefined)[]> {
@@ -89,7 +92,7 @@ async function findOthers(
     [...found].map(async ([id, endpoint]) => ({
       ...endpoint,
       id,
-      link: await Link.open(endpoint, login),
+      link: await NodeClient.open(endpoint, login),
     })),
   );
   return opened.map(({ link: opened, ...endpoint }) => {
@@ -100,13 +103,13 @@ async function findOthers(
 }
 
 /** Returns the addresses of all primaries and replicas. */
-async function findServers(link: Link, primaries: readonly Fields[]): Promise<NodeAddress[]> {
+async function findServers(link: NodeClient, primaries: readonly Fields[]): Promise<NodeAddress[]> {
   const replicas = await askOfEach(link, 'REPLICAS', primaries);
   return [...primaries, ...replicas].map(addressOf);
 }
 
 async function askOfEach(
-  link: Link,
+  link: NodeClient,
   what: 'REPLICAS' | 'SENTINELS',
   primaries: readonly Fields[],
 ): Promise<Fields[]> {
