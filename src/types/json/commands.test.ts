@@ -285,3 +285,17 @@ test('with a legacy path, array commands reply for the array that Redis changes 
   assert.equal(run('JSON.ARRPOP', 'k', '.*'), null);
   assert.equal(run('JSON.GET', 'k'), '{"a":[],"b":[]}');
 });
+
+test('a path with more matches than are kept in memory changes each of them', () => {
+  const all = (item: (i: number) => string): string => `[${repeated(34_000, item)}]`;
+  const { run } = newServer(all((i) => `{"a":${i},"b":0}`));
+  assert.equal(
+    run('JSON.NUMINCRBY', 'k', '$[*]["a","a"]', '1'),
+    all((i) => `${i + 1},${i + 2}`),
+  );
+  assert.equal(run('JSON.DEL', 'k', '$[*].b'), 34_000);
+  assert.equal(
+    run('JSON.GET', 'k'),
+    all((i) => `{"a":${i + 2}}`),
+  );
+});
