@@ -11,6 +11,7 @@
  */
 import type { Handler } from '../engine/command.ts';
 import type { Context } from '../engine/context.ts';
+import { RequestBuilder } from '../engine/large-requests/request-builder.ts';
 import { fail } from '../engine/reply-error.ts';
 import { eventClasses } from '../keyspace/events.ts';
 import { noField, noTime } from '../values/hash.ts';
@@ -225,7 +226,9 @@ export function fieldsDeleted(
   ctx.dirty(deleted.length - 1);
   if (isEmpty) ctx.notify(1, eventClasses.generic, 'del');
   if (!ctx.isFed) return;
-  for (const index of deleted) ctx.propagateAs(kind.deletion, args.copy(1), args.copy(index));
+  for (const index of deleted) {
+    RequestBuilder.of(kind.deletion).addArgument(args, 1).addArgument(args, index).propagate(ctx);
+  }
 }
 
 /** Propagates the new expiry of the fields at these argument indexes. */
@@ -236,16 +239,10 @@ export function propagateTime(
   fields: readonly number[],
 ): void {
   if (!ctx.isFed) return;
-  const { args, db, engine } = ctx;
-  const names = fields.map((index) => args.copy(index));
-  engine.propagateAs(db.index, [
-    kind.timeSetter,
-    args.copy(1),
-    atMs,
-    kind.keyword,
-    names.length,
-    ...names,
-  ]);
+  const { args } = ctx;
+  RequestBuilder.of(kind.timeSetter, args.slice(1), atMs, kind.keyword, fields.length)
+    .addEach(args, fields)
+    .propagate(ctx);
 }
 
 /** Replies with the fields' expiry times relative to `baseMs`, rounded up to units of `unitMs`. */

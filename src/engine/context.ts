@@ -12,6 +12,7 @@ import type { Args } from './args.ts';
 import type { WaitOptions } from './blocking.ts';
 import type { Command } from './command.ts';
 import type { Engine } from './engine.ts';
+import { requireHeap } from './large-requests/heap-guard.ts';
 import { fail, replyErrors } from './reply-error.ts';
 import type { Session } from './session.ts';
 
@@ -129,8 +130,10 @@ export class Context {
    */
   block(options: WaitOptions & { readonly denied: 'nullArray' | 'null' }): void {
     const { args, command, engine, reply, session } = this;
-    if (!session.deniesBlocking) engine.wait(session, command, args, options);
-    else if (options.denied === 'null') reply.nullBulk();
+    if (!session.deniesBlocking) {
+      requireHeap(engine.heapUse, options.lastKey - options.firstKey + 1);
+      engine.wait(session, command, args, options);
+    } else if (options.denied === 'null') reply.nullBulk();
     else reply.nullArray();
   }
 

@@ -514,7 +514,7 @@ export class Engine implements KeyspaceListener {
     event: string,
     database: number,
     key: Uint8Array,
-    fields: readonly Uint8Array[],
+    fields: Iterable<Uint8Array>,
   ): void {
     if ((this.notifyFlags & eventClass) === 0 || this.pubsub.isQuiet) return;
     if (!this.notifiesFieldEvents || this.keyspace.isSilent(key, 0, key.length)) return;
@@ -527,7 +527,7 @@ export class Engine implements KeyspaceListener {
     if (this.running === undefined) this.feed.unitEnds(false);
   }
 
-  fieldsDeleted(database: number, verb: string, key: Uint8Array, all: readonly Uint8Array[]): void {
+  fieldsDeleted(database: number, verb: string, key: Uint8Array, all: Iterable<Uint8Array>): void {
     if (this.feed === undefined) return;
     for (const field of all) this.feed.command(database, [verb, key, field]);
     if (this.running === undefined) this.feed.unitEnds(false);

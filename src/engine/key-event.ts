@@ -48,19 +48,19 @@ export function publishFieldEvent(
   event: string,
   database: number,
   key: Uint8Array,
-  fields: readonly Uint8Array[],
+  fields: Iterable<Uint8Array>,
 ): void {
   const send = (channel: readonly Part[], message: readonly Part[]): void => {
     const name = joined(channel);
     const text = joined(message);
     pubsub.publish(name, 0, name.length, text, 0, text.length);
   };
-  const listed = fields.flatMap((field, i) => [`${i === 0 ? '' : ','}${field.length}:`, field]);
+  const listed = listOf(fields);
   if ((notifyFlags & eventClasses.fieldsOfKey) !== 0) {
-    send([`__subkeyspace@${database}__:`, key], [`${event}|`, ...listed]);
+    send([`__subkeyspace@${database}__:`, key], [`${event}|`, listed]);
   }
   if ((notifyFlags & eventClasses.fieldsOfEvent) !== 0) {
-    send([`__subkeyevent@${database}__:${event}`], [`${key.length}:`, key, '|', ...listed]);
+    send([`__subkeyevent@${database}__:${event}`], [`${key.length}:`, key, '|', listed]);
   }
   if ((notifyFlags & eventClasses.eventOfField) !== 0 && !key.includes(line)) {
     for (const field of fields) {
@@ -68,8 +68,22 @@ export function publishFieldEvent(
     }
   }
   if ((notifyFlags & eventClasses.fieldsOfBoth) !== 0) {
-    send([`__subkeyspaceevent@${database}__:${event}|`, key], listed);
+    send([`__subkeyspaceevent@${database}__:${event}|`, key], [listed]);
   }
+}
+
+/** Formats names as `1:a,2:bc`. */
+function listOf(fields: Iterable<Uint8Array>): Uint8Array {
+  let size = 0;
+  for (const { length } of fields) size += `,${length}:`.length + length;
+  const list = new Uint8Array(size);
+  let at = 0;
+  for (const field of fields) {
+    at = writeLatin1(`,${field.length}:`, list, at);
+    list.set(field, at);
+    at += field.length;
+  }
+  return list.subarray(1);
 }
 
 type Part = string | Uint8Array;

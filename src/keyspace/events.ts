@@ -52,14 +52,14 @@ export interface KeyspaceListener {
     event: string,
     database: number,
     key: Uint8Array,
-    fields: readonly Uint8Array[],
+    fields: Iterable<Uint8Array>,
   ): void;
   /** The server deleted expired fields of a hash. */
   fieldsDeleted(
     database: number,
     command: 'HDEL' | 'SREM',
     key: Uint8Array,
-    fields: readonly Uint8Array[],
+    fields: Iterable<Uint8Array>,
   ): void;
   /** A key was created, or gained elements that a blocked client may be waiting for. */
   ready(database: number, key: Uint8Array, start: number, end: number): void;

@@ -8,6 +8,7 @@
  * (1) A hash that loses its last field is deleted too.
  */
 import type { Arena } from '../memory/arena.ts';
+import { ByteList } from '../structures/byte-list.ts';
 import { keyAt, keyLength } from '../structures/record.ts';
 import type { ElementTimes } from '../values/member-times.ts';
 import { hasTimes, indexedAt } from '../values/timed-root.ts';
@@ -55,20 +56,20 @@ export class FieldExpiry {
   deleteNamed(db: Database, ref: number, named: NamedFields): boolean {
     const times = this.#timesOf(ref);
     const { bounds, bytes, end, first, step } = named;
-    const names: Uint8Array[] = [];
+    const names = new ByteList();
     for (let i = first; i < end; i += step) {
       const start = bounds[2 * i];
       const to = bounds[2 * i + 1];
       // An expired field is hidden from `has`, but `delete` still finds it.
       if (times.has(ref, bytes, start, to) || !times.delete(ref, bytes, start, to)) continue;
-      names.push(bytes.slice(start, to));
+      names.push(bytes, start, to);
     }
     return this.#deleted(db, ref, names);
   }
 
   /** Deletes up to `most` expired fields. Returns false if the hash was deleted too. */
   deleteOldest(db: Database, ref: number, most: number): boolean {
-    const names: Uint8Array[] = [];
+    const names = new ByteList();
     this.#timesOf(ref).deleteOldest(ref, this.#host.nowMs, most, names);
     return this.#deleted(db, ref, names);
   }
@@ -77,7 +78,7 @@ export class FieldExpiry {
     return this.#host.values.timesOf(typeOf(this.#host.arena, ref));
   }
 
-  #deleted(db: Database, ref: number, names: readonly Uint8Array[]): boolean {
+  #deleted(db: Database, ref: number, names: ByteList): boolean {
     const { arena, listener } = this.#host;
     db.fieldsChanged(ref);
     if (names.length === 0) return true;

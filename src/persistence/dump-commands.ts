@@ -8,6 +8,7 @@ import { hiOfBigint, loOfBigint } from '../base/number.ts';
 import { type CommandDefinition, family } from '../engine/command.ts';
 import type { Context } from '../engine/context.ts';
 import { hasOlderReplicas, requireCurrentReplicas } from '../engine/gates/older-replicas.ts';
+import { RequestBuilder } from '../engine/large-requests/request-builder.ts';
 import { fail, replyErrors } from '../engine/reply-error.ts';
 import { clockOfIdle, lfuClock } from '../keyspace/access.ts';
 import { eventClasses, notifyOverwritten } from '../keyspace/events.ts';
@@ -175,10 +176,10 @@ function payloadForVersion1(ctx: Context, ref: number): Uint8Array {
 function propagateRestore(ctx: Context, atMs: bigint, payload: Uint8Array | undefined): void {
   if (!ctx.isFed) return;
   const { args } = ctx;
-  const parts: (string | Uint8Array)[] = [args.copy(0), args.copy(1), atMs.toString()];
-  parts.push(payload ?? args.copy(3));
-  for (let i = 4; i < args.count; i++) parts.push(args.copy(i));
-  ctx.propagateAs(...parts, 'ABSTTL');
+  RequestBuilder.of(args.slice(0), args.slice(1), atMs.toString(), payload ?? args.slice(3))
+    .addRange(args, 4)
+    .add('ABSTTL')
+    .propagate(ctx);
 }
 
 /** Sets the LRU or LFU clock, whichever `maxmemory-policy` uses. */

@@ -18,6 +18,7 @@
 import { assert } from '../base/assert.ts';
 import type { Prng } from '../base/prng.ts';
 import type { Arena } from '../memory/arena.ts';
+import type { ByteList } from '../structures/byte-list.ts';
 import { Element } from '../structures/element.ts';
 import type { Hasher } from '../structures/hasher.ts';
 import {
@@ -398,7 +399,7 @@ export class Hashes {
    * Deletes up to `most` fields that expire before `beforeMs`, oldest first, and appends their
    * names to `names`. The hash must have a timed encoding.
    */
-  deleteOldest(ref: number, beforeMs: number, most: number, names: Uint8Array[]): void {
+  deleteOldest(ref: number, beforeMs: number, most: number, names: ByteList): void {
     this.#timesOf(ref).collect(ref, beforeMs, most, names);
     for (const name of names) this.delete(ref, name, 0, name.length);
   }

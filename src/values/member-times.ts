@@ -7,6 +7,7 @@
  */
 import { assert } from '../base/assert.ts';
 import type { Arena } from '../memory/arena.ts';
+import type { ByteList } from '../structures/byte-list.ts';
 import type { Hasher } from '../structures/hasher.ts';
 import { fieldTime } from './fields.ts';
 import { type Hashes, noField, noTime } from './hash.ts';
@@ -74,7 +75,7 @@ export class MemberTimes implements ElementTimes {
     this.#sets.timed.makePlain(ref);
   }
 
-  deleteOldest(ref: number, beforeMs: number, most: number, names: Uint8Array[]): void {
+  deleteOldest(ref: number, beforeMs: number, most: number, names: ByteList): void {
     this.#sets.timed.collect(ref, beforeMs, most, names);
     for (const name of names) this.delete(ref, name, 0, name.length);
   }

@@ -11,6 +11,7 @@
  */
 import type { Arena } from '../memory/arena.ts';
 import type { View } from '../memory/view.ts';
+import type { ByteList } from '../structures/byte-list.ts';
 import { Element } from '../structures/element.ts';
 import { lowestScore, rankOfScore } from '../structures/ordered-tree.ts';
 import { OrderedTrees } from '../structures/ordered-tree-editor.ts';
@@ -120,7 +121,7 @@ export class TimedFields {
   }
 
   /** Appends the names of up to `most` fields that expire before `beforeMs`, oldest first. */
-  collect(ref: number, beforeMs: number, most: number, names: Uint8Array[]): void {
+  collect(ref: number, beforeMs: number, most: number, names: ByteList): void {
     const arena = this.#arena;
     const wanted = Math.min(most, this.countBefore(ref, beforeMs));
     const records = new Int32Array(wanted);
@@ -129,7 +130,7 @@ export class TimedFields {
     const name = this.#name;
     for (const record of records.subarray(0, found)) {
       readKey(arena, record, name);
-      names.push(name.bytes.slice(name.start, name.end));
+      names.push(name.bytes, name.start, name.end);
     }
   }
 

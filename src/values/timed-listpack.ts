@@ -8,6 +8,7 @@
 import { latin1Bytes } from '../base/bytes.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { View } from '../memory/view.ts';
+import type { ByteList } from '../structures/byte-list.ts';
 import { Element } from '../structures/element.ts';
 import {
   byteLength,
@@ -178,7 +179,7 @@ export class TimedListpacks {
    * Finds the fields that expire before `beforeMs`, and appends their names to `names`, earliest
    * expiry first. `most` limits the number of names.
    */
-  collect(ref: number, beforeMs: number, most: number, names: Uint8Array[]): void {
+  collect(ref: number, beforeMs: number, most: number, names: ByteList): void {
     const arena = this.#arena;
     const listpack = fieldsOf(arena, ref);
     const name = this.#first;
@@ -193,7 +194,7 @@ export class TimedListpacks {
       at = nextAt(arena, listpack, timeAt);
     }
     found.sort((one, other) => one.atMs - other.atMs);
-    for (const field of found.slice(0, most)) names.push(field.name);
+    for (const field of found.slice(0, most)) names.push(field.name, 0, field.name.length);
   }
 
   /** Copies the hash and returns the root of the copy. */

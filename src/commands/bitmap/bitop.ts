@@ -91,6 +91,12 @@ function removeTarget(ctx: Context): void {
   ctx.changed(2, eventClasses.generic, 'del');
 }
 
+interface Sources {
+  readonly length: number;
+  /** The result is valid until the next call. */
+  at(index: number): Element;
+}
+
 function storeResult(
   ctx: Context,
   operation: Operation,
@@ -101,11 +107,14 @@ function storeResult(
   const { arena, records } = keyspace;
   // Build the result outside the database, because the target may be one of the sources.
   const made = records.createZeros(args.bytes, args.start(2), args.end(2), length);
-  const sources = refs.map((ref) => {
-    const source = new Element();
-    records.readString(ref, source);
-    return source;
-  });
+  const source = new Element();
+  const sources: Sources = {
+    length: refs.length,
+    at(index) {
+      records.readString(refs[index], source);
+      return source;
+    },
+  };
   const block = records.stringBlock(made);
   const start = records.stringAt(made);
   for (let at = 0; at < length; at += windowBytes) {
@@ -118,18 +127,13 @@ function storeResult(
 }
 
 /** Computes bytes [at, at + size) of the result. */
-function combine(
-  operation: Operation,
-  sources: readonly Element[],
-  at: number,
-  size: number,
-): void {
+function combine(operation: Operation, sources: Sources, at: number, size: number): void {
   const words = (size + 3) >>> 2;
-  copyWindow(sources[0], at, size, result);
+  copyWindow(sources.at(0), at, size, result);
   if (operation === 'not') notWords(resultWords, words);
   else gatheredWords.fill(0, 0, words);
   for (let i = 1; i < sources.length; i++) {
-    copyWindow(sources[i], at, size, operand);
+    copyWindow(sources.at(i), at, size, operand);
     if (operation === 'and') andWords(resultWords, operandWords, words);
     else if (operation === 'or') orWords(resultWords, operandWords, words);
     else if (operation === 'xor') xorWords(resultWords, operandWords, words);

@@ -2,6 +2,7 @@
 
 import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
+import { requireHeap } from '../../engine/large-requests/heap-guard.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import type { Session } from '../../engine/session.ts';
 import type { TrackingMode } from '../../engine/tracking.ts';
@@ -40,7 +41,7 @@ function readOptions({ args, engine }: Context): Options {
         fail('ERR The client ID you want redirect to does not exist');
       }
     } else if (word === 'prefix' && hasMore) {
-      options.prefixes.push(args.text(++i));
+      requireHeap(engine.heapUse, options.prefixes.push(args.text(++i)));
     } else if (['bcast', 'optin', 'optout', 'noloop'].includes(word)) {
       options.words.add(word);
     } else {
@@ -88,7 +89,16 @@ function checkPrefixes(prefixes: readonly string[], present: readonly string[]):
       `ERR Prefix '${untilNul(prefix)}' overlaps with ${which} prefix '${untilNul(other)}'. ` +
         'Prefixes for a single client must not overlap.',
     );
+  // In sorted order, a prefix is directly followed by the strings that start with it.
+  const overlapping = new Set<string>();
+  let shortest: string | undefined;
+  for (const prefix of [...prefixes, ...present].sort()) {
+    if (shortest !== undefined && prefix.startsWith(shortest))
+      overlapping.add(shortest).add(prefix);
+    else shortest = prefix;
+  }
   for (const [i, prefix] of prefixes.entries()) {
+    if (!overlapping.has(prefix)) continue;
     const known = present.find((other) => overlap(prefix, other));
     if (known !== undefined) refuse(prefix, 'an existing', known);
     const given = prefixes.slice(i + 1).find((other) => overlap(prefix, other));

@@ -10,6 +10,7 @@
 import { hiOfBigint, loOfBigint } from '../../base/number.ts';
 import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import { exactExpiryOf, expires } from '../../values/value.ts';
@@ -109,9 +110,7 @@ function propagateDeadline(ctx: Context, atMs: number | bigint): void {
   const { args } = ctx;
   // Skip copying the arguments if there is no replica or AOF. PEXPIREAT is propagated unchanged.
   if (!ctx.isFed || ctx.command.name === 'pexpireat') return;
-  const parts: (string | Uint8Array)[] = ['PEXPIREAT', args.copy(1), atMs.toString()];
-  for (let i = 3; i < args.count; i++) parts.push(args.copy(i));
-  ctx.propagateAs(...parts);
+  RequestBuilder.of('PEXPIREAT', args.slice(1), atMs.toString()).addRange(args, 3).propagate(ctx);
 }
 
 function parseConditions(args: Args): number {

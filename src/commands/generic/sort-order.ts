@@ -11,19 +11,25 @@
  *     equal elements end up in the order that Redis's partial sort gives them.
  */
 import { unicodeText } from '../../base/byte-text.ts';
-import { compareBytes, latin1 } from '../../base/bytes.ts';
+import { compareBytes, indexOfByte, latin1 } from '../../base/bytes.ts';
 import { parseDouble, parseDoubleLoosely } from '../../base/number.ts';
 import type { Collation } from '../../platform/host.ts';
-import { type Compare, sortPartly } from './sort-partial.ts';
+import type { ByteList } from '../../structures/byte-list.ts';
+import type { Compare } from '../../structures/index-sort.ts';
+import { indexes, sortedIndexes } from '../../structures/index-sort.ts';
+import { sortPartly } from './sort-partial.ts';
 
-/** An element being sorted, with its own copy of the bytes. */
-export interface Sorted {
-  readonly bytes: Uint8Array;
-  /** The number to sort by. It is used only without ALPHA. */
-  score: number;
-  /** The value that the BY pattern found. It is used only with ALPHA. */
-  weight: Uint8Array | undefined;
+/** What the elements are compared by. Each member has an entry for each element. */
+export interface SortKeys {
+  /** The elements, or their weights for ALPHA with BY. */
+  readonly strings: ByteList;
+  /** Compared before the strings. For ALPHA, it is 1 if the element has a weight and 0 if not. */
+  readonly scores: Float64Array;
 }
+
+/** The limit on the decoded strings that are kept for a collation, and the overhead of each. */
+const cachedBytesMax = 16 * 1024 * 1024;
+const cachedEntryBytes = 64;
 
 export interface Order {
   /** The collation for ALPHA, or undefined for byte order. */
@@ -37,61 +43,58 @@ export interface Order {
   readonly end: number;
 }
 
-/** Sorts the elements. Only the positions that LIMIT selects are guaranteed to be correct. */
-export function sortElements(elements: Sorted[], order: Order): void {
-  const { end, hasWeights, isDescending, start } = order;
-  const rising = comparison(order);
-  const compare: Compare<Sorted> = isDescending ? (a, b) => -rising(a, b) : rising;
-  if (hasWeights && (start !== 0 || end !== elements.length)) {
-    sortPartly(elements, compare, start, end);
-  } else {
-    elements.sort(compare);
-  }
-}
-
-function comparison({ collation, hasWeights, isAlpha, isStored }: Order): Compare<Sorted> {
-  if (!isAlpha) return compareScores;
-  const compareText = collation === undefined ? compareTexts : collated(collation);
-  const compare = isStored ? compareWhole : compareText;
-  if (!hasWeights) return (a, b) => compare(a.bytes, b.bytes);
-  return (a, b) => {
-    if (a.weight !== undefined && b.weight !== undefined) return compare(a.weight, b.weight);
-    if (a.weight === b.weight) return 0;
-    return a.weight === undefined ? -1 : 1;
+/** Returns the indexes of the elements that LIMIT selects, in order. */
+export function sortElements({ scores, strings }: SortKeys, order: Order): Uint32Array {
+  const { end, hasWeights, start } = order;
+  const sign = order.isDescending ? -1 : 1;
+  const compareStrings = comparison(strings, order);
+  const compare: Compare = (a, b) => {
+    if (scores[a] === scores[b]) return (sign * compareStrings(a, b)) | 0;
+    return scores[a] > scores[b] ? sign : -sign;
   };
+  if (!hasWeights || end - start === strings.length) {
+    return sortedIndexes(strings.length, compare, end).subarray(start, end);
+  }
+  const all = indexes(strings.length);
+  sortPartly(all, compare, start, end);
+  return all.subarray(start, end);
 }
 
-function compareScores(a: Sorted, b: Sorted): number {
-  if (a.score > b.score) return 1;
-  if (a.score < b.score) return -1;
-  return compareWhole(a.bytes, b.bytes);
+function comparison(strings: ByteList, { collation, isAlpha, isStored }: Order): Compare {
+  if (!isAlpha || isStored) return (a, b) => strings.compare(a, b);
+  const ends = indexes(strings.length).map((i) => {
+    const nul = indexOfByte(strings.bytes(i), 0, strings.start(i), strings.end(i));
+    return nul < 0 ? strings.end(i) : nul;
+  });
+  const compareTexts: Compare = (a, b) =>
+    compareBytes(
+      strings.bytes(a),
+      strings.start(a),
+      ends[a],
+      strings.bytes(b),
+      strings.start(b),
+      ends[b],
+    );
+  if (collation === undefined) return compareTexts;
+  const textOf = cached((i) => unicodeText(latin1(strings.bytes(i), strings.start(i), ends[i])));
+  return (a, b) => Math.sign(collation(textOf(a), textOf(b))) || compareTexts(a, b);
 }
 
-function compareWhole(a: Uint8Array, b: Uint8Array): number {
-  return compareBytes(a, 0, a.length, b, 0, b.length);
-}
-
-function compareTexts(a: Uint8Array, b: Uint8Array): number {
-  return compareBytes(a, 0, textEnd(a), b, 0, textEnd(b));
-}
-
-/** Compares strings by a locale's collation, breaking ties by bytes. */
-function collated(collation: Collation): Compare<Uint8Array> {
-  const texts = new Map<Uint8Array, string>();
-  const textOf = (bytes: Uint8Array): string => {
-    let text = texts.get(bytes);
-    if (text === undefined) {
-      text = unicodeText(latin1(bytes, 0, textEnd(bytes)));
-      texts.set(bytes, text);
+function cached(decode: (index: number) => string): (index: number) => string {
+  const texts = new Map<number, string>();
+  let bytes = 0;
+  return (index) => {
+    let text = texts.get(index);
+    if (text !== undefined) return text;
+    if (bytes > cachedBytesMax) {
+      texts.clear();
+      bytes = 0;
     }
+    text = decode(index);
+    texts.set(index, text);
+    bytes += cachedEntryBytes + text.length;
     return text;
   };
-  return (a, b) => collation(textOf(a), textOf(b)) || compareTexts(a, b);
-}
-
-function textEnd(bytes: Uint8Array): number {
-  const nul = bytes.indexOf(0);
-  return nul < 0 ? bytes.length : nul;
 }
 
 /** Parses a score as strtod does. Returns NaN if it is invalid. */

@@ -9,9 +9,9 @@ test('the requested positions are as in a fully sorted array', () => {
     fc.property(numbers, fc.nat(200), fc.nat(200), (items, a, b) => {
       const first = Math.min(a, b, items.length);
       const end = Math.min(Math.max(a, b), items.length);
-      const partly = [...items];
+      const partly = Uint32Array.from(items);
       sortPartly(partly, (x, y) => x - y, first, end);
-      const fully = [...items].sort((x, y) => x - y);
+      const fully = Uint32Array.from(items).sort((x, y) => x - y);
       assert.deepEqual(partly.slice(first, end), fully.slice(first, end));
       assert.deepEqual(
         partly.sort((x, y) => x - y),

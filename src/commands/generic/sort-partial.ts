@@ -9,8 +9,7 @@
  * (1) The sort is not stable. The order of equal elements depends on the exact sequence of swaps,
  *     which is chosen so that SORT BY … LIMIT returns the same order as Redis.
  */
-
-export type Compare<T> = (a: T, b: T) => number;
+import type { Compare } from '../../structures/index-sort.ts';
 
 /** Partitions with fewer elements than this are sorted by insertion sort. */
 const insertionMax = 7;
@@ -18,7 +17,7 @@ const insertionMax = 7;
 const ninesMin = 41;
 
 /** Partially sorts `items` so that positions [first, end) are the same as after a full sort. */
-export function sortPartly<T>(items: T[], compare: Compare<T>, first: number, end: number): void {
+export function sortPartly(items: Uint32Array, compare: Compare, first: number, end: number): void {
   sortPart(items, compare, { from: 0, to: items.length }, { from: first, to: end });
 }
 
@@ -27,7 +26,7 @@ interface Range {
   readonly to: number;
 }
 
-function sortPart<T>(items: T[], compare: Compare<T>, part: Range, wanted: Range): void {
+function sortPart(items: Uint32Array, compare: Compare, part: Range, wanted: Range): void {
   let { from, to } = part;
   while (to - from >= insertionMax) {
     swap(items, from, pivotOf(items, compare, from, to));
@@ -45,7 +44,7 @@ function touches(wanted: Range, from: number, to: number): boolean {
   return wanted.from < to && wanted.to > from;
 }
 
-function insertionSort<T>(items: T[], compare: Compare<T>, from: number, to: number): void {
+function insertionSort(items: Uint32Array, compare: Compare, from: number, to: number): void {
   for (let next = from + 1; next < to; next++) {
     for (let at = next; at > from && compare(items[at - 1], items[at]) > 0; at--) {
       swap(items, at, at - 1);
@@ -53,7 +52,7 @@ function insertionSort<T>(items: T[], compare: Compare<T>, from: number, to: num
   }
 }
 
-function pivotOf<T>(items: T[], compare: Compare<T>, from: number, to: number): number {
+function pivotOf(items: Uint32Array, compare: Compare, from: number, to: number): number {
   const count = to - from;
   const middle = from + (count >> 1);
   if (count === insertionMax) return middle;
@@ -69,7 +68,7 @@ function pivotOf<T>(items: T[], compare: Compare<T>, from: number, to: number): 
 
 type Three = readonly [a: number, b: number, c: number];
 
-function median<T>(items: readonly T[], compare: Compare<T>, [a, b, c]: Three): number {
+function median(items: Uint32Array, compare: Compare, [a, b, c]: Three): number {
   if (compare(items[a], items[b]) < 0) {
     if (compare(items[b], items[c]) < 0) return b;
     return compare(items[a], items[c]) < 0 ? c : a;
@@ -79,9 +78,9 @@ function median<T>(items: readonly T[], compare: Compare<T>, [a, b, c]: Three): 
 }
 
 /** Partitions around the first element. Returns the numbers of lesser and greater elements. */
-function divide<T>(
-  items: T[],
-  compare: Compare<T>,
+function divide(
+  items: Uint32Array,
+  compare: Compare,
   from: number,
   to: number,
 ): { readonly less: number; readonly greater: number } {
@@ -110,12 +109,12 @@ function divide<T>(
   return { less: b - a, greater: d - c };
 }
 
-function swap<T>(items: T[], i: number, j: number): void {
+function swap(items: Uint32Array, i: number, j: number): void {
   const kept = items[i];
   items[i] = items[j];
   items[j] = kept;
 }
 
-function swapRanges<T>(items: T[], i: number, j: number, count: number): void {
+function swapRanges(items: Uint32Array, i: number, j: number, count: number): void {
   for (let k = 0; k < count; k++) swap(items, i + k, j + k);
 }

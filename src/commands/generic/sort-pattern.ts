@@ -10,7 +10,8 @@
  * (2) A pattern without `*`, other than `#`, matches nothing. `->` selects a hash field only if it
  *     comes after the `*` and is followed by a field name.
  */
-import { latin1Bytes } from '../../base/bytes.ts';
+import { copyBytes, indexOfByte, latin1Bytes } from '../../base/bytes.ts';
+import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
 import type { Element } from '../../structures/element.ts';
 import { typeOf, types } from '../../values/value.ts';
@@ -19,57 +20,61 @@ const hash = 0x23;
 const star = 0x2a;
 const arrow = latin1Bytes('->');
 
+/** Holds the key during a lookup, unless it is longer. */
+const shortKey = new Uint8Array(1024);
+
+/** A pattern consists of positions in the request, so it is valid until the handler returns. */
 export class SortPattern {
   readonly #isElement: boolean;
-  /** The parts of the key around the element. The prefix is undefined if there is no `*`. */
-  readonly #prefix: Uint8Array | undefined;
-  readonly #suffix: Uint8Array;
-  /** The name of the hash field, or undefined if the pattern refers to a string key. */
-  readonly #field: Uint8Array | undefined;
+  readonly #start: number;
+  /** -1 if there is no `*`. */
+  readonly #starAt: number;
+  /** The position of the `->`, or `#end` if the pattern refers to a string key. */
+  readonly #keyEnd: number;
+  readonly #end: number;
 
-  constructor(pattern: Uint8Array) {
-    const nul = pattern.indexOf(0);
-    const end = nul < 0 ? pattern.length : nul;
-    this.#isElement = end === 1 && pattern[0] === hash;
-    const starAt = pattern.subarray(0, end).indexOf(star);
-    this.#prefix = starAt < 0 ? undefined : pattern.subarray(0, starAt);
-    const arrowAt = starAt < 0 ? -1 : indexOfArrow(pattern, starAt + 1, end);
-    if (arrowAt < 0 || arrowAt + arrow.length === end) {
-      this.#suffix = pattern.subarray(starAt + 1);
-    } else {
-      this.#suffix = pattern.subarray(starAt + 1, arrowAt);
-      this.#field = pattern.subarray(arrowAt + arrow.length);
-    }
+  constructor(args: Args, index: number) {
+    const { bytes } = args;
+    const start = args.start(index);
+    this.#start = start;
+    this.#end = args.end(index);
+    const nul = indexOfByte(bytes, 0, start, this.#end);
+    const end = nul < 0 ? this.#end : nul;
+    this.#isElement = end === start + 1 && bytes[start] === hash;
+    this.#starAt = indexOfByte(bytes, star, start, end);
+    const arrowAt = this.hasStar ? indexOfArrow(bytes, this.#starAt + 1, end) : -1;
+    this.#keyEnd = arrowAt < 0 || arrowAt + arrow.length === end ? this.#end : arrowAt;
   }
 
   /** Without a `*` all elements map to the same key, so the pattern cannot order them. */
   get hasStar(): boolean {
-    return this.#prefix !== undefined;
+    return this.#starAt >= 0;
   }
 
   /**
-   * Looks up the value that the pattern maps `element` to, and points `found` at that value.
-   * Returns false if there is no such value.
+   * Points `found`, which is an element, at the value that the pattern maps it to. Returns false if
+   * there is no such value.
    */
-  look(ctx: Context, element: Uint8Array, found: Element): boolean {
-    if (this.#isElement) {
-      found.setString(element, 0, element.length);
-      return true;
-    }
-    if (this.#prefix === undefined) return false;
-    const { keyspace } = ctx;
-    const key = joined(this.#prefix, element, this.#suffix);
-    const ref = keyspace.read(ctx.db, key, 0, key.length);
+  look({ args, db, keyspace }: Context, found: Element): boolean {
+    if (this.#isElement) return true;
+    if (!this.hasStar) return false;
+    const prefixBytes = this.#starAt - this.#start;
+    const keyBytes = this.#keyEnd - this.#start - 1 + found.length;
+    const key = keyBytes <= shortKey.length ? shortKey : new Uint8Array(keyBytes);
+    copyBytes(args.bytes, this.#start, this.#starAt, key, 0);
+    copyBytes(found.bytes, found.start, found.end, key, prefixBytes);
+    copyBytes(args.bytes, this.#starAt + 1, this.#keyEnd, key, prefixBytes + found.length);
+    const ref = keyspace.read(db, key, 0, keyBytes);
     if (ref === 0) return false;
     const type = typeOf(keyspace.arena, ref);
-    const field = this.#field;
-    if (field === undefined) {
+    if (this.#keyEnd === this.#end) {
       if (type !== types.string) return false;
       keyspace.records.readString(ref, found);
       return true;
     }
     const { hashes } = keyspace.values;
-    if (type !== types.hash || !hashes.get(ref, field, 0, field.length)) return false;
+    const fieldAt = this.#keyEnd + arrow.length;
+    if (type !== types.hash || !hashes.get(ref, args.bytes, fieldAt, this.#end)) return false;
     const { bytes, start, end } = hashes.value;
     found.setString(bytes, start, end);
     return true;
@@ -81,12 +86,4 @@ function indexOfArrow(pattern: Uint8Array, from: number, end: number): number {
     if (pattern[at] === arrow[0] && pattern[at + 1] === arrow[1]) return at;
   }
   return -1;
-}
-
-function joined(prefix: Uint8Array, element: Uint8Array, suffix: Uint8Array): Uint8Array {
-  const key = new Uint8Array(prefix.length + element.length + suffix.length);
-  key.set(prefix, 0);
-  key.set(element, prefix.length);
-  key.set(suffix, prefix.length + element.length);
-  return key;
 }

@@ -10,7 +10,6 @@
  * (3) A stored result is propagated as a value unless it is a plain numeric sort. Patterns hide
  *     expired hash fields, ALPHA depends on the locale, and a set's order decides between ties.
  */
-import { latin1Bytes } from '../../base/bytes.ts';
 import { keySlot, patternSlot } from '../../base/crc16.ts';
 import { systemMemory } from '../../base/system-memory.ts';
 import { access } from '../../engine/acl/selector.ts';
@@ -18,13 +17,15 @@ import { requireRoom } from '../../engine/allocation-guard.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
+import { ByteList } from '../../structures/byte-list.ts';
 import { Element } from '../../structures/element.ts';
+import { indexes } from '../../structures/index-sort.ts';
 import { listLength } from '../../values/list.ts';
 import { encodings, typeOf, types } from '../../values/value.ts';
 import { lengthened } from '../list/list-changes.ts';
 import { propagateValue } from '../propagate-value.ts';
 import { liveSet } from '../set/set-times.ts';
-import { type Sorted, scoreOf, sortElements } from './sort-order.ts';
+import { scoreOf, sortElements } from './sort-order.ts';
 import { SortPattern } from './sort-pattern.ts';
 
 interface SortOptions {
@@ -46,7 +47,14 @@ interface Range {
   readonly end: number;
 }
 
-const emptyBytes = latin1Bytes('');
+/** Strings, and the indexes of those that are in the result, in order. */
+interface Selection {
+  readonly strings: ByteList;
+  readonly order: Uint32Array;
+}
+
+/** An element's score, its indexes and the end of its text. */
+const sortBytesPerElement = 24;
 
 /**
  * Lists created by STORE use this value for `list-max-listpack-size` instead of the configured
@@ -100,12 +108,12 @@ function parseOption(ctx: Context, i: number, options: SortOptions, mayStore: bo
   if (left === 0) fail(replyErrors.syntax);
   if (mayStore && args.is(i, 'store')) options.storeAt = i + 1;
   else if (args.is(i, 'by')) {
-    options.by = new SortPattern(args.copy(i + 1));
+    options.by = new SortPattern(args, i + 1);
     options.keepsOrder ||= !options.by.hasStar;
     if (options.by.hasStar) checkForeignKeys(ctx, 'BY', i + 1);
   } else if (args.is(i, 'get')) {
     checkForeignKeys(ctx, 'GET', i + 1);
-    options.gets.push(new SortPattern(args.copy(i + 1)));
+    options.gets.push(new SortPattern(args, i + 1));
   } else fail(replyErrors.syntax);
   return 2;
 }
@@ -153,13 +161,16 @@ function run(ctx: Context, options: SortOptions): void {
   if (type === types.zset) values.zsets.convertToLarge(ref);
   const count = ref === 0 ? 0 : countOf(ctx, ref);
   const range = rangeOf(count, options);
-  let elements: Sorted[];
+  let elements: Selection;
   if (keepsOrder && type !== types.set) {
-    elements = ref === 0 ? [] : loadRange(ctx, ref, range, options.isDescending);
+    elements = allOf(loadRange(ctx, ref, range, options.isDescending));
   } else {
-    elements = ref === 0 ? [] : loadAll(ctx, ref);
-    if (!keepsOrder) order(ctx, elements, { ...options, ...range, by, isAlpha });
-    elements = elements.slice(range.start, range.end);
+    const strings =
+      type === types.set ? loadSet(ctx, ref) : loadRange(ctx, ref, { start: 0, end: count }, false);
+    const order = keepsOrder
+      ? indexes(strings.length).subarray(range.start, range.end)
+      : orderOf(ctx, strings, { ...options, ...range, by, isAlpha });
+    elements = { strings, order };
   }
   if (options.storeAt === 0) {
     replyAll(ctx, elements, options.gets);
@@ -193,15 +204,11 @@ function countOf({ keyspace }: Context, ref: number): number {
   }
 }
 
-function loadAll(ctx: Context, ref: number): Sorted[] {
-  const { arena, values } = ctx.keyspace;
-  if (typeOf(arena, ref) !== types.set) {
-    return loadRange(ctx, ref, { start: 0, end: countOf(ctx, ref) }, false);
-  }
-  const elements: Sorted[] = [];
-  const { cursor } = values.sets;
+function loadSet(ctx: Context, ref: number): ByteList {
+  const elements = new ByteList(countOf(ctx, ref), obtain);
+  const { cursor } = ctx.keyspace.values.sets;
   cursor.begin(ref);
-  while (cursor.next()) elements.push(sorted(cursor.member));
+  while (cursor.next()) push(elements, cursor.member);
   return elements;
 }
 
@@ -209,54 +216,66 @@ function loadAll(ctx: Context, ref: number): Sorted[] {
  * Loads positions [start, end) of a list or sorted set. With `isFromEnd`, positions are counted
  * backwards from the last element.
  */
-function loadRange(ctx: Context, ref: number, { start, end }: Range, isFromEnd: boolean): Sorted[] {
+function loadRange(ctx: Context, ref: number, { start, end }: Range, isFromEnd: boolean): ByteList {
   const { arena, values } = ctx.keyspace;
-  const first = isFromEnd ? countOf(ctx, ref) - 1 - start : start;
-  const elements: Sorted[] = [];
+  const elements = new ByteList(end - start, obtain);
   if (start >= end) return elements;
+  const first = isFromEnd ? countOf(ctx, ref) - 1 - start : start;
   if (typeOf(arena, ref) === types.list) {
     const element = new Element();
     values.lists.walk(ref, first, !isFromEnd);
     while (elements.length < end - start && values.lists.next()) {
       values.lists.read(element);
-      elements.push(sorted(element));
+      push(elements, element);
     }
     return elements;
   }
   const { cursor } = values.zsets;
   let isMore = cursor.seek(ref, first);
   while (isMore && elements.length < end - start) {
-    elements.push(sorted(cursor.member));
+    push(elements, cursor.member);
     isMore = isFromEnd ? cursor.previous() : cursor.next();
   }
   return elements;
 }
 
-function sorted({ bytes, start, end }: Element): Sorted {
-  return { bytes: bytes.slice(start, end), score: 0, weight: undefined };
+function push(strings: ByteList, { bytes, end, start }: Element): void {
+  strings.push(bytes, start, end);
+}
+
+function read(strings: ByteList, index: number, into: Element): Element {
+  into.setString(strings.bytes(index), strings.start(index), strings.end(index));
+  return into;
+}
+
+function allOf(strings: ByteList): Selection {
+  return { strings, order: indexes(strings.length) };
+}
+
+/** The copies can far exceed the data, because a pattern can name one value any number of times. */
+function obtain(bytes: number): void {
+  if (!systemMemory.obtains(bytes)) fail(replyErrors.noMemory);
 }
 
 // Ordering.
 
-function order(ctx: Context, elements: Sorted[], options: SortOptions & Range): void {
+function orderOf(ctx: Context, elements: ByteList, options: SortOptions & Range): Uint32Array {
   const { by, isAlpha } = options;
+  obtain(sortBytesPerElement * elements.length);
+  const scores = new Float64Array(elements.length);
+  const weights = isAlpha && by !== undefined ? new ByteList(elements.length, obtain) : undefined;
   const found = new Element();
   let isNumeric = true;
-  for (const element of elements) {
-    if (by === undefined) {
-      found.setString(element.bytes, 0, element.bytes.length);
-    } else if (!by.look(ctx, element.bytes, found)) {
-      continue;
-    }
-    if (!isAlpha) {
-      element.score = scoreOf(found.bytes, found.start, found.end);
-      if (Number.isNaN(element.score)) isNumeric = false;
-    } else if (by !== undefined) {
-      element.weight = copyOf(found);
-    }
+  for (let i = 0; i < elements.length; i++) {
+    read(elements, i, found);
+    const hasWeight = by === undefined || by.look(ctx, found);
+    weights?.push(found.bytes, found.start, hasWeight ? found.end : found.start);
+    if (hasWeight) scores[i] = isAlpha ? 1 : scoreOf(found.bytes, found.start, found.end);
+    if (Number.isNaN(scores[i])) isNumeric = false;
   }
   if (!isNumeric) fail("ERR One or more scores can't be converted into double");
-  sortElements(elements, {
+  const keys = { scores, strings: weights ?? elements };
+  return sortElements(keys, {
     collation: ctx.keyspace.settings.collation,
     isDescending: options.isDescending,
     isAlpha,
@@ -269,34 +288,34 @@ function order(ctx: Context, elements: Sorted[], options: SortOptions & Range): 
 
 // The result.
 
-function replyAll(ctx: Context, elements: readonly Sorted[], gets: readonly SortPattern[]): void {
+function replyAll(ctx: Context, { order, strings }: Selection, gets: readonly SortPattern[]): void {
   const { reply } = ctx;
   const found = new Element();
-  reply.array(elements.length * Math.max(1, gets.length));
-  for (const { bytes } of elements) {
-    if (gets.length === 0) reply.bulk(bytes, 0, bytes.length);
+  reply.array(order.length * Math.max(1, gets.length));
+  for (const i of order) {
+    if (gets.length === 0) reply.bulk(strings.bytes(i), strings.start(i), strings.end(i));
     for (const get of gets) {
-      if (get.look(ctx, bytes, found)) reply.bulk(found.bytes, found.start, found.end);
+      if (get.look(ctx, read(strings, i, found))) reply.bulk(found.bytes, found.start, found.end);
       else reply.nullBulk();
     }
   }
 }
 
-function storeAll(ctx: Context, elements: readonly Sorted[], options: SortOptions): void {
+function storeAll(ctx: Context, elements: Selection, options: SortOptions): void {
   const { args, db, keyspace, reply } = ctx;
   const { storeAt } = options;
   const start = args.start(storeAt);
   const end = args.end(storeAt);
   const results = resultsOf(ctx, elements, options.gets);
-  if (results.length > 0) {
-    if (systemMemory.isLimited)
-      requireRoom(
-        ctx,
-        results.reduce((sum, { length }) => sum + length, 0),
-      );
+  const { order, strings } = results;
+  if (order.length > 0) {
+    if (systemMemory.isLimited) {
+      const bytes = order.reduce((sum, i) => sum + strings.end(i) - strings.start(i), 0);
+      requireRoom(ctx, bytes);
+    }
     keyspace.put(db, listOf(ctx, storeAt, results));
     ctx.changed(storeAt, eventClasses.list, 'sortstore');
-    ctx.dirty(results.length - 1);
+    ctx.dirty(order.length - 1);
     lengthened(ctx, storeAt);
   } else {
     const had = db.find(args.bytes, start, end);
@@ -305,32 +324,27 @@ function storeAll(ctx: Context, elements: readonly Sorted[], options: SortOption
       ctx.changed(storeAt, eventClasses.generic, 'del');
     }
   }
-  reply.integer(results.length);
+  reply.integer(order.length);
 }
 
-function resultsOf(
-  ctx: Context,
-  elements: readonly Sorted[],
-  gets: readonly SortPattern[],
-): Uint8Array[] {
-  if (gets.length === 0) return elements.map(({ bytes }) => bytes);
+function resultsOf(ctx: Context, elements: Selection, gets: readonly SortPattern[]): Selection {
+  if (gets.length === 0) return elements;
   const found = new Element();
-  return elements.flatMap(({ bytes }) =>
-    gets.map((get) => (get.look(ctx, bytes, found) ? copyOf(found) : emptyBytes)),
-  );
-}
-
-/** A pattern can name one long value any number of times. */
-function copyOf({ bytes, end, start }: Element): Uint8Array {
-  if (!systemMemory.obtains(end - start)) fail(replyErrors.noMemory);
-  return bytes.slice(start, end);
+  const results = new ByteList(elements.order.length, obtain);
+  for (const i of elements.order) {
+    for (const get of gets) {
+      const exists = get.look(ctx, read(elements.strings, i, found));
+      results.push(found.bytes, found.start, exists ? found.end : found.start);
+    }
+  }
+  return allOf(results);
 }
 
 /**
- * Creates a list of `elements` for the key at argument `index`. Returns the list's record (its
- * keyspace entry), which has not been added to a database yet.
+ * Creates a list of the selected strings for the key at argument `index`. Returns the list's record
+ * (its keyspace entry), which has not been added to a database yet.
  */
-function listOf(ctx: Context, index: number, elements: readonly Uint8Array[]): number {
+function listOf(ctx: Context, index: number, { order, strings }: Selection): number {
   const { args, keyspace } = ctx;
   const { lists, quicklists } = keyspace.values;
   // Like Redis, build a quicklist and only afterwards convert it to a listpack if it fits in one.
@@ -347,7 +361,7 @@ function listOf(ctx: Context, index: number, elements: readonly Uint8Array[]): n
     quicklist,
     root,
   );
-  for (const bytes of elements) lists.pushTail(ref, bytes, 0, bytes.length);
+  for (const i of order) lists.pushTail(ref, strings.bytes(i), strings.start(i), strings.end(i));
   lists.fit(ref);
   return ref;
 }

@@ -8,6 +8,7 @@
 import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
+import { indexes, sortedIndexes } from '../../structures/index-sort.ts';
 import {
   distanceWithin,
   GeoPoint,
@@ -34,9 +35,14 @@ interface Form {
 
 /** A matching member. Its name is fetched by rank when needed. */
 interface Found {
-  readonly rank: number;
-  readonly score: number;
-  readonly meters: number;
+  readonly ranks: number[];
+  readonly scores: number[];
+  readonly meters: number[];
+}
+
+interface Results extends Found {
+  /** The indexes of the members to return, in order. */
+  readonly order: Uint32Array;
 }
 
 const search: Form = { isSearch: true, mayStore: false, source: 1 };
@@ -165,16 +171,15 @@ function run(ctx: Context, form: Form, ref: number, query: Query, first: number)
   check(ctx, form, query);
   if (ref === 0) {
     if (query.target === 0) reply.array(0);
-    else storeFound(ctx, ref, form, query, []);
+    else
+      storeFound(ctx, ref, form, query, { ranks: [], scores: [], meters: [], order: indexes(0) });
     return;
   }
   if (query.count > 0 && query.order === 'none' && !query.isAny) query.order = 'near';
   const found = find(ctx, ref, shapeOf(query), query.isAny ? query.count : 0);
-  const wanted = query.count === 0 ? found.length : Math.min(query.count, found.length);
-  sort(found, query, wanted);
-  if (wanted < found.length) found.length = wanted;
-  if (query.target === 0) replyFound(ctx, ref, query, found);
-  else storeFound(ctx, ref, form, query, found);
+  const results = { ...found, order: orderOf(found, query) };
+  if (query.target === 0) replyFound(ctx, ref, query, results);
+  else storeFound(ctx, ref, form, query, results);
 }
 
 /** Parses one option. Returns the number of arguments consumed, or 0 if it is unknown. */
@@ -260,10 +265,10 @@ function shapeOf({ shape, unit, ...query }: Query): Shape {
 }
 
 /** Returns up to `limit` members that lie within the shape. A `limit` of 0 means no limit. */
-function find({ keyspace }: Context, ref: number, shape: Shape, limit: number): Found[] {
+function find({ keyspace }: Context, ref: number, shape: Shape, limit: number): Found {
   const { zsets } = keyspace.values;
   const { cursor } = zsets;
-  const found: Found[] = [];
+  const found: Found = { ranks: [], scores: [], meters: [] };
   const ranges = scoreRanges(shape);
   const reach = new Reach(shape);
   for (let i = 0; i < ranges.length; i += 2) {
@@ -277,8 +282,11 @@ function find({ keyspace }: Context, ref: number, shape: Shape, limit: number): 
       if (reach.mayHold(score)) {
         readScore(score, place);
         const meters = distanceWithin(shape, place);
-        if (meters >= 0) found.push({ rank, score, meters });
-        if (found.length === limit && limit > 0) return found;
+        if (meters >= 0) {
+          found.scores.push(score);
+          found.meters.push(meters);
+          if (found.ranks.push(rank) === limit) return found;
+        }
       }
       isThere = ++rank < end && cursor.nextScore();
     }
@@ -286,33 +294,36 @@ function find({ keyspace }: Context, ref: number, shape: Shape, limit: number): 
   return found;
 }
 
-function sort(found: Found[], { order }: Query, wanted: number): void {
-  if (order === 'none') return;
+function orderOf({ meters }: Found, { count, order }: Query): Uint32Array {
+  const wanted = count === 0 ? meters.length : Math.min(count, meters.length);
+  if (order === 'none') return indexes(wanted);
   const sign = order === 'near' ? 1 : -1;
-  const compare = (a: Found, b: Found): number => sign * (a.meters - b.meters);
-  if (wanted === found.length) found.sort(compare);
-  else sortPartly(found, compare, 0, wanted);
+  const compare = (a: number, b: number): number => sign * (meters[a] - meters[b]);
+  if (wanted === meters.length) return sortedIndexes(wanted, compare);
+  const all = indexes(meters.length);
+  sortPartly(all, compare, 0, wanted);
+  return all.subarray(0, wanted);
 }
 
 function replyFound(
   { keyspace, reply }: Context,
   ref: number,
   query: Query,
-  found: readonly Found[],
+  { meters, order, ranks, scores }: Results,
 ): void {
   const { cursor } = keyspace.values.zsets;
   const { member } = cursor;
   const { withCoordinates, withDistance, withHash } = query;
   const parts = 1 + Number(withCoordinates) + Number(withDistance) + Number(withHash);
-  reply.array(found.length);
-  for (const { meters, rank, score } of found) {
+  reply.array(order.length);
+  for (const i of order) {
     if (parts > 1) reply.array(parts);
-    cursor.seek(ref, rank);
+    cursor.seek(ref, ranks[i]);
     reply.bulk(member.bytes, member.start, member.end);
-    if (withDistance) replyDistance(reply, meters / query.unit);
-    if (withHash) reply.integer(Math.trunc(score));
+    if (withDistance) replyDistance(reply, meters[i] / query.unit);
+    if (withHash) reply.integer(Math.trunc(scores[i]));
     if (withCoordinates) {
-      readScore(score, place);
+      readScore(scores[i], place);
       replyPoint(reply, place);
     }
   }
@@ -324,7 +335,7 @@ function storeFound(
   ref: number,
   form: Form,
   query: Query,
-  found: readonly Found[],
+  { meters, order, ranks, scores }: Results,
 ): void {
   const { args, keyspace } = ctx;
   const { records, zsets } = keyspace.values;
@@ -335,14 +346,14 @@ function storeFound(
   const [start, end] = [args.start(target), args.end(target)];
   const root = zsets.create(small);
   const stored = records.createCollection(args.bytes, start, end, types.zset, small, root);
-  for (const { meters, rank, score } of found) {
-    cursor.seek(ref, rank);
-    const stands = storesDistance ? meters / unit : score;
+  for (const i of order) {
+    cursor.seek(ref, ranks[i]);
+    const stands = storesDistance ? meters[i] / unit : scores[i];
     zsets.put(stored, stands, 0, member.bytes, member.start, member.end);
   }
   store(ctx, target, stored, form.isSearch ? 'geosearchstore' : 'georadiusstore');
   // Exact replicas must agree on the last bit of a distance, but JavaScript runtimes
   // round trigonometric functions differently.
   if (ctx.isFed && ctx.engine.mode.hasExactReplicas) propagateValue(ctx, target);
-  if (found.length > 1) ctx.dirty(found.length - 1);
+  if (order.length > 1) ctx.dirty(order.length - 1);
 }

@@ -2,9 +2,9 @@
  * The geo commands work on sorted sets whose scores are geohashes (values/geohash.ts). Searches are
  * in geo-search.ts.
  */
-import { joinBytes, latin1Bytes } from '../../base/bytes.ts';
 import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { distance, GeoPoint, geohashText, scoreOf } from '../../values/geohash.ts';
 import { types } from '../../values/value.ts';
@@ -48,27 +48,16 @@ function geoadd(ctx: Context): void {
     else if (!args.is(first, 'ch')) break;
   }
   if ((args.count - first) % 3 !== 0 || (isNew && isOld)) fail(replyErrors.syntax);
-  const parts = [latin1Bytes('zadd')];
-  for (let i = 1; i < first; i++) parts.push(args.copy(i));
+  const request = RequestBuilder.of('zadd').addRange(args, 1, first);
   for (let i = first; i < args.count; i += 3) {
     readPoint(args, i, point);
     const score = scoreOf(point.longitude, point.latitude);
-    parts.push(latin1Bytes(String(score)), args.copy(i + 2));
+    request.add(score).addArgument(args, i + 2);
   }
   const { dirty } = engine.stats;
-  args.during(requestOf(parts), () => zadd(ctx));
-  if (engine.stats.dirty > dirty && ctx.isFed) ctx.propagateAs(...parts);
-}
-
-function requestOf(parts: readonly Uint8Array[]) {
-  const bounds = new Int32Array(2 * parts.length);
-  let at = 0;
-  for (const [i, { length }] of parts.entries()) {
-    bounds[2 * i] = at;
-    at += length;
-    bounds[2 * i + 1] = at;
-  }
-  return { bytes: joinBytes(parts), bounds, count: parts.length };
+  args.during(request, () => zadd(ctx));
+  if (engine.stats.dirty > dirty && ctx.isFed) request.propagate(ctx);
+  else request.release();
 }
 
 /** GEOPOS key [member ...] */

@@ -2,18 +2,17 @@
  * HIMPORT, which loads many hashes that have the same fields without repeating their names. A field
  * set belongs to the connection, so HIMPORT SET is run and propagated as DEL and HSET.
  */
-import { latin1Bytes } from '../../base/bytes.ts';
-import { joinRequest } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
+import { requireHeap } from '../../engine/large-requests/heap-guard.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { isNoEvict } from '../../values/value.ts';
 import { replyHelp } from '../help.ts';
 import { setPairs } from './hash-fields.ts';
 
-const hset = latin1Bytes('HSET');
-
 /** HIMPORT PREPARE name field [field ...] */
 function prepare({ args, engine, reply, session }: Context): void {
+  requireHeap(engine.heapUse, args.count - 3);
   const names = args.texts(3);
   if (new Set(names).size < names.length) fail('ERR duplicate field name in fieldset');
   const fields = names.map((_, i) => args.copy(3 + i));
@@ -27,18 +26,18 @@ function set(ctx: Context): void {
   const fields = session.fieldSets?.get(args.text(3)) ?? fail('ERR no such fieldset');
   if (fields.length !== args.count - 4) fail('ERR value count does not match fieldset field count');
   const key = args.slice(2);
-  const parts = [hset, key];
-  for (let i = 0; i < fields.length; i++) parts.push(fields[i], args.slice(4 + i));
+  const hset = RequestBuilder.of('HSET', key);
+  for (let i = 0; i < fields.length; i++) hset.add(fields[i]).addArgument(args, 4 + i);
   const had = ctx.write(2);
   const isMarked = had !== 0 && isNoEvict(keyspace.arena, had);
   if (had !== 0) keyspace.remove(db, had, keyspace.settings.lazyServerDel);
-  args.during(joinRequest(parts), () => setPairs(ctx));
+  args.during(hset, () => setPairs(ctx));
   if (isMarked) db.sizes.setNoEvict(ctx.write(2), true);
   if (ctx.isFed) {
     if (had !== 0) ctx.propagateAs('DEL', key);
-    ctx.engine.propagateAs(db.index, parts);
+    hset.propagate(ctx);
     if (isMarked) ctx.propagateAs('BLESS', 'SET', key, 'NO-EVICT');
-  }
+  } else hset.release();
   reply.ok();
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
-import type { FeedPart } from '../../engine/feed.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import { noTime } from '../../values/hash.ts';
@@ -49,7 +49,7 @@ export function hgetdel(ctx: Context): void {
   notifyFields(ctx, 'hdel', deleted);
   ctx.dirty(deleted.length - 1);
   if (isEmpty) ctx.notify(1, eventClasses.generic, 'del');
-  if (ctx.isFed) ctx.propagateAs('HDEL', args.copy(1), ...deleted.map((i) => args.copy(i)));
+  if (ctx.isFed) RequestBuilder.of('HDEL', args.slice(1)).addEach(args, deleted).propagate(ctx);
 }
 
 /**
@@ -79,8 +79,9 @@ export function hgetex(ctx: Context): void {
   if (!isPersist) {
     propagateTime(ctx, hashKind, atMs, found);
   } else if (ctx.isFed) {
-    const names = found.map((index) => args.copy(index));
-    ctx.propagateAs('HPERSIST', args.copy(1), 'FIELDS', `${names.length}`, ...names);
+    RequestBuilder.of('HPERSIST', args.slice(1), 'FIELDS', found.length)
+      .addEach(args, found)
+      .propagate(ctx);
   }
 }
 
@@ -174,10 +175,10 @@ export function hsetex(ctx: Context): void {
  * Propagates HSETEX KEEPTTL without the NX, XX, FNX and FXX conditions, and with the arguments in
  * the order that Redis 8.0 and Valkey require.
  */
-function propagateKeeping({ args, db, engine }: Context, { end, first }: Options): void {
-  const parts: FeedPart[] = ['HSETEX', args.copy(1), 'KEEPTTL', 'FIELDS', (end - first) / 2];
-  for (let i = first; i < end; i++) parts.push(args.copy(i));
-  engine.propagateAs(db.index, parts);
+function propagateKeeping(ctx: Context, { end, first }: Options): void {
+  RequestBuilder.of('HSETEX', ctx.args.slice(1), 'KEEPTTL', 'FIELDS', (end - first) / 2)
+    .addRange(ctx.args, first, end)
+    .propagate(ctx);
 }
 
 /**
@@ -190,9 +191,7 @@ function propagateSet(
   fields: readonly number[],
 ): void {
   const { args } = ctx;
-  const pairs: Uint8Array[] = [];
-  for (let i = first; i < end; i++) pairs.push(args.copy(i));
-  ctx.engine.propagateAs(ctx.db.index, ['HSET', args.copy(1), ...pairs]);
+  RequestBuilder.of('HSET', args.slice(1)).addRange(args, first, end).propagate(ctx);
   if (atMs !== noTime) propagateTime(ctx, hashKind, atMs, fields);
 }
 

@@ -4,6 +4,7 @@ import { latin1Bytes } from '../../base/bytes.ts';
 import { globMatch } from '../../base/glob.ts';
 import { type CommandDefinition, family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
+import { requireHeap } from '../../engine/large-requests/heap-guard.ts';
 import type { SubscriptionKind } from '../../engine/pubsub.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { replyHelp } from '../help.ts';
@@ -46,6 +47,7 @@ function subscribing(kind: SubscriptionKind, name: string): (ctx: Context) => vo
     if (session.deniesBlocking && kind === 'shardChannels') {
       fail(`ERR ${name} isn't allowed for a DENY BLOCKING client`);
     }
+    requireHeap(engine.heapUse, args.count - 1);
     for (const name of args.texts(1)) engine.pubsub.subscribe(session, kind, name);
   };
 }

@@ -10,6 +10,9 @@
 import { asciiUpper } from '../../base/ascii.ts';
 import type { Context } from '../../engine/context.ts';
 import type { FeedPart } from '../../engine/feed.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
+import { ByteList } from '../../structures/byte-list.ts';
+import { sortedIndexes } from '../../structures/index-sort.ts';
 import { noTime } from '../../values/hash.ts';
 import { SetCursor } from '../../values/set-cursor.ts';
 import { hasTimes } from '../../values/timed-root.ts';
@@ -17,14 +20,17 @@ import { hasTimes } from '../../values/timed-root.ts';
 /** The most members in one propagated command. */
 const membersPerCommand = 1024;
 
-/** The members that were given each expiry time, for `propagateTimes`. */
-export type CarriedTimes = ReadonlyMap<number, readonly Uint8Array[]>;
+/** The members that were given an expiry time, for `propagateTimes`. */
+export interface CarriedTimes {
+  readonly members: ByteList;
+  readonly timesMs: number[];
+}
 
 /** Gives each member of `result` the earliest expiry time that it has in any of the sources. */
 export function carryTimes(ctx: Context, result: number, sources: readonly number[]): CarriedTimes {
   const { arena, values } = ctx.keyspace;
   const { memberTimes } = values;
-  const carried = new Map<number, Uint8Array[]>();
+  const carried = { members: new ByteList(), timesMs: [] as number[] };
   const timed = sources.filter((ref) => ref !== 0 && hasTimes(arena, ref));
   if (timed.length === 0 || !ctx.session.carriesMemberTimes) return carried;
   const cursor = new SetCursor(arena);
@@ -37,10 +43,12 @@ export function carryTimes(ctx: Context, result: number, sources: readonly numbe
       if (atMs >= 0) earliestMs = Math.min(earliestMs, atMs);
     }
     if (earliestMs === Number.POSITIVE_INFINITY) continue;
-    if (carried.get(earliestMs)?.push(member) === undefined) carried.set(earliestMs, [member]);
+    carried.members.push(member, 0, member.length);
+    carried.timesMs.push(earliestMs);
   }
-  for (const [atMs, members] of carried) {
-    for (const member of members) memberTimes.setTime(result, member, 0, member.length, atMs);
+  const { members, timesMs } = carried;
+  for (let i = 0; i < members.length; i++) {
+    memberTimes.setTime(result, members.bytes(i), members.start(i), members.end(i), timesMs[i]);
   }
   return carried;
 }
@@ -59,22 +67,25 @@ export function moveTime(ctx: Context, target: number, atMs: number): boolean {
   if (atMs === noTime) memberTimes.clearTime(target, member, 0, member.length);
   else memberTimes.setTime(target, member, 0, member.length, atMs);
   db.fieldsChanged(target);
-  propagateTimes(ctx, 2, new Map([[atMs, [member]]]));
+  const members = new ByteList();
+  members.push(member, 0, member.length);
+  propagateTimes(ctx, 2, { members, timesMs: [atMs] });
   return true;
 }
 
 /** Propagates the command, and then the TTLs of the set at argument `index`; see (2). */
 export function propagateTimes(ctx: Context, index: number, carried: CarriedTimes): void {
-  const { args, db, engine } = ctx;
-  if (carried.size === 0 || !ctx.isFed) return;
-  const request = Array.from({ length: args.count }, (_, i) => args.copy(i));
-  engine.propagateAs(db.index, [asciiUpper(ctx.command.name), ...request.slice(1)]);
-  for (const [atMs, members] of carried) {
-    const key = request[index];
+  const { members, timesMs } = carried;
+  if (members.length === 0 || !ctx.isFed) return;
+  RequestBuilder.of(asciiUpper(ctx.command.name)).addRange(ctx.args, 1).propagate(ctx);
+  const key = ctx.args.slice(index);
+  const order = sortedIndexes(members.length, (a, b) => timesMs[a] - timesMs[b]);
+  for (let at = 0; at < order.length; ) {
+    const atMs = timesMs[order[at]];
+    const end = Math.min(order.length, at + membersPerCommand);
+    const some: Uint8Array[] = [];
+    while (at < end && timesMs[order[at]] === atMs) some.push(members.view(order[at++]));
     const head: FeedPart[] = atMs === noTime ? ['SPERSIST', key] : ['SPEXPIREAT', key, atMs];
-    for (let at = 0; at < members.length; at += membersPerCommand) {
-      const some = members.slice(at, at + membersPerCommand);
-      engine.propagateAs(db.index, [...head, 'MEMBERS', some.length, ...some]);
-    }
+    ctx.propagateAs(...head, 'MEMBERS', some.length, ...some);
   }
 }

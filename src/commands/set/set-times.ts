@@ -7,6 +7,7 @@
  *     computes the same result. A read command only hides expired members.
  */
 import type { Context } from '../../engine/context.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import { noTime } from '../../values/hash.ts';
@@ -79,7 +80,7 @@ export function saddex(ctx: Context): void {
 }
 
 function addAll(ctx: Context, ref: number, { atMs, end, first, keepsTimes }: Options): void {
-  const { args, db, engine, keyspace } = ctx;
+  const { args, db, keyspace } = ctx;
   const { memberTimes, sets } = keyspace.values;
   const { bytes } = args;
   const named: number[] = [];
@@ -97,9 +98,9 @@ function addAll(ctx: Context, ref: number, { atMs, end, first, keepsTimes }: Opt
   ctx.notify(1, eventClasses.set, 'sexpire');
   notifyFields(ctx, 'sexpire', named, eventClasses.set);
   if (!ctx.isFed) return;
-  const parts = ['SADDEX', args.copy(1), 'PXAT', atMs, 'MEMBERS', end - first];
-  for (let i = first; i < end; i++) parts.push(args.copy(i));
-  engine.propagateAs(db.index, parts);
+  RequestBuilder.of('SADDEX', args.slice(1), 'PXAT', atMs, 'MEMBERS', end - first)
+    .addRange(args, first, end)
+    .propagate(ctx);
 }
 
 /** Parses the options of SADDEX, which may come before or after the members. */

@@ -9,6 +9,7 @@
 import { isInt64 } from '../../base/number.ts';
 import type { Context } from '../../engine/context.ts';
 import { hasOlderReplicas } from '../../engine/gates/older-replicas.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import { types } from '../../values/value.ts';
@@ -80,9 +81,10 @@ export function zmovemember(ctx: Context): void {
   }
   move.end('zrem');
   if (move.isEmpty || !ctx.isFed || !hasOlderReplicas(ctx)) return;
-  const members = Array.from({ length: end - first }, (_, i) => args.copy(first + i));
-  const head = ['ZMOVEMEMBER', args.copy(1), args.copy(2), members.length];
-  ctx.engine.propagateAs(ctx.db.index, [...head, ...members, ...(condition ? [condition] : [])]);
+  const request = RequestBuilder.of('ZMOVEMEMBER', args.slice(1), args.slice(2), end - first);
+  request.addRange(args, first, end);
+  if (condition !== undefined) request.add(condition);
+  request.propagate(ctx);
 }
 
 /**

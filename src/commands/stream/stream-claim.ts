@@ -6,6 +6,7 @@
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { Id } from '../../structures/id.ts';
+import { IdList } from '../../structures/id-list.ts';
 import { IdCursor } from '../../structures/id-tree.ts';
 import {
   consumerWords,
@@ -205,15 +206,15 @@ function claimMany(ctx: Context, count: number): void {
   const { arena } = keyspace;
   const tree = arena.i32(claim.group, groupWords.pending);
   const cursor = new IdCursor(arena);
-  const claimed: Id[] = [];
-  const gone: Id[] = [];
+  const claimed = new IdList();
+  const gone = new IdList();
   let isMore = cursor.seek(tree, interval.start);
   for (let looks = count * attemptsPerClaim; isMore && looks > 0; looks--) {
     if (claimed.length + gone.length === count) break;
     const outcome = claimOne(ctx, cursor.readId(id));
-    if (outcome === 'claimed') claimed.push(new Id().copy(id));
+    if (outcome === 'claimed') claimed.push(id);
     if (outcome === 'gone') {
-      gone.push(new Id().copy(id));
+      gone.push(id);
       isMore = cursor.seek(tree, id);
     } else {
       isMore = cursor.next();

@@ -7,6 +7,7 @@
 import type { Context } from '../../engine/context.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { Id } from '../../structures/id.ts';
+import { IdList } from '../../structures/id-list.ts';
 import { IdCursor } from '../../structures/id-tree.ts';
 import { greatestId, streamWords } from '../../values/stream/stream-cursor.ts';
 import { readOrdered } from '../../values/stream/stream-deliveries.ts';
@@ -35,7 +36,7 @@ export const delivery = {
   /** NOACK: entries do not become pending. */
   isFinal: false,
   /** The entries that CLAIM takes over; undefined without CLAIM. */
-  claimed: undefined as readonly Id[] | undefined,
+  claimed: undefined as IdList | undefined,
   /** True if the stream has entries that the group has not read. */
   hasNew: false,
 };
@@ -54,7 +55,7 @@ const checkIntervalMs = 100;
 
 /** The entries that can be claimed now, and when to check again. */
 export interface Claimable {
-  readonly ids: readonly Id[];
+  readonly ids: IdList;
   /** Unix milliseconds. */
   readonly nextMs: number;
 }
@@ -68,7 +69,7 @@ export function findClaimable(
 ): Claimable {
   const { arena } = keyspace;
   const { streams } = keyspace.values;
-  const ids: Id[] = [];
+  const ids = new IdList();
   const order = new IdCursor(arena);
   let isMore = order.first(streams.groups.orderOf(group));
   for (; isMore; isMore = order.next()) {

@@ -14,9 +14,8 @@ import { idArgument, isMarkAt } from './stream-arguments.ts';
 import { createConsumer, findConsumer, groupIn, shown } from './stream-consumer.ts';
 
 const id = new Id();
-/** The IDs given to XACK. All are validated before any is acknowledged. */
-const ids: Id[] = [];
-const idsKept = 1000;
+/** The parsed IDs of XACK. Those of any further arguments are parsed twice. */
+const ids = Array.from({ length: 128 }, () => new Id());
 const keyMissing =
   'ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use ' +
   'the MKSTREAM option to create an empty stream automatically.';
@@ -188,10 +187,10 @@ export function xack(ctx: Context): void {
   let acknowledged = 0;
   if (group !== 0) {
     const { groups } = keyspace.values.streams;
-    while (ids.length < args.count) ids.push(new Id());
-    for (let i = 3; i < args.count; i++) idArgument(args, i, ids[i]);
-    for (let i = 3; i < args.count; i++) if (groups.acknowledge(group, ids[i])) acknowledged++;
-    if (ids.length > idsKept) ids.length = idsKept;
+    for (let i = 3; i < args.count; i++) idArgument(args, i, ids[i] ?? id);
+    for (let i = 3; i < args.count; i++) {
+      if (groups.acknowledge(group, ids[i] ?? idArgument(args, i, id))) acknowledged++;
+    }
   }
   ctx.dirty(acknowledged);
   reply.integer(acknowledged);

@@ -8,9 +8,9 @@
  *     group's last ID and `entries-read` counter.
  * (3) MAXCOUNT and MAXSIZE limit the whole reply. The entry that reaches MAXSIZE is the last one.
  */
-import { latin1Bytes } from '../../base/bytes.ts';
-import { type Args, joinRequest, type KeptRequest } from '../../engine/args.ts';
+import type { Args, KeptRequest } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { Id } from '../../structures/id.ts';
@@ -273,12 +273,12 @@ function wait(ctx: Context, isGroup: boolean): void {
 /** Returns the request with each `$` replaced by its resolved ID. */
 function withLastIds(args: Args): KeptRequest {
   const idsAt = settings.keysAt + settings.keys;
-  const parts: Uint8Array[] = [];
-  for (let i = 0; i < args.count; i++) {
-    const isMark = i >= idsAt && isMarkAt(args, i, '$');
-    parts.push(isMark ? latin1Bytes(streamIdText(ids[i - idsAt])) : args.slice(i));
+  const request = RequestBuilder.of().addRange(args, 0, idsAt);
+  for (let i = idsAt; i < args.count; i++) {
+    if (isMarkAt(args, i, '$')) request.add(streamIdText(ids[i - idsAt]));
+    else request.addArgument(args, i);
   }
-  return joinRequest(parts);
+  return request;
 }
 
 /**

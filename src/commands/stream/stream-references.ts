@@ -6,10 +6,12 @@
  * The effects are propagated as XACK and XDEL, which every Redis version supports.
  */
 import type { Context } from '../../engine/context.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import { Element } from '../../structures/element.ts';
 import { Id } from '../../structures/id.ts';
+import { IdList } from '../../structures/id-list.ts';
 import { blockCount, blockIn, readName } from '../../values/named-blocks.ts';
 import { deletedIdText, producedMark } from '../../values/stream/produced-text.ts';
 import type { StreamTrim } from '../../values/stream/stream.ts';
@@ -31,7 +33,7 @@ const name = new Element();
 export function xdelex(ctx: Context): void {
   const ref = ctx.writeType(1, types.stream);
   const { ids, policy } = readIds(ctx, 2, ref !== 0);
-  const deleted: Id[] = [];
+  const deleted = new IdList();
   ctx.reply.array(ids.length);
   for (const each of ids) {
     const answer = ref === 0 ? answers.unknown : remove(ctx, ref, each, policy);
@@ -50,7 +52,7 @@ export function xackdel(ctx: Context): void {
   const ref = ctx.writeType(1, types.stream);
   const group = groupIn(ctx, ref, 2);
   const { ids, policy } = readIds(ctx, 3, group !== 0);
-  const deleted: Id[] = [];
+  const deleted = new IdList();
   reply.array(ids.length);
   for (const each of ids) {
     if (group === 0 || !keyspace.values.streams.groups.acknowledge(group, each)) {
@@ -75,7 +77,7 @@ function readIds(
   { args }: Context,
   first: number,
   exists: boolean,
-): { ids: Id[]; policy: ReferencePolicy } {
+): { ids: IdList; policy: ReferencePolicy } {
   let policy: ReferencePolicy | undefined;
   let from = 0;
   let count = 0;
@@ -95,9 +97,8 @@ function readIds(
     } else fail(replyErrors.syntax);
   }
   if (from === 0) fail('ERR IDS option is required');
-  const ids = Array.from({ length: count }, (_, at) =>
-    exists ? idArgument(args, from + at, new Id()) : smallestId,
-  );
+  const ids = new IdList();
+  for (let i = from; i < from + count; i++) ids.push(exists ? idArgument(args, i, id) : smallestId);
   return { ids, policy: policy ?? 'keepref' };
 }
 
@@ -137,17 +138,18 @@ function forget(ctx: Context, ref: number, each: Id): void {
   }
 }
 
-function announce(ctx: Context, deleted: readonly Id[]): void {
+function announce(ctx: Context, deleted: IdList): void {
   if (deleted.length === 0) return;
   ctx.changed(1, eventClasses.stream, 'xdel');
   ctx.dirty(deleted.length - 1);
   propagateDeletion(ctx, deleted);
 }
 
-function propagateDeletion(ctx: Context, deleted: readonly Id[]): void {
+function propagateDeletion(ctx: Context, deleted: IdList): void {
   if (ctx.isFed && deleted.length > 0) {
-    const parts = ['XDEL', ctx.args.slice(1), ...deleted.map(streamIdText)];
-    ctx.engine.propagateAs(ctx.db.index, parts);
+    const request = RequestBuilder.of('XDEL', ctx.args.slice(1));
+    for (const each of deleted) request.add(streamIdText(each));
+    request.propagate(ctx);
   }
 }
 
@@ -170,7 +172,7 @@ export function trimWith(
   for (let isMore = true; isMore; ) {
     const entries = entriesOfNode(ctx, root, from);
     if (entries.length === 0 || (trim.limit > 0 && trimmed + entries.length > trim.limit)) break;
-    const removed: Id[] = [];
+    const removed = new IdList();
     for (const each of entries) {
       isMore =
         trim.by === 'id' ? each.compare(trim.id) < 0 : values.streams.length(ref) > trim.length;

@@ -11,6 +11,7 @@ import type { Context } from '../../engine/context.ts';
 import { hasOlderReplicas, requireCurrentReplicas } from '../../engine/gates/older-replicas.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { Id } from '../../structures/id.ts';
+import { IdList } from '../../structures/id-list.ts';
 import { producedMark, releasedText } from '../../values/stream/produced-text.ts';
 import { deliveriesMax, isKeeper } from '../../values/stream/stream-groups.ts';
 import { streamIdText } from '../../values/stream/stream-id.ts';
@@ -24,7 +25,7 @@ const modes = ['silent', 'fail', 'fatal'] as const;
 
 interface Release {
   readonly mode: (typeof modes)[number];
-  readonly ids: readonly Id[];
+  readonly ids: IdList;
   /** RETRYCOUNT, or undefined if the mode decides the delivery count. */
   readonly deliveries: number | undefined;
   /** FORCE: also release entries that are not pending. */
@@ -41,8 +42,9 @@ export function xnack(ctx: Context): void {
   const release = readRelease(ctx);
   const isDeleted = (id: Id): boolean =>
     groups.findPending(group, id) !== 0 && !streams.has(ref, id);
-  if (hasOlderReplicas(ctx) && release.ids.some(isDeleted)) {
-    requireCurrentReplicas(ctx, 'XNACK of a deleted entry');
+  if (hasOlderReplicas(ctx)) {
+    for (const id of release.ids)
+      if (isDeleted(id)) requireCurrentReplicas(ctx, 'XNACK of a deleted entry');
   }
   let released = 0;
   for (const id of release.ids) {
@@ -90,7 +92,7 @@ function deliveriesOf({ deliveries, mode }: Release, before: number): number {
 function readRelease({ args }: Context): Release {
   const mode =
     modes.find((word) => args.is(3, word)) ?? fail('ERR mode must be SILENT, FAIL, or FATAL');
-  let ids: Id[] | undefined;
+  let ids: IdList | undefined;
   let deliveries: number | undefined;
   let isForced = false;
   for (let i = 4; i < args.count; i++) {
@@ -101,7 +103,8 @@ function readRelease({ args }: Context): Release {
       const count = args.integerIn(i + 1, 1, most, 'ERR numids must be a positive integer');
       const from = i + 2;
       if (count > args.count - from) fail("ERR number of IDs doesn't match numids");
-      ids = Array.from({ length: count }, (_, at) => idArgument(args, from + at, new Id()));
+      ids = new IdList();
+      for (let at = from; at < from + count; at++) ids.push(idArgument(args, at, new Id()));
       i = from + count - 1;
     } else if (args.is(i, 'force')) {
       isForced = true;

@@ -5,9 +5,9 @@
  * XADD is propagated with the generated ID. Approximate trimming (`~`) is propagated as exact
  * trimming to the length or ID that it actually reached.
  */
-import type { Args } from '../../engine/args.ts';
 import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors, wrongArity } from '../../engine/reply-error.ts';
 import type { RequestBatch } from '../../engine/request-batch.ts';
 import { eventClasses } from '../../keyspace/events.ts';
@@ -86,8 +86,9 @@ function xadd(ctx: Context): void {
   const { references, trim } = options;
   const isSelective = references !== undefined && references !== 'keepref';
   if (isSelective && ctx.isFed) {
-    const parts = ['XADD', args.slice(1), streamIdText(newId), ...rest(args, first)];
-    ctx.engine.propagateAs(ctx.db.index, parts);
+    RequestBuilder.of('XADD', args.slice(1), streamIdText(newId))
+      .addRange(args, first)
+      .propagate(ctx);
   }
   if (trim.by !== 'none') {
     const trimmed = isSelective ? trimWith(ctx, ref, trim, references) : streams.trim(ref, trim);
@@ -96,12 +97,6 @@ function xadd(ctx: Context): void {
   if (!isSelective && ctx.isFed) propagate(ctx, ref, true);
   if (message !== undefined) remember(ctx, ref, message, newId);
   if (!isNew) ctx.gained(1);
-}
-
-function rest(args: Args, first: number): Uint8Array[] {
-  const parts: Uint8Array[] = [];
-  for (let i = first; i < args.count; i++) parts.push(args.slice(i));
-  return parts;
 }
 
 /** Runs consecutive pipelined `XADD key * field value ...` requests for one key as a batch. */
@@ -184,22 +179,22 @@ function propagate(ctx: Context, ref: number, isAdd: boolean): void {
   const isRewritten = trim.by !== 'none' && trim.isRough;
   const hasNewOptions = producerAt > 0 || referencesAt > 0;
   if (!isRewritten && !hasNewOptions && (!isAdd || options.chooses === 'nothing')) return;
-  const parts: (string | Uint8Array)[] = [];
-  for (let i = 0; i < args.count; i++) parts.push(args.slice(i));
-  if (isAdd) parts[idAt] = streamIdText(newId);
-  if (isRewritten) {
-    parts[boundAt - 1] = '=';
-    if (trim.by === 'length') parts[boundAt] = String(streams.length(ref));
-    else {
-      const isThere = streams.edge(ref, true, lastId, true);
-      parts[boundAt] = streamIdText(isThere ? lastId : lastId.setMax());
-    }
+  let bound = '';
+  if (isRewritten && trim.by === 'length') bound = String(streams.length(ref));
+  else if (isRewritten) {
+    bound = streamIdText(streams.edge(ref, true, lastId, true) ? lastId : lastId.setMax());
   }
   const isNewOption = (i: number): boolean =>
     (referencesAt > 0 && i === referencesAt) ||
     (producerAt > 0 && i >= producerAt - 1 && i <= Math.max(producerAt, messageAt));
-  const known = hasNewOptions ? parts.filter((_, i) => !isNewOption(i)) : parts;
-  ctx.engine.propagateAs(ctx.db.index, known);
+  const request = RequestBuilder.of();
+  for (let i = 0; i < args.count; i++) {
+    if (isAdd && i === idAt) request.add(streamIdText(newId));
+    else if (isRewritten && i === boundAt - 1) request.add('=');
+    else if (isRewritten && i === boundAt) request.add(bound);
+    else if (!isNewOption(i)) request.addArgument(args, i);
+  }
+  request.propagate(ctx);
 }
 
 /** XTRIM key <MAXLEN | MINID> [= | ~] threshold [LIMIT count] [KEEPREF | DELREF | ACKED] */

@@ -8,6 +8,7 @@
  */
 import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors, wrongArity } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import { expires, typeOf, types } from '../../values/value.ts';
@@ -152,14 +153,11 @@ function isAllowed(ctx: Context, flags: number, match: number): boolean {
   return (flags & (optionFlags.ifNotEqual | optionFlags.ifDigestNotEqual)) !== 0;
 }
 
-/**
- * Propagates SET without its GET option. It avoids the spread syntax, because a request that
- * repeats options may have millions of arguments.
- */
-function propagateWithoutGet({ args, db, engine }: Context): void {
-  const parts: Uint8Array[] = [];
-  for (let i = 0; i < args.count; i++) if (i < 3 || !args.is(i, 'get')) parts.push(args.slice(i));
-  engine.propagateAs(db.index, parts);
+function propagateWithoutGet(ctx: Context): void {
+  const { args } = ctx;
+  const request = RequestBuilder.of().addRange(args, 0, 3);
+  for (let i = 3; i < args.count; i++) if (!args.is(i, 'get')) request.addArgument(args, i);
+  request.propagate(ctx);
 }
 
 /** Stores argument `value` under the key at argument `key`. Returns a reference to the key. */

@@ -5,6 +5,7 @@ import type { Context } from '../../engine/context.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { replyError } from '../../engine/execute.ts';
 import { callInside, frame } from '../../engine/frame.ts';
+import { requireHeap } from '../../engine/large-requests/heap-guard.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import type { Session } from '../../engine/session.ts';
 import { Transaction } from '../../engine/transaction.ts';
@@ -96,6 +97,7 @@ function watch(ctx: Context): void {
   if (session.transaction !== undefined)
     spoil(session.transaction, 'WATCH inside MULTI is not allowed');
   if (!session.isDirtyByWatch) {
+    requireHeap(engine.heapUse, args.count - 1);
     for (let i = 1; i < args.count; i++) args.checkText(i);
     for (let i = 1; i < args.count; i++) {
       engine.watched.watch(session, db, args.bytes, args.start(i), args.end(i));

@@ -24,6 +24,13 @@ export class Budget {
   #firstRef = 0;
   #otherRefs: Set<number> | undefined;
 
+  /** A budget for repeating an evaluation that has stayed within its limit. */
+  static prepaid(): Budget {
+    const budget = new Budget();
+    budget.#steps = Number.NEGATIVE_INFINITY;
+    return budget;
+  }
+
   /** Raises the limits for a document that the request reads. */
   admit({ ref, textBytes }: JsonNode): void {
     if (this.#documentBytes === 0) {

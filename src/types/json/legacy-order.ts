@@ -4,30 +4,25 @@
  * members in the order of their names, and elements from the highest index down. A member whose
  * name is a number counts as an element.
  */
-import { Location, locate } from './locations.ts';
-import type { JsonNode } from './node.ts';
+import { Locations, rootLocation } from './locations.ts';
+import type { Matches } from './selection.ts';
 
 type Key = number | string;
 
 /** Returns the position in `matches` of the array to reply for, if there is an array. */
-export function reportedMatch(matches: readonly JsonNode[]): number | undefined {
-  if (matches.length === 1) return matches[0].kind === 'array' ? 0 : undefined;
-  const root = new Location();
-  const locations = locate(
-    matches.filter(({ kind }) => kind === 'array'),
-    root,
-  );
-  if (locations.length === 0) return undefined;
-  const arrays = new Set(locations);
-  let last = root;
-  while (!arrays.has(last)) {
-    last = [...last.children!.values()].reduce((a, b) => (isBefore(keyOf(b), keyOf(a)) ? a : b));
+export function reportedMatch(matches: Matches): number | undefined {
+  if (matches.only !== undefined) return matches.only.kind === 'array' ? 0 : undefined;
+  const arrays = new Locations(matches, ({ kind }) => kind === 'array');
+  if (arrays.ofMatches.every((location) => location < 0)) return undefined;
+  const keyAt = (location: number): Key => keyOf(arrays.key(location));
+  let last = rootLocation;
+  while (arrays.repeats(last) === 0) {
+    last = [...arrays.children(last)].reduce((a, b) => (isBefore(keyAt(b), keyAt(a)) ? a : b));
   }
-  const positions = [...matches.keys()].filter((i) => matches[i].kind === 'array');
-  return positions[locations.lastIndexOf(last)];
+  return arrays.ofMatches.lastIndexOf(last);
 }
 
-function keyOf({ key }: Location): Key {
+function keyOf(key: Key): Key {
   if (typeof key === 'number') return key;
   const name = key.slice(1, -1);
   return /^\+?\d{1,19}$/.test(name) ? Number(name) : name;

@@ -1,26 +1,26 @@
 /** JSON Merge Patch (RFC 7396), applied member by member. */
 import type { JsonEditor } from './editor.ts';
-import { keyOf, Location } from './locations.ts';
 import type { JsonNode } from './node.ts';
 import { chars, type JsonText } from './text.ts';
 import { TextBuffer } from './text-buffer.ts';
 
-/** `location` must exist, and `patch` must be outside the arena. */
-export function mergePatch(editor: JsonEditor, location: Location, patch: JsonNode): void {
-  const target = location.find(editor)!;
+/** `find` returns an up-to-date node of the target. `patch` must be outside the arena. */
+export function mergePatch(editor: JsonEditor, find: () => JsonNode, patch: JsonNode): void {
+  const target = find();
   if (patch.kind !== 'object' || target.kind !== 'object') {
     editor.replace(target, withoutNulls(patch));
     return;
   }
   for (let change = patch.first(); change !== undefined; change = change.next()) {
-    const object = location.find(editor)!;
-    const member = object.member(change.quotedName());
+    const object = find();
+    const name = change.quotedName();
+    const member = object.member(name);
     if (change.kind === 'null') {
       if (member !== undefined) editor.removeMember(member);
     } else if (member === undefined) {
-      editor.addMember(object, change.quotedName(), withoutNulls(change));
+      editor.addMember(object, name, withoutNulls(change));
     } else {
-      mergePatch(editor, new Location(location, keyOf(change)), change);
+      mergePatch(editor, () => find().member(name)!, change);
     }
   }
 }

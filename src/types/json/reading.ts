@@ -45,7 +45,7 @@ export function compileJsonPath(text: string): JsonPath {
  * `jsonTag`. Throws a `ReplyError` if the path exceeds a limit (limits.ts).
  */
 export function selectJson(values: Values, ref: number, path: JsonPath): JsonValue[] {
-  return selectAll(values.store(jsonTag).root(ref), path);
+  return selectAll(values.store(jsonTag).root(ref), path).map((match) => match);
 }
 
 /** Returns the minified JSON text of a value, in new memory. */

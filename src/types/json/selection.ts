@@ -37,6 +37,7 @@ type Visitor = (match: JsonNode) => boolean;
 
 /** One step covers this many regular expression instructions, each applied to one byte. */
 const instructionsPerStep = 8;
+const keptNodesMax = 65_536;
 
 export function visitMatches(root: JsonNode, path: JsonPath, budget: Budget, visit: Visitor): void {
   budget.admit(root);
@@ -44,28 +45,68 @@ export function visitMatches(root: JsonNode, path: JsonPath, budget: Budget, vis
   else new Evaluation(root, path, budget).walk(root, path.steps, 0, visit);
 }
 
-export function selectAll(root: JsonNode, path: JsonPath, budget = new Budget()): JsonNode[] {
+/**
+ * The matches of a path, valid until the document changes. Millions of nodes would fill the heap,
+ * so beyond `keptNodesMax` each pass over the matches evaluates the path again.
+ */
+export class Matches {
+  readonly length: number;
+  readonly #source: readonly JsonNode[] | ((visit: Visitor) => void);
+
+  constructor(length: number, source: readonly JsonNode[] | ((visit: Visitor) => void)) {
+    this.length = length;
+    this.#source = source;
+  }
+
+  /** The match, if exactly one is in memory. */
+  get only(): JsonNode | undefined {
+    return this.length === 1 && typeof this.#source !== 'function' ? this.#source[0] : undefined;
+  }
+
+  visit(visit: (match: JsonNode, index: number) => void): void {
+    const source = this.#source;
+    let index = 0;
+    if (typeof source !== 'function') {
+      for (; index < source.length; index++) visit(source[index], index);
+      return;
+    }
+    source((match) => {
+      visit(match, index++);
+      return false;
+    });
+  }
+
+  map<T>(convert: (match: JsonNode, index: number) => T): T[] {
+    if (typeof this.#source !== 'function') return this.#source.map(convert);
+    const results = new Array<T>(this.length);
+    this.visit((match, index) => {
+      results[index] = convert(match, index);
+    });
+    return results;
+  }
+}
+
+export function selectAll(root: JsonNode, path: JsonPath, budget = new Budget()): Matches {
   return selectEach(root, [path], budget)[0];
 }
 
 /** Returns the matches of each path. The limits apply to all of them together. */
-export function selectEach(
-  root: JsonNode,
-  paths: readonly JsonPath[],
-  budget: Budget,
-): JsonNode[][] {
+export function selectEach(root: JsonNode, paths: readonly JsonPath[], budget: Budget): Matches[] {
   let held = 0;
   let bytes = 0;
   return paths.map((path) => {
-    const matches: JsonNode[] = [];
+    const kept: JsonNode[] = [];
+    let length = 0;
     visitMatches(root, path, budget, (match) => {
-      matches.push(match);
+      length++;
+      if (held < keptNodesMax) kept.push(match);
       held += match.hold();
       bytes += match.textBytes;
       if (bytes > matchedBytesMax) fail(limitErrors.matchedBytes);
       return held > matchesMax && fail(limitErrors.matches);
     });
-    return matches;
+    if (kept.length === length) return new Matches(length, kept);
+    return new Matches(length, (visit) => visitMatches(root, path, Budget.prepaid(), visit));
   });
 }
 

@@ -1,6 +1,7 @@
 /** Key lookup, memory checks and replies that the commands of all probabilistic types share. */
 import { requireRoom } from '../../engine/allocation-guard.ts';
 import type { Context } from '../../engine/context.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors, wrongArity } from '../../engine/reply-error.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { encodings, rootOf, type TypeTag, typeOf } from '../../values/value.ts';
@@ -74,9 +75,7 @@ export function requireMemory(ctx: Context, bytes: number): void {
  * were refused here, because its memory and settings might allow them.
  */
 export function propagateArguments(ctx: Context, count: number): void {
-  if (!ctx.isFed) return;
-  const parts = Array.from({ length: count }, (_, i) => ctx.args.slice(i));
-  ctx.engine.propagateAs(ctx.db.index, parts);
+  if (ctx.isFed) RequestBuilder.of().addRange(ctx.args, 0, count).propagate(ctx);
 }
 
 /** Writes the reply of a command such as BF.INFO. An undefined value is written as null. */

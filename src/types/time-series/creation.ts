@@ -18,6 +18,7 @@ import {
 } from '../../engine/config/compaction-policy.ts';
 import type { Config } from '../../engine/config/config.ts';
 import type { Context } from '../../engine/context.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { PayloadWriter } from '../../persistence/rdb/payload.ts';
 import { encodings, rootOf } from '../../values/value.ts';
@@ -111,12 +112,14 @@ export function createSeries(ctx: Context, settings: Settings): number {
   const ref = addSeries(ctx, name, settings);
   if (ctx.isFed) {
     const { chunkBytes, ignoredTime, ignoredValue, isCompressed, policy, retention } = settings;
-    ctx.engine.propagateAs(ctx.db.index, [
+    const request = RequestBuilder.of(
       ...['TS.CREATE', name, 'RETENTION', String(retention), 'CHUNK_SIZE', chunkBytes],
       ...['ENCODING', isCompressed ? 'COMPRESSED' : 'UNCOMPRESSED', 'DUPLICATE_POLICY', policy!],
       ...['IGNORE', String(ignoredTime), formatDouble(ignoredValue)],
-      ...['LABELS', ...settings.labels.flat()],
-    ]);
+      'LABELS',
+    );
+    for (const [label, value] of settings.labels) request.add(label).add(value);
+    request.propagate(ctx);
   }
   return rootOf(ctx.keyspace.arena, ref);
 }

@@ -13,6 +13,7 @@ import { access } from '../../engine/acl/selector.ts';
 import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
 import { replyError } from '../../engine/execute.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import { rootOf, typeOf } from '../../values/value.ts';
@@ -125,7 +126,7 @@ export function multiAdd(ctx: Context): void {
   if (args.count % 3 !== 1) refuseArity(ctx);
   requireLinkedKeys(ctx);
   const { series } = storeOf(ctx);
-  const propagated: (string | Uint8Array)[] = ['TS.MADD'];
+  const propagated = ctx.isFed ? RequestBuilder.of('TS.MADD') : undefined;
   reply.array((args.count - 1) / 3);
   for (let i = 1; i < args.count; i += 3) {
     const value = valueAt(args, i + 2);
@@ -139,7 +140,10 @@ export function multiAdd(ctx: Context): void {
     const root = isSeries ? rootOf(keyspace.arena, ref) : 0;
     const outcome = isSeries ? addSample(ctx, root, time, value, undefined) : notSeries;
     if (outcome === undefined) {
-      if (ctx.isFed) propagated.push(args.slice(i), String(time), args.slice(i + 2));
+      propagated
+        ?.addArgument(args, i)
+        .add(String(time))
+        .addArgument(args, i + 2);
       ctx.changed(i, eventClasses.module, 'ts.add');
       replyTime(reply, time);
     } else if (outcome === ignored) {
@@ -149,7 +153,7 @@ export function multiAdd(ctx: Context): void {
       replyError(engine, session, errorText(outcome));
     }
   }
-  if (propagated.length > 1) engine.propagateAs(ctx.db.index, propagated);
+  if (propagated !== undefined && propagated.count > 1) propagated.propagate(ctx);
 }
 
 /** TS.INCRBY and TS.DECRBY key value [TIMESTAMP timestamp] [options] */

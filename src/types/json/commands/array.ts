@@ -58,11 +58,12 @@ function insert(ctx: Context, index: number | undefined, event: string): void {
   const list = { bytes, start: 0, end, marks: 0, count };
   const { editor, matches, path } = targetsOf(ctx, pathAt(ctx, 2));
   let growth = 0;
-  for (const array of matches.filter(isArray)) {
+  matches.visit((array) => {
+    if (!isArray(array)) return;
     if (index !== undefined && Math.abs(index) > array.count()) fail('ERR index out of bounds');
     if (array.depth + 1 + depth > depthMax) fail(limitErrors.depth);
     growth += sizeOf(list) + wideningBytes(array);
-  }
+  });
   checkGrowth(ctx, editor, growth);
   const reported = path.isLegacy && index !== undefined ? reportedMatch(matches) : undefined;
   const lengths = editEach(editor, matches, isArray, (array) => {
@@ -97,27 +98,32 @@ export function arrpop(ctx: Context): void {
     index < 0 ? Math.max(0, index + length) : Math.min(index, length - 1);
   if (systemMemory.isLimited) {
     // The popped values are copied twice on their way into the reply.
-    const arrays = matches.filter((match) => isArray(match) && match.count() > 0);
-    const bytes = arrays.reduce(
-      (sum, array) => sum + array.element(poppedAt(array.count()))!.textBytes,
-      0,
-    );
+    let bytes = 0;
+    matches.visit((match) => {
+      const length = isArray(match) ? match.count() : 0;
+      if (length > 0) bytes += match.element(poppedAt(length))!.textBytes;
+    });
     if (!systemMemory.obtains(3 * bytes)) fail(replyErrors.noMemory);
   }
+  // The popped values follow each other in `out`. Value i is at [bounds[i], bounds[i + 1]).
+  const out = new TextBuffer();
+  const bounds = [0];
   const popped = editEach(editor, matches, isArray, (array) => {
     const length = array.count();
     if (length === 0) return undefined;
     const at = poppedAt(length);
-    const out = new TextBuffer();
     writeNode(array.element(at)!, out);
     editor.removeElements(array, [at, at + 1]);
-    return JsonNode.ofText(storeOf(ctx).host, out.take());
+    return bounds.push(out.length) - 2;
   });
+  const write = (i: number): void => {
+    const text = { bytes: out.bytes, start: bounds[i], end: bounds[i + 1], marks: 0 };
+    replyFormatted(reply, JsonNode.ofText(storeOf(ctx).host, text), format);
+  };
   if (lastResult(popped) !== undefined) changed(ctx, 'json.arrpop');
-  if (reported === undefined)
-    replyEach(ctx, popped, (value) => replyFormatted(reply, value, format));
+  if (reported === undefined) replyEach(ctx, popped, write);
   else if (popped[reported] === undefined) reply.nullBulk();
-  else replyFormatted(reply, popped[reported], format);
+  else write(popped[reported]);
 }
 
 export function arrtrim(ctx: Context): void {

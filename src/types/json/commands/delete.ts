@@ -3,8 +3,9 @@ import type { Context } from '../../../engine/context.ts';
 import { fail, wrongArity } from '../../../engine/reply-error.ts';
 import { isNumeric } from '../comparison.ts';
 import { type JsonEditor, textOf } from '../editor.ts';
-import { editEach, Location, locate } from '../locations.ts';
+import { editEach, Locations, rootLocation } from '../locations.ts';
 import type { JsonNode } from '../node.ts';
+import type { Matches } from '../selection.ts';
 import { selectAll } from '../selection.ts';
 import {
   changed,
@@ -26,9 +27,7 @@ export function del(ctx: Context): void {
   if (ref !== 0) {
     const editor = storeOf(ctx).editor(ref);
     const isRoot = path.steps.length === 0;
-    const root = new Location();
-    const matches = new Set(locate(selectAll(editor.root(), path), root));
-    removed = isRoot ? 1 : removeBelow(editor, root, matches);
+    removed = isRoot ? 1 : removeMatches(editor, selectAll(editor.root(), path));
     // As in Redis, a document that loses its last element or member is deleted.
     if (isRoot || (removed > 0 && editor.root().textBytes === 2)) ctx.db.delete(ref);
   }
@@ -36,22 +35,32 @@ export function del(ctx: Context): void {
   ctx.reply.integer(removed);
 }
 
+function removeMatches(editor: JsonEditor, matches: Matches): number {
+  const { only } = matches;
+  if (only?.parent === undefined) return removeBelow(editor, new Locations(matches), rootLocation);
+  if (only.isMember) editor.removeMember(only);
+  else editor.removeElements(only.parent, [only.index, only.index + 1]);
+  return 1;
+}
+
 /**
  * Removes the matches below `location` and returns how many were removed. A match inside another
  * match is not counted separately.
  */
-function removeBelow(editor: JsonEditor, location: Location, matches: Set<Location>): number {
+function removeBelow(editor: JsonEditor, locations: Locations, location: number): number {
   let removed = 0;
   const indexes: number[] = [];
-  for (const child of location.children?.values() ?? []) {
-    removed += matches.has(child) ? 1 : removeBelow(editor, child, matches);
-    if (!matches.has(child)) continue;
-    if (typeof child.key === 'number') indexes.push(child.key);
-    else editor.removeMember(child.find(editor)!);
+  for (const child of locations.children(location)) {
+    const isMatch = locations.repeats(child) > 0;
+    removed += isMatch ? 1 : removeBelow(editor, locations, child);
+    if (!isMatch) continue;
+    const key = locations.key(child);
+    if (typeof key === 'number') indexes.push(key);
+    else editor.removeMember(locations.find(editor, child));
   }
   if (indexes.length === 0) return removed;
   const ranges = indexes.sort((a, b) => a - b).flatMap((index) => [index, index + 1]);
-  editor.removeElements(location.find(editor)!, ranges);
+  editor.removeElements(locations.find(editor, location), ranges);
   return removed;
 }
 

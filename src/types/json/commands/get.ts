@@ -126,11 +126,11 @@ function writePaths(root: JsonNode, paths: readonly string[], to: Output): void 
 function replyExpanded({ reply }: Context, root: JsonNode, { format, paths }: GetOptions): void {
   const budget = new Budget();
   const groups = selectEach(root, paths.map(compilePath), budget);
-  for (const matches of groups) for (const { textBytes } of matches) budget.spendReply(textBytes);
+  for (const matches of groups) matches.visit(({ textBytes }) => budget.spendReply(textBytes));
   reply.array(groups.length);
   for (const matches of groups) {
     reply.array(matches.length);
-    for (const match of matches) replyFormatted(reply, match, format);
+    matches.visit((match) => replyFormatted(reply, match, format));
   }
 }
 

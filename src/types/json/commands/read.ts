@@ -9,7 +9,15 @@ import { bytesOfValue } from '../leaves.ts';
 import { type JsonKind, JsonNode } from '../node.ts';
 import { selectAll, selectFirst } from '../selection.ts';
 import { replyBytes, replyResp } from './replies.ts';
-import { integerAt, jsonAt, jsonErrors, pathAt, readRoot, replyEach, storeOf } from './support.ts';
+import {
+  integerAt,
+  jsonAt,
+  jsonErrors,
+  pathAt,
+  readRoot,
+  replyMatches,
+  storeOf,
+} from './support.ts';
 
 /**
  * The errors that a command replies with if the key is missing, the path matches nothing, or the
@@ -77,9 +85,9 @@ function answer(ctx: Context, query: Query, write: (match: JsonNode) => void): v
     else refuse(query.legacyWrongKind);
   } else {
     const budget = new Budget();
-    const matches = selectAll(root, path, budget).map((one) => (applies(one) ? one : undefined));
-    if (query.scans) for (const match of matches) budget.spendReply(match?.textBytes ?? 0);
-    replyEach(ctx, matches, write);
+    const matches = selectAll(root, path, budget);
+    if (query.scans) matches.visit((one) => budget.spendReply(applies(one) ? one.textBytes : 0));
+    replyMatches(ctx, matches, (one) => (applies(one) ? write(one) : ctx.reply.nullBulk()));
   }
 }
 
@@ -134,7 +142,7 @@ export function type(ctx: Context): void {
   const matches = root === undefined || path.isLegacy ? undefined : selectAll(root, path);
   const first = root !== undefined && path.isLegacy ? selectFirst(root, path) : undefined;
   if (reply.resp === 3) reply.array(1);
-  if (matches !== undefined) replyEach(ctx, matches, (match) => reply.bulkText(match.kind));
+  if (matches !== undefined) replyMatches(ctx, matches, (match) => reply.bulkText(match.kind));
   else if (first !== undefined) reply.bulkText(first.kind);
   else reply.nullBulk();
 }
@@ -153,7 +161,8 @@ export function debug(ctx: Context): void {
   const root = readRoot(ctx, 2);
   const write = ({ ref, textBytes }: JsonNode) =>
     reply.integer(ref === 0 ? textBytes : bytesOfValue(keyspace.arena, ref));
-  if (!path.isLegacy) replyEach(ctx, root === undefined ? [] : selectAll(root, path), write);
-  else if (root === undefined) reply.integer(0);
+  if (root === undefined && path.isLegacy) reply.integer(0);
+  else if (root === undefined) reply.array(0);
+  else if (!path.isLegacy) replyMatches(ctx, selectAll(root, path), write);
   else write(selectFirst(root, path) ?? fail(noPath));
 }

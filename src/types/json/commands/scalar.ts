@@ -6,8 +6,9 @@ import type { ReplyWriter } from '../../../resp/reply-writer.ts';
 import { exactInteger, isNumeric } from '../comparison.ts';
 import { sizeOf, textOf } from '../editor.ts';
 import { floatText, roundFloat } from '../floats.ts';
-import { editEach, type Location, locate } from '../locations.ts';
+import { editEach, Locations } from '../locations.ts';
 import { JsonNode } from '../node.ts';
+import type { Matches } from '../selection.ts';
 import { chars, decodeString } from '../text.ts';
 import { TextBuffer } from '../text-buffer.ts';
 import {
@@ -64,8 +65,8 @@ function arithmetic(operation: Arithmetic): (ctx: Context) => void {
     const { reply } = ctx;
     const { editor, matches, path } = shownTargetsOf(ctx, pathAt(ctx, 2));
     const isNumber = (node: JsonNode) => isNumeric(node.kind);
-    let results: (Operand | undefined)[] = matches.map(() => undefined);
-    if (matches.some(isNumber)) {
+    let results: (Operand | undefined)[] = new Array(matches.length).fill(undefined);
+    if (matches.map(isNumber).includes(true)) {
       const argument = JsonNode.ofText(storeOf(ctx).host, jsonAt(ctx, 3, 'ERR '));
       if (!isNumber(argument)) fail('bad input number');
       results = calculateAll(matches, operation, operandOf(argument));
@@ -90,17 +91,17 @@ function arithmetic(operation: Arithmetic): (ctx: Context) => void {
  * is treated as a float, and such a result is an overflow.
  */
 function calculateAll(
-  matches: readonly JsonNode[],
+  matches: Matches,
   operation: Arithmetic,
   operand: Operand,
 ): (Operand | undefined)[] {
   // If the path matches the same number twice, the operation is applied to that number twice.
-  const locations = matches.length > 1 ? locate(matches) : undefined;
-  const latest = locations && new Map<Location, Operand>();
-  let packed: Map<JsonNode, boolean> | undefined;
+  const locations = matches.length > 1 ? new Locations(matches) : undefined;
+  const latest = locations && new Array<Operand | undefined>(locations.count);
+  let packed: WeakMap<JsonNode, boolean> | undefined;
   const allowsUnsigned = ({ isMember, parent }: JsonNode): boolean => {
     if (parent === undefined || isMember) return false;
-    packed ??= new Map();
+    packed ??= new WeakMap();
     if (!packed.has(parent)) packed.set(parent, isPacked(parent));
     return packed.get(parent)!;
   };
@@ -108,7 +109,7 @@ function calculateAll(
     const fits = (n: bigint) =>
       isSigned(n) || (BigInt.asUintN(64, n) === n && allowsUnsigned(node));
     if (!isNumeric(node.kind)) return undefined;
-    const value = latest?.get(locations![match]) ?? operandOf(node);
+    const value = latest?.[locations!.ofMatches[match]] ?? operandOf(node);
     let result: Operand | undefined;
     if (typeof value === 'bigint' && typeof operand === 'bigint' && fits(value) && fits(operand)) {
       result = operation.integers(value, operand);
@@ -118,7 +119,7 @@ function calculateAll(
       result = roundFloat(exact, node.parent?.floatFormat ?? 0);
       if (!Number.isFinite(result)) fail('ERR result is not a number');
     }
-    latest?.set(locations![match], result);
+    if (latest !== undefined) latest[locations!.ofMatches[match]] = result;
     return result;
   });
 }
@@ -161,14 +162,19 @@ export function strappend(ctx: Context): void {
   const hasPath = ctx.args.count > 3;
   const { editor, matches, path } = targetsOf(ctx, hasPath ? pathAt(ctx, 2) : legacyRoot);
   const isString = (node: JsonNode) => node.kind === 'string';
-  const strings = matches.filter(isString).length;
-  let results: (number | undefined)[] = matches.map(() => undefined);
+  let strings = 0;
+  let longest = 0;
+  matches.visit((match) => {
+    if (!isString(match)) return;
+    strings++;
+    longest = Math.max(longest, match.textBytes);
+  });
+  let results: (number | undefined)[] = new Array(matches.length).fill(undefined);
   if (strings > 0) {
     const suffix = jsonAt(ctx, hasPath ? 3 : 2, 'ERR ');
     if (suffix.bytes[suffix.start] !== chars.quote) fail(jsonErrors.expectedString);
     checkGrowth(ctx, editor, strings * sizeOf(suffix));
     // Each string is rebuilt.
-    const longest = matches.filter(isString).reduce((most, s) => Math.max(most, s.textBytes), 0);
     requireRoom(ctx, 3 * longest);
     results = editEach(editor, matches, isString, (node) => {
       const out = new TextBuffer(node.textBytes + sizeOf(suffix) + numberBytesMax);

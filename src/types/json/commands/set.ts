@@ -1,13 +1,14 @@
 /** JSON.SET, JSON.MSET and JSON.MERGE: the commands that create documents and members. */
 import { asciiLower } from '../../../base/ascii.ts';
 import type { Context } from '../../../engine/context.ts';
+import { RequestBuilder } from '../../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors, wrongArity } from '../../../engine/reply-error.ts';
 import { encodings } from '../../../values/value.ts';
 import { Budget, bytesPerStep } from '../budget.ts';
 import { type JsonEditor, sizeOf } from '../editor.ts';
 import { floatFormats, withFloatArrays } from '../floats.ts';
 import { depthMax, documentBytesMax, limitErrors } from '../limits.ts';
-import { locate } from '../locations.ts';
+import { Locations } from '../locations.ts';
 import { mergePatch } from '../merge-patch.ts';
 import { JsonNode } from '../node.ts';
 import type { ParsedText } from '../parser.ts';
@@ -100,8 +101,7 @@ export function mset(ctx: Context): void {
   } catch (error) {
     // An assignment that passed the first check can still exceed a limit, because the earlier
     // assignments may have changed its document. Propagate only the assignments that were made.
-    const made = Array.from({ length: at }, (_, i) => ctx.args.slice(i));
-    ctx.engine.propagateAs(ctx.db.index, made);
+    RequestBuilder.of().addRange(ctx.args, 0, at).propagate(ctx);
     throw error;
   }
   ctx.reply.ok();
@@ -148,26 +148,35 @@ function plan(ctx: Context, assignment: Assignment): Plan {
   if (path.steps.length === 0 && !isMerge) {
     return condition === 'nx' ? undefined : () => editor.replace(editor.root(), value);
   }
-  const matches = condition === 'nx' ? [] : selectAll(editor.root(), path, budget);
-  if (matches.length === 0)
+  const matches = condition === 'nx' ? undefined : selectAll(editor.root(), path, budget);
+  if (matches === undefined || matches.length === 0)
     return condition === 'xx' ? undefined : planMember(ctx, editor, assignment);
   if (isMerge) refusePackedElements(ctx, matches);
-  const targets = matches.filter((match) => match.depth + value.depth <= depthMax);
-  if (targets.length === 0) return undefined;
+  const isTarget = (match: JsonNode): boolean => match.depth + value.depth <= depthMax;
+  let previous: JsonNode | undefined;
   let growth = 0;
-  for (const [i, { parent, textBytes }] of targets.entries()) {
-    if (i > 0) budget?.spendSteps(textBytes / bytesPerStep);
+  matches.visit((match) => {
+    if (!isTarget(match)) return;
+    const { parent, textBytes } = match;
+    if (previous !== undefined) budget?.spendSteps(textBytes / bytesPerStep);
     growth += Math.max(0, sizeOf(value) - (isMerge ? 0 : textBytes));
-    if (parent !== undefined && parent !== targets[i - 1]?.parent) growth += wideningBytes(parent);
-  }
+    if (parent !== undefined && parent !== previous?.parent) growth += wideningBytes(parent);
+    previous = match;
+  });
+  if (previous === undefined) return undefined;
   checkGrowth(ctx, editor, growth);
-  if (!isMerge && targets.length === 1) return () => editor.replace(targets[0], value);
+  const { only } = matches;
+  if (!isMerge && only !== undefined) return () => editor.replace(only, value);
   return () => {
-    // Change deeper targets first, so that no change removes a target that is yet to be changed.
-    for (const location of [...new Set(locate(targets))].sort((a, b) => b.depth - a.depth)) {
-      if (isMerge) mergePatch(editor, location, JsonNode.ofText(store.host, value));
-      else editor.replace(location.find(editor)!, value);
-    }
+    const targets = new Locations(matches, isTarget);
+    const isDone = new Uint8Array(targets.count);
+    targets.deepestFirst((location) => {
+      if (isDone[location] === 1) return;
+      isDone[location] = 1;
+      const find = (): JsonNode => targets.find(editor, location);
+      if (isMerge) mergePatch(editor, find, JsonNode.ofText(store.host, value));
+      else editor.replace(find(), value);
+    });
   };
 }
 

@@ -14,6 +14,7 @@ import { documentBytesMax, limitErrors } from '../limits.ts';
 import type { JsonNode } from '../node.ts';
 import type { ParsedText } from '../parser.ts';
 import { compilePath, type JsonPath } from '../path.ts';
+import type { Matches } from '../selection.ts';
 import { selectAll } from '../selection.ts';
 import type { JsonStore } from '../store.ts';
 import { jsonTag } from '../tag.ts';
@@ -50,7 +51,7 @@ const root = compilePath('$');
 export interface Targets {
   readonly editor: JsonEditor;
   readonly path: JsonPath;
-  readonly matches: readonly JsonNode[];
+  readonly matches: Matches;
 }
 
 export function storeOf(ctx: Context): JsonStore {
@@ -138,12 +139,18 @@ export function checkGrowth(ctx: Context, editor: JsonEditor, bytes: number): vo
  * throws the same error, so that code that was tested on Starling also works on Redis. A command
  * that comes from a primary or an AOF is never refused, because it succeeded where it first ran.
  */
-export function refusePackedElements(ctx: Context, matches: readonly JsonNode[]): void {
+export function refusePackedElements(ctx: Context, matches: Matches): void {
   if (ctx.session.repeats) return;
-  const elements = matches.filter((match) => isNumeric(match.kind) && !match.isMember);
-  for (const array of new Set(elements.map(({ parent }) => parent))) {
-    if (array !== undefined && isPacked(array)) fail('ERR bad object type');
-  }
+  // Remembering the large arrays keeps the work linear.
+  const checkedRefs = new Set<number>();
+  let previous: JsonNode | undefined;
+  matches.visit(({ isMember, kind, parent }) => {
+    if (!isNumeric(kind) || isMember || parent === undefined) return;
+    if (parent === previous || checkedRefs.has(parent.ref)) return;
+    if (isPacked(parent)) fail('ERR bad object type');
+    previous = parent;
+    if (parent.isTree) checkedRefs.add(parent.ref);
+  });
 }
 
 /** Given an array with a number in it, returns true if all of its elements are of one kind. */
@@ -156,6 +163,15 @@ export function isPacked(array: JsonNode): boolean {
 
 export function changed(ctx: Context, event: string, index = 1): void {
   ctx.changed(index, eventClasses.module, event);
+}
+
+export function replyMatches(
+  ctx: Context,
+  matches: Matches,
+  write: (match: JsonNode) => void,
+): void {
+  ctx.reply.array(matches.length);
+  matches.visit(write);
 }
 
 /** Replies with an array in which each missing result is null. */

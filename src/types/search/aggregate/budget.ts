@@ -32,10 +32,11 @@ export class Budget {
 
   /** Throws a reply error if `bytes` more would exceed the memory limit. */
   check(bytes: number): void {
-    if (this.heldBytes + bytes <= rowBytesMax) return;
+    const bytesMax = Math.min(rowBytesMax, this.deadline.heapBytesMax);
+    if (this.heldBytes + bytes <= bytesMax) return;
     refuse(
       'LIMIT_OVER',
-      `The aggregation needs more than ${rowBytesMax} bytes of memory (load fewer fields, or use LIMIT or WITHCURSOR)`,
+      `The aggregation needs more than ${bytesMax} bytes of memory (load fewer fields, or use LIMIT or WITHCURSOR)`,
     );
   }
 }

@@ -8,6 +8,7 @@ import type { Context } from '../../../engine/context.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { refuse } from '../errors.ts';
 import type { IndexReader } from '../index/reader.ts';
+import { heapBytesMax } from '../query/limits.ts';
 import { searchSettings } from '../settings.ts';
 import { cursorBytesMax, pipelineBytesMax } from './limits.ts';
 import type { Pages } from './pages.ts';
@@ -83,7 +84,11 @@ export class Cursors {
       parsedGrowth * Math.min(argumentBytes, pipelineBytesMax);
     const bytes = requestBytes + content.pages.bytes;
     const share = Math.ceil(engine.config.integer('maxmemory') * maxmemoryShare);
-    const bytesMax = Math.min(cursorBytesMax, share || cursorBytesMax);
+    const bytesMax = Math.min(
+      heapBytesMax(engine.heapUse),
+      cursorBytesMax,
+      share || cursorBytesMax,
+    );
     if (this.bytes + bytes > bytesMax) {
       refuse('LIMIT_OVER', `Open cursors would need more than ${bytesMax} bytes of memory`);
     }

@@ -55,7 +55,7 @@ export function collect(
 }
 
 export function deadlineFor({ engine }: QueryContext, options: QueryOptions): Deadline {
-  return new Deadline(engine.monotonicUs, options.timeoutMs, options.allowsPartial);
+  return new Deadline(engine, options.timeoutMs, options.allowsPartial);
 }
 
 /**

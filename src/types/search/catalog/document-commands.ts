@@ -2,6 +2,7 @@
 import { latin1Bytes } from '../../../base/bytes.ts';
 import { formatDouble } from '../../../base/number.ts';
 import type { Context } from '../../../engine/context.ts';
+import { RequestBuilder } from '../../../engine/large-requests/request-builder.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import { eventClasses } from '../../../keyspace/events.ts';
 import type { ReplyWriter } from '../../../resp/reply-writer.ts';
@@ -70,7 +71,9 @@ function add(ctx: Context): void {
   }
   db.fieldsChanged(ref);
   ctx.changed(2, eventClasses.hash, 'hset');
-  ctx.engine.propagateAs(db.index, ['HSET', key, ...pairs]);
+  const hset = RequestBuilder.of('HSET', key);
+  for (const text of pairs) hset.add(text);
+  hset.propagate(ctx);
   reply.ok();
 }
 

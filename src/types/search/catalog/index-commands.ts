@@ -7,6 +7,8 @@
 import { asciiUpper } from '../../../base/ascii.ts';
 import type { Handler } from '../../../engine/command.ts';
 import type { Context } from '../../../engine/context.ts';
+import { requireHeap } from '../../../engine/large-requests/heap-guard.ts';
+import { RequestBuilder } from '../../../engine/large-requests/request-builder.ts';
 import { fail, wrongArity } from '../../../engine/reply-error.ts';
 import { refuse, searchError } from '../errors.ts';
 import type { QueryContext } from '../execute/query-context.ts';
@@ -69,8 +71,7 @@ export const indexHandlers = {
 /** Increments the dirty counter, propagates the command under the name `name`, and replies OK. */
 function succeed(ctx: Context, name: string): void {
   ctx.dirty(1);
-  const { args, db, engine } = ctx;
-  if (ctx.isFed) engine.propagateAs(db.index, [name, ...args.texts(1)]);
+  if (ctx.isFed) RequestBuilder.of(name).addRange(ctx.args, 1).propagate(ctx);
   ctx.reply.ok();
 }
 
@@ -80,6 +81,7 @@ function succeed(ctx: Context, name: string): void {
  */
 function checkDefinitionSize({ args, engine, session }: Context, extraBytes = 0): void {
   if (session.repeats) return;
+  requireHeap(engine.heapUse, args.count);
   const addedBytes = args.end(args.count - 1) - args.start(1) + extraBytes;
   if (indexerOf(engine).catalog.textBytes + addedBytes > textMegabytesMax * 2 ** 20) {
     refuse(

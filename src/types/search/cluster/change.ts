@@ -15,6 +15,7 @@ import { asciiUpper } from '../../../base/ascii.ts';
 import type { Handler } from '../../../engine/command.ts';
 import type { Context } from '../../../engine/context.ts';
 import type { Engine } from '../../../engine/engine.ts';
+import { RequestBuilder } from '../../../engine/large-requests/request-builder.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import type { Primary, Shards } from '../../../engine/shards.ts';
 import type { Reply } from '../../../resp/reply.ts';
@@ -45,7 +46,7 @@ export function changeDefinitions(ctx: Context, shards: Shards, local: Handler):
     // Dictionary commands rely on automatic propagation. `advanceVersion` propagates a command of
     // its own, which turns automatic propagation off. A dictionary command must therefore be
     // propagated here.
-    if (command.name.includes('.dict')) engine.propagateAs(ctx.db.index, args.texts(0));
+    if (command.name.includes('.dict')) RequestBuilder.of().addRange(args, 0).propagate(ctx);
     advanceVersion(ctx);
     if (role === 'alone') synchronizerOf(engine).markForCheck();
     return;

@@ -34,6 +34,11 @@ export interface SearchResult {
   readonly warnings: readonly string[];
 }
 
+/** A result whose rows may be read from the index while they are iterated, which is done once. */
+export interface StreamedResult extends Omit<SearchResult, 'rows'> {
+  readonly rows: Iterable<ResultRow> & { readonly length: number };
+}
+
 /** A selected match, with the details that only the query's iterators (matcher.ts) can supply. */
 interface Match {
   readonly id: number;
@@ -58,6 +63,18 @@ export function collectRows(
   return new Collector(index, query, request).collect();
 }
 
+/** Holds only one row at a time, unless a timeout may shorten the result or it is profiled. */
+export function streamRows(
+  index: IndexReader,
+  query: Query,
+  request: SearchRequest,
+): StreamedResult {
+  const collector = new Collector(index, query, request);
+  return query.deadline.allowsPartial || request.options.isProfiled
+    ? collector.collect()
+    : collector.stream();
+}
+
 class Collector {
   readonly #index: IndexReader;
   readonly #query: Query;
@@ -65,6 +82,8 @@ class Collector {
   readonly #reader: FieldReader;
   readonly #hasExcerpts: boolean;
   #bytes = 0;
+  /** Unlike `#bytes`, this leaves out the rows that were streamed. */
+  #heldBytes = 0;
 
   constructor(index: IndexReader, query: Query, request: SearchRequest) {
     this.#index = index;
@@ -90,6 +109,23 @@ class Collector {
       query.deadline.tolerate(error);
     }
     return { total, rows, warnings: query.warnings };
+  }
+
+  stream(): StreamedResult {
+    this.#check();
+    const matches = this.#select().slice(this.#request.offset);
+    const total = this.#query.count;
+    this.#describe(matches);
+    const rows = { length: matches.length, [Symbol.iterator]: () => this.#rows(matches) };
+    return { total, rows, warnings: this.#query.warnings };
+  }
+
+  *#rows(matches: readonly Match[]): Generator<ResultRow> {
+    for (const match of matches) {
+      const before = this.#heldBytes;
+      yield this.#row(match);
+      this.#heldBytes = before;
+    }
   }
 
   #check(): void {
@@ -166,6 +202,7 @@ class Collector {
         const key = keyOf(query.id, query.slot);
         top.offer(query.id, key);
         checkSize(top.bytes);
+        checkSize(top.bytes, query.deadline.heapBytesMax);
         query.deadline.spend(loadUnits + (typeof key === 'string' ? key.length >> 5 : 0));
       }
     });
@@ -202,6 +239,9 @@ class Collector {
   #count(bytes: number): void {
     this.#bytes += bytes + overheadBytes;
     checkSize(this.#bytes);
+    // A row that is held also keeps its match, its arrays and the headers of its strings.
+    this.#heldBytes += bytes + 2 * overheadBytes;
+    checkSize(this.#heldBytes, this.#query.deadline.heapBytesMax);
     this.#query.deadline.spend(4 + (bytes >> 5));
   }
 

@@ -7,7 +7,7 @@ import { textFields } from '../plan/expansion.ts';
 import { explainLines } from '../plan/explain.ts';
 import { searchSettings } from '../settings.ts';
 import { dictionariesOf } from '../suggest/dictionary-commands.ts';
-import { collectRows, type SearchResult } from './collect.ts';
+import { type StreamedResult, streamRows } from './collect.ts';
 import { checkFormat } from './expanded.ts';
 import { QueryOptions } from './options.ts';
 import { type ProfileRequest, parseProfile, profileOf, type StageProfile } from './profile.ts';
@@ -32,7 +32,7 @@ function search(ctx: Context, profiling?: ProfileRequest): void {
   if (index === undefined) return;
   const request = requestOf(ctx, profiling);
   const query = new Query(ctx, index, { text: request.query, options: request.options });
-  const result = collectRows(index, query, request);
+  const result = streamRows(index, query, request);
   const profile = profiling && {
     ...profiling,
     shards: [profileOf(ctx, query, searchStages(request, result))],
@@ -47,7 +47,7 @@ export function requestOf(ctx: Context, profiling?: ProfileRequest): SearchReque
   return request;
 }
 
-export function searchStages(request: SearchRequest, result: SearchResult): StageProfile[] {
+export function searchStages(request: SearchRequest, result: StreamedResult): StageProfile[] {
   const stages: StageProfile[] = [];
   if (request.sortBy === undefined) stages.push({ type: 'Scorer', count: result.total });
   stages.push({ type: 'Sorter', count: result.rows.length });

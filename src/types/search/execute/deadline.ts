@@ -1,11 +1,13 @@
 /**
- * The budget of one request: its time limit, and the memory for word positions. Every loop whose
- * length depends on the data reports its work to `spend`, and the clock is read once per
+ * The budget of one request: its time limit, and the memory for word positions and rows. Every loop
+ * whose length depends on the data reports its work to `spend`, and the clock is read once per
  * `unitsPerCheck` units of work. Work whose cost is unknown, such as a JSON path, calls `check`.
  */
+
+import type { Engine } from '../../../engine/engine.ts';
 import { refuse, searchError } from '../errors.ts';
 import type { Meter } from '../index/reader.ts';
-import { positionBytesMax, timeoutMsMax } from '../query/limits.ts';
+import { heapBytesMax, positionBytesMax, timeoutMsMax } from '../query/limits.ts';
 
 const unitsPerCheck = 8192;
 const timeoutWarning = 'Timeout limit was reached';
@@ -18,6 +20,7 @@ export class Deadline implements Meter {
   /** The reasons why the result is incomplete. Empty unless partial results are allowed. */
   readonly warnings: string[] = [];
   readonly allowsPartial: boolean;
+  readonly heapBytesMax: number;
   readonly #monotonicUs: () => number;
   readonly #timeoutUs: number;
   #endUs = 0;
@@ -25,7 +28,8 @@ export class Deadline implements Meter {
   #positionBytes = 0;
 
   /** A `timeoutMs` of 0 selects the maximum, `timeoutMsMax`. */
-  constructor(monotonicUs: () => number, timeoutMs: number, allowsPartial: boolean) {
+  constructor({ heapUse, monotonicUs }: Engine, timeoutMs: number, allowsPartial: boolean) {
+    this.heapBytesMax = heapBytesMax(heapUse);
     this.allowsPartial = allowsPartial;
     this.#monotonicUs = monotonicUs;
     this.#timeoutUs = Math.min(timeoutMs || timeoutMsMax, timeoutMsMax) * 1000;

@@ -59,7 +59,7 @@ export class Query {
     const { monotonicUs } = ctx.engine;
     this.profiler = options.isProfiled ? new Profiler(monotonicUs) : undefined;
     const deadline =
-      input.deadline ?? new Deadline(monotonicUs, options.timeoutMs, options.allowsPartial);
+      input.deadline ?? new Deadline(ctx.engine, options.timeoutMs, options.allowsPartial);
     this.tree = expandQuery(index, text, { options, deadline });
     this.profiler?.parsed();
     index.countDialect(options.dialect);

@@ -1,10 +1,9 @@
 /**
- * The last step of FT.SEARCH: writes the result rows, one per document, as a reply. This step does
- * not access the index.
+ * The last step of FT.SEARCH: writes the result rows, one per document, as a reply.
  */
 import { formatDouble } from '../../../base/number.ts';
 import type { ReplyWriter } from '../../../resp/reply-writer.ts';
-import type { ResultRow, SearchResult } from './collect.ts';
+import type { ResultRow, StreamedResult } from './collect.ts';
 import { replyExpanded } from './expanded.ts';
 import type { SortKey } from './ranking.ts';
 import type { SearchRequest } from './request.ts';
@@ -13,7 +12,7 @@ import type { Explanation } from './scoring.ts';
 export function replySearch(
   reply: ReplyWriter,
   request: SearchRequest,
-  result: SearchResult,
+  result: StreamedResult,
 ): void {
   const { total, rows, warnings } = result;
   const { hasContent, withPayloads, withScores, withSortKeys } = request;

@@ -98,7 +98,7 @@ export function checkSpelling(
   const { documents, terms } = index;
   const { distance, excluded, included, options } = request;
   const words: TermNode[] = [];
-  const deadline = new Deadline(ctx.engine.monotonicUs, options.timeoutMs, false);
+  const deadline = new Deadline(ctx.engine, options.timeoutMs, false);
   const root = parseFor(index, request.query, { options, deadline, usesSynonyms: false });
   walk(root, (node) => node.kind === 'term' && words.push(node));
   const isReadable = readableSlots(ctx, index, deadline);

@@ -15,6 +15,7 @@ import { Query } from '../execute/query.ts';
 import type { QueryContext } from '../execute/query-context.ts';
 import type { Row } from '../expression/value.ts';
 import type { IndexReader } from '../index/reader.ts';
+import { checkSize } from '../query/limits.ts';
 import { shown } from '../query/token-stream.ts';
 import type { HybridRequest } from './request.ts';
 
@@ -47,6 +48,10 @@ export interface Search {
   readonly plan: Plan;
   readonly budget: Budget;
 }
+
+/** The heap memory of a match, and of a fused candidate besides its values. */
+const matchBytes = 96;
+const candidateBytes = 256;
 
 export function findCandidates(ctx: QueryContext, search: Search): Candidates {
   const { budget, index, plan, request } = search;
@@ -83,6 +88,10 @@ export function findCandidates(ctx: QueryContext, search: Search): Candidates {
   if (options.allowsPartial) budget.deadline = deadlineFor(ctx, options);
   for (const warning of [...textQuery.warnings, ...vectorQuery.warnings])
     budget.deadline.warn(warning);
+  checkSize(
+    (texts.length + vectors.length) * (matchBytes + candidateBytes),
+    budget.deadline.heapBytesMax,
+  );
   const loader = new ColumnLoader(index, plan.columns, budget);
   const load = (matches: readonly Match[]): Candidate[] => {
     const candidates: Candidate[] = [];
@@ -116,6 +125,7 @@ function best(
     while (query.next()) {
       const { score, terms } = scoreMatch(query);
       if (threshold !== undefined && score <= threshold) continue;
+      checkSize(matches.length * matchBytes, query.deadline.heapBytesMax);
       if (matches.push({ id: query.id, slot: query.slot, score, terms }) < 2 * count) continue;
       matches = matches.sort(byScore).slice(0, count);
       threshold = matches[count - 1].score;

@@ -20,6 +20,9 @@ const frequencyMax = 2 ** 30;
 const markers = stemMarker + phoneticMarker + synonymMarker;
 const scratch = new Uint8Array(1024);
 
+/** Most terms occur once, and two arrays for each would double their memory. */
+type Numbers = number | number[];
+
 interface Occurrences {
   frequency: number;
   /**
@@ -28,8 +31,8 @@ interface Occurrences {
    */
   isWord: boolean;
   /** The numbers of the TEXT fields that contain the term, in increasing order. */
-  readonly fields: number[];
-  readonly positions: number[];
+  fields: Numbers;
+  positions: Numbers;
   /**
    * The derived term for this word's stem. It is '' if the word is its own stem, and undefined if
    * the stem has not been computed yet.
@@ -76,11 +79,13 @@ export class DocumentTerms {
 
   writeTo(dictionary: Dictionary, id: number, definition: IndexDefinition): void {
     const payload = { bytes: scratch, start: 0, end: 0 };
-    for (const [term, { fields, frequency, isWord, positions }] of this.#terms) {
+    for (const [term, occurrences] of this.#terms) {
+      const { fields, frequency, isWord } = occurrences;
+      const positions = listOf(occurrences.positions);
       const lengthMax = 24 + 5 * positions.length;
       const bytes = lengthMax <= scratch.length ? scratch : new Uint8Array(lengthMax);
       let at = writeVarint(definition.hasFrequencies ? frequency : 1, bytes, 0);
-      at = writeMask(fields, bytes, at);
+      at = writeMask(listOf(fields), bytes, at);
       for (let i = 0; definition.hasPositions && i < positions.length; i++) {
         at = writeVarint(positions[i] - (i === 0 ? 0 : positions[i - 1]), bytes, at);
       }
@@ -98,7 +103,7 @@ export class DocumentTerms {
     const sum = new Checksum();
     for (const [term, { frequency, positions }] of this.#terms) {
       sum.text(term).word(frequency);
-      sum.word(positions[positions.length - 1]);
+      sum.word(lastOf(positions));
     }
     return sum;
   }
@@ -131,17 +136,31 @@ export class DocumentTerms {
     this.#occurrences++;
     let found = this.#terms.get(term);
     if (found === undefined) {
-      const positions = [this.#position];
-      found = { frequency: 0, isWord: false, fields: [textNumber], positions, stem: undefined };
+      const positions = this.#position;
+      found = { frequency: 0, isWord: false, fields: textNumber, positions, stem: undefined };
       this.#terms.set(term, found);
     } else {
-      if (found.fields[found.fields.length - 1] !== textNumber) found.fields.push(textNumber);
-      found.positions.push(this.#position);
+      if (lastOf(found.fields) !== textNumber) found.fields = appended(found.fields, textNumber);
+      found.positions = appended(found.positions, this.#position);
     }
     found.frequency = Math.min(found.frequency + countOf(weight), frequencyMax);
     this.frequencyMax = Math.max(this.frequencyMax, found.frequency);
     return found;
   }
+}
+
+function listOf(numbers: Numbers): number[] {
+  return typeof numbers === 'number' ? [numbers] : numbers;
+}
+
+function lastOf(numbers: Numbers): number {
+  return typeof numbers === 'number' ? numbers : numbers[numbers.length - 1];
+}
+
+function appended(numbers: Numbers, last: number): number[] {
+  if (typeof numbers === 'number') return [numbers, last];
+  numbers.push(last);
+  return numbers;
 }
 
 /** Frequencies are integers, so a weight is rounded down to an integer, with a minimum of 1. */

@@ -22,10 +22,12 @@ export class Synonyms {
 
   add(word: string, group: string): void {
     const term = foldCase(word);
-    const groups = this.groups.get(term) ?? [];
+    let groups = this.groups.get(term) ?? [];
     const set = this.#sets.get(term);
     if (set?.has(group) ?? groups.includes(group)) return;
-    groups.push(group);
+    // `push` would reserve room for 16 more groups, which most terms never get.
+    if (groups.length === 0) groups = [group];
+    else groups.push(group);
     if (set !== undefined) set.add(group);
     else if (groups.length > searchedGroupsMax) this.#sets.set(term, new Set(groups));
     this.groups.set(term, groups);
