@@ -1,0 +1,114 @@
+/**
+ * A server process with a small heap, and a client for it. The client does not parse replies, which
+ * would cost more than the commands: it sends a PING after the requests and reads up to its reply.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { connect, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { freePort } from '../system/ports.ts';
+import { encode } from './template.ts';
+
+export interface ServerOptions {
+  readonly program: string;
+  readonly heapMb: number;
+}
+
+/** A server that is silent for this long counts as hanging. */
+const silenceMsMax = 600_000;
+const marker = 'end-of-the-step';
+const markerReply = `$${marker.length}\r\n${marker}\r\n`;
+const settings = `--bind 127.0.0.1 --enable-debug-command yes --repl-diskless-sync-delay 0
+  --repl-timeout 3600 --repl-ping-replica-period 3600 --busy-reply-threshold 3600000`;
+
+export class Server {
+  readonly port: number;
+  readonly #directory = mkdtempSync(join(tmpdir(), 'starling-sweep-'));
+  readonly #child: ChildProcess;
+  readonly #closed: Promise<unknown>;
+  #output = '';
+
+  private constructor({ heapMb, program }: ServerOptions, port: number, args: readonly string[]) {
+    this.port = port;
+    const all = ['--port', `${port}`, '--save', '', ...settings.split(/\s+/), ...args];
+    this.#child = spawn(process.execPath, [`--max-old-space-size=${heapMb}`, program, ...all], {
+      cwd: this.#directory,
+    });
+    const kill = (): boolean => this.#child.kill('SIGKILL');
+    process.once('exit', kill);
+    this.#closed = once(this.#child, 'close').then(() => process.off('exit', kill));
+    for (const stream of [this.#child.stdout, this.#child.stderr]) {
+      stream?.on('data', (bytes) => {
+        this.#output += bytes;
+      });
+    }
+  }
+
+  static async start(options: ServerOptions, args: readonly string[] = []): Promise<Server> {
+    const server = new Server(options, await freePort(), args);
+    await new Promise<void>((done, failed) => {
+      server.#child.stdout?.on('data', () => {
+        if (server.#output.includes('Ready to accept connections')) done();
+      });
+      server.#child.on('close', () => failed(new Error(server.#output)));
+    });
+    return server;
+  }
+
+  /** Kills the server. Returns the lines of its log that explain a failure, if there are any. */
+  async stop(): Promise<string | undefined> {
+    this.#child.kill('SIGKILL');
+    await this.#closed;
+    rmSync(this.#directory, { recursive: true, force: true });
+    return /(FATAL ERROR|\w+Error:|Bug:|CRITICAL|Evicting).{0,200}(\n.* at .*){0,2}/.exec(
+      this.#output,
+    )?.[0];
+  }
+}
+
+export class Client {
+  readonly #socket: Socket;
+  readonly #chunks: AsyncIterator<Buffer>;
+
+  constructor({ port }: Server) {
+    this.#socket = connect({ host: '127.0.0.1', port, noDelay: true });
+    // The next read reports the error.
+    this.#socket.on('error', () => {});
+    this.#chunks = this.#socket[Symbol.asyncIterator]();
+  }
+
+  /** Sends requests and returns the bytes of their replies. */
+  async exchange(requests: readonly Buffer[]): Promise<Buffer> {
+    const socket = this.#socket;
+    socket.cork();
+    for (const bytes of [...requests, ...encode(`PING ${marker}`, 0)]) socket.write(bytes);
+    socket.uncork();
+    const timer = setTimeout(() => socket.destroy(new Error('no reply')), silenceMsMax);
+    const chunks: Buffer[] = [];
+    try {
+      for (let tail = ''; !tail.endsWith(markerReply); timer.refresh()) {
+        const { done, value } = await this.#chunks.next();
+        if (done) throw new Error('the connection was closed');
+        chunks.push(value);
+        tail = tail.slice(-markerReply.length) + value.subarray(-markerReply.length);
+      }
+    } finally {
+      clearTimeout(timer);
+    }
+    return Buffer.concat(chunks).subarray(0, -markerReply.length);
+  }
+
+  async run(request: string): Promise<string> {
+    return (await this.exchange(encode(request, 0))).toString('latin1');
+  }
+
+  async info(section: string, field: string): Promise<number> {
+    return Number((await this.run(`INFO ${section}`)).split(`\n${field}:`)[1].split('\r')[0]);
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+}

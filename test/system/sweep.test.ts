@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { shippedProgram } from '../../scripts/bundle.ts';
+import { exemptions, families } from '../sweep/families.ts';
+import { Client, Server } from '../sweep/server.ts';
+import { Sweep } from '../sweep/sweep.ts';
+import { commandsOf, inputsOf } from '../sweep/template.ts';
+
+const options = { program: await shippedProgram('starling-server'), heapMb: 256 };
+
+/** The beginnings of the inputs that run at full size for every commit, one for each mechanism. */
+const sample = ['SORT :list LIMIT', 'GEOADD out', 'JSON.DEL', 'SUBSCRIBE'];
+
+test('every command has either an input or an exemption', async (t) => {
+  const server = await Server.start(options);
+  t.after(() => server.stop());
+  const client = new Client(server);
+  const names = (await client.run('COMMAND LIST')).split('\r\n').filter((line) => /^\w/.test(line));
+  client.close();
+  const covered = new Set(
+    Object.values(families)
+      .flatMap((family) => [...Object.values(family.fixtures), ...inputsOf(family)])
+      .flatMap(commandsOf),
+  );
+  const isContainer = (name: string): boolean => names.some((one) => one.startsWith(`${name}|`));
+  assert.deepEqual(
+    names
+      .filter((name) => !covered.has(name) && !isContainer(name) && !name.endsWith('|help'))
+      .sort(),
+    Object.values(exemptions).join(' ').split(/\s+/).sort(),
+  );
+});
+
+test('every input passes at a small size', async (t) => {
+  assert.ok((await run(t, 100, () => true)) > 0);
+});
+
+test('a sample of the inputs passes with a million elements', async (t) => {
+  const count = await run(t, 1_000_000, (input) => sample.some((start) => input.startsWith(start)));
+  assert.equal(count, sample.length);
+});
+
+/** Returns the number of inputs that ran. */
+async function run(
+  t: TestContext,
+  size: number,
+  isWanted: (input: string) => boolean,
+): Promise<number> {
+  const sweep = new Sweep(options, size);
+  t.after(() => sweep.stop());
+  let count = 0;
+  for (const family of Object.values(families)) {
+    for (const input of inputsOf(family).filter(isWanted)) {
+      const { failure } = await sweep.run(family, input);
+      assert.equal(failure, undefined, `${input}\n${failure}`);
+      count++;
+    }
+  }
+  return count;
+}
