@@ -39,13 +39,19 @@ const mapped = new Set<Module>();
 
 /**
  * Registers the script's source map. Node loads source maps only for modules, so this function
- * compiles an empty stub module that refers to the map.
+ * compiles an empty stub module that contains the map. The package has it compressed.
  */
 function nameMap(scriptPath: string): void {
+  const path = `${scriptPath}.map.gz`;
+  if (!process.sourceMapsEnabled || !existsSync(path)) return;
+  const map: Buffer = Module.createRequire(scriptPath)('node:zlib').gunzipSync(readFileSync(path));
   const stub = new Module(scriptPath) as Module & {
     _compile?: (text: string, path: string) => void;
   };
-  stub._compile?.(`//# sourceMappingURL=${basename(scriptPath)}.map`, scriptPath);
+  stub._compile?.(
+    `//# sourceMappingURL=data:application/json;base64,${map.toString('base64')}`,
+    scriptPath,
+  );
   mapped.add(stub);
 }
 

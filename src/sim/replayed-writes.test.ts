@@ -70,6 +70,7 @@ test('a write that is in two ledgers is replayed once, across restarts and failo
     );
     const [first, second] = [former, sibling].map((machine) => filesOf(shard, machine)[0]);
     assert.equal(replay(shard, promoted, first), 3);
+    assert.match(String(run(shard, promoted, 'JOURNAL 1')), /writes.*\binfo\b.*were replayed/);
     assert.equal(replay(shard, promoted, second), 0);
     assert.equal(replay(shard, promoted, second, true), 0);
     assert.deepEqual(run(shard, promoted, 'GET n'), ['3']);
