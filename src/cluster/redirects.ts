@@ -192,7 +192,7 @@ export class Redirects {
     const { handovers, myself } = this.#cluster;
     const held = owner === myself ? handovers.holds(slot) : undefined;
     if (held === 'overdue') return overdue;
-    if (held === 'all' || (held === 'writes' && this.#writes(session, command))) {
+    if (held === 'all' || (held === 'writes' && this.#mayWrite(session, command))) {
       return this.#wait(session, command);
     }
     const target = owner === myself ? migratingTo.get(slot) : undefined;
@@ -246,6 +246,15 @@ export class Redirects {
    */
   #writes(session: Session, command: Command): boolean {
     return (flagsWithin(this.#engine, session, command) & commandFlags.write) !== 0;
+  }
+
+  /**
+   * A script cannot wait once it runs, so it must wait beforehand unless it is known to only read.
+   */
+  #mayWrite(session: Session, command: Command): boolean {
+    if (session.isScript) return this.#writes(session, command);
+    const changes = commandFlags.write | commandFlags.mayReplicate;
+    return (flagsWithin(this.#engine, session, command) & changes) !== 0;
   }
 
   #redirect(how: 'MOVED' | 'ASK', slot: number, node: ClusterNode, session: Session): string {

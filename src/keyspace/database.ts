@@ -59,6 +59,7 @@ export interface DatabaseHost {
   readonly hiddenSlots: Uint8Array | undefined;
   hidesSlot(slot: number): boolean;
   isHidden(ref: number): boolean;
+  mayExpire(ref: number): boolean;
 }
 
 /** Which keys a traversal finds. See (5). */
@@ -237,7 +238,7 @@ export class Database {
 
   /** Returns the hash with the earliest field expiry if that is before `beforeMs`, or else 0. */
   nextTimedHash(beforeMs: number): number {
-    return this.hiddenSize === 0 ? this.#fields.next(beforeMs) : this.#fields.nextVisible(beforeMs);
+    return this.#fields.next(beforeMs);
   }
 
   /** Must be called after a hash's field expiries were added, changed or removed. */

@@ -63,11 +63,7 @@ export interface Expirable {
   readonly fieldExpiry: FieldExpiry;
   /** Deletes an expired key, and propagates and publishes the deletion. */
   expire(db: Database, ref: number): void;
-  /**
-   * Returns true if the key is hidden because its slot is being imported or has migrated away.
-   * Another node is then responsible for the key.
-   */
-  isHidden(ref: number): boolean;
+  mayExpire(ref: number): boolean;
 }
 
 export class ActiveExpiry {
@@ -220,7 +216,7 @@ export class ActiveExpiry {
         ttlSumMs += ttlMs;
         living++;
       }
-      if (ttlMs >= this.#host.expiryLeadMs || this.#host.isHidden(ref)) continue;
+      if (ttlMs >= this.#host.expiryLeadMs || !this.#host.mayExpire(ref)) continue;
       this.#host.expire(db, ref);
       this.#expired++;
     }

@@ -24,6 +24,7 @@ interface FieldExpiryHost {
   readonly listener: KeyspaceListener | undefined;
   readonly nowMs: number;
   readonly expiryMode: ExpiryMode;
+  mayExpire(ref: number): boolean;
 }
 
 /** The fields that a request names: its arguments `first`, `first + step`, ... before `end`. */
@@ -49,7 +50,8 @@ export class FieldExpiry {
    */
   isDue(ref: number): boolean {
     const { arena, expiryMode, nowMs } = this.#host;
-    return hasTimes(arena, ref) && expiryMode === 'delete' && indexedAt(arena, ref) < nowMs;
+    if (!hasTimes(arena, ref) || expiryMode !== 'delete') return false;
+    return indexedAt(arena, ref) < nowMs && this.#host.mayExpire(ref);
   }
 
   /** Deletes the named fields that have expired. Returns false if the hash was deleted too. */

@@ -10,7 +10,7 @@
  */
 import type { Arena } from '../memory/arena.ts';
 import type { Relocator, Walk } from '../memory/relocator.ts';
-import { lowestScore, TreeCursor, count as treeCount } from '../structures/ordered-tree.ts';
+import { TreeCursor, count as treeCount } from '../structures/ordered-tree.ts';
 import { OrderedTrees } from '../structures/ordered-tree-editor.ts';
 import { relocateOrderedTree } from '../structures/relocation.ts';
 import { nextTime } from '../values/timed-fields.ts';
@@ -21,10 +21,10 @@ import type { Values } from '../values/values.ts';
 interface FieldIndexHost {
   readonly arena: Arena;
   readonly values: Values;
-  isHidden(ref: number): boolean;
+  mayExpire(ref: number): boolean;
 }
 
-/** The number of hidden keys that one call of `nextVisible` may skip. */
+/** The number of keys that one call of `next` may skip. */
 const skipsMax = 10_000;
 
 export class FieldIndex {
@@ -34,13 +34,14 @@ export class FieldIndex {
   readonly #trees: OrderedTrees;
   /** 0 while the index is empty. */
   #root = 0;
-  readonly #first = new Int32Array(1);
-  /** The rank at which `nextVisible` resumes. */
+  readonly #cursor: TreeCursor;
+  /** The rank at which `next` resumes. */
   #skipped = 0;
 
   constructor(host: FieldIndexHost) {
     this.#host = host;
     this.#trees = new OrderedTrees(host.arena);
+    this.#cursor = new TreeCursor(host.arena);
   }
 
   /** The number of hashes with expiring fields. */
@@ -48,21 +49,15 @@ export class FieldIndex {
     return this.#root === 0 ? 0 : treeCount(this.#host.arena, this.#root);
   }
 
-  /** Returns the hash with the earliest field expiry if that is before `beforeMs`, or else 0. */
-  next(beforeMs: number): number {
-    if (this.size === 0 || lowestScore(this.#host.arena, this.#root) >= beforeMs) return 0;
-    this.#trees.peekEnd(this.#root, false, 1, this.#first);
-    return this.#first[0];
-  }
-
   /**
-   * Like `next`, but skips hidden keys. Among many of those, it takes several calls to find one.
+   * Returns the hash with the earliest field expiry if that is before `beforeMs`, or else 0. Hashes
+   * that may not expire here are skipped, which takes several calls if there are many.
    */
-  nextVisible(beforeMs: number): number {
-    const cursor = new TreeCursor(this.#host.arena);
+  next(beforeMs: number): number {
+    const cursor = this.#cursor;
     let isThere = this.#root !== 0 && cursor.seek(this.#root, this.#skipped);
     for (let skips = 0; isThere && cursor.score() < beforeMs; isThere = cursor.next()) {
-      if (!this.#host.isHidden(cursor.record())) return cursor.record();
+      if (this.#host.mayExpire(cursor.record())) return cursor.record();
       this.#skipped++;
       if (++skips === skipsMax) return 0;
     }

@@ -69,6 +69,11 @@ export class Keyspace {
   sightings: ExpirySightings | undefined;
   /** Called after `read` has updated a key's access clock, whether or not that changed it. */
   onRead: ((db: Database, ref: number, clockBefore: number) => void) | undefined;
+  /**
+   * Set while slots that are still read here are being handed over. Their target would not learn of
+   * a deletion and would repeat its event, so their expired data is not deleted.
+   */
+  isSlotHeld: ((slot: number) => boolean) | undefined;
   /** The time that the running command sees, in Unix milliseconds. */
   nowMs = 0;
   /** 1 makes keys expire at their deadline, as test mocks do. Redis waits a millisecond longer. */
@@ -308,7 +313,7 @@ export class Keyspace {
    */
   isLive(db: Database, ref: number): boolean {
     if (!this.isExpired(ref)) return true;
-    if (this.expiryMode === 'delete') this.expire(db, ref);
+    if (this.expiryMode === 'delete' && this.mayExpire(ref)) this.expire(db, ref);
     return false;
   }
 
@@ -334,10 +339,18 @@ export class Keyspace {
    * For the parts of the keyspace. Other code never gets a hidden record unless it asks for one.
    */
   isHidden(ref: number): boolean {
-    if (this.#hiddenSlots === undefined) return false;
+    return this.#hiddenSlots !== undefined && this.hidesSlot(this.#slotOf(ref));
+  }
+
+  /** Returns false if deleting the key's expired data is left to another node. */
+  mayExpire(ref: number): boolean {
+    return !this.isHidden(ref) && this.isSlotHeld?.(this.#slotOf(ref)) !== true;
+  }
+
+  #slotOf(ref: number): number {
     const { arena } = this;
     const start = arena.base(ref) + keyAt(arena, ref);
-    return this.hidesSlot(keySlot(arena.bytes(ref), start, start + keyLength(arena, ref)));
+    return keySlot(arena.bytes(ref), start, start + keyLength(arena, ref));
   }
 
   /** Returns true if events about the key must not be published, whichever command causes them. */
@@ -470,7 +483,7 @@ export class Keyspace {
       return false;
     }
     const mode = this.expiryMode;
-    if (mode === 'delete') this.#deleteExpired(db, ref, key, start, end);
+    if (mode === 'delete' && this.mayExpire(ref)) this.#deleteExpired(db, ref, key, start, end);
     return mode !== 'off';
   }
 

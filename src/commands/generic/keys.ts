@@ -186,9 +186,11 @@ function databaseAt(ctx: Context, index: number): Database {
 export function randomkey(ctx: Context): void {
   const { db, keyspace, reply } = ctx;
   const { arena } = keyspace;
+  const { size } = db;
   let ref = db.randomKey(keyspace.random);
   for (let tries = 1; ref !== 0 && !keyspace.isLive(db, ref); tries++) {
-    if (keyspace.expiryMode !== 'delete' && tries === randomTriesMax) break;
+    const deleted = size - db.size;
+    if (tries - deleted === randomTriesMax) break;
     ref = db.randomKey(keyspace.random);
   }
   if (ref === 0) {

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { latin1Bytes } from '../../base/bytes.ts';
+import { keySlot } from '../../base/crc16.ts';
 import { Prng } from '../../base/prng.ts';
 import { Digester } from '../../engine/digest.ts';
 import { type Plain, type TestEngine, testEngine } from '../../engine/testing.ts';
@@ -117,6 +119,16 @@ test('readers hide an expired member until active expiry removes it', () => {
   cycle(tested);
   assert.deepEqual([tested.feed(), tested.events()], [['SREM s a'], ['sexpired s']]);
   assert(!keyspace.needsRedis812);
+});
+
+test('active expiry does not wait for a set in a hidden slot', () => {
+  const tested = engineWithSet();
+  tested.run('SADDEX', 't', 'PX', 200, 'MEMBERS', 1, 'a');
+  tested.engine.keyspace.hideSlots([keySlot(latin1Bytes('s'), 0, 1)]);
+  tested.feed();
+  tested.advance(300);
+  cycle(tested);
+  assert.deepEqual(tested.feed(), ['SREM t a']);
 });
 
 test('SUNIONCARD and SDIFFCARD count up to their limit', () => {

@@ -49,6 +49,8 @@ const exceptional = tableOf([
   ['expire pexpire expireat pexpireat getex restore increx bitop spop', deletions],
   ['hexpire hpexpire hexpireat hpexpireat hgetex hsetex', 'hdel'],
   ['zunionstore zinterstore geosearchstore georadius georadiusbymember', `zadd ${deletions}`],
+  ['zrangestore', `zadd ${deletions}`],
+  ['zremrangebylex', 'zremrangebyrank'],
   ['sort', `rpush ${deletions}`],
   ['xreadgroup xclaim xautoclaim', 'xgroup xack'],
   ['xdelex', 'xack'],

@@ -71,8 +71,10 @@ export class SlotEnds implements MigrationEnds {
         return;
       case 'cut':
         this.#exports.get(step.job)?.cut();
+        this.#holdSlots();
         return;
       case 'release':
+        this.#holdSlots();
         this.#release();
         return;
       case 'close':
@@ -89,6 +91,12 @@ export class SlotEnds implements MigrationEnds {
         engine.keyspace.hideSlots(this.#mode.cluster.slotMigrations.imports.hidden);
         return;
     }
+  }
+
+  #holdSlots(): void {
+    const { handovers } = this.#mode.cluster;
+    const isHeld = (slot: number): boolean => handovers.holds(slot) !== undefined;
+    this.#server.engine.keyspace.isSlotHeld = handovers.isHolding ? isHeld : undefined;
   }
 
   /**

@@ -49,7 +49,7 @@ export class SlotCopy {
   }
 
   #startNow(threads: Threads): void {
-    const { engine, shard, snapshots } = this.#server;
+    const { engine, snapshots } = this.#server;
     if (snapshots.running !== undefined) {
       this.start(threads);
       return;
@@ -64,8 +64,7 @@ export class SlotCopy {
         pieces,
         progress,
         databases: databases.map((roots) => ({ ...roots })),
-        // Only in a cluster of Raft groups is the target known to be a Starling server.
-        format: { stampSeconds: 0, joinsStrings: true, restoresGroups: shard !== undefined },
+        format: { stampSeconds: 0, joinsStrings: true, restoresGroups: true },
         keyDelay,
       }),
       reported: (report) => this.#during(() => this.#listener.piece(pieceOf(report, pieces))),
