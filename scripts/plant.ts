@@ -47,21 +47,28 @@ function hunt(bug: PlantedBug, copy: string, seeds: number): number | undefined 
   const planted = plant(bug);
   const original = readFileSync(file, 'utf8');
   writeFileSync(file, planted);
-  const launcher = join(copy, 'scripts', 'run.js');
-  const search = ['1', '--seeds', `${seeds}`, '--until-failure'];
-  if (bug.profile !== undefined) search.push('--profile', bug.profile);
-  const args =
-    bug.test === undefined
-      ? [launcher, 'src/sim/main.ts', ...search, ...(bug.world === undefined ? [] : [bug.world])]
-      : ['--test-reporter=tap', launcher, `src/${bug.test}`];
+  const [args, foundLine] = searchFor(bug, join(copy, 'scripts', 'run.js'), seeds);
   const run = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: timeoutMs });
   writeFileSync(file, original);
-  const [, seed] = (bug.test === undefined ? seedLine : failedLine).exec(run.stdout) ?? [];
+  const [, seed] = foundLine.exec(run.stdout) ?? [];
   const [, violation = ''] =
-    /^(?:violation of | *error: (?:\|-\n *)?)(.*)$/m.exec(run.stdout) ?? [];
+    /^(?:violation of |.* problems\n +| *error: (?:\|-\n *)?)(.*)$/m.exec(run.stdout) ?? [];
   if (seed === undefined) return undefined;
   console.log(`${seed.padStart(6)}  ${bug.name} (${bug.about})\n        ${violation}`);
   return Number(seed);
+}
+
+/** Returns the arguments of the child process, and the line with which it reports a failure. */
+function searchFor(bug: PlantedBug, launcher: string, seeds: number): [string[], RegExp] {
+  const { matrix, profile, test, world } = bug;
+  if (test !== undefined) return [['--test-reporter=tap', launcher, `src/${test}`], failedLine];
+  if (matrix !== undefined) {
+    const part = [matrix.cases, '--commands', matrix.commands, '--until-failure'];
+    return [[launcher, 'test/matrix/main.ts', ...part], /^([1-9]\d*) of \d+ cases failed/m];
+  }
+  const args = [launcher, 'src/sim/main.ts', '1', '--seeds', `${seeds}`, '--until-failure'];
+  if (profile !== undefined) args.push('--profile', profile);
+  return [world === undefined ? args : [...args, world], seedLine];
 }
 
 function copyOfProject(): string {
@@ -92,7 +99,7 @@ function main(words: readonly string[]): void {
     else {
       found++;
       // For a bug that names a test, `hunt` returns the number of failed tests, not a seed.
-      if (bug.test === undefined) seedCounts.push(seed);
+      if (bug.test === undefined && bug.matrix === undefined) seedCounts.push(seed);
     }
   }
   rmSync(copy, { recursive: true });

@@ -7,6 +7,7 @@
  *     entry when that code changes.
  * (2) `about` is the Redis issue or commit, or another reason for the entry.
  */
+import { plantedMatrixBugs } from './planted-matrix-bugs.ts';
 import { plantedRaftBugs } from './planted-raft-bugs.ts';
 import { plantedShardBugs } from './planted-shard-bugs.ts';
 
@@ -26,6 +27,8 @@ export interface PlantedBug {
    * simulator must fail for at least one seed.
    */
   readonly test?: string;
+  /** A part of the command matrix that must fail instead, as regular expressions. */
+  readonly matrix?: { readonly cases: string; readonly commands: string };
 }
 
 const history = 'replication/history.ts';
@@ -553,4 +556,5 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   ...plantedRaftBugs,
   ...plantedShardBugs,
+  ...plantedMatrixBugs,
 ];

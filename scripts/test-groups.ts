@@ -45,7 +45,10 @@ const unitPaths = [
 export const groups: Readonly<Record<string, TestGroup>> = {
   unit: { paths: unitPaths, isParallel: true },
   system: {
-    paths: [...below('src', 'testkit/lab sim tools types'), ...below('test', 'fuzz system types')],
+    paths: [
+      ...below('src', 'testkit/lab sim tools types'),
+      ...below('test', 'fuzz matrix system types'),
+    ],
     isParallel: true,
   },
   compat: { paths: below('test', 'compat helm model') },

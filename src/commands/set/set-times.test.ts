@@ -124,9 +124,9 @@ test('readers hide an expired member until active expiry removes it', () => {
 test('active expiry does not wait for a set in a hidden slot', () => {
   const tested = engineWithSet();
   tested.run('SADDEX', 't', 'PX', 200, 'MEMBERS', 1, 'a');
-  tested.engine.keyspace.hideSlots([keySlot(latin1Bytes('s'), 0, 1)]);
+  tested.keyspace.hideSlots([keySlot(latin1Bytes('s'), 0, 1)]);
   tested.feed();
-  tested.advance(300);
+  tested.nowMs += 300;
   cycle(tested);
   assert.deepEqual(tested.feed(), ['SREM t a']);
 });

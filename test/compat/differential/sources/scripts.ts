@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Sources } from '../template.ts';
 import { choice } from './draws.ts';
 
-const scripts = [
+export const scripts = [
   'return 1',
   'return {1, 2.9, "x", false, {ok = "fine"}, nil, 3}',
   'return redis.call("GET", KEYS[1])',
