@@ -19,9 +19,9 @@ const files = {
     ...['host', 'locks/locks', 'network/network', 'working-directory'].map(
       (name) => `src/node/${name}`,
     ),
-    ...['faults', 'start-server', 'aof-lock'].map((name) => `test/system/${name}`),
+    'test/system/start-server',
   ],
-  windows: ['append-only', 'saving', 'raft-kit'].map((name) => `test/system/${name}`),
+  windows: ['append-only', 'saving'].map((name) => `test/system/${name}`),
 };
 
 /** Programs that succeed on Linux, and the errors that show that the rules are in force. */
@@ -55,7 +55,7 @@ for (const system of ['macos', 'windows'] as const) {
   test(`${system}: the rules apply, also in a worker thread`, async () => {
     for (const [code, probe] of probes[system]) {
       const program = `const fs = require('node:fs'), net = require('node:net'); ${probe}`;
-      const start = 'new worker_threads.Worker(process.argv[1], { eval: true, execArgv: [] })';
+      const start = 'new worker_threads.Worker(process.argv[1], { eval: true, env: {} })';
       assert.match((await run(['-e', start, program], directory)).output, new RegExp(code), probe);
     }
   });

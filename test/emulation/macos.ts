@@ -7,8 +7,10 @@ import fs from 'node:fs';
 import { constants } from 'node:os';
 import { errorOf, refuse, refuseNames } from './files.ts';
 import { binding, boundTo, emulatePorts, type Tcp, tcp } from './sockets.ts';
+import { includeThreads } from './threads.ts';
 
 Object.defineProperty(process, 'platform', { value: 'darwin' });
+includeThreads();
 emulatePorts();
 
 // The loopback interface has one IPv4 address.

@@ -9,6 +9,7 @@ import fs from 'node:fs';
 import { resolve } from 'node:path';
 import { refuse, refuseNames } from './files.ts';
 import { emulatePorts } from './sockets.ts';
+import { includeThreads } from './threads.ts';
 
 const { O_APPEND, O_RDWR, O_WRONLY } = fs.constants;
 const { existsSync, readdirSync, readFileSync, readlinkSync } = fs;
@@ -30,6 +31,7 @@ function openFiles(): string[] {
 
 const absolute = (path: fs.PathLike): string => resolve(String(path));
 
+includeThreads();
 emulatePorts();
 
 // fs__open drops FILE_WRITE_DATA for O_APPEND, and fs__ftruncate needs that right.

@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { startRaft, startServer } from '../../src/testkit/index.ts';
 import { until } from '../until.ts';
+import { open } from './embedded/application.ts';
 import { Client, scratchDirectory } from './program.ts';
 
 const setCommand = '*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n';
@@ -41,6 +42,29 @@ test('a torn AOF loads', async (t) => {
   writeFileSync(join(dir, 'appendonly.aof'), setCommand + setCommand.slice(0, 10));
   await using server = await startServer({ directives: { dir, appendonly: 'yes' } });
   assert.equal(await (await Client.connect(t, server.port)).run('GET', 'a'), '1');
+});
+
+test('the AOF is turned on although the first attempt fails', async (t) => {
+  await using server = await startServer();
+  const client = await Client.connect(t, server.port);
+  const has = async (field: string) => (await client.run('INFO', 'persistence')).includes(field);
+  await server.fillDisk();
+  assert.equal(await client.run('CONFIG', 'SET', 'appendonly', 'yes'), 'OK');
+  await until(() => has('aof_last_bgrewrite_status:err'));
+  await server.freeDisk();
+  await until(async () => {
+    await client.run('BGREWRITEAOF');
+    return has('aof_last_bgrewrite_status:ok');
+  });
+});
+
+test('open locks its directory, and finds its data again', async (t) => {
+  const dir = scratchDirectory(t);
+  for (const count of [1, 2]) {
+    await using db = await open(dir);
+    assert.equal(await db.call('INCR', 'count'), count);
+    await assert.rejects(startServer({ directives: { dir, appendonly: 'yes' } }), /in use by/);
+  }
 });
 
 test('a backup is restored to a point in time', async (t) => {

@@ -265,6 +265,8 @@ export class LogRewrite {
     this.#host.disk.unlink(this.#temporaryPath, () => {});
     if (log.state === 'starting') {
       log.unsubscribe();
+      // On Windows, the next attempt cannot create the file while the deleted one is open.
+      log.writer.discard();
       const name = temporaryIncrementName(log.directory.logName);
       this.#host.log('notice', `Removing the temp incr aof file ${name} in the background`);
       this.#host.disk.unlink(log.directory.pathOf(name), () => {});

@@ -204,6 +204,11 @@ export class LogWriter {
   close(): void {
     this.flush(true);
     if (this.isOpen) this.syncNow();
+    this.discard();
+  }
+
+  /** Closes the file and forgets what was written to it. */
+  discard(): void {
     this.#syncs = [];
     this.#doubtfulAt = never;
     this.fileBytes = 0;
