@@ -3,6 +3,7 @@
  * bitmaps. Bit positions are safe integers rather than int32 values, because a 512 MiB range has
  * 2^32 bits.
  */
+import { kernelsFor } from './kernels/kernels.ts';
 
 /**
  * Ranges of at least this many bytes are read as 32-bit words. For shorter ranges, creating an
@@ -29,6 +30,13 @@ function wordsWithin(bytes: Uint8Array, start: number, end: number): Int32Array 
 /** Returns the number of set bits. @hot (bench/bits.ts) */
 export function countOnes(bytes: Uint8Array, start: number, end: number): number {
   if (end - start < wordBytesMin) return countOnesByByte(bytes, start, end);
+  const kernels = kernelsFor(end - start);
+  if (kernels !== undefined) {
+    const rest = end - ((end - start) & 63);
+    return (
+      kernels.run(kernels.exports.countOnes, bytes, start, rest) + countOnesByByte(bytes, rest, end)
+    );
+  }
   const words = wordsWithin(bytes, start, end);
   const from = words.byteOffset - bytes.byteOffset;
   const outside =

@@ -6,10 +6,11 @@
  * table k holds the effect of a byte followed by k zero bytes, so the eight lookups are
  * independent.
  */
+
 import { sourceView } from './bytes.ts';
-import { type Kernel, loadKernel } from './crc64/kernel.ts';
+import type { Kernels } from './kernels/kernels.ts';
+import { kernelsFor } from './kernels/kernels.ts';
 import { bigintOf } from './number.ts';
-import { systemMemory } from './system-memory.ts';
 
 /** The polynomial with its bits reversed. */
 const polynomialLo = 0xac4bc9b5 | 0;
@@ -56,10 +57,6 @@ function fillNextTable(slice: number): void {
 fillFirstTable();
 for (let slice = 1; slice < slices; slice++) fillNextTable(slice);
 
-/** The kernel is loaded for the first input of this size. It takes 10 GiB of address space. */
-const kernelBytesMin = 4096;
-let kernel: Kernel | undefined;
-
 /** An incrementally computed CRC. */
 export class Crc64 {
   /** The halves of the CRC so far: int32 each. */
@@ -73,17 +70,29 @@ export class Crc64 {
 
   /** @hot bench/crc64.ts */
   update(bytes: Uint8Array, from: number, end: number): void {
-    let start = from;
-    if (end - from >= kernelBytesMin && !systemMemory.isLimited) {
-      kernel ??= loadKernel(tableLo, tableHi);
-      start = kernel(this, bytes, from, end);
-    }
+    const kernels = kernelsFor(end - from);
+    const start = kernels === undefined ? from : end - ((end - from) & 15);
+    if (kernels !== undefined) this.#addBlocks(kernels, bytes, from, start);
     const words = sourceView(bytes);
     const wordsEnd = Math.max(start, end - ((end - start) & 7));
     for (let at = start; at < wordsEnd; at += runBytes) {
       this.#addWords(words, at, Math.min(at + runBytes, wordsEnd));
     }
     this.#addBytes(bytes, wordsEnd, end);
+  }
+
+  /** About three times as fast as `#addWords`. */
+  #addBlocks(kernels: Kernels, bytes: Uint8Array, start: number, end: number): void {
+    const { crcTable, exports, state } = kernels;
+    if (crcTable[2] === 0) {
+      for (let byte = 0; byte < 256; byte++) crcTable.set([tableLo[byte], tableHi[byte]], 2 * byte);
+      exports.prepareCrc();
+    }
+    state[0] = this.lo;
+    state[1] = this.hi;
+    kernels.run(exports.crc, bytes, start, end);
+    this.lo = state[0];
+    this.hi = state[1];
   }
 
   #addWords(words: DataView, start: number, end: number): void {

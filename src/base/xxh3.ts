@@ -5,7 +5,9 @@
  * processed in 64-byte stripes, using eight 64-bit accumulators. Each accumulator is stored as two
  * 32-bit halves, because creating a BigInt for each word would dominate the running time.
  */
+
 import { assert } from './assert.ts';
+import { kernelsFor } from './kernels/kernels.ts';
 
 /** The algorithm's default "secret", which is a public set of mixing constants. */
 const secret = Uint8Array.from(
@@ -144,6 +146,7 @@ function mixedHash128(bytes: Uint8Array): Halves {
 
 /** The eight accumulators, each as a low and a high half. */
 const sums = new Int32Array(16);
+const secretWords = new Int32Array(secret.buffer);
 const startSums = [
   ...[prime32[3], prime64[1], prime64[2], prime64[3]],
   ...[prime64[4], prime32[2], prime64[5], prime32[1]],
@@ -152,6 +155,14 @@ const startSums = [
 function accumulate(bytes: Uint8Array, start: number, end: number): void {
   sums.set(startSums);
   let at = start;
+  const kernels = kernelsFor(end - start);
+  if (kernels !== undefined) {
+    at = end - 1 - ((end - 1 - start) % stripeBytes);
+    kernels.state.set(sums);
+    kernels.state.set(secretWords, sums.length);
+    kernels.run(kernels.exports.xxh3, bytes, start, at);
+    sums.set(kernels.state.subarray(0, sums.length));
+  }
   for (const last = end - 1 - blockBytes; at <= last; at += blockBytes) {
     for (let i = 0; i < stripesPerBlock; i++) addStripe(bytes, at + i * stripeBytes, i * 8);
     scramble();

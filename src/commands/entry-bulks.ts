@@ -8,22 +8,12 @@
  * elements (docs/decisions/replies-by-webassembly.md).
  */
 
-import { systemMemory } from '../base/system-memory.ts';
+import { instantiate } from '../base/kernels/instantiate.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
 import { startOf } from '../structures/floating-listpack.ts';
 import { byteLength } from '../structures/listpack.ts';
 import { moduleBytes } from './entry-bulks-module.ts';
-
-/**
- * The part of the WebAssembly API that we use. The global is missing if Node runs without a JIT.
- */
-declare const WebAssembly:
-  | {
-      readonly Module: new (bytes: Uint8Array) => object;
-      readonly Instance: new (module: object) => { readonly exports: Exports };
-    }
-  | undefined;
 
 interface Exports {
   readonly memory: { readonly buffer: ArrayBuffer };
@@ -62,23 +52,17 @@ const roomBytesMin = 4096 + 16;
 let parts: ReturnType<typeof makeParts> | null = null;
 
 function makeParts() {
-  try {
-    // The module's memory takes 10 GiB of address space.
-    if (WebAssembly === undefined || systemMemory.isLimited) return undefined;
-    const module = new WebAssembly.Module(Uint8Array.from(moduleBytes));
-    const { memory, pairs: writePairs, run: write } = new WebAssembly.Instance(module).exports;
-    const bytes = new Uint8Array(memory.buffer);
-    return {
-      write,
-      writePairs,
-      bytes,
-      written: bytes.subarray(0, 0),
-      stopped: new Int32Array(memory.buffer, stoppedAt, 3),
-    };
-  } catch {
-    // CPUs from before 2008 lack the SIMD instructions.
-    return undefined;
-  }
+  const exports = instantiate<Exports>(moduleBytes);
+  if (exports === undefined) return undefined;
+  const { memory, pairs: writePairs, run: write } = exports;
+  const bytes = new Uint8Array(memory.buffer);
+  return {
+    write,
+    writePairs,
+    bytes,
+    written: bytes.subarray(0, 0),
+    stopped: new Int32Array(memory.buffer, stoppedAt, 3),
+  };
 }
 
 /**

@@ -21,6 +21,8 @@
  *
  * (1) A client can write any string, so the runs of a sparse value are never trusted.
  */
+import type { Kernels } from '../base/kernels/kernels.ts';
+import { kernelsFor } from '../base/kernels/kernels.ts';
 import { murmurHalves, murmurHash } from '../base/murmur-hash.ts';
 import { bigintOf, isSafeInt64, joinInt64 } from '../base/number.ts';
 
@@ -160,6 +162,13 @@ export function estimate(bytes: Uint8Array, start: number, end: number): number 
 /** Adds the registers of a dense value to `histogram`. Every three bytes hold four registers. */
 function countDense(bytes: Uint8Array, start: number): void {
   const end = start + denseBytes;
+  const kernels = kernelsFor(denseBytes);
+  if (kernels !== undefined) {
+    kernels.window.fill(0);
+    kernels.exports.mergeRegisters(kernels.put(bytes, start + headBytes, end));
+    countWindow(kernels);
+    return;
+  }
   for (let at = start + headBytes; at < end; at += 3) {
     const word = bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16);
     histogram[word & 63]++;
@@ -167,6 +176,13 @@ function countDense(bytes: Uint8Array, start: number): void {
     histogram[(word >>> 12) & 63]++;
     histogram[word >>> 18]++;
   }
+}
+
+/** Adds the registers in the kernels' window to `histogram`. */
+function countWindow({ exports, state }: Kernels): void {
+  state.fill(0);
+  exports.countRegisters();
+  for (let i = 0; i < state.length; i++) histogram[i & 63] += state[i];
 }
 
 /**
@@ -241,6 +257,12 @@ export class HllUnion {
   #addDense(bytes: Uint8Array, start: number): void {
     const { registers } = this;
     let at = start + headBytes;
+    const kernels = this.#inWindow();
+    if (kernels !== undefined) {
+      kernels.exports.mergeRegisters(kernels.put(bytes, at, start + denseBytes));
+      registers.set(kernels.window);
+      return;
+    }
     for (let index = 0; index < registerCount; index += 4, at += 3) {
       const word = bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16);
       for (let i = 0; i < 4; i++) {
@@ -252,7 +274,24 @@ export class HllUnion {
 
   estimate(): number {
     histogram.fill(0);
-    for (const value of this.registers) histogram[value]++;
+    const kernels = this.#inWindow();
+    if (kernels !== undefined) countWindow(kernels);
+    else for (const value of this.registers) histogram[value]++;
     return estimateOfHistogram();
+  }
+
+  /** Replaces the registers of a dense value. Returns false, and does nothing, without kernels. */
+  packInto(dense: Uint8Array): boolean {
+    const kernels = this.#inWindow();
+    if (kernels === undefined) return false;
+    kernels.exports.packRegisters();
+    dense.set(kernels.input.subarray(0, denseBytes - headBytes), headBytes);
+    return true;
+  }
+
+  #inWindow(): Kernels | undefined {
+    const kernels = kernelsFor(registerCount);
+    kernels?.window.set(this.registers);
+    return kernels;
   }
 }

@@ -5,8 +5,10 @@
  * private buffers, and the buffers are combined word by word. The copy is needed because a string
  * in shared memory can start at any address, whereas the buffers are word-aligned.
  */
+
 import { asciiUpper } from '../../base/ascii.ts';
 import { andWords, notWords, orWords, xorWords } from '../../base/bits.ts';
+import { kernelsFor } from '../../base/kernels/kernels.ts';
 import { copyShared } from '../../base/shared-copy.ts';
 import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
@@ -24,7 +26,7 @@ type PairOperation = (typeof pairOperations)[number];
 type Operation = (typeof operations)[number];
 
 /** At this size, the buffers `result` and `operand` together fit in the L1 cache. */
-const windowBytes = 8192;
+const windowBytes = 16_384;
 
 const result = new Uint8Array(windowBytes);
 const resultWords = new Int32Array(result.buffer);
@@ -119,11 +121,30 @@ function storeResult(
   const start = records.stringAt(made);
   for (let at = 0; at < length; at += windowBytes) {
     const size = Math.min(windowBytes, length - at);
-    combine(operation, sources, at, size);
-    arena.copyIn(block, start + at, result, 0, size);
+    const fast = combineByKernel(operation, sources, at, size);
+    if (fast === undefined) combine(operation, sources, at, size);
+    arena.copyIn(block, start + at, fast ?? result, 0, size);
   }
   keyspace.put(db, made);
   ctx.changed(2, eventClasses.string, 'set');
+}
+
+/** Like `combine`, but returns the bytes, or undefined if no kernel applies. */
+function combineByKernel(
+  operation: Operation,
+  sources: Sources,
+  at: number,
+  size: number,
+): Uint8Array | undefined {
+  if (operation !== 'and' && operation !== 'or' && operation !== 'xor') return undefined;
+  const kernels = kernelsFor(size);
+  if (kernels === undefined) return undefined;
+  copyWindow(sources.at(0), at, size, kernels.window);
+  for (let i = 1; i < sources.length; i++) {
+    copyWindow(sources.at(i), at, size, kernels.input);
+    kernels.exports[operation](size);
+  }
+  return kernels.window;
 }
 
 /** Computes bytes [at, at + size) of the result. */

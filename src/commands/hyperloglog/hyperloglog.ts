@@ -210,7 +210,10 @@ function pfmerge(ctx: Context): void {
     open(ctx, ref);
     if (!editor.load(value.bytes, value.start, value.end)) fail(corrupt);
   }
-  if ((isDense && !editor.toDense()) || !editor.raiseAll(union.registers)) fail(corrupt);
+  if (isDense && !editor.toDense()) fail(corrupt);
+  // The union includes the destination.
+  const isPacked = isDense && union.packInto(editor.bytes);
+  if (!isPacked && !editor.raiseAll(union.registers)) fail(corrupt);
   storeEdited(ctx, ref);
   ctx.changed(1, eventClasses.string, 'pfadd');
   reply.ok();

@@ -1,0 +1,131 @@
+;; Inner loops that need 64-bit integers or SIMD; see kernels.ts. Memory layout:
+;;
+;;   0        CRC-64: 16 tables of 256 entries; table k has the effect of a byte and k zero bytes
+;;   32768    the state: a CRC, XXH3's accumulators and secret, or four histograms
+;;   49152    the window: 16 KiB of a result, or the registers of a HyperLogLog
+;;   65536    the input
+;;
+;; Every range from $at to $end is a positive multiple of the loop's step.
+(module
+  (memory (export "memory") 2 2)
+
+  (macro advance (%at %step) (local.tee %at (i32.add (local.get %at) (i32.const %step))))
+  (macro repeat (%label %at %step %end) (br_if %label (i32.lt_u (advance %at %step) %end)))
+  (macro lanes (%value) (v128.const i32x4 %value %value %value %value))
+
+  (macro entry (%table %half %shift)
+    (i64.load offset=%table
+      (i32.shl (i32.and (i32.shr_u (local.get %half) (i32.const %shift)) (i32.const 255)) (i32.const 3))))
+
+  ;; The effect of four bytes, the last of which uses the table at %table.
+  (macro four (%table %half)
+    (i64.xor
+      (i64.xor (entry %table+6144 %half 0) (entry %table+4096 %half 8))
+      (i64.xor (entry %table+2048 %half 16) (entry %table %half 24))))
+
+  ;; Derives the other tables from the first.
+  (func (export "prepareCrc") (local $at i32) (local $low i32)
+    (loop $next
+      (local.set $low (i32.load (local.get $at)))
+      (i64.store offset=2048 (local.get $at)
+        (i64.xor (i64.shr_u (i64.load (local.get $at)) (i64.const 8)) (entry 0 $low 0)))
+      (br_if $next (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 8))) (i32.const 30720)))))
+
+  (func (export "crc") (param $at i32) (param $end i32)
+    (local $crc i64) (local $a i32) (local $b i32) (local $c i32) (local $d i32)
+    (local.set $crc (i64.load (i32.const 32768)))
+    (loop $next
+      (local.set $crc (i64.xor (local.get $crc) (i64.load (local.get $at))))
+      (local.set $a (i32.wrap_i64 (local.get $crc)))
+      (local.set $b (i32.wrap_i64 (i64.shr_u (local.get $crc) (i64.const 32))))
+      (local.set $c (i32.load offset=8 (local.get $at)))
+      (local.set $d (i32.load offset=12 (local.get $at)))
+      (local.set $crc (i64.xor
+        (i64.xor (four 8192 $c) (four 0 $d))
+        (i64.xor (four 24576 $a) (four 16384 $b))))
+      (repeat $next $at 16 (local.get $end)))
+    (i64.store (i32.const 32768) (local.get $crc)))
+
+  (macro ones (%offset) (i64.popcnt (i64.load offset=%offset (local.get $at))))
+  (func (export "countOnes") (param $at i32) (param $end i32) (result i32) (local $sum i64)
+    (loop $next
+      (local.set $sum (i64.add (local.get $sum) (i64.add
+        (i64.add (i64.add (ones 0) (ones 8)) (i64.add (ones 16) (ones 24)))
+        (i64.add (i64.add (ones 32) (ones 40)) (i64.add (ones 48) (ones 56))))))
+      (repeat $next $at 64 (local.get $end)))
+    (i32.wrap_i64 (local.get $sum)))
+
+  (macro combine (%operation %offset)
+    (v128.store offset=49152+%offset (local.get $at)
+      (%operation (v128.load offset=49152+%offset (local.get $at)) (v128.load offset=65536+%offset (local.get $at)))))
+  (macro bitwise (%name %operation)
+    (func (export %name) (param $end i32) (local $at i32)
+      (loop $next
+        (combine %operation 0) (combine %operation 16) (combine %operation 32) (combine %operation 48)
+        (repeat $next $at 64 (local.get $end)))))
+  (bitwise "and" v128.and)
+  (bitwise "or" v128.or)
+  (bitwise "xor" v128.xor)
+
+  ;; Twelve bytes hold 16 registers. Each lane of $v has four of them.
+  (macro field (%shift %bits %mask) (v128.and (%shift (local.get $v) (i32.const %bits)) (lanes %mask)))
+  (func (export "mergeRegisters") (param $from i32) (local $at i32) (local $v v128)
+    (loop $next
+      (local.set $v (i8x16.swizzle (v128.load (local.get $from))
+        (v128.const i8x16 0 1 2 -1 3 4 5 -1 6 7 8 -1 9 10 11 -1)))
+      (v128.store offset=49152 (local.get $at) (i8x16.max_u (v128.load offset=49152 (local.get $at))
+        (v128.or
+          (v128.or (field i32x4.shl 0 0x3f) (field i32x4.shl 2 0x3f00))
+          (v128.or (field i32x4.shl 4 0x3f0000) (field i32x4.shl 6 0x3f000000)))))
+      (drop (advance $from 12))
+      (repeat $next $at 16 (i32.const 16384))))
+
+  (func (export "packRegisters") (local $to i32) (local $at i32) (local $v v128)
+    (loop $next
+      (local.set $v (v128.load offset=49152 (local.get $at)))
+      (v128.store offset=65536 (local.get $to) (i8x16.swizzle
+        (v128.or
+          (v128.or (field i32x4.shr_u 0 0x3f) (field i32x4.shr_u 2 0xfc0))
+          (v128.or (field i32x4.shr_u 4 0x3f000) (field i32x4.shr_u 6 0xfc0000)))
+        (v128.const i8x16 0 1 2 4 5 6 8 9 10 12 13 14 -1 -1 -1 -1)))
+      (drop (advance $to 12))
+      (repeat $next $at 16 (i32.const 16384))))
+
+  ;; Neighboring registers are often equal. With one histogram, each would wait for the last store.
+  (macro tally (%offset %table)
+    (local.set $cell (i32.shl (i32.load8_u offset=49152+%offset (local.get $at)) (i32.const 2)))
+    (i32.store offset=32768+%table (local.get $cell)
+      (i32.add (i32.load offset=32768+%table (local.get $cell)) (i32.const 1))))
+  (func (export "countRegisters") (local $at i32) (local $cell i32)
+    (loop $next
+      (tally 0 0) (tally 1 256) (tally 2 512) (tally 3 768)
+      (tally 4 0) (tally 5 256) (tally 6 512) (tally 7 768)
+      (repeat $next $at 8 (i32.const 16384))))
+
+  ;; `addStripe` and `scramble` of xxh3.ts, on two accumulators.
+  (macro stripe (%sums %offset)
+    (local.set $v (v128.load offset=%offset (local.get $at)))
+    (local.set $key (v128.xor (local.get $v) (v128.load offset=32832+%offset (local.get $secret))))
+    (local.set %sums (i64x2.add (local.get %sums) (i64x2.add
+      (i8x16.shuffle 8 9 10 11 12 13 14 15 0 1 2 3 4 5 6 7 (local.get $v) (local.get $v))
+      (i64x2.extmul_low_i32x4_u
+        (i8x16.shuffle 0 1 2 3 8 9 10 11 0 1 2 3 8 9 10 11 (local.get $key) (local.get $key))
+        (i8x16.shuffle 4 5 6 7 12 13 14 15 4 5 6 7 12 13 14 15 (local.get $key) (local.get $key)))))))
+  (macro scramble (%sums %offset)
+    (local.set %sums (i64x2.mul (v128.const i64x2 0x9e3779b1 0x9e3779b1) (v128.xor
+      (v128.xor (local.get %sums) (i64x2.shr_u (local.get %sums) (i32.const 47)))
+      (v128.load offset=32960+%offset (i32.const 0))))))
+  (macro restore (%sums %offset) (local.set %sums (v128.load offset=%offset (i32.const 32768))))
+  (macro save (%sums %offset) (v128.store offset=%offset (i32.const 32768) (local.get %sums)))
+  (func (export "xxh3") (param $at i32) (param $end i32)
+    (local $secret i32) (local $v v128) (local $key v128)
+    (local $a v128) (local $b v128) (local $c v128) (local $d v128)
+    (restore $a 0) (restore $b 16) (restore $c 32) (restore $d 48)
+    (loop $next
+      (stripe $a 0) (stripe $b 16) (stripe $c 32) (stripe $d 48)
+      (if (i32.eq (advance $secret 8) (i32.const 128))
+        (then
+          (scramble $a 0) (scramble $b 16) (scramble $c 32) (scramble $d 48)
+          (local.set $secret (i32.const 0))))
+      (repeat $next $at 64 (local.get $end)))
+    (save $a 0) (save $b 16) (save $c 32) (save $d 48)))
