@@ -24,6 +24,10 @@ test('a command does not ask whether it runs in Raft mode', () => {
   assertOne(problemsOf('src/commands/x.ts', 'use(gates.raft, draft);\n'), /do not know about Raft/);
 });
 
+test('a stored value does not depend on the math library', () => {
+  assertOne(problemsOf('src/types/x.ts', 'use(Math.log1p(Math.sqrt(2)));\n'), /log1p differs/);
+});
+
 describe('imports', () => {
   const low: [string, string] = ['src/base/low.ts', note];
   const high: [string, string] = ['src/engine/high.ts', note];

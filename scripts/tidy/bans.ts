@@ -73,7 +73,25 @@ export function checkBans(source: Source): string[] {
     ...words(source),
     ...newApis(source),
     ...raft(source),
+    ...platformMath(source),
   ];
+}
+
+/** Their results are only replied, or are propagated as values, or are corrected afterwards. */
+const mayApproximate =
+  /^src\/(types\/search\/|values\/geohash|commands\/server\/debug-|base\/long-double)/;
+
+function platformMath(source: Source): string[] {
+  const { code, path } = source;
+  const stores = /^src\/(base|commands|keyspace|persistence|structures|types|values)\//.test(path);
+  if (!stores || isTest(path) || mayApproximate.test(path)) return [];
+  const found = /\bMath\s*\.\s*(?:log\w*|exp\w*|pow|cbrt|hypot|a?(?:sin|cos|tan)[h2]?)\b/g;
+  return hits(
+    source,
+    code,
+    found,
+    (word) => `${word} differs between CPUs: use base/portable-math`,
+  );
 }
 
 function raft(source: Source): string[] {

@@ -7,7 +7,9 @@
  * MurmurHash64A values. The hashes and the sizing match Redis's, so filters can be exchanged with
  * Redis.
  */
+
 import { murmurHalves, murmurHash } from '../../base/murmur-hash.ts';
+import { log } from '../../base/portable-math/logarithms.ts';
 import { partAt, partCount } from '../probabilistic/layout.ts';
 import { PartStore } from '../probabilistic/store.ts';
 
@@ -51,7 +53,7 @@ export function hashItem(bytes: Uint8Array, start: number, end: number): void {
 
 /** Sizes a sub-filter. `bits` is infinite if the error rate has underflowed to 0. */
 export function planSubFilter(capacity: number, errorRate: number): SubFilter {
-  const bitsPerItem = -Math.log(errorRate) / ln2Squared;
+  const bitsPerItem = -log(errorRate) / ln2Squared;
   const bits = 64 * Math.ceil(Math.max(1, Math.floor(capacity * bitsPerItem)) / 64);
   const hashes = Math.ceil(Math.LN2 * bitsPerItem);
   return { capacity, errorRate, hashes, bitsPerItem, bits, log2Bits: 0, items: 0 };

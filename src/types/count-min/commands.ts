@@ -1,5 +1,7 @@
 /** The count-min sketch commands (CMS.*). */
+
 import { hiOf, hiOfBigint, loOf, loOfBigint } from '../../base/number.ts';
+import { log2 } from '../../base/portable-math/logarithms.ts';
 import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
 import { requireCurrentReplicas } from '../../engine/gates/older-replicas.ts';
@@ -57,7 +59,7 @@ function initByProbability(ctx: Context): void {
     return value > 0 && value < 1 ? value : fail(error);
   };
   const width = Math.ceil(2 / fraction(2, 'CMS: invalid overestimation value'));
-  create(ctx, width, Math.ceil(-Math.log2(fraction(3, 'CMS: invalid prob value'))));
+  create(ctx, width, Math.ceil(-log2(fraction(3, 'CMS: invalid prob value'))));
 }
 
 function checkNew(ctx: Context): void {

@@ -9,8 +9,10 @@
  * a float array has a mark. The mark is a byte with the format's number, directly after the opening
  * bracket.
  */
+
 import { latin1 } from '../../base/bytes.ts';
 import { parseDouble } from '../../base/number.ts';
+import { exponentOf } from '../../base/portable-math/logarithms.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { chars, isNumberStart, type JsonText, skipString, skipValue } from './text.ts';
 import { TextBuffer } from './text-buffer.ts';
@@ -45,7 +47,7 @@ export function roundFloat(value: number, format: number): number {
   if (format === floatFormats.fp32) return Math.fround(value);
   const isHalf = format === floatFormats.fp16;
   const size = Math.abs(value);
-  const exponent = Math.max(Math.floor(Math.log2(size)), isHalf ? -14 : -126);
+  const exponent = Math.max(exponentOf(size), isHalf ? -14 : -126);
   const unit = 2 ** (exponent - (isHalf ? 10 : 7));
   const units = size / unit;
   const nearest = Math.round(units);

@@ -8,6 +8,7 @@
  * (2) The number of centroids does not exceed `capacityOf(compression)`, because no server could
  *     load the digest otherwise.
  */
+import { log } from '../../base/portable-math/logarithms.ts';
 
 /**
  * The number of centroids for which Redis allocates room. The RDB encoding includes this number.
@@ -54,7 +55,7 @@ export class Centroids {
     // Stop counting at the largest value that the RDB reader accepts. A digest that was loaded from
     // a file can already have that value.
     if (this.passes < Number.MAX_SAFE_INTEGER) this.passes++;
-    let scale = this.compression / (2 * Math.PI * total * Math.log(total));
+    let scale = this.compression / (2 * Math.PI * total * log(total));
     this.#join(other, scale);
     // A low compression with very many observations can violate invariant (2), so join again with
     // larger centroids. Skip this if the total is not a safe integer, because the command then

@@ -7,6 +7,7 @@
  * Adding an item with an increment of n amounts to n trials. Instead of running each trial, the
  * code draws the number of trials until the next success from a geometric distribution.
  */
+import { exp, expm1, log, log1p } from '../../base/portable-math/logarithms.ts';
 
 /**
  * After this many successes, the remaining trials are replaced by their expected result, which is
@@ -26,19 +27,19 @@ export function decayed(
   random: () => number,
 ): number {
   if (decay === 1) return trials < count ? count - trials : count - trials - 1;
-  const logDecay = Math.log(decay);
+  const logDecay = log(decay);
   let current = count;
   let left = trials;
   for (let draws = 0; draws < drawsMax; draws++) {
-    const chance = Math.exp(current * logDecay);
-    const failures = Math.floor(Math.log(random()) / Math.log1p(-chance));
+    const chance = exp(current * logDecay);
+    const failures = Math.floor(log(random()) / log1p(-chance));
     if (failures >= left) return current;
     left -= failures;
     if (--current === 0) return -left;
     if (--left === 0) return current;
   }
   // Going from c to 0 takes (decay^-c - 1) / (1 - decay) trials on average.
-  const beyond = Math.expm1(-current * logDecay) / (1 - decay) - left;
+  const beyond = expm1(-current * logDecay) / (1 - decay) - left;
   if (beyond <= 0) return Math.ceil(beyond) - 1;
-  return Math.min(current, Math.ceil(Math.log1p(beyond * (1 - decay)) / -logDecay));
+  return Math.min(current, Math.ceil(log1p(beyond * (1 - decay)) / -logDecay));
 }

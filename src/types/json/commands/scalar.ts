@@ -1,4 +1,5 @@
 /** The JSON commands that change numbers, strings and booleans. */
+import { power } from '../../../base/portable-math/power.ts';
 import { requireRoom } from '../../../engine/allocation-guard.ts';
 import type { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
@@ -57,7 +58,7 @@ export const nummultby = arithmetic({
 export const numpowby = arithmetic({
   event: 'json.numpowby',
   integers: (a, b) => (b < 0n || (b > 63n && a * a > 1n) ? undefined : a ** b),
-  floats: (a, b) => a ** b,
+  floats: power,
 });
 
 function arithmetic(operation: Arithmetic): (ctx: Context) => void {
