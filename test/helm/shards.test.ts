@@ -116,7 +116,11 @@ test('shards are separate groups, and their number changes only in safe ways', {
   const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata };
   await assert.rejects(rendered(t, 'shards=2', { ...one, claim }), /cannot join again/);
 
-  const larger = await rendered(t, 'shards=3,members=5');
+  const larger = await rendered(t, 'shards=3,members=5,storage.deleteWhenScaled=true');
+  assert.equal(
+    larger['StatefulSet/db'].spec.persistentVolumeClaimRetentionPolicy.whenScaled,
+    'Delete',
+  );
   const hooks = Object.keys(await rendered(t, 'shards=3', larger)).filter((key) =>
     /^Job/.test(key),
   );

@@ -78,3 +78,17 @@ extraVolumeMounts: [{ name: more, mountPath: /more }]`);
   assert.deepEqual(names(spec.volumes), ['more', 'tls']);
   assert.deepEqual(names(spec.containers[0].volumeMounts), ['data', 'tls', 'more']);
 });
+
+test('a chart that is only rendered protects its shards from pruning, and keeps volumes', {
+  skip,
+}, () => {
+  const last = rendered('shards: 2\nstorage: { deleteWhenScaled: true }');
+  for (const { metadata } of [last.StatefulSet, last.Service, last.PodDisruptionBudget]) {
+    assert.match(metadata.name, /^db-shard1/);
+    assert.deepEqual(metadata.annotations, {
+      'argocd.argoproj.io/sync-options': 'Prune=false',
+      'kustomize.toolkit.fluxcd.io/prune': 'disabled',
+    });
+  }
+  assert.equal(last.StatefulSet.spec.persistentVolumeClaimRetentionPolicy.whenScaled, 'Retain');
+});

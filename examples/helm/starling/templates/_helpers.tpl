@@ -21,6 +21,15 @@ starling/shard: {{ quote . }}
 {{- end }}
 {{- end }}
 
+{{/* Tools that only render the chart skip the hook that drains a shard, so they must not prune it. */}}
+{{- define "starling.unpruned" -}}
+{{- if .shard }}
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+{{- end }}
+{{- end }}
+
 {{- define "starling.replicas" -}}
 {{- eq .Values.mode "raft" | ternary (int .Values.members) 1 }}
 {{- end }}

@@ -5,6 +5,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ include "starling.name" . }}
+  {{- include "starling.unpruned" . }}
 spec:
   # A member is ready only if it is a voter that has loaded its data and reaches the leader.
   maxUnavailable: 1

@@ -16,6 +16,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "starling.name" . }}-members
+  {{- include "starling.unpruned" . }}
 spec:
   clusterIP: None
   # A member is not ready until it has reached the others by their names.

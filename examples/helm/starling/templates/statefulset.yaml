@@ -13,6 +13,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
+  {{- include "starling.unpruned" . }}
 spec:
   serviceName: {{ $name }}-members
   replicas: {{ $replicas }}
@@ -20,7 +21,8 @@ spec:
   podManagementPolicy: Parallel
   minReadySeconds: 5
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: {{ if .Values.storage.deleteWhenScaled }}Delete{{ else }}Retain{{ end }}
+    # Without `lookup` no hook removes the members first, and their volumes may hold a majority.
+    whenScaled: {{ if and .Values.storage.deleteWhenScaled (lookup "apps/v1" "StatefulSet" .Release.Namespace "") }}Delete{{ else }}Retain{{ end }}
     whenDeleted: Retain
   selector:
     matchLabels: {{- include "starling.labels" . | nindent 6 }}
