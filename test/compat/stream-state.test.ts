@@ -128,3 +128,30 @@ test('Redis 8.0, whose handshake looks like that of 8.8, still replicates such s
   await promoted(primary, replica);
   assert.match((await replica.peer.run(['XPENDING', 'x', 'g']))[0], /^\*4\r\n:4\r/);
 });
+
+test('Redis 8.8 loads the deleted pending entries of a rewritten AOF', { skip }, async (t) => {
+  const source = await nodeOf(t, starling, withLog);
+  const removals = [
+    ['XDEL', 'holes', '2', '4'],
+    ['XTRIM', 'trimmed', 'MAXLEN', '1'],
+    ['XTRIM', 'empty', 'MAXLEN', '0'],
+  ];
+  for (const removal of removals) {
+    const [, key] = removal;
+    await source.peer.run(
+      ...['1', '2', '3', '4'].map((id) => ['XADD', key, id, 'f', 'v']),
+      ['XGROUP', 'CREATE', key, 'g', '0'],
+      ['XREADGROUP', 'GROUP', 'g', 'c', 'STREAMS', key, '>'],
+      ['XNACK', key, 'g', 'FAIL', 'IDS', '1', '2'],
+      removal,
+    );
+  }
+  await source.peer.run(['CONFIG', 'SET', 'aof-use-rdb-preamble', 'no'], ['BGREWRITEAOF']);
+  const questions = removals.flatMap(([, key]) => [
+    ['XPENDING', key, 'g'],
+    ['XINFO', 'GROUPS', key],
+    ['XRANGE', key, '-', '+'],
+  ]);
+  const loaded = await fromLog(t, redisLatest, source);
+  assert.deepEqual(await loaded.run(...questions), await source.peer.run(...questions));
+});

@@ -24,7 +24,11 @@ import { HashCursor } from '../../values/hash-cursor.ts';
 import { listLength } from '../../values/list.ts';
 import { blockHeadBytes } from '../../values/records.ts';
 import { SetCursor } from '../../values/set-cursor.ts';
-import { producedMark, producedTexts } from '../../values/stream/produced-text.ts';
+import {
+  producedMark,
+  producedTexts,
+  textsWithConsumers,
+} from '../../values/stream/produced-text.ts';
 import { countTimed } from '../../values/timed-fields.ts';
 import { hasTimes, isListpack } from '../../values/timed-root.ts';
 import {
@@ -78,8 +82,8 @@ export interface BaseCommandsOptions {
    */
   readonly joinsStrings?: boolean;
   /**
-   * If true, a stream with consumer groups is written as one RESTORE, unless it is large. Other
-   * commands cannot recreate the times of consumers, or pending entries that have been deleted.
+   * If true, a stream with consumer groups is written as one RESTORE, which keeps the times of its
+   * consumers. A large one is followed by PINGs with these times instead.
    */
   readonly restoresGroups?: boolean;
 }
@@ -377,7 +381,8 @@ export class BaseCommands {
   #streamCommand(): void {
     readKey(this.#view, this.#ref, this.#key);
     if (this.#produced === undefined && this.#stream.write(this.#key)) return;
-    this.#produced ??= producedTexts(this.#view, this.#ref);
+    const texts = this.#options.restoresGroups ? textsWithConsumers : producedTexts;
+    this.#produced ??= texts(this.#view, this.#ref);
     const next = this.#produced.next();
     if (next.done !== true) {
       this.#ping(producedMark + next.value);

@@ -4,6 +4,7 @@
  *
  *   begin(ref) ──▶ write(key) until it returns false
  */
+
 import { unreachable } from '../../base/assert.ts';
 import { bigintOf } from '../../base/number.ts';
 import type { View } from '../../memory/view.ts';
@@ -30,9 +31,10 @@ import { streamIdText } from '../../values/stream/stream-id.ts';
 import { idAt, int64At } from '../../values/stream/stream-words.ts';
 import { rootOf } from '../../values/value.ts';
 import type { RequestOutput } from './request-output.ts';
+import { Placeholders } from './stream-placeholders.ts';
 import { type StateCommand, stateCommands } from './stream-state-commands.ts';
 
-type Part = 'entries' | 'facts' | 'groups' | 'consumers' | 'pending' | 'state';
+type Part = 'entries' | 'groups' | 'consumers' | 'pending' | 'state';
 
 /** The approximate size of a consumer or a pending entry in a DUMP payload. */
 const groupItemBytes = 48;
@@ -66,6 +68,7 @@ export class StreamCommands {
   readonly #all: IdCursor;
   #part: Part = 'entries';
   #root = 0;
+  #placeholders!: Placeholders;
   #isMore = false;
   #groupRef = 0;
   #consumerRef = 0;
@@ -87,6 +90,7 @@ export class StreamCommands {
     const view = this.#view;
     const root = rootOf(view, ref);
     this.#root = root;
+    this.#placeholders = new Placeholders(view, root);
     this.#nextGroup = 0;
     this.#entries.begin(root, smallestId, greatestId, true);
     this.#isMore = this.#entries.next();
@@ -98,9 +102,6 @@ export class StreamCommands {
     switch (this.#part) {
       case 'entries':
         this.#entry(key);
-        return true;
-      case 'facts':
-        this.#facts(key);
         return true;
       case 'groups':
         return this.#createGroup(key);
@@ -123,13 +124,10 @@ export class StreamCommands {
   #entry(key: Element): void {
     const output = this.#output;
     const entries = this.#entries;
-    if (streamLength(this.#view, this.#root) === 0) {
-      // Create the empty stream by adding a dummy entry and trimming it in the same command.
-      output.head(7);
-      this.#text('XADD');
-      output.element(key);
-      this.#text('MAXLEN', '0', '0-1', 'x', 'y');
-    } else {
+    const placeholder = this.#placeholders.takeBefore(this.#isMore ? entries.id : undefined);
+    if (placeholder !== undefined)
+      this.#command(key, ['XADD', streamIdText(placeholder), 'x', 'y']);
+    else if (this.#isMore) {
       output.head(3 + 2 * entries.pairs);
       this.#text('XADD');
       output.element(key);
@@ -140,24 +138,35 @@ export class StreamCommands {
         output.element(entries.value);
       }
       this.#isMore = entries.next();
+    } else {
+      const { count, last } = this.#placeholders;
+      const length = streamLength(this.#view, this.#root) + count;
+      // Create the empty stream by adding a dummy entry and trimming it in the same command.
+      if (length === 0) this.#command(key, ['XADD', 'MAXLEN', '0', '0-1', 'x', 'y']);
+      this.#command(key, count === 0 ? this.#facts() : this.#facts(last, BigInt(length)));
+      this.#part = 'groups';
     }
-    if (!this.#isMore) this.#part = 'facts';
   }
 
-  #facts(key: Element): void {
-    const view = this.#view;
-    const root = this.#root;
-    this.#output.head(7);
-    this.#text('XSETID');
-    this.#output.element(key);
-    this.#text(
-      this.#idText(root, streamWords.lastId),
+  /** While the stream has placeholders, XSETID accepts only values that cover them. */
+  #facts(idMin = smallestId, addedMin = 0n): StateCommand {
+    const lastId = idAt(this.#view, this.#root, streamWords.lastId, this.#id);
+    const added = int64At(this.#view, this.#root, streamWords.entriesAdded);
+    return [
+      'XSETID',
+      streamIdText(lastId.compare(idMin) < 0 ? idMin : lastId),
       'ENTRIESADDED',
-      String(int64At(view, root, streamWords.entriesAdded)),
+      String(added < addedMin ? addedMin : added),
       'MAXDELETEDID',
-      this.#idText(root, streamWords.deletedId),
-    );
-    this.#part = 'groups';
+      this.#idText(this.#root, streamWords.deletedId),
+    ];
+  }
+
+  *#lastCommands(): Generator<StateCommand> {
+    if (this.#usesRedis88) yield* stateCommands(this.#view, this.#root);
+    if (this.#placeholders.count === 0) return;
+    yield* this.#placeholders.removals();
+    yield this.#facts();
   }
 
   #idText(ref: number, word: number): string {
@@ -168,7 +177,7 @@ export class StreamCommands {
     const view = this.#view;
     const groups = view.i32(this.#root, streamWords.groups);
     if (this.#nextGroup === blockCount(view, groups)) {
-      this.#state = this.#usesRedis88 ? stateCommands(view, this.#root) : undefined;
+      this.#state = this.#lastCommands();
       this.#part = 'state';
       return this.#writeState(key);
     }
@@ -219,12 +228,15 @@ export class StreamCommands {
   #writeState(key: Element): boolean {
     const next = this.#state?.next();
     if (next === undefined || next.done === true) return false;
-    const [name, ...args] = next.value;
+    if (next.value.length > 0) this.#command(key, next.value);
+    return true;
+  }
+
+  #command(key: Element, [name, ...args]: StateCommand): void {
     this.#output.head(2 + args.length);
     this.#text(name);
     this.#output.element(key);
     this.#text(...args);
-    return true;
   }
 
   /**

@@ -42,3 +42,26 @@ test('a stream that changes during a move arrives with all its state', () => {
   cluster.balance();
   assert.equal(cluster.ask(...produce), produced);
 });
+
+test('a stream that is too large for one RESTORE keeps the state of its groups', () => {
+  const cluster = new ShardedCluster(1, 1, { size: 1 });
+  for (let id = 1; id <= 6; id++) cluster.ask('XADD', key, id, 'field', id);
+  for (const group of [0, 1, 3]) {
+    cluster.ask('XGROUP', 'CREATE', key, group, group);
+    cluster.ask('XREADGROUP', 'GROUP', group, 'consumer', 'STREAMS', key, '>');
+  }
+  cluster.ask('XNACK', key, 1, 'FAIL', 'IDS', 1, 4);
+  assert.equal(cluster.ask('XDEL', key, 4, 6), 2);
+  assert.equal(cluster.ask('XTRIM', key, 'MINID', 3), 2);
+  const grow = "return redis.call('XADD', KEYS[1], 7, 'field', string.rep('x', 8.5e6))";
+  assert.equal(cluster.ask('EVAL', grow, 1, key), '7-0');
+  const state = () => [
+    cluster.ask('XINFO', 'STREAM', key, 'FULL', 'COUNT', 2),
+    cluster.ask('XPENDING', key, 0),
+    cluster.ask('XPENDING', key, 1),
+  ];
+  const before = state();
+  cluster.add();
+  cluster.balance();
+  assert.deepEqual(state(), before);
+});

@@ -1,13 +1,14 @@
 /**
  * Serializes a stream's idempotent producer (IDMP) state for replicas and files, in a format that
  * other servers ignore (docs/formats/stream.md). A few other changes that no
- * portable command can make use the same format. There are five kinds of payload, with these
+ * portable command can make use the same format. There are six kinds of payload, with these
  * parts:
  *
  *   message    key, producer, message, entry ID, message, entry ID, …
  *   settings   key, seconds, message limit; optionally the counts of added and duplicate messages
  *   deleted    key, `max-deleted-entry-id` after a trim that was propagated as XDEL
  *   released   key, group, entry ID and delivery count, for XNACK of an entry that was deleted
+ *   consumer   key, group, consumer, and the times at which it was last seen and last active
  *   unused     key, of a stream that has no IDMP state and therefore follows the directives
  *
  * In the lists of parts, `message` stands for the ID that the producer chose for a message.
@@ -16,6 +17,7 @@
  * A leading character identifies the kind. Each part is written as its length, a colon, and its
  * content with one character per byte.
  */
+
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import { parseInt64 } from '../../base/number.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -28,6 +30,7 @@ import { blockCount, blockIn, readName } from '../named-blocks.ts';
 import { rootOf } from '../value.ts';
 import type { Streams } from './stream.ts';
 import { streamWords } from './stream-cursor.ts';
+import { consumerWords, groupWords } from './stream-groups.ts';
 import { parseStreamId, streamIdText } from './stream-id.ts';
 import {
   limitMax,
@@ -37,7 +40,7 @@ import {
   producerWords,
   secondsMax,
 } from './stream-producers.ts';
-import { setIdAt } from './stream-words.ts';
+import { int64At, setIdAt } from './stream-words.ts';
 
 /**
  * In the replication stream and in AOF commands, a payload is the argument of a PING, after the
@@ -46,7 +49,16 @@ import { setIdAt } from './stream-words.ts';
 export const producedMark = 'starling:produced ';
 export const producedField = 'starling-produced';
 
-const kinds = { message: 'm', settings: 's', deleted: 'd', released: 'r', unused: 'u' } as const;
+const kinds = {
+  message: 'm',
+  settings: 's',
+  deleted: 'd',
+  released: 'r',
+  consumer: 'c',
+  unused: 'u',
+} as const;
+
+const timeWords = [consumerWords.seen, consumerWords.active];
 
 function joined(kind: keyof typeof kinds, parts: readonly string[]): string {
   return kinds[kind] + parts.map((part) => `${part.length}:${part}`).join('');
@@ -96,6 +108,26 @@ export function* producedTexts(view: View, ref: number): Generator<string> {
   yield joined('settings', [key, `${seconds}`, `${most}`, `${added}`, `${recognized}`]);
 }
 
+/** Yields the IDMP state, and then the times of the stream's consumers. */
+export function* textsWithConsumers(view: View, ref: number): Generator<string> {
+  yield* producedTexts(view, ref);
+  const name = new Element();
+  const textOf = (block: number, read = readName): string => {
+    read(view, block, name);
+    return latin1(name.bytes, name.start, name.end);
+  };
+  const groups = view.i32(rootOf(view, ref), streamWords.groups);
+  for (let i = 0; i < blockCount(view, groups); i++) {
+    const group = blockIn(view, groups, i);
+    const consumers = view.i32(group, groupWords.consumers);
+    for (let j = 0; j < blockCount(view, consumers); j++) {
+      const consumer = blockIn(view, consumers, j);
+      const times = timeWords.map((word) => `${int64At(view, consumer, word)}`);
+      yield joined('consumer', [textOf(ref, readKey), textOf(group), textOf(consumer), ...times]);
+    }
+  }
+}
+
 /**
  * Yields what the RDB format of Redis 8.8 leaves open. It has settings for every stream, and does
  * not say whether one without messages has its own or follows the directives.
@@ -141,6 +173,7 @@ export function readProduced(text: string): Produced | undefined {
     [kinds.settings]: settings,
     [kinds.deleted]: deleted,
     [kinds.released]: released,
+    [kinds.consumer]: consumerTimes,
     [kinds.unused]: unused,
   };
   const apply = read[text[0] as keyof typeof read]?.(parts);
@@ -192,6 +225,18 @@ function released([name = '', text = '', count]: readonly string[]): Produced['a
     const { bytes, end } = nameOf(name);
     const group = groups.find(root, bytes, 0, end);
     if (group !== 0 && groups.findPending(group, id) !== 0) groups.release(group, id, deliveries);
+  };
+}
+
+function consumerTimes(parts: readonly string[]): Produced['apply'] | undefined {
+  const [groupName, name] = parts.slice(0, 2).map(nameOf);
+  const times = parts.slice(2).map(Number);
+  if (times.length !== 2 || !times.every(Number.isSafeInteger)) return undefined;
+  return ({ groups }, root) => {
+    const group = groups.find(root, groupName.bytes, 0, groupName.end);
+    const consumer = group && groups.findConsumer(group, name.bytes, 0, name.end);
+    if (consumer === 0) return;
+    for (const [i, word] of timeWords.entries()) groups.setTime(consumer, word, times[i]);
   };
 }
 
