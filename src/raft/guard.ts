@@ -5,7 +5,7 @@
 import type { Args } from '../engine/args.ts';
 import type { Command } from '../engine/command.ts';
 import type { RaftHooks } from '../engine/gates/raft.ts';
-import type { InfoSection } from '../engine/info/info.ts';
+import type { InfoField, InfoSection } from '../engine/info/info.ts';
 import type { Session } from '../engine/session.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
 import type { StatusHost } from './admin/status.ts';
@@ -13,7 +13,7 @@ import type { Applier } from './applier.ts';
 import { pageRefusal } from './clients/paging.ts';
 import type { Router } from './clients/router.ts';
 import { isEventChannel } from './discovery/events.ts';
-import { replyRole, sentinelSections } from './discovery/sentinel-port.ts';
+import { replicaFields, replyRole, sentinelSections } from './discovery/sentinel-port.ts';
 import { hasFeature } from './features.ts';
 import type { Sharding } from './host.ts';
 import { isSharedDirective } from './settings/shared-directives.ts';
@@ -86,6 +86,16 @@ export class RaftGuard implements RaftHooks {
 
   replyRole(session: Session, reply: ReplyWriter): boolean {
     return replyRole(this.#raft, session, reply);
+  }
+
+  replicaFields(): readonly InfoField[] | undefined {
+    return replicaFields(this.#raft);
+  }
+
+  isOnReplica(session: Session): boolean {
+    const { consensus, host, leaderRole } = this.#raft;
+    if (host.engine.cluster === undefined) return false;
+    return consensus.role !== 'leader' || leaderRole.leader?.remote.clientOf(session) !== undefined;
   }
 
   sentinelSections(): readonly InfoSection[] {

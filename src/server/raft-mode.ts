@@ -105,9 +105,18 @@ export function startRaft(server: Server, raft: deferred.Raft): void {
   config.decide('appendonly', 'no');
   // Save points would only repeat the work of the Raft snapshots. BGSAVE still works.
   config.decide('save', '');
+  // The first shard restores the whole cluster, so all shards can have the same restore-from.
+  const joins = config.text('cluster-join') !== '';
+  if (config.text('restore-from') !== '' && (joins || raft.state.group !== '')) {
+    const why = joins
+      ? 'only the first shard, which has no cluster-join, restores a backup'
+      : 'this server has a Raft group. To restore, empty the directories of all members';
+    log.write(
+      config.bool('restore-if-empty') ? 'notice' : 'warning',
+      `Ignoring restore-from: ${why}`,
+    );
+  }
   const load: InitialData['load'] = (done) => {
-    // The first shard restores the whole cluster, so all shards can have the same restore-from.
-    const joins = config.text('cluster-join') !== '';
     if (!exists && (joins || config.text('restore-from') === '')) {
       done();
       return;

@@ -11,6 +11,7 @@ import { newKey } from '../raft/membership/group-key.ts';
 import { printable } from '../raft/settings/names.ts';
 import type { MemberState } from '../raft/storage/state-file.ts';
 import { searchDefinitions } from '../types/search/descriptor.ts';
+import type { LinkedSlots } from './linked-slots.ts';
 import { shardIdDigits } from './map/map-text.ts';
 import { firstMap } from './map/shard-map.ts';
 import type { ShardState } from './map/shard-state.ts';
@@ -34,7 +35,7 @@ export function foundingRefusal({ kind, server }: Shard): string | undefined {
 }
 
 /** Returns why a group that is serving cannot become a shard now. */
-export function conversionRefusal(shard: Shard): string | undefined {
+export function conversionRefusal(shard: Shard, linked: LinkedSlots): string | undefined {
   const { import: source, log, state, transport, version } = shard.raft;
   if (!hasFeature(version, 'shards')) return 'the group needs RAFT UPGRADE';
   if (source.isFollowed) return 'the group replicates from another server';
@@ -43,7 +44,12 @@ export function conversionRefusal(shard: Shard): string | undefined {
     if (kind === undefined) return `${address} is down`;
     if (kind !== shard.kind) return `${address} differs in cluster-enabled or cluster-join`;
   }
-  return foundingRefusal(shard) ?? indexRefusal(shard);
+  return foundingRefusal(shard) ?? indexRefusal(shard) ?? ruleRefusal(shard, linked);
+}
+
+function ruleRefusal({ server: { engine } }: Shard, linked: LinkedSlots): string | undefined {
+  const slots = linked.advance(engine.keyspace, engine.monotonicUs() / 1000);
+  return slots === undefined ? 'it is checking its compaction rules' : slots.values().next().value;
 }
 
 /** A move would index the skipped keys, and FT.DROPINDEX DD would then delete them. */

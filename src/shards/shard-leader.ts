@@ -8,6 +8,7 @@ import { SlotSet } from '../cluster/slot-set.ts';
 import { clonedState, conversionRefusal, firstState } from './first-state.ts';
 import type { ShardGroup, ShardHost } from './host.ts';
 import { Joining } from './joining.ts';
+import { LinkedSlots } from './linked-slots.ts';
 import { ClusterKey } from './links/cluster-key.ts';
 import { Gossip } from './links/gossip.ts';
 import { ShardIdentity } from './links/identity.ts';
@@ -48,6 +49,7 @@ export class ShardLeader {
   /** Runs after RAFT RECOVER. */
   #survey: Survey | undefined;
   #isRedirectDue = false;
+  readonly #linked = new LinkedSlots();
 
   constructor(shard: Shard) {
     this.shard = shard;
@@ -136,7 +138,7 @@ export class ShardLeader {
   }
 
   #convert(): void {
-    const refusal = conversionRefusal(this.shard);
+    const refusal = conversionRefusal(this.shard, this.#linked);
     if (refusal === undefined) this.shard.change(firstState(this.shard, this.raft.state.group));
     else if (refusal !== this.obstacle) this.log('notice', `Not a shard yet: ${refusal}`);
     this.obstacle = refusal ?? '';

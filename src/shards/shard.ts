@@ -43,6 +43,7 @@ export class Shard implements Sharding, SettingOwner {
   committed: ShardState | undefined;
   /** Set while this member leads. */
   leader: ShardLeader | undefined;
+  #hasHadMap = false;
 
   constructor(server: ShardHost, raft: ShardGroup) {
     this.server = server;
@@ -111,9 +112,21 @@ export class Shard implements Sharding, SettingOwner {
     const before = this.state;
     this.state = state;
     this.text = text;
+    if (state?.map !== undefined && !this.#hasHadMap) this.#explainJoin(state, before);
     this.admission.review();
     this.routing.refresh();
     this.leader?.stateChanged(before);
+  }
+
+  /** Logs once that `cluster-join` joins nothing, unless it has just done so. */
+  #explainJoin({ cluster }: ShardState, before: ShardState | undefined): void {
+    this.#hasHadMap = true;
+    if (this.kind !== 'joining' || (this.hasStartedEmpty && before !== undefined)) return;
+    this.server.log.write(
+      'notice',
+      `This group is in cluster ${cluster}, so cluster-join only finds its shards if they ` +
+        'have moved. To join another cluster, start all members with empty directories',
+    );
   }
 
   // Called by Raft mode.

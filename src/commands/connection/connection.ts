@@ -4,6 +4,7 @@ import { authenticate } from '../../engine/auth.ts';
 import { type CommandDefinition, family } from '../../engine/command.ts';
 import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
+import { isOnReplica } from '../../engine/info/reported-role.ts';
 import { replyModules } from '../../engine/modules.ts';
 import { fail, replyErrors, wrongArity } from '../../engine/reply-error.ts';
 import { isSentinel } from '../../engine/session.ts';
@@ -153,7 +154,7 @@ function replyHello({ engine, reply, session }: Context): void {
   } else {
     reply.bulkText(engine.isClusterMode ? 'cluster' : 'standalone');
     reply.bulkText('role');
-    reply.bulkText(config.replicaOf() === undefined ? 'master' : 'replica');
+    reply.bulkText(isOnReplica(engine, session) ? 'replica' : 'master');
   }
   reply.bulkText('modules');
   if (isSentinel) reply.array(0);

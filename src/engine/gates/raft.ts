@@ -2,7 +2,7 @@
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import type { Args } from '../args.ts';
 import type { Command } from '../command.ts';
-import type { InfoSection } from '../info/info.ts';
+import type { InfoField, InfoSection } from '../info/info.ts';
 import type { Session } from '../session.ts';
 import { type Gate, isExec } from './gate.ts';
 
@@ -18,6 +18,10 @@ export interface RaftHooks {
   hasOlderReplicas(session: Session): boolean;
   /** Replies to ROLE and returns true, unless ROLE has its usual reply. */
   replyRole(session: Session, reply: ReplyWriter): boolean;
+  /** On a shard's follower, returns the fields of INFO that present it as a replica. */
+  replicaFields(): readonly InfoField[] | undefined;
+  /** True if the client is connected to a shard's follower, wherever its commands run. */
+  isOnReplica(session: Session): boolean;
   /** Returns the sections of INFO for a client of `raft-sentinel-port`. */
   sentinelSections(): readonly InfoSection[];
   /** Returns the number of other members that have fsynced the stream up to `offset`. */

@@ -4,7 +4,8 @@
  *
  * A group that has the port also presents its followers as replicas in ROLE, which clients use to
  * verify a Sentinel's answer. INFO still reports a primary, because clients behind a load balancer
- * read it to decide whether they may write.
+ * read it to decide whether they may write. Only a shard's followers are replicas everywhere, as in
+ * CLUSTER NODES.
  */
 
 import type { InfoField, InfoSection } from '../../engine/info/info.ts';
@@ -17,7 +18,7 @@ import { hostAndPort } from '../transport/address.ts';
 
 /** Returns false, without a reply, if ROLE has its usual reply. */
 export function replyRole(raft: StatusHost, session: Session, reply: ReplyWriter): boolean {
-  const { config, replication } = raft.host;
+  const { config, engine, replication } = raft.host;
   if (session.isSentinelClient) {
     reply.array(2);
     reply.bulkText('sentinel');
@@ -25,7 +26,8 @@ export function replyRole(raft: StatusHost, session: Session, reply: ReplyWriter
     reply.bulkText(config.text('raft-group-name'));
     return true;
   }
-  if (config.integer('raft-sentinel-port') === 0 || raft.consensus.role === 'leader') return false;
+  const hasReplicas = config.integer('raft-sentinel-port') !== 0 || engine.cluster !== undefined;
+  if (!hasReplicas || raft.consensus.role === 'leader') return false;
   const { host, port } = leaderEndpoint(raft);
   reply.array(5);
   reply.bulkText('slave');
@@ -34,6 +36,20 @@ export function replyRole(raft: StatusHost, session: Session, reply: ReplyWriter
   reply.bulkText(isServing(raft) ? 'connected' : 'connect');
   reply.integer(replication.offset);
   return true;
+}
+
+export function replicaFields(raft: StatusHost): InfoField[] | undefined {
+  const { engine, replication } = raft.host;
+  if (engine.cluster === undefined || raft.consensus.role === 'leader') return undefined;
+  const { host, port } = leaderEndpoint(raft);
+  return [
+    ['master_host', host],
+    ['master_port', port],
+    ['master_link_status', isServing(raft) ? 'up' : 'down'],
+    ['master_sync_in_progress', Number(raft.applier.state !== 'ready')],
+    ['slave_repl_offset', replication.offset],
+    ['slave_read_only', 1],
+  ];
 }
 
 /** The sections of INFO on the Sentinel port. */

@@ -204,6 +204,10 @@ export class Formation {
     const key = peers.seal(channel, sealedKey);
     if (!consensus.join((hardState) => this.#enter(group, key, hardState))) return;
     host.log.write('notice', `Joining the Raft group ${group}`);
+    if (host.config.text('restore-from') !== '') {
+      const why = "only a group's founder restores a backup, and this server gets the group's data";
+      host.log.write('notice', `Ignoring restore-from: ${why}`);
+    }
     if (hasData) {
       host.log.write(
         'warning',

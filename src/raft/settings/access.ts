@@ -8,6 +8,7 @@
  * (2) From version 2 on, each new user gets a new `incarnation`. It does the same for a member that
  *     skips entries, and lets the leader refuse a session that a lagging member still has.
  * (3) A line that cannot be applied removes the permissions of its user or role.
+ * (4) A deleted user leaves a tombstone instead of its incarnation; see own-configuration.ts.
  */
 
 import { hasFeature } from '../features.ts';
@@ -20,9 +21,12 @@ import {
   isAcl,
   requirePass,
   rolePrefix,
+  tombstone,
   userPrefix,
   withoutBrokenRules,
 } from './names.ts';
+
+const tombstonesMax = 4096;
 
 export class Access {
   /** The server has the changes of the entries up to here. */
@@ -55,7 +59,13 @@ export class Access {
       if (line === undefined || before === undefined) changes.push(...this.#incarnate(name));
       changes.push(this.note([name, line]));
     }
-    return changes;
+    if (!changes.some(([, value]) => value === tombstone)) return changes;
+    const oldest = this.#tombstones.slice(0, -tombstonesMax);
+    return changes.concat(oldest.map(([name]) => this.note([name, undefined])));
+  }
+
+  get #tombstones(): [string, string][] {
+    return [...this.#values].filter(([name, value]) => value === tombstone && name !== requirePass);
   }
 
   /** Called when a user or role has been created or deleted; see (2). */
@@ -66,14 +76,16 @@ export class Access {
     const user = host.engine.acl.users.get(subjectOf(name));
     // One process leads in each term.
     if (user !== undefined) user.incarnation = `${consensus.term}.${++this.#creations}`;
-    return [this.note([createdPrefix + subjectOf(name), user?.incarnation])];
+    return [this.note([createdPrefix + subjectOf(name), user?.incarnation ?? tombstone])];
   }
 
   /** Records a value that the server has. */
   note(change: SettingChange): SettingChange {
     const [name, value] = change;
-    if (value === undefined) this.#values.delete(name);
-    else this.#values.set(name, isAcl(name) ? withoutBrokenRules(value) : value);
+    // Tombstones are kept in the order of the deletions.
+    if (value === undefined || value === tombstone) this.#values.delete(name);
+    if (value !== undefined)
+      this.#values.set(name, isAcl(name) ? withoutBrokenRules(value) : value);
     return change;
   }
 
@@ -84,10 +96,12 @@ export class Access {
     return text === undefined ? undefined : `${name} ${text}`;
   }
 
-  /** The incarnations of the server's users, by the names of their settings. */
+  /** The incarnations and tombstones of users, by the names of their settings. */
   get incarnations(): [string, string][] {
     const users = this.#raft.host.engine.acl.users.all().filter(({ incarnation }) => incarnation);
-    return users.map(({ incarnation, name }) => [createdPrefix + name, incarnation]);
+    return this.#tombstones.concat(
+      users.map(({ incarnation, name }): [string, string] => [createdPrefix + name, incarnation]),
+    );
   }
 
   // On a follower. The methods return the first error, and apply the other changes anyway.

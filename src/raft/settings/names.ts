@@ -5,6 +5,8 @@ export const scriptPrefix = 'script ';
 export const userPrefix = 'user ';
 export const rolePrefix = 'role ';
 export const createdPrefix = 'created ';
+/** The value of `created NAME` after the user was deleted. */
+export const tombstone = 'deleted';
 export const defaultUser = `${userPrefix}default`;
 export const requirePass = `${configPrefix}requirepass`;
 export const versionSetting = 'version';

@@ -6,6 +6,8 @@
  *     as it is, and stating it again with its earlier value is no edit either.
  * (2) What CONFIG REWRITE or ACL SAVE wrote is not an edit. Otherwise a restart would undo the
  *     group's later changes, and could bring back a deleted user.
+ * (3) Neither is a member's first line for a user that the group has deleted. It may have been
+ *     copied from an older member.
  */
 
 import { latin1Bytes } from '../../base/bytes.ts';
@@ -18,12 +20,15 @@ import type { MemberState } from '../storage/state-file.ts';
 import type { SettingsHost } from './host.ts';
 import {
   configPrefix,
+  createdPrefix,
   defaultUser,
   isAcl,
   labelOf,
   printable,
   requirePass,
   rolePrefix,
+  tombstone,
+  userPrefix,
 } from './names.ts';
 import type { SharedSettings } from './shared-settings.ts';
 
@@ -112,6 +117,7 @@ export class OwnConfiguration {
   ): SettingChange[] {
     const edits = new Map<string, string>();
     for (const [name, value] of this.#stated) {
+      if (!(name in configured) && isDeleted(name, settings)) continue;
       // A directive that only one of two releases shares was not edited.
       const isShared = isAcl(name) || name in configured;
       const isEdited = ![configured[name], written[name]].includes(digestOf(value));
@@ -145,6 +151,11 @@ export class OwnConfiguration {
     const before = JSON.stringify(state);
     const defaults = new Map([...this.#initial].filter(([name]) => !isAcl(name)));
     this.#mayHaveEdits = false;
+    for (const name of this.#stated.keys()) {
+      if (!isDeleted(name, settings)) continue;
+      const why = 'the Raft group has deleted it. ACL SETUSER creates it again';
+      host.log.write('warning', `Ignoring the configured ${labelOf(name)}: ${why}`);
+    }
     state.configured = { ...digestsOf(defaults), ...state.configured, ...digestsOf(this.#stated) };
     const written = Object.entries(state.written ?? {});
     state.written = Object.fromEntries(
@@ -161,6 +172,11 @@ export class OwnConfiguration {
     const list = overridden.map(([name]) => labelOf(name)).join(', ');
     host.log.write('notice', `The Raft group overrides this server's settings: ${list}`);
   }
+}
+
+function isDeleted(name: string, settings: Pick<SharedSettings, 'get'>): boolean {
+  if (!name.startsWith(userPrefix)) return false;
+  return settings.get(name.replace(userPrefix, createdPrefix)) === tombstone;
 }
 
 function digestsOf(settings: ReadonlyMap<string, string>): Record<string, string> {

@@ -13,9 +13,10 @@ export function replicationSection(server: Server): InfoSection {
     shown: 'default',
     fields: () => {
       const { groupSource, link } = server.replication;
+      const asReplica = link ? linkFields(server, link) : server.engine.gates.raft?.replicaFields();
       return [
-        ['role', link === undefined ? 'master' : 'slave'],
-        ...(link === undefined ? (groupSource?.infoFields ?? []) : linkFields(server, link)),
+        ['role', asReplica === undefined ? 'master' : 'slave'],
+        ...(asReplica ?? groupSource?.infoFields ?? []),
         ...replicaFields(server),
         ...historyFields(server),
         ...startupFields(server),

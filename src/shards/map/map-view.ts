@@ -9,7 +9,7 @@ import { BusLink, ClusterNode, nodeFlags } from '../../cluster/node.ts';
 import { SlotMap } from '../../cluster/slot-map.ts';
 import { parseViews } from '../../cluster/views.ts';
 import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
-import type { ShardId, ShardMember } from './shard-map.ts';
+import type { ShardId, ShardMap, ShardMember } from './shard-map.ts';
 import { isRemoved, type ShardState } from './shard-state.ts';
 
 /** The member that the view is for. */
@@ -68,17 +68,28 @@ export class MapView implements ClusterView {
     this.members = membersOf([...this.#shards.keys()]);
     if (state !== undefined && isRemoved(state)) primaries.delete(own);
     this.slots = new SlotMap();
-    for (const [first, last, shard, generation] of map?.claims ?? []) {
+    this.currentEpoch = map === undefined ? 0 : epochOf(map);
+    for (const primary of primaries.values()) primary.configEpoch = this.currentEpoch;
+    for (const [first, last, shard] of map?.claims ?? []) {
       const owner = primaries.get(shard);
       if (owner === undefined) continue;
-      owner.configEpoch = Math.max(owner.configEpoch, generation);
       this.slots.owners.fill(owner, first, last + 1);
       owner.slots.addRange(first, last);
     }
     const voters = [...primaries.values()].filter(({ isVoter }) => isVoter);
-    this.currentEpoch = Math.max(0, ...voters.map(({ configEpoch }) => configEpoch));
     this.health = { isOk: map !== undefined && isVerified && !isLost, voters: voters.length };
   }
+}
+
+/**
+ * Grows with every slot that moves. valkey-glide counts a node's slots as scanned if the node's
+ * epoch is the same before and after the scan.
+ */
+function epochOf({ claims }: ShardMap): number {
+  return claims.reduce(
+    (sum, [first, last, , generation]) => sum + (last - first + 1) * (generation - 1),
+    1,
+  );
 }
 
 function nodeOf(member: ShardMember, shard: ShardId, primary?: ClusterNode): ClusterNode {

@@ -10,6 +10,7 @@
 
 import { compactRangesText } from '../../cluster/slot-migration/slot-ranges.ts';
 import { backOffMs } from '../../link/back-off.ts';
+import { LinkedSlots } from '../linked-slots.ts';
 import { claimOfEachSlot, misplacedSlots, type ShardMap } from '../map/shard-map.ts';
 import type { Frozen } from '../map/shard-state.ts';
 import type { Shard } from '../shard.ts';
@@ -37,6 +38,7 @@ export class Moves {
   /** See (2). */
   #slotsMax = batchSlotsMax;
   readonly #deferred = new Set<number>();
+  #linked = new LinkedSlots();
   #failures = 0;
   #dueMs = 0;
   /** The map in which there was nothing to move. */
@@ -68,15 +70,24 @@ export class Moves {
   }
 
   #begin(): void {
-    const { map, shard, state } = this.#leader;
+    const { map, nowMs, server, shard, state } = this.#leader;
     if (map === this.#idleMap || shard.committed !== state) return;
-    const all = map.plan.isPaused ? [] : misplacedSlots(map, state.id);
-    if (all.length === 0) {
+    const misplaced = map.plan.isPaused ? [] : misplacedSlots(map, state.id);
+    if (misplaced.length === 0) {
+      this.#linked = new LinkedSlots();
       this.#idleMap = map;
       this.#deferred.clear();
       this.#isAdvancing = false;
       this.#failures = 0;
       this.problem = '';
+      return;
+    }
+    const linked = this.#linked.advance(server.engine.keyspace, nowMs);
+    if (linked === undefined) return;
+    const all = misplaced.filter((slot) => !linked.has(slot));
+    if (all.length === 0) {
+      this.#isAdvancing = false;
+      this.#report(`Can't move slots: ${linked.get(misplaced[0])}`);
       return;
     }
     const goals = claimOfEachSlot(map.plan.goals);

@@ -6,6 +6,7 @@
  * (1) A request to the controller names the version that it follows. One that is delayed until its
  *     client has given up therefore cannot undo a later change.
  * (2) A request is repeated only if it has not run.
+ * (3) A change that may revoke access succeeds only if the unreachable shards have it too.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { Args, joinRequest } from '../../engine/args.ts';
@@ -13,7 +14,7 @@ import type { Command } from '../../engine/command.ts';
 import { raftMembersMax } from '../../engine/config/directives/raft.ts';
 import { kept } from '../../engine/gates/gate.ts';
 import type { Session } from '../../engine/session.ts';
-import { printable } from '../../raft/settings/names.ts';
+import { isAccess, printable } from '../../raft/settings/names.ts';
 import type { SettingChange } from '../../raft/storage/record.ts';
 import { eraOf, type ShardId } from '../map/shard-map.ts';
 import type { ShardLeader } from '../shard-leader.ts';
@@ -26,10 +27,13 @@ const editsPeriodMs = 1000;
 const wordBytesMax = 16 * 1024 * 1024;
 const unknownOutcome = "ERR The change of the cluster's settings may or may not have been made";
 
+const grantingRule = /^(?:[+~&%]|(?:on|nopass|allkeys|allchannels|allcommands)$)/i;
+
 const refused = (why: string): string => `ERR Can't change the cluster's settings: ${why}`;
 
 interface Job extends Change {
   readonly session?: Session;
+  readonly mayRevoke: boolean;
   readonly deadlineMs: number;
   /** Takes the reply in RESP. */
   readonly done: (reply: string, isMade: boolean) => void;
@@ -122,8 +126,19 @@ export class SettingsChanges {
       result = latin1Bytes(reply);
       if (session.blocked === blocked) engine.unblock(session, errorOf(reply));
     };
-    this.#add({ kind: command.name, words, origin, session, done });
+    const mayRevoke = this.#mayRevoke(command.name, words);
+    this.#add({ kind: command.name, words, origin, session, mayRevoke, done });
     return kept;
+  }
+
+  /** Judges the request instead of its effect, so that a repetition gets the same error. */
+  #mayRevoke(name: string, words: readonly string[]): boolean {
+    const { server, settings } = this.#leader;
+    const { users } = server.engine.acl;
+    if (name === 'config|set') return words.some((word) => /^requirepass$/i.test(word));
+    if (name !== 'acl|setuser' && name !== 'acl|setrole') return name.startsWith('acl|');
+    const isNew = (name === 'acl|setuser' ? users : users.roles).get(words[2]) === undefined;
+    return (!isNew || settings.lags) && !words.slice(3).every((rule) => grantingRule.test(rule));
   }
 
   /** A member sends its edits again and again, until the group's state says that they were made. */
@@ -151,7 +166,8 @@ export class SettingsChanges {
     };
     this.#editsDueMs = Number.POSITIVE_INFINITY;
     const words = [JSON.stringify(others.map(([name, value]) => [name, value]))];
-    this.#add({ kind: 'edits', words, origin, done });
+    const mayRevoke = others.some(([name]) => isAccess(name));
+    this.#add({ kind: 'edits', words, origin, mayRevoke, done });
     return true;
   }
 
@@ -215,9 +231,12 @@ export class SettingsChanges {
         this.#fail(`${unknownOutcome}. The controller was replaced by force`);
       } else if (awaited.length === 0 || leader.nowMs >= deadlineMs) {
         const late = awaited.find((id) => versions.get(id) !== undefined);
-        if (late === undefined) this.#finish(reply);
-        else
-          this.#fail(`ERR The change was made, but shard ${late} lacks it; see SHARD STATUS`, true);
+        const silent = leader.map.plan.shards.find((id) => (versions.get(id) ?? 0) < version);
+        const partly = (why: string): void =>
+          this.#fail(`ERR The change was made, but shard ${why}; see SHARD STATUS`, true);
+        if (late !== undefined) partly(`${late} lacks it`);
+        else if (silent === undefined || !this.#jobs[0].mayRevoke) this.#finish(reply);
+        else partly(`${silent} is unreachable and may still allow the earlier access`);
       } else {
         const isHere = !awaited.includes(own);
         if (settings.lags && !settings.isController) settings.fetch(leader.map.plan.controller);

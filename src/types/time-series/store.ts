@@ -108,6 +108,15 @@ export class TimeSeriesStore implements TypeStore {
     this.index?.add(db.index, root);
   }
 
+  /** Returns the source and the destination key of each compaction rule of a series. */
+  linkedKeys(ref: number, db: KeyHolder): [source: string, destination: string][] {
+    const arena = this.#arena;
+    const links = new Links(arena, (key, start, end) => db.find(key, start, end));
+    return links
+      .rules(rootOf(arena, ref))
+      .map((rule) => [nameOfKey(arena, ref)!, destinationName(arena, rule)]);
+  }
+
   freeSlice(ref: number, items: number): boolean {
     const arena = this.#arena;
     const root = rootOf(arena, ref);
