@@ -59,6 +59,11 @@ export class Verdict {
     // These include the expired keys that are not deleted yet.
     if (name === 'cluster|getkeysinslot') return text(reply).replace(/".*/s, 'some');
     if (/^dbsize$|countkeys/.test(name)) return text(reply).replace(/[1-9]\d*/, 'some');
+    if (name === 'zscan') {
+      // The number of digits in a score depends on the encoding.
+      const pairs = canonical(check, { reply, raw: '' }, undefined);
+      return pairs.replace(/\d+\.\d+/g, (score) => String(Number(score)));
+    }
     if (name === 'ft.mget')
       return text(reply)
         .split(/[[\],]/)
