@@ -111,6 +111,7 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
    * command, which runs again when it is.
    */
   isReadyFor({ args, command, db, engine, session }: Context): boolean {
+    this.heapBytesMax = Math.min(this.heapBytesMax, engine.heapUse.bytesMax);
     // While others are waiting, only `work` runs slices, so that the slices do not add up.
     if (this.#build(db, this.#isAwaited ? 0 : sliceWork)) return true;
     this.#isAwaited = true;
