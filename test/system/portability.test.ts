@@ -1,12 +1,13 @@
 /** Cases in which macOS or Windows is stricter than Linux. `test/emulation` adds their rules. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { startRaft, startServer } from '../../src/testkit/index.ts';
 import { until } from '../until.ts';
@@ -109,4 +110,21 @@ test('starling-check-aof replaces the file that it checks', async (t) => {
   const tool = await shippedProgram('starling-check-aof');
   execFileSync(process.execPath, [tool, '--fix', path], { input: 'y\n' });
   assert.equal(readFileSync(path, 'latin1'), setCommand);
+});
+
+test("the tools write their files under Node's permission model", async (t) => {
+  const flags = ['--experimental-permission', '--permission', '--allow-net'].filter((flag) =>
+    process.allowedNodeEnvironmentFlags.has(flag),
+  );
+  flags.push('--allow-fs-read=*', '--allow-fs-write=*', '--no-warnings');
+  const path = join(scratchDirectory(t), 'data');
+  writeFileSync(path, setCommand.replaceAll('\r', ''));
+  const fix = [await shippedProgram('starling-check-aof'), '--fix', path];
+  execFileSync(process.execPath, [...flags, ...fix], { input: 'y\n' });
+  assert.equal(readFileSync(path, 'latin1'), setCommand);
+
+  await using server = await startServer({ directives: { 'repl-diskless-sync': 'no' } });
+  const save = [await shippedProgram('starling-cli'), '-u', server.url, '--rdb', path];
+  await promisify(execFile)(process.execPath, [...flags, ...save]);
+  assert.match(readFileSync(path, 'latin1'), /^REDIS/);
 });

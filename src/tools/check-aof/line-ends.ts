@@ -7,16 +7,15 @@
  *     restored and is left unchanged.
  */
 import {
+  chmodSync,
   closeSync,
-  fchmodSync,
-  fsyncSync,
-  openSync,
   renameSync,
   statSync,
   unlinkSync,
   writeSync,
 } from 'node:fs';
 import { Input } from '../file-input.ts';
+import { openOutput, syncOutput } from '../file-output.ts';
 
 const pieceBytes = 64 * 1024;
 const headerBytesMax = 32;
@@ -27,13 +26,13 @@ const hash = 35;
 export function restoreLineEnds(path: string, position: number): boolean {
   const beside = `${path}.restored`;
   const input = new Input(path, 'r');
-  const output = openSync(pathBytes(beside), 'w', 0o600);
+  const output = openOutput(pathBytes(beside), 0o600);
   let isRestored = false;
   try {
     const writer = new Restoration(input, output);
     isRestored = writer.copy(position) && writer.commands();
-    fchmodSync(output, statSync(pathBytes(path)).mode & 0o7777);
-    fsyncSync(output);
+    chmodSync(pathBytes(beside), statSync(pathBytes(path)).mode & 0o7777);
+    syncOutput(output);
   } finally {
     input.close();
     closeSync(output);

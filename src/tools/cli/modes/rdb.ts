@@ -2,8 +2,9 @@
  * `--rdb` and `--functions-rdb`: saves the server's data set to a local file. The file is opened
  * only when the transfer starts, so an existing file survives if the server refuses.
  */
-import { closeSync, fsyncSync, openSync, writeSync } from 'node:fs';
+import { closeSync, writeSync } from 'node:fs';
 import { messageOf } from '../../failure.ts';
+import { openOutput, syncOutput } from '../../file-output.ts';
 import type { Connection } from '../connection.ts';
 import { failure, printError } from '../output.ts';
 import type { Session } from '../session.ts';
@@ -50,7 +51,7 @@ export async function saveDataSet(connection: Connection, file: string): Promise
 function open(file: string): number {
   if (file === '-') return standardOutput;
   try {
-    return openSync(fileName(file), 'w');
+    return openOutput(fileName(file));
   } catch (error) {
     throw failure(`Error opening '${file}': ${messageOf(error)}`);
   }
@@ -66,7 +67,7 @@ function write(output: number, bytes: Uint8Array): void {
 
 function finish(output: number, file: string): void {
   try {
-    fsyncSync(output);
+    syncOutput(output);
     closeSync(output);
   } catch (error) {
     throw failure(`Fail to fsync '${file}': ${messageOf(error)}`);
