@@ -23,7 +23,7 @@ export class Readers {
     if (failed?.code !== 'EPERM') return false;
     const copy = Buffer.concat([path, Buffer.from(`.${uniqueId()}.tmp`)]);
     const hasMoved = attempt(() => {
-      const stats = fs.statSync(path, { bigint: true });
+      const stats = statOpened(path);
       const readers = [...this.#files].filter((file) => file.isIdleOn(stats));
       if (readers.length > 0) fs.copyFileSync(path, copy);
       for (const file of readers) file.continueWith(fs.openSync(copy, 'r'));
@@ -31,5 +31,15 @@ export class Readers {
     });
     attemptVoid(() => fs.unlinkSync(copy));
     return hasMoved === true;
+  }
+}
+
+/** On Windows, libuv's stat and fstat can report different device numbers for the same file. */
+function statOpened(path: Buffer): fs.BigIntStats {
+  const number = fs.openSync(path, 'r');
+  try {
+    return fs.fstatSync(number, { bigint: true });
+  } finally {
+    fs.closeSync(number);
   }
 }

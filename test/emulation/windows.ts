@@ -12,7 +12,7 @@ import { emulatePorts } from './sockets.ts';
 import { includeThreads } from './threads.ts';
 
 const { O_APPEND, O_RDWR, O_WRONLY } = fs.constants;
-const { existsSync, readdirSync, readFileSync, readlinkSync } = fs;
+const { existsSync, readdirSync, readFileSync, readlinkSync, statSync } = fs;
 
 function hasFlag(number: number, mask: number): boolean {
   const flags = /^flags:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${number}`, 'utf8'));
@@ -33,6 +33,13 @@ const absolute = (path: fs.PathLike): string => resolve(String(path));
 
 includeThreads();
 emulatePorts();
+
+// fs__stat_path reports 64 bits of the volume's serial number, and fs__stat_handle only 32.
+Reflect.set(fs, 'statSync', (path: fs.PathLike, options?: fs.StatSyncOptions) => {
+  const stats = statSync(path, options);
+  if (typeof stats?.dev === 'bigint' && stats.isFile()) stats.dev += 1n << 32n;
+  return stats;
+});
 
 // fs__open drops FILE_WRITE_DATA for O_APPEND, and fs__ftruncate needs that right.
 refuse('ftruncate', 'EPERM', (number: number) => hasFlag(number, O_APPEND));
