@@ -1,6 +1,6 @@
 /**
- * The entry files of `starling/ioredis`, `starling/iovalkey` and `starling/redis`. Their logic is
- * in `src/testkit/drop-in/`.
+ * The entry files of `starling/ioredis`, `starling/iovalkey`, `starling/redis` and
+ * `starling/intercept`. Their logic is in `src/testkit/drop-in/`.
  *
  * (1) Jest evaluates these files again for each test file, so they only load modules. The server
  *     is loaded outside the sandbox, once per process.
@@ -26,20 +26,24 @@ const { existsSync, readdirSync } = outside('node:fs');
 const { dirname, isAbsolute, join, resolve } = outside('node:path');
 
 let load = require;
-let testFile = globalThis.__vitest_worker__?.filepath;
 if (createRequire !== Module.createRequire) {
   try {
-    const { expect, jest } = require('@jest/globals');
-    load = jest.requireActual;
-    testFile = expect.getState().testPath;
+    load = require('@jest/globals').jest.requireActual;
   } catch {}
 }
 exports.load = load;
 exports.main = outside('./main.cjs');
 exports.main.completeCache?.();
 
+/** Jest does not know the file yet when a set-up file loads this module. */
+function currentTestFile() {
+  if (load === require) return globalThis.__vitest_worker__?.filepath;
+  return require('@jest/globals').expect?.getState().testPath;
+}
+
 function* origins(names, importer) {
   if (isAbsolute(importer ?? '') && dirname(importer) !== __dirname) yield importer;
+  const testFile = currentTestFile();
   if (testFile) yield testFile;
   yield resolve('index.js');
   yield __filename;
@@ -249,6 +253,13 @@ function entry(
 /** File contents, by file name in the package. */
 export const dropInFiles: Readonly<Record<string, string>> = {
   'drop-in.cjs': loader,
+  'intercept.cjs': `${head}\nactual('./drop-in.cjs').main.interceptAll(globalThis);\n`,
+  'intercept.d.cts': 'export {};\n',
+  'intercept-module.cjs': "require('./main.cjs').interceptAll(globalThis);\n",
+  'intercept-module.js': "import main from './main.js';\nmain.interceptAll(globalThis);\n",
+  'intercept.js': `import { createRequire } from 'node:module';
+createRequire(import.meta.url)('./intercept.cjs');
+`,
   ...entry('ioredis', ioredisScript(['ioredis', 'iovalkey']), ioredisNames, (index) =>
     ioredisTypes('ioredis', index),
   ),

@@ -15,6 +15,7 @@ import { isAnswered } from '../server/program.ts';
 import { startSentinel as launchSentinel } from '../server/sentinel/startup.ts';
 import { start } from '../server/startup.ts';
 import { serviceLaunch } from '../services/windows-service/service.ts';
+import { interceptAll } from '../testkit/drop-in/intercept-all.ts';
 import { dropInIoredis } from '../testkit/drop-in/ioredis.ts';
 import { dropInNodeRedis } from '../testkit/drop-in/node-redis.ts';
 import { rehearse } from '../testkit/drop-in/rehearsal.ts';
@@ -42,6 +43,7 @@ export {
   dropInIoredis,
   dropInNodeRedis,
   expiring,
+  interceptAll,
   jestEnvironment,
   json,
   rehearse,

@@ -58,6 +58,10 @@ test('Jest: every client version, every way to replace a module, and libraries',
     { rootDir: project('jest-4', { iovalkey: 'iovalkey', redis: 'redis4' }, clients) },
     { rootDir: project('libraries', others, ['jest/libraries.test.cjs']) },
     { rootDir: project('copies', { ...latest, ...copies }, ['jest/copies.test.cjs']) },
+    {
+      rootDir: project('intercept', { ...latest, ...copies }, ['jest/intercept.test.cjs']),
+      setupFiles: ['starling/intercept'],
+    },
     { rootDir: project('realm-1', latest, ['jest/realm.test.cjs']) },
     { rootDir: project('realm-2', latest, ['jest/realm.test.cjs']) },
     { rootDir: project('keyv', keyv, ['jest/keyv.test.cjs']) },
@@ -75,7 +79,7 @@ test('Jest: every client version, every way to replace a module, and libraries',
   const jest = join(libraries, 'jest', 'bin', 'jest.js');
   const cache = `--cacheDirectory=${join(top, 'cache')}`;
   const output = node(top, '--experimental-vm-modules', jest, '--runInBand', cache);
-  assert.match(output, /Test Suites: 17 passed, 17 total/);
+  assert.match(output, /Test Suites: 18 passed, 18 total/);
   assert.doesNotMatch(output, /did not exit|DeprecationWarning|console\.(?:warn|error)/);
 });
 

@@ -22,7 +22,7 @@ export type PatchOnce = (target: object, patch: () => () => void) => void;
 
 export interface Interceptor {
   readonly library: Library;
-  /** Patches the copy of the package that the drop-in module has loaded. */
+  /** Patches the copy of the package that the drop-in module has loaded, if any. */
   begin(patchOnce: PatchOnce): void;
   /** Called with every emitter of the realm, from within its constructor. */
   constructing(emitter: object, patchOnce: PatchOnce): void;
@@ -109,7 +109,8 @@ export class Interception {
     const name = address.path ?? `${address.host ?? 'localhost'}:${address.port}`;
     process.emitWarning(
       `A Redis client is connecting to the real server at ${name}. ` +
-        `To connect it in memory, call interceptClients() of the ${library} drop-in first.`,
+        `To connect it in memory, load Starling's intercept module as a set-up file, or call ` +
+        `interceptClients() of the ${library} drop-in first.`,
       { code: 'STARLING_REAL_CONNECTION' },
     );
   }

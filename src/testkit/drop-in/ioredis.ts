@@ -80,7 +80,7 @@ export function dropInIoredis(Real: Package, scope: TestScope): object {
     Redis,
     ...('Valkey' in Real ? { Valkey: Redis } : {}),
     Cluster: clusterClass(Redis),
-    ...addedExports(realm, interceptorOf(Real, realm.servers), (options) => options),
+    ...addedExports(realm, ioredisInterceptor(realm.servers, Real), (options) => options),
   };
   // Own, enumerable properties, because the interop helpers of compilers copy only those.
   for (const [name, value] of Object.entries({ ...Real, ...own })) {
@@ -94,12 +94,13 @@ export function dropInIoredis(Real: Package, scope: TestScope): object {
   return Redis;
 }
 
-function interceptorOf(Real: Package, servers: Servers): Interceptor {
+export function ioredisInterceptor(servers: Servers, Real?: Package): Interceptor {
   const patch = (prototype: Client): (() => void) =>
     replaceMethods(prototype, methodsInMemory(prototype, servers));
   return {
     library: 'ioredis',
     begin(patchOnce) {
+      if (Real === undefined) return;
       const { prototype } = Real.Cluster;
       patchOnce(Real.prototype, () => patch(Real.prototype));
       patchOnce(prototype, () => replaceMethods(prototype, { connect: refuseCluster }));

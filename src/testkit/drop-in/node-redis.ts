@@ -56,7 +56,7 @@ export function dropInNodeRedis(
 ): object {
   const realm = realmOf(scope);
   prepare(internals, scope);
-  const interceptor = interceptorOf(internals, realm.servers, scope);
+  const interceptor = nodeRedisInterceptor(scope, internals);
   const exported: Record<string, unknown> = {
     ...real,
     ...addedExports(realm, interceptor, ({ socket }: Options) => socket ?? {}),
@@ -127,10 +127,11 @@ function onNewClient(
   };
 }
 
-function interceptorOf(own: Internals, servers: Servers, scope: Scope): Interceptor {
+export function nodeRedisInterceptor(scope: Scope, own?: Internals): Interceptor {
+  const { servers } = realmOf(scope);
   return {
     library: 'redis',
-    begin: (patchOnce) => patchOnce(own.Client, () => intercept(own, scope)),
+    begin: (patchOnce) => own && patchOnce(own.Client, () => intercept(own, scope)),
     constructing: onNewClient((internals, options, socket) => {
       prepare(internals, scope);
       if (isInMemory(options)) return;

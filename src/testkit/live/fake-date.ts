@@ -14,6 +14,8 @@ interface Replacement {
 
 /** Source text that moves on with each call, as in `() => times.shift()` or `() => (ms += 10)`. */
 const stepping = /\+\+|--|[+-]=|\.(?:shift|pop|next)\(/;
+/** Comments, and the counters that Istanbul inserts to measure coverage. */
+const inert = /\/\/.*|\/\*[\s\S]*?\*\/|\bcov_\w+(?:\(\))?\.\w(?:\[\d+\])+\+\+/g;
 const verdicts = new WeakMap<Replacement, boolean>();
 
 /** If `date.now` is scripted or returns no time, returns the time of the clock beneath it. */
@@ -27,6 +29,8 @@ export function readFakeDate(date: DateConstructor): number {
 }
 
 function isScripted(now: Replacement): boolean {
-  if (!verdicts.has(now)) verdicts.set(now, stepping.test(Function.prototype.toString.call(now)));
+  if (!verdicts.has(now)) {
+ verdicts.set(now, stepping.test(Function.prototype.toString.call(now).replace(inert, '')));
+}
   return verdicts.get(now) === true || (now.behaviors?.length ?? 0) > 0;
 }

@@ -1,11 +1,9 @@
-/** `vi.mock` reaches the project's own files, and `interceptClients` reaches installed packages. */
+/** `vi.mock` reaches the project's own files, and the set-up file reaches installed packages. */
 import { Queue, Worker } from 'bullmq';
 import Redis from 'ioredis';
-import { interceptClients } from 'starling/ioredis';
 import { expect, test, vi } from 'vitest';
 
 vi.mock('ioredis', () => import('starling/ioredis'));
-interceptClients();
 
 test('a delayed BullMQ job runs under fake timers', async () => {
   vi.useFakeTimers();
