@@ -70,5 +70,8 @@ function renameInDocuments(directory: string, name: string): void {
 export function renameImports(text: string, name: string): string {
   return text
     .replace(/(?<=(?:from |import |import\(|require\()['"])starling(?=['"])/g, name)
-    .replace(/(?<=['"` ])starling(?=\/(?:lab|vitest|jest|ioredis|iovalkey|redis|intercept|embedded)\b)/g, name);
+    .replace(
+      /(?<=['"` ])starling(?=\/(?:lab|vitest|jest|ioredis|iovalkey|redis|intercept|embedded)\b)/g,
+      name,
+    );
 }

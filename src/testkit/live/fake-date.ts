@@ -30,7 +30,7 @@ export function readFakeDate(date: DateConstructor): number {
 
 function isScripted(now: Replacement): boolean {
   if (!verdicts.has(now)) {
- verdicts.set(now, stepping.test(Function.prototype.toString.call(now).replace(inert, '')));
-}
+    verdicts.set(now, stepping.test(Function.prototype.toString.call(now).replace(inert, '')));
+  }
   return verdicts.get(now) === true || (now.behaviors?.length ?? 0) > 0;
 }

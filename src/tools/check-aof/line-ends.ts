@@ -6,14 +6,7 @@
  *     the conversion to LF made the value shorter than its declared length. Such a file cannot be
  *     restored and is left unchanged.
  */
-import {
-  chmodSync,
-  closeSync,
-  renameSync,
-  statSync,
-  unlinkSync,
-  writeSync,
-} from 'node:fs';
+import { chmodSync, closeSync, renameSync, statSync, unlinkSync, writeSync } from 'node:fs';
 import { Input } from '../file-input.ts';
 import { openOutput, syncOutput } from '../file-output.ts';
 
