@@ -56,8 +56,8 @@ interface Pending {
   /** The number of replies before the one that counts: those to MULTI and to queued commands. */
   readonly queued: number;
   readonly isBinary: boolean;
-  readonly resolve: (value: unknown) => void;
-  readonly reject: (error: Error) => void;
+  resolve: (value: unknown) => void;
+  reject: (error: Error) => void;
   next: Pending | undefined;
 }
 
@@ -65,11 +65,16 @@ interface Pending {
 const unsupported = /^(?:[ps]?(?:un)?subscribe|monitor|hello|p?sync|replconf|reset|quit)$/i;
 const stateful = /^(?:select|multi|watch|exec|discard|unwatch|client)$/i;
 const special = new RegExp(`${unsupported.source}|${stateful.source}`, 'i');
+/** Matches the encoded request of a command that may wait forever. */
+const blocking = /^\*\d+\s+\$\d+\s+(?:b[lrz]|wait|xread.*\nblock\r)/is;
 
 const aborted = 'The transaction was aborted by a restart';
 
 /** How long `drain` waits, because a command may block forever. */
 const drainMsMax = 1000;
+
+/** The start of a request that holds its command and options. */
+const headBytes = 65_536;
 
 const dollar = 36;
 const zero = 48;
@@ -154,6 +159,19 @@ export class Calls {
     const failed = Array.isArray(replies) && replies.find((one) => one instanceof ReplyError);
     if (failed) throw Object.assign(new ReplyError(failed.message), { replies });
     return replies;
+  }
+
+  /** Resolves when the calls so far have ended, up to the first blocking command. */
+  settled(): Promise<void> {
+    let last: Pending | undefined;
+    for (let one = this.#first; one !== undefined && !mayBlock(one); one = one.next) last = one;
+    if (last === undefined) return Promise.resolve();
+    const pending = last;
+    const { reject, resolve } = pending;
+    return new Promise((done) => {
+      pending.resolve = (value) => done(resolve(value));
+      pending.reject = (error) => done(reject(error));
+    });
   }
 
   /** Resolves when every call has its reply, or after `drainMsMax`. Call it only before `close`. */
@@ -333,6 +351,11 @@ export class Calls {
     this.#rest();
     for (let pending = first; pending !== undefined; pending = pending.next) pending.reject(error);
   }
+}
+
+function mayBlock({ request }: Pending): boolean {
+  if (typeof request === 'string') return blocking.test(request);
+  return blocking.test(decoder.decode(request.subarray(0, headBytes)));
 }
 
 function checkedCommands(commands: unknown): readonly (readonly unknown[])[] {

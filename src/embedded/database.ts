@@ -144,6 +144,7 @@ export class OpenDatabase extends EventEmitter implements Database {
     const { directory } = this;
     const { isMemory, password } = this.#settings;
     await makeCopy(pathOf(destination, 'copy'), async (copy) => {
+      await this.#connections.shared.settled();
       const layout = await this.#connections.borrow(layoutOf);
       const snapshot = () => snapshotOf(this.#address, password);
       await copyData({ ...layout, directory, isMemory, snapshot }, copy);

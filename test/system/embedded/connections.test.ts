@@ -104,6 +104,18 @@ test('copy does not wait behind BLPOP, and fills a directory without replacing i
   await popped;
 });
 
+test('copy has the earlier writes that were not awaited', async (t) => {
+  await using db = await open(scratchDirectory(t), { inline });
+  const copy = scratchDirectory(t);
+  // The pause delays the write as a long pipeline would.
+  await db.call('CLIENT', 'PAUSE', 300, 'WRITE');
+  const calls = Promise.all([db.call('SET', 'a', 1), db.call('BLPOP', Buffer.from('list'), 0)]);
+  await db.copy(copy);
+  assert.equal(await runOnce(copy, ['GET', 'a']), '1');
+  await db.connection().call('RPUSH', 'list', 'job');
+  assert.deepEqual(await calls, ['OK', ['list', 'job']]);
+});
+
 test('copy has every write while the AOF is off, or not yet rewritten', async (t) => {
   const directives = { appenddirname: 'log', requirepass: 'secret' };
   await using db = await open(scratchDirectory(t), { inline, directives });
