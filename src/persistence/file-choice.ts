@@ -3,7 +3,7 @@
  * other file is certain to be the right one. The evidence is a record that the server writes when
  * it has both; see docs/formats/aof.md.
  *
- * (1) Modification times are no evidence, because copying a file changes them.
+ * (1) Modification times never overrule `appendonly`, because copying a file changes them.
  * (2) A record applies only to the files that it identifies. If it is lost or stale, `appendonly`
  *     decides, and the other file counts as unique.
  */
@@ -24,12 +24,14 @@ export interface FilesRecord {
 export interface FoundRdb {
   readonly fingerprint: string;
   readonly isEmpty: boolean;
+  readonly modifiedMs: number;
 }
 
 export interface FoundAof {
   readonly extent: AofExtent;
   /** True if nothing was ever written to it. */
   readonly isUnused: boolean;
+  readonly modifiedMs: number;
 }
 
 export interface FoundFiles {
@@ -47,9 +49,25 @@ export interface FileChoice {
 }
 
 export function chooseFile(found: FoundFiles, appendOnly: boolean): FileChoice {
-  const applies = found.record?.rdb === (found.rdb?.fingerprint ?? '');
-  const files = applies ? found : { ...found, record: undefined };
+  const files = { ...found, record: validRecord(found) };
   return appendOnly ? withAofEnabled(files) : withAofDisabled(files);
+}
+
+/**
+ * Infers `appendonly` for the first start in Raft mode. The directive has no other effect there, so
+ * the configuration may omit it. Modification times decide only if the record does not.
+ */
+export function inferAppendOnly(found: FoundFiles, isConfigured: boolean): boolean {
+  const { aof, rdb } = found;
+  if (aof === undefined) return false;
+  if (isConfigured || rdb === undefined) return true;
+  const record = validRecord(found);
+  const isRecorded = record !== undefined && compare(aof.extent, record.aof) >= 0;
+  return isRecorded || aof.modifiedMs > rdb.modifiedMs;
+}
+
+function validRecord({ rdb, record }: FoundFiles): FilesRecord | undefined {
+  return record?.rdb === (rdb?.fingerprint ?? '') ? record : undefined;
 }
 
 function withAofEnabled({ aof, rdb, record }: FoundFiles): FileChoice {

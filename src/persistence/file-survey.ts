@@ -21,10 +21,10 @@ const emptyRdbPattern = /aof-(?:base|preamble)\xc0.\xff.{8}$/s;
 export function surveyRdb(disk: Disk, path: string): FoundRdb | undefined {
   const stat = disk.statNow(path);
   if (stat instanceof Failure) {
-    return isMissing(stat) ? undefined : { fingerprint: stat.code, isEmpty: false };
+    return isMissing(stat) ? undefined : { fingerprint: stat.code, isEmpty: false, modifiedMs: 0 };
   }
   if (stat.kind !== 'file') return undefined;
-  const { sizeBytes } = stat;
+  const { modifiedMs, sizeBytes } = stat;
   const head = readPart(disk, path, [0, headBytes]);
   const trailer = readPart(disk, path, [sizeBytes - trailerBytes, sizeBytes]);
   // The head has the time of the save.
@@ -35,6 +35,7 @@ export function surveyRdb(disk: Disk, path: string): FoundRdb | undefined {
   return {
     fingerprint: `${sizeBytes} ${sum}`,
     isEmpty: sizeBytes === 0 || (head.length === sizeBytes && emptyRdbPattern.test(head)),
+    modifiedMs,
   };
 }
 
@@ -45,15 +46,19 @@ export function surveyAof(directory: AofDirectory, manifest: Manifest): FoundAof
   const files = loadedFiles(manifest);
   const paths = files.length === 0 ? [logName] : files.map(({ name }) => directory.pathOf(name));
   let bytes = 0;
+  let modifiedMs = 0;
   // An AOF that is empty after a rewrite records that the data was deleted.
   let isUnused = files.length === 2 && files.every(({ sequence }) => sequence === 1);
   for (const path of paths) {
     const stat = disk.statNow(path);
-    if (!(stat instanceof Failure)) bytes += stat.sizeBytes;
+    if (!(stat instanceof Failure)) {
+      bytes += stat.sizeBytes;
+      modifiedMs = Math.max(modifiedMs, stat.modifiedMs);
+    }
     isUnused &&= !(stat instanceof Failure) && hasNoData(disk, path, stat.sizeBytes);
   }
   const increment = lastIncrement(manifest)?.sequence ?? 0;
-  return { extent: [manifest.base?.sequence ?? 0, increment, bytes], isUnused };
+  return { extent: [manifest.base?.sequence ?? 0, increment, bytes], isUnused, modifiedMs };
 }
 
 function hasNoData(disk: Disk, path: string, sizeBytes: number): boolean {

@@ -46,7 +46,7 @@ export interface Snapshot {
 }
 
 /** What the snapshot is for. */
-export type SnapshotPurpose = 'rdb' | 'aof' | 'replicas' | 'slots' | 'backup' | 'raft';
+export type SnapshotPurpose = 'rdb' | 'aof' | 'replicas' | 'slots' | 'previous' | 'backup' | 'raft';
 
 /** How a job ended. For a completed job, `reports` holds the messages that the job sent. */
 export type SnapshotOutcome =

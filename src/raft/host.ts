@@ -33,6 +33,10 @@ export interface RaftHost {
   readonly replication: Replication;
   readonly clients: HostClients;
   readonly saving: { cancel(): void };
+  readonly previousData: {
+    readonly isNeeded: boolean;
+    keepInBackground(successor: string, done: (error: string | undefined) => void): void;
+  };
   readonly backups: { interrupt(reason: string): void };
   readonly scripting: {
     readonly functions: FunctionRunner;

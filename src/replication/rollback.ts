@@ -5,3 +5,6 @@ export type RollbackState = 'failover' | 'refused';
 
 /** How long after its restart a rolled-back primary can be replaced automatically. */
 export const failoverWindowSeconds = 60;
+
+/** The argument of REPLCONF GETACK if writes are semi-synchronous. Redis ignores the argument. */
+export const semiSyncMark = 's';

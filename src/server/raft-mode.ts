@@ -121,8 +121,7 @@ export function startRaft(server: Server, raft: deferred.Raft): void {
       done();
       return;
     }
-    if (exists && (wantsAof ? hasAof(server) : isAofNewer(server)))
-      config.decide('appendonly', 'yes');
+    if (exists && server.dataFiles.hadAof(wantsAof)) config.decide('appendonly', 'yes');
     server.loading.begin(0);
     const loaded = (): void => {
       config.decide('appendonly', 'no');
@@ -133,27 +132,4 @@ export function startRaft(server: Server, raft: deferred.Raft): void {
     else restoreOrLoad(server, loaded);
   };
   raft.start({ exists, load });
-}
-
-function hasAof(server: Server): boolean {
-  return aofModifiedMs(server) >= 0;
-}
-
-/** The line that starts a group may lack the `appendonly yes` that the standalone server had. */
-function isAofNewer(server: Server): boolean {
-  const { disk, host } = server.platform;
-  const dump = disk.statNow(pathIn(host.currentDirectory(), server.config.text('dbfilename')));
-  return aofModifiedMs(server) > (dump instanceof Failure ? -1 : dump.modifiedMs);
-}
-
-/** Returns -1 if there is no AOF. */
-function aofModifiedMs({ config, platform: { disk } }: Server): number {
-  const directory = config.text('appenddirname');
-  const name = config.text('appendfilename');
-  const names = disk.readDirectoryNow(directory);
-  const parts = names instanceof Failure ? [] : names.filter((one) => one.startsWith(name));
-  const stats = [name, ...parts.map((one) => `${directory}/${one}`)].map((one) =>
-    disk.statNow(one),
-  );
-  return Math.max(-1, ...stats.map((stat) => (stat instanceof Failure ? -1 : stat.modifiedMs)));
 }

@@ -239,8 +239,21 @@ export class AppendOnlyLog {
    * next begins. See docs/formats/aof.md.
    */
   cutAt(mark: string, atMs: number): void {
+    this.#notePosition(`#CUT:${mark}:${atMs}\r\n`);
+  }
+
+  /**
+   * Records the position of a full sync. If no write follows before a crash, nothing else would
+   * show the replica that this AOF has all of its data.
+   */
+  noteFullSync(): void {
+    if (this.#host.feed.position === undefined || this.stream.isInUnit) return;
+    this.#notePosition('#SYNC\r\n');
+  }
+
+  #notePosition(line: string): void {
     if (!this.#isFed) return;
-    this.stream.note(`#CUT:${mark}:${atMs}\r\n`);
+    this.stream.note(line);
     const { position } = this.#host.feed;
     if (position !== undefined) this.stream.annotateOffset(position.id, position.offset);
   }

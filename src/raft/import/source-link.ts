@@ -5,6 +5,7 @@
  * (1) The link stops reading while too much is uncommitted, so the backlog stays on the source.
  * (2) It changes nothing while writes are paused or refused, or a script is busy.
  * (3) It acknowledges only committed offsets, so WAIT on the source waits for the group's majority.
+ * (4) The group's data is saved to a file before another history replaces it.
  */
 
 import { noCarrier } from '../../engine/no-carrier.ts';
@@ -49,6 +50,9 @@ export class SourceLink extends UpstreamLink {
   #appliedBytes = 0;
   /** True if stream data has arrived that could not be applied yet. */
   #isDeferred = false;
+  /** True if the group's current data has been saved; see (4). */
+  #hasCopy = false;
+  #copyError: string | undefined;
   #isReadPaused = false;
   #isScheduled = false;
   #acknowledged = -1;
@@ -195,7 +199,7 @@ export class SourceLink extends UpstreamLink {
 
   #importSlice({ id, offset, payload }: FullSync): void {
     const { engine, log, platform } = this.#raft.host;
-    if (this.#isScheduled) return;
+    if (this.#isScheduled || this.#awaitsCopy(id)) return;
     const untilUs = engine.monotonicUs() + sliceUs;
     while (this.#mayWrite) {
       const progress = payload.step();
@@ -217,6 +221,24 @@ export class SourceLink extends UpstreamLink {
     }
   }
 
+  /** Starts the copy of (4) if it is needed, and returns true until it is complete. */
+  #awaitsCopy(id: string): boolean {
+    const { previousData, snapshots } = this.#raft.host;
+    const { isPartial, position } = this.#state;
+    if (this.#hasCopy || isPartial || position?.id === id || !previousData.isNeeded) return false;
+    if (this.#copyError !== undefined) {
+      this.#fail(this.#copyError);
+      this.#copyError = undefined;
+      return true;
+    }
+    if (snapshots.running !== undefined || !this.#mayWrite) return true;
+    previousData.keepInBackground(`the data of ${this.host}:${this.port}`, (error) => {
+      if (error === undefined) this.#hasCopy = this.#import.state?.position === position;
+      else this.#copyError = error;
+    });
+    return true;
+  }
+
   #fail(reason: string): void {
     this.log('warning', `Can't replicate from ${this.host}:${this.port}: ${reason}`);
     this.setBack(reason);
@@ -231,6 +253,7 @@ export class SourceLink extends UpstreamLink {
 
   #online(position: NonNullable<SourceState['position']>): void {
     this.#session.database = position.database;
+    this.#hasCopy = false;
     this.machine.online();
     this.#change({ position, isPartial: false, isUp: true, failure: undefined });
   }

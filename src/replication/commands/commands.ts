@@ -9,7 +9,7 @@ import type { GroupSource } from '../group-source.ts';
 import { idLength } from '../history.ts';
 import type { FailoverPlan, FailoverTarget } from '../primary/failover.ts';
 import { type Preferences, readPreferences } from '../primary/preferences.ts';
-import type { RollbackState } from '../rollback.ts';
+import { type RollbackState, semiSyncMark } from '../rollback.ts';
 import { replicationRows } from './rows.ts';
 
 export interface RoleReplyReplica {
@@ -78,7 +78,7 @@ export interface ReplicationMachine {
   /** Handles REPLCONF ROLLBACK, from a replica that has more data than this server. */
   rollbackReported(state: RollbackState): void;
   /** Handles REPLCONF GETACK from our primary. */
-  acknowledge(): void;
+  acknowledge(isSemiSync: boolean): void;
   /**
    * Replies with the number of replicas that have acknowledged the session's writes. The reply is
    * sent when that number reaches `replicas` or the timeout expires (0 means no timeout).
@@ -266,7 +266,7 @@ function replconf(ctx: Context, machine: ReplicationMachine): void {
       return;
     }
     if (args.is(i, 'getack')) {
-      machine.acknowledge();
+      machine.acknowledge(args.is(i + 1, semiSyncMark));
       return;
     }
     if (args.is(i, 'set-cluster-node-id')) setNodeId(ctx, i + 1, machine);

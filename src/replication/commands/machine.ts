@@ -163,8 +163,11 @@ export class ServerReplication implements ReplicationMachine {
     this.#replication.startupData.rollbackReported(state);
   }
 
-  acknowledge(): void {
-    this.#replication.link?.answer();
+  acknowledge(isSemiSync: boolean): void {
+    const { link } = this.#replication;
+    if (link === undefined) return;
+    if (link.state === 'connected') link.rollback.confirmsWrites = isSemiSync;
+    link.answer();
   }
 
   get hasLog(): boolean {

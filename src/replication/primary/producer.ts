@@ -16,9 +16,11 @@ import { encodeRequest } from '../../resp/request-writer.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';
 import { producesStream } from '../role.ts';
+import { semiSyncMark } from '../rollback.ts';
 
 const ping = encodeRequest(['PING']);
 const getAck = encodeRequest(['REPLCONF', 'GETACK', '*']);
+const semiSyncGetAck = encodeRequest(['REPLCONF', 'GETACK', semiSyncMark]);
 const secondMs = 1000;
 
 export class StreamProducer {
@@ -148,9 +150,10 @@ export class StreamProducer {
     const { isWaiting } = replication.handover.failover;
     if (!isWaiting && pause.holds(keyspace.nowMs)) return;
     this.#wantsAcks = false;
-    if (isWaiting) this.inject(getAck);
+    const request = replication.syncWrites.state === 'off' ? getAck : semiSyncGetAck;
+    if (isWaiting) this.inject(request);
     this.#getAckFrom = replication.offset;
-    this.inject(getAck);
+    this.inject(request);
     this.#getAckTo = replication.offset;
   }
 

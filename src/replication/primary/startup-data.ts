@@ -7,6 +7,9 @@
  *     replaced.
  * (2) While a replica asks for a failover, the primary serves no other replica, and fails the
  *     PINGs of Sentinels. Redis replicas and Redis Sentinels know nothing of rollbacks.
+ * (3) While a replica keeps its data, no semi-synchronous write is confirmed, because promoting
+ *     that replica would lose the write. A replica that returns after the failover window stops
+ *     nothing.
  */
 import type { LogTopic } from '../../engine/engine.ts';
 import { BaseCommands } from '../../persistence/aof/base-commands.ts';
@@ -15,7 +18,7 @@ import type { Replication } from '../replication.ts';
 import { failoverWindowSeconds, type RollbackState } from '../rollback.ts';
 
 const secondUs = 1_000_000;
-/** How long a request for a failover is valid. */
+/** How long a replica's report is valid. */
 const requestUs = 3 * secondUs;
 /** How long after the last report the writes are retained. The demotion can come that late. */
 const retentionUs = 120 * secondUs;
@@ -31,6 +34,7 @@ export class StartupData {
   #wasEmpty = false;
   #reportedUs: number | undefined;
   #failoverUntilUs = 0;
+  #wasReportedEarly = false;
 
   constructor(server: ReplicationHost, replication: Replication) {
     this.#server = server;
@@ -60,6 +64,14 @@ export class StartupData {
     return this.#nowUs < this.#failoverUntilUs && this.seconds < failoverWindowSeconds;
   }
 
+  /** See (3). */
+  get isDisputed(): boolean {
+    const reportedUs = this.#reportedUs;
+    return (
+      reportedUs !== undefined && this.#wasReportedEarly && this.#nowUs - reportedUs < requestUs
+    );
+  }
+
   /** The offset from which the backlog must be kept; see (1). */
   get retainedFrom(): number {
     const reportedUs = this.#reportedUs;
@@ -79,6 +91,7 @@ export class StartupData {
       );
     }
     this.#reportedUs = this.#nowUs;
+    this.#wasReportedEarly ||= this.seconds < failoverWindowSeconds;
     if (state === 'failover') this.#failoverUntilUs = this.#nowUs + requestUs;
     if (this.awaitsFailover) replication.replicas.disconnectAll();
     if (replication.history.backlog === undefined) {

@@ -131,6 +131,8 @@ export class SyncWrites implements WriteWatch, CommitPolicy {
     // On demotion, keep the offset so that confirmed writes are still released in this turn.
     if (!isReplica) this.#confirmedOffset = -1;
     if (isOn && this.state === 'fallback' && this.#fallsBack) return;
+    // The GETACK informs the replicas that writes are asynchronous again.
+    if (this.state !== 'off' && this.#replicas === 0) this.#replication.askForAcks();
     this.state = isOn ? 'on' : 'off';
     this.#probe = undefined;
     if (isReplica) this.#isLost = this.#waits.size + this.#fresh.size > 0;
@@ -212,6 +214,7 @@ export class SyncWrites implements WriteWatch, CommitPolicy {
   #isConfirmed(offset: number): boolean {
     if (offset <= this.#confirmedOffset) return true;
     if (this.#replication.replicas.countAt(offset) < this.#replicas) return false;
+    if (this.#replication.startupData.isDisputed) return false;
     this.#confirmedOffset = offset;
     return true;
   }

@@ -37,6 +37,8 @@ const explanations: Readonly<Record<Response, string>> = {
 };
 
 export class RollbackGuard {
+  /** True if the primary's writes were semi-synchronous. A restart can lose that setting too. */
+  confirmsWrites = false;
   readonly #server: ReplicationHost;
   /** True if our data came from this primary; see (1). */
   #isArmed: boolean;
@@ -149,7 +151,8 @@ export class RollbackGuard {
     const untilUs = (startedUs ?? Number.NEGATIVE_INFINITY) + failoverWindowSeconds * secondUs;
     this.#failoverUntilUs = untilUs;
     if (nowUs < untilUs && this.#canFailOver(shortfall)) return 'failover';
-    const isSemiSync = report.isSemiSync || config.integer('repl-sync-replicas') > 0;
+    const isSemiSync =
+      this.confirmsWrites || report.isSemiSync || config.integer('repl-sync-replicas') > 0;
     const hasConfirmed = isSemiSync && !replication.withholdsAcks;
     const mayWait = startupDataSeconds !== undefined || nowUs < untilUs;
     return policy === 'refuse' || (hasConfirmed && mayWait) ? 'refused' : 'follow';

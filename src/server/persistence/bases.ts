@@ -67,6 +67,9 @@ export class SnapshotBases implements BaseWriter {
 
   #plan(path: string, form: BaseForm): RdbFilePlan {
     const { config, engine, platform } = this.#server;
+    const { divergence, id, offset, replicas } = this.#server.replication;
+    // `recordAncestors` omits an empty stream, but the replicas know their data by its ID.
+    if (offset === 0 && replicas.count > 0) divergence.ancestors.add(id, 0);
     return {
       directory: platform.host.currentDirectory(),
       temporary: path,

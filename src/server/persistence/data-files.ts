@@ -14,8 +14,10 @@ import {
   type FileChoice,
   type FilesRecord,
   type FoundAof,
+  type FoundFiles,
   type FoundRdb,
   formatRecord,
+  inferAppendOnly,
   parseRecord,
 } from '../../persistence/file-choice.ts';
 import { readPart, surveyAof, surveyRdb } from '../../persistence/file-survey.ts';
@@ -61,11 +63,19 @@ export class DataFiles {
 
   /** Returns what `choose` would decide. The manifest must have been read. */
   preview(): FileChoice {
-    const { rdb } = this;
-    const found = { rdb, aof: this.#aof, record: this.#readRecord() };
+    const found = this.#found;
     const choice = chooseFile(found, this.#server.config.bool('appendonly'));
-    const isLogged = choice.loads === 'aof' && rdb?.fingerprint === this.loggedRdb;
+    const isLogged = choice.loads === 'aof' && found.rdb?.fingerprint === this.loggedRdb;
     return isLogged ? { ...choice, isOtherUnique: false } : choice;
+  }
+
+  /** See `inferAppendOnly`. */
+  hadAof(isConfigured: boolean): boolean {
+    return this.#server.aof.log.readManifest() && inferAppendOnly(this.#found, isConfigured);
+  }
+
+  get #found(): FoundFiles {
+    return { rdb: this.rdb, aof: this.#aof, record: this.#readRecord() };
   }
 
   /** Decides which file to load, and warns about the other. */

@@ -2,8 +2,8 @@
  * Keeps a data set that is about to be replaced: the one in memory before a full sync, or a file
  * that the server has not loaded. The copies are named and limited by `persistence/kept-copies.ts`.
  *
- * (1) The copy is on disk before the data is dropped. It is written on the main thread, because a
- *     background snapshot would hold the old and the new data set in memory together.
+ * (1) The copy is on disk before the data is dropped. A replica writes it on the main thread.
+ *     A Raft leader must keep sending heartbeats, so it waits for a background job.
  * (2) Older copies are deleted only after the new one is complete.
  */
 import {
@@ -21,7 +21,8 @@ import {
   rdbCopyPath,
   surplusCopies,
 } from '../../persistence/kept-copies.ts';
-import { pathIn, RdbFile } from '../../persistence/rdb-file.ts';
+import { pathIn, RdbFile, type RdbFilePlan } from '../../persistence/rdb-file.ts';
+import { saveJob, threadPlan } from '../../persistence/save-job.ts';
 import { rootsOf } from '../../persistence/snapshot-jobs.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isUnwritable } from '../../replication/lost-writes/unsaved-files.ts';
@@ -45,27 +46,66 @@ export class PreviousData {
    * the data. Returns an error message if the data must not be dropped.
    */
   keep(successor: string, keepAlive: () => void = () => {}): string | undefined {
-    const { config, engine, log, platform, scripting } = this.#server;
-    const { disk, host } = platform;
+    const { config, log, platform } = this.#server;
     this.latest = undefined;
-    const keys = engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0);
     const persists = config.bool('appendonly') || config.savePoints().length > 0;
-    const hasData = keys > 0 || scripting.functions.codes.length > 0;
-    if (!persists || !hasData || this.#copiesMax === 0) return undefined;
-    const what = `The data set (${keys} keys) is replaced by ${successor}`;
-    const temporary = `temp-previous-${host.fileMark}.rdb`;
-    const path = pathIn(host.currentDirectory(), temporary);
-    const probe = disk.openNow(path, 'write');
+    if (!persists || !this.isNeeded) return undefined;
+    const what = this.#describe(successor);
+    const plan = this.#plan();
+    const probe = platform.disk.openNow(pathIn(plan.directory, plan.temporary), 'write');
     if (!(probe instanceof Failure)) probe.closeNow();
     else if (isUnwritable(probe)) {
       log.write('warning', `${what}. No copy can be kept: ${probe.message}`);
       return undefined;
     }
-    const { rdbPath } = this.#server.dataFiles;
+    return this.#install(plan, what, this.#write(plan, keepAlive));
+  }
+
+  /** Like `keep`, for a Raft leader. No other snapshot job may be running. */
+  keepInBackground(successor: string, done: (error: string | undefined) => void): void {
+    const what = this.#describe(successor);
+    const plan = this.#plan();
+    const written = (error: string | undefined): void => done(this.#install(plan, what, error));
+    const unstarted = this.#server.snapshots.run('previous', {
+      kind: saveJob,
+      data: ({ freezeAuxiliary, keyDelay, memory, progress }) => {
+        return { auxiliary: freezeAuxiliary(), keyDelay, memory, progress, plan: threadPlan(plan) };
+      },
+      done: (outcome) => {
+        if (outcome.is === 'done') written(outcome.reports.find((one) => typeof one === 'string'));
+        else written(outcome.is === 'failed' ? outcome.why : 'the save was cancelled');
+      },
+    });
+    if (unstarted !== undefined) written(unstarted.message);
+  }
+
+  /** True if there is data to keep, and copies are enabled. */
+  get isNeeded(): boolean {
+    const hasData = this.#keys > 0 || this.#server.scripting.functions.codes.length > 0;
+    return hasData && this.#copiesMax > 0;
+  }
+
+  get #keys(): number {
+    return this.#server.engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0);
+  }
+
+  #describe(successor: string): string {
+    return `The data set (${this.#keys} keys) is replaced by ${successor}`;
+  }
+
+  /** Gives the temporary file its final name, or removes it and returns an error message. */
+  #install(
+    { directory, temporary }: RdbFilePlan,
+    what: string,
+    writeError: string | undefined,
+  ): string | undefined {
+    const { dataFiles, engine, platform } = this.#server;
+    const { disk } = platform;
+    const { rdbPath } = dataFiles;
+    const path = pathIn(directory, temporary);
     const copy = rdbCopyPath(disk, rdbPath, engine.keyspace.nowMs);
     const error =
-      this.#write(temporary, keepAlive) ??
-      (disk.renameNow(path, copy) ?? disk.syncDirectoryNow(host.currentDirectory()))?.message;
+      writeError ?? (disk.renameNow(path, copy) ?? disk.syncDirectoryNow(directory))?.message;
     if (error === undefined) {
       this.#kept(copy, rdbPath, what);
       this.latest = copy;
@@ -74,7 +114,7 @@ export class PreviousData {
     disk.unlinkNow(path);
     disk.unlinkNow(copy);
     return (
-      `no copy of the current data set (${keys} keys) can be kept: ${error}. Free some ` +
+      `no copy of the current data set (${this.#keys} keys) can be kept: ${error}. Free some ` +
       'disk space, or set previous-data-copies to 0 to discard the data'
     );
   }
@@ -128,18 +168,24 @@ export class PreviousData {
     return this.#server.config.integer('previous-data-copies');
   }
 
-  #write(temporary: string, keepAlive: () => void): string | undefined {
+  #plan(): RdbFilePlan {
     const { config, engine, platform } = this.#server;
-    const { keyspace, monotonicUs } = engine;
-    const file = new RdbFile(keyspace.arena, platform.disk, {
+    const temporary = `temp-previous-${platform.host.fileMark}.rdb`;
+    return {
       directory: platform.host.currentDirectory(),
       temporary,
       target: temporary,
-      databases: rootsOf(keyspace),
+      databases: rootsOf(engine.keyspace),
       format: rdbFormat(this.#server, 'file'),
       syncsOften: config.bool('rdb-save-incremental-fsync'),
-      bulk: keyspace.auxiliary.bulk(),
-    });
+    };
+  }
+
+  #write(plan: RdbFilePlan, keepAlive: () => void): string | undefined {
+    const { engine, platform } = this.#server;
+    const { keyspace, monotonicUs } = engine;
+    const bulk = keyspace.auxiliary.bulk();
+    const file = new RdbFile(keyspace.arena, platform.disk, { ...plan, bulk });
     for (let sentUs = monotonicUs(); !file.step(unitsAtOnce); ) {
       if (monotonicUs() - sentUs < keepAliveUs) continue;
       keepAlive();
@@ -152,11 +198,12 @@ export class PreviousData {
   #kept(copy: string, original: string, what: string): void {
     const { config, log, platform } = this.#server;
     const aof = config.bool('appendonly') ? ` move ${config.text('appenddirname')} away,` : '';
-    log.write(
-      'warning',
-      `${what}. It is kept in ${copy}. To bring it back, stop the server, copy that file to ` +
-        `${config.text('dbfilename')},${aof} and start the server as a primary.`,
-    );
+    const steps =
+      this.#server.raft === undefined
+        ? `stop the server, copy that file to ${config.text('dbfilename')},${aof} and start the ` +
+          'server as a primary'
+        : 'start a standalone server from that file, and point the group at it with REPLICAOF';
+    log.write('warning', `${what}. It is kept in ${copy}. To bring it back, ${steps}.`);
     const copies = rdbCopies(platform.disk, original);
     // The clock may have been set back.
     copies.sort((one, other) => Number(one.path === copy) - Number(other.path === copy));

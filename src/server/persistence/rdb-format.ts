@@ -26,6 +26,9 @@ export function rdbFormat(
   // An AOF base has no fields for the replication ID and offset. Record both in the list of
   // ancestors instead. The ancestors are the replication histories that the data set came from.
   if (use === 'base') server.replication.recordAncestors();
+  if (receiver !== undefined && engine.keyspace.databases.some(({ size }) => size > 0)) {
+    server.aof.log.noteFullSync();
+  }
   const isValkey = versionMax === rdbVersions.valkey90;
   const isOldest = config.enumeration('rdb-version') === '10' || versionMax === rdbVersions.redis70;
   const wanted = isOldest ? rdbVersions.redis70 : rdbVersions.redis72;

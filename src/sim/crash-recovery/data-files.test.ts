@@ -242,3 +242,14 @@ test('temporary files are removed at start-up, unless they are still being writt
   node.advance(10_000);
   assert.deepEqual(node.names(/^temp/), others);
 });
+
+test('a Raft group starts from the newer AOF, although the RDB file was copied last', () => {
+  const node = nodeWith(10, 'yes');
+  node.ask('SAVE');
+  node.fill(1000);
+  node.machine.stop();
+  node.advance(2000);
+  node.start(['--raft-members', `${node.machine.address}:6379`], copyIn(node.content('/dump.rdb')));
+  node.advance(5000);
+  assert.equal(node.ask('DBSIZE'), 1000);
+});

@@ -94,6 +94,20 @@ test('a group replicates all kinds of data, refuses writes, and takes over', () 
   assert.equal(fieldOf(group, leader, 'master_host'), undefined);
 });
 
+test('the leader keeps a copy of the data that another history replaces', () => {
+  const { group, source } = setUp(1);
+  const { leader } = group;
+  group.ask(leader, 'SET', 'precious', 1);
+  // The copy takes longer than an election timeout.
+  leader.server?.snapshots.setKeyDelay(3_000_000);
+  follow(group, source);
+  group.until('the link is up', () => isUp(group));
+  assert.equal(group.leader, leader);
+  assert.equal(group.ask(leader, 'DBSIZE'), 0);
+  const copy = leader.machine.disk.contentOf(leader.server?.previousData.latest ?? '');
+  assert.match(String.fromCharCode(...(copy ?? [])), /precious/);
+});
+
 test('no write is lost or repeated when leaders fail, and each continues with PSYNC', () => {
   for (let seed = 1; seed <= repetitions(3); seed++) {
     const { group, source } = setUp(seed, ['--raft-log-size', '64kb']);

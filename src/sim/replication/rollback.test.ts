@@ -87,6 +87,31 @@ test('a replica that has restarted too keeps its confirmed writes', () => {
   assert.deepEqual(state(), kept);
 });
 
+for (const last of ['1', '0']) {
+  test(`a replica remembers that only its primary had repl-sync-replicas ${last}`, () => {
+    const { ask, primary, restart, shard, state } = pairOf('empty');
+    ask(primary, 'CONFIG', 'SET', ...semiSync);
+    assert.equal(ask(primary, 'SET', 'later', '2'), 'OK');
+    ask(primary, 'CONFIG', 'SET', 'repl-sync-replicas', last);
+    shard.advance(100);
+    restart();
+    assert.deepEqual(state(), last === '1' ? kept : { keys: 0, isLinked: true, rollbacks: 1 });
+  });
+}
+
+test('an empty replica confirms no write while another keeps its data', () => {
+  const { ask, primary, replica, restart, shard } = pairOf('empty', semiSync);
+  restart(['repl-sync-timeout-ms', '500']);
+  const empty = shard.world.addMachine('empty');
+  shard.boot(empty, [`replicaof ${primary.address}`, String(serverPort)]);
+  shard.advance(70_000);
+  assert.ok(shard.isLinked(empty));
+  assert.match(String(ask(primary, 'SET', 'new', '1')), /UNCONFIRMED/);
+  ask(replica, 'REPLICAOF', primary.address, String(serverPort));
+  shard.advance(3000);
+  assert.equal(ask(primary, 'SET', 'new', '2'), 'OK');
+});
+
 test('a confirmed FLUSHDB is replicated, and an older file does not undo it', () => {
   const { ask, primary, restart, state } = pairOf('older', semiSync);
   ask(primary, 'FLUSHDB');
@@ -116,6 +141,19 @@ for (const isBlackout of [false, true]) {
     if (isBlackout) shard.boot(replica, [`replicaof ${primary.address}`, String(serverPort)]);
     shard.advance(3000);
     assert.deepEqual(state(), untroubled);
+  });
+}
+
+for (const diskless of ['yes', 'no']) {
+  test(`crashes with a complete AOF and no new write are no rollback (diskless ${diskless})`, () => {
+    const pair = pairOf('empty', semiSync, ['appendonly', 'yes'], ['repl-diskless-sync', diskless]);
+    const { ask, primary, restart, shard, state } = pair;
+    for (const before of [[], [], ['BGREWRITEAOF'], ['BGREWRITEAOF', 'INCR later'], []]) {
+      for (const line of before) ask(primary, ...line.split(' '));
+      shard.advance(2000);
+      restart();
+      assert.deepEqual(state(), untroubled, before.join());
+    }
   });
 }
 
