@@ -79,6 +79,9 @@ export const ownDirectives: Descriptions = {
     'How long a semi-synchronous write (see `repl-sync-replicas`) waits for the replicas, in milliseconds. 0 means no limit.',
   'repl-sync-on-timeout':
     'Selects what happens when a semi-synchronous write (see `repl-sync-replicas`) times out. With `error`, the primary replies with an `UNCONFIRMED` error. With `fallback`, the primary sends the normal reply and then replicates asynchronously until the replicas have caught up. In both cases the primary has applied the write.',
+  'repl-spill':
+    'Whether a primary buffers the writes that arrive during a full sync on disk, instead of disconnecting the replica at its output buffer limit. With `auto`, it does so only if it already writes its data to disk.',
+  'repl-spill-max-size': 'The most disk space that `repl-spill` uses, for all replicas together.',
   'replica-on-rollback':
     'What a replica does if its primary restarts with less data. With `auto`, it waits for a failover if one is possible, and then syncs unless writes are semi-synchronous. With `refuse`, it never syncs. With `follow`, it syncs at once, like Redis.',
   'raft-members':

@@ -73,6 +73,11 @@ export function nodeDisk(
       fs.stat(at(path), (error, stats) => done(error ? failureOf(error) : statOf(stats)));
     },
     statNow: (path) => attempt(() => statOf(fs.statSync(at(path)))),
+    freeBytesNow: (path) =>
+      attempt(() => {
+        const { bavail, bsize } = fs.statfsSync(at(path));
+        return bavail * bsize;
+      }),
     readDirectory(path, done) {
       fs.readdir(at(path), 'latin1', (error, names) =>
         done(error ? failureOf(error) : names.sort()),

@@ -20,6 +20,7 @@ const patterns = [
   String.raw`^temp-\d{10}\.${mark}\.rdb$`,
   String.raw`^temp-(?:previous-|reload-)?${mark}(?:-\d+)?\.rdb$`,
   String.raw`^temp-(?:rewriteaof-bg|rewriteaof|lost-slots)-${mark}\.aof$`,
+  String.raw`^temp-${mark}-\d+\.spill$`,
 ];
 
 /** Must be called before this server creates a temporary file. */

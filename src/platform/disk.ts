@@ -43,6 +43,9 @@ export interface Disk {
   stat(path: string, done: Done<FileStat>): void;
   statNow(path: string): FileStat | Failure;
 
+  /** Returns the space available in the directory's file system. Absent if that is not known. */
+  freeBytesNow?(directory: string): number | Failure;
+
   /** Returns the sorted names of the entries, without the directory's path. */
   readDirectory(path: string, done: Done<readonly string[]>): void;
   readDirectoryNow(path: string): readonly string[] | Failure;

@@ -56,7 +56,9 @@ export interface HostConnection {
   /** True while the socket has not accepted all earlier output. */
   readonly isDraining: boolean;
   /** Output that follows the connection's replies: a replica's RDB payload and stream. */
-  outflow: { send(link: Connection): boolean; readonly pendingBytes: number } | undefined;
+  outflow:
+    | { send(link: Connection): boolean; overflowed(): void; readonly pendingBytes: number }
+    | undefined;
   /** Schedules a flush for the end of the turn. */
   wake(): void;
   flush(): void;

@@ -10,7 +10,19 @@ import type { Continuation, History } from './history.ts';
  * `oldProtocol` means that the replica used SYNC. `refused` means that our primary refused a
  * partial resync, for a reason that we cannot see.
  */
-export type ResyncReason = Continuation | 'oldProtocol' | 'refused';
+export type ResyncReason = Continuation | 'oldProtocol' | 'refused' | SyncFailure;
+
+/** Why a full sync did not finish. */
+export type SyncFailure = 'outputLimit' | 'spillLimit' | 'spillFailed' | 'timeout' | 'interrupted';
+
+/** Each text completes a sentence whose subject is the full sync. */
+export const syncFailureTexts: Readonly<Record<SyncFailure, string>> = {
+  outputLimit: 'exceeded client-output-buffer-limit; raise the limit or set repl-spill to yes',
+  spillLimit: 'exceeded repl-spill-max-size',
+  spillFailed: 'failed because the replication stream could not be spilled to disk',
+  timeout: 'made no progress within repl-timeout',
+  interrupted: 'was interrupted',
+};
 
 /** The names used in INFO and REPLICATION JOURNAL. */
 export const reasonNames: Readonly<Record<ResyncReason, string>> = {
@@ -23,6 +35,11 @@ export const reasonNames: Readonly<Record<ResyncReason, string>> = {
   behindBacklog: 'fell_out_of_backlog',
   beyondBacklog: 'ahead_of_primary',
   refused: 'refused_by_primary',
+  outputLimit: 'output_buffer_limit',
+  spillLimit: 'spill_limit',
+  spillFailed: 'spill_failed',
+  timeout: 'sync_timeout',
+  interrupted: 'sync_interrupted',
 };
 
 export interface Resync {
@@ -73,11 +90,19 @@ export class ResyncJournal {
 
 /**
  * Returns the reason to record. A request for the first byte of a stream counts as a first sync,
- * even if it names a replication ID that the primary does not know.
+ * even if it names a replication ID that the primary does not know. `failure` is why the
+ * replica's previous full sync did not finish.
  */
-export function reasonOf(answer: ResyncReason, askedOffset: number): ResyncReason {
+export function reasonOf(
+  answer: ResyncReason,
+  askedOffset: number,
+  failure?: SyncFailure,
+): ResyncReason {
   const isFirst = (answer === 'unknownId' || answer === 'refused') && askedOffset <= 1;
-  return isFirst ? 'askedForAll' : answer;
+  const reason = isFirst ? 'askedForAll' : answer;
+  if (failure === undefined || reason === 'continue') return reason;
+  // Any other reason says more than an interruption does.
+  return failure === 'interrupted' && reason !== 'askedForAll' ? reason : failure;
 }
 
 /** Returns the number of bytes by which the requested offset is out of range. */
@@ -110,5 +135,7 @@ export function explain({ askedId, askedOffset, missingBytes: bytes, reason }: R
       return `the primary refused a partial resync from offset ${askedOffset} of ${askedId}`;
     case 'continue':
       return 'a partial resync is possible';
+    default:
+      return `the previous full sync ${syncFailureTexts[reason]}`;
   }
 }

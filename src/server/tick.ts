@@ -81,10 +81,13 @@ function runTick(server: Server): void {
   server.clients.tick(keyspace.nowMs);
   server.expire('slow');
   server.typeWork.run();
+  const { fullSyncs } = server.replication.replicas;
+  fullSyncs.beforeOtherSnapshots();
   server.saving.tick();
   server.aof.tick();
   // Another server may be using the directory, and backing up newer data.
   if (server.aof.log.loss === undefined) server.backups.tick();
+  fullSyncs.afterOtherSnapshots();
   server.replication.tick();
   if (!keyspace.isKept) keyspace.reclaimer.sliceFor(reclaimBudgetUs, engine.monotonicUs);
   metrics.cronUs += engine.monotonicUs() - startUs;

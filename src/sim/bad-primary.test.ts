@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
 import type { Connection } from '../platform/network.ts';
+import { loadsFromSocket } from '../replication/replica/payload-receiver.ts';
 import { encodeRequests } from '../resp/request-writer.ts';
 import { requestOf } from '../server/testing.ts';
 import { SimServer } from './testing.ts';
@@ -119,7 +120,10 @@ class BadPrimary {
     connection.handler = {
       received: () => {
         if (sent < sends.length) {
-          const bytes = latin1Bytes(sends[sent++]);
+          // A replica that loads from the socket sends one more REPLCONF.
+          const { server } = this.server;
+          const extra = server !== undefined && loadsFromSocket(server) ? '+OK\r\n' : '';
+          const bytes = latin1Bytes(sends[sent++].replace('+PONG\r\n', `$&${extra}`));
           connection.write(bytes, 0, bytes.length);
         }
         if (sent === sends.length && hangsUp === true) connection.end();

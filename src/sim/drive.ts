@@ -100,6 +100,10 @@ export class SimDrive implements Disk {
     this.#later<FileStat>(() => this.statNow(path), done);
   }
 
+  freeBytesNow(): number {
+    return this.#disk.freeBytes;
+  }
+
   statNow(path: string): FileStat | Failure {
     return this.#disk.stat(this.#path(path));
   }

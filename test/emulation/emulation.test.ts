@@ -21,7 +21,7 @@ const files = {
     ),
     'test/system/start-server',
   ],
-  windows: ['append-only', 'saving'].map((name) => `test/system/${name}`),
+  windows: ['append-only', 'saving', 'spill-files'].map((name) => `test/system/${name}`),
 };
 
 /** Programs that succeed on Linux, and the errors that show that the rules are in force. */

@@ -456,6 +456,8 @@ raft-priority 100
 raft-tls auto
 raft-upgrade-delay 86400
 raft-wait-timeout 5000
+repl-spill auto
+repl-spill-max-size 4294967296
 repl-sync-on-timeout error
 repl-sync-replicas 0
 repl-sync-timeout-ms 10000

@@ -4,6 +4,9 @@
  * (1) Only one full sync runs at a time, because there can be only one snapshot. Replicas that
  *     cannot join the running sync wait for the next one.
  * (2) A replica joins a sync only while the backlog has all of the stream after the snapshot.
+ * (3) Syncs and other snapshots take turns. Once snapshots have run for a second without a break,
+ *     the next sync waits for a server tick in which no save, AOF rewrite or backup is due, but for
+ *     at most `overtakersMax` snapshots.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -19,6 +22,8 @@ import { isSamePayloadKind } from './preferences.ts';
 import type { Replica } from './replica.ts';
 
 const secondMs = 1000;
+/** Enough for a save, an AOF rewrite and a backup, with a second save in between. */
+const overtakersMax = 4;
 
 export class FullSyncScheduler implements SyncOwner {
   readonly #server: ReplicationHost;
@@ -28,6 +33,14 @@ export class FullSyncScheduler implements SyncOwner {
   #sync: FullSync | undefined;
   /** The backlog that existed when `#sync` started. */
   #backlogOfSync: Backlog | undefined;
+  /** True while other snapshots have their turn; see (3). */
+  #isYielding = false;
+  /** The number of consecutive server ticks that ended with a snapshot running. */
+  #busyTicks = 0;
+  /** True if a sync would have started already, had it not been yielding. */
+  #isPostponed = false;
+  /** The number of snapshots begun when a sync last ended, or when no replica was waiting. */
+  #begunBeforeWait = 0;
 
   constructor(server: ReplicationHost, replication: Replication) {
     this.#server = server;
@@ -61,6 +74,8 @@ export class FullSyncScheduler implements SyncOwner {
         'notice',
         'No BGSAVE in progress, but another BG operation is active. BGSAVE for replication delayed',
       );
+    } else if (this.#isYielding) {
+      this.#isPostponed = true;
     } else {
       this.#start();
     }
@@ -93,15 +108,38 @@ export class FullSyncScheduler implements SyncOwner {
     );
   }
 
+  get #isBusy(): boolean {
+    const { saving, snapshots } = this.#server;
+    return this.#sync !== undefined || saving.isRunning || snapshots.running !== undefined;
+  }
+
+  /** Called in each server tick, before saves, AOF rewrites and backups can start. */
+  beforeOtherSnapshots(): void {
+    const { begun } = this.#server.snapshots;
+    if (begun === this.#begunBeforeWait) return;
+    if (this.#waiting.length === 0) this.#begunBeforeWait = begun;
+    else if (begun - this.#begunBeforeWait >= overtakersMax) this.#startDue();
+  }
+
+  /** Called in each server tick, after they have had their chance. */
+  afterOtherSnapshots(): void {
+    this.#busyTicks = this.#isBusy ? this.#busyTicks + 1 : 0;
+    if (this.#isYielding) this.#startDue();
+  }
+
   /** Starts a full sync for the waiting replicas once `repl-diskless-sync-delay` has passed. */
   #startDue(): void {
-    const { config, saving, snapshots } = this.#server;
-    if (this.#sync !== undefined || saving.isRunning || snapshots.running !== undefined) return;
+    const { config } = this.#server;
+    if (this.#isBusy) return;
+    const isPostponed = this.#isPostponed;
+    this.#isYielding = false;
+    this.#isPostponed = false;
     const waiting = this.#waiting;
     if (waiting.length === 0) return;
     const waitedMs = this.#nowMs - Math.min(...waiting.map(({ askedMs }) => askedMs));
     const isFull = (max: number): boolean => max > 0 && waiting.length >= max;
     if (
+      !isPostponed &&
       config.bool('repl-diskless-sync') &&
       !isFull(config.integer('repl-diskless-sync-max-replicas')) &&
       waitedMs < config.integer('repl-diskless-sync-delay') * secondMs
@@ -166,8 +204,7 @@ export class FullSyncScheduler implements SyncOwner {
     const { session } = replica.connection;
     assert(replica.state === 'waiting', 'full sync: a replica gets one payload');
     assert(this.#hasStreamAfter(sync), 'full sync: the backlog has the stream after the snapshot');
-    replica.offset = sync.offset;
-    replica.state = 'transfer';
+    replica.beginSync(sync.offset);
     sync.add(replica);
     if (!replica.isOld) {
       session.reply.simple(`FULLRESYNC ${this.#replication.history.id} ${sync.offset}`);
@@ -181,7 +218,10 @@ export class FullSyncScheduler implements SyncOwner {
       this.#backlogOfSync = undefined;
     }
     if (!isWhole) this.#log('warning', 'BGSAVE for replication failed');
-    this.#startDue();
+    const { config, snapshots } = this.#server;
+    this.#begunBeforeWait = snapshots.begun;
+    this.#isYielding = this.#busyTicks >= config.integer('hz');
+    if (!this.#isYielding) this.#startDue();
   }
 
   payloadSent(replica: Replica): void {

@@ -168,7 +168,13 @@ export class SocketSync implements FullSync {
   start(): boolean {
     const { engine, log, platform, snapshots } = this.#server;
     const { rdbVersion, wantsNoKeys } = this.#copy;
-    const made = this.#server.payloadFormat(this.#copy);
+    const usual = this.#server.payloadFormat(this.#copy);
+    const all = [...this.#replicas.keys()].map(({ preferences }) => preferences);
+    const made = {
+      ...usual,
+      compresses: usual.compresses && !all.every((it) => it.wantsNoCompression),
+      sums: usual.sums && !all.every((it) => it.wantsNoChecksum),
+    };
     // The keys may require a newer RDB version than the replica requested. A payload that contains
     // only functions has no keys, so it uses the requested version.
     const format = wantsNoKeys ? { ...made, version: rdbVersion } : made;

@@ -33,6 +33,12 @@ export class Preferences {
   /** `rdb-filter-only`: wants a payload without keys. */
   wantsNoKeys = false;
   /**
+   * `rdb-no-compress` and `rdb-no-checksum`. Each applies only to a diskless payload, and only if
+   * all replicas that share the payload ask for it.
+   */
+  wantsNoCompression = false;
+  wantsNoChecksum = false;
+  /**
    * The newest RDB version that the replica is known to load. Redis 7.2 loads version 11 but does
    * not announce that it can. Valkey 9 does not load Redis's version 12.
    */
@@ -152,7 +158,13 @@ export function readPreferences(args: Args, index: number, preferences: Preferen
       }
       return;
     case 'rdb-only':
-      preferences.wantsDataOnly = args.integerIn(at, 0, 1, 'ERR value is out of range') === 1;
+      preferences.wantsDataOnly = readFlag(args, at);
+      return;
+    case 'rdb-no-compress':
+      preferences.wantsNoCompression = readFlag(args, at);
+      return;
+    case 'rdb-no-checksum':
+      preferences.wantsNoChecksum = readFlag(args, at);
       return;
     case 'rdb-filter-only':
       filter(args.text(at), preferences);
@@ -169,6 +181,12 @@ export function readPreferences(args: Args, index: number, preferences: Preferen
 function isKnown(preferences: Preferences): void {
   preferences.rdbVersion = rdbVersions.redis72;
   preferences.listsCapabilities = true;
+}
+
+function readFlag(args: Args, at: number): boolean {
+  const value = args.integer(at);
+  if (value < 0 || value > 1) fail('ERR value is out of range, value must between 0 and 1');
+  return value === 1;
 }
 
 function filter(text: string, preferences: Preferences): void {

@@ -8,16 +8,22 @@
  *
  * (1) From the `transfer` state on, the backlog keeps all data after `offset`, as well as the data
  *     that the connection is still sending. A replica has no copy of the stream in an output buffer
- *     of its own, however slow it is.
+ *     of its own, however slow it is. During a full sync, the older part may be on disk (spill.ts).
  * (2) In the `sent` state, a diskless payload is complete but the stream waits for the replica's
  *     ACK, because the replica recognizes the EOF mark only if nothing follows it.
  */
 import { assert } from '../../base/assert.ts';
 import type { Stats } from '../../engine/stats/stats.ts';
+import { Failure } from '../../platform/failure.ts';
 import type { Connection } from '../../platform/network.ts';
+import type { Backlog } from '../backlog.ts';
 import type { History } from '../history.ts';
 import type { HostConnection } from '../host.ts';
+import type { SyncFailure } from '../journal.ts';
 import type { Preferences } from './preferences.ts';
+import type { Spill } from './spill.ts';
+
+const catchUpBufferBytes = 256 * 1024;
 
 export type ReplicaState = 'waiting' | 'transfer' | 'sent' | 'online';
 
@@ -43,6 +49,7 @@ export interface ReplicaOptions {
   readonly connection: HostConnection;
   readonly preferences: Preferences;
   readonly history: History;
+  readonly spill: Spill;
   readonly stats: Stats;
   /**
    * True if the replica used SYNC instead of PSYNC. Such a replica never sends acknowledgements.
@@ -78,10 +85,16 @@ export class Replica {
   progressMs: number;
   /** True if the payload was last held back because it includes uncommitted writes. */
   awaitsCommit = false;
+  /** Why this server ended the replica's full sync, if it did. */
+  failure: SyncFailure | undefined;
+  /** True from the snapshot until the replica has loaded it and has been sent the whole stream. */
+  #isSyncing = false;
+  #catchUpBuffer: Uint8Array | undefined;
   /** The start offset of the range of stream data that the connection is still sending. */
   #takenOffset = Number.POSITIVE_INFINITY;
   readonly #remoteHost: string;
   readonly #history: History;
+  readonly #spill: Spill;
   readonly #stats: Stats;
   readonly #payloadSent: (replica: Replica) => void;
 
@@ -96,6 +109,7 @@ export class Replica {
     this.ackMs = options.nowMs;
     this.progressMs = options.nowMs;
     this.#history = options.history;
+    this.#spill = options.spill;
     this.#stats = options.stats;
     this.#payloadSent = options.payloadSent;
   }
@@ -142,11 +156,39 @@ export class Replica {
 
   /** The oldest backlog offset that this replica still needs. */
   get neededFrom(): number {
-    return this.holdsBacklog ? Math.min(this.offset, this.#takenOffset) : Number.POSITIVE_INFINITY;
+    return this.holdsBacklog
+      ? Math.min(this.#memoryOffset, this.#takenOffset)
+      : Number.POSITIVE_INFINITY;
   }
 
+  /** The unsent bytes in memory, which count towards the output buffer limit. */
   get pendingBytes(): number {
-    return this.holdsBacklog ? Math.max(0, this.#history.offset - this.offset) : 0;
+    return this.holdsBacklog ? Math.max(0, this.#history.offset - this.#memoryOffset) : 0;
+  }
+
+  /** The offset of the first unsent byte that is not on disk. */
+  get #memoryOffset(): number {
+    const { files } = this.#spill;
+    return this.#isSyncing && files.has(this.offset) ? files.end : this.offset;
+  }
+
+  /** Starts a full sync from the snapshot at `offset`. */
+  beginSync(offset: number): void {
+    this.offset = offset;
+    this.state = 'transfer';
+    this.#isSyncing = this.holdsBacklog;
+    if (this.#isSyncing) this.#spill.add(this);
+  }
+
+  /** Disconnects the replica. `cause` is recorded if that ends a full sync. */
+  abort(cause?: SyncFailure): void {
+    if (this.#isSyncing) this.failure = cause;
+    this.#spill.remove(this);
+    this.connection.close('now');
+  }
+
+  overflowed(): void {
+    if (this.#isSyncing) this.failure = this.#spill.isFailing ? 'spillFailed' : 'outputLimit';
   }
 
   send(link: Connection): boolean {
@@ -174,6 +216,7 @@ export class Replica {
   #sendStream(link: Connection): boolean {
     const { backlog, committedOffset } = this.#history;
     assert(this.payload === undefined, 'replica: the stream follows the whole payload');
+    if (this.#isSyncing && backlog !== undefined) return this.#catchUp(link, backlog);
     while (backlog !== undefined && this.offset < Math.min(backlog.end, committedOffset)) {
       const { bytes, length, start } = backlog.blockAt(this.offset);
       const from = this.offset - start;
@@ -183,6 +226,41 @@ export class Replica {
     }
     this.#takenOffset = Number.POSITIVE_INFINITY;
     return true;
+  }
+
+  /**
+   * Sends the stream that accumulated during the full sync. It sends copies, because a block that
+   * waits in a stalled connection would keep all later blocks in memory.
+   */
+  #catchUp(link: Connection, backlog: Backlog): boolean {
+    const end = Math.min(backlog.end, this.#history.committedOffset);
+    while (this.offset < end) {
+      this.#catchUpBuffer ??= new Uint8Array(catchUpBufferBytes);
+      const count = this.#read(backlog, this.#catchUpBuffer, end);
+      if (count instanceof Failure) {
+        this.#spill.failed(count);
+        return false;
+      }
+      this.offset += count;
+      if (!this.#write(link, this.#catchUpBuffer, 0, count)) return false;
+    }
+    if (this.isLoaded && this.offset >= backlog.start) {
+      this.#isSyncing = false;
+      this.#catchUpBuffer = undefined;
+      this.#spill.remove(this);
+    }
+    return true;
+  }
+
+  /** Copies the next bytes before offset `end` to `target`, and returns their number. */
+  #read(backlog: Backlog, target: Uint8Array, end: number): number | Failure {
+    const { offset } = this;
+    const bytesMax = Math.min(target.length, end - offset);
+    if (offset < backlog.start) return this.#spill.files.read(offset, target, bytesMax);
+    const { bytes, length, start } = backlog.blockAt(offset);
+    const part = bytes.subarray(offset - start, Math.min(length, offset - start + bytesMax));
+    target.set(part);
+    return part.length;
   }
 
   #write(link: Connection, bytes: Uint8Array, start: number, end: number): boolean {

@@ -16,6 +16,7 @@ import type { Replication } from '../replication.ts';
 import { FullSyncScheduler } from './full-sync-scheduler.ts';
 import { Preferences } from './preferences.ts';
 import type { Replica } from './replica.ts';
+import { Spill } from './spill.ts';
 import { SyncRequests } from './sync-requests.ts';
 
 const lineEnd = latin1Bytes('\n');
@@ -27,6 +28,7 @@ export class Replicas {
   noneSinceMs: number;
   readonly requests: SyncRequests;
   readonly fullSyncs: FullSyncScheduler;
+  readonly spill: Spill;
   readonly #server: ReplicationHost;
   readonly #replication: Replication;
   readonly #all = new Map<Session, Replica>();
@@ -37,6 +39,7 @@ export class Replicas {
     this.#replication = replication;
     this.requests = new SyncRequests(server, replication);
     this.fullSyncs = new FullSyncScheduler(server, replication);
+    this.spill = new Spill(server, replication);
     this.noneSinceMs = server.startedMs;
   }
 
@@ -208,6 +211,7 @@ export class Replicas {
    * sending would cut its wake-ups to a quarter, but would not raise throughput.
    */
   sendStream(): void {
+    this.spill.update();
     for (const replica of this.#all.values()) {
       if (replica.state === 'online' || replica.awaitsCommit) replica.connection.flush();
     }
@@ -225,6 +229,8 @@ export class Replicas {
     const replica = this.#all.get(session);
     if (replica === undefined) return;
     this.#all.delete(session);
+    this.spill.remove(replica);
+    this.requests.disconnected(replica);
     this.fullSyncs.disconnected(replica);
     if (this.#all.size === 0) this.noneSinceMs = this.#nowMs;
     this.#replication.trimBacklog();
@@ -263,13 +269,14 @@ export class Replicas {
 
   /** Forces the replicas to reconnect, so that they learn the new replication ID. */
   disconnectAll(): void {
-    for (const { connection } of [...this.#all.values()]) connection.close('now');
+    for (const replica of [...this.#all.values()]) replica.abort();
   }
 
   /** Called once a second. */
   tick(): void {
     const timeoutMs = this.#server.config.integer('repl-timeout') * secondMs;
     for (const replica of [...this.#all.values()]) this.#checkReplica(replica, timeoutMs);
+    this.spill.tick();
     this.fullSyncs.tick();
   }
 
@@ -294,7 +301,7 @@ export class Replicas {
     }
     if (replica.isOnline && !replica.isOld && this.#nowMs - replica.ackMs > timeoutMs) {
       this.#log('warning', `Disconnecting timedout replica (streaming sync): ${name}`, 'reach');
-      connection.close('now');
+      replica.abort(replica.isLoaded ? undefined : 'timeout');
     } else if (
       state === 'transfer' &&
       payload?.isMarked === true &&
@@ -302,7 +309,7 @@ export class Replicas {
       this.#nowMs - replica.progressMs > timeoutMs
     ) {
       this.#log('warning', `Disconnecting timedout replica (full sync): ${name}`, 'reach');
-      connection.close('now');
+      replica.abort('timeout');
     }
   }
 

@@ -3,9 +3,19 @@ import type { LogTopic } from '../../engine/engine.ts';
 import type { Session } from '../../engine/session.ts';
 import type { Continuation } from '../history.ts';
 import type { ReplicationHost } from '../host.ts';
-import { explain, missingBytes, type Resync, reasonNames, reasonOf } from '../journal.ts';
+import {
+  explain,
+  missingBytes,
+  type Resync,
+  reasonNames,
+  reasonOf,
+  type SyncFailure,
+  syncFailureTexts,
+} from '../journal.ts';
 import type { Replication } from '../replication.ts';
 import { Replica } from './replica.ts';
+
+const failuresMax = 128;
 
 interface PsyncRequest {
   readonly id: string;
@@ -16,6 +26,8 @@ interface PsyncRequest {
 export class SyncRequests {
   readonly #server: ReplicationHost;
   readonly #replication: Replication;
+  /** Why each replica's last full sync failed, by name, until its next request. Oldest first. */
+  readonly #failures = new Map<string, SyncFailure>();
 
   constructor(server: ReplicationHost, replication: Replication) {
     this.#server = server;
@@ -43,6 +55,21 @@ export class SyncRequests {
     this.#log('warning', line);
   }
 
+  /** Remembers why a full sync did not finish, because the replica's next PSYNC does not say. */
+  disconnected({ failure, holdsBacklog, isLoaded, name, port }: Replica): void {
+    if (failure !== undefined) {
+      this.#log(
+        'warning',
+        `The full sync of replica ${name} ${syncFailureTexts[failure]}.`,
+        'sync',
+      );
+    } else if (isLoaded || !holdsBacklog) return;
+    if (port === 0) return;
+    this.#failures.set(name, failure ?? 'interrupted');
+    const [oldest] = this.#failures.keys();
+    if (this.#failures.size > failuresMax) this.#failures.delete(oldest);
+  }
+
   #replicaOf(session: Session, isOld: boolean): Replica | undefined {
     const connection = this.#server.clients.connectionOf(session);
     if (connection === undefined) return undefined;
@@ -51,6 +78,7 @@ export class SyncRequests {
       isOld,
       preferences: this.#replication.replicas.preferencesOf(session),
       history: this.#replication.history,
+      spill: this.#replication.replicas.spill,
       stats: this.#server.engine.stats,
       nowMs: this.#nowMs,
       payloadSent: (sent) => this.#replication.replicas.payloadSent(sent),
@@ -91,7 +119,8 @@ export class SyncRequests {
    */
   #record({ name }: Replica, wanted: PsyncRequest, answer: Continuation | 'oldProtocol'): void {
     const { history, journal } = this.#replication;
-    const reason = reasonOf(answer, wanted.offset);
+    const reason = reasonOf(answer, wanted.offset, this.#failures.get(name));
+    this.#failures.delete(name);
     const resync: Resync = {
       atMs: this.#nowMs,
       role: 'primary',

@@ -46,6 +46,8 @@ export interface HandshakePlan {
   /** Returns the reason not to sync with this primary, if there is one. */
   readonly declines?: (report: PrimaryReport) => RollbackState | undefined;
   readonly makesBackups: boolean;
+  /** The payload will not be stored, so we ask for one without compression and checksum. */
+  readonly loadsFromSocket?: boolean;
   /** In cluster mode: our node ID and that of our primary. */
   readonly nodeIds?: { readonly own: string; readonly primary: string } | undefined;
   /** Pipeline the whole handshake. */
@@ -69,7 +71,14 @@ export interface HandshakeStep {
   readonly outcome?: HandshakeOutcome;
 }
 
-type ReplconfStep = 'port' | 'address' | 'capabilities' | 'version' | 'ownId' | 'primaryId';
+type ReplconfStep =
+  | 'port'
+  | 'address'
+  | 'plain'
+  | 'capabilities'
+  | 'version'
+  | 'ownId'
+  | 'primaryId';
 type Waiting = 'ping' | 'auth' | ReplconfStep | 'lineage' | 'rollback' | 'psync';
 
 /**
@@ -82,6 +91,7 @@ export const valkeyVersionRead = '9.1.0';
 const replconfLogNames: Readonly<Record<ReplconfStep, string>> = {
   port: 'listening-port',
   address: 'ip-address',
+  plain: 'rdb-no-compress/checksum',
   capabilities: 'capa',
   version: 'version',
   ownId: 'SET-CLUSTER-NODE-ID',
@@ -176,6 +186,8 @@ export class Handshake {
     if (password !== '') sends.push(user === '' ? ['AUTH', password] : ['AUTH', user, password]);
     sends.push(['REPLCONF', 'listening-port', String(port)]);
     if (address !== '') sends.push(['REPLCONF', 'ip-address', address]);
+    if (this.#plan.loadsFromSocket === true)
+      sends.push(['REPLCONF', 'rdb-no-compress', '1', 'rdb-no-checksum', '1']);
     const capabilities = ['eof', 'psync2', ...rdbCapabilities()];
     if (this.#plan.makesBackups) capabilities.push(backupCapability);
     sends.push(['REPLCONF', ...capabilities.flatMap((name) => ['capa', name])]);
@@ -204,8 +216,10 @@ export class Handshake {
         `(Non critical) Master does not understand REPLCONF ${replconfLogNames[what]}: ${text}`,
       ]);
     }
-    if (what === 'port') this.#waiting = this.#plan.address === '' ? 'capabilities' : 'address';
-    else if (what === 'address') this.#waiting = 'capabilities';
+    const afterAddress = this.#plan.loadsFromSocket === true ? 'plain' : 'capabilities';
+    if (what === 'port') this.#waiting = this.#plan.address === '' ? afterAddress : 'address';
+    else if (what === 'address') this.#waiting = afterAddress;
+    else if (what === 'plain') this.#waiting = 'capabilities';
     else if (what === 'capabilities') this.#waiting = 'version';
     else if (what === 'version' && this.#plan.nodeIds !== undefined) this.#waiting = 'ownId';
     else if (what === 'ownId') this.#waiting = 'primaryId';

@@ -137,15 +137,21 @@ export class PayloadReceiver {
   }
 }
 
-function receptionFor(server: ReplicationHost, point: SyncPoint): Reception | Failure {
-  const { config, engine, replication } = server;
+/** Returns true if `repl-diskless-load` applies to a payload that arrives now. */
+export function loadsFromSocket({ config, engine }: ReplicationHost): boolean {
   const mode = config.enumeration('repl-diskless-load');
-  const isEmpty = engine.keyspace.databases.every(({ size }) => size === 0);
+  if (mode === 'on-empty-db') return engine.keyspace.databases.every(({ size }) => size === 0);
+  return mode !== 'disabled';
+}
+
+function receptionFor(server: ReplicationHost, point: SyncPoint): Reception | Failure {
+  const { config, replication } = server;
+  const mode = config.enumeration('repl-diskless-load');
   if (mode === 'swapdb') {
     const serves = point.id === replication.history.id;
     return new DirectReception(server, { swaps: true, serves });
   }
-  if (mode === 'flushdb' || (mode === 'on-empty-db' && isEmpty)) {
+  if (loadsFromSocket(server)) {
     return new DirectReception(server, { swaps: false, serves: false });
   }
   const reception = FileReception.begin(server);

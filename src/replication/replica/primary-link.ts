@@ -18,7 +18,7 @@ import { Fence } from './fence.ts';
 import { Handshake, type HandshakeOutcome } from './handshake.ts';
 import { identityOf } from './identity.ts';
 import { LinkCarrier } from './link-carrier.ts';
-import { PayloadReceiver, type SyncPoint } from './payload-receiver.ts';
+import { loadsFromSocket, PayloadReceiver, type SyncPoint } from './payload-receiver.ts';
 import type { RollbackGuard } from './rollback-guard.ts';
 import { PrimaryStream } from './stream.ts';
 import type { Transfer } from './transfer.ts';
@@ -163,6 +163,7 @@ export class PrimaryLink extends UpstreamLink {
       handsOver,
       asksLineage: ledger.asksLineage,
       declines: (report) => this.#declines(report),
+      loadsFromSocket: loadsFromSocket(this.#server),
       makesBackups: this.#server.backups.isOn,
       isPipelined: this.downSinceMs > 0 && this.canResume && !handsOver && !this.#avoidsPipelining,
     });

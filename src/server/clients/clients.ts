@@ -386,6 +386,7 @@ export class Clients {
       `Client ${info} scheduled to be closed ASAP for overcoming of output buffer limits.`,
     );
     engine.stats.outputLimitDisconnections++;
+    connection.outflow?.overflowed();
     connection.close('now');
   }
 }

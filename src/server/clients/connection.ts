@@ -52,7 +52,9 @@ const droppedBytesMin = 4 * 1024 * 1024;
 export interface Outflow {
   /** Sends pending data. Returns false if the link must drain before the rest can be sent. */
   send(link: Connection): boolean;
-  /** The number of bytes not yet sent. */
+  /** Called when the connection is about to be closed at its output buffer limit. */
+  overflowed(): void;
+  /** The number of unsent bytes in memory. */
   readonly pendingBytes: number;
 }
 

@@ -77,6 +77,14 @@ export const replicationDirectives = {
   'repl-sync-on-timeout': { kind: 'enum', default: 'error', choices: ['error', 'fallback'] },
   /** Starling only. */
   'replica-on-rollback': { kind: 'enum', default: 'auto', choices: ['auto', 'follow', 'refuse'] },
+  'repl-spill': { kind: 'enum', default: 'auto', choices: ['auto', 'yes', 'no'] },
+  'repl-spill-max-size': {
+    kind: 'integer',
+    default: 4 * 1024 ** 3,
+    min: 1024 * 1024,
+    max: int64Max,
+    unit: 'memory',
+  },
   'min-replicas-to-write': { kind: 'integer', alias: 'min-slaves-to-write', default: 0 },
   'min-replicas-max-lag': { kind: 'integer', alias: 'min-slaves-max-lag', default: 10 },
   /** `stop` is Starling only: a replica stops replicating at a command that it cannot apply. */
