@@ -37,8 +37,8 @@ test('large values that are stored still cause evictions', () => {
   assert(evicted(server) > 0);
 });
 
-/** Connects a client that sends GET `count` times and reads nothing. */
-function stall(server: SimServer, name: string, count: number) {
+/** Connects a client that sends GET and `next` `count` times, and reads nothing. */
+function stall(server: SimServer, name: string, count: number, next?: Uint8Array) {
   const { network } = server.world.addMachine(name).boot();
   const get = encodeRequest(['GET', 'large']);
   const client = new RequestClient();
@@ -47,7 +47,10 @@ function stall(server: SimServer, name: string, count: number) {
     assert(!(result instanceof Failure));
     link = result;
     result.pause();
-    for (let i = 0; i < count; i++) result.write(get, 0, get.length);
+    for (let i = 0; i < count; i++) {
+      result.write(get, 0, get.length);
+      if (next !== undefined) result.write(next, 0, next.length);
+    }
   });
   server.advance(100);
   return { client, read: () => link?.resume() };
@@ -68,6 +71,17 @@ test('clients that do not read large replies are throttled, and get them all lat
   for (const { read } of stalled) read();
   server.advance(3000);
   for (const { client } of stalled) assert.equal(client.replies.length, 40);
+});
+
+test('the requests that wait while a client is throttled evict nothing', () => {
+  const server = serverWithKeys();
+  const value = new Uint8Array(200_000);
+  server.ask('SET', 'large', value);
+  const { client, read } = stall(server, 'a', 120, encodeRequest(['SET', 'other', value]));
+  server.advance(2000);
+  read();
+  server.advance(3000);
+  assert.deepEqual([client.replies.length, evicted(server)], [240, 0]);
 });
 
 test('stalled clients are closed while their unsent values exceed maxmemory', () => {

@@ -10,7 +10,8 @@
  *     both are copies. They count toward `maxmemory-clients`, but keys are not evicted for them.
  * (4) The clients bear the cost instead. While the copies exceed a quarter of `maxmemory`, a client
  *     with unsent copies is *throttled*: its next request waits until it has read them. While they
- *     exceed `maxmemory`, such a client is closed if it stops reading.
+ *     exceed `maxmemory`, such a client is closed if it stops reading. The requests that wait
+ *     count as copies too, because Redis would have run them and freed their memory.
  */
 import { memoryOf, overflowBytes } from '../client-line.ts';
 import type { Session } from '../session.ts';
@@ -32,8 +33,8 @@ export class Counted {
 export interface Holder {
   readonly session: Session;
   readonly counted: Counted;
-  /** Query buffer space that is only left over from large requests that have run; see (3). */
-  readonly spentQueryBytes: number;
+  /** Query buffer space left over from large requests (3), or filled by throttling (4). */
+  readonly exemptQueryBytes: number;
 }
 
 export class ClientMemory {
@@ -104,7 +105,7 @@ export class ClientMemory {
     const bytes = session.isReplica ? held - overflowBytes(session) : held;
     const evictableBytes = isLimited(session) ? held : 0;
     const { carrier, reply } = session;
-    const copyBytes = session.isClosed ? 0 : holder.spentQueryBytes + unsentCopyBytes(session);
+    const copyBytes = session.isClosed ? 0 : holder.exemptQueryBytes + unsentCopyBytes(session);
     if (reply.largeValueBytes > 0)
       reply.largeValueBytes = Math.min(reply.largeValueBytes, carrier.outputBytes);
     this.#copyBytes += copyBytes - counted.copyBytes;

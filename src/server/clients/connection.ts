@@ -77,6 +77,8 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
   #isRunning = false;
   #isHeld = false;
   #isThrottled = false;
+  /** How much input has queued up because of throttling. Reset once all of it has run. */
+  #deferredBytes = 0;
   /** The bytes that had left the server when `stalledMs` last saw progress, and when that was. */
   #progressBytes = 0;
   #progressMs: number;
@@ -265,15 +267,15 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     return Math.max(0, this.#query.size - this.queryBytes);
   }
 
-  get spentQueryBytes(): number {
+  get exemptQueryBytes(): number {
     const { bytes, length, start } = this.#query;
-    if (bytes.length <= largeQueryBytes) return 0;
+    if (bytes.length <= largeQueryBytes && this.#deferredBytes === 0) return 0;
     const { args } = this.#server.engine.context;
     const isInBuffer = this.#isRunning && args.bytes === bytes;
     const neededBytes = isInBuffer
       ? start + length - args.start(0)
       : Math.max(length, this.#parser.wantedBytes);
-    return Math.max(0, bytes.length - neededBytes);
+    return Math.max(0, bytes.length - Math.max(0, neededBytes - this.#deferredBytes));
   }
 
   get queryArgumentBytes(): number {
@@ -407,6 +409,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
    */
   throttle(): void {
     const { clientMemory, clients } = this.#server;
+    if (this.#isThrottled) this.#deferredBytes = this.#query.length;
     // The link does not always report when its own bytes have left, so they alone throttle nothing.
     const willFlush = this.#isDraining || this.outputBytes > this.#link.pendingBytes;
     this.#isThrottled =
@@ -508,6 +511,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     if (clientMemory.isOn && bytes.length > largeQueryBytes) clientMemory.running = this;
     const at = this.#run(bytes, start, end);
     clientMemory.running = undefined;
+    if (this.mayRun()) this.#deferredBytes = 0;
     const isTaken = isShared && arena.endOffer();
     if (at < end) this.#findBlock(bytes, at);
     if (!isShared || at === start) {
