@@ -23,13 +23,13 @@ test('a shard shows the progress of moves and the keys of all shards', { skip },
     (await redis.info('raft')).includes('shard_count:2'),
   );
   const page = await openConsole(t, url, '#/topology');
-  const shards = page.getByRole('list', { name: 'Shards' });
+  const shards = page.getByRole('table', { name: 'Shards' });
   await page.getByText('8192 slots are left to move. Moves are paused.').waitFor();
-  await shards.getByText(`:${port}: filling, 0 slots, 8,192 planned`).waitFor();
+  await shards.getByRole('row', { name: new RegExp(`:${port} filling .*0 8,192$`) }).waitFor();
   await redis.call('SHARD', 'RESUME');
   await page.getByText('The cluster is balanced.').waitFor();
   await page.getByRole('button', { name: /leader, this node.*8,192 slots/ }).waitFor();
-  await page.getByRole('button', { name: `${first.host}:${first.port} primary` }).click();
+  await page.getByRole('button', { name: `${first.host}:${first.port} leader` }).click();
   await page.getByRole('dialog').getByText('8,192: 0–8191').waitFor();
   assert.equal(await page.getByRole('button', { name: 'Migrate slots…' }).count(), 0);
   await page.keyboard.press('Escape');

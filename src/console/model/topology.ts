@@ -65,6 +65,12 @@ export function managedAs({ group, kind }: Topology): Kind {
   return group === undefined ? kind : 'raft';
 }
 
+/** Uses Raft's terms in all shards. Of another shard's members, only the leader's role is known. */
+export function roleName({ member, role }: TopologyNode, { group }: Topology): string {
+  if (group === undefined) return role;
+  return member?.role ?? (role === 'primary' ? 'leader' : 'follower');
+}
+
 /** The primaries that can take part in a migration or get a new replica. */
 export function reachablePrimaries({ missing, nodes }: Topology): TopologyNode[] {
   const silent = new Set(missing.map(({ node }) => node));

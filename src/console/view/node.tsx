@@ -10,6 +10,7 @@ import {
   managedAs,
   movePlan,
   reachablePrimaries,
+  roleName,
   slotCount,
   slotText,
   stateText,
@@ -89,7 +90,7 @@ function NodeFacts({ node, topology }: Pick<NodeProps, 'node' | 'topology'>): VN
   return (
     <dl>
       <Fact name="Role">
-        {node.member?.role ?? node.role}
+        {roleName(node, topology)}
         {primary && ` of ${primary.address}`}
       </Fact>
       <Fact name="State">{stateText[node.state]}</Fact>

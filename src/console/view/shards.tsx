@@ -5,8 +5,33 @@ import { grouped } from '../model/units.ts';
 import { runOne } from './api.ts';
 import { useLoaded } from './hooks.ts';
 import { Bytes } from './parts.tsx';
+import { type Column, Table } from './table.tsx';
+
+/** An entry of SHARD LIST. */
+type Shard = ReturnType<typeof fieldsOf>;
 
 const everyMs = 1000;
+
+const textOf = (shard: Shard, name: string): string => bytesOf(shard.get(name));
+const numberOf = (shard: Shard, name: string): number => Number(shard.get(name));
+
+const columns: readonly Column<Shard>[] = [
+  { title: 'Shard', isExtra: true, cell: (shard) => textOf(shard, 'id') },
+  { title: 'Leader', cell: (shard) => <Bytes of={textOf(shard, 'leader')} /> },
+  { title: 'State', cell: (shard) => <State shard={shard} /> },
+  {
+    title: 'Slots',
+    width: '5rem',
+    isNumber: true,
+    cell: (shard) => grouped(numberOf(shard, 'slots')),
+  },
+  {
+    title: 'Planned',
+    width: '5rem',
+    isNumber: true,
+    cell: (shard) => grouped(numberOf(shard, 'planned')),
+  },
+];
 
 export function Shards(): VNode | null {
   const { error, value } = useLoaded(
@@ -16,31 +41,30 @@ export function Shards(): VNode | null {
   );
   if (value === undefined) return null;
   const shards = listOf(value[1]).map(fieldsOf);
+  // A cell would truncate the reason, so it is shown below the table.
+  const failing = shards.filter((shard) => textOf(shard, 'problem') !== '');
   return (
     <section class={error ? 'stale' : ''}>
       <h3>Shards</h3>
       <p role="status">
         <Bytes of={bytesOf(listOf(value[0])[0])} />
       </p>
-      <ul class="moves" aria-label="Shards">
-        {shards.map((fields) => {
-          const text = (name: string): string => bytesOf(fields.get(name));
-          const [slots, planned] = [Number(fields.get('slots')), Number(fields.get('planned'))];
-          return (
-            <li key={text('id')} class={text('state') === 'unreachable' ? 'bad' : ''}>
-              {text('id')} at <Bytes of={text('leader')} />: {text('state')}, {grouped(slots)} slots
-              {slots !== planned && `, ${grouped(planned)} planned `}
-              {slots < planned && <progress value={slots} max={planned} aria-label="Progress" />}
-              {text('problem') !== '' && (
-                <span class="bad">
-                  {' '}
-                  <Bytes of={text('problem')} />
-                </span>
-              )}
-            </li>
-          );
-        })}
-      </ul>
+      <Table label="Shards" rows={shards} idOf={(shard) => textOf(shard, 'id')} columns={columns} />
+      {failing.map((shard) => (
+        <p key={textOf(shard, 'id')} class="bad">
+          Shard {textOf(shard, 'id')}: <Bytes of={textOf(shard, 'problem')} />
+        </p>
+      ))}
     </section>
+  );
+}
+
+function State({ shard }: { shard: Shard }): VNode {
+  const state = textOf(shard, 'state');
+  const [slots, planned] = [numberOf(shard, 'slots'), numberOf(shard, 'planned')];
+  return (
+    <span class={state === 'unreachable' ? 'bad' : ''}>
+      {state} {slots < planned && <progress value={slots} max={planned} aria-label="Progress" />}
+    </span>
   );
 }

@@ -9,6 +9,7 @@ import {
   type Move,
   managedAs,
   ownersOf,
+  roleName,
   slotCount,
   slotsMax,
   slotText,
@@ -46,15 +47,13 @@ export function TopologyView({ session }: ViewProps): VNode {
   const failure = loaded.error ? <Failure text={loaded.error} again={loaded.again} /> : undefined;
   if (topology === undefined) return failure ?? <Loading what="nodes" />;
   const { group, kind, missing, moves, nodes } = topology;
-  const branches = drawnBranches(nodes, filter);
   const open = nodes.find((node) => node.id === openId);
-  const owners = ownersOf(nodes);
   const managed = managedAs(topology);
   return (
     <>
       {failure}
       <div class="bar">
-        <b>{kind === 'raft' ? membersOf(nodes) : countsOf(nodes)}</b>
+        <b>{group ? membersOf(nodes) : countsOf(nodes)}</b>
         {nodes.length > fewNodes && (
           <input
             type="search"
@@ -76,19 +75,7 @@ export function TopologyView({ session }: ViewProps): VNode {
       {kind === 'cluster' && <SlotStrip nodes={nodes} />}
       {kind === 'cluster' && group && may('shard|list') && may('shard|status') && <Shards />}
       <Moves moves={moves} nodes={nodes} />
-      {branches.length === 0 && <Empty>No node matches the filter.</Empty>}
-      <ul class={loaded.error ? 'shards stale' : 'shards'} aria-label="Nodes">
-        {branches.slice(0, groupsMax).map((branch) => (
-          <li key={branch.node.id} class="shard">
-            <Tree branch={branch} open={setOpenId} colour={colourOf(owners.indexOf(branch.node))} />
-          </li>
-        ))}
-      </ul>
-      {branches.length > groupsMax && (
-        <p class="status">
-          Showing {groupsMax} of {branches.length} shards. Filter by address to find the others.
-        </p>
-      )}
+      <Nodes topology={topology} filter={filter} isStale={Boolean(loaded.error)} open={setOpenId} />
       {group && may('raft|elections') && <Elections />}
       {open && (
         <NodeDialog
@@ -100,6 +87,40 @@ export function TopologyView({ session }: ViewProps): VNode {
         />
       )}
       {isAdding && <AddNode topology={topology} session={session} close={() => setAdding(false)} />}
+    </>
+  );
+}
+
+interface NodesProps {
+  readonly topology: Topology;
+  readonly filter: string;
+  readonly isStale: boolean;
+  readonly open: (id: string) => void;
+}
+
+function Nodes({ filter, isStale, open, topology }: NodesProps): VNode {
+  const branches = drawnBranches(topology.nodes, filter);
+  const owners = ownersOf(topology.nodes);
+  return (
+    <>
+      {branches.length === 0 && <Empty>No node matches the filter.</Empty>}
+      <ul class={isStale ? 'shards stale' : 'shards'} aria-label="Nodes">
+        {branches.slice(0, groupsMax).map((branch) => (
+          <li key={branch.node.id} class="shard">
+            <Tree
+              branch={branch}
+              topology={topology}
+              open={open}
+              colour={colourOf(owners.indexOf(branch.node))}
+            />
+          </li>
+        ))}
+      </ul>
+      {branches.length > groupsMax && (
+        <p class="status">
+          Showing {groupsMax} of {branches.length} shards. Filter by address to find the others.
+        </p>
+      )}
     </>
   );
 }
@@ -188,19 +209,20 @@ interface TreeProps {
   /** The colour of the node's slots. */
   readonly colour: string;
   readonly branch: Branch;
+  readonly topology: Topology;
   readonly open: (id: string) => void;
 }
 
-function Tree({ branch, colour, open }: TreeProps): VNode {
+function Tree({ branch, colour, open, topology }: TreeProps): VNode {
   const { followers, node } = branch;
   return (
     <>
-      <NodeButton node={node} open={open} colour={colour} />
+      <NodeButton node={node} title={roleName(node, topology)} open={open} colour={colour} />
       {followers.length > 0 && (
         <ul class="followers" aria-label={`Replicas of ${node.address}`}>
           {followers.map((follower) => (
             <li key={follower.node.id}>
-              <Tree branch={follower} open={open} colour="" />
+              <Tree branch={follower} topology={topology} open={open} colour="" />
             </li>
           ))}
         </ul>
@@ -211,13 +233,13 @@ function Tree({ branch, colour, open }: TreeProps): VNode {
 
 interface NodeButtonProps {
   readonly node: TopologyNode;
+  readonly title: string;
   readonly colour: string;
   readonly open: (id: string) => void;
 }
 
-function NodeButton({ colour, node, open }: NodeButtonProps): VNode {
+function NodeButton({ colour, node, open, title }: NodeButtonProps): VNode {
   const { address, isHere, lag, member, memory, requestsPerSecond, role, slots, state } = node;
-  const roleName = member?.role ?? role;
   const metrics = [
     requestsPerSecond === null ? '' : `${count(requestsPerSecond)}/s`,
     memory === null ? '' : bytes(memory),
@@ -235,7 +257,7 @@ function NodeButton({ colour, node, open }: NodeButtonProps): VNode {
       onClick={() => open(node.id)}
     >
       <span>
-        <b>{address}</b> <span class="quiet">{isHere ? `${roleName}, this node` : roleName}</span>
+        <b>{address}</b> <span class="quiet">{isHere ? `${title}, this node` : title}</span>
       </span>
       <span class="quiet">{metrics.filter((text) => text !== '').join(' · ')}</span>
       {state !== 'online' && <strong>{stateText[state]}</strong>}
