@@ -150,6 +150,19 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The Sentinel {{ $labels.instance }} decides nothing: its clock jumps, or its machine is too busy"
+      - alert: SentinelNoQuorum
+        # The message changes with the number of Sentinels, which would restart the wait.
+        expr: min without (message) (redis_sentinel_master_ckquorum_status) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The Sentinel {{ $labels.instance }} cannot fail over {{ $labels.master_name }}: it reaches too few Sentinels"
+      - alert: SentinelNoReplica
+        expr: redis_sentinel_master_ok_slaves == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The Sentinel {{ $labels.instance }} cannot fail over {{ $labels.master_name }}: it reaches no replica"
       - alert: RaftMajorityLost
         expr: starling_raft_has_majority == 0
         for: 30s

@@ -24,8 +24,11 @@ const buckets = (fast: number): Series => ({
 });
 
 const linkUp = 'redis_master_link_up';
+const replicasUp = 'redis_sentinel_master_ok_slaves';
 const replicaLag = 'redis_connected_slave_lag_seconds';
 
+const quorum = (message: string): string =>
+  `redis_sentinel_master_ckquorum_status,message="${message}"`;
 const member = (metric: string): string => `starling_raft_member_${metric},member="b:6379"`;
 const elections = (reason: string): string => `starling_raft_elections_total,reason="${reason}"`;
 const memberDown = { [member('up')]: 0, [member('in_sync')]: 0 };
@@ -60,6 +63,8 @@ const healthy: Series = {
   starling_backup_last_verify_status: 1,
   starling_backup_last_prune_status: 1,
   redis_sentinel_tilt: 0,
+  [replicasUp]: 1,
+  [quorum('OK')]: 1,
   starling_raft_has_majority: 1,
   starling_raft_serving: 1,
   starling_raft_is_leader: 1,
@@ -124,6 +129,12 @@ const cases: readonly (readonly [string | undefined, number, Series])[] = [
   ['BackupNotVerified', 16, { starling_backup_last_verify_status: 0 }],
   ['BackupNotPruned', 361, { starling_backup_last_prune_status: 0 }],
   ['SentinelInTilt', 2, { redis_sentinel_tilt: 1 }],
+  [
+    'SentinelNoQuorum',
+    2,
+    { [quorum('OK')]: '1 stale', [quorum('2')]: '_ 0 stale', [quorum('1')]: '_ _ 0' },
+  ],
+  ['SentinelNoReplica', 6, { [replicasUp]: 0 }],
   ['RaftMajorityLost', 2, { starling_raft_has_majority: 0, starling_raft_serving: 0 }],
   ['RaftNoLeader', 2, { starling_raft_serving: 0 }],
   [undefined, 2, { starling_raft_serving: '1 1 0' }],
