@@ -27,7 +27,7 @@ function itemsIn(directory: string): DefaultTheme.SidebarItem[] {
 }
 
 export function sidebar(): DefaultTheme.SidebarItem[] {
-  const start = ['docs/index.md', 'docs/getting-started.md'];
+  const start = ['docs/index.md', 'docs/getting-started.md', 'docs/maturity.md'];
   const project = pages.filter((page) => /^(?:docs\/)?[^/]+$/.test(page) && !start.includes(page));
   return [
     { text: 'Getting started', items: start.map(item) },

@@ -1,7 +1,7 @@
 /** A primary is killed and restarted with less data, in deployments that include Redis. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
@@ -130,4 +130,46 @@ describe('a primary that restarts with less data', { concurrency: 2 }, () => {
     await hasKeys(replica, 1);
     assert.equal(await info(replica, 'primary_rollbacks'), '1');
   });
+});
+
+describe("the README's table of failures", { concurrency: 2 }, () => {
+  for (const kind of [process.env.STARLING_REDIS_LATEST ?? redis, starling]) {
+    const keeps = kind === starling;
+    const outcome = keeps ? 'Starling keeps its data' : 'Redis loses its data';
+
+    test(`${outcome} if a primary restarts empty under Sentinel`, async (t) => {
+      const [primary, replica] = await Promise.all([nodeOf(t, kind), nodeOf(t, kind)]);
+      await replicateFrom(replica, primary);
+      await fill(primary, replica, 'empty');
+      const sentinel = keeps ? ownSentinel : ['redis-sentinel'];
+      await watch(t, sentinel, [`sentinel monitor ours 127.0.0.1 ${primary.port} 1`]);
+      const empty = await restarted(t, primary);
+      if (keeps) await isReplaced(empty, replica);
+      else await until('the replica is empty', async () => (await info(replica, 'db0')) === '');
+    });
+
+    test(`${outcome} if it restarts with the AOF newly enabled`, async (t) => {
+      const node = await nodeOf(t, kind);
+      await node.peer.text('SET', 'saved', '1');
+      await node.peer.text('SAVE');
+      const { peer } = await restarted(t, node, ['--appendonly', 'yes']);
+      assert.equal(await peer.text('DBSIZE'), keeps ? '1' : '0');
+    });
+
+    test(`${outcome} if REPLICAOF names the wrong server`, async (t) => {
+      const [node, wrong] = await Promise.all([
+        nodeOf(t, kind, ['--save', '3600 1']),
+        nodeOf(t, redis),
+      ]);
+      const { peer } = node;
+      await peer.text('SET', 'precious', '1');
+      await peer.text('SAVE');
+      await replicateFrom(node, wrong);
+      await peer.end();
+      const isKept = readdirSync(peer.directory)
+        .filter((name) => name.startsWith('dump.rdb'))
+        .some((name) => readFileSync(join(peer.directory, name)).includes('precious'));
+      assert.equal(isKept, keeps);
+    });
+  }
 });
