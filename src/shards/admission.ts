@@ -1,6 +1,6 @@
 /**
  * Keeps clients out while this member's users may not be the cluster's: in a new shard until it has
- * the cluster's settings, and in a recovered one until it has heard from the others.
+ * the cluster's settings, in a recovered one until it has heard from the others, and in a copy.
  *
  * (1) An operator can still log in, to inspect and repair the group. Such a connection is closed if
  *     its user turns out to be different in the cluster.
@@ -31,7 +31,7 @@ export class Admission {
   review(): void {
     const { isVerified, raft, server, state } = this.#shard;
     const version = state?.settings ?? 0;
-    this.isClosed = state !== undefined && (version === 0 || !isVerified);
+    this.isClosed = state !== undefined && (version === 0 || !isVerified || !!state.isSuperseded);
     if (this.#doubted !== undefined && this.#doubted.version !== version) {
       const [before, after] = [this.#doubted.lines, raft.settings.access.lines];
       for (const session of [...server.engine.sessions.values()]) {

@@ -11,6 +11,7 @@ import {
   forceRemoval,
   type Order,
   refusalToRemove,
+  withSurvivorsKept,
 } from '../map/plan.ts';
 import { type ShardId, shardsMax, withNewEra } from '../map/shard-map.ts';
 import { isRemoved } from '../map/shard-state.ts';
@@ -113,7 +114,7 @@ function removeByForce(ctx: Context, leader: ShardLeader, lost: ShardId[]): void
     if (lost.includes(id)) return 'it is this shard';
     if (!lost.every((one) => unreachable.includes(one)))
       return 'it has not been silent for cluster-node-timeout';
-    return refusalToRemove(leader.map, lost);
+    return refusalToRemove(withSurvivorsKept(leader.map, lost), lost);
   };
   const refused = (why: string): string => `ERR Can't remove the shard by force: ${why}`;
   if (refusal() !== undefined) fail(refused(refusal() as string));

@@ -4,6 +4,7 @@ import { slotsOfRanges } from '../../cluster/slot-migration/slot-ranges.ts';
 import { replyFields } from '../../cluster/topology.ts';
 import type { Context } from '../../engine/context.ts';
 import type { InfoField } from '../../engine/info/info.ts';
+import { otherMembers } from '../links/handshake.ts';
 import { countOf, misplacedSlots, type ShardId, type ShardMap } from '../map/shard-map.ts';
 import { isRemoved, type ShardState } from '../map/shard-state.ts';
 import type { Shard } from '../shard.ts';
@@ -89,6 +90,7 @@ function statusLines({ leader, state }: Shard): string[] {
     ...(leader?.obstacle
       ? [`This ${state.expectedBy ? 'new' : 'recovered'} group does not serve: ${leader.obstacle}.`]
       : []),
+    ...(state.isSuperseded ? [`This group does not serve: ${otherMembers}.`] : []),
     isRemoved(state)
       ? 'This shard was removed from the cluster, and can be stopped.'
       : `Shard ${map.plan.controller} is the controller.`,

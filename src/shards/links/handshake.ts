@@ -31,7 +31,9 @@ export function newHandshake(
     (member) => transport.of(member.id)?.ping.address ?? [],
   );
   const listed = [transport.ownAddress, ...others].join(' ');
-  const place = { id, runId: id, group: side === 'guest' ? '' : cluster, address: '', listed };
+  // The version tells a directory that has moved here from an older one that was refused here.
+  const runId = `${id}${state?.map?.rosters[id]?.version ?? 0}`;
+  const place = { id, runId, group: side === 'guest' ? '' : cluster, address: '', listed };
   const own = { ...identity, ...place, databases: 1, version, markedVersion: version };
   const keys = key === '' ? [] : [...next, key];
   const guestSecrets = [...passwords, ...(side === 'acceptor' ? retired : keys)];

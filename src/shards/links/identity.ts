@@ -9,6 +9,7 @@
  *     or the other group may have lost its directories and founded a new cluster.
  * (4) The first leader after a start lets its clients wait until each other shard has answered or
  *     failed to. A new cluster waits for the shards of an earlier one to get in touch.
+ * (5) A shard that is told that other members answer for it serves nothing until it is accepted.
  */
 
 import type { Identity } from '../../raft/transport/messages.ts';
@@ -18,9 +19,12 @@ import { withMap } from '../map/shard-state.ts';
 import type { ShardLeader } from '../shard-leader.ts';
 import { rotationOf } from './cluster-key.ts';
 import { digestOf } from './gossip.ts';
+import { otherMembers } from './handshake.ts';
 import { problemOf, ShardLink } from './shard-link.ts';
 
-const startMsMax = 1500;
+/** The limits of (4): for a new cluster, and otherwise in election timeouts. */
+const foundingMs = 1500;
+const startTimeoutsMax = 2.5;
 const seedPeriodMs = 1000;
 const claimantsMax = 1024;
 
@@ -37,7 +41,10 @@ export class ShardIdentity {
   readonly #hasAnswered = new Map<ShardId, boolean>();
   /** Since when a shard has been refused at other addresses; see (1). */
   readonly #claimants = new Map<string, number>();
+  /** The shards whose latest answer was that other members serve this one; see (5). */
+  readonly #objectors = new Set<ShardId>();
   #seedDueMs = 0;
+  #hasAskedSeed = false;
 
   constructor(leader: ShardLeader) {
     const { gossip, raft, shard } = leader;
@@ -55,24 +62,38 @@ export class ShardIdentity {
   tick(): void {
     const leader = this.#leader;
     const { gossip, nowMs, shard } = leader;
-    const failing = gossip.others.filter((id) => this.#hasAnswered.get(id) === false).length;
+    const isFailing = gossip.others.some((id) => this.#hasAnswered.get(id) === false);
     this.#endStart();
-    if (failing === 0 || shard.kind !== 'joining' || nowMs < this.#seedDueMs) return;
+    if (gossip.others.length === 0) this.#setSuperseded(false);
+    if (!isFailing || shard.kind !== 'joining' || nowMs < this.#seedDueMs) return;
     this.#seedDueMs = Number.POSITIVE_INFINITY;
     gossip.fetchMap(this.#seed, ['SHARDLINK', 'MAP', digestOf(leader.map), gossip.mapText], () => {
+      const ended = (isSuperseded: boolean): void => {
+        if (isSuperseded) this.#setSuperseded(true);
+        this.#hasAskedSeed = true;
+        this.#seedDueMs = leader.nowMs + seedPeriodMs;
+      };
+      const { rejection } = this.#seed;
       this.#seed.close();
-      this.#seedDueMs = leader.nowMs + seedPeriodMs;
+      // `cluster-join` may name a former machine, so the word of any recorded shard counts more.
+      if (rejection === 'cluster' || !this.#isAlone) ended(false);
+      else this.#rejoin(undefined, rejection, ended);
     });
+  }
+
+  get #isAlone(): boolean {
+    return !this.#leader.gossip.others.some((id) => this.#hasAnswered.get(id));
   }
 
   #endStart(): void {
     if (!this.isStarting) return;
-    const {
-      gossip: { others },
-      nowMs,
-    } = this.#leader;
+    const { gossip, nowMs, server, shard } = this.#leader;
+    const { others } = gossip;
+    const awaitsSeed = shard.kind === 'joining' && this.#isAlone && !this.#hasAskedSeed;
     const hasAsked = others.length > 0 && others.every((id) => this.#hasAnswered.has(id));
-    if (!hasAsked && nowMs - this.#sinceMs < startMsMax) return;
+    const answerMs = startTimeoutsMax * server.config.integer('raft-election-timeout');
+    const isOverdue = nowMs - this.#sinceMs >= (others.length > 0 ? answerMs : foundingMs);
+    if ((!hasAsked || awaitsSeed) && !isOverdue) return;
     this.isStarting = false;
     this.#leader.shard.routing.refresh();
     this.#leader.redirectClients();
@@ -80,10 +101,13 @@ export class ShardIdentity {
 
   /** Called when a shard has answered, and its map has been merged. */
   heard(id: ShardId): void {
-    const { shard, state } = this.#leader;
+    const { gossip, shard } = this.#leader;
     this.#hasAnswered.set(id, true);
+    this.#objectors.delete(id);
+    this.#setSuperseded(gossip.others.some((other) => this.#objectors.has(other)));
     this.refusal = '';
     this.#endStart();
+    const { state } = this.#leader;
     if (!state.hasMoved && !state.displaced?.includes(id)) return;
     const displaced = state.displaced?.filter((other) => other !== id);
     shard.change({ ...state, hasMoved: undefined, displaced });
@@ -93,28 +117,53 @@ export class ShardIdentity {
   failed(id: ShardId, { rejection }: ShardLink, done: () => void): void {
     const leader = this.#leader;
     const { shard, state } = leader;
-    const ended = (): void => {
-      this.#hasAnswered.set(id, false);
-      done();
-    };
     if (rejection === 'cluster' && !state.displaced?.includes(id)) {
       leader.log('warning', `Another cluster has the addresses of shard ${id}. Its slots are down`);
       shard.change({ ...state, displaced: [...(state.displaced ?? []), id] });
     }
-    if (rejection === undefined || (rejection === 'cluster' && shard.phase === 'removed')) {
-      ended();
+    this.#rejoin(id, rejection, (isSuperseded) => {
+      this.#hasAnswered.set(id, false);
+      this.#objectors.delete(id);
+      if (isSuperseded) {
+        this.#objectors.add(id);
+        this.#setSuperseded(true);
+      }
+      done();
+    });
+  }
+
+  /** Finds out why this shard was rejected, if it was. */
+  #rejoin(
+    peer: ShardId | undefined,
+    rejection: ShardLink['rejection'],
+    done: (isSuperseded: boolean) => void,
+  ): void {
+    const { shard, state } = this.#leader;
+    if (rejection !== 'credentials' && (rejection !== 'cluster' || shard.phase === 'removed')) {
+      done(rejection === 'members');
       return;
     }
-    const link = new ShardLink(leader, { peer: id, isGuest: true });
+    const link = new ShardLink(this.#leader, { peer, isGuest: true });
     this.#rejoins.add(link);
     link.ask(['SHARDLINK', 'REJOIN', state.cluster], (reply) => {
       const { cluster, key, map } = parseWelcome(reply, link) ?? {};
       link.close();
       this.#rejoins.delete(link);
-      if (map !== undefined && cluster === state.cluster) this.#rejoined(map, key);
+      // The shard at `cluster-join` may have been removed, and have a retired key.
+      const offered = peer === undefined ? undefined : key;
+      if (map !== undefined && cluster === state.cluster) this.#rejoined(map, offered);
       if (map === undefined && rejection === 'credentials') this.#refused(problemOf(reply));
-      ended();
+      done(rejection === 'credentials' && link.rejection === 'members');
     });
+  }
+
+  /** See (5). */
+  #setSuperseded(isSuperseded: boolean): void {
+    const { shard, state } = this.#leader;
+    if (isSuperseded === (state.isSuperseded === true)) return;
+    if (isSuperseded) this.#leader.log('warning', `This group does not serve: ${otherMembers}`);
+    else this.#leader.log('notice', 'The cluster has accepted this group. It serves its slots');
+    shard.change({ ...state, isSuperseded: isSuperseded || undefined });
   }
 
   #refused(why: string): void {
@@ -130,22 +179,26 @@ export class ShardIdentity {
     else if (map.plan.removed.includes(state.id)) shard.merge(map);
   }
 
-  /** Returns true if a peer with these addresses may speak for its shard; see (1). */
-  accepts({ id, listed }: Identity): boolean {
-    const { gossip, map, nowMs, server, state } = this.#leader;
+  /** Returns why a peer with these addresses may not speak for its shard; see (1). */
+  refusalOf({ id, listed, runId }: Identity): string | undefined {
+    const { gossip, map, server, state } = this.#leader;
     const addresses = listed.split(' ');
     const isElsewhere = map.rosters[id]?.members.every(
       ({ address }) => !addresses.includes(address),
     );
     // Earlier releases do not state their addresses.
-    if (listed === '' || isElsewhere !== true || id === state.id) return true;
-    const name = `${id} ${addresses.sort()}`;
+    if (listed === '' || isElsewhere !== true || id === state.id) return undefined;
+    const name = `${runId} ${addresses.sort()}`;
+    // A shard that has not been asked yet counts as heard now, which must not be after the claim.
+    const heardMs = gossip.heardMsOf(id);
+    const { nowMs } = this.#leader;
     const sinceMs = this.#claimants.get(name) ?? nowMs;
     if (this.#claimants.size >= claimantsMax) this.#claimants.clear();
     this.#claimants.set(name, sinceMs);
-    const heardMs = gossip.heardMsOf(id);
     const isSilent = nowMs - heardMs > server.config.integer('raft-wait-timeout');
-    return heardMs <= sinceMs && isSilent && this.#hasAnswered.get(id) === false;
+    const hasAnswered = this.#hasAnswered.get(id);
+    if (heardMs > sinceMs || hasAnswered) return otherMembers;
+    return isSilent && hasAnswered === false ? undefined : 'it is checking the former addresses';
   }
 
   /** Called when a shard of another cluster expects one of its own at this group's address. */

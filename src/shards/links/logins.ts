@@ -13,7 +13,7 @@ import type { Session } from '../../engine/session.ts';
 import { type Handshake, wrongSecret } from '../../raft/transport/handshake.ts';
 import type { ShardId } from '../map/shard-map.ts';
 import type { ShardLeader } from '../shard-leader.ts';
-import { bytesOf, newHandshake, otherCluster, otherMembers, takeBytes } from './handshake.ts';
+import { bytesOf, newHandshake, otherCluster, takeBytes } from './handshake.ts';
 
 interface Login {
   readonly handshake: Handshake;
@@ -52,9 +52,10 @@ export class Logins {
       this.#logins.delete(session);
       fail(`ERR ${step.is === 'failed' ? step.reason : 'the handshake is invalid'}`);
     }
-    if (!this.#leader.identity.accepts(step.peer)) {
+    const refusal = this.#leader.identity.refusalOf(step.peer);
+    if (refusal !== undefined) {
       this.#logins.delete(session);
-      fail(`ERR ${otherMembers}`);
+      fail(`ERR ${refusal}`);
     }
     const bytes = bytesOf(step.send);
     login.is = step.isMember ? 'shard' : 'joiner';

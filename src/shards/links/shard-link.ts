@@ -51,7 +51,7 @@ export class ShardLink {
   /**
    * Set if the latest connection found another cluster, or a shard that does not accept this one.
    */
-  rejection: 'cluster' | 'credentials' | undefined;
+  rejection: 'cluster' | 'credentials' | 'members' | undefined;
   readonly #leader: ShardLeader;
   readonly #options: ShardLinkOptions;
   #link: Link | undefined;
@@ -127,7 +127,8 @@ export class ShardLink {
       if (this.#link !== link) return;
       if (!this.#hasAnswered) dialer.unanswered(address, to);
       if (why === otherCluster) this.rejection = 'cluster';
-      if (why === wrongKey || why === otherMembers) this.rejection = 'credentials';
+      if (why === wrongKey) this.rejection = 'credentials';
+      if (why === otherMembers) this.rejection = 'members';
       this.#problem = `${address}: ${why}`;
       if (this.#isReady) this.close(why);
       else {

@@ -77,7 +77,8 @@ export class MapView implements ClusterView {
       owner.slots.addRange(first, last);
     }
     const voters = [...primaries.values()].filter(({ isVoter }) => isVoter);
-    this.health = { isOk: map !== undefined && isVerified && !isLost, voters: voters.length };
+    const isOk = map !== undefined && isVerified && !isLost && state?.isSuperseded !== true;
+    this.health = { isOk, voters: voters.length };
   }
 }
 

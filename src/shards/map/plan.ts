@@ -79,7 +79,13 @@ export function refusalToRemove(map: ShardMap, subjects: readonly ShardId[]): st
  * `by` becomes the controller. The map must have the latest claims of all other shards.
  */
 export function forceRemoval(map: ShardMap, lost: readonly ShardId[], by: ShardId): ShardMap {
-  return withNewEra(withOrphansAdopted(rebalanced(lost.reduce(without, map), { controller: by })));
+  const rest = lost.reduce(without, withSurvivorsKept(map, lost));
+  return withNewEra(withOrphansAdopted(rebalanced(rest, { controller: by })));
+}
+
+/** Cancels all draining if no other shard would be left. SHARD KEEP needs the lost controller. */
+export function withSurvivorsKept(map: ShardMap, lost: readonly ShardId[]): ShardMap {
+  return refusalToRemove(map, lost) === undefined ? map : revised(map, { draining: [] });
 }
 
 function withOrphansAdopted(map: ShardMap): ShardMap {

@@ -30,6 +30,8 @@ export interface ShardState {
   readonly displaced?: readonly ShardId[] | undefined;
   /** True from when all members have got new addresses until another shard has answered. */
   readonly hasMoved?: boolean | undefined;
+  /** True while the cluster says that other members serve this shard. */
+  readonly isSuperseded?: boolean | undefined;
   /**
    * Another cluster that expects one of its shards here. `group` is then empty until an operator
    * decides.

@@ -125,3 +125,35 @@ test('a slot that does not fit evicts nothing, and does not block the others', (
   assert.equal(cluster.ask('GET', `{${low}}session`), 'x');
   assert.match(ask(a, 'SHARD', 'STATUS'), /too close to maxmemory/);
 });
+
+test("a shard's former machine takes no write, until the shard moves back to it", () => {
+  const cluster = clusterOf(2);
+  const [a, b] = cluster.groups;
+  stop(b);
+  const [, x] = copies(cluster);
+  boot(x);
+  a.advance(6000);
+  assert.equal(ask(x, 'INCR', high), '2');
+  boot(b);
+  assert.match(ask(b, 'INCR', high), /CLUSTERDOWN/);
+  assert.match(ask(b, 'FLUSHALL'), /CLUSTERDOWN/);
+  a.advance(2000);
+  stop(b, x);
+  b.members[0].restore(x.members[0].files());
+  boot(b);
+  a.advance(6000);
+  assert.match(ask(a, 'GET', high), /MOVED \d+ b1:/);
+  assert.equal(ask(b, 'INCR', high), '3');
+});
+
+test('a draining shard stays if all others are lost', () => {
+  const cluster = clusterOf(2);
+  const [a, b] = cluster.groups;
+  const id = cluster.idOf(a);
+  ask(b, 'SHARD', 'PAUSE');
+  ask(b, 'SHARD', 'REMOVE', cluster.idOf(b));
+  stop(a);
+  b.advance(4000);
+  assert.equal(ask(b, 'SHARD', 'REMOVE', id, 'FORCE'), 'OK');
+  assert.deepEqual([ask(b, 'INCR', low), ask(b, 'INCR', high)], ['1', '2']);
+});
