@@ -1,20 +1,20 @@
 #!/usr/bin/env bash
-# Builds the previous release from this repository's history, for the tests of upgrades.
+# Builds an earlier release from this repository's history, for the tests of upgrades.
 #
-#   build-released.sh DEST      creates DEST/dist/package
+#   build-released.sh DEST [COMMIT]    creates DEST/dist/package, by default of the previous release
 #
 # The release's own sources and bundler are used, with this checkout's compiler and libraries. That
 # takes seconds, where its own `npm ci` takes minutes.
 set -eu
-released=8cb43417
-dest=${1:?usage: build-released.sh DEST}
+released=${2:-1410a7c0}
+dest=${1:?usage: build-released.sh DEST [COMMIT]}
 root=$(dirname "$(readlink -f "$0")")/..
 mkdir -p "$dest"
 git -C "$root" archive "$released" | tar -x -C "$dest"
 cd "$dest"
 ln -s "$root/node_modules" node_modules
 cp "$root/scripts/run.js" scripts/
-# That bundler copies declaration files, which no test of an upgrade reads.
+# The bundler of 8cb43417 copies declaration files, which no test of an upgrade reads.
 mkdir -p dist/src/{api,embedded,lab}
 touch dist/src/{api,embedded,lab}/index.d.ts
 node scripts/run.js scripts/bundle.ts

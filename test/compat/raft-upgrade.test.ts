@@ -1,4 +1,4 @@
-/** Upgrades a Raft group from the previous release and takes it back, with real processes. */
+/** Upgrades a Raft group from a release of version 1 and takes it back, with real processes. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,8 +12,8 @@ import { scratchDirectory } from '../system/program.ts';
 import { until, untilDespiteErrors } from '../until.ts';
 import { Wire, type Words } from './differential/wire.ts';
 
-const released = process.env.STARLING_RELEASED ?? '';
-const skip = released === '' && 'STARLING_RELEASED is not set';
+const released = process.env.STARLING_RELEASED_RAFT_1 ?? '';
+const skip = released === '' && 'STARLING_RELEASED_RAFT_1 is not set';
 const current = skip ? '' : await shippedProgram('starling-server');
 const writePauseMs = 20;
 
@@ -116,7 +116,7 @@ function sketchPayload(cellBytes: number): string {
   return `\x07${id}${fields}\0\x0b${'\0'.repeat(9)}`;
 }
 
-/** Sends this release's new writes to its leader, while the previous release follows. */
+/** Sends this release's new writes to its leader, while the earlier release follows. */
 async function writeNewSyntax(leader: Member, members: readonly Member[]): Promise<void> {
   const run = (...lines: readonly string[]): Promise<string> =>
     leader.run(...lines.map((line) => line.split(' ')));
