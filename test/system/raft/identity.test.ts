@@ -82,9 +82,12 @@ test('a new password and RAFT REKEY lock out an earlier copy whose original is d
   for (const shard of shards) shard.password = 'rotated';
   for (const shard of shards) await shard.replies('RAFT REKEY', /^OK/);
   await b.stop();
+  // From now on, the cluster would accept this shard at a new address.
+  assert.equal(await a.run('CONFIG SET raft-wait-timeout 1500'), 'OK');
+  await a.replies('SHARD STATUS', /unreachable/);
   stale.password = stale.config.requirepass = 'staging';
   await stale.start();
-  await logs(stale, /is unreachable: .*(password|members|former addresses)/);
+  await logs(stale, /# .*the password or the \w+ key is different/);
   assert.equal(await a.run('CONFIG GET requirepass'), 'requirepass,rotated');
   assert.equal(await a.run(`GET ${high}`), `-MOVED 15495 ${b.address}`);
 });
