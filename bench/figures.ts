@@ -23,6 +23,7 @@ import { isPinned, peerVersion, temporaryDirectory } from './harness/server.ts';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const published = {
   results: 'bench/results',
+  separate: 'bench/results/separate.md',
   page: 'docs/reference/performance.md',
   readme: 'README.md',
 };
@@ -108,7 +109,8 @@ function measure({ id, program: [name, ...args] }: Section): Measurement[] | und
 
 function writePages(results: string, out: string | undefined): void {
   const run = readRun(results);
-  const page = performancePage(run);
+  const separate = readFileSync(join(root, published.separate), 'utf8');
+  const page = `${performancePage(run)}\n${separate}`;
   const readme = withReadmeFigures(readFileSync(join(root, published.readme), 'utf8'), run);
   writeFileSync(out ? join(out, 'performance.md') : join(root, published.page), page);
   writeFileSync(join(out ?? root, published.readme), readme);
