@@ -28,9 +28,13 @@ export class Connections {
   }
 
   /** Runs `work` on a private connection. */
-  borrow<Result>(work: (calls: Calls) => Promise<Result>): Promise<Result> {
+  async borrow<Result>(work: (calls: Calls) => Promise<Result>): Promise<Result> {
     const calls = this.#add();
-    return work(calls).finally(() => this.#remove(calls));
+    try {
+      return await work(calls);
+    } finally {
+      await this.#remove(calls);
+    }
   }
 
   open(): Connection {

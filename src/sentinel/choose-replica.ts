@@ -15,7 +15,7 @@
 
 import { asciiLower } from '../base/ascii.ts';
 import { assert } from '../base/assert.ts';
-import { furthest } from './fence.ts';
+import { furthest } from './positions.ts';
 import type { State } from './state.ts';
 import type { Primary, Replica } from './watched.ts';
 import { groupHasKeys, isDisconnected } from './watched.ts';
