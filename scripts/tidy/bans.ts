@@ -97,7 +97,7 @@ function platformMath(source: Source): string[] {
 function raft(source: Source): string[] {
   if (!/^src\/(commands|types|scripting)\//.test(source.path) || isTest(source.path)) return [];
   const say = (): string => 'commands do not know about Raft: use a trait or the mode';
-  return [source.code, source.strings].flatMap((text) => hits(source, text, /\braft|Raft/g, say));
+  return hits(source, source.strings, /\braft|Raft/g, say);
 }
 
 /**

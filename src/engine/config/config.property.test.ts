@@ -64,6 +64,7 @@ const ownTexts: Readonly<Partial<Record<DirectiveName, fc.Arbitrary<string>>>> =
   'http-rest-tokens': fc.constantFrom('', 'secret', 'first app:second'),
   'http-rest-readonly-tokens': fc.constantFrom('', 'viewer:third'),
   'http-rest-origins': fc.constantFrom('', 'https://a.example http://localhost:3000'),
+  'raft-clone': fc.constantFrom('', 'staging'),
   'raft-group-name': fc.constantFrom('mymaster', 'orders'),
   'cluster-join': fc.constantFrom('', 'a:6379 [::1]:7000'),
   'raft-members': fc.constantFrom('', 'a:6379 10.0.0.2:6379 [::1]:7000'),
