@@ -13,9 +13,9 @@ export class ShardBackup {
     this.#shard = shard;
   }
 
-  get isJoining(): boolean {
+  get isOutside(): boolean {
     const { kind, server, state } = this.#shard;
-    if (state !== undefined) return state.map === undefined;
+    if (state !== undefined) return state.map === undefined || state.isSuperseded === true;
     // A group with keys will not join. It keeps serving, and so must keep its backup.
     return kind === 'joining' && server.engine.keyspace.databases.every(({ size }) => size === 0);
   }

@@ -124,7 +124,7 @@ export class Backups implements BackupActivity {
    */
   get isUnassigned(): boolean {
     const { cluster, engine, shard } = this.#server;
-    if (shard !== undefined) return shard.backup.isJoining;
+    if (shard !== undefined) return shard.backup.isOutside;
     if (cluster === undefined || this.lastMs !== undefined || this.#sender !== undefined)
       return false;
     const { myself } = cluster.cluster;
@@ -228,7 +228,7 @@ export class Backups implements BackupActivity {
     // The directory is named after the shard or the Raft group, which this server may have joined.
     const isGrouped = cluster !== undefined || this.#server.engine.mode.isRaft;
     const name = config.text('backup-name');
-    if (shard?.backup.isJoining === true) return;
+    if (shard?.backup.isOutside === true) return;
     if (isGrouped && this.#target.directory !== sharedDirectory(this.#server, name))
       this.#openDestination();
     const target = this.#target;

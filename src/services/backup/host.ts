@@ -69,8 +69,8 @@ export interface BackedUpGroup {
 }
 
 export interface BackedUpShard {
-  /** True until an empty group with `cluster-join` is in its cluster. */
-  readonly isJoining: boolean;
+  /** True until an empty group with `cluster-join` is in its cluster, and in a refused copy. */
+  readonly isOutside: boolean;
   /** The first digits of the cluster's ID; undefined while the group is no shard. */
   readonly cluster: string | undefined;
   /** What follows `backup-name` in the name of the shard's directory. */

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { Server } from '../../server/server.ts';
 import { secondText } from '../../services/backup/source.ts';
 import { SimBucket } from '../bucket.ts';
+import { copyOf, stop } from '../raft/copies.ts';
 import { Group, type GroupOptions } from '../raft/group.ts';
 import { keyIn, ShardedCluster } from './cluster.ts';
 
@@ -314,4 +315,20 @@ test('a group with keys that is given cluster-join by mistake keeps its backup',
   assert.equal(group.ask(group.leader, 'SET', 'a', 2), 'OK');
   group.until('the backup has grown', () => bucket.files.size > before);
   assert.match(String(group.ask(group.leader, 'SHARD', 'STATUS')), /not in a cluster/);
+});
+
+test("a copy that the cluster refuses adds nothing to the original's backup", () => {
+  const cluster = new BackedUp(snapshotsOnly);
+  const [first, second] = [cluster.start(), cluster.start()];
+  cluster.balance();
+  const copy = copyOf(second, 'x', [...s3, ...snapshotsOnly, '--cluster-enabled', 'yes']);
+  second.isolate(copy.members[0]);
+  boot(copy, cluster.bucket);
+  copy.until('it is refused', () => copy.members[0].server?.shard?.state?.isSuperseded === true);
+  stop(first, second);
+  copy.advance(1000);
+  const files = [...cluster.bucket.files.keys()];
+  (copy.members[0].server as Server).backups.snapshotter.request = 'waiting';
+  copy.advance(10_000);
+  assert.deepEqual([...cluster.bucket.files.keys()], files);
 });
