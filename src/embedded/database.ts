@@ -44,6 +44,7 @@ export class OpenDatabase extends EventEmitter implements Database {
   readonly directory: string;
   /** The calls of `open` that `await using` has not ended. */
   users = 1;
+  isClosing = false;
   readonly #directory: DataDirectory;
   readonly #settings: Settings;
   readonly #forget: () => void;
@@ -62,10 +63,9 @@ export class OpenDatabase extends EventEmitter implements Database {
   #finished: Promise<Error | undefined> = Promise.resolve(undefined);
   /** The AOF directory, once it is known to exist. */
   #aofDirectory: string | undefined;
-  #isForgotten = false;
   #renewedMs = monotonicMs();
 
-  /** `forget` is called once, when the database starts to close or fails to open. */
+  /** `forget` is called when the database has closed or failed to open. */
   constructor(directory: string, settings: Settings, forget: () => void) {
     super();
     makePrivate(directory);
@@ -177,7 +177,7 @@ export class OpenDatabase extends EventEmitter implements Database {
   }
 
   async close(): Promise<void> {
-    this.#forgetOnce();
+    this.isClosing = true;
     await this.#connections.drain();
     this.#stop(new Error('The database is closed'));
     const error = await held(this.#finished);
@@ -198,20 +198,24 @@ export class OpenDatabase extends EventEmitter implements Database {
     return new Error(`The database in ${this.directory} was deleted or moved, and is closed`);
   }
 
-  #forgetOnce(): void {
-    if (!this.#isForgotten) this.#forget();
-    this.#isForgotten = true;
+  /** Waits for a close that has begun. Its timers may have ended with a test file's environment. */
+  async closed(timeoutMs: number): Promise<void> {
+    const done = new AbortController();
+    await held(Promise.race([this.#finished, pause(timeoutMs, done.signal)]));
+    done.abort();
+    this.#forget();
   }
 
   /** Later calls reject with `why`. */
   #stop(why: Error): void {
-    this.#forgetOnce();
+    this.isClosing = true;
     this.#connections.close(why);
     this.#closing.abort();
     clearInterval(this.#renewal);
   }
 
   #release(): void {
+    this.#forget();
     this.#offProcessEnd();
     this.#demand.release();
     this.#directory.close();

@@ -20,7 +20,7 @@ interface Entry {
 }
 
 /** The number in the name must change whenever `Entry` does. */
-const tableKey = Symbol.for('starling.databases.3');
+const tableKey = Symbol.for('starling.databases.4');
 
 function table(): Map<string, Entry> {
   if (!(tableKey in Worker)) Object.defineProperty(Worker, tableKey, { value: new Map() });
@@ -36,10 +36,17 @@ export async function openDatabase(path: string | URL, options: OpenOptions): Pr
   const entries = table();
   const known = entries.get(directory);
   if (known === undefined) {
-    const database = new OpenDatabase(directory, settings, () => entries.delete(directory));
+    const database: OpenDatabase = new OpenDatabase(directory, settings, () => {
+      if (entries.get(directory)?.database === database) entries.delete(directory);
+    });
     const opened = held(database.start()).then(() => database);
     entries.set(directory, { settings, database, opened });
     return opened;
+  }
+  // A new database would follow the server that is stopping, and lose it at once.
+  if (known.database.isClosing) {
+    await known.database.closed(settings.timeoutMs);
+    return openDatabase(directory, options);
   }
   if (known.database.isDeleted) {
     await known.database.abandon();

@@ -76,7 +76,7 @@ test('opening twice gives the same database, also from another copy of the modul
   assert.equal(new Set([...all, await open(directory)]).size, 1);
   await assert.rejects(open(directory, { appendfsync: 'no' }), /already open with other options/);
   const closing = Promise.all([db.close(), db.close()]);
-  await using(t, [directory], async (_, next) => assert.notEqual(next, db));
+  await using(t, [directory], async (_, next) => assert.ok(next !== db && next.isOwner));
   await closing;
 });
 
