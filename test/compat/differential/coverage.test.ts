@@ -39,6 +39,7 @@ const excused: Readonly<Record<string, string>> = {
   'raft|add': 'the same',
   'raft|canstop': 'the same',
   'raft|compare': 'the same',
+  'raft|rekey': 'the same',
   'raft|upgrade': 'the same',
   'raft|elections': 'the same',
   'raft|help': 'the same',
