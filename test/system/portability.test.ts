@@ -117,14 +117,16 @@ test("the tools write their files under Node's permission model", async (t) => {
     process.allowedNodeEnvironmentFlags.has(flag),
   );
   flags.push('--allow-fs-read=*', '--allow-fs-write=*', '--no-warnings');
+  // The emulation of other systems needs bindings that the permission model forbids.
+  const env = { ...process.env, NODE_OPTIONS: '' };
   const path = join(scratchDirectory(t), 'data');
   writeFileSync(path, setCommand.replaceAll('\r', ''));
   const fix = [await shippedProgram('starling-check-aof'), '--fix', path];
-  execFileSync(process.execPath, [...flags, ...fix], { input: 'y\n' });
+  execFileSync(process.execPath, [...flags, ...fix], { env, input: 'y\n' });
   assert.equal(readFileSync(path, 'latin1'), setCommand);
 
   await using server = await startServer({ directives: { 'repl-diskless-sync': 'no' } });
   const save = [await shippedProgram('starling-cli'), '-u', server.url, '--rdb', path];
-  await promisify(execFile)(process.execPath, [...flags, ...save]);
+  await promisify(execFile)(process.execPath, [...flags, ...save], { env });
   assert.match(readFileSync(path, 'latin1'), /^REDIS/);
 });
