@@ -36,9 +36,16 @@ const internals = [
   'the pending-write flag is stored elsewhere: documented sockets are used instead',
 ];
 
+/** Only Node uses a code cache. */
+const codeCache = [
+  'a damaged cache is not used, and is replaced',
+  'a relative XDG_CACHE_HOME is ignored',
+];
+
 const failing: Readonly<Record<string, readonly string[]>> = {
   Bun: [
     ...internals,
+    ...codeCache,
     // Bun lacks ChaCha20-Poly1305, the cipher that encrypts backups.
     'a file written by age is decrypted with either key',
     'post-quantum and plugin identities in a file do not hide its X25519 keys',
@@ -47,6 +54,7 @@ const failing: Readonly<Record<string, readonly string[]>> = {
   ],
   Deno: [
     ...internals,
+    ...codeCache,
     // Deno requires file names to be Unicode.
     'node disk: a file is not a directory, and an existing path is not created again',
     'node disk: a part of a buffer can be written, also from shared memory',
