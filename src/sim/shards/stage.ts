@@ -41,6 +41,8 @@ interface Move extends Frozen {
 }
 
 const settleUsMax = 90_000_000;
+/** The first leader holds its clients for 1.5 seconds, and releases them at the next tick. */
+const foundingUsMax = 1_650_000;
 const thawLine = 'Serving them again';
 const rareLines = [
   ...['Rolling back', 'Received the Raft snapshot', thawLine, "Can't move slots"],
@@ -58,7 +60,6 @@ class ShardsStage extends Stage<ShardsScenario, RaftMember> {
   readonly members = this.#groups.flat();
   readonly observer = new ShardsObserver(this.#groups);
   readonly #setting = this.#createSetting();
-  readonly #probes = new Probes(this.#setting);
   readonly #victim: Group | undefined = this.#groups[this.scenario.victim ?? -1];
   readonly #retired = new Set<RaftMember>();
   /** The aimed faults that wait for their phase. */
@@ -68,6 +69,7 @@ class ShardsStage extends Stage<ShardsScenario, RaftMember> {
   readonly #stranded: (readonly [from: RaftMember, to: RaftMember])[] = [];
   #chasers: Chasers | undefined;
   #keepers: Keepers | undefined;
+  #probes: Probes | undefined;
 
   #createGroups(): Group[] {
     const { aheadMs, args, lateMs, sizes } = this.scenario;
@@ -100,8 +102,16 @@ class ShardsStage extends Stage<ShardsScenario, RaftMember> {
     const [first] = this.#groups;
     for (const member of first) member.boot();
     this.expect('L', () => imbalanceOf(first), settleUsMax, 20_000);
+    // Probes need a cluster that serves. The other profiles also inject faults during its founding.
+    if (this.#victim !== undefined) this.#awaitFounding(first);
+    this.#probes = new Probes(this.#setting);
     this.#keepers = new Keepers(this, this.#setting, this.scenario.troubleMs);
     this.#chasers = new Chasers(this, this.#setting);
+  }
+
+  #awaitFounding(group: Group): void {
+    this.expect('L', () => (leaderOf(group) ? undefined : 'there is no leader'), settleUsMax);
+    this.expect('V', () => holdOf(group), foundingUsMax);
   }
 
   #stateOf(group: Group | undefined): ShardState | undefined {
@@ -154,7 +164,7 @@ class ShardsStage extends Stage<ShardsScenario, RaftMember> {
   // Aimed faults.
 
   protected override inspected(member: RaftMember): void {
-    if (this.#victim !== undefined) this.#probes.excuse(member, this.#stateOf(this.#victim)?.id);
+    if (this.#victim !== undefined) this.#probes?.excuse(member, this.#stateOf(this.#victim)?.id);
     this.#follow(member);
     // An event of the target can change the phase too.
     for (const source of this.#moves.keys()) if (source !== member) this.#follow(source);
@@ -241,7 +251,7 @@ class ShardsStage extends Stage<ShardsScenario, RaftMember> {
       // New groups join through the first, so it must run until they have.
       if (this.scenario.retires && haveJoined && state && isRemoved(state)) this.#retire(group);
       else if (leader && this.#victim?.includes(leader) === false && !this.isHealed) {
-        this.#probes.probe(leader, this.#stateOf(this.#victim)?.id);
+        this.#probes?.probe(leader, this.#stateOf(this.#victim)?.id);
       }
     }
   }
@@ -319,4 +329,9 @@ class ShardsStage extends Stage<ShardsScenario, RaftMember> {
 function leaderOf(group: Group): RaftMember | undefined {
   const termOf = ({ raft }: RaftMember): number => raft?.consensus.term ?? 0;
   return group.filter(({ raft }) => raft?.isLeading).sort((a, b) => termOf(b) - termOf(a))[0];
+}
+
+function holdOf(group: Group): string | undefined {
+  const isStarting = leaderOf(group)?.server?.shard?.leader?.identity.isStarting ?? true;
+  return isStarting ? 'the new cluster still holds its clients' : undefined;
 }
