@@ -47,6 +47,7 @@ import { noticesFile, thirdPartyNotices } from './bundle-notices.ts';
 import { presetFiles } from './bundle-presets.ts';
 import { plainPrivateNames } from './bundle-private-names.ts';
 import { threadPrograms } from './bundle-threads.ts';
+import { sourceCommit } from './source-commit.ts';
 import { mapOfLines } from './source-map.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -59,8 +60,11 @@ const target = join(root, 'dist', 'package');
  */
 const finished = join(root, 'dist', 'package-is-current');
 
+const commit = sourceCommit(root);
+
 const common = {
   absWorkingDir: root,
+  define: { STARLING_COMMIT: JSON.stringify(commit) },
   bundle: true,
   platform: 'node',
   target: 'node20',
@@ -95,7 +99,7 @@ function shippedPrograms(): PackageFile['bin'] {
 /** Builds the package unless it is up to date. */
 export async function bundleIfOld(): Promise<void> {
   const manifests = ['package.json', 'package-lock.json'].map((name) => timeOf(join(root, name)));
-  const inputs = `${[...manifests, consoleChangedMs(root)]}\n`;
+  const inputs = `${[...manifests, consoleChangedMs(root), commit]}\n`;
   if (existsSync(target) && existsSync(finished) && readFileSync(finished, 'utf8') === inputs)
     return;
   writeFileSync(finished, '');

@@ -8,6 +8,7 @@ import { starlingVersion } from '../src/engine/version.ts';
 import { noticeOf } from './bundle-notices.ts';
 import { checkReleasable, checksumsOf } from './release.ts';
 import { checkPackageName, renameImports } from './release-package.ts';
+import { sourceCommit } from './source-commit.ts';
 
 function directoryWith(t: TestContext, files: Readonly<Record<string, string>>): string {
   const directory = mkdtempSync(join(tmpdir(), 'starling-release-test-'));
@@ -31,6 +32,15 @@ test('a release requires a clean working tree', (t) => {
   checkReleasable(root);
   writeFileSync(join(root, 'forgotten.ts'), '');
   assert.throws(() => checkReleasable(root), /uncommitted changes:\n\?\? forgotten\.ts/);
+});
+
+test('a build names its commit and says whether a file was changed', (t) => {
+  const root = repositoryAt(t, starlingVersion);
+  const head = execFileSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' });
+  assert.equal(sourceCommit(root), head.slice(0, 8));
+  writeFileSync(join(root, 'package.json'), '');
+  assert.equal(sourceCommit(root), `${head.slice(0, 8)}-dirty`);
+  assert.equal(sourceCommit(mkdtempSync(join(root, 'vendored-'))), '');
 });
 
 test('a release requires the package and the server to have the same version', (t) => {

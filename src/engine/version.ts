@@ -4,4 +4,14 @@
  * version in INFO and HELLO.
  */
 export const redisVersion = '8.8.0';
-export const starlingVersion = '0.2.0';
+export const starlingVersion = '0.3.0';
+
+/** Defined by the bundler; see `scripts/source-commit.ts`. */
+declare const STARLING_COMMIT: string | undefined;
+const commit = typeof STARLING_COMMIT === 'string' ? STARLING_COMMIT : '';
+
+/** The commit of this build. As in Redis, zeros mean that it is unknown. */
+export const gitSha = commit.slice(0, 8) || '00000000';
+export const gitDirty = commit.endsWith('-dirty') ? 1 : 0;
+/** The version with the commit, in the format of `redis-cli --version`. */
+export const buildName = commit === '' ? starlingVersion : `${starlingVersion} (git:${commit})`;

@@ -1,12 +1,12 @@
 /** `starling-cluster`: runs a local cluster until the program exits. */
 
-import { starlingVersion } from '../engine/version.ts';
+import { buildName } from '../engine/version.ts';
 import { optionsOf } from '../options/command-line.ts';
 import { type RunningCluster, type StartClusterOptions, startCluster } from '../testkit/index.ts';
 
 const defaultPort = 7000;
 
-const usage = `starling-cluster ${starlingVersion}
+const usage = `starling-cluster ${buildName}
 
 Usage: starling-cluster [--port 7000] [--primaries 3] [--replicas 1] [--directive value]...
 
@@ -21,7 +21,7 @@ listen on consecutive ports. All data is discarded on exit.
 /** Resolves to the exit code, or to undefined if the cluster has started and keeps running. */
 export async function main(words: readonly string[]): Promise<number | undefined> {
   if (words.some((word) => word === '--help' || word === '-h')) return printed(usage);
-  if (words.includes('--version')) return printed(`starling-cluster ${starlingVersion}\n`);
+  if (words.includes('--version')) return printed(`starling-cluster ${buildName}\n`);
   try {
     const cluster = await startCluster(startOptions(words));
     printed(summaryOf(cluster));

@@ -5,7 +5,7 @@
 import { redacted } from '../base/redacted.ts';
 import { debugDirectives } from '../engine/config/rewrite.ts';
 import { infoText } from '../engine/info/info.ts';
-import { starlingVersion } from '../engine/version.ts';
+import { buildName } from '../engine/version.ts';
 import { infoSections } from './info/sections.ts';
 import type { Server } from './server.ts';
 
@@ -16,7 +16,7 @@ const argumentBytesShown = 64;
 export function crashReport(server: Server, thrown: string): string[] {
   return [
     '=== REDIS BUG REPORT START: Cut & paste starting from here ===',
-    `Starling ${starlingVersion} crashed: ${thrown}`,
+    `Starling ${buildName} crashed: ${thrown}`,
     '------ INFO OUTPUT ------',
     safely(() => infoText(infoSections(server), ['everything'])),
     '------ CLIENT LIST OUTPUT ------',

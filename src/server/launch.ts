@@ -15,7 +15,7 @@ import type { CommandDefinition } from '../engine/command.ts';
 import { Config } from '../engine/config/config.ts';
 import { isLoadFailure, type LoadedLines, type LoadFailure } from '../engine/config/config-file.ts';
 import { Registry } from '../engine/registry/registry.ts';
-import { redisVersion, starlingVersion } from '../engine/version.ts';
+import { gitDirty, gitSha, redisVersion, starlingVersion } from '../engine/version.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Platform } from '../platform/platform.ts';
 import { awaitStop } from '../services/windows-service/service.ts';
@@ -227,7 +227,8 @@ export abstract class Launch<Node extends Runtime> {
     this.log.write(
       'notice',
       `Starling version=${starlingVersion}, Redis version=${redisVersion}, ` +
-        `bits=${host.archBits}, pid=${host.pid}, just started`,
+        `bits=${host.archBits}, commit=${gitSha}, modified=${gitDirty}, ` +
+        `pid=${host.pid}, just started`,
     );
     if (args.length > 0) {
       this.log.write('notice', 'Configuration loaded');

@@ -1,5 +1,5 @@
 /** Command-line options that do not start a server: version, usage and system checks. */
-import { redisVersion, starlingVersion } from '../engine/version.ts';
+import { gitDirty, gitSha, redisVersion, starlingVersion } from '../engine/version.ts';
 import type { Host } from '../platform/host.ts';
 import type { LaunchOptions } from './launch.ts';
 import { checkReport } from './system-checks.ts';
@@ -65,8 +65,8 @@ export function answerArguments(args: readonly string[], host: Host): ProgramAns
 /** Tools parse the version from this line, so all but the last field use Redis's format. */
 function versionLine({ archBits }: Host): string {
   return (
-    `Redis server v=${redisVersion} sha=00000000:0 malloc=starling-arena bits=${archBits} ` +
-    `build=0 starling=${starlingVersion}`
+    `Redis server v=${redisVersion} sha=${gitSha}:${gitDirty} malloc=starling-arena ` +
+    `bits=${archBits} build=0 starling=${starlingVersion}`
   );
 }
 

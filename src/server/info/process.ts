@@ -1,7 +1,7 @@
 /** The Server and CPU sections of INFO. */
 import type { Config } from '../../engine/config/config.ts';
 import type { InfoField, InfoSection } from '../../engine/info/info.ts';
-import { starlingVersion } from '../../engine/version.ts';
+import { gitDirty, gitSha, starlingVersion } from '../../engine/version.ts';
 import type { Runtime } from '../runtime.ts';
 
 const daySeconds = 86_400;
@@ -20,8 +20,8 @@ function identity(server: Runtime): InfoField[] {
   const { host } = platform;
   return [
     ['redis_version', config.text('reported-redis-version')],
-    ['redis_git_sha1', '00000000'],
-    ['redis_git_dirty', 0],
+    ['redis_git_sha1', gitSha],
+    ['redis_git_dirty', gitDirty],
     ['redis_build_id', 0],
     ['redis_mode', modeOf(server)],
     ['starling_version', starlingVersion],

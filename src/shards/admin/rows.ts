@@ -5,7 +5,7 @@
 import type { CommandRows } from '../../engine/command.ts';
 import type { DocsOf } from '../../engine/command-doc.ts';
 
-const common = { categories: '', since: '0.2.0' } as const;
+const common = { categories: '', since: '0.3.0' } as const;
 const container = { arity: -2, flags: '', group: 'cluster', ...common } as const;
 const view = {
   arity: 2,

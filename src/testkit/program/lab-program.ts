@@ -3,7 +3,7 @@
  * faults on key presses.
  */
 
-import { starlingVersion } from '../../engine/version.ts';
+import { buildName } from '../../engine/version.ts';
 import { clearInterval, setInterval } from '../../node/timers.ts';
 import type { RunningNode } from '../index.ts';
 import { type ControlPort, openControlPort } from './lab-control.ts';
@@ -15,7 +15,7 @@ const defaultPort = 7000;
 const checkIntervalMs = 100;
 const journalLines = 12;
 
-const usage = `starling-lab ${starlingVersion}
+const usage = `starling-lab ${buildName}
 
 Usage: starling-lab cluster  [--port 7000] [--primaries 3] [--replicas 1] [--directive value]...
        starling-lab sentinel [--port 7000] [--replicas 1] [--sentinels 3] [--quorum 2] ...
@@ -52,7 +52,7 @@ export async function main([kind = '', ...words]: readonly string[]): Promise<nu
   // The arguments after `--` belong to the command that `starling-lab run` executes.
   const own = [kind, ...(words.includes('--') ? words.slice(0, words.indexOf('--')) : words)];
   if (own.some((word) => word === '--help' || word === '-h')) return printed(usage);
-  if (own.includes('--version')) return printed(`starling-lab ${starlingVersion}\n`);
+  if (own.includes('--version')) return printed(`starling-lab ${buildName}\n`);
   try {
     if (kind === 'run') return await runCommand(words);
     if (!Object.hasOwn(topologies, kind)) {

@@ -1,7 +1,7 @@
 /**
  * The output of `--help` and `--version`. The list of options is generated from the option table.
  */
-import { starlingVersion } from '../../engine/version.ts';
+import { buildName } from '../../engine/version.ts';
 import { optionRows } from './option-table.ts';
 
 const introduction = `
@@ -38,5 +38,5 @@ export function usage(): string {
 }
 
 export function versionLine(program = 'starling-cli'): string {
-  return `${program} ${starlingVersion}\n`;
+  return `${program} ${buildName}\n`;
 }
