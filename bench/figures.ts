@@ -77,6 +77,7 @@ function measureAll(wanted: readonly Section[], results: string): void {
   const found = new Map(wanted.map((section) => [section, [] as Measurement[]]));
   for (let pass = 1; pass <= passes; pass++) {
     for (const [section, all] of found) {
+      if (section.runsOnce && pass > 1) continue;
       console.log(`\n== ${section.id}, pass ${pass} of ${passes}`);
       const measurements = measure(section);
       if (measurements === undefined) found.delete(section);

@@ -6,6 +6,8 @@ export interface Section {
   readonly title: string;
   /** A program in `bench/` that records measurements, and its arguments. */
   readonly program: readonly string[];
+  /** True if the program takes so long that it runs in the first pass only. */
+  readonly runsOnce?: boolean;
   /** Describes the workload. It must not state a result. */
   readonly text: string;
   /** The titles of the measurements whose names are not fit for readers. */
