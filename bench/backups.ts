@@ -13,8 +13,8 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Connection } from './harness/connection.ts';
+import { OpenLoop } from './harness/open-loop.ts';
 import { familyBytes } from './harness/process-stats.ts';
-import { OpenLoop } from './harness/saving.ts';
 import {
   freePort,
   moveToClientCore,

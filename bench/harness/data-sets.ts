@@ -1,94 +1,119 @@
 /**
- * Data sets for the save and load benchmarks. A Redis server generates each one once, as an RDB
- * file and as an AOF without an RDB preamble. Both servers load these files.
+ * The data sets of `bench/operations.ts`, each written as an AOF with one command per key.
+ *
+ * The values come from a pool, which makes gigabytes quick to generate. No server gains from the
+ * repetition, because each value is stored and compressed separately.
  */
-import { renameSync, rmSync } from 'node:fs';
+import { closeSync, fsyncSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CommandStream } from './commands.ts';
-import { Connection } from './connection.ts';
-import { Server, temporaryDirectory } from './server.ts';
+import { type Command, encode, randomSequence, writeDigits } from './commands.ts';
 
 export interface DataSet {
-  /** The label in the report. */
-  readonly name: string;
-  readonly streams: readonly CommandStream[];
+  readonly title: string;
+  /** The approximate memory per key in Redis 8.8. */
+  readonly keyBytes: number;
+  /** Returns the command that creates the key with this index in the pool. */
+  readonly command: (index: number) => Command;
 }
 
-export interface SavedDataSet {
-  readonly name: string;
-  /** The directories with the RDB file and the AOF, to be passed as `ServerOptions.files`. */
-  readonly rdb: string;
-  readonly aof: string;
+const keyNumber = '#########';
+const poolKeysMax = 20_000;
+const poolBytesMax = 16e6;
+const year2100Ms = 4_102_444_800_000;
+
+const random = randomSequence();
+const vocabulary = `account order payment delivery customer product review the of and for with new
+  pending shipped returned express standard warehouse invoice address discount`.split(/\s+/);
+const times = <T>(count: number, make: (i: number) => T): T[] =>
+  Array.from({ length: count }, (_, i) => make(i));
+const word = (): string => vocabulary[random() % vocabulary.length];
+const token = (): string => (random() * 1e6 + random()).toString(36);
+
+function jsonText(): string {
+  return JSON.stringify({
+    id: random(),
+    session: token() + token(),
+    email: `${word()}.${token()}@example.com`,
+    createdAt: new Date(1.7e12 + random() * 1e4).toISOString(),
+    status: word(),
+    items: times(3, () => ({ product: random(), quantity: random() % 9, state: word() })),
+    note: times(5, word).join(' '),
+  });
 }
 
-const number = '__rand_int__';
-const valueOf64 = `${number.repeat(5)}text`;
-
-/**
- * Strings with 16-byte keys and 64-byte values. Each value is about half random digits, half zeros.
- */
-export function strings(keys: number): DataSet {
-  const command = ['SET', 'key:__each_int__', valueOf64];
-  return { name: `${millions(keys)} keys, 16 B / 64 B`, streams: [{ command, count: keys }] };
+function randomBytes(): string {
+  return String.fromCharCode(...times(1500 + (random() % 1000), () => random() % 256));
 }
 
-const elements = 10;
-const largeOfEach = 20;
-const largeElements = 10_000;
-
-/** Equal numbers of hashes, lists, sets and sorted sets. Most have 10 elements; a few are large. */
-export function mixed(keys: number): DataSet {
-  const each = (words: (i: number) => readonly string[]): string[] =>
-    Array.from({ length: elements }, (_, i) => words(i)).flat();
-  const small = [
-    ['HSET', 'hash:__each_int__', ...each((i) => [`field:${i}`, `value:${number}`])],
-    ['RPUSH', 'list:__each_int__', ...each(() => [`element:${number}`])],
-    ['SADD', 'set:__each_int__', ...each((i) => [`member:${i}:${number}`])],
-    ['ZADD', 'zset:__each_int__', ...each((i) => [number, `member:${i}`])],
-  ];
-  const large = Array.from({ length: largeOfEach }, (_, i) => [
-    ['HSET', `large-hash:${i}`, 'field:__each_int__', `value:${number}`],
-    ['RPUSH', `large-list:${i}`, `element:${number}`],
-    ['SADD', `large-set:${i}`, 'member:__each_int__'],
-    ['ZADD', `large-zset:${i}`, number, 'member:__each_int__'],
-  ]).flat();
-  const streams = [
-    ...small.map((command) => ({ command, count: Math.ceil(keys / small.length) })),
-    ...large.map((command) => ({ command, count: Math.ceil(largeElements) })),
-  ];
-  return { name: `${millions(keys)} hashes, lists, sets, zsets`, streams };
+function userFields(): string[] {
+  return Object.entries({
+    name: `${word()} ${word()}`,
+    email: `${token()}@example.com`,
+    visits: String(random() % 5000),
+    created: String(1.7e9 + random()),
+    plan: word(),
+    token: token() + token(),
+  }).flat();
 }
 
-function millions(keys: number): string {
-  return `${keys / 1e6} M`;
-}
-
-/** Generates the files. They are removed when the process exits. */
-export async function save({ name, streams }: DataSet): Promise<SavedDataSet> {
-  const saved = { name, rdb: temporaryDirectory(), aof: temporaryDirectory() };
-  process.once('exit', () => forget(saved));
-  const server = await Server.start('redis', { args: ['--aof-use-rdb-preamble', 'no'] });
-  try {
-    const connection = await Connection.open(server.port);
-    for (const stream of streams) await connection.load(stream);
-    await connection.run(['SAVE']);
-    renameSync(join(server.directory, 'dump.rdb'), join(saved.rdb, 'dump.rdb'));
-    await connection.run(['CONFIG', 'SET', 'appendonly', 'yes']);
-    while (!(await isRewritten(connection)));
-    connection.close();
-    const directory = 'appendonlydir';
-    renameSync(join(server.directory, directory), join(saved.aof, directory));
-  } finally {
-    await server.stop();
+function collection(index: number): Command {
+  const each = (make: (i: number) => string[]): string[] =>
+    times(100 + (random() % 600), make).flat();
+  switch (index % 4) {
+    case 0:
+      return ['RPUSH', `list:${keyNumber}`, ...each(() => [`${word()}:${token()}`])];
+    case 1:
+      return ['SADD', `set:${keyNumber}`, ...each(() => [`member:${token()}`])];
+    case 2:
+      return ['ZADD', `zset:${keyNumber}`, ...each(() => [`${random()}`, `player:${token()}`])];
+    default:
+      return ['HSET', `hash:${keyNumber}`, ...each((i) => [`field:${i}`, token()])];
   }
-  return saved;
 }
 
-export function forget({ aof, rdb }: SavedDataSet): void {
-  for (const directory of [aof, rdb]) rmSync(directory, { recursive: true, force: true });
-}
+export const dataSets: Readonly<Record<string, DataSet>> = {
+  json: {
+    title: 'JSON strings',
+    keyBytes: 470,
+    command: () => ['SET', `order:${keyNumber}`, jsonText(), 'PXAT', `${year2100Ms + random()}`],
+  },
+  random: {
+    title: 'incompressible values',
+    keyBytes: 2250,
+    command: () => ['SET', `blob:${keyNumber}`, randomBytes()],
+  },
+  short: {
+    title: 'short strings',
+    keyBytes: 64,
+    command: (i) => ['SET', `key:${keyNumber}`, i % 2 ? `${random()}` : `${word()}:${token()}`],
+  },
+  hashes: {
+    title: 'small hashes',
+    keyBytes: 200,
+    command: () => ['HSET', `user:${keyNumber}`, ...userFields()],
+  },
+  collections: { title: 'collections', keyBytes: 18_000, command: collection },
+};
 
-async function isRewritten(connection: Connection): Promise<boolean> {
-  const info = await connection.ask(['INFO', 'persistence']);
-  return info.includes('aof_rewrite_in_progress:0') && info.includes('aof_rewrite_scheduled:0');
+/** Writes an AOF that creates `keys` keys into a server's directory. */
+export function writeAof(directory: string, { command, keyBytes }: DataSet, keys: number): void {
+  const poolKeys = Math.min(keys, poolKeysMax, Math.floor(poolBytesMax / keyBytes));
+  const requests = times(poolKeys, (i) => encode(command(i)));
+  const numbersAt = requests.map((request) => request.indexOf(keyNumber));
+  const pool = Buffer.from(requests.join(''), 'latin1');
+  const files = join(directory, 'appendonlydir');
+  const name = 'appendonly.aof.1.base.aof';
+  mkdirSync(files, { recursive: true });
+  writeFileSync(join(files, 'appendonly.aof.manifest'), `file ${name} seq 1 type b\n`);
+  const file = openSync(join(files, name), 'w');
+  for (let key = 0; key < keys; ) {
+    let at = 0;
+    for (let i = 0; i < poolKeys && key < keys; at += requests[i++].length) {
+      writeDigits(pool, at + numbersAt[i], key++, keyNumber.length);
+    }
+    writeFileSync(file, pool.subarray(0, at));
+  }
+  // Otherwise the kernel would write the file back during a measurement.
+  fsyncSync(file);
+  closeSync(file);
 }

@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import {
   cpuSeconds,
   familyBytes,
-  parseBytesSent,
   parseCpuSeconds,
   parseResidentBytes,
   parseShareBytes,
@@ -25,12 +24,4 @@ test('shared pages count proportionally, including those of child processes', ()
   assert.equal(parseShareBytes(rollup), 524_288);
   assert.throws(() => parseShareBytes('Rss: 1 kB\n'), /no Pss/);
   assert.ok(familyBytes(process.pid) > 1_000_000);
-});
-
-test('bytes on the wire are those of connections that have one of the ports', () => {
-  const end = (own: number, other: number, bytes: number): string => {
-    return `ESTAB 0 0 127.0.0.1:${own} 127.0.0.1:${other} cubic bytes_acked:${bytes} segs_out:9\n`;
-  };
-  const lines = `${end(33_000, 40_000, 500)}${end(40_000, 33_000, 70)}${end(23_000, 40_001, 9)}`;
-  assert.equal(parseBytesSent(lines, new Set([33_000])), 570);
 });

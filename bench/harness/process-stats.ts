@@ -1,8 +1,4 @@
-/**
- * Reads Linux statistics: the CPU time and resident memory of a process, and the bytes sent on TCP
- * connections.
- */
-import { spawnSync } from 'node:child_process';
+/** Reads the CPU time and resident memory of a process on Linux. */
 import { readdirSync, readFileSync } from 'node:fs';
 
 /**
@@ -57,17 +53,4 @@ export function parseShareBytes(rollup: string): number {
   const kib = /^Pss:\s+(\d+) kB$/m.exec(rollup)?.[1];
   if (kib === undefined) throw new Error('/proc/PID/smaps_rollup has no Pss');
   return Number(kib) * 1024;
-}
-
-/** Returns the bytes sent in both directions on open connections that use one of the ports. */
-export function bytesSent(ports: ReadonlySet<number>): number {
-  return parseBytesSent(spawnSync('ss', ['-tinHO'], { encoding: 'utf8' }).stdout, ports);
-}
-
-/** Parses the output of `ss`, which has two lines for a local connection, one for each end. */
-export function parseBytesSent(lines: string, ports: ReadonlySet<number>): number {
-  const rows = [...lines.matchAll(/^ESTAB +\d+ +\d+ +\S+:(\d+) +\S+:(\d+) .* bytes_acked:(\d+)/gm)];
-  return rows
-    .filter(([, own, other]) => ports.has(Number(own)) || ports.has(Number(other)))
-    .reduce((sum, [, , , bytes]) => sum + Number(bytes), 0);
 }

@@ -136,11 +136,6 @@ export class Server {
   isStarling = false;
   readonly pid: number;
   readonly directory: string;
-  /**
-   * The time that the server spent loading data: from the first accepted connection to the first
-   * successful PING.
-   */
-  loadingMs = 0;
   readonly #child: ChildProcess;
 
   private constructor(child: ChildProcess, port: number, directory: string) {
@@ -188,17 +183,14 @@ export class Server {
 
   async #ready(program: readonly string[]): Promise<void> {
     const deadline = performance.now() + startDeadlineMs;
-    let acceptedMs = 0;
     while (this.isRunning && this.pid !== 0 && performance.now() < deadline) {
       try {
         const connection = await Connection.open(this.port);
-        acceptedMs ||= performance.now();
         try {
           await connection.run(['PING']);
         } finally {
           connection.close();
         }
-        this.loadingMs = performance.now() - acceptedMs;
         return;
       } catch {
         await sleep(retryMs);
@@ -212,16 +204,6 @@ export class Server {
     this.#child.kill('SIGKILL');
     rmSync(this.directory, { recursive: true, force: true });
   };
-}
-
-export async function startBoth(options: ServerOptions = {}): Promise<Pair<Server>> {
-  const redis = await Server.start('redis', options);
-  return { redis, starling: await Server.start('starling', options) };
-}
-
-export async function stopBoth({ redis, starling }: Pair<Server>): Promise<void> {
-  await redis.stop();
-  await starling.stop();
 }
 
 export function temporaryDirectory(): string {

@@ -28,14 +28,6 @@ export function spreadOf(values: readonly number[]): Spread {
   return { median: median(values), min: Math.min(...values), max: Math.max(...values) };
 }
 
-/** Extracts one metric from each sample. */
-export function pairsOf<T>(
-  pairs: readonly Pair<T>[],
-  figure: (sample: T) => number,
-): readonly Pair<number>[] {
-  return pairs.map(({ redis, starling }) => ({ redis: figure(redis), starling: figure(starling) }));
-}
-
 /** Calls `run` for each of the two servers, `count` times, alternating which server goes first. */
 export async function inPairs<T>(
   count: number,
