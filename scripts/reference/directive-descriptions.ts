@@ -13,7 +13,7 @@ export const ownDirectives: Descriptions = {
   'backup-name':
     "The name of this server's directory at the backup destination. If this directive is not set, the name is `HOST-PORT`. Servers must not share a name unless they are a primary and its replicas. Leave this directive unset in a cluster.",
   'backup-schedule':
-    'When to take snapshots: an interval (`30m`, `6h`, `1d`), a shortcut such as `@daily`, or a cron expression in local time.',
+    'When to take snapshots: an interval (`30m`, `6h`, `1d`), `@hourly`, `@daily`, `@weekly`, `@monthly`, or a five-field cron expression in local time.',
   'backup-by':
     'Selects which servers make backups. With `replica`, a primary makes no backups while one of its replicas is making them. With `any`, every server makes its own backups.',
   'backup-verify-every':

@@ -1,6 +1,6 @@
 /**
  * An intset is a sorted array of integers in one block of memory. All of them are stored with the
- * same width, of up to 64 bits. The format is identical to Redis's (docs/formats/intset.md).
+ * same width, of up to 64 bits. The format is identical to Redis's.
  *
  *   width 2, 4 or 8 (4) | count (4) | integer | integer | ...        little-endian
  *

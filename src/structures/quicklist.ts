@@ -2,7 +2,7 @@
  * A quicklist stores a long list as a doubly linked list of nodes. Most nodes are packed, which
  * means that they hold a listpack (listpack.ts). A large element gets a plain node, which holds
  * only that element. Node boundaries are exactly those of Redis 7.2, because RDB files contain the
- * nodes as they are (docs/formats/quicklist.md).
+ * nodes as they are.
  *
  *   root     head | tail | elements | nodes | fill                                 words of 4 bytes
  *   node     previous | next | data | elements, container, encoding

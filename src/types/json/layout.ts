@@ -1,5 +1,5 @@
 /**
- * The arena layout of JSON documents (docs/formats/json.md).
+ * The arena layout of JSON documents.
  *
  *   text block   length | has links | canonical text
  *   tree         kind | count | content bytes | leaves | directory | stored bytes | index or format

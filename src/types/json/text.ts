@@ -1,5 +1,5 @@
 /**
- * Reads canonical JSON text, the form in which documents are stored (docs/formats/json.md). The
+ * Reads canonical JSON text, the form in which documents are stored. The
  * text has been validated by the parser, so nothing here checks it.
  *
  * Canonical text has no whitespace and no repeated member names, and every number and string has
