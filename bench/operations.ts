@@ -8,8 +8,8 @@
  * starling-server.js, and `--peers ''` measures Starling alone.
  *
  * Each server replays the same AOF, saves, syncs two new replicas of its own kind in turn, and
- * restarts from its own RDB file. All processes may use both cores, and files are in the page cache.
- * The times of replay and restart include the start of the process.
+ * restarts from its own RDB file. All processes may use both cores, and files are in the page
+ * cache. The times of replay and restart include the start of the process.
  */
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
