@@ -4,6 +4,7 @@
  */
 import type { Measurement } from './measurement.ts';
 import type { Run } from './results.ts';
+import { publishedRows } from './slowest.ts';
 import {
   amountText,
   ratiosOf,
@@ -27,8 +28,9 @@ export interface Comparison {
 
 export function compareRuns(first: Run, second: Run): Comparison[] {
   return [...first].flatMap(([id, { measurements }]) =>
-    measurements.flatMap((one): Comparison[] => {
-      const other = second.get(id)?.measurements.find(({ name }) => name === one.name);
+    publishedRows(id, measurements).flatMap((one): Comparison[] => {
+      const all = second.get(id)?.measurements ?? [];
+      const other = [...all, ...publishedRows(id, all)].find(({ name }) => name === one.name);
       const others = other && figuresOf(other);
       const text = one.peers === undefined ? amountText : ratioText;
       return [...figuresOf(one)].map(([column, stated]) => {

@@ -5,6 +5,7 @@ import { type Measurement, pooled } from './measurement.ts';
 import { performancePage, withFigures } from './pages.ts';
 import type { Run } from './results.ts';
 import { sections } from './sections.ts';
+import { publishedRows } from './slowest.ts';
 import { ratiosOf, summaryOf } from './summary.ts';
 
 const setting = { commit: 'abc', date: 'day', machine: 'box', software: 'Node', isTiny: false };
@@ -53,6 +54,16 @@ test('the page needs every section, and says if one was measured at another comm
   const page = performancePage(run);
   assert.ok(page.includes('| GET | 2 µs (1–4) | 3.00× (2.00–4.00) |'));
   assert.deepEqual(page.match(/(?<=commit `)\w+/g), ['abc', 'def']);
+});
+
+test('the commands are reduced to their medians and the ten slowest that take over 50 µs', () => {
+  const slow = Array.from({ length: 11 }, (_, i) => ({
+    ...timed([100], [1100 - 100 * i]),
+    name: `${i}`,
+  }));
+  const all = [...slow, timed([10], [1]), { ...timed([10], [5]), name: 'GET, small' }];
+  const ratios = publishedRows('commands', all).map((row) => ratiosOf(row).get('Redis')?.median);
+  assert.deepEqual(ratios, [0.5, 5.5, 6, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
 });
 
 test('only the text between the markers is replaced', () => {

@@ -2,6 +2,7 @@
 import type { Measurement } from './measurement.ts';
 import type { Result, Run, Setting } from './results.ts';
 import { type Section, sections } from './sections.ts';
+import { publishedRows } from './slowest.ts';
 import { ownText, ratiosOf, summaryOf, summaryText } from './summary.ts';
 
 export function performancePage(run: Run): string {
@@ -47,7 +48,7 @@ function settingText({ commit, date, isTiny, machine, software }: Setting): stri
 /** A section states its own setting if it was measured apart from the others. */
 function sectionText(section: Section, { measurements, setting }: Result, usual: Setting): string {
   const peers = [...new Set(measurements.flatMap((one) => Object.keys(one.peers ?? {})))];
-  const rows = measurements.map((one) => {
+  const rows = publishedRows(section.id, measurements).map((one) => {
     const ratios = ratiosOf(one);
     const cells = peers.map((peer) => ratios.get(peer)).map((r) => (r ? summaryText(r) : ''));
     return [section.titles?.[one.name] ?? one.name, ownText(one), ...cells];
@@ -68,6 +69,8 @@ const headlines: readonly (readonly [title: string, section: string, names: RegE
   ['BullMQ jobs', 'traffic', /^BullMQ/],
   ['SET with the AOF', 'aof', /^SET/],
   ['Large values, TLS and new connections', 'traffic', /100 KB$|TLS$|^Connect/],
+  ['Every command on large values: the median', 'commands', /^Median, large$/],
+  ['Every command on large values: the ten slowest', 'commands', /^(?!Median)/],
   ['The first requests after a start', 'cold', /first/],
   ['Memory per key, by data type', 'memory', /^(?!Empty|CPU)/],
 ];
@@ -82,7 +85,9 @@ ${partition} after its machine fails or is partitioned.`);
 }
 
 function findIn(run: Run, id: string, names: RegExp): Measurement[] {
-  const found = resultOf(run, id).measurements.filter(({ name }) => names.test(name));
+  const found = publishedRows(id, resultOf(run, id).measurements).filter(({ name }) =>
+    names.test(name),
+  );
   if (found.length === 0) throw new Error(`the section ${id} has no measurement ${names}`);
   return found;
 }
@@ -115,6 +120,7 @@ Sentinel failover ${own('test-kit', /^Sentinel failover/)}.
 
 function rangeText(measurements: readonly Measurement[], peer: string): string {
   const ratios = measurements.flatMap((one) => ratiosOf(one).get(peer) ?? []);
+  if (ratios.length === 0) return 'not measured';
   const medians = ratios.map(({ median }) => median);
   const ends = [Math.min(...medians), Math.max(...medians)].map((end) => `${end.toFixed(1)}×`);
   return [...new Set(ends)].join(' to ');

@@ -72,7 +72,7 @@ export class Client {
   readonly #socket: Socket;
   readonly #chunks: AsyncIterator<Buffer>;
 
-  constructor({ port }: Server) {
+  constructor({ port }: Pick<Server, 'port'>) {
     this.#socket = connect({ host: '127.0.0.1', port, noDelay: true });
     // The next read reports the error.
     this.#socket.on('error', () => {});

@@ -1,0 +1,80 @@
+/**
+ * Measures an input at one size on Starling and its peer. A result is the median of several runs,
+ * in which the servers take turns.
+ */
+import type { Client } from '../../test/sweep/server.ts';
+import { sized } from '../figures/measurement.ts';
+import type { Server } from '../harness/server.ts';
+import { median } from '../harness/statistics.ts';
+import { CpuClock } from './cpu-clock.ts';
+import { callNumber, type Input } from './inputs.ts';
+import type { Timing } from './ranking.ts';
+import { Trial } from './trial.ts';
+
+export interface Bench {
+  /** Starling is the first. */
+  readonly servers: readonly Server[];
+  readonly clients: readonly Client[];
+  readonly effort: number;
+}
+
+const pipelineUs = 1500;
+const callsMax = 10 ** callNumber.length;
+/** A pipeline of few calls that is shorter than this on both servers is mostly a round trip. */
+const measurableUs = 400;
+const fewCalls = 100;
+const calibrations = sized(3, 1);
+/** Some inputs take quadratic time. They get fewer runs. */
+const inputMsMax = 700;
+
+/** Returns the timing of each step, or undefined if it fails or is too short to measure. */
+export async function measure(
+  { clients, effort, servers }: Bench,
+  input: Input,
+  size: number,
+): Promise<(Timing | undefined)[]> {
+  const endMs = performance.now() + inputMsMax * effort;
+  const trials = clients.map((client) => new Trial(client, input, size));
+  const outcomes = await Promise.all(trials.map((trial) => trial.prepare()));
+  const clocks = servers.map(({ pid }) => new CpuClock(pid));
+  let counts = input.steps.map(() => 1);
+  for (let i = 0; i < calibrations && input.isRepeatable; i++) {
+    counts = countsAfter(input, counts, await trials[1].run(clocks[1]));
+    if (counts.every((count) => count === 1)) break;
+    for (const trial of trials) trial.setCounts(counts);
+  }
+  for (const [i, { isStarling }] of servers.entries()) {
+    if (isStarling) await warmUp(trials[i], clocks[i], effort);
+  }
+  const runs: number[][][] = [[], []];
+  do {
+    for (const [i, trial] of trials.entries()) runs[i].push(await trial.run(clocks[i]));
+  } while (runs[0].length < 3 * effort && (performance.now() < endMs || input.isRepeatable));
+  for (const clock of clocks) clock.close();
+  return counts.map((count, i) => {
+    const [own, peer] = runs.map((all) => median(all.map((times) => times[i])));
+    const isTooShort = count < fewCalls && Math.max(own, peer) < measurableUs;
+    if (isTooShort || outcomes.some((steps) => steps[i].hasFailed)) return undefined;
+    return { ownUs: own / count, peerUs: peer / count, bytes: outcomes[0][i].bytes };
+  });
+}
+
+/** Steps with numbered keys build on each other, so they get the same number of calls. */
+function countsAfter({ steps }: Input, counts: number[], times: number[]): number[] {
+  const linked = times.filter((_, i) => steps[i].includes(callNumber));
+  const linkedUs = linked.reduce((sum, us) => sum + us, 0) / linked.length;
+  return counts.map((count, i) => {
+    const us = steps[i].includes(callNumber) ? linkedUs : times[i];
+    return Math.min(callsMax, Math.ceil((count * pipelineUs) / us));
+  });
+}
+
+/** Runs until V8's compiler threads have been nearly idle for some runs, or until a time limit. */
+async function warmUp(trial: Trial, clock: CpuClock, effort: number): Promise<void> {
+  const endMs = performance.now() + 150 * effort;
+  for (let quiet = 0; quiet < 3 * effort && performance.now() < endMs; ) {
+    const [allUs, mainUs] = [clock.readUs(), clock.mainThreadUs()];
+    await trial.run(clock);
+    quiet = 0.9 * (clock.readUs() - allUs) < clock.mainThreadUs() - mainUs ? quiet + 1 : 0;
+  }
+}
