@@ -1,5 +1,7 @@
 /** Benchmarks parsing and formatting integers, versus Node's string functions. */
 import { latin1Bytes } from '../src/base/bytes.ts';
+import { quickDigits } from '../src/base/digits/double-digits.ts';
+import { shortDigits } from '../src/base/digits/grisu.ts';
 import { parseDouble, parseSafeInteger, writeDouble, writeInteger } from '../src/base/number.ts';
 import { leaf } from './leaf.ts';
 
@@ -61,3 +63,13 @@ leaf('write(String(value)), which Redis would write otherwise', scores.length, (
   for (const value of scores) sum += target.write(String(value), 'latin1');
   return sum;
 });
+
+const fractions = numbers.map((_, i) => (i + 1) * Math.PI);
+
+for (const digitsOf of [quickDigits, shortDigits]) {
+  leaf(digitsOf.name, fractions.length, () => {
+    let sum = 0;
+    for (const value of fractions) sum += digitsOf(value, target);
+    return sum;
+  });
+}

@@ -28,7 +28,8 @@ import {
   toDouble,
 } from './binary-float.ts';
 import { latin1, writeLatin1 } from './bytes.ts';
-import { shortDigits, shortDigitsMax } from './grisu.ts';
+import { exactTens, quickDigits, quotientOfDigits } from './digits/double-digits.ts';
+import { shortDigits, shortDigitsMax } from './digits/grisu.ts';
 
 const minus = 0x2d;
 const zero = 0x30;
@@ -257,8 +258,10 @@ export function writeInt64(lo: number, hi: number, target: Uint8Array, at: numbe
 
 const plus = 0x2b;
 const point = 0x2e;
-/** 10^0 … 10^22: the powers of ten that a double holds exactly. */
-const exactTens = Array.from({ length: 23 }, (_, power) => Number(`1e${power}`));
+/** A double holds any integer with this many digits. */
+const exactDigitsMax = 15;
+/** The most further digits that `quotientOfDigits` accepts. */
+const tailDigitsMax = 4;
 
 /** Compares the range with a lower-case word, ignoring case. */
 function isWord(bytes: Uint8Array, start: number, end: number, word: string): boolean {
@@ -272,6 +275,7 @@ function isWord(bytes: Uint8Array, start: number, end: number, word: string): bo
 /** Parses a decimal number without a sign. Returns NaN if it is invalid. */
 function parseUnsignedDecimal(bytes: Uint8Array, start: number, end: number): number {
   let mantissa = 0;
+  let tail = 0;
   let significant = 0;
   let digits = 0;
   let fractionDigits = 0;
@@ -287,7 +291,8 @@ function parseUnsignedDecimal(bytes: Uint8Array, start: number, end: number): nu
     digits++;
     if (hasPoint) fractionDigits++;
     if (digit !== 0 || significant !== 0) significant++;
-    mantissa = mantissa * 10 + digit;
+    if (significant <= exactDigitsMax) mantissa = mantissa * 10 + digit;
+    else tail = tail * 10 + digit;
   }
   if (digits === 0) return Number.NaN;
   let power = 0;
@@ -298,9 +303,13 @@ function parseUnsignedDecimal(bytes: Uint8Array, start: number, end: number): nu
   }
   power -= fractionDigits;
   // Both operands are exact, so the multiplication or division is the only rounding step.
-  if (significant <= 15) {
+  if (significant <= exactDigitsMax) {
     if (power >= 0 && power <= 22) return mantissa * exactTens[power];
     if (power < 0 && power >= -22) return mantissa / exactTens[-power];
+  } else if (significant <= exactDigitsMax + tailDigitsMax && power <= 0 && power >= -22) {
+    const scale = exactTens[significant - exactDigitsMax];
+    const value = quotientOfDigits(mantissa, scale, tail, exactTens[-power]);
+    if (!Number.isNaN(value)) return value;
   }
   return Number(latin1(bytes, start, end));
 }
@@ -383,7 +392,7 @@ const digitBytes = new Uint8Array(shortDigitsMax);
 export const doubleBytesMax = 32;
 
 function writeZeros(count: number, target: Uint8Array, at: number): number {
-  target.fill(zero, at, at + count);
+  for (let i = at; i < at + count; i++) target[i] = zero;
   return at + count;
 }
 
@@ -406,7 +415,7 @@ function writeScientific(count: number, exponent: number, target: Uint8Array, at
 
 /** Writes a positive finite double, in plain or scientific notation depending on its exponent. */
 function writePositive(value: number, target: Uint8Array, at: number): number {
-  const found = shortDigits(value, digitBytes);
+  const found = quickDigits(value, digitBytes) || shortDigits(value, digitBytes);
   const count = found & 31;
   const power = found >> 5;
   const exponent = power + count - 1;

@@ -354,10 +354,7 @@ export class OrderedTrees {
     const leaf = this.#path.descendToEnd(root, true);
     const at = endIn(arena, leaf);
     const added = Math.min(arena.i32(leaf, nodeWords.capacity) - at, end - from);
-    for (let i = 0; i < added; i++) {
-      arena.setF64(leaf, headDoubles + at + i, scores[from + i]);
-      this.#nodes.setWord(leaf, recordColumn, at + i, records[from + i]);
-    }
+    this.#nodes.setEntries(leaf, at, scores, records, from, added);
     arena.setI32(leaf, nodeWords.places, arena.i32(leaf, nodeWords.places) + added);
     this.#path.addToCounts(root, added);
     return added;

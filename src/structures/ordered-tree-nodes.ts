@@ -56,6 +56,23 @@ export class TreeNodes {
     arena.setI32(node, word, value);
   }
 
+  /** Overwrites `count` entries of a leaf, starting at `at`, with those starting at `from`. */
+  setEntries(
+    leaf: number,
+    at: number,
+    scores: Float64Array,
+    records: Int32Array,
+    from: number,
+    count: number,
+  ): void {
+    const arena = this.#arena;
+    const word = columnWord(arena.i32(leaf, nodeWords.capacity), recordColumn) + at;
+    for (let i = 0; i < count; i++) {
+      arena.setF64(leaf, headDoubles + at + i, scores[from + i]);
+      arena.setI32(leaf, word + i, records[from + i]);
+    }
+  }
+
   /** Inserts an entry at index `at` of a leaf that is not full. */
   putEntry(leaf: number, at: number, score: number, record: number): void {
     const arena = this.#arena;

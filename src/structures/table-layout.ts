@@ -35,7 +35,7 @@ export function slotsIn(bytes: number): number {
 
 /** Returns the capacity of a segment. A tenth of the slots stays empty to keep probes short. */
 export function recordsMax(slots: number): number {
-  return slots - Math.ceil(slots / 10);
+  return slots - (((slots + 9) / 10) | 0);
 }
 
 export function recordCount(view: View, root: number): number {

@@ -82,7 +82,10 @@ export class TableSegments {
   create(bytes: number, first: number, width: number): number {
     const arena = this.#arena;
     const segment = arena.alloc(bytes);
-    arena.fill(segment, 0, bytes, 0);
+    // V8 fills shared memory one element at a time, so words are faster than bytes.
+    const base = arena.base(segment) >>> 2;
+    arena.willWrite(segment, 0, bytes);
+    arena.words(segment).fill(0, base, base + (bytes >>> 2));
     arena.setI32(segment, sFirst, first);
     arena.setI32(segment, sSlots, slotsIn(bytes));
     arena.setI32(segment, sWidth, width);

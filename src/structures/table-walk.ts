@@ -10,6 +10,7 @@ import type { Tables } from './table.ts';
 import {
   directorySize,
   entriesOfSegment,
+  hashInSlot,
   recordInSlot,
   segmentAt,
   slotsOfSegment,
@@ -39,6 +40,7 @@ export class TableWalk {
   #entries = 0;
   /** Prefetched records. Those from `#next` to `#count` have not been returned yet. */
   readonly #records = new Int32Array(slotsAtOnce);
+  readonly #recordSlots = new Int32Array(slotsAtOnce);
   #next = 0;
   #count = 0;
 
@@ -70,6 +72,14 @@ export class TableWalk {
     return this.#records[this.#next++];
   }
 
+  /**
+   * The hash of the record that `next` returned. All tables arrange hashes alike, so looking these
+   * hashes up in another table reads its segments one after the other.
+   */
+  get hash(): number {
+    return hashInSlot(this.#view, this.#segment, this.#recordSlots[this.#next - 1]);
+  }
+
   #nextSegment(): boolean {
     if (this.#entry === this.#entries) return false;
     const view = this.#view;
@@ -90,7 +100,9 @@ export class TableWalk {
     let count = 0;
     for (; this.#slot < end; this.#slot++) {
       const record = recordInSlot(view, this.#segment, this.#slot);
-      if (record !== 0) this.#records[count++] = record;
+      if (record === 0) continue;
+      this.#recordSlots[count] = this.#slot;
+      this.#records[count++] = record;
     }
     this.#next = 0;
     this.#count = count;

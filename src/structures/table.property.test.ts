@@ -241,3 +241,24 @@ test('a table of several segments is more than half full while it grows', () => 
   }
   twin.end();
 });
+
+test('reserving, trimming and copying keep every record and leak nothing', () => {
+  fc.assert(
+    fc.property(fc.nat(1500), fc.nat(20_000), fc.nat(1500), (before, reserved, after) => {
+      const twin = new Twin(spread);
+      const { root, tables } = twin;
+      for (let k = 0; k < before; k++) twin.add(String(k));
+      tables.reserve(root, reserved);
+      for (let k = before; k < before + after; k++) twin.add(String(k));
+      tables.trim(root);
+      twin.check();
+      assert.ok(tables.bytesUsed(root) <= 128 + 18 * twin.records.size);
+      const copy = tables.copy(root, (record) => record);
+      for (const [key, record] of twin.records) assert.ok(tables.remove(copy, spread(key), record));
+      assert.equal(tables.count(copy), 0);
+      tables.free(copy);
+      twin.end();
+    }),
+    { numRuns: repetitions(15) },
+  );
+});

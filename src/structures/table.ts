@@ -14,7 +14,8 @@
  *
  * (1) A search starts at the home slot and ends at the record or an empty slot. Deletion closes the
  *     gap that it leaves.
- * (2) The table is resized incrementally; see table-segments.ts.
+ * (2) The table is resized incrementally; see table-segments.ts. Only `reserve` and `trim` rebuild
+ *     it at once, for commands that already take time in proportion to its size.
  * (3) The table owns its root, directory and segments. The caller owns the records.
  * (4) Sizes passed to the arena (the memory allocator) are computed with shifts. V8 represents
  *     `2 ** n` as a double, and would recompile the arena's functions for that type.
@@ -39,6 +40,7 @@ import {
   slotsIn,
 } from './table-layout.ts';
 import { TableSegments } from './table-segments.ts';
+import { TableWalk } from './table-walk.ts';
 
 // These constants are repeated from table-layout.ts, because V8 treats an exported constant as a
 // variable and loads it on every use.
@@ -72,6 +74,8 @@ const recordsUsual = 750;
 const reservedEntries = 16;
 /** Presizing reserves at most 64 MiB, because an announced record count may be wrong. */
 const reservedSegmentsMax = 8192;
+/** `trim` rebuilds a table that takes more than this per record. A presized one takes 11 bytes. */
+const trimmedRecordBytesMax = 14;
 
 /**
  * Returns true if all segments of a table with this depth have the standard size. A search then
@@ -88,10 +92,12 @@ export class Tables {
   randomHash = 0;
   readonly #arena: Arena;
   readonly #segments: TableSegments;
+  readonly #walk: TableWalk;
 
   constructor(arena: Arena) {
     this.#arena = arena;
     this.#segments = new TableSegments(arena);
+    this.#walk = new TableWalk(arena, undefined);
   }
 
   create(): number {
@@ -118,6 +124,58 @@ export class Tables {
       made.put(root, made.create(segmentBytesMax, first, end - first));
     }
     return root;
+  }
+
+  /**
+   * Prepares for up to `added` insertions. Returns true if it has enlarged the table, in which case
+   * the caller must call `trim` if it inserts fewer records and keeps the table.
+   */
+  reserve(root: number, added: number): boolean {
+    const count = this.count(root);
+    if (added <= count || count >= reservedSegmentsMax * recordsUsual) return false;
+    this.#rebuild(root, count + added);
+    return true;
+  }
+
+  /** Shrinks a table that was presized for many more records than it received. */
+  trim(root: number): void {
+    const count = this.count(root);
+    const isSparse = this.bytesUsed(root) > 2 * segmentBytesMin + trimmedRecordBytesMax * count;
+    if (isSparse) this.#rebuild(root, count);
+  }
+
+  /** Returns a new table of the records that `copyRecord` returns, which must keep their keys. */
+  copy(root: number, copyRecord: (record: number) => number): number {
+    const copied = this.createFor(this.count(root));
+    const walk = this.#walk;
+    walk.begin(root);
+    for (let record = walk.next(); record !== 0; record = walk.next()) {
+      this.insert(copied, walk.hash, copyRecord(record));
+    }
+    return copied;
+  }
+
+  #rebuild(root: number, records: number): void {
+    const arena = this.#arena;
+    const other = this.createFor(records);
+    const size = directorySize(arena, root);
+    for (let entry = 0; entry < size; ) {
+      const segment = segmentAt(arena, root, entry);
+      const words = arena.words(segment);
+      const first = (arena.base(segment) >>> 2) + segmentHeadWords;
+      const end = first + 2 * arena.i32(segment, sSlots);
+      for (let at = first; at < end; at += 2) {
+        if (words[at + 1] !== 0) this.insert(other, words[at], words[at + 1]);
+      }
+      entry += entriesOfSegment(arena, root, segment);
+    }
+    // The roots exchange their contents, so that the owner's reference stays valid.
+    for (let word = 0; word < rootBytes >>> 2; word++) {
+      const old = arena.i32(root, word);
+      arena.setI32(root, word, arena.i32(other, word));
+      arena.setI32(other, word, old);
+    }
+    this.free(other);
   }
 
   #newRoot(depth: number, directory: number, odd: number): number {
@@ -369,14 +427,17 @@ export class Tables {
 
   #place(segment: number, hash: number, record: number): void {
     const arena = this.#arena;
-    const slots = arena.i32(segment, sSlots);
-    let slot = homeSlot(hash, slots);
-    while (arena.i32(segment, segmentHeadWords + (slot << 1) + 1) !== 0) {
-      if (++slot === slots) slot = 0;
-    }
-    arena.setI32(segment, segmentHeadWords + (slot << 1), hash);
-    arena.setI32(segment, segmentHeadWords + (slot << 1) + 1, record);
-    arena.setI32(segment, sCount, arena.i32(segment, sCount) + 1);
+    const words = arena.words(segment);
+    const base = arena.base(segment) >>> 2;
+    const slots = words[base + sSlots];
+    let slot = ((hash & fieldMask) * slots) >>> fieldBits;
+    while (words[base + segmentHeadWords + (slot << 1) + 1] !== 0) if (++slot === slots) slot = 0;
+    const word = segmentHeadWords + (slot << 1);
+    arena.willWrite(segment, word << 2, 8);
+    words[base + word] = hash;
+    words[base + word + 1] = record;
+    arena.willWrite(segment, sCount << 2, 4);
+    words[base + sCount]++;
   }
 
   #slotOf(segment: number, hash: number, record: number): number {
@@ -430,4 +491,13 @@ export class Tables {
       if (field >= fromField && field < toField) found.push(record);
     }
   }
+}
+
+/**
+ * Returns the number of records to reserve for a union of collections with these sizes. Many inputs
+ * often overlap, so it is at most a small multiple of the largest size.
+ */
+export function unionRecords(sizes: readonly number[]): number {
+  const total = sizes.reduce((sum, size) => sum + size, 0);
+  return Math.min(total, 4 * sizes.reduce((largest, size) => Math.max(largest, size), 0));
 }

@@ -17,6 +17,7 @@ const radiansPerDegree = Math.PI / 180;
 const earthRadiusMeters = 6372797.560856;
 const mercatorMax = 20037726.37;
 const twoTo32 = 2 ** 32;
+const finestCells = 2 ** stepMax;
 
 export class GeoPoint {
   longitude = 0;
@@ -108,12 +109,13 @@ function isWithin(corners: readonly GeoPoint[], { longitude, latitude }: GeoPoin
 }
 
 export function scoreOf(longitude: number, latitude: number): number {
-  return scoreOfCell(cellOf(longitude, latitude, stepMax));
+  const { column, row } = cellOf(longitude, latitude, stepMax);
+  return interleave(row, column);
 }
 
 function cellOf(longitude: number, latitude: number, step: number): Cell {
-  const column = Math.trunc(((longitude + longitudeMax) / 360) * 2 ** step);
-  const row = Math.trunc(((latitude + latitudeMax) / latitudeRange) * 2 ** step);
+  const column = Math.trunc(((longitude + longitudeMax) / 360) * (1 << step));
+  const row = Math.trunc(((latitude + latitudeMax) / latitudeRange) * (1 << step));
   return { column, row, step };
 }
 
@@ -166,27 +168,31 @@ function clamp(value: number, max: number): number {
 }
 
 function boundsOf({ column, row, step }: Cell): Bounds {
-  const cells = 2 ** step;
+  const cells = 1 << step;
   return {
     west: -longitudeMax + (column / cells) * 360,
     south: -latitudeMax + (row / cells) * latitudeRange,
-    east: -longitudeMax + (((column + 1) % twoTo32) / cells) * 360,
-    north: -latitudeMax + (((row + 1) % twoTo32) / cells) * latitudeRange,
+    east: -longitudeMax + (((column + 1) >>> 0) / cells) * 360,
+    north: -latitudeMax + (((row + 1) >>> 0) / cells) * latitudeRange,
   };
 }
 
 const alphabet = '0123456789bcdefghjkmnpqrstuvwxyz';
 
-/** Returns the standard geohash: latitudes from -90 to 90, 5 bits per character. */
-export function geohashText({ longitude, latitude }: GeoPoint): string {
-  const column = Math.trunc(((longitude + 180) / 360) * 2 ** stepMax);
-  const row = Math.trunc(((latitude + 90) / 180) * 2 ** stepMax);
-  const bits = interleave(row, column);
-  let text = '';
-  for (let shift = 47; shift > 0; shift -= 5) text += alphabet[Math.floor(bits / 2 ** shift) % 32];
+/** Writes the standard geohash, whose latitudes range from -90 to 90. Returns its length. */
+export function writeGeohash({ longitude, latitude }: GeoPoint, target: Uint8Array): number {
+  const column = Math.trunc(((longitude + 180) / 360) * finestCells);
+  const row = Math.trunc(((latitude + 90) / 180) * finestCells);
+  // Five bits of each coordinate make two characters.
+  for (let at = 0, shift = stepMax - 5; shift > 0; at += 2, shift -= 5) {
+    const bits = spread((row >>> shift) & 31) | (spread((column >>> shift) & 31) << 1);
+    target[at] = alphabet.charCodeAt(bits >>> 5);
+    target[at + 1] = alphabet.charCodeAt(bits & 31);
+  }
   // Ten characters use 50 of the 52 bits. The last 2 bits cannot fill the eleventh character, so
   // that character is always 0.
-  return `${text}0`;
+  target[10] = alphabet.charCodeAt(0);
+  return 11;
 }
 
 /** Returns the great-circle distance in metres. */
@@ -201,7 +207,8 @@ function distanceOf(lon1: number, lat1: number, lon2: number, lat2: number): num
   const to = lat2 * radiansPerDegree;
   const u = Math.sin((to - from) / 2);
   const a = u * u + Math.cos(from) * Math.cos(to) * v * v;
-  return 2 * earthRadiusMeters * Math.asin(Math.sqrt(a));
+  // For opposite points, rounding can push `a` above 1, where the arcsine is not defined.
+  return 2 * earthRadiusMeters * Math.asin(Math.sqrt(Math.min(a, 1)));
 }
 
 function latitudeDistance(lat1: number, lat2: number): number {
@@ -265,7 +272,7 @@ export class Reach {
 
   /** Returns false only if the score's point is certainly outside the shape. */
   mayHold(score: number): boolean {
-    if (!(score >= 0 && score < 2 ** (2 * stepMax))) return true;
+    if (!(score >= 0 && score < finestCells * finestCells)) return true;
     const lo = score | 0;
     const hi = (score / twoTo32) | 0;
     const row = (gather(hi) << 16) | gather(lo);

@@ -11,6 +11,7 @@
  */
 import type { View } from '../memory/view.ts';
 import { Element } from '../structures/element.ts';
+import type { Hasher } from '../structures/hasher.ts';
 import { count as integerCount, read as readInteger } from '../structures/intset.ts';
 import { firstAt, read, readOne } from '../structures/listpack.ts';
 import { readKey } from '../structures/record.ts';
@@ -37,6 +38,8 @@ export class SetCursor {
   readonly #host: Pick<ValueHost, 'hidesBefore'> | undefined;
   /** Members of a table that expire before this time are skipped; 0 skips none. */
   #hidesBefore = 0;
+  /** True if `#walk` returned the current member. */
+  #isWalked = false;
 
   constructor(view: View, host?: Pick<ValueHost, 'hidesBefore'>) {
     this.#host = host;
@@ -48,6 +51,7 @@ export class SetCursor {
     const view = this.#view;
     const root = rootOf(view, ref);
     this.#root = root;
+    this.#isWalked = false;
     this.#encoding = encodingOf(view, ref);
     if (this.#encoding === encodings.listpack) {
       this.#next = firstAt(view, root);
@@ -64,6 +68,12 @@ export class SetCursor {
   /** The member's expiry time in Unix milliseconds, or -1 if it has no TTL. */
   get time(): number {
     return this.#encoding === encodings.timedTable ? fieldTime(this.#view, this.place) : -1;
+  }
+
+  /** Returns the member's hash, which an iteration over a table need not compute. */
+  hash(hasher: Hasher): number {
+    const { bytes, end, start } = this.member;
+    return this.#isWalked ? this.#walk.hash : hasher.hash(bytes, start, end);
   }
 
   /** Advances to the next member. Returns false at the end. */
@@ -89,6 +99,7 @@ export class SetCursor {
     if (record === 0) return false;
     this.place = record;
     this.atRecord(record);
+    this.#isWalked = true;
     return true;
   }
 
@@ -101,6 +112,7 @@ export class SetCursor {
   at(encoding: Encoding, root: number, place: number): void {
     const view = this.#view;
     this.place = place;
+    this.#isWalked = false;
     if (encoding === encodings.listpack) {
       read(view, root, place, this.member);
     } else if (encoding === encodings.intset) {
@@ -112,6 +124,7 @@ export class SetCursor {
 
   /** Points `member` at the member in a hash table record. */
   atRecord(record: number): void {
+    this.#isWalked = false;
     readKey(this.#view, record, this.member);
   }
 }

@@ -154,7 +154,7 @@ function checkCopy(sets: TestSets, twin: Set<string>): void {
   for (const text of twin) {
     sets.sets.cursor.begin(copied);
     sets.sets.cursor.next();
-    assert(sets.sets.hasElement(sets.ref, sets.sets.cursor.member), text);
+    assert(sets.sets.hasCurrent(sets.ref), text);
   }
   sets.values.free(copied);
 }
@@ -280,10 +280,10 @@ test('members move from set to set whatever their encodings are', () => {
       const { cursor } = sets.sets;
       cursor.begin(sets.ref);
       while (cursor.next()) {
-        assert.equal(sets.sets.hasElement(target, cursor.member), false);
-        assert.equal(sets.sets.addElement(target, cursor.member), true);
-        assert.equal(sets.sets.addElement(target, cursor.member), false);
-        assert.equal(sets.sets.hasElement(target, cursor.member), true);
+        assert.equal(sets.sets.hasCurrent(target), false);
+        assert.equal(sets.sets.addCurrent(target, 0), true);
+        assert.equal(sets.sets.addCurrent(target, 0), false);
+        assert.equal(sets.sets.hasCurrent(target), true);
       }
       assert.deepEqual(sets.members(target).sort(), [...texts].sort());
     }

@@ -31,7 +31,6 @@ import {
 } from '../base/number.ts';
 import type { Prng } from '../base/prng.ts';
 import type { Arena } from '../memory/arena.ts';
-import type { Element } from '../structures/element.ts';
 import type { Hasher } from '../structures/hasher.ts';
 import {
   containsInt64,
@@ -89,7 +88,6 @@ export class Sets {
   /** Editor for the TTLs of members. */
   readonly timed: TimedFields;
   readonly #host: ValueHost;
-  readonly #fields: Fields;
   readonly #arena: Arena;
   readonly #tables: Tables;
   readonly #hasher: Hasher;
@@ -105,8 +103,7 @@ export class Sets {
   constructor(host: ValueHost) {
     const { arena, hasher, tables } = host;
     this.#host = host;
-    this.#fields = new Fields(arena);
-    this.timed = new TimedFields(host, this.#fields);
+    this.timed = new TimedFields(host, new Fields(arena));
     this.#arena = arena;
     this.#tables = tables;
     this.#hasher = hasher;
@@ -208,12 +205,20 @@ export class Sets {
     return record !== 0 && !this.timed.isHidden(record);
   }
 
-  /** Returns true if `element`, which comes from another set, is a member of this set. */
-  hasElement(ref: number, element: Element): boolean {
-    if (element.isInteger && encodingOf(this.#arena, ref) === encodings.intset) {
-      return containsInt64(this.#arena, rootOf(this.#arena, ref), element.lo, element.hi);
+  /** Returns true if the member at `cursor`, which comes from another set, is in this set. */
+  hasCurrent(ref: number): boolean {
+    const arena = this.#arena;
+    const { member } = this.cursor;
+    const { bytes, end, start } = member;
+    const encoding = encodingOf(arena, ref);
+    if (encoding === encodings.table) {
+      const hash = this.cursor.hash(this.#hasher);
+      return this.#tables.find(rootOf(arena, ref), hash, bytes, start, end) !== 0;
     }
-    return this.has(ref, element.bytes, element.start, element.end);
+    if (member.isInteger && encoding === encodings.intset) {
+      return containsInt64(arena, rootOf(arena, ref), member.lo, member.hi);
+    }
+    return this.has(ref, bytes, start, end);
   }
 
   /** Positions the cursor on a uniformly random member. At least one must be visible. */
@@ -269,14 +274,31 @@ export class Sets {
     return true;
   }
 
-  /** Adds an element of another set. Returns true if it is new. */
-  addElement(ref: number, element: Element): boolean {
-    if (element.isInteger && encodingOf(this.#arena, ref) === encodings.intset) {
-      this.#lo = element.lo;
-      this.#hi = element.hi;
-      return this.#addInteger(ref);
+  /**
+   * Adds the member at `cursor`, which comes from another set. Returns true if it is new. If the
+   * set becomes a table, it gets room for `expected` members, and `trim` releases the excess.
+   */
+  addCurrent(ref: number, expected: number): boolean {
+    const arena = this.#arena;
+    const { member } = this.cursor;
+    const { bytes, end, start } = member;
+    const encoding = encodingOf(arena, ref);
+    if (encoding === encodings.table) {
+      return this.#addHashed(rootOf(arena, ref), this.cursor.hash(this.#hasher), bytes, start, end);
     }
-    return this.add(ref, element.bytes, element.start, element.end);
+    this.#lo = member.lo;
+    this.#hi = member.hi;
+    const isInteger = member.isInteger && encoding === encodings.intset;
+    const isNew = isInteger ? this.#addInteger(ref) : this.add(ref, bytes, start, end);
+    if (encodingOf(arena, ref) === encodings.table) {
+      this.#tables.reserve(rootOf(arena, ref), expected - this.count(ref));
+    }
+    return isNew;
+  }
+
+  trim(ref: number): void {
+    const arena = this.#arena;
+    if (encodingOf(arena, ref) === encodings.table) this.#tables.trim(rootOf(arena, ref));
   }
 
   /** Returns true if the member existed. The caller must delete a set that becomes empty. */
@@ -329,7 +351,8 @@ export class Sets {
   /** Converts an intset to a listpack, or either of them to a table. */
   convert(ref: number, encoding: Encoding): void {
     const arena = this.#arena;
-    let root = this.create(encoding);
+    const isTable = encoding === encodings.table;
+    let root = isTable ? this.#tables.createFor(this.count(ref)) : this.create(encoding);
     const inner = this.#inner;
     const { member } = inner;
     inner.begin(ref);
@@ -379,21 +402,8 @@ export class Sets {
     const encoding = encodingOf(arena, ref);
     if (encoding === encodings.listpack) return this.#listpacks.copy(root);
     if (encoding === encodings.intset) return this.#intsets.copy(root);
-    const copied = this.#tables.create();
-    const inner = this.#inner;
-    const { member } = inner;
-    inner.begin(ref);
-    const timedRecords: number[] = [];
-    while (inner.next()) {
-      const hash = this.#hasher.hash(member.bytes, member.start, member.end);
-      let record = this.#newRecord(member.bytes, member.start, member.end);
-      if (inner.time >= 0) {
-        record = this.#fields.setTime(record, inner.time);
-        timedRecords.push(record);
-      }
-      this.#tables.insert(copied, hash, record);
-    }
-    return encoding === encodings.table ? copied : this.timed.rootFor(copied, timedRecords);
+    if (hasTimes(arena, ref)) return this.timed.copy(ref, (record) => arena.duplicate(record));
+    return this.#tables.copy(root, (record) => arena.duplicate(record));
   }
 
   /**
@@ -514,8 +524,11 @@ export class Sets {
   }
 
   #addLarge(ref: number, bytes: Uint8Array, start: number, end: number): boolean {
-    const root = fieldsOf(this.#arena, ref);
     const hash = this.#hasher.hash(bytes, start, end);
+    return this.#addHashed(fieldsOf(this.#arena, ref), hash, bytes, start, end);
+  }
+
+  #addHashed(root: number, hash: number, bytes: Uint8Array, start: number, end: number): boolean {
     if (this.#tables.find(root, hash, bytes, start, end) !== 0) return false;
     this.#tables.insert(root, hash, this.#newRecord(bytes, start, end));
     return true;

@@ -136,16 +136,15 @@ export class TimedFields {
 
   // Whole hashes.
 
-  /**
-   * Builds the tree for a table that already holds `records`. Returns a new root block that points
-   * to the table and the tree.
-   */
-  rootFor(table: number, records: Iterable<number>): number {
+  /** Copies the table and the tree, and returns a new root block that points to the copies. */
+  copy(ref: number, copyRecord: (record: number) => number): number {
     const times = this.#trees.create();
-    for (const record of records) {
-      const atMs = fieldTime(this.#arena, record);
-      if (atMs >= 0) this.#trees.insert(times, atMs, record);
-    }
+    const table = this.#tables.copy(fieldsOf(this.#arena, ref), (record) => {
+      const copied = copyRecord(record);
+      const atMs = fieldTime(this.#arena, copied);
+      if (atMs >= 0) this.#trees.insert(times, atMs, copied);
+      return copied;
+    });
     return createRoot(this.#arena, table, times);
   }
 

@@ -3,7 +3,6 @@
  * hash.ts. `ref` is always the key's record, the memory block that stores the key.
  */
 import type { Arena } from '../memory/arena.ts';
-import type { Hasher } from '../structures/hasher.ts';
 import type { Listpacks } from '../structures/listpack-editor.ts';
 import type { Tables } from '../structures/table.ts';
 import type { Fields } from './fields.ts';
@@ -27,7 +26,6 @@ interface Editors {
 export class WholeHashes {
   readonly #arena: Arena;
   readonly #tables: Tables;
-  readonly #hasher: Hasher;
   readonly #listpacks: Listpacks;
   readonly #forms: FilledForms;
   readonly #fields: Fields;
@@ -36,10 +34,9 @@ export class WholeHashes {
   readonly #inner: HashCursor;
   readonly #freed: number[] = [];
 
-  constructor({ arena, hasher, tables }: ValueHost, editors: Editors) {
+  constructor({ arena, tables }: ValueHost, editors: Editors) {
     this.#arena = arena;
     this.#tables = tables;
-    this.#hasher = hasher;
     this.#listpacks = editors.listpacks;
     this.#forms = editors.forms;
     this.#fields = editors.fields;
@@ -56,19 +53,8 @@ export class WholeHashes {
     }
     if (encodingOf(arena, ref) === encodings.form) return this.#forms.copy(rootOf(arena, ref));
     if (encodingOf(arena, ref) === encodings.timedListpack) return this.#timedSmall.copy(ref);
-    const copied = this.#tables.create();
-    const records: number[] = [];
-    const isTimed = hasTimes(arena, ref);
-    const inner = this.#inner;
-    const { field } = inner;
-    inner.begin(ref);
-    while (inner.next()) {
-      const hash = this.#hasher.hash(field.bytes, field.start, field.end);
-      const record = this.#fields.copy(inner.record);
-      this.#tables.insert(copied, hash, record);
-      if (isTimed) records.push(record);
-    }
-    return isTimed ? this.#timed.rootFor(copied, records) : copied;
+    if (hasTimes(arena, ref)) return this.#timed.copy(ref, (record) => this.#fields.copy(record));
+    return this.#tables.copy(rootOf(arena, ref), (record) => this.#fields.copy(record));
   }
 
   /**

@@ -12,11 +12,11 @@
  */
 import { unicodeText } from '../../base/byte-text.ts';
 import { compareBytes, indexOfByte, latin1 } from '../../base/bytes.ts';
-import { parseDouble, parseDoubleLoosely } from '../../base/number.ts';
+import { parseDouble, parseDoubleLoosely, parseSafeInteger } from '../../base/number.ts';
 import type { Collation } from '../../platform/host.ts';
 import type { ByteList } from '../../structures/byte-list.ts';
 import type { Compare } from '../../structures/index-sort.ts';
-import { indexes, sortedIndexes } from '../../structures/index-sort.ts';
+import { bytesKey, indexes, sortedByKeys } from '../../structures/index-sort.ts';
 import { sortPartly } from './sort-partial.ts';
 
 /** What the elements are compared by. Each member has an entry for each element. */
@@ -47,25 +47,44 @@ export interface Order {
 export function sortElements({ scores, strings }: SortKeys, order: Order): Uint32Array {
   const { end, hasWeights, start } = order;
   const sign = order.isDescending ? -1 : 1;
-  const compareStrings = comparison(strings, order);
+  const isText = order.isAlpha && !order.isStored;
+  const ends = isText ? textEnds(strings) : undefined;
+  const collation = isText ? order.collation : undefined;
+  const compareStrings = comparison(strings, ends, collation);
   const compare: Compare = (a, b) => {
     if (scores[a] === scores[b]) return (sign * compareStrings(a, b)) | 0;
     return scores[a] > scores[b] ? sign : -sign;
   };
   if (!hasWeights || end - start === strings.length) {
-    return sortedIndexes(strings.length, compare, end).subarray(start, end);
+    const keyOf = (i: number, level: number): number => {
+      if (level === 0) return sign * scores[i];
+      if (collation !== undefined) return Number.NaN;
+      const stringEnd = ends === undefined ? strings.end(i) : ends[i];
+      return sign * bytesKey(strings.bytes(i), strings.start(i), stringEnd, level - 1);
+    };
+    return sortedByKeys(strings.length, { compare, keyOf }, end).subarray(start, end);
   }
   const all = indexes(strings.length);
   sortPartly(all, compare, start, end);
   return all.subarray(start, end);
 }
 
-function comparison(strings: ByteList, { collation, isAlpha, isStored }: Order): Compare {
-  if (!isAlpha || isStored) return (a, b) => strings.compare(a, b);
-  const ends = indexes(strings.length).map((i) => {
+/** Returns where each string ends if it is read as a C string. */
+function textEnds(strings: ByteList): Uint32Array {
+  const ends = new Uint32Array(strings.length);
+  for (let i = 0; i < ends.length; i++) {
     const nul = indexOfByte(strings.bytes(i), 0, strings.start(i), strings.end(i));
-    return nul < 0 ? strings.end(i) : nul;
-  });
+    ends[i] = nul < 0 ? strings.end(i) : nul;
+  }
+  return ends;
+}
+
+function comparison(
+  strings: ByteList,
+  ends: Uint32Array | undefined,
+  collation: Collation | undefined,
+): Compare {
+  if (ends === undefined) return (a, b) => strings.compare(a, b);
   const compareTexts: Compare = (a, b) =>
     compareBytes(
       strings.bytes(a),
@@ -99,6 +118,8 @@ function cached(decode: (index: number) => string): (index: number) => string {
 
 /** Parses a score as strtod does. Returns NaN if it is invalid. */
 export function scoreOf(bytes: Uint8Array, start: number, end: number): number {
+  const integer = parseSafeInteger(bytes, start, end);
+  if (!Number.isNaN(integer)) return integer;
   const score = parseDoubleLoosely(bytes, start, end);
   if (score === undefined) return Number.NaN;
   if (score !== 0 && Number.isFinite(score)) return score;

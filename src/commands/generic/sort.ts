@@ -19,7 +19,7 @@ import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import { ByteList } from '../../structures/byte-list.ts';
 import { Element } from '../../structures/element.ts';
-import { indexes } from '../../structures/index-sort.ts';
+import { indexes, sortBytesPerItem } from '../../structures/index-sort.ts';
 import { listLength } from '../../values/list.ts';
 import { encodings, typeOf, types } from '../../values/value.ts';
 import { lengthened } from '../list/list-changes.ts';
@@ -53,8 +53,8 @@ interface Selection {
   readonly order: Uint32Array;
 }
 
-/** An element's score, its indexes and the end of its text. */
-const sortBytesPerElement = 24;
+/** An element's score and the end of its text, and what sorting it takes. */
+const sortBytesPerElement = 12 + sortBytesPerItem;
 
 /**
  * Lists created by STORE use this value for `list-max-listpack-size` instead of the configured

@@ -1,11 +1,25 @@
 /** Parsing and formatting of coordinates, units and distances for the geo commands. */
-import { latin1Bytes } from '../../base/bytes.ts';
+import { writeLatin1 } from '../../base/bytes.ts';
 import { formatFixed } from '../../base/decimal.ts';
+import { writeDecimals } from '../../base/digits/double-digits.ts';
+import { writeInteger } from '../../base/number.ts';
 import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
-import { type GeoPoint, latitudeMax, longitudeMax, readScore } from '../../values/geohash.ts';
+import {
+  type GeoPoint,
+  latitudeMax,
+  longitudeMax,
+  readScore,
+  writeGeohash,
+} from '../../values/geohash.ts';
+
+const comma = 0x2c;
+const minus = 0x2d;
+const decimalPoint = 0x2e;
+/** Holds one formatted value. */
+const text = new Uint8Array(32);
 
 /** Parses arguments `index` (longitude) and `index + 1` (latitude) into `point`. */
 export function readPoint(args: Args, index: number, point: GeoPoint): void {
@@ -51,8 +65,17 @@ export function replyDistance(reply: ReplyWriter, distance: number): void {
   const scaled = distance * 10_000;
   const down = Math.floor(scaled);
   const isUp = scaled - down > 0.5 || (scaled - down === 0.5 && down % 2 === 1);
-  const digits = String(isUp ? down + 1 : down).padStart(5, '0');
-  reply.bulkText(`${digits.slice(0, -4)}.${digits.slice(-4)}`);
+  const rounded = isUp ? down + 1 : down;
+  const whole = Math.floor(rounded / 10_000);
+  const pointAt = writeInteger(whole, text, 0);
+  // A leading 1 keeps the zeros after it, and the point then replaces it.
+  const end = writeInteger(10_000 + rounded - whole * 10_000, text, pointAt);
+  text[pointAt] = decimalPoint;
+  reply.bulk(text, 0, end);
+}
+
+export function replyGeohash(reply: ReplyWriter, point: GeoPoint): void {
+  reply.bulk(text, 0, writeGeohash(point, text));
 }
 
 export function replyPoint(reply: ReplyWriter, point: GeoPoint): void {
@@ -63,12 +86,14 @@ export function replyPoint(reply: ReplyWriter, point: GeoPoint): void {
 
 /** Replies with up to 17 decimals, instead of the shortest representation. */
 function replyDegrees(reply: ReplyWriter, degrees: number): void {
-  const trimmed = degrees.toFixed(17).replace(/\.?0+$/, '');
-  const text = trimmed === '-0' ? '0' : trimmed;
-  if (reply.resp === 2) {
-    reply.bulkText(text);
-    return;
-  }
-  const line = latin1Bytes(`,${text}\r\n`);
-  reply.raw(line, 0, line.length);
+  const whole = Math.floor(Math.abs(degrees));
+  // The text starts with the type of a RESP3 double.
+  text[0] = comma;
+  text[1] = minus;
+  const pointAt = writeInteger(whole, text, degrees < 0 ? 2 : 1);
+  text[pointAt] = decimalPoint;
+  const decimalsEnd = writeDecimals(Math.abs(degrees) - whole, text, pointAt + 1);
+  const end = decimalsEnd === pointAt + 1 ? pointAt : decimalsEnd;
+  if (reply.resp === 2) reply.bulk(text, 1, end);
+  else reply.raw(text, 0, writeLatin1('\r\n', text, end));
 }

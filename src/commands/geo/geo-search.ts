@@ -8,7 +8,7 @@
 import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
-import { indexes, sortedIndexes } from '../../structures/index-sort.ts';
+import { indexes, sortedByKeys } from '../../structures/index-sort.ts';
 import {
   distanceWithin,
   GeoPoint,
@@ -18,7 +18,7 @@ import {
   type Shape,
   scoreRanges,
 } from '../../values/geohash.ts';
-import { encodings, types } from '../../values/value.ts';
+import { types } from '../../values/value.ts';
 import { ScoreRange } from '../../values/zset/zset-range.ts';
 import { sortPartly } from '../generic/sort-partial.ts';
 import { propagateValue } from '../propagate-value.ts';
@@ -33,9 +33,9 @@ interface Form {
   readonly source: number;
 }
 
-/** A matching member. Its name is fetched by rank when needed. */
+/** The matching members. Their names are fetched with `ZsetCursor.recall` when needed. */
 interface Found {
-  readonly ranks: number[];
+  readonly bookmarks: number[];
   readonly scores: number[];
   readonly meters: number[];
 }
@@ -171,15 +171,14 @@ function run(ctx: Context, form: Form, ref: number, query: Query, first: number)
   check(ctx, form, query);
   if (ref === 0) {
     if (query.target === 0) reply.array(0);
-    else
-      storeFound(ctx, ref, form, query, { ranks: [], scores: [], meters: [], order: indexes(0) });
+    else storeFound(ctx, form, query, { bookmarks: [], scores: [], meters: [], order: indexes(0) });
     return;
   }
   if (query.count > 0 && query.order === 'none' && !query.isAny) query.order = 'near';
   const found = find(ctx, ref, shapeOf(query), query.isAny ? query.count : 0);
   const results = { ...found, order: orderOf(found, query) };
-  if (query.target === 0) replyFound(ctx, ref, query, results);
-  else storeFound(ctx, ref, form, query, results);
+  if (query.target === 0) replyFound(ctx, query, results);
+  else storeFound(ctx, form, query, results);
 }
 
 /** Parses one option. Returns the number of arguments consumed, or 0 if it is unknown. */
@@ -268,7 +267,7 @@ function shapeOf({ shape, unit, ...query }: Query): Shape {
 function find({ keyspace }: Context, ref: number, shape: Shape, limit: number): Found {
   const { zsets } = keyspace.values;
   const { cursor } = zsets;
-  const found: Found = { ranks: [], scores: [], meters: [] };
+  const found: Found = { bookmarks: [], scores: [], meters: [] };
   const ranges = scoreRanges(shape);
   const reach = new Reach(shape);
   for (let i = 0; i < ranges.length; i += 2) {
@@ -285,7 +284,7 @@ function find({ keyspace }: Context, ref: number, shape: Shape, limit: number): 
         if (meters >= 0) {
           found.scores.push(score);
           found.meters.push(meters);
-          if (found.ranks.push(rank) === limit) return found;
+          if (found.bookmarks.push(cursor.bookmark()) === limit) return found;
         }
       }
       isThere = ++rank < end && cursor.nextScore();
@@ -298,8 +297,9 @@ function orderOf({ meters }: Found, { count, order }: Query): Uint32Array {
   const wanted = count === 0 ? meters.length : Math.min(count, meters.length);
   if (order === 'none') return indexes(wanted);
   const sign = order === 'near' ? 1 : -1;
-  const compare = (a: number, b: number): number => sign * (meters[a] - meters[b]);
-  if (wanted === meters.length) return sortedIndexes(wanted, compare);
+  const compare = (a: number, b: number): number => Math.sign(sign * (meters[a] - meters[b])) | 0;
+  const keyOf = (i: number, level: number): number => (level === 0 ? sign * meters[i] : Number.NaN);
+  if (wanted === meters.length) return sortedByKeys(wanted, { compare, keyOf });
   const all = indexes(meters.length);
   sortPartly(all, compare, 0, wanted);
   return all.subarray(0, wanted);
@@ -307,9 +307,8 @@ function orderOf({ meters }: Found, { count, order }: Query): Uint32Array {
 
 function replyFound(
   { keyspace, reply }: Context,
-  ref: number,
   query: Query,
-  { meters, order, ranks, scores }: Results,
+  { meters, order, bookmarks, scores }: Results,
 ): void {
   const { cursor } = keyspace.values.zsets;
   const { member } = cursor;
@@ -318,7 +317,7 @@ function replyFound(
   reply.array(order.length);
   for (const i of order) {
     if (parts > 1) reply.array(parts);
-    cursor.seek(ref, ranks[i]);
+    cursor.recall(bookmarks[i]);
     reply.bulk(member.bytes, member.start, member.end);
     if (withDistance) replyDistance(reply, meters[i] / query.unit);
     if (withHash) reply.integer(Math.trunc(scores[i]));
@@ -332,25 +331,24 @@ function replyFound(
 /** Stores the results in the destination key. */
 function storeFound(
   ctx: Context,
-  ref: number,
   form: Form,
   query: Query,
-  { meters, order, ranks, scores }: Results,
+  { meters, order, bookmarks, scores }: Results,
 ): void {
   const { args, keyspace } = ctx;
-  const { records, zsets } = keyspace.values;
+  const { zsetBuilder, zsets } = keyspace.values;
   const { cursor } = zsets;
   const { member } = cursor;
   const { storesDistance, target, unit } = query;
-  const small = encodings.listpack;
-  const [start, end] = [args.start(target), args.end(target)];
-  const root = zsets.create(small);
-  const stored = records.createCollection(args.bytes, start, end, types.zset, small, root);
+  zsetBuilder.begin(order.length);
   for (const i of order) {
-    cursor.seek(ref, ranks[i]);
-    const stands = storesDistance ? meters[i] / unit : scores[i];
-    zsets.put(stored, stands, 0, member.bytes, member.start, member.end);
+    cursor.recall(bookmarks[i]);
+    const hash = keyspace.hasher.hash(member.bytes, member.start, member.end);
+    if (zsetBuilder.find(hash, member)) continue;
+    zsetBuilder.add(hash, member, storesDistance ? meters[i] / unit : scores[i]);
   }
+  const stored = zsetBuilder.finish(args.bytes, args.start(target), args.end(target));
+  zsets.convertToSmall(stored);
   store(ctx, target, stored, form.isSearch ? 'geosearchstore' : 'georadiusstore');
   // Exact replicas must agree on the last bit of a distance, but JavaScript runtimes
   // round trigonometric functions differently.

@@ -6,10 +6,17 @@ import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
 import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
-import { distance, GeoPoint, geohashText, scoreOf } from '../../values/geohash.ts';
+import { distance, GeoPoint, scoreOf } from '../../values/geohash.ts';
 import { types } from '../../values/value.ts';
 import { zadd } from '../sorted-set/sorted-set.ts';
-import { findMember, readPoint, replyDistance, replyPoint, unitMeters } from './geo-arguments.ts';
+import {
+  findMember,
+  readPoint,
+  replyDistance,
+  replyGeohash,
+  replyPoint,
+  unitMeters,
+} from './geo-arguments.ts';
 import {
   georadius,
   georadiusbymember,
@@ -77,7 +84,7 @@ function geohash(ctx: Context): void {
   const ref = ctx.readType(1, types.zset);
   reply.array(args.count - 2);
   for (let i = 2; i < args.count; i++) {
-    if (findMember(ctx, ref, i, point)) reply.bulkText(geohashText(point));
+    if (findMember(ctx, ref, i, point)) replyGeohash(reply, point);
     else reply.nullBulk();
   }
 }

@@ -6,7 +6,8 @@
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
-import { encodingOf, encodings, types } from '../../values/value.ts';
+import { unionRecords } from '../../structures/table.ts';
+import { encodingOf, encodings, rootOf, types } from '../../values/value.ts';
 import { replyElement } from '../reply-element.ts';
 import { carryTimes, propagateTimes } from './carried-times.ts';
 import { temporarySet } from './new-set.ts';
@@ -68,10 +69,12 @@ export function sunioncard(ctx: Context): void {
   const { end, limit } = readCardOptions(ctx, true);
   const refs = bySize(ctx, setsAt(ctx, 2, end));
   const seen = temporarySet(keyspace, encodings.table);
+  const expected = Math.min(limit, unionRecords(refs.map((ref) => sets.count(ref))));
+  keyspace.tables.reserve(rootOf(keyspace.arena, seen), expected);
   let count = 0;
   for (const ref of refs) {
     cursor.begin(ref);
-    while (count < limit && cursor.next()) if (sets.addElement(seen, cursor.member)) count++;
+    while (count < limit && cursor.next()) if (sets.addCurrent(seen, expected)) count++;
   }
   keyspace.values.free(seen);
   reply.integer(count);
@@ -135,6 +138,7 @@ export function storeSet(ctx: Context, result: number, sources: readonly number[
   const { bytes } = args;
   const count = keyspace.values.sets.count(result);
   if (count > 0) {
+    keyspace.values.sets.trim(result);
     const carried = carryTimes(ctx, result, sources);
     keyspace.put(db, keyspace.records.rename(result, bytes, args.start(1), args.end(1)));
     ctx.changed(1, eventClasses.set, ctx.command.name);
@@ -159,9 +163,10 @@ function unionOf({ keyspace }: Context, refs: readonly number[]): number {
   const { sets } = keyspace.values;
   const { cursor } = sets;
   const result = temporarySet(keyspace, encodings.intset);
+  const expected = unionRecords(refs.map((ref) => sets.count(ref)));
   for (const ref of refs) {
     cursor.begin(ref);
-    while (cursor.next()) sets.addElement(result, cursor.member);
+    while (cursor.next()) sets.addCurrent(result, expected);
   }
   return result;
 }
@@ -173,9 +178,10 @@ function differenceOf(ctx: Context, first: number, others: readonly number[]): n
   const { sets } = keyspace.values;
   const { cursor } = sets;
   const result = temporarySet(keyspace, encodings.intset);
+  const expected = sets.count(first);
   const asked = bySize(ctx, others);
   cursor.begin(first);
-  while (cursor.next()) if (!isInAny(ctx, asked)) sets.addElement(result, cursor.member);
+  while (cursor.next()) if (!isInAny(ctx, asked)) sets.addCurrent(result, expected);
   return result;
 }
 
@@ -224,7 +230,7 @@ function bySize({ keyspace }: Context, refs: readonly number[]): number[] {
 /** Returns true if the member at the cursor is in any of the sets. */
 function isInAny({ keyspace }: Context, refs: readonly number[]): boolean {
   const { sets } = keyspace.values;
-  for (const ref of refs) if (sets.hasElement(ref, sets.cursor.member)) return true;
+  for (const ref of refs) if (sets.hasCurrent(ref)) return true;
   return false;
 }
 

@@ -49,11 +49,12 @@ export function sinterstore(ctx: Context): void {
     return;
   }
   const result = temporarySet(ctx.keyspace, resultEncoding(encodingOf(arena, refs[0])));
+  const expected = sets.count(refs[0]);
   let areIntegers = true;
   sets.cursor.begin(refs[0]);
   while (nextCommon(ctx, refs)) {
     areIntegers &&= member.isInteger || isInt64(member.bytes, member.start, member.end);
-    sets.addElement(result, member);
+    sets.addCurrent(result, expected);
   }
   if (areIntegers && sets.count(result) > 0) sets.becomeIntset(result);
   storeSet(ctx, result, refs);
@@ -83,7 +84,7 @@ function nextCommon({ keyspace }: Context, refs: readonly number[]): boolean {
   const { cursor } = sets;
   while (cursor.next()) {
     let i = 1;
-    while (i < refs.length && (refs[i] === refs[0] || sets.hasElement(refs[i], cursor.member))) i++;
+    while (i < refs.length && (refs[i] === refs[0] || sets.hasCurrent(refs[i]))) i++;
     if (i === refs.length) return true;
   }
   return false;

@@ -121,7 +121,7 @@ function popAllBut(ctx: Context, ref: number, staying: number, feed: SremFeed): 
   const kept = temporarySet(ctx.keyspace, isIntset ? encodings.intset : encodings.listpack);
   for (let i = 0; i < staying; i++) {
     sets.random(ref, random);
-    sets.addElement(kept, cursor.member);
+    sets.addCurrent(kept, staying);
     sets.removeChosen(ref);
   }
   cursor.begin(ref);

@@ -11,23 +11,14 @@
  */
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
-import type { Element } from '../../structures/element.ts';
-import { typeOf, types, type ValueType } from '../../values/value.ts';
-import type { Values } from '../../values/values.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { unionRecords } from '../../structures/table.ts';
 import { propagateValue } from '../propagate-value.ts';
-import { liveSet } from '../set/set-times.ts';
-import { beginMembers, replyMember, store } from './sorted-set-changes.ts';
+import { beginMembers, replyLarge, store } from './sorted-set-changes.ts';
+import { type Source, sourceAt, Walk } from './sorted-set-sources.ts';
 
 type Operation = 'union' | 'inter' | 'diff';
 type Aggregate = (sum: number, score: number) => number;
-
-/** One of the inputs; `ref` is 0 for a key that does not exist. */
-interface Source {
-  readonly ref: number;
-  readonly type: ValueType;
-  readonly members: number;
-  weight: number;
-}
 
 interface Request {
   readonly sources: Source[];
@@ -71,14 +62,14 @@ export function zdiffstore(ctx: Context): void {
 
 /** ZINTERCARD numkeys key [key ...] [LIMIT limit] */
 export function zintercard(ctx: Context): void {
-  const { values } = ctx.keyspace;
+  const { keyspace } = ctx;
   const { limit, sources } = read(ctx, 1, 'inter', 'card');
   sortSources(sources);
   const [first, ...others] = sources;
   let members = 0;
-  const walk = new Walk(values, first);
+  const walk = new Walk(keyspace, first);
   while ((limit === 0 || members < limit) && walk.next()) {
-    if (others.every((other) => other.ref === first.ref || has(values, other, walk.member))) {
+    if (others.every((other) => other.ref === first.ref || walk.isIn(other))) {
       members++;
     }
   }
@@ -90,12 +81,12 @@ function replyResult(ctx: Context, operation: Operation): void {
   const { values } = keyspace;
   const { cursor } = values.zsets;
   const request = read(ctx, 1, operation, 'reply');
-  build(values, operation, request);
+  build(keyspace, operation, request);
   const ref = values.zsetBuilder.finish(ctx.args.bytes, 0, 0);
-  beginMembers(reply, values.zsets.length(ref), request.withScores);
-  for (let isThere = cursor.seek(ref, 0); isThere; isThere = cursor.next()) {
-    replyMember(reply, cursor, request.withScores);
-  }
+  const members = values.zsets.length(ref);
+  beginMembers(reply, members, request.withScores);
+  cursor.enter(ref, 0);
+  replyLarge(ctx, members, { isReverse: false, withScores: request.withScores });
   if (keyspace.settings.lazyServerDel) keyspace.reclaimer.free(ref);
   else values.free(ref);
 }
@@ -104,7 +95,7 @@ function storeResult(ctx: Context, operation: Operation, event: string): void {
   const { args, keyspace } = ctx;
   const { values } = keyspace;
   const request = read(ctx, 2, operation, 'store');
-  build(values, operation, request);
+  build(keyspace, operation, request);
   const ref = values.zsetBuilder.finish(args.bytes, args.start(1), args.end(1));
   values.zsets.convertToSmall(ref);
   store(ctx, 1, ref, event);
@@ -187,62 +178,8 @@ function max(a: number, b: number): number {
   return a;
 }
 
-function sourceAt(ctx: Context, index: number): Source {
-  const { arena, values } = ctx.keyspace;
-  const found = ctx.read(index);
-  const ref = found !== 0 && typeOf(arena, found) === types.set ? liveSet(ctx, found) : found;
-  const type = ref === 0 ? types.zset : typeOf(arena, ref);
-  if (type !== types.zset && type !== types.set) fail(replyErrors.wrongType);
-  const members =
-    ref === 0 ? 0 : type === types.set ? values.sets.visible(ref) : values.zsets.length(ref);
-  return { ref, type, members, weight: 1 };
-}
-
 function sortSources(sources: Source[]): void {
   sources.sort((a, b) => a.members - b.members);
-}
-
-// Sources.
-
-/** An iterator over the members of a source. */
-class Walk {
-  readonly member: Element;
-  readonly #values: Values;
-  readonly #source: Source;
-  #isBegun = false;
-
-  constructor(values: Values, source: Source) {
-    const { sets, zsets } = values;
-    this.#values = values;
-    this.#source = source;
-    this.member = source.type === types.set ? sets.cursor.member : zsets.cursor.member;
-    if (source.type === types.set) sets.cursor.begin(source.ref);
-  }
-
-  next(): boolean {
-    const { ref, type } = this.#source;
-    if (ref === 0) return false;
-    if (type === types.set) return this.#values.sets.cursor.next();
-    const { cursor } = this.#values.zsets;
-    if (this.#isBegun) return cursor.next();
-    this.#isBegun = true;
-    return cursor.seek(ref, 0);
-  }
-
-  score(): number {
-    return this.#source.type === types.set ? 1 : this.#values.zsets.cursor.score();
-  }
-}
-
-function has({ sets, zsets }: Values, source: Source, { bytes, end, start }: Element): boolean {
-  if (source.ref === 0) return false;
-  if (source.type === types.set) return sets.has(source.ref, bytes, start, end);
-  return zsets.find(source.ref, bytes, start, end);
-}
-
-/** Returns the score of the member that `has` just found. */
-function foundScore({ zsets }: Values, source: Source): number {
-  return source.type === types.set ? 1 : zsets.score;
 }
 
 function weighted(score: number, weight: number): number {
@@ -253,85 +190,82 @@ function weighted(score: number, weight: number): number {
 // Operations.
 
 /** Computes the result of the operation and leaves it in `values.zsetBuilder`. */
-function build(values: Values, operation: Operation, request: Request): void {
-  values.zsetBuilder.begin();
-  if (operation === 'union') unite(values, request);
-  else if (operation === 'inter') intersect(values, request);
-  else subtract(values, request.sources);
+function build(keyspace: Keyspace, operation: Operation, request: Request): void {
+  if (operation === 'union') unite(keyspace, request);
+  else if (operation === 'inter') intersect(keyspace, request);
+  else subtract(keyspace, request.sources);
 }
 
-function unite(values: Values, { aggregate, counts, sources }: Request): void {
-  const builder = values.zsetBuilder;
+function unite(keyspace: Keyspace, { aggregate, counts, sources }: Request): void {
+  const builder = keyspace.values.zsetBuilder;
   sortSources(sources);
+  builder.begin(unionRecords(sources.map((source) => source.members)));
   for (const source of sources) {
-    const walk = new Walk(values, source);
+    const walk = new Walk(keyspace, source);
     const { member } = walk;
     while (walk.next()) {
       const score = weighted(counts ? 1 : walk.score(), source.weight);
-      const { bytes, end, start } = member;
-      if (builder.find(bytes, start, end)) builder.setScore(aggregate(builder.score, score));
-      else builder.add(score, bytes, start, end);
+      const hash = walk.hash();
+      if (builder.find(hash, member)) builder.setScore(aggregate(builder.score, score));
+      else builder.add(hash, member, score);
     }
   }
 }
 
-function intersect(values: Values, { aggregate, counts, sources }: Request): void {
+function intersect(keyspace: Keyspace, { aggregate, counts, sources }: Request): void {
   sortSources(sources);
   const [first, ...others] = sources;
-  const walk = new Walk(values, first);
+  const builder = keyspace.values.zsetBuilder;
+  builder.begin(first.members);
+  const walk = new Walk(keyspace, first);
   while (walk.next()) {
     const own = counts ? 1 : walk.score();
     let score = weighted(own, first.weight);
     let isEverywhere = true;
     for (const other of others) {
       const isSame = other.ref === first.ref;
-      isEverywhere = isSame || has(values, other, walk.member);
+      isEverywhere = isSame || walk.isIn(other);
       if (!isEverywhere) break;
       // Do not use `weighted` here. If the product is NaN, SUM must give 0, while MIN and MAX must
       // ignore the product.
-      score = aggregate(score, (isSame || counts ? own : foundScore(values, other)) * other.weight);
+      score = aggregate(score, (isSame || counts ? own : walk.foundScore) * other.weight);
     }
-    if (isEverywhere) gather(values, score, walk.member);
+    if (isEverywhere) builder.add(walk.hash(), walk.member, score);
   }
-}
-
-/** Adds a member to the result. The member must not be in `zsetBuilder` yet. */
-function gather({ zsetBuilder }: Values, score: number, { bytes, end, start }: Element): void {
-  zsetBuilder.find(bytes, start, end);
-  zsetBuilder.add(score, bytes, start, end);
 }
 
 /**
  * Finds the members of the first source that are in none of the other sources. Like Redis's
  * zsetChooseDiffAlgorithm, it chooses the cheaper of two algorithms, `askOthers` and `takeOut`.
  */
-function subtract(values: Values, sources: Source[]): void {
+function subtract(keyspace: Keyspace, sources: Source[]): void {
   const [first, ...others] = sources;
-  if (first.members === 0 || others.some((other) => other.ref === first.ref)) return;
+  const isEmpty = first.members === 0 || others.some((other) => other.ref === first.ref);
+  keyspace.values.zsetBuilder.begin(isEmpty ? 0 : first.members);
+  if (isEmpty) return;
   const total = sources.reduce((members, source) => members + source.members, 0);
-  if (Math.floor((first.members * sources.length) / 2) <= total) askOthers(values, first, others);
-  else takeOut(values, first, others);
+  if (Math.floor((first.members * sources.length) / 2) <= total) askOthers(keyspace, first, others);
+  else takeOut(keyspace, first, others);
 }
 
-function askOthers(values: Values, first: Source, others: Source[]): void {
+function askOthers(keyspace: Keyspace, first: Source, others: Source[]): void {
   // Check larger sources first, since they are more likely to contain a member.
   others.sort((a, b) => b.members - a.members);
-  const walk = new Walk(values, first);
+  const walk = new Walk(keyspace, first);
   while (walk.next()) {
-    if (others.some((other) => has(values, other, walk.member))) continue;
-    gather(values, walk.score(), walk.member);
+    if (others.some((other) => walk.isIn(other))) continue;
+    keyspace.values.zsetBuilder.add(walk.hash(), walk.member, walk.score());
   }
 }
 
-function takeOut(values: Values, first: Source, others: Source[]): void {
-  const builder = values.zsetBuilder;
-  const all = new Walk(values, first);
-  while (all.next()) gather(values, all.score(), all.member);
+function takeOut(keyspace: Keyspace, first: Source, others: Source[]): void {
+  const builder = keyspace.values.zsetBuilder;
+  const all = new Walk(keyspace, first);
+  while (all.next()) builder.add(all.hash(), all.member, all.score());
   for (const other of others) {
-    const walk = new Walk(values, other);
+    const walk = new Walk(keyspace, other);
     while (builder.count > 0 && walk.next()) {
-      const { bytes, end, start } = walk.member;
-      if (builder.find(bytes, start, end)) builder.remove();
+      if (builder.find(walk.hash(), walk.member)) builder.remove();
     }
   }
 }

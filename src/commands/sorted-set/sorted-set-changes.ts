@@ -5,6 +5,7 @@ import type { Arena } from '../../memory/arena.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { keyAt, keyLength } from '../../structures/record.ts';
 import type { ZsetCursor } from '../../values/zset/zset-cursor.ts';
+import { replyKeys } from '../reply-elements.ts';
 
 /** Returns true if each member-score pair is sent as a nested array, which is the case in RESP3. */
 export function nestsPairs(reply: ReplyWriter): boolean {
@@ -24,11 +25,28 @@ export function replyMember(reply: ReplyWriter, cursor: ZsetCursor, withScore: b
   if (withScore) reply.double(cursor.score());
 }
 
+/** Writes members of the large sorted set that the cursor has entered, one leaf at a time. */
+export function replyLarge(
+  { keyspace, reply }: Context,
+  members: number,
+  { isReverse, withScores }: { readonly isReverse: boolean; readonly withScores: boolean },
+): void {
+  const { arena } = keyspace;
+  const { cursor } = keyspace.values.zsets;
+  const { records, scores } = cursor;
+  for (let left = members; left > 0; ) {
+    const taken = cursor.take(left, !isReverse);
+    if (withScores) replyScored(reply, arena, records, scores, taken);
+    else replyKeys(reply, arena, records, taken);
+    left -= taken;
+  }
+}
+
 /**
  * Writes the first `count` members in `records`, each with its score from `scores`. A record is the
  * block of memory that holds a member's name.
  */
-export function replyScored(
+function replyScored(
   reply: ReplyWriter,
   arena: Arena,
   records: Int32Array,

@@ -10,9 +10,8 @@ import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { encodingOf, encodings, types } from '../../values/value.ts';
 import type { Zsets } from '../../values/zset/zset.ts';
 import { propagateValue } from '../propagate-value.ts';
-import { replyKeys } from '../reply-elements.ts';
 import { lexRange, readLexRange, readScoreRange, scoreRange } from './sorted-set-arguments.ts';
-import { beginMembers, replyMember, replyScored, store } from './sorted-set-changes.ts';
+import { beginMembers, replyLarge, replyMember, store } from './sorted-set-changes.ts';
 
 type RangeKind = 'rank' | 'score' | 'lex';
 
@@ -77,7 +76,8 @@ function replyRange(
   const members = zsets.end - zsets.first;
   beginMembers(reply, members, withScores);
   if (members > 0 && encodingOf(keyspace.arena, ref) !== encodings.listpack) {
-    replyLarge(ctx, ref, members);
+    cursor.enter(ref, query.isReverse ? zsets.end - 1 : zsets.first);
+    replyLarge(ctx, members, query);
     return;
   }
   if (query.isReverse) {
@@ -95,31 +95,10 @@ function replyRange(
   }
 }
 
-/**
- * Replies with a non-empty range of a sorted set that is stored as a tree instead of a listpack.
- * Reads one leaf of the tree at a time.
- */
-function replyLarge({ keyspace, reply }: Context, ref: number, members: number): void {
-  const { arena } = keyspace;
-  const { zsets } = keyspace.values;
-  const { cursor } = zsets;
-  const { records, scores } = cursor;
-  const { isReverse, withScores } = query;
-  cursor.enter(ref, isReverse ? zsets.end - 1 : zsets.first);
-  for (let left = members; left > 0; ) {
-    const taken = cursor.take(left, !isReverse);
-    if (withScores) replyScored(reply, arena, records, scores, taken);
-    else replyKeys(reply, arena, records, taken);
-    left -= taken;
-  }
-}
-
 /** ZRANGESTORE dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count] */
 export function zrangestore(ctx: Context): void {
   const { args, keyspace } = ctx;
   const { records, zsets } = keyspace.values;
-  const { cursor } = zsets;
-  const { member } = cursor;
   readQuery(ctx, 2, undefined, undefined);
   const ref = ctx.readType(2, types.zset);
   const small = encodings.listpack;
@@ -130,17 +109,12 @@ export function zrangestore(ctx: Context): void {
   let isRepeatable = true;
   if (ref !== 0) {
     resolve(zsets, ref);
-    let left = zsets.end - zsets.first;
     isRepeatable = query.kind !== 'lex' || zsets.hasOneScore(ref);
-    if (left > 0) cursor.seek(ref, zsets.first);
     // Redis presizes the result only for ranges by rank. Presizing can give the result the skiplist
     // encoding before any member is added. Clients can see the difference, because a listpack
     // stores a score of -0 as 0.
-    if (query.kind === 'rank') zsets.expect(stored, left);
-    while (left > 0) {
-      zsets.put(stored, cursor.score(), 0, member.bytes, member.start, member.end);
-      if (--left > 0) cursor.next();
-    }
+    if (query.kind === 'rank') zsets.expect(stored, zsets.end - zsets.first);
+    zsets.copyRange(stored, ref, zsets.first, zsets.end);
   }
   store(ctx, 1, stored, 'zrangestore');
   if (ctx.isFed && !isRepeatable) propagateValue(ctx, 1);

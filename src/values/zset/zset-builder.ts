@@ -3,13 +3,13 @@
  * table and sorted at the end. Each member is stored with its score in a memory block called a
  * record. The result is also a record, which holds a database key and the finished sorted set.
  *
- *   begin() ──▶ find, then add, setScore or remove, as often as needed ──▶ finish() ──▶ a record
+ *   begin() ──▶ add, find, setScore or remove, as often as needed ──▶ finish() ──▶ a record
  *
  * (1) The builder owns the table and the members' records between `begin` and `finish`.
- * (2) `add`, `setScore` and `remove` apply to the member last passed to `find`.
+ * (2) `setScore` and `remove` apply to the member last passed to `find`.
  */
 import type { Arena } from '../../memory/arena.ts';
-import type { Hasher } from '../../structures/hasher.ts';
+import type { Element } from '../../structures/element.ts';
 import type { Tables } from '../../structures/table.ts';
 import type { Records } from '../records.ts';
 import { encodings, types } from '../value.ts';
@@ -22,7 +22,6 @@ export class ZsetBuilder {
   score = 0;
   readonly #arena: Arena;
   readonly #tables: Tables;
-  readonly #hasher: Hasher;
   readonly #records: Records;
   readonly #zsets: Zsets;
   #table = 0;
@@ -32,13 +31,13 @@ export class ZsetBuilder {
   constructor(host: ValueHost, records: Records, zsets: Zsets) {
     this.#arena = host.arena;
     this.#tables = host.tables;
-    this.#hasher = host.hasher;
     this.#records = records;
     this.#zsets = zsets;
   }
 
-  begin(): void {
-    this.#table = this.#tables.create();
+  /** Starts a result with room for `expected` members. It may get more or fewer. */
+  begin(expected: number): void {
+    this.#table = this.#tables.createFor(expected);
   }
 
   /** The number of members collected so far. */
@@ -46,18 +45,18 @@ export class ZsetBuilder {
     return this.#tables.count(this.#table);
   }
 
-  find(bytes: Uint8Array, start: number, end: number): boolean {
-    this.#hash = this.#hasher.hash(bytes, start, end);
+  find(hash: number, { bytes, end, start }: Element): boolean {
+    this.#hash = hash;
     this.#record = this.#tables.find(this.#table, this.#hash, bytes, start, end);
     if (this.#record === 0) return false;
     this.score = memberScore(this.#arena, this.#record);
     return true;
   }
 
-  /** Adds the member that the last call of `find` did not find. */
-  add(score: number, bytes: Uint8Array, start: number, end: number): void {
+  /** Adds a member that is not in the result yet. */
+  add(hash: number, { bytes, end, start }: Element, score: number): void {
     const record = createMember(this.#arena, score, bytes, start, end);
-    this.#tables.insert(this.#table, this.#hash, record);
+    this.#tables.insert(this.#table, hash, record);
   }
 
   setScore(score: number): void {
@@ -74,6 +73,7 @@ export class ZsetBuilder {
    * `skiplist` encoding. The record is not added to a database.
    */
   finish(key: Uint8Array, start: number, end: number): number {
+    this.#tables.trim(this.#table);
     const root = this.#zsets.adoptTable(this.#table);
     return this.#records.createCollection(key, start, end, types.zset, encodings.skiplist, root);
   }

@@ -9,7 +9,7 @@ import type { View } from '../../memory/view.ts';
 import { Element } from '../../structures/element.ts';
 import { nextAt, previousAt, read, seek } from '../../structures/listpack.ts';
 import { TreeCursor } from '../../structures/ordered-tree.ts';
-import { keyAt, keyLength } from '../../structures/record.ts';
+import { readKey } from '../../structures/record.ts';
 import { encodingOf, encodings, rootOf } from '../value.ts';
 import { listpackScore } from './zset-member.ts';
 
@@ -112,6 +112,17 @@ export class ZsetCursor {
     return this.#entry.record();
   }
 
+  /** Returns a number that identifies the current member to `recall`. */
+  bookmark(): number {
+    return this.#listpack === 0 ? this.#entry.record() : this.#at;
+  }
+
+  /** Sets `member` to a member of the cursor's sorted set, without moving the cursor. */
+  recall(bookmark: number): void {
+    if (this.#listpack === 0) readKey(this.#view, bookmark, this.member);
+    else read(this.#view, this.#listpack, bookmark, this.member);
+  }
+
   #moveTo(at: number): boolean {
     this.#at = at;
     if (at === 0) return false;
@@ -120,10 +131,7 @@ export class ZsetCursor {
   }
 
   #readEntry(): boolean {
-    const view = this.#view;
-    const record = this.#entry.record();
-    const start = view.base(record) + keyAt(view, record);
-    this.member.setString(view.bytes(record), start, start + keyLength(view, record));
+    readKey(this.#view, this.#entry.record(), this.member);
     return true;
   }
 }

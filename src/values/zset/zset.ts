@@ -29,10 +29,12 @@ import {
 import { OrderedTrees } from '../../structures/ordered-tree-editor.ts';
 import { keyAt, keyLength } from '../../structures/record.ts';
 import type { Tables } from '../../structures/table.ts';
+import { TableWalk } from '../../structures/table-walk.ts';
 import { type Encoding, encodingOf, encodings, rootOf, setEncoding, setRoot } from '../value.ts';
 import type { ValueHost } from '../value-host.ts';
 import { ZsetCursor, zsetRootWords } from './zset-cursor.ts';
 import { ZsetEnds } from './zset-ends.ts';
+import { ZsetIndexer } from './zset-indexer.ts';
 import { ZsetListpacks } from './zset-listpack.ts';
 import { createMember, memberScore, setMemberScore } from './zset-member.ts';
 import type { LexBound, LexRange, ScoreRange } from './zset-range.ts';
@@ -64,6 +66,8 @@ export class Zsets {
   end = 0;
   /** Cursor for commands. */
   readonly cursor: ZsetCursor;
+  /** Iterator for commands that read a large sorted set in any order. */
+  readonly tableWalk: TableWalk;
   /** Pops members from the ends of large sorted sets. */
   readonly ends: ZsetEnds;
 
@@ -72,6 +76,7 @@ export class Zsets {
   readonly #hasher: Hasher;
   readonly #listpacks: ZsetListpacks;
   readonly #trees: OrderedTrees;
+  readonly #indexer: ZsetIndexer;
   /** Cursor for internal use, because a caller may be iterating with `cursor`. */
   readonly #inner: ZsetCursor;
   readonly #records: number[] = [];
@@ -85,6 +90,8 @@ export class Zsets {
     this.#hasher = host.hasher;
     this.#listpacks = new ZsetListpacks(host.arena);
     this.#trees = new OrderedTrees(host.arena);
+    this.#indexer = new ZsetIndexer(host, this.#trees);
+    this.tableWalk = new TableWalk(host.arena, undefined);
     this.cursor = new ZsetCursor(host.arena);
     this.#inner = new ZsetCursor(host.arena);
     this.ends = new ZsetEnds(host, this.#trees);
@@ -125,16 +132,7 @@ export class Zsets {
   /** Builds a large sorted set from a table of member records and returns its root. */
   adoptTable(table: number): number {
     const root = this.#rootOfTable(table);
-    const tree = this.#treeOf(root);
-    const records = this.#records;
-    const size = this.#tables.directorySize(table);
-    for (let entry = 0; entry < size; ) {
-      entry = this.#tables.recordsOfSegment(table, entry, records);
-      for (const record of records) {
-        this.#trees.insert(tree, memberScore(this.#arena, record), record);
-      }
-      records.length = 0;
-    }
+    this.#indexer.fillTree(table, this.#treeOf(root));
     return root;
   }
 
@@ -169,8 +167,27 @@ export class Zsets {
 
   /** Copies the sorted set in the same encoding, and returns the root of the copy. */
   copy(ref: number): number {
-    if (this.#isLarge(ref)) return this.#largeOf(ref);
-    return this.#listpacks.copy(rootOf(this.#arena, ref));
+    const root = rootOf(this.#arena, ref);
+    if (!this.#isLarge(ref)) return this.#listpacks.copy(root);
+    const copied = this.create(encodings.skiplist);
+    this.#indexer.appendRange(copied, this.#treeOf(root), 0, this.length(ref));
+    return copied;
+  }
+
+  /** Adds the ranks [first, end) of `source` to the empty sorted set `ref`. Moves `cursor`. */
+  copyRange(ref: number, source: number, first: number, end: number): void {
+    const { cursor } = this;
+    const { member } = cursor;
+    for (let rank = first; rank < end; rank++) {
+      if (this.#isLarge(ref) && this.#isLarge(source)) {
+        const tree = this.#treeOf(rootOf(this.#arena, source));
+        this.#indexer.appendRange(rootOf(this.#arena, ref), tree, rank, end);
+        return;
+      }
+      if (rank === first) cursor.seek(source, first);
+      else cursor.next();
+      this.put(ref, cursor.score(), 0, member.bytes, member.start, member.end);
+    }
   }
 
   /**
@@ -432,13 +449,13 @@ export class Zsets {
   }
 
   /**
-   * Copies a sorted set into the large encoding and returns the new root. A listpack that was
+   * Copies a small sorted set into the large encoding and returns the new root. A listpack that was
    * loaded from outside the server might be unsorted or contain duplicate members. Only the first
    * occurrence of a member is copied.
    */
   #largeOf(ref: number): number {
-    const root = this.create(encodings.skiplist);
-    const table = this.#tableOf(root);
+    const table = this.#tables.createFor(this.length(ref));
+    const root = this.#rootOfTable(table);
     const tree = this.#treeOf(root);
     const cursor = this.#inner;
     const { member } = cursor;

@@ -15,8 +15,8 @@
  * The 64-bit arithmetic uses registers: pairs of doubles in one Float64Array, each an integer below
  * 2^32, high word first. Unlike BigInt, this allocates nothing.
  */
-import { assert } from './assert.ts';
-import { bitLength } from './binary-float.ts';
+import { assert } from '../assert.ts';
+import { bitLength } from '../binary-float.ts';
 
 const twoTo32 = 0x1_0000_0000;
 const hiddenBit = 2 ** 52;
@@ -249,5 +249,5 @@ export function shortDigits(value: number, digits: Uint8Array): number {
   subtract(delta, upper, lower);
   subtract(distance, upper, exact);
   const pointShift = -(exponent + power.exponent + 64);
-  return generate(digits, 2 ** (pointShift - 32)) - power.power * 32;
+  return generate(digits, 1 << (pointShift - 32)) - power.power * 32;
 }

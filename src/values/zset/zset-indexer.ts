@@ -1,0 +1,119 @@
+/**
+ * Fills the hash table and the tree of a new large sorted set in bulk. The tree receives its
+ * entries in order, a leaf at a time, so that no entry is searched for or moved.
+ */
+import type { Arena } from '../../memory/arena.ts';
+import { Element } from '../../structures/element.ts';
+import type { Hasher } from '../../structures/hasher.ts';
+import { bytesKey, sortBytesPerItem, sortedByKeys } from '../../structures/index-sort.ts';
+import { compareKeys, TreeCursor } from '../../structures/ordered-tree.ts';
+import type { OrderedTrees } from '../../structures/ordered-tree-editor.ts';
+import { readKey } from '../../structures/record.ts';
+import type { Tables } from '../../structures/table.ts';
+import { TableWalk } from '../../structures/table-walk.ts';
+import type { ValueHost } from '../value-host.ts';
+import { zsetRootWords } from './zset-cursor.ts';
+import { memberScore } from './zset-member.ts';
+
+/** The capacity of a leaf. */
+const runMax = 84;
+/** Fewer members are faster to insert one by one than to sort. */
+const sortedMembersMin = 64;
+/** A member's record and score while it is sorted, and its entry in the tree. */
+const bytesPerMember = 12 + sortBytesPerItem + 13;
+
+export class ZsetIndexer {
+  readonly #arena: Arena;
+  readonly #tables: Tables;
+  readonly #hasher: Hasher;
+  readonly #trees: OrderedTrees;
+  readonly #walk: TableWalk;
+  readonly #entries: TreeCursor;
+  readonly #member = new Element();
+  readonly #runRecords = new Int32Array(runMax);
+  readonly #runScores = new Float64Array(runMax);
+  readonly #runHashes = new Int32Array(runMax);
+  readonly #runHomes = new Int32Array(runMax);
+
+  constructor({ arena, hasher, tables }: ValueHost, trees: OrderedTrees) {
+    this.#arena = arena;
+    this.#tables = tables;
+    this.#hasher = hasher;
+    this.#trees = trees;
+    this.#walk = new TableWalk(arena, undefined);
+    this.#entries = new TreeCursor(arena);
+  }
+
+  /** Adds all members of `table` to the empty `tree`. */
+  fillTree(table: number, tree: number): void {
+    const arena = this.#arena;
+    const walk = this.#walk;
+    const count = this.#tables.count(table);
+    walk.begin(table);
+    if (count < sortedMembersMin || !arena.headroom.has(bytesPerMember * count)) {
+      for (let record = walk.next(); record !== 0; record = walk.next()) {
+        this.#trees.insert(tree, memberScore(arena, record), record);
+      }
+      return;
+    }
+    const records = new Int32Array(count);
+    const scores = new Float64Array(count);
+    for (let i = 0; i < count; i++) {
+      records[i] = walk.next();
+      scores[i] = memberScore(arena, records[i]);
+    }
+    const order = this.#orderOf(records, scores);
+    for (let first = 0; first < count; first += runMax) {
+      const length = Math.min(runMax, count - first);
+      for (let i = 0; i < length; i++) {
+        this.#runRecords[i] = records[order[first + i]];
+        this.#runScores[i] = scores[order[first + i]];
+      }
+      this.#trees.appendRun(tree, this.#runScores, this.#runRecords, length);
+    }
+  }
+
+  /**
+   * Copies the members with the ranks [first, end) in `sourceTree` to the large sorted set with
+   * this root. They must sort after its members, and none of them may be in it.
+   */
+  appendRange(root: number, sourceTree: number, first: number, end: number): void {
+    const arena = this.#arena;
+    const table = arena.i32(root, zsetRootWords.table);
+    const tree = arena.i32(root, zsetRootWords.tree);
+    const member = this.#member;
+    const records = this.#runRecords;
+    const hashes = this.#runHashes;
+    this.#tables.reserve(table, end - first);
+    this.#entries.seek(sourceTree, first);
+    for (let left = end - first; left > 0; ) {
+      const taken = this.#entries.take(left, true, records, this.#runScores);
+      for (let i = 0; i < taken; i++) {
+        readKey(arena, records[i], member);
+        hashes[i] = this.#hasher.hash(member.bytes, member.start, member.end);
+        this.#runHomes[i] = this.#tables.home(table, hashes[i]);
+        records[i] = arena.duplicate(records[i]);
+      }
+      arena.loadAll(this.#runHomes, taken);
+      for (let i = 0; i < taken; i++) this.#tables.insert(table, hashes[i], records[i]);
+      this.#trees.appendRun(tree, this.#runScores, records, taken);
+      left -= taken;
+    }
+  }
+
+  #orderOf(records: Int32Array, scores: Float64Array): Uint32Array {
+    const arena = this.#arena;
+    const member = this.#member;
+    return sortedByKeys(records.length, {
+      compare(a, b) {
+        if (scores[a] === scores[b]) return compareKeys(arena, records[a], records[b]);
+        return scores[a] < scores[b] ? -1 : 1;
+      },
+      keyOf(index, level) {
+        if (level === 0) return scores[index];
+        readKey(arena, records[index], member);
+        return bytesKey(member.bytes, member.start, member.end, level - 1);
+      },
+    });
+  }
+}
