@@ -3,6 +3,7 @@
  * for the result.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
 import { Failure } from '../../platform/failure.ts';
 import { secondText } from '../../services/backup/source.ts';
 import { replyText } from '../cli/format.ts';
@@ -85,7 +86,9 @@ async function findActive(deployment: Deployment, start: NodeAddress): Promise<N
 
 function neighboursOf(info: string): NodeAddress[] {
   const replicas = [...info.matchAll(/^slave\d+:ip=([^,]*),port=(\d+)/gm)];
+  const leader = parseMemberAddress(infoField(info, 'raft_leader'));
   const all = [
+    ...(leader === undefined ? [] : [leader]),
     ...replicas.map(([, host, port]) => ({ host, port: Number(port) })),
     { host: infoField(info, 'master_host'), port: Number(infoField(info, 'master_port')) },
   ];

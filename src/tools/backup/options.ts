@@ -23,6 +23,7 @@ export interface Options {
   readonly keys: readonly string[];
   readonly patterns: readonly string[];
   readonly database: number | undefined;
+  readonly shard: string;
   /** The number of changes to list. */
   readonly limit: number;
   readonly replaces: boolean;
@@ -36,7 +37,15 @@ export interface Options {
 
 const switches = ['--replace', '--keep-expired', '--dry-run', '--allow-gaps', '--json'];
 /** Options of `restore` that have no meaning without `--into`. */
-const intoOptions = ['--only', '--match', '--db', '--replace', '--keep-expired', '--dry-run'];
+const intoOptions = [
+  '--only',
+  '--match',
+  '--db',
+  '--shard',
+  '--replace',
+  '--keep-expired',
+  '--dry-run',
+];
 /** `list` and `check` ignore some of these options, but accept them for compatibility. */
 const readOptions = [
   '--identity',
@@ -91,6 +100,7 @@ export function parseOptions([first, ...args]: readonly string[]): Options {
     keys: values.get('--only') ?? [],
     patterns: values.get('--match') ?? [],
     database: database === '' ? undefined : Number(database),
+    shard: last('--shard'),
     limit: Number(limit),
     replaces: values.has('--replace'),
     keepsExpired: values.has('--keep-expired'),
@@ -155,7 +165,7 @@ function checkOperands(
   const intoOption = intoOptions.find((name) => values.has(name));
   if (intoOption !== undefined && !isInto) throw misuse(`${intoOption} requires --into`);
   if (operands.length < count) throw misuse('restore requires a directory or --into');
-  const keyOption = ['--db', '--replace'].find((name) => values.has(name));
+  const keyOption = ['--db', '--shard', '--replace'].find((name) => values.has(name));
   if (keyOption !== undefined && !values.has('--only') && !values.has('--match')) {
     throw misuse(`${keyOption} requires --only or --match. Use --match '*' to select all keys`);
   }

@@ -57,6 +57,7 @@ export async function planRecovery(context: Context): Promise<readonly Part[]> {
     const parts = await planRaftCluster(context, sources, second);
     if (parts !== undefined) return parts;
   }
+  if (options.shard !== '') throw refusal('--shard needs the backup of a cluster of Raft groups');
   const shardSources = sources.filter(isShard);
   const isCluster =
     shardSources.length > 0 && options.into !== '' && !namesOneBackup(context, sources);
@@ -193,7 +194,8 @@ async function planRaftCluster(
   const all = parent === undefined ? listed : (await awaitTarget(whole, isSearch(context))).sources;
   const planAt = async (target: ClusterTarget): Promise<ClusterRestore | undefined> =>
     required(await outcome<ClusterRestore | undefined>((done) => fitShards(all, target, done)));
-  let cluster = await planAt({ second, named });
+  const shard = options.shard || undefined;
+  let cluster = await planAt({ second, named, shard });
   if (cluster === undefined) return undefined;
   let found: ReadonlyMap<BackupSource, FoundChange> | undefined;
   if (options.before !== '') {
@@ -205,7 +207,7 @@ async function planRaftCluster(
       checkSearched(context, source, { fromMs, toSecond: second });
     }
     const plans = new Map([...found].map(([source, { plan }]) => [source.directory, plan]));
-    cluster = await planAt({ second: first - 1, named, plans });
+    cluster = await planAt({ second: first - 1, named, shard, plans });
     if (cluster === undefined) return undefined;
   }
   for (const warning of cluster.warnings) report.warn(warning);

@@ -51,6 +51,7 @@ restore: write a backup to an empty DIRECTORY, or copy it into a running server 
   --only KEY            Restore this key. Repeatable.
   --match PATTERN       Restore the keys that match this glob-style pattern. Repeatable.
   --db NUMBER           Select keys in this database only (default: all databases).
+  --shard ID            Select keys of this Raft shard only, even if it was removed since.
   --replace             Overwrite selected keys that already exist and have a different value.
   --keep-expired        Also restore expired keys, fields and members, and remove their TTL.
   --dry-run             Show what --into would change, and change nothing.

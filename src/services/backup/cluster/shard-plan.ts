@@ -7,6 +7,7 @@
  * (2) Otherwise the backup of a move's source is ahead of the target's. The shards that know of the
  *     move are set back to before it, if that is not far. If it is, the restore is refused.
  * (3) A gap matters only in a backup that slots come from. That of a removed shard just ends.
+ * (4) A shard that is restored alone has the slots of its own record, despite any later claim.
  */
 
 import { compactRangesText } from '../../../cluster/slot-migration/slot-ranges.ts';
@@ -39,6 +40,8 @@ export interface ClusterTarget {
   readonly second: number | undefined;
   /** If set, this directory decides which of the destination's clusters is meant. */
   readonly named: string | undefined;
+  /** The ID of the only shard to restore; see (4). */
+  readonly shard?: string | undefined;
   /** The plans that the caller has chosen, by directory. */
   readonly plans?: ReadonlyMap<string, RestorePlan>;
 }
@@ -69,6 +72,7 @@ export function planCluster(
   readRecords(candidates, (failed) => {
     const shards = failed ?? shardsOf(candidates, named);
     if (shards instanceof Failure) done(shards);
+    else if (target.shard !== undefined) done(planAlone(shards, target.shard));
     else if (shards.length === 0) done(undefined);
     else assignSlots(shards, target.second === undefined ? idleMsMax : skewMsMax, done);
   });
@@ -125,6 +129,16 @@ function isSuperseded(cluster: string, latestFirst: readonly Shard[]): boolean {
     ({ source, wantedMs }) =>
       source.clusters?.includes(cluster) && wantedMs > (latest?.wantedMs ?? 0),
   );
+}
+
+function planAlone(shards: readonly Shard[], id: string): ClusterRestore | Failure {
+  const shard = shards.find(({ record }) => record.id === id);
+  if (shard === undefined) {
+    const known = shards.map(({ record }) => record.id).join(', ') || 'none';
+    return new Failure('ENOENT', `The backup has no shard ${id} at that time. It has: ${known}`);
+  }
+  const claims = claimOfEachSlot(shard.record.claims);
+  return resultOf([shard], [claims.flatMap(([, , owner], slot) => (owner === id ? slot : []))]);
 }
 
 function assignSlots(
