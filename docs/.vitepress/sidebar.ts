@@ -34,6 +34,8 @@ export function sidebar(): DefaultTheme.SidebarItem[] {
     { text: 'Testing', collapsed: false, items: itemsIn('docs/testing') },
     { text: 'Data types', collapsed: false, items: itemsIn('docs/data-types') },
     { text: 'Operations', collapsed: false, items: itemsIn('docs/operations') },
+    { text: 'Deployment', collapsed: false, items: itemsIn('docs/deployment') },
+    { text: 'Runbooks', collapsed: false, items: itemsIn('docs/runbooks') },
     { text: 'Reference', collapsed: false, items: itemsIn('docs/reference') },
     {
       text: 'Internals',

@@ -46,7 +46,7 @@ export function checkLinks(
 }
 
 /** Returns the anchors of a document's headings. */
-function sectionsOf(text: string): Set<string> {
+export function sectionsOf(text: string): Set<string> {
   const names = [...text.matchAll(heading)].map(([, title]) =>
     title
       .toLowerCase()

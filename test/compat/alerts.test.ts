@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { parse, stringify } from 'yaml';
+import { sectionsOf } from '../../scripts/tidy/links.ts';
 import { scratchDirectory } from '../system/program.ts';
-import { blocksFor } from './manual/blocks.ts';
+import { blocksFor, docs } from './manual/blocks.ts';
 
 const promtool = process.env.STARLING_PROMTOOL ?? '';
 const rulesPath = fileURLToPath(new URL('../../../docs/monitoring/alerts.yaml', import.meta.url));
@@ -181,10 +182,20 @@ function promtoolCase([alert, atMinute, changes]: (typeof cases)[number]): objec
   return { interval: '1m', input_series: series, promql_expr_test: [firing] };
 }
 
+type Rules = { groups: { rules: { alert?: string; annotations?: { runbook?: string } }[] }[] };
+const { groups }: Rules = parse(readFileSync(rulesPath, 'utf8'));
+const alerts = groups.flatMap(({ rules }) => rules).filter(({ alert }) => alert !== undefined);
+
+test('each alert links to a runbook, or to a section of the manual', () => {
+  for (const { alert, annotations } of alerts) {
+    const [page, section] = annotations?.runbook?.split('#') ?? assert.fail(`${alert} has no link`);
+    const sections = sectionsOf(readFileSync(new URL(`../${page}`, docs), 'utf8'));
+    assert.ok(sections.has(section ?? 'steps'), `${alert} links to no procedure`);
+  }
+});
+
 test('each shipped alert has a case', () => {
-  type Rules = { groups: { rules: { alert?: string }[] }[] };
-  const { groups }: Rules = parse(readFileSync(rulesPath, 'utf8'));
-  const shipped = groups.flatMap(({ rules }) => rules.flatMap(({ alert }) => alert ?? []));
+  const shipped = alerts.map(({ alert }) => alert);
   assert.deepEqual(new Set(cases.flatMap(([alert]) => alert ?? [])), new Set(shipped));
 });
 
