@@ -65,7 +65,7 @@ export const plantedMatrixBugs: readonly PlantedBug[] = [
   {
     name: 'matrix: a move drops the pending entries that were deleted',
     about,
-    file: 'server/cluster/slot-migration/slot-copy.ts',
+    file: 'cluster/slot-migration/slot-copy.ts',
     text: 'restoresGroups: true',
     by: 'restoresGroups: false',
     matrix: { cases: 'cluster-source-moved/data', commands: '^x' },

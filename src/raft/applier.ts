@@ -12,7 +12,6 @@
  */
 
 import { assert } from '../base/assert.ts';
-import { noCarrier } from '../engine/no-carrier.ts';
 import { Session } from '../engine/session.ts';
 import { uncounted } from '../engine/stats/uncounted.ts';
 import { loadOptions } from '../persistence/load-options.ts';
@@ -20,8 +19,7 @@ import { RdbLoad } from '../persistence/rdb-load.ts';
 import { auxTaker } from '../persistence/rdb-notes.ts';
 import { Failure } from '../platform/failure.ts';
 import { PrimaryStream } from '../replication/replica/stream.ts';
-import { ReplyBuffers } from '../resp/reply-buffers.ts';
-import { ReplyWriter } from '../resp/reply-writer.ts';
+import { primarySession } from '../replication/slot-intake.ts';
 import type { Comparison } from './comparison/comparison.ts';
 import type { Entry } from './core/protocol.ts';
 import { shardSetting } from './host.ts';
@@ -36,10 +34,7 @@ const sliceBytes = 256 * 1024;
 
 export interface ApplierHost extends LocalMember {
   readonly comparison: Pick<Comparison, 'applied' | 'refused'>;
-  readonly settings: Pick<
-    SharedSettings,
-    'committed' | 'record' | 'reset' | 'setDirectives' | 'sync' | 'unknownIn'
-  >;
+  readonly settings: SharedSettings;
   readonly leader: object | undefined;
 }
 
@@ -53,8 +48,9 @@ export class Applier {
   neededIndex = 0;
   /** The number of times that uncommitted changes were rolled back. */
   rollbacks = 0;
+  /** The session in which entries run. */
+  readonly session: Session;
   readonly #raft: ApplierHost;
-  readonly #session: Session;
   readonly #stream: PrimaryStream;
   /** Counts the loads, so that a slice of an abandoned one does nothing. */
   #loads = 0;
@@ -62,15 +58,11 @@ export class Applier {
   #waiting: { readonly index: number; readonly done: (isCommitted: boolean) => void }[] = [];
 
   constructor(raft: ApplierHost) {
-    const { batch, clients, engine, log, replication } = raft.host;
-    const reply = new ReplyWriter(new ReplyBuffers());
-    const session = new Session(clients.nextId(), reply, noCarrier, engine.keyspace.nowMs);
-    session.isAuthenticated = true;
-    session.isPrimary = true;
+    const { batch, engine, log, replication } = raft.host;
+    const session = primarySession(raft.host);
     session.isCounted = false;
-    session.replyMode = 'off';
     this.#raft = raft;
-    this.#session = session;
+    this.session = session;
     this.#stream = new PrimaryStream(engine, session, batch, {
       knowsOriginalNames: true,
       applied(bytes, start, end) {
@@ -79,11 +71,6 @@ export class Applier {
       },
       reportError: (line) => log.write('warning', line),
     });
-  }
-
-  /** The session in which entries run. */
-  get session(): Session {
-    return this.#session;
   }
 
   /** True if the data set is complete and holds nothing that is uncommitted. */
@@ -123,7 +110,7 @@ export class Applier {
         if (entry.index <= commitIndex && !this.#apply(entry)) return;
       }
       if (this.appliedIndex < commitIndex && host.engine.monotonicUs() >= untilUs) {
-        this.#later(() => {});
+        this.#continueSoon();
         break;
       }
     }
@@ -208,13 +195,13 @@ export class Applier {
     return false;
   }
 
-  #later(work: () => void): void {
+  #continueSoon(): void {
     const loads = this.#loads;
     this.#isScheduled = true;
     this.#raft.host.platform.clock.soon(() => {
       if (loads !== this.#loads) return;
       this.#isScheduled = false;
-      this.#raft.event(work);
+      this.#raft.event(() => {});
     });
   }
 
@@ -266,7 +253,7 @@ export class Applier {
     host.loading.end();
     host.replication.adopt(state.group, offset, database);
     host.replication.history.committedOffset = offset;
-    this.#session.database = database;
+    this.session.database = database;
     this.state = 'ready';
     this.executed(index);
     if (isFounding) this.#check(index, settings.reset(snapshot.settings));

@@ -31,11 +31,10 @@ import { Router } from './clients/router.ts';
 import { Comparison } from './comparison/comparison.ts';
 import { Consensus } from './core/consensus.ts';
 import { type MemberId, memberOf } from './core/membership.ts';
-import type { Effect, RoleChange } from './core/protocol.ts';
-import { because } from './core/protocol.ts';
+import { because, type Effect, type RoleChange } from './core/protocol.ts';
 import { Discovery } from './discovery/discovery.ts';
 import { hasFeature } from './features.ts';
-import { RaftGuard } from './guard.ts';
+import { publishRefusal, raftHooks } from './guard.ts';
 import type { InitialData, RaftHost, Sharding } from './host.ts';
 import { Import } from './import/import.ts';
 import type { Leader } from './leadership/leader.ts';
@@ -55,8 +54,7 @@ import { Storage } from './storage/storage.ts';
 import type { Channel } from './transport/channel.ts';
 import type { Message } from './transport/messages.ts';
 import { NewConnections } from './transport/new-connection.ts';
-import type { Announcement } from './transport/transport.ts';
-import { Transport } from './transport/transport.ts';
+import { type Announcement, Transport } from './transport/transport.ts';
 
 const tickMs = 20;
 /** Housekeeping runs on every fifth tick. */
@@ -76,6 +74,8 @@ export class Raft implements LocalMember {
   readonly host: RaftHost;
   readonly consensus: Consensus;
   readonly storage: Storage;
+  readonly state: MemberState;
+  readonly log: LogReader;
   readonly transport: Transport;
   readonly newConnections = new NewConnections();
   readonly members: Members;
@@ -122,6 +122,8 @@ export class Raft implements LocalMember {
     const electionTimeoutMs = config.integer('raft-election-timeout');
     this.host = host;
     this.storage = storage;
+    this.state = state;
+    this.log = log;
     const options = { id: state.id, hardState, log, commitIndex, electionTimeoutMs, random };
     this.consensus = new Consensus(options);
     // A client keeps its ID on every leader, so each process numbers its clients from its own base.
@@ -138,7 +140,8 @@ export class Raft implements LocalMember {
     this.#reads = new ReadReports(this);
     this.#sightings = new ExpirySightings(engine.keyspace);
     engine.keyspace.sightings = this.#sightings;
-    engine.gates.raft = new RaftGuard(this);
+    engine.gates.raft = raftHooks(this);
+    engine.pubsub.refusal = publishRefusal;
     host.barrier.use(this.router, 'last');
     const { fed } = engine;
     engine.fed = (author) => {
@@ -159,7 +162,7 @@ export class Raft implements LocalMember {
   start(initial: InitialData): void {
     const { host, state } = this;
     host.replication.becomeFollower();
-    this.members.formation.begin(initial);
+    this.members.formation.initial = initial;
     if (state.group !== '') {
       host.log.write('notice', `This server is member ${state.id} of Raft group ${state.group}`);
       this.saveState();
@@ -172,18 +175,8 @@ export class Raft implements LocalMember {
 
   /** Takes a new connection, and passes it to `asClient` unless it is from a member. */
   accept(connection: Connection, isLocal: boolean, asClient: () => void): void {
-    this.newConnections.classify(connection, this.host.platform.clock, {
-      client: asClient,
-      member: () => this.transport.accept(connection, isLocal),
-    });
-  }
-
-  get state(): MemberState {
-    return this.storage.state;
-  }
-
-  get log(): LogReader {
-    return this.storage.log;
+    const asMember = (): void => this.transport.accept(connection, isLocal);
+    this.newConnections.classify(connection, this.host.platform.clock, { asClient, asMember });
   }
 
   get version(): number {
@@ -239,11 +232,12 @@ export class Raft implements LocalMember {
   }
 
   /** Runs `work` inside a server event or at the end of a turn, where no event may begin. */
-  withinEvent(work: () => void): void {
+  withinEvent<Result>(work: () => Result): Result {
     const wasInEvent = this.#isInEvent;
     this.#isInEvent = true;
-    work();
+    const result = work();
     this.#isInEvent = wasInEvent;
+    return result;
   }
 
   // Messages.
@@ -324,7 +318,7 @@ export class Raft implements LocalMember {
         this.settings.ownConfiguration.accept(id, readSettings(new FieldReader(message.settings)));
         return;
       case 'aclFile':
-        this.router.aclFiles.received(channel, message);
+        this.router.aclFiles.received.set(channel, message);
         return;
       case 'order':
       case 'orderRefused':

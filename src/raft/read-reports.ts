@@ -17,7 +17,7 @@ import { readKey } from '../structures/record.ts';
 import { accessClock, setAccessClock } from '../values/value.ts';
 import { hasFeature } from './features.ts';
 import type { LocalMember } from './local-member.ts';
-import { FieldReader, FieldWriter, Malformed } from './storage/fields.ts';
+import { FieldReader, FieldWriter, unlessMalformed } from './storage/fields.ts';
 import type { Transport } from './transport/transport.ts';
 
 export interface ReadReportsHost extends LocalMember {
@@ -77,7 +77,7 @@ export class ReadReports {
     const { isLoading, keyspace } = this.#raft.host.engine;
     const { arena, databases, nowMs, settings } = keyspace;
     if (isLoading || keyspace.isKept || keyspace.onRead === undefined) return;
-    try {
+    unlessMalformed(() => {
       for (const reader = new FieldReader(keys); !reader.isDone; ) {
         const db = databases[reader.count()];
         const counter = reader.byte();
@@ -88,8 +88,6 @@ export class ReadReports {
         const clock = settings.usesLfu ? lfuClock(nowMs, Math.max(own, counter)) : keyspace.clock;
         setAccessClock(arena, ref, clock);
       }
-    } catch (error) {
-      if (!(error instanceof Malformed)) throw error;
-    }
+    });
   }
 }

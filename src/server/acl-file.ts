@@ -1,12 +1,11 @@
 /** Loads ACL users from `aclfile` or from `user` directives, and saves them to `aclfile`. */
+
 import { fileLines } from '../base/byte-text.ts';
 import type { AclMachine } from '../commands/acl/acl.ts';
 import type { AclFile } from '../engine/acl/users.ts';
 import type { LoadedLines } from '../engine/config/config-file.ts';
 import type { Context } from '../engine/context.ts';
-import type { Session } from '../engine/session.ts';
-import { Failure } from '../platform/failure.ts';
-import type { AclFileText } from '../raft/clients/acl-files.ts';
+import { type AclFileText, ownAclFile } from '../raft/clients/acl-files.ts';
 import type { Runtime } from './runtime.ts';
 
 const bothGiven =
@@ -32,8 +31,8 @@ export class ServerAcl implements AclMachine {
   }
 
   load({ session }: Context): string | false | undefined {
-    const { engine } = this.#server();
-    const file = aclFileOf(this.#server(), session);
+    const { config, engine, platform, raft } = this.#server();
+    const file = raft?.router.aclFiles.of(session) ?? ownAclFile(config, platform.disk);
     if (file.path === '') return false;
     const users = readUsers(this.#server(), file);
     if (typeof users === 'string') return users;
@@ -53,23 +52,7 @@ export class ServerAcl implements AclMachine {
   }
 }
 
-/** Returns the file that this client's ACL LOAD reads. */
-export function aclFileOf(server: Runtime, session: Session): AclFileText {
-  return server.raft?.router.aclFiles.of(session) ?? ownFile(server);
-}
-
-function ownFile({ config, platform }: Runtime): AclFileText {
-  const path = config.text('aclfile');
-  const text = path === '' ? '' : platform.disk.loadTextNow(path);
-  return text instanceof Failure
-    ? { path, text: '', error: text.message }
-    : { path, text, error: '' };
-}
-
-export function readUsers(
-  { engine }: Runtime,
-  { error, path, text }: AclFileText,
-): AclFile | string {
+function readUsers({ engine }: Runtime, { error, path, text }: AclFileText): AclFile | string {
   if (error !== '') return `Error loading ACLs, opening file '${path}': ${error}`;
   return engine.acl.users.read(fileLines(text), path);
 }
@@ -103,7 +86,7 @@ export function loadUsers(
   }
   engine.acl.isDefaultUserDeclared = lines.some(([name]) => name === 'default');
   if (!hasFile) return true;
-  const read = readUsers(server, ownFile(server));
+  const read = readUsers(server, ownAclFile(config, server.platform.disk));
   if (typeof read === 'string') {
     log.write('warning', `Aborting Redis startup because of ACL errors: ${read}`);
     return false;

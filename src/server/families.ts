@@ -157,7 +157,7 @@ export function adminFamilies(server: () => Server): (readonly CommandDefinition
     ),
     migrateFamily(() => server().migration),
     replicationCommandFamily(() => server().replication),
-    raftFamily(() => server().raft, replyHelp),
+    raftFamily(() => server().raft),
     replicationFamily(new ServerReplication(server)),
     functionFamily(
       {
@@ -182,7 +182,7 @@ export function adminFamilies(server: () => Server): (readonly CommandDefinition
 /** Outside Raft mode SENTINEL must stay unknown, because clients use that to detect a Sentinel. */
 export function raftModeCommands(server: () => Server): CommandDefinition[] {
   return [
-    ...discoveryFamily(() => (server().raft as Raft).discovery, replyHelp),
+    ...discoveryFamily(() => (server().raft as Raft).discovery),
     ...shardCommands(() => server().shard),
   ];
 }

@@ -8,18 +8,18 @@ import { type Lock, lockedCode } from '../platform/locks.ts';
 import type { InitialData } from '../raft/host.ts';
 import * as deferred from '../raft/raft.ts';
 import { hasDataFiles, restoreOrLoad } from '../services/backup/restore-on-start.ts';
+import * as deferredShard from '../shards/shard.ts';
 import type { Server } from './server.ts';
-import * as deferredShard from './shard-mode.ts';
 
 const directoryName = 'raft';
 
 /** Returns why the configuration cannot be used, if it cannot. */
 export function raftConflict(config: Server['config']): string | undefined {
-  const isMember = modeOf(config).isRaft;
-  if (config.text('cluster-join') !== '' && !(isMember && config.bool('cluster-enabled'))) {
+  const { isRaft, movesSlots } = modeOf(config);
+  if (config.text('cluster-join') !== '' && !movesSlots) {
     return 'cluster-join needs raft-members and cluster-enabled yes. Exiting.';
   }
-  if (!isMember) return undefined;
+  if (!isRaft) return undefined;
   const sentinelPort = config.integer('raft-sentinel-port');
   const clientPorts = [config.integer('port'), config.integer('tls-port')];
   if (sentinelPort !== 0 && clientPorts.includes(sentinelPort)) {
@@ -34,7 +34,7 @@ export function raftConflict(config: Server['config']): string | undefined {
 }
 
 /** A server outside Raft mode would ignore a member's data. Returns the refusal if there is any. */
-export function strayRaftData({ disk, host }: Server['platform']): string | undefined {
+export function raftDataRefusal({ disk, host }: Server['platform']): string | undefined {
   const path = pathIn(host.currentDirectory(), `${directoryName}/state`);
   if (disk.statNow(path) instanceof Failure) return undefined;
   return (
@@ -59,7 +59,8 @@ export function openRaft(server: Server, opened: () => void): void {
     }
     warnOfWeakLock(server, directory, taken);
     server.raft = raft;
-    if (server.config.bool('cluster-enabled')) deferredShard.openShard(server, raft);
+    if (server.engine.mode.movesSlots) server.shard = new deferredShard.Shard(server, raft);
+    raft.sharding = server.shard;
     if (!(taken instanceof Failure)) server.keepsRaftDirectory = guard(server, taken, directory);
     opened();
   });

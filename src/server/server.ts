@@ -9,6 +9,7 @@
  */
 
 import type { Migration } from '../cluster/migrate.ts';
+import type { ClientView } from '../cluster/topology.ts';
 import { modeOf } from '../engine/config/mode.ts';
 import { ChangeFeed, timeMark } from '../engine/feed.ts';
 import { expiryHzMin } from '../engine/keyspace-settings.ts';
@@ -29,6 +30,7 @@ import type { Shard } from '../shards/shard.ts';
 import { ActiveDefrag } from './active-defrag.ts';
 import type { ClientConnection } from './clients/connection.ts';
 import { ownPort } from './clients/tls.ts';
+import { clientViewOf } from './cluster/client-view.ts';
 import { ClusterMode } from './cluster/cluster-mode.ts';
 import { migrationOf } from './cluster/migration.ts';
 import { MemoryReturn } from './memory-return.ts';
@@ -307,5 +309,9 @@ export class Server extends Runtime {
   /** Must be called when a consumer joins or leaves the change feed. */
   feedChanged(): void {
     this.engine.feed = this.feed.isEmpty ? undefined : this.feed;
+  }
+
+  viewOf(session: Session): ClientView {
+    return clientViewOf(this, session);
   }
 }

@@ -20,7 +20,7 @@ import type { NodeView } from './http.ts';
 import { infoSections } from './info/sections.ts';
 import { Launch, type LaunchOptions } from './launch.ts';
 import { isAnswered } from './program.ts';
-import { openRaft, raftConflict, startRaft, strayRaftData } from './raft-mode.ts';
+import { openRaft, raftConflict, raftDataRefusal, startRaft } from './raft-mode.ts';
 import type { RuntimeOptions } from './runtime.ts';
 import { startSentinel } from './sentinel/startup.ts';
 import { Server } from './server.ts';
@@ -76,13 +76,13 @@ class ServerLaunch extends Launch<Server> {
       const log = loadModule(line, modules, this.config);
       if (log !== undefined) return { log };
     }
-    const log = raftConflict(this.config) ?? this.#strayRaftData();
+    const log = raftConflict(this.config) ?? this.#raftDataRefusal();
     return log === undefined ? undefined : { log };
   }
 
-  #strayRaftData(): string | undefined {
+  #raftDataRefusal(): string | undefined {
     const isRelevant = this.#options.beginsEmpty !== true && !modeOf(this.config).isRaft;
-    return isRelevant ? strayRaftData(this.options.platform) : undefined;
+    return isRelevant ? raftDataRefusal(this.options.platform) : undefined;
   }
 
   protected create(options: RuntimeOptions): Server {

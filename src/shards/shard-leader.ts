@@ -4,6 +4,7 @@
  */
 
 import { assert } from '../base/assert.ts';
+import { releaseSlots } from '../cluster/slot-migration/slot-data.ts';
 import { SlotSet } from '../cluster/slot-set.ts';
 import { clonedState, conversionRefusal, firstState } from './first-state.ts';
 import type { ShardGroup, ShardHost } from './host.ts';
@@ -219,7 +220,7 @@ export class ShardLeader {
       const others = claims.filter(([first]) => !routing.owns(first));
       const foreign = new SlotSet();
       for (const [first, last] of [...others, ...overdue]) foreign.addRange(first, last);
-      server.releaseSlots(foreign);
+      releaseSlots(engine, foreign);
       engine.blocking.resumePaused();
     });
   }

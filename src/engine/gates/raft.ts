@@ -1,6 +1,5 @@
 /** The gates (checks that run before a command) for commands that Raft mode may refuse. */
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
-import type { Args } from '../args.ts';
 import type { Command } from '../command.ts';
 import type { InfoField, InfoSection } from '../info/info.ts';
 import type { Session } from '../session.ts';
@@ -9,7 +8,7 @@ import { type Gate, isExec } from './gate.ts';
 /** What the server asks of Raft mode. */
 export interface RaftHooks {
   /** Returns an error reply for one of the commands that `raftGate` applies to, if any. */
-  refusal(session: Session, command: Command, args: Args): string | undefined;
+  refusal(session: Session, command: Command): string | undefined;
   /** Like `Gate.stop`, for a command that may change the settings of a whole cluster. */
   intercept(session: Session, command: Command): string | undefined;
   /**
@@ -34,8 +33,7 @@ export interface RaftHooks {
 
 export const raftGate: Gate = {
   concerns: (command) => command.has('unlogged') || command.has('pages'),
-  stop: ({ context, gates }, session, command) =>
-    gates.raft?.refusal(session, command, context.args),
+  stop: ({ gates }, session, command) => gates.raft?.refusal(session, command),
 };
 
 /** Enabled on the members of a shard. */

@@ -78,6 +78,13 @@ export class Registry {
     return this.#names.find(bytes, start, end);
   }
 
+  /** Finds the command or subcommand of a request with `count` words. */
+  findRequested(bytes: Uint8Array, bounds: Int32Array, count: number): Command | undefined {
+    const command = count === 0 ? undefined : this.find(bytes, bounds[0], bounds[1]);
+    if (command?.subcommandNames === undefined || count === 1) return command;
+    return this.findSubcommand(command, bytes, bounds[2], bounds[3]);
+  }
+
   /** Returns undefined if there is no such subcommand, or if `parent` is not a container. */
   findSubcommand(
     parent: Command,

@@ -1,9 +1,10 @@
 /** The RAFT command. Its handlers are loaded on first use, with the rest of Raft mode. */
-import { type CommandDefinition, family, type Handler } from '../../engine/command.ts';
-import type { Context } from '../../engine/context.ts';
+
+import { type CommandDefinition, family } from '../../engine/command.ts';
 import { fail } from '../../engine/reply-error.ts';
 import * as deferred from './handlers.ts';
 import { raftRows } from './rows.ts';
+import { handlersOf } from './subcommands.ts';
 
 const help = [
   'STATUS',
@@ -30,30 +31,10 @@ const help = [
   '    Say what is lost if this member becomes a new group. With FORCE, make it one.',
 ];
 
-export function raftFamily(
-  member: () => deferred.AdminHost | undefined,
-  replyHelp: (ctx: Context, lines: readonly string[]) => void,
-): CommandDefinition[] {
-  const handler = (name: keyof typeof deferred.handlers): Handler => {
-    return (ctx) => {
-      const raft = member() ?? fail('ERR This instance has Raft mode disabled');
-      deferred.handlers[name](ctx, raft);
-    };
-  };
-  return family(raftRows, {
-    raft: {
-      add: handler('add'),
-      canstop: handler('canstop'),
-      compare: handler('compare'),
-      elections: handler('elections'),
-      help: (ctx) => replyHelp(ctx, help),
-      members: handler('members'),
-      recover: handler('recover'),
-      rekey: handler('rekey'),
-      remove: handler('remove'),
-      status: handler('status'),
-      transfer: handler('transfer'),
-      upgrade: handler('upgrade'),
-    },
+export function raftFamily(member: () => deferred.AdminHost | undefined): CommandDefinition[] {
+  const raft = handlersOf(raftRows.raft, help, (name, ctx) => {
+    const host = member() ?? fail('ERR This instance has Raft mode disabled');
+    deferred.handlers[name](ctx, host);
   });
+  return family(raftRows, { raft });
 }

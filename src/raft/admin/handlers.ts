@@ -1,23 +1,21 @@
 /** The subcommands of RAFT. Each runs on the member that the client is connected to. */
 
 import { isoText } from '../../base/calendar.ts';
+import { replyFields } from '../../cluster/topology.ts';
 import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
-import type { Comparison } from '../comparison/comparison.ts';
 import type { MemberId } from '../core/membership.ts';
 import { hasFeature } from '../features.ts';
-import type { RecoveryHost } from '../membership/recover.ts';
 import { recover, recoveryRefusal, recoveryReport } from '../membership/recover.ts';
 import type { Orders } from './orders.ts';
-import type { StatusHost } from './status.ts';
-import { isServing, membersOf, stopRisk, whyUnready } from './status.ts';
+import { isServing, membersOf, type StatusHost, stopRisk, whyUnready } from './status.ts';
+import { tableLines } from './subcommands.ts';
 
-export interface AdminHost extends RecoveryHost {
-  readonly comparison: StatusHost['comparison'] & Pick<Comparison, 'isSupported' | 'requests'>;
+export interface AdminHost extends StatusHost {
   readonly orders: Pick<Orders, 'give'>;
-  withinEvent(work: () => void): void;
+  withinEvent<Result>(work: () => Result): Result;
 }
 
 export const handlers = {
@@ -40,10 +38,7 @@ export const handlers = {
   },
 
   upgrade({ reply, session }: Context, raft: AdminHost): void {
-    let refusal: string | undefined;
-    raft.withinEvent(() => {
-      refusal = raft.members.upgrade.begin();
-    });
+    const refusal = raft.withinEvent(() => raft.members.upgrade.begin());
     if (refusal !== undefined) fail(`ERR Can't upgrade: ${refusal}`);
     if (raft.members.upgrade.isNewest) reply.ok();
     else raft.orders.give(session, { kind: 'upgrade', subject: '' });
@@ -64,9 +59,9 @@ export const handlers = {
     ctx.reply.ok();
   },
 
-  compare({ session }: Context, { comparison }: AdminHost): void {
+  compare(ctx: Context, { comparison }: AdminHost): void {
     if (!comparison.isSupported) fail("ERR Can't compare: the group needs RAFT UPGRADE first");
-    comparison.requests.add(session);
+    comparison.requests.add(ctx);
   },
 
   members({ reply }: Context, raft: AdminHost): void {
@@ -75,7 +70,8 @@ export const handlers = {
     for (const { address, id, lagBytes, offset, role, silentMs, state } of members) {
       const figures = { offset, lag: lagBytes, 'silent-ms': silentMs };
       const canStop = stopRisk(raft, id) === undefined ? 1 : 0;
-      replyMap(reply, { id, address, role, state, ...figures, 'safe-to-stop': canStop });
+      const fields = { id, address, role, state, ...figures, 'safe-to-stop': canStop };
+      replyFields(reply, Object.entries(fields));
     }
   },
 
@@ -83,7 +79,8 @@ export const handlers = {
     const { recent } = raft.leaderRole.elections;
     reply.array(recent.length);
     for (const { atMs, leader, leaderlessMs, reason, term } of recent.toReversed()) {
-      replyMap(reply, { time: atMs, term, leader, reason, 'leaderless-ms': leaderlessMs });
+      const fields = { time: atMs, term, leader, reason, 'leaderless-ms': leaderlessMs };
+      replyFields(reply, Object.entries(fields));
     }
   },
 
@@ -97,14 +94,10 @@ export const handlers = {
     const refusal = recoveryRefusal(raft);
     if (refusal !== undefined) fail(`ERR Can't recover: ${refusal}`);
     const report = recoveryReport(raft);
-    let isDone = false;
-    if (isForced) {
-      raft.withinEvent(() => {
-        isDone = recover(raft);
-      });
-      if (!isDone) fail("ERR Can't recover: the Raft state cannot be saved. Check the log");
+    if (isForced && !raft.withinEvent(() => recover(raft))) {
+      fail("ERR Can't recover: the Raft state cannot be saved. Check the log");
     }
-    const outcome = isDone
+    const outcome = isForced
       ? 'This member is now a new group.'
       : 'Nothing was changed. Stop the other members, then run RAFT RECOVER FORCE.';
     replyLines(reply, [...report, outcome]);
@@ -132,17 +125,13 @@ function statusLines(raft: AdminHost): string[] {
     health === 'down' ? '-' : `${lagBytes} bytes`,
     stopRisk(raft, id) === undefined ? 'yes' : 'NO',
   ]);
-  const table = [['MEMBER', 'ID', 'ROLE', 'STATE', 'LAG', 'SAFE TO STOP'], ...rows];
-  const widths = table[0].map((_, i) => Math.max(...table.map((row) => row[i].length)));
   const last = elections.recent.at(-1);
   const risk = stopRisk(raft, state.id);
   return [
     isServing(raft)
       ? `The group is serving. ${leader} leads term ${consensus.term}.`
       : `The group is NOT serving: ${raft.whyUnavailable}.`,
-    ...table.map((row) =>
-      row.map((cell, i) => cell.padEnd(i + 1 < row.length ? widths[i] : 0)).join('  '),
-    ),
+    ...tableLines([['MEMBER', 'ID', 'ROLE', 'STATE', 'LAG', 'SAFE TO STOP'], ...rows]),
     ...(last === undefined
       ? []
       : [`Last change of leader: ${isoText(last.atMs)}, ${last.reason}.`]),
@@ -155,13 +144,4 @@ function statusLines(raft: AdminHost): string[] {
 function replyLines(reply: ReplyWriter, lines: readonly string[]): void {
   reply.array(lines.length);
   for (const line of lines) reply.simple(line);
-}
-
-function replyMap(reply: ReplyWriter, fields: Readonly<Record<string, string | number>>): void {
-  reply.map(Object.keys(fields).length);
-  for (const [name, value] of Object.entries(fields)) {
-    reply.bulkText(name);
-    if (typeof value === 'number') reply.integer(value);
-    else reply.bulkText(value);
-  }
 }

@@ -6,15 +6,10 @@
  */
 
 import type { Session } from '../../engine/session.ts';
-import type { Router } from '../clients/router.ts';
 import { memberOf } from '../core/membership.ts';
-import type { Sharding } from '../host.ts';
-import type { LeaderRole } from '../leadership/leader-role.ts';
-import type { LocalMember } from '../local-member.ts';
-import type { Members } from '../membership/members.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { MessageOf } from '../transport/messages.ts';
-import type { Transport } from '../transport/transport.ts';
+import type { StatusHost } from './status.ts';
 
 const timeoutMs = 10_000;
 const repeatMs = 200;
@@ -31,15 +26,6 @@ export interface Order {
   readonly subject: string;
 }
 
-export interface OrdersHost extends LocalMember {
-  readonly members: Pick<Members, 'invite' | 'key' | 'remove' | 'upgrade'>;
-  readonly leaderRole: Pick<LeaderRole, 'transfer'>;
-  readonly transport: Pick<Transport, 'inbound' | 'peers'>;
-  readonly router: Pick<Router, 'isAttached' | 'isLeading'>;
-  readonly sharding: Pick<Sharding, 'isRekeying'> | undefined;
-  readonly whyUnavailable: string;
-}
-
 interface Pending extends Order {
   readonly session: Session;
   readonly ended: () => void;
@@ -48,10 +34,10 @@ interface Pending extends Order {
 }
 
 export class Orders {
-  readonly #raft: OrdersHost;
+  readonly #raft: StatusHost;
   readonly #pending = new Set<Pending>();
 
-  constructor(raft: OrdersHost) {
+  constructor(raft: StatusHost) {
     this.#raft = raft;
   }
 
@@ -94,8 +80,7 @@ export class Orders {
     }
     if (kind === 'add') return membership.members.some(({ address }) => address === subject);
     if (kind === 'remove') return memberOf(membership, subject) === undefined;
-    const isServed = router.isAttached || router.isLeading;
-    return isServed && (consensus.leader === subject) === (kind === 'transfer');
+    return router.hasLeader && (consensus.leader === subject) === (kind === 'transfer');
   }
 
   #lateText({ kind, subject }: Order): string {

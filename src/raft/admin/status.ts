@@ -12,6 +12,7 @@ import {
   memberOf,
   votersOf,
 } from '../core/membership.ts';
+import type { Sharding } from '../host.ts';
 import type { LeaderRole } from '../leadership/leader-role.ts';
 import type { LocalMember } from '../local-member.ts';
 import type { Members } from '../membership/members.ts';
@@ -20,26 +21,16 @@ import type { Snapshots } from '../snapshots/snapshots.ts';
 import { hostAndPort } from '../transport/address.ts';
 import type { Transport } from '../transport/transport.ts';
 
+/** The owners on which commands and reports draw. */
 export interface StatusHost extends LocalMember {
-  readonly applier: Pick<Applier, 'appliedIndex' | 'rollbacks' | 'state'>;
-  readonly transport: Pick<
-    Transport,
-    'copies' | 'isResponsive' | 'of' | 'ownAddress' | 'peers' | 'timeoutMs'
-  >;
-  readonly members: Pick<Members, 'formation' | 'upgrade' | 'zones'>;
-  readonly leaderRole: Pick<
-    LeaderRole,
-    'elections' | 'eligibility' | 'lag' | 'leader' | 'preference'
-  >;
-  readonly router: Pick<
-    Router,
-    'abandoned' | 'forwarded' | 'interrupted' | 'isAttached' | 'refusal'
-  >;
-  readonly snapshots: Pick<
-    Snapshots,
-    'backlogBytes' | 'backpressure' | 'isTaking' | 'problem' | 'taken' | 'transfers'
-  >;
-  readonly comparison: Pick<Comparison, 'differences' | 'isAlarmed' | 'passes' | 'repair'>;
+  readonly applier: Applier;
+  readonly transport: Transport;
+  readonly members: Members;
+  readonly leaderRole: LeaderRole;
+  readonly router: Router;
+  readonly snapshots: Snapshots;
+  readonly comparison: Comparison;
+  readonly sharding: Sharding | undefined;
   readonly whyUnavailable: string;
 }
 
@@ -59,21 +50,12 @@ export interface MemberStatus {
   readonly clockSkewMs: number;
 }
 
-export interface GroupStatus {
-  readonly term: number;
-  /** Why this member cannot get commands to a leader, or undefined if it can. */
-  readonly problem: string | undefined;
-  /** `stopRisk` says why the member is not safe to stop. */
-  readonly members: readonly (MemberStatus & {
-    readonly endpoint: { readonly host: string; readonly port: number };
-    readonly isHere: boolean;
-    readonly stopRisk: string | undefined;
-  })[];
-}
+export type GroupStatus = ReturnType<typeof statusOf>;
 
-export function statusOf(raft: StatusHost): GroupStatus {
+export function statusOf(raft: StatusHost) {
   return {
     term: raft.consensus.term,
+    /** Why this member cannot get commands to a leader, or undefined if it can. */
     problem: isServing(raft) ? undefined : whyUnavailable(raft),
     members: membersOf(raft).map((member) => ({
       ...member,
@@ -90,10 +72,7 @@ export function isServing({ consensus, isLeading, router }: StatusHost): boolean
   return (router.isAttached && consensus.leader !== undefined) || isLeading;
 }
 
-export function roleOf({
-  consensus,
-  log,
-}: StatusHost): 'leader' | 'follower' | 'candidate' | 'learner' {
+function roleOf({ consensus, log }: StatusHost): string {
   const { id, role } = consensus;
   return role === 'follower' && !isVoter(log.membership, id) ? 'learner' : role;
 }
@@ -230,6 +209,7 @@ export function infoFields(raft: StatusHost): InfoField[] {
   const { elections, eligibility } = raft.leaderRole;
   const members = membersOf(raft);
   const { history } = host.replication;
+  const isDiskOk = eligibility.diskProblem === '' && snapshots.problem === '';
   return [
     ['raft_enabled', 1],
     ['raft_role', roleOf(raft)],
@@ -245,14 +225,7 @@ export function infoFields(raft: StatusHost): InfoField[] {
     ['raft_has_majority', hasMajority(raft) ? 1 : 0],
     ['raft_safe_to_stop', stopRisk(raft, state.id) === undefined ? 1 : 0],
     ['raft_standing', consensus.integrity],
-    [
-      'raft_disk_status',
-      eligibility.diskProblem === '' &&
-      snapshots.problem === '' &&
-      !raft.snapshots.backpressure.isOutOfSpace
-        ? 'ok'
-        : 'err',
-    ],
+    ['raft_disk_status', isDiskOk && !snapshots.backpressure.isOutOfSpace ? 'ok' : 'err'],
     ['raft_last_index', log.lastIndex],
     ['raft_durable_index', log.durableIndex],
     ['raft_commit_index', consensus.commitIndex],
@@ -261,15 +234,15 @@ export function infoFields(raft: StatusHost): InfoField[] {
     ['raft_commit_offset', applier.state === 'ready' ? history.committedOffset : 0],
     ['raft_applied_offset', applier.state === 'ready' ? history.offset : 0],
     ['raft_log_bytes', log.files.bytes],
-    ['raft_log_room', pressureNames[raft.snapshots.backpressure.own]],
+    ['raft_log_room', pressureNames[snapshots.backpressure.own]],
     ['raft_log_backlog_bytes', snapshots.backlogBytes],
-    ['raft_log_limit_bytes', raft.snapshots.backpressure.limitBytes],
-    ['raft_writes_paused_ms', Math.round(raft.snapshots.backpressure.pausedMs)],
+    ['raft_log_limit_bytes', snapshots.backpressure.limitBytes],
+    ['raft_writes_paused_ms', Math.round(snapshots.backpressure.pausedMs)],
     ['raft_snapshot_index', storage.snapshots.current?.index ?? 0],
     ['raft_snapshot_bytes', storage.snapshots.current?.bytes ?? 0],
     ['raft_snapshot_in_progress', Number(snapshots.isTaking)],
     ['raft_snapshots_taken', snapshots.taken],
-    ['raft_snapshots_received', raft.snapshots.transfers.received],
+    ['raft_snapshots_received', snapshots.transfers.received],
     ['raft_leader_changes', elections.count],
     ['raft_election_reasons', elections.reasons],
     ['raft_rollbacks', applier.rollbacks],

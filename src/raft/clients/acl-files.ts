@@ -3,7 +3,9 @@
  * ACL SAVE writes. The command runs on the leader, so a follower sends its file ahead of it.
  */
 
+import type { Config } from '../../engine/config/config.ts';
 import type { Session } from '../../engine/session.ts';
+import type { Disk } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { MessageOf } from '../transport/messages.ts';
@@ -15,7 +17,7 @@ export type AclFileText = Omit<MessageOf<'aclFile'>, 'type'>;
 export class AclFiles {
   readonly #raft: ClientsHost;
   readonly #sent = new WeakMap<Channel, string>();
-  readonly #received = new WeakMap<Channel, AclFileText>();
+  readonly received = new WeakMap<Channel, AclFileText>();
 
   constructor(raft: ClientsHost) {
     this.#raft = raft;
@@ -24,23 +26,25 @@ export class AclFiles {
   /** Called before ACL LOAD is forwarded on the channel. */
   send(channel: Channel | undefined): void {
     const { config, platform } = this.#raft.host;
-    const path = config.text('aclfile');
-    const read = path === '' ? '' : platform.disk.loadTextNow(path);
-    const [text, error] = read instanceof Failure ? ['', read.message] : [read, ''];
+    const { error, path, text } = ownAclFile(config, platform.disk);
     if (channel === undefined || this.#sent.get(channel) === `${error}\n${text}`) return;
     this.#sent.set(channel, `${error}\n${text}`);
     channel.send({ type: 'aclFile', path, text, error });
   }
 
-  received(channel: Channel, file: AclFileText): void {
-    this.#received.set(channel, file);
-  }
-
-  /** Returns the file of a forwarded client's member, or undefined for this member's clients. */
-  of(session: Session): AclFileText | undefined {
+  /** Returns the file of the client's member. */
+  of(session: Session): AclFileText {
+    const { config, platform } = this.#raft.host;
     const channel = this.#raft.leader?.remote.clientOf(session)?.gateway.channel;
-    if (channel === undefined) return undefined;
+    if (channel === undefined) return ownAclFile(config, platform.disk);
     const error = 'this member runs an earlier release. Use ACL LOAD on the leader';
-    return this.#received.get(channel) ?? { path: 'aclfile', text: '', error };
+    return this.received.get(channel) ?? { path: 'aclfile', text: '', error };
   }
+}
+
+export function ownAclFile(config: Config, disk: Disk): AclFileText {
+  const path = config.text('aclfile');
+  const read = path === '' ? '' : disk.loadTextNow(path);
+  const [text, error] = read instanceof Failure ? ['', read.message] : [read, ''];
+  return { path, text, error };
 }

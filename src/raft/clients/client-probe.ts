@@ -17,25 +17,17 @@ const probeSeconds = 1;
 const waitHeartbeats = 2;
 
 export class ClientProbe {
-  readonly #raft: LocalMember;
-  readonly #routes: ReadonlyMap<number, ClientRoute>;
   #probed: ClientRoute[] = [];
   #probedMs = 0;
   /** When this member last knew a leader. */
   #ledMs = 0;
-
-  constructor(raft: LocalMember, routes: ReadonlyMap<number, ClientRoute>) {
-    this.#raft = raft;
-    this.#routes = routes;
-  }
 
   get isRunning(): boolean {
     return this.#probed.length > 0;
   }
 
   /** Follows the consensus state. */
-  update(): void {
-    const { consensus, host } = this.#raft;
+  update({ consensus, host }: LocalMember, routes: ReadonlyMap<number, ClientRoute>): void {
     const { nowMs } = consensus;
     if (this.isRunning && nowMs - this.#probedMs >= waitHeartbeats * consensus.heartbeatMs) {
       const seconds = host.config.integer('tcp-keepalive');
@@ -44,7 +36,7 @@ export class ClientProbe {
     if (consensus.leader === undefined) return;
     // An ordinary election is shorter, so a failover is not delayed.
     if (nowMs - this.#ledMs > consensus.electionTimeoutMs) {
-      this.#probed = [...this.#routes.values()].filter((route) => route.isWaiting);
+      this.#probed = [...routes.values()].filter((route) => route.isWaiting);
       this.#probedMs = nowMs;
       for (const route of this.#probed) route.setKeepAlive(probeSeconds);
     }

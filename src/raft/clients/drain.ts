@@ -25,18 +25,15 @@ export class Drain {
     this.#reattach = reattach;
     for (const route of routes) {
       // That client gets an error if the shutdown fails.
-      if (route.session.blocked?.command.command.name !== 'shutdown') this.add(route);
+      if (route.session.blocked?.command.command.name === 'shutdown') continue;
+      route.drain();
+      this.#routes.set(route, undefined);
     }
   }
 
   /** The number of clients that are still being served. */
   get remaining(): number {
     return this.#routes.size;
-  }
-
-  add(route: ClientRoute): void {
-    route.drain();
-    this.#routes.set(route, undefined);
   }
 
   tick(nowMs: number): void {

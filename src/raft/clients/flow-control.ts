@@ -11,16 +11,14 @@ const waitingBytesMax = 4 * 1024 * 1024;
 /** The leader keeps a client's further replies while this many are unsent here. */
 export const outputBytesMax = 2 * 1024 * 1024;
 
-type FlowHost = Pick<RaftHost, 'clients' | 'engine' | 'log'>;
-
 export class FlowControl {
   isReadPaused = false;
   isOutputPaused = false;
-  readonly #host: FlowHost;
+  readonly #host: RaftHost;
   readonly #connection: RoutedConnection;
   readonly #input: PendingInput;
 
-  constructor(host: FlowHost, connection: RoutedConnection, input: PendingInput) {
+  constructor(host: RaftHost, connection: RoutedConnection, input: PendingInput) {
     this.#host = host;
     this.#connection = connection;
     this.#input = input;

@@ -55,9 +55,4 @@ export class GroupPause implements SettingOwner {
       engine.beginPause('client', period.scope, period.untilMs);
     }
   }
-
-  /** Called when this member has stopped leading, and the paused commands have left its engine. */
-  lift(): void {
-    this.#raft.host.engine.unpause('client');
-  }
 }

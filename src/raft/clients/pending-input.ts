@@ -4,18 +4,13 @@
  *     [  sent to the leader  |  to be sent  |  not yet examined  ]
  *                  sentBytes ^  routedBytes ^
  */
+
 import { ByteQueue } from '../../base/byte-queue.ts';
 import type { Command } from '../../engine/command.ts';
-import { RequestParser, type RequestScratch } from '../../resp/request-parser.ts';
+import { RequestParser } from '../../resp/request-parser.ts';
 import { encodeRequest } from '../../resp/request-writer.ts';
-import type { RaftHost } from '../host.ts';
-import type { Placement, Placements } from './placement.ts';
-
-export interface RequestReading {
-  readonly host: Pick<RaftHost, 'requestLimits'>;
-  readonly placements: Placements;
-  readonly scratch: RequestScratch;
-}
+import type { Placement } from './placement.ts';
+import type { Router } from './router.ts';
 
 export class PendingInput {
   readonly queue = new ByteQueue();
@@ -23,11 +18,11 @@ export class PendingInput {
   readonly parser: RequestParser;
   sentBytes = 0;
   routedBytes = 0;
-  readonly #reading: RequestReading;
+  readonly #router: Router;
 
-  constructor(reading: RequestReading) {
-    this.#reading = reading;
-    this.parser = new RequestParser(reading.host.requestLimits, reading.scratch);
+  constructor(router: Router) {
+    this.#router = router;
+    this.parser = new RequestParser(router.host.requestLimits, router.scratch);
   }
 
   get length(): number {
@@ -70,11 +65,11 @@ export class PendingInput {
     const count = parser.next(queue.bytes, queue.start, queue.start + bytes);
     parser.forget();
     if (count <= 0 || parser.position !== queue.start + bytes) return undefined;
-    return this.#reading.placements.ofRequest(command, parser, count);
+    return this.#router.placements.ofRequest(command, parser, count);
   }
 
   get hasSentOnlyReads(): boolean {
-    const { host, placements, scratch } = this.#reading;
+    const { host, placements, scratch } = this.#router;
     const { bytes, start } = this.queue;
     const parser = new RequestParser(host.requestLimits, scratch);
     for (let at = start; at < start + this.sentBytes; at = parser.position) {

@@ -58,10 +58,7 @@ export class Placements {
 
   /** Returns the command of the request that the parser holds, or undefined if it is unknown. */
   commandOf({ bounds, source }: RequestParser, count: number): Command | undefined {
-    const { registry } = this.#engine;
-    const command = count === 0 ? undefined : registry.find(source, bounds[0], bounds[1]);
-    if (command?.subcommandNames === undefined || count === 1) return command;
-    return registry.findSubcommand(command, source, bounds[2], bounds[3]);
+    return this.#engine.registry.findRequested(source, bounds, count);
   }
 
   /** Returns the placement of the request that the parser holds. */
@@ -95,7 +92,7 @@ export class Placements {
   }
 }
 
-/** Only a leader transport other shards, and so it also has the cursors of such queries. */
+/** Only a leader contacts other shards, and so it also has the cursors of such queries. */
 function spansShards({ group, keySpecs }: Command): boolean {
   return keySpecs.length === 0 && (group === 'search' || group === 'timeseries');
 }

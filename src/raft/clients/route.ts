@@ -88,7 +88,7 @@ export class ClientRoute implements InputRoute {
     this.#router = router;
     this.#connection = connection;
     this.session = connection.session;
-    this.#mirror = new SessionMirror(router, connection.session);
+    this.#mirror = new SessionMirror(router.raft, connection.session);
     this.#state = this.#mirror.state;
     this.#input = new PendingInput(router);
     this.#flow = new FlowControl(router.host, connection, this.#input);
@@ -143,8 +143,7 @@ export class ClientRoute implements InputRoute {
     if (this.#intake === 'draining') return true;
     this.#intake = 'finished';
     if (this.isDirect) return false;
-    const hasLeader = this.#router.isAttached || this.#router.isLeading;
-    if (this.attachment === undefined && !hasLeader) this.#isRefusing = true;
+    if (this.attachment === undefined && !this.#router.hasLeader) this.#isRefusing = true;
     this.resumed();
     return true;
   }
@@ -155,7 +154,7 @@ export class ClientRoute implements InputRoute {
     if (this.#intake === 'draining') {
       if (is === 'forwarded') this.#send();
     } else if (is !== 'direct' && is !== 'inDoubt') {
-      if (this.#router.isLeading) this.#becomeDirect();
+      if (this.#router.raft.isLeading) this.#becomeDirect();
       else if (is !== 'restored') this.#relay();
     }
     this.#limitInput();
@@ -231,7 +230,7 @@ export class ClientRoute implements InputRoute {
     const isPaused = this.#flow.isOutputPaused;
     if (hasChanged) {
       this.attachment?.channel?.send({ type: 'flow', client: this.session.id, isPaused });
-      if (isPaused) this.#router.outputPaused(this);
+      if (isPaused) this.#router.outputPaused.add(this);
       this.#connection.resumeSoon();
     }
     return isPaused;
@@ -337,7 +336,8 @@ export class ClientRoute implements InputRoute {
       if (!isBound && this.#mirror.isExact && !(isLoading && needsData)) return 'run';
     }
     if (router.isAttached && !this.#isRefusing) {
-      router.forwarding(command);
+      router.forwarded++;
+      if (command?.name === 'acl|load') router.aclFiles.send(router.attachment?.channel);
       return 'forward';
     }
     const isRefused = router.refusal !== undefined || this.#isRefusing;
@@ -351,14 +351,14 @@ export class ClientRoute implements InputRoute {
     if (placement === 'login') return !router.isAttached;
     if (placement === 'group') return !router.isAttached || this.session.readsReplicas;
     if (placement === 'session') {
-      return !router.isAttached || (this.#phase.is === 'local' && !router.isPaused);
+      return !router.isAttached || (this.#phase.is === 'local' && !router.pause.holdsReads);
     }
     // Only the leader can track a key, and a stale read would defeat WATCH.
     const { isMonitor, isWatching, tracking } = this.#state.modes;
     if (!this.session.readsReplicas || tracking !== undefined || isWatching || isMonitor)
       return false;
     if (placement === 'foreignScan' && router.isAttached) return false;
-    return router.mayReadHere && !router.isPaused;
+    return router.raft.applier.isReadable && !router.pause.holdsReads;
   }
 
   #runHere(end: number): void {
@@ -369,7 +369,7 @@ export class ClientRoute implements InputRoute {
     this.#connection.dropInput();
     queue.drop(end - start);
     this.#deadlineMs = 0;
-    if (this.#phase.is === 'forwarded') this.#router.ranHere(this);
+    if (this.#phase.is === 'forwarded') this.#router.active.add(this);
     // CLIENT LIST and CLIENT KILL must find a reader even if it never needs the leader.
     else if (this.#phase === local && this.session.readsReplicas) this.#phase = detached;
   }
@@ -417,7 +417,7 @@ export class ClientRoute implements InputRoute {
     }
     while (input.sentBytes < input.routedBytes) {
       if (channel.isCongested) {
-        router.sendLater(this);
+        router.unsent.add(this);
         return;
       }
       this.#mirror.writeChanges(changeWriter);
@@ -442,7 +442,7 @@ export class ClientRoute implements InputRoute {
     }
     const recorder = new SessionRecorder(host.engine, this.#connection, this.#state);
     this.#phase = { is: 'restored', attachment, recorder };
-    this.#router.restored(session);
+    this.#router.raft.leader?.restored(session);
   }
 
   #becomeDirect(): void {

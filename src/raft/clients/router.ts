@@ -19,7 +19,6 @@
 import { assert } from '../../base/assert.ts';
 import type { CommitPolicy, Hold } from '../../engine/clients/commit-barrier.ts';
 import type { RoutedConnection } from '../../engine/clients/input-route.ts';
-import type { Command } from '../../engine/command.ts';
 import type { Session } from '../../engine/session.ts';
 import { RequestScratch } from '../../resp/request-parser.ts';
 import type { RaftHost } from '../host.ts';
@@ -49,6 +48,7 @@ interface ReplicaLogin {
 }
 
 export class Router implements CommitPolicy {
+  readonly raft: ClientsHost;
   readonly host: RaftHost;
   readonly placements: Placements;
   readonly pause: GroupPause;
@@ -66,15 +66,14 @@ export class Router implements CommitPolicy {
   forwarded = 0;
   /** Set during a shutdown. */
   drain: Drain | undefined;
-  readonly #raft: ClientsHost;
   readonly #routes = new Map<number, ClientRoute>();
-  readonly #probe: ClientProbe;
+  readonly #probe = new ClientProbe();
   /** The routes that are in doubt, and since when. */
   readonly #inDoubt = new Map<ClientRoute, number>();
-  readonly #unsent = new Set<ClientRoute>();
-  readonly #outputPaused = new Set<ClientRoute>();
+  readonly unsent = new Set<ClientRoute>();
+  readonly outputPaused = new Set<ClientRoute>();
   /** The routes that have run a command here, and those that have reported that in this period. */
-  readonly #active = new Set<ClientRoute>();
+  readonly active = new Set<ClientRoute>();
   readonly #reported = new Set<ClientRoute>();
   /** See (3). */
   readonly #unconfirmed = new Map<Session, ReplicaLogin>();
@@ -92,9 +91,8 @@ export class Router implements CommitPolicy {
   #detachedMs = 0;
 
   constructor(raft: ClientsHost) {
-    this.#raft = raft;
+    this.raft = raft;
     this.host = raft.host;
-    this.#probe = new ClientProbe(raft, this.#routes);
     this.placements = new Placements(raft.host.engine, raft);
     this.pause = new GroupPause(raft);
     this.aclFiles = new AclFiles(raft);
@@ -115,18 +113,8 @@ export class Router implements CommitPolicy {
     return this.isAttached && this.#fenceIndex === undefined;
   }
 
-  get isLeading(): boolean {
-    return this.#raft.isLeading;
-  }
-
-  /** True if this member's data holds nothing that is uncommitted. */
-  get mayReadHere(): boolean {
-    return this.#raft.applier.isReadable;
-  }
-
-  /** True during CLIENT PAUSE ALL. */
-  get isPaused(): boolean {
-    return this.pause.holdsReads;
+  get hasLeader(): boolean {
+    return this.isAttached || this.raft.isLeading;
   }
 
   routeOf(session: Session): ClientRoute | undefined {
@@ -138,7 +126,7 @@ export class Router implements CommitPolicy {
 
   accepted(connection: RoutedConnection): void {
     const route = new ClientRoute(this, connection);
-    connection.route = firstRoute(this.#raft, connection, route);
+    connection.route = firstRoute(this.raft, connection, route);
     this.#routes.set(connection.session.id, route);
     if (this.drain !== undefined) {
       route.drain();
@@ -163,48 +151,26 @@ export class Router implements CommitPolicy {
   }
 
   holdFor(session: Session): Hold | undefined {
-    return (this.#routes.get(session.id) ?? this.#raft.leader?.remote.clientOf(session))?.holdFor();
+    return (this.#routes.get(session.id) ?? this.raft.leader?.remote.clientOf(session))?.holdFor();
   }
 
   /** Called after the turn's output has been written. */
   afterFlush(): void {
-    for (const route of this.#outputPaused) {
-      if (!route.limitOutput()) this.#outputPaused.delete(route);
+    for (const route of this.outputPaused) {
+      if (!route.limitOutput()) this.outputPaused.delete(route);
     }
-    if (this.#unsent.size === 0 || this.attachment?.channel?.isCongested === true) return;
-    const routes = [...this.#unsent];
-    this.#unsent.clear();
+    if (this.unsent.size === 0 || this.attachment?.channel?.isCongested === true) return;
+    const routes = [...this.unsent];
+    this.unsent.clear();
     for (const route of routes) route.resumed();
   }
 
   // Called by routes.
 
   currentTurn(): Turn {
-    const { leader } = this.#raft;
+    const { leader } = this.raft;
     assert(leader !== undefined, 'raft: only a leader runs requests about the data');
     return leader.currentTurn();
-  }
-
-  restored(session: Session): void {
-    this.#raft.leader?.restored(session);
-  }
-
-  /** Called before a request is forwarded. */
-  forwarding(command: Command | undefined): void {
-    this.forwarded++;
-    if (command?.name === 'acl|load') this.aclFiles.send(this.attachment?.channel);
-  }
-
-  sendLater(route: ClientRoute): void {
-    this.#unsent.add(route);
-  }
-
-  outputPaused(route: ClientRoute): void {
-    this.#outputPaused.add(route);
-  }
-
-  ranHere(route: ClientRoute): void {
-    this.#active.add(route);
   }
 
   /** Called when the client has become a replica. `credentials` is empty for a confirmed login. */
@@ -217,18 +183,18 @@ export class Router implements CommitPolicy {
   }
 
   forget(route: ClientRoute): void {
-    this.#active.delete(route);
+    this.active.delete(route);
     this.#routes.delete(route.session.id);
     this.#inDoubt.delete(route);
-    this.#unsent.delete(route);
-    this.#outputPaused.delete(route);
+    this.unsent.delete(route);
+    this.outputPaused.delete(route);
   }
 
   // The leader.
 
   /** Follows the consensus state. Call it after anything that may have changed that state. */
   update(): void {
-    const { consensus, log, transport } = this.#raft;
+    const { consensus, log, transport } = this.raft;
     const { term } = consensus;
     const current = this.attachment ?? this.#asking;
     if (current !== undefined && (current.term !== term || current.channel?.isClosed === true)) {
@@ -239,7 +205,7 @@ export class Router implements CommitPolicy {
     }
     if (this.#fenceIndex !== undefined && consensus.commitIndex >= this.#fenceIndex)
       this.#resolve();
-    this.#probe.update();
+    this.#probe.update(this.raft, this.#routes);
     if (this.#unconfirmed.size > 0) this.#recheckReplicas();
     if (this.attachment !== undefined || this.#asking !== undefined || this.#probe.isRunning)
       return;
@@ -252,8 +218,8 @@ export class Router implements CommitPolicy {
 
   /** See (3). */
   #recheckReplicas(): void {
-    const { commitIndex } = this.#raft.consensus;
-    const isCurrent = this.isCurrent && this.#raft.applier.appliedIndex >= commitIndex;
+    const { commitIndex } = this.raft.consensus;
+    const isCurrent = this.isCurrent && this.raft.applier.appliedIndex >= commitIndex;
     for (const [session, { attachment, credentials, turn }] of [...this.#unconfirmed]) {
       if (credentials !== credentialsOf(session)) session.carrier.close('now');
       else if (isCurrent || (attachment?.releasedTurn ?? 0) >= turn)
@@ -263,7 +229,7 @@ export class Router implements CommitPolicy {
 
   /** Attaches the clients to this member, which has become the leader. */
   attachHere(attachment: Attachment): void {
-    this.#attach(attachment, this.#raft.consensus.commitIndex);
+    this.#attach(attachment, this.raft.consensus.commitIndex);
     this.#resolve();
     for (const route of [...this.#routes.values()]) if (route.isAway) route.restore();
   }
@@ -282,7 +248,7 @@ export class Router implements CommitPolicy {
 
   detach(): void {
     const { attachment } = this;
-    const { nowMs } = this.#raft.consensus;
+    const { nowMs } = this.raft.consensus;
     this.#asking = undefined;
     this.#fenceIndex = undefined;
     if (attachment === undefined) return;
@@ -314,7 +280,7 @@ export class Router implements CommitPolicy {
 
   /** Returns undefined if the entries that would tell are missing. */
   #outcomeOf(old: Attachment, fenceIndex: number): Outcome | undefined {
-    const { log } = this.#raft;
+    const { log } = this.raft;
     if (!this.#findWriters(old, fenceIndex)) return undefined;
     const isCommitted = (index: number): boolean | undefined => {
       const term = index > fenceIndex ? 0 : log.termAt(index);
@@ -329,7 +295,7 @@ export class Router implements CommitPolicy {
 
   /** Notes the writes that the old leader did not report. Returns false if entries are missing. */
   #findWriters(old: Attachment, fenceIndex: number): boolean {
-    const { log } = this.#raft;
+    const { log } = this.raft;
     if (old.channel === undefined) return true;
     for (let index = old.reportedIndex + 1; index <= fenceIndex; ) {
       const entries = log.entries(index, scanBytes);
@@ -381,7 +347,7 @@ export class Router implements CommitPolicy {
   }
 
   tick(): void {
-    const { consensus } = this.#raft;
+    const { consensus } = this.raft;
     const timeoutMs = this.host.config.integer('raft-wait-timeout');
     this.#reportActivity();
     this.drain?.tick(consensus.nowMs);
@@ -390,24 +356,24 @@ export class Router implements CommitPolicy {
       this.#inDoubt.delete(route);
       route.giveUp();
     }
-    if (this.isAttached || this.isLeading) return;
+    if (this.hasLeader) return;
     if (consensus.nowMs - this.#detachedMs < timeoutMs) return;
     const wasWaiting = this.refusal === undefined;
-    this.refusal = `NOLEADER The command was not run: ${this.#raft.whyUnavailable}`;
+    this.refusal = `NOLEADER The command was not run: ${this.raft.whyUnavailable}`;
     if (!wasWaiting) return;
-    this.host.log.write('warning', `Refusing commands: ${this.#raft.whyUnavailable}`);
+    this.host.log.write('warning', `Refusing commands: ${this.raft.whyUnavailable}`);
     for (const route of [...this.#routes.values()]) if (!this.#inDoubt.has(route)) route.giveUp();
   }
 
   #reportActivity(): void {
-    const { nowMs } = this.#raft.consensus;
+    const { nowMs } = this.raft.consensus;
     if (nowMs - this.#periodMs >= activityPeriodMs) {
       this.#periodMs = nowMs;
       this.#reported.clear();
     }
-    for (const route of this.#active) {
+    for (const route of this.active) {
       if (this.#reported.has(route)) continue;
-      this.#active.delete(route);
+      this.active.delete(route);
       this.#reported.add(route);
       route.reportActivity();
     }

@@ -2,10 +2,11 @@
  * Keeps three copies of a client's session in step: the `SessionState`, the session on the client's
  * own member, in which local commands run, and the session on the leader.
  */
+
 import type { Command } from '../../engine/command.ts';
-import type { Engine } from '../../engine/engine.ts';
 import { replyError } from '../../engine/execute.ts';
 import type { Session } from '../../engine/session.ts';
+import type { LocalMember } from '../local-member.ts';
 import {
   applySettings,
   type ChangeWriter,
@@ -18,16 +19,11 @@ import {
   settingsOf,
 } from './session-state.ts';
 
-export interface MirrorHost {
-  readonly host: { readonly engine: Engine };
-  readonly isLeading: boolean;
-}
-
 export class SessionMirror {
   readonly state: SessionState;
   /** False if the session here lacks the settings, because this member does not know the user. */
   isExact = true;
-  readonly #member: MirrorHost;
+  readonly #member: LocalMember;
   readonly #session: Session;
   /** What the leader's copy has. */
   #sentSettings: Settings | undefined;
@@ -35,7 +31,7 @@ export class SessionMirror {
   /** The credentials of a login on a leader that may have been deposed already. */
   #unconfirmed: string | undefined;
 
-  constructor(member: MirrorHost, session: Session) {
+  constructor(member: LocalMember, session: Session) {
     this.#member = member;
     this.#session = session;
     this.state = new SessionState(settingsOf(session, this.#acceptLogin()));

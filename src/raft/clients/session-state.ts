@@ -8,58 +8,75 @@
 
 import { ByteQueue } from '../../base/byte-queue.ts';
 import { readOnlyRefusal } from '../../engine/acl/read-only-token.ts';
-import { Args } from '../../engine/args.ts';
+import { Args, joinRequest } from '../../engine/args.ts';
 import type { QueuedCommand } from '../../engine/command-queue.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { takes } from '../../engine/execute.ts';
 import type { SubscriptionKind } from '../../engine/pubsub.ts';
-import type { ReplyMode, Session } from '../../engine/session.ts';
-import type { TrackingOptions } from '../../engine/tracking.ts';
+import type { Session } from '../../engine/session.ts';
 import { Transaction } from '../../engine/transaction.ts';
+import {
+  type Checked,
+  isCount,
+  isFlag,
+  isInteger,
+  isText,
+  list,
+  oneOf,
+  optional,
+  shape,
+} from '../json-checks.ts';
 import { FieldReader, FieldWriter, Malformed } from '../storage/fields.ts';
 
 /** The part of a session that any member can hold. */
-export interface Settings {
-  readonly user: string;
+export type Settings = Checked<typeof isSettings>;
+export const isSettings = shape({
+  user: isText,
   /** Tells the user from an earlier one of the same name. Members of version 1 omit it. */
-  readonly incarnation?: string;
-  readonly isAuthenticated: boolean;
+  incarnation: optional(isText),
+  isAuthenticated: isFlag,
   /**
    * The user's credentials when a follower authenticated the client, or empty if a leader did. The
    * leader accepts the login only if they are current.
    */
-  readonly credentials: string;
-  readonly database: number;
-  readonly protocol: 2 | 3;
-  readonly name: string;
-  readonly libName: string;
-  readonly libVersion: string;
-  readonly replyMode: ReplyMode;
-  readonly noEvict: boolean;
-  readonly noTouch: boolean;
-  readonly isImportSource: boolean;
-  readonly readsReplicas: boolean;
+  credentials: isText,
+  database: isCount,
+  protocol: oneOf(2, 3),
+  name: isText,
+  libName: isText,
+  libVersion: isText,
+  replyMode: oneOf('on', 'off', 'skipNext', 'skip'),
+  noEvict: isFlag,
+  noTouch: isFlag,
+  isImportSource: isFlag,
+  readsReplicas: isFlag,
   /** True for a REST request with a read-only token, whose scripts are restricted. */
-  readonly hasReadOnlyToken: boolean;
+  hasReadOnlyToken: isFlag,
   /** Members of group version 1 may omit the optional fields, here and in `Modes`. */
-  readonly takesRedirects?: boolean;
-  readonly pagedOn?: string;
-}
+  takesRedirects: optional(isFlag),
+  pagedOn: optional(isText),
+});
+
+const isTracking = shape({
+  mode: oneOf('all', 'optIn', 'optOut', 'broadcast'),
+  redirect: isInteger,
+  isSilent: isFlag,
+  prefixes: list(isText),
+  isAfterClientCaching: isFlag,
+});
 
 /** The part of a session that only the leader can hold, apart from lists that can be long. */
-export interface Modes {
-  readonly transaction: 'none' | 'open' | 'aborted';
-  readonly isWatching: boolean;
-  readonly isMonitor: boolean;
+export type Modes = Checked<typeof isModes>;
+export const isModes = shape({
+  transaction: oneOf('none', 'open', 'aborted'),
+  isWatching: isFlag,
+  isMonitor: isFlag,
   /** Another client has named this one in CLIENT TRACKING REDIRECT. */
-  readonly isRedirectTarget?: boolean;
+  isRedirectTarget: optional(isFlag),
   /** HIMPORT PREPARE has stored field names, which do not move to the next leader. */
-  readonly hasFieldSets?: boolean;
-  readonly tracking?: TrackingOptions & {
-    readonly prefixes: readonly string[];
-    readonly isAfterClientCaching: boolean;
-  };
-}
+  hasFieldSets: optional(isFlag),
+  tracking: optional(isTracking),
+});
 
 export interface BlockedRequest {
   /** Empty if the command has begun work that another server cannot continue. */
@@ -68,7 +85,7 @@ export interface BlockedRequest {
 }
 
 export const noChanges = new Uint8Array(0);
-export const plainModes: Modes = { transaction: 'none', isWatching: false, isMonitor: false };
+const plainModes: Modes = { transaction: 'none', isWatching: false, isMonitor: false };
 const kinds: readonly SubscriptionKind[] = ['channels', 'patterns', 'shardChannels'];
 const tags = { settings: 0, modes: 1, subscription: 2, clear: 3, queue: 4, block: 5, unblock: 6 };
 const scratch = new FieldWriter();
@@ -240,22 +257,10 @@ function readWords(reader: FieldReader): Uint8Array[] {
 }
 
 function enqueue(engine: Engine, transaction: Transaction, words: readonly Uint8Array[]): boolean {
-  const { registry } = engine;
-  if (words.length === 0) return false;
-  const bytes = new Uint8Array(words.reduce((sum, { length }) => sum + length, 0));
-  const bounds = new Int32Array(2 * words.length);
-  let at = 0;
-  for (const [i, word] of words.entries()) {
-    bytes.set(word, at);
-    bounds.set([at, at + word.length], 2 * i);
-    at += word.length;
-  }
-  let command = registry.find(bytes, bounds[0], bounds[1]);
-  if (command?.subcommandNames !== undefined && words.length > 1) {
-    command = registry.findSubcommand(command, bytes, bounds[2], bounds[3]);
-  }
+  const { bounds, bytes, count } = joinRequest(words);
+  const command = engine.registry.findRequested(bytes, bounds, count);
   const args = new Args();
-  args.set(bytes, bounds, words.length);
+  args.set(bytes, bounds, count);
   if (command === undefined || !takes(command, args)) return false;
   const script = command.group === 'scripting' ? engine.scriptGuard : undefined;
   transaction.add(command, args, script?.flagsOf(command, args) ?? command.flags);

@@ -16,7 +16,7 @@ import { requirePass } from '../settings/names.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { Message, MessageOf } from '../transport/messages.ts';
 import type { ComparisonHost } from './host.ts';
-import { Provenance } from './provenance.ts';
+import { confirmCopy } from './provenance.ts';
 import { Repair } from './repair.ts';
 import { Requests } from './requests.ts';
 import { Rounds } from './rounds.ts';
@@ -31,7 +31,6 @@ interface Question extends Omit<MessageOf<'compare'>, 'subjects'> {
 }
 
 export class Comparison {
-  readonly provenance: Provenance;
   readonly repair: Repair;
   readonly requests: Requests;
   /** The differences that this member has found as the leader, or was found to have. */
@@ -46,7 +45,6 @@ export class Comparison {
   constructor(raft: ComparisonHost) {
     this.#raft = raft;
     this.#sums = new SubjectSums(raft.host);
-    this.provenance = new Provenance(raft);
     this.repair = new Repair(raft);
     this.requests = new Requests(raft);
   }
@@ -103,13 +101,7 @@ export class Comparison {
     const { leadership, term } = this.#raft.consensus;
     if (leadership === undefined) this.#leading = undefined;
     else if (this.#leading?.term !== term) {
-      const rounds = new Rounds(this.#raft, this.#sums, {
-        provenance: this.provenance,
-        condemn: (id, report) => this.#condemn(id, report),
-        found: () => this.differences++,
-        passed: () => this.passes++,
-      });
-      this.#leading = { term, rounds };
+      this.#leading = { term, rounds: new Rounds(this.#raft, this.#sums, this) };
     }
     return this.#leading?.rounds;
   }
@@ -122,7 +114,8 @@ export class Comparison {
     if (this.isSupported && this.repair.obstacle === undefined) this.#rounds?.advance();
   }
 
-  #condemn(id: MemberId, report: readonly string[]): void {
+  /** Called for a member that differs from the majority, with the lines of a report. */
+  condemn(id: MemberId, report: readonly string[]): void {
     const { consensus, transport } = this.#raft;
     const { term } = consensus;
     if (id === consensus.id) this.repair.begin(report, true);
@@ -133,7 +126,7 @@ export class Comparison {
 
   #asked(channel: Channel, message: MessageOf<'compare'>, isFromLeader: boolean): void {
     const subjects = isFromLeader ? decodeSubjects(message.subjects) : undefined;
-    if (isFromLeader) this.provenance.confirmed(message.confirmedIndex);
+    if (isFromLeader) confirmCopy(this.#raft, message.confirmedIndex);
     this.#question = { ...message, channel, subjects: subjects ?? [] };
     this.applied();
   }
@@ -150,7 +143,7 @@ export class Comparison {
     // A former leader may have run another entry with this index, and not yet rolled it back.
     const isThere = isLoaded && applier.appliedIndex === index && log.termAt(index) === term;
     const sums = encodeSums(isThere ? this.#answer(question) : []);
-    const { source } = this.provenance;
+    const source = this.#raft.state.copy?.source ?? '';
     const { refusedIndex } = this.repair;
     channel.send({ type: 'compareReply', term, round, sums, source, refusedIndex });
   }

@@ -8,35 +8,21 @@
 
 import type { MemberId } from '../core/membership.ts';
 import { hasFeature } from '../features.ts';
+import type { LocalMember } from '../local-member.ts';
 import type { Snapshot } from '../storage/snapshot-store.ts';
-import type { ComparisonHost } from './host.ts';
 
-export class Provenance {
-  readonly #raft: ComparisonHost;
+/** Called before a leader's snapshot becomes current. */
+export function recordCopy(raft: LocalMember, source: MemberId, snapshot: Snapshot): void {
+  const { index, membership } = snapshot;
+  // The founder's data is right by definition.
+  if (!hasFeature(raft.state.version, 'comparison') || membership.awaited.length > 0) return;
+  raft.state.copy = { source, index };
+  raft.saveState();
+}
 
-  constructor(raft: ComparisonHost) {
-    this.#raft = raft;
-  }
-
-  /** The member whose data this one has copied, or empty if it is a witness of its own. */
-  get source(): MemberId {
-    return this.#raft.state.copy?.source ?? '';
-  }
-
-  /** Called before a leader's snapshot becomes current. */
-  copying(source: MemberId, { index, membership }: Snapshot): void {
-    const { state } = this.#raft;
-    // The founder's data is right by definition.
-    if (!hasFeature(state.version, 'comparison') || membership.awaited.length > 0) return;
-    state.copy = { source, index };
-    this.#raft.saveState();
-  }
-
-  /** Called when all members were equal in a pass that began at this entry. */
-  confirmed(index: number): void {
-    const { state } = this.#raft;
-    if (state.copy === undefined || index <= state.copy.index) return;
-    delete state.copy;
-    this.#raft.saveState();
-  }
+/** Called when all members were equal in a pass that began at this entry. */
+export function confirmCopy(raft: LocalMember, index: number): void {
+  if (raft.state.copy === undefined || index <= raft.state.copy.index) return;
+  delete raft.state.copy;
+  raft.saveState();
 }

@@ -1,11 +1,10 @@
 /** RAFT COMPARE on the client's member: passes the request to each leader until one has replied. */
-import type { Session } from '../../engine/session.ts';
+import type { Context } from '../../engine/context.ts';
+import { type BlockedCommand, block } from '../admin/subcommands.ts';
 import type { ComparisonHost } from './host.ts';
 import type { Outcome, Rounds } from './rounds.ts';
 
-interface Request {
-  readonly session: Session;
-  readonly ended: () => void;
+interface Request extends BlockedCommand {
   keys: number;
   /** The channel or the rounds that have the request, and the term in which they got it. */
   sentTo: unknown;
@@ -23,13 +22,11 @@ export class Requests {
   }
 
   /** Blocks the running command until everything has been compared. */
-  add(session: Session): void {
-    const { consensus, host } = this.#raft;
-    const ended = (): void => host.engine.replyOf(session).integer(request.keys);
-    const leaderSeenMs = consensus.nowMs;
-    const request: Request = { session, ended, keys: 0, sentTo: undefined, term: 0, leaderSeenMs };
+  add(ctx: Context): void {
+    const command = block(ctx, (reply) => reply.integer(request.keys));
+    const leaderSeenMs = this.#raft.consensus.nowMs;
+    const request: Request = { ...command, keys: 0, sentTo: undefined, term: 0, leaderSeenMs };
     this.#pending.set(++this.#count, request);
-    host.engine.blockWithoutKeys(session, { timeoutMs: 0, ended, ignoresClientUnblock: true });
   }
 
   /** `rounds` is set if this member leads. */
@@ -39,7 +36,7 @@ export class Requests {
     const channel = transport.inbound(leader);
     const target = rounds ?? channel;
     for (const [number, request] of this.#pending) {
-      if (request.session.blocked?.ended !== request.ended) this.#pending.delete(number);
+      if (!request.isWaiting()) this.#pending.delete(number);
       else if (target === undefined) {
         const isLate = nowMs - request.leaderSeenMs > host.config.integer('raft-wait-timeout');
         if (isLate) this.finish(number, { keys: 0, problem: "Can't compare: there is no leader" });
@@ -56,8 +53,8 @@ export class Requests {
   finish(number: number, { keys, problem }: Outcome): void {
     const request = this.#pending.get(number);
     this.#pending.delete(number);
-    if (request === undefined || request.session.blocked?.ended !== request.ended) return;
+    if (request === undefined) return;
     request.keys = keys;
-    this.#raft.host.engine.unblock(request.session, problem === '' ? undefined : `ERR ${problem}`);
+    request.finish(problem === '' ? undefined : `ERR ${problem}`);
   }
 }

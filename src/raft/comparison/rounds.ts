@@ -10,12 +10,14 @@
  * (5) A member that could not run a command is wrong only if a majority has run it. Until then the
  *     leader, which alone may have the acknowledged result, keeps serving and replaces no data.
  */
+
 import { type MemberId, memberOf, votersOf } from '../core/membership.ts';
 import type { MessageOf } from '../transport/messages.ts';
+import type { Comparison } from './comparison.ts';
 import { wholeElements } from './element-sum.ts';
 import type { ComparisonHost } from './host.ts';
 import { pass } from './pass.ts';
-import type { Provenance } from './provenance.ts';
+import { confirmCopy } from './provenance.ts';
 import {
   decodeSums,
   describe,
@@ -39,16 +41,6 @@ const disputedMax = 16;
 export interface Outcome {
   readonly keys: number;
   readonly problem: string;
-}
-
-export interface RoundsOwner {
-  readonly provenance: Provenance;
-  /** Called for a member that differs from the majority, with the lines of a report. */
-  condemn(id: MemberId, report: readonly string[]): void;
-  /** Called once for each difference, when it is found. */
-  found(): void;
-  /** Called when a pass has ended in which another member took part. */
-  passed(): void;
 }
 
 interface Pass {
@@ -82,7 +74,7 @@ export class Rounds {
   readonly #parties = new Set<MemberId>();
   readonly #raft: ComparisonHost;
   readonly #sums: SubjectSums;
-  readonly #owner: RoundsOwner;
+  readonly #owner: Comparison;
   /** The index of the last round whose deadline each member has missed; see (4). */
   readonly #missed = new Map<MemberId, number>();
   #disputed: readonly Subject[] = [];
@@ -95,7 +87,7 @@ export class Rounds {
   #restUntilMs: number;
   readonly #waiters: ((outcome: Outcome) => void)[] = [];
 
-  constructor(raft: ComparisonHost, sums: SubjectSums, owner: RoundsOwner) {
+  constructor(raft: ComparisonHost, sums: SubjectSums, owner: Comparison) {
     this.#raft = raft;
     this.#sums = sums;
     this.#owner = owner;
@@ -169,20 +161,16 @@ export class Rounds {
       transport.outbound(one)?.send({ type: 'compare', ...request, confirmedIndex });
     const restMs = (restPerWork * (engine.monotonicUs() - startUs)) / 1000;
     this.#restUntilMs = nowMs + Math.max(restMs, current.next ? roundRestMs : passRestMs);
-    const deadlineMs = nowMs + config.integer('raft-wait-timeout');
-    const answers = new Map([[id, own]]);
-    const sources = new Map([[id, this.#owner.provenance.source]]);
-    const awaited = new Set(asked);
     this.#round = {
       number,
       index,
       pass: current,
       subjects,
-      answers,
-      sources,
-      awaited,
+      answers: new Map([[id, own]]),
+      sources: new Map([[id, this.#raft.state.copy?.source ?? '']]),
+      awaited: new Set(asked),
       refusals: new Map(),
-      deadlineMs,
+      deadlineMs: nowMs + config.integer('raft-wait-timeout'),
     };
   }
 
@@ -233,7 +221,6 @@ export class Rounds {
 
   /** See (5). Returns the problem that remains, or an empty string. */
   #judgeRefusals({ answers, index, refusals, sources }: Round, voters: MemberId[]): string {
-    const { consensus, host, journal, snapshots } = this.#raft;
     const wasContested = this.#isContested;
     this.#isContested = refusals.size > 0 && !decides([...answers.keys()], voters, sources);
     if (!this.#isContested) {
@@ -244,12 +231,16 @@ export class Rounds {
     const where = `Raft members differ at entry ${Math.min(...refusals.values())}`;
     const problem = `${where}, which fails on ${names}; no majority decides, so no data is replaced`;
     if (wasContested) return problem;
-    host.log.write('warning', problem);
-    journal.add('members-differ', this.#raft.nameOf(consensus.id), problem);
-    this.#owner.found();
+    this.#found(problem);
     // After a restart, the command might fail here too, and its result would be gone.
-    snapshots.want(index);
+    this.#raft.snapshots.want(index);
     return problem;
+  }
+
+  #found(problem: string): void {
+    this.#raft.host.log.write('warning', problem);
+    this.#raft.journal.add('members-differ', this.#raft.nameOf(this.#raft.state.id), problem);
+    this.#owner.differences++;
   }
 
   #endPass(ended: Pass, difference: string): void {
@@ -259,10 +250,10 @@ export class Rounds {
     const absence =
       absent.size === 0 ? '' : `Can't compare all data of ${names}: down, loading or behind`;
     this.#pass = undefined;
-    if (next === undefined && absent.size + 1 < log.membership.members.length) this.#owner.passed();
+    if (next === undefined && absent.size + 1 < log.membership.members.length) this.#owner.passes++;
     if (next === undefined && absent.size === 0 && !hasDifference) {
       this.#confirmedIndex = firstIndex;
-      this.#owner.provenance.confirmed(firstIndex);
+      confirmCopy(this.#raft, firstIndex);
     }
     for (const done of waiters) done({ keys, problem: difference || absence });
   }
@@ -295,11 +286,7 @@ export class Rounds {
       parties.clear();
       return;
     }
-    if (this.#disputed.length === 0) {
-      host.log.write('warning', problem);
-      journal.add('members-differ', this.#raft.nameOf(consensus.id), problem);
-      this.#owner.found();
-    }
+    if (this.#disputed.length === 0) this.#found(problem);
     this.#disputed = differences.map(({ at }) => subjects[at]).slice(-disputedMax);
     for (const id of differences.flatMap((one) => one.parties)) parties.add(id);
     for (const id of new Set(differences.flatMap(({ wrong }) => wrong))) {

@@ -6,17 +6,15 @@ import { ElementSum } from './element-sum.ts';
 import { type Subject, unknown } from './subject.ts';
 import { ValueSums } from './value-sums.ts';
 
-export type SumsHost = Pick<RaftHost, 'config' | 'engine' | 'scripting'>;
-
 /** Looking a subject up costs about as much as reading this many bytes. */
 const subjectCost = 512;
 
 export class SubjectSums {
   readonly values: ValueSums;
-  readonly #host: SumsHost;
+  readonly #host: RaftHost;
   readonly #sum = new ElementSum();
 
-  constructor(host: SumsHost) {
+  constructor(host: RaftHost) {
     this.#host = host;
     this.values = new ValueSums(host.engine.keyspace, this.#sum);
   }

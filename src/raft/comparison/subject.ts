@@ -3,7 +3,7 @@
  * hash tables differently, so the leader names the subjects, and every member looks them up.
  * docs/formats/raft.md describes their encoding.
  */
-import { FieldReader, FieldWriter, Malformed } from '../storage/fields.ts';
+import { FieldReader, FieldWriter, unlessMalformed } from '../storage/fields.ts';
 
 /**
  *   sizes        the number of keys in each database, which reveals keys that the leader lacks
@@ -74,7 +74,7 @@ export function decodeSubjects(bytes: Uint8Array): Subject[] | undefined {
   const count = (): number => reader.count();
   const text = (): string => reader.text();
   const subjects: Subject[] = [];
-  try {
+  return unlessMalformed(() => {
     while (!reader.isDone) {
       const kind = kinds[reader.byte()];
       if (kind === undefined) return undefined;
@@ -86,11 +86,8 @@ export function decodeSubjects(bytes: Uint8Array): Subject[] | undefined {
         names: listOf(text),
       });
     }
-  } catch (error) {
-    if (error instanceof Malformed) return undefined;
-    throw error;
-  }
-  return subjects;
+    return subjects;
+  });
 }
 
 export function encodeSums(sums: readonly number[]): Uint8Array {

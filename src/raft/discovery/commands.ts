@@ -1,6 +1,6 @@
 /** The subcommands of SENTINEL that clients use for discovery. Only Raft mode registers them. */
+import { replyHelp } from '../../commands/help.ts';
 import { type CommandDefinition, type CommandRows, family } from '../../engine/command.ts';
-import type { Context } from '../../engine/context.ts';
 import type { Discovery } from './discovery.ts';
 
 const row = {
@@ -53,10 +53,7 @@ const help = [
   '    List the members other than this one.',
 ];
 
-export function discoveryFamily(
-  discovery: () => Discovery,
-  replyHelp: (ctx: Context, lines: readonly string[]) => void,
-): CommandDefinition[] {
+export function discoveryFamily(discovery: () => Discovery): CommandDefinition[] {
   return family(rows, {
     sentinel: {
       ckquorum: (ctx) => discovery().checkQuorum(ctx),

@@ -10,10 +10,15 @@
 
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';
-import type { Session } from '../../engine/session.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
-import type { StatusHost } from '../admin/status.ts';
-import { hasMajority, isServing, type MemberStatus, membersOf } from '../admin/status.ts';
+import {
+  hasMajority,
+  isServing,
+  type MemberStatus,
+  membersOf,
+  type StatusHost,
+} from '../admin/status.ts';
+import { type BlockedCommand, block } from '../admin/subcommands.ts';
 import { votersOf } from '../core/membership.ts';
 import { hostAndPort, listsTlsPorts } from '../transport/address.ts';
 import { DiscoveryEvents } from './events.ts';
@@ -23,9 +28,7 @@ const waitTimeouts = 3;
 
 type Fields = Readonly<Record<string, string | number>>;
 
-interface Question {
-  readonly session: Session;
-  readonly ended: () => void;
+interface Question extends BlockedCommand {
   readonly untilMs: number;
   readonly needsLeader: boolean;
 }
@@ -50,12 +53,12 @@ export class Discovery {
 
   // The subcommands of SENTINEL.
 
-  address({ args, reply, session }: Context): void {
-    if (args.text(2) !== this.#name) {
-      reply.nullArray();
+  address(ctx: Context): void {
+    if (ctx.args.text(2) !== this.#name) {
+      ctx.reply.nullArray();
       return;
     }
-    this.#afterElection(session, false, (out, leader) => {
+    this.#afterElection(ctx, false, (out, leader) => {
       if (leader === undefined) {
         out.nullArray();
         return;
@@ -67,15 +70,15 @@ export class Discovery {
     });
   }
 
-  primaries({ session }: Context): void {
-    this.#afterElection(session, false, (out, leader) => {
+  primaries(ctx: Context): void {
+    this.#afterElection(ctx, false, (out, leader) => {
       replyList(out, leader === undefined ? [] : [this.#primaryFields(leader)]);
     });
   }
 
   primary(ctx: Context): void {
     this.#checkName(ctx);
-    this.#afterElection(ctx.session, true, (out, leader) => {
+    this.#afterElection(ctx, true, (out, leader) => {
       replyFields(out, this.#primaryFields(leader as MemberStatus));
     });
   }
@@ -169,21 +172,20 @@ export class Discovery {
 
   /** With `needsLeader`, the reply is an error if there is no leader. */
   #afterElection(
-    session: Session,
+    ctx: Context,
     needsLeader: boolean,
     write: (out: ReplyWriter, leader: MemberStatus | undefined) => void,
   ): void {
-    const { consensus, host } = this.#raft;
-    const ended = (): void => write(host.engine.replyOf(session), this.#leader);
+    const { consensus } = this.#raft;
+    const ended = (reply: ReplyWriter): void => write(reply, this.#leader);
     if (this.#isElecting) {
       const untilMs = consensus.nowMs + waitTimeouts * consensus.electionTimeoutMs;
-      this.#waiting.add({ session, ended, untilMs, needsLeader });
-      host.engine.blockWithoutKeys(session, { timeoutMs: 0, ended, ignoresClientUnblock: true });
+      this.#waiting.add({ ...block(ctx, ended), untilMs, needsLeader });
       return;
     }
     const error = this.#errorFor(needsLeader);
     if (error !== undefined) fail(error);
-    ended();
+    ended(ctx.reply);
   }
 
   #errorFor(needsLeader: boolean): string | undefined {
@@ -196,14 +198,12 @@ export class Discovery {
     this.#portEvents.tick();
     if (isServing(this.#raft)) this.#portEvents.follow();
     if (this.#waiting.size === 0) return;
-    const { consensus, host } = this.#raft;
     const isElecting = this.#isElecting;
     for (const question of [...this.#waiting]) {
-      const { ended, needsLeader, session, untilMs } = question;
-      const isBlocked = session.blocked?.ended === ended;
-      if (isBlocked && isElecting && consensus.nowMs < untilMs) continue;
+      const { finish, isWaiting, needsLeader, untilMs } = question;
+      if (isWaiting() && isElecting && this.#raft.consensus.nowMs < untilMs) continue;
       this.#waiting.delete(question);
-      if (isBlocked) host.engine.unblock(session, this.#errorFor(needsLeader));
+      finish(this.#errorFor(needsLeader));
     }
   }
 }

@@ -21,7 +21,7 @@ import type { Leader } from '../leadership/leader.ts';
 import type { LocalMember } from '../local-member.ts';
 import type { SharedSettings } from '../settings/shared-settings.ts';
 import { SourceLink } from './source-link.ts';
-import { parseSource, type SourceState, sourceText } from './source-state.ts';
+import type { SourceState } from './source-state.ts';
 
 const unblocked =
   'UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)';
@@ -33,7 +33,7 @@ interface LoggedState {
 
 export interface ImportHost extends LocalMember {
   readonly applier: Pick<Applier, 'state'>;
-  readonly router: Pick<Router, 'isAttached' | 'isLeading'>;
+  readonly router: Pick<Router, 'hasLeader'>;
   readonly settings: Pick<SharedSettings, 'changed' | 'own'>;
   readonly leader: Leader | undefined;
 }
@@ -87,7 +87,7 @@ export class Import implements GroupSource {
   /** Changes the state in the entry of the current turn; see (1). */
   change(state: SourceState | undefined): void {
     assert(this.#raft.leader !== undefined, 'import: only the leader changes the state');
-    if (sourceText(state) === this.text) return;
+    if (JSON.stringify(state) === this.text) return;
     this.#use(state);
     this.#raft.settings.changed('source');
   }
@@ -95,7 +95,7 @@ export class Import implements GroupSource {
   // The shared setting.
 
   get text(): string | undefined {
-    return sourceText(this.state);
+    return this.state && JSON.stringify(this.state);
   }
 
   /** Called with the setting of a snapshot or an applied entry, or of an entry being appended. */
@@ -112,7 +112,7 @@ export class Import implements GroupSource {
 
   /** Undoes a change that is in no entry. */
   restore(text: string | undefined): void {
-    this.#use(parseSource(text));
+    this.#use(text === undefined ? undefined : JSON.parse(text));
   }
 
   #use(state: SourceState | undefined): void {
@@ -144,11 +144,9 @@ export class Import implements GroupSource {
 
   get infoFields(): InfoField[] {
     const { committed, state } = this;
-    const { router } = this.#raft;
     if (committed === undefined) return [];
     const { host, isPartial, port, position, failure } = committed;
-    const hasLeader = router.isAttached || router.isLeading;
-    const isUp = committed.isUp && state?.isUp === true && hasLeader;
+    const isUp = committed.isUp && state?.isUp === true && this.#raft.router.hasLeader;
     const fields: InfoField[] = [
       ['master_host', host],
       ['master_port', port],

@@ -8,7 +8,6 @@
  * (4) The group's data is saved to a file before another history replaces it.
  */
 
-import { noCarrier } from '../../engine/no-carrier.ts';
 import { Session } from '../../engine/session.ts';
 import { Handshake, type HandshakeOutcome } from '../../replication/replica/handshake.ts';
 import { identityOf } from '../../replication/replica/identity.ts';
@@ -16,8 +15,7 @@ import type { SyncPoint } from '../../replication/replica/payload-receiver.ts';
 import { PrimaryStream } from '../../replication/replica/stream.ts';
 import { Transfer } from '../../replication/replica/transfer.ts';
 import { UpstreamLink } from '../../replication/replica/upstream-link.ts';
-import { ReplyBuffers } from '../../resp/reply-buffers.ts';
-import { ReplyWriter } from '../../resp/reply-writer.ts';
+import { primarySession } from '../../replication/slot-intake.ts';
 import { encodeRequest } from '../../resp/request-writer.ts';
 import type { Leader } from '../leadership/leader.ts';
 import type { Import, ImportHost } from './import.ts';
@@ -61,12 +59,8 @@ export class SourceLink extends UpstreamLink {
   constructor(raft: ImportHost, owner: Import, leader: Leader) {
     const { host, port, position } = owner.state as SourceState;
     super(raft.host, { host, port, canResume: position !== undefined, needsOffsets: true });
-    const { batch, clients, engine, log } = raft.host;
-    const reply = new ReplyWriter(new ReplyBuffers());
-    const session = new Session(clients.nextId(), reply, noCarrier, engine.keyspace.nowMs);
-    session.isAuthenticated = true;
-    session.isPrimary = true;
-    session.replyMode = 'off';
+    const { batch, engine, log } = raft.host;
+    const session = primarySession(raft.host);
     this.leader = leader;
     this.#raft = raft;
     this.#import = owner;

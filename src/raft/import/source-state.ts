@@ -22,11 +22,3 @@ export interface SourceState {
   /** Why the latest attempt to sync failed, if it did. */
   readonly failure?: string | undefined;
 }
-
-export function sourceText(state: SourceState | undefined): string | undefined {
-  return state && JSON.stringify(state);
-}
-
-export function parseSource(text: string | undefined): SourceState | undefined {
-  return text === undefined ? undefined : (JSON.parse(text) as SourceState);
-}

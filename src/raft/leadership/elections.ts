@@ -3,8 +3,7 @@
  */
 
 import type { MemberId } from '../core/membership.ts';
-import type { RoleChange } from '../core/protocol.ts';
-import { causes } from '../core/protocol.ts';
+import { causes, type RoleChange } from '../core/protocol.ts';
 import type { LeaderHost } from './host.ts';
 
 const electionsMax = 64;
@@ -30,11 +29,11 @@ export class Elections {
   count = 0;
   /** Called when this member has won an election. */
   onWon: ((term: number) => void) | undefined;
+  previousAddress: string | undefined;
   readonly #raft: LeaderHost;
   readonly #countsByCause = causes.map(() => 0);
   #leader: MemberId | undefined;
   #term = 0;
-  #previousAddress: string | undefined;
   #lostUs = 0;
   #refusedMs = Number.NEGATIVE_INFINITY;
   #hadConflict = false;
@@ -55,10 +54,10 @@ export class Elections {
     const nowUs = host.engine.monotonicUs();
     if (this.#leader !== undefined && leader !== this.#leader) {
       const name = this.#leader === id ? 'This member' : this.#raft.nameOf(this.#leader);
-      this.#previousAddress = this.#raft.nameOf(this.#leader);
+      this.previousAddress = this.#raft.nameOf(this.#leader);
       this.#lostUs = nowUs;
       host.log.write('warning', `${name} is no longer the Raft leader: ${reason}`, 'journaled');
-      journal.add('leader-lost', this.#previousAddress, reason);
+      journal.add('leader-lost', this.previousAddress, reason);
     }
     if (role === 'candidate') {
       host.log.write('notice', `Starting a Raft election for term ${term}: ${reason}`);
@@ -110,10 +109,5 @@ export class Elections {
     journal.add('member-behind', this.#raft.nameOf(consensus.id), conflict);
     // Clients may have been forwarded to that leader before the conflict showed.
     this.#raft.transport.inbound(from)?.close(why);
-  }
-
-  /** Called when this member begins to serve as leader. All subscribers are here by then. */
-  serving(): void {
-    this.#raft.discovery.events.announce(this.#previousAddress);
   }
 }

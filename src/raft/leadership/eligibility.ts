@@ -38,11 +38,12 @@ interface Leaving {
 export class Eligibility {
   /** Why this member must not lead, or undefined. */
   obstacle: string | undefined;
+  /** The error that keeps the log from being written, or empty. */
+  diskProblem = '';
   readonly #raft: LeaderHost;
   readonly #leaderRole: LeaderRole;
   #ineligibleSinceMs = 0;
   #write = { number: 0, sinceMs: 0 };
-  #diskProblem = '';
   /** Set during a shutdown. */
   #leaving: Leaving | undefined;
   /** How far this member has got as a new leader, and since when; see (1). */
@@ -93,7 +94,7 @@ export class Eligibility {
     if (leadership !== undefined && reason !== undefined) {
       hasSuccessor = this.#leaderRole.leader !== undefined && transfer.begin(reason) === undefined;
       const isHopeless =
-        ineligibleMs > stalledTimeouts * electionTimeoutMs && this.#diskProblem !== '';
+        ineligibleMs > stalledTimeouts * electionTimeoutMs && this.diskProblem !== '';
       if (isHopeless || (isRemoved && !hasSuccessor))
         this.#raft.perform(consensus.resign(because(reason)));
     }
@@ -206,16 +207,11 @@ export class Eligibility {
       this.#write = { number: writes, sinceMs: nowMs };
     const isStalled = nowMs - this.#write.sinceMs > stalledTimeouts * electionTimeoutMs;
     const text = (problem ?? unsaved)?.message ?? (isStalled ? 'the disk does not respond' : '');
-    if (text !== this.#diskProblem) {
+    if (text !== this.diskProblem) {
       if (text === '') host.log.write('notice', 'The Raft log can be written again');
       else host.log.write('warning', `Can't write the Raft log: ${text}`);
     }
-    this.#diskProblem = text;
+    this.diskProblem = text;
     return text;
-  }
-
-  /** The error that keeps the log from being written, or empty. */
-  get diskProblem(): string {
-    return this.#diskProblem;
   }
 }

@@ -72,7 +72,7 @@ export class Leader {
     applier.syncSettings();
     host.replication.history.retainedFrom = this.#loggedOffset;
     host.replication.becomeLeader();
-    this.#raft.router.pause.enforce();
+    router.pause.enforce();
     router.attachHere(this.#attachment);
   }
 
@@ -86,7 +86,7 @@ export class Leader {
     });
     if (isAwaited && consensus.nowMs - this.#sinceMs < gatheringMsMax) return;
     this.isServing = true;
-    this.#leaderRole.elections.serving();
+    this.#raft.discovery.events.announce(this.#leaderRole.elections.previousAddress);
     this.#flushCaches();
     router.resumeAll();
     this.remote.resumeAll();
@@ -254,7 +254,8 @@ export class Leader {
       this.remote.drop(id);
     }
     router.detach();
-    this.#raft.router.pause.lift();
+    // The paused commands have left the engine now.
+    host.engine.unpause('client');
     host.replication.becomeFollower();
     host.replication.history.retainedFrom = Number.POSITIVE_INFINITY;
     applier.syncSettings();

@@ -32,9 +32,10 @@ const memoryMs = 10_000;
 export class Formation {
   /** What this server is waiting for before it belongs to a group. */
   status = 'this server is looking for the other members';
+  /** Set when the member starts. */
+  initial: InitialData | undefined;
   readonly #raft: MembersHost;
   readonly #members: Members;
-  #initial: InitialData | undefined;
   #isFounding = false;
   /** Offers from groups that this server has not yet found itself; see (3). */
   readonly #offers = new Map<Channel, MessageOf<'adopt'>>();
@@ -46,12 +47,8 @@ export class Formation {
     this.#members = members;
   }
 
-  begin(initial: InitialData): void {
-    this.#initial = initial;
-  }
-
   get hasData(): boolean {
-    return this.#raft.state.group === '' && this.#initial?.exists === true;
+    return this.#raft.state.group === '' && this.initial?.exists === true;
   }
 
   tick(): void {
@@ -145,7 +142,7 @@ export class Formation {
     assert(state.group === '', 'raft: only a server without a group founds one');
     this.#isFounding = true;
     this.status = 'this server is founding the group';
-    const initial = this.#initial as InitialData;
+    const initial = this.initial as InitialData;
     const error = initial.exists ? backup.loading() : undefined;
     if (error !== undefined) {
       failed(error);

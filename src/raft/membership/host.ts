@@ -9,14 +9,8 @@ import type { Transport } from '../transport/transport.ts';
 
 export interface MembersHost extends LocalMember {
   readonly applier: Pick<Applier, 'adopt'>;
-  readonly transport: Pick<
-    Transport,
-    'credentials' | 'inbound' | 'isResponsive' | 'of' | 'outbound' | 'ownAddress' | 'peers'
-  >;
-  readonly settings: Pick<
-    SharedSettings,
-    'backup' | 'changed' | 'configuration' | 'get' | 'own' | 'ownConfiguration' | 'setVersion'
-  >;
+  readonly transport: Transport;
+  readonly settings: SharedSettings;
   readonly snapshots: Pick<Snapshots, 'publish' | 'write'>;
   readonly leader: Pick<Leader, 'remote'> | undefined;
   readonly sharding: Pick<Sharding, 'found'> | undefined;

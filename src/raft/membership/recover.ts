@@ -6,17 +6,11 @@
  *     member has no majority, and the command can be repeated.
  */
 
-import type { StatusHost } from '../admin/status.ts';
-import { hasMajority, membersOf, refusalBy } from '../admin/status.ts';
-import type { Transport } from '../transport/transport.ts';
+import { hasMajority, membersOf, refusalBy, type StatusHost } from '../admin/status.ts';
 import { newKey } from './group-key.ts';
 
-export interface RecoveryHost extends StatusHost {
-  readonly transport: StatusHost['transport'] & Pick<Transport, 'forgetAll'>;
-}
-
 /** Returns why this member cannot be recovered from. */
-export function recoveryRefusal(raft: RecoveryHost): string | undefined {
+export function recoveryRefusal(raft: StatusHost): string | undefined {
   if (raft.transport.copies.obstacle !== undefined) return raft.transport.copies.obstacle;
   if (raft.consensus.leader !== undefined) return 'the group has a leader';
   if (raft.applier.state !== 'ready') return "this member does not have the group's data";
@@ -25,7 +19,7 @@ export function recoveryRefusal(raft: RecoveryHost): string | undefined {
 }
 
 /** Says what a recovery on this member keeps and may lose. */
-export function recoveryReport(raft: RecoveryHost): string[] {
+export function recoveryReport(raft: StatusHost): string[] {
   const { consensus, log, state } = raft;
   const others = membersOf(raft).filter(({ id }) => id !== state.id);
   const rivals = consensus.conflictIndex > 0 ? [] : others;
@@ -45,7 +39,7 @@ export function recoveryReport(raft: RecoveryHost): string[] {
 }
 
 /** Returns false if the member's state could not be saved. */
-export function recover(raft: RecoveryHost): boolean {
+export function recover(raft: StatusHost): boolean {
   const { consensus, host, state, transport } = raft;
   const { peers } = transport;
   const { formerKeys, group, key } = state;

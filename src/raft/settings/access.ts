@@ -13,6 +13,7 @@
 
 import { hasFeature } from '../features.ts';
 import type { SettingChange } from '../storage/record.ts';
+import { entriesBetween } from './change-log.ts';
 import type { SettingsHost } from './host.ts';
 import {
   createdPrefix,
@@ -106,7 +107,7 @@ export class Access {
 
   // On a follower. The methods return the first error, and apply the other changes anyway.
 
-  /** Applies the changes of one entry. */
+  /** Applies the changes in order. */
   take(changes: readonly SettingChange[]): string | undefined {
     return changes
       .filter(([name]) => isAccess(name))
@@ -116,15 +117,9 @@ export class Access {
 
   /** Applies the entries up to `index`. */
   advance(index: number): string | undefined {
-    const { configurationEntries: entries } = this.#raft.log;
-    const start = entries.findLastIndex((entry) => entry.index <= this.index) + 1;
-    let error: string | undefined;
-    for (let i = start; i < entries.length && entries[i].index <= index; i++) {
-      const failed = this.take(entries[i].settings);
-      error ??= failed;
-    }
+    const entries = entriesBetween(this.#raft.log, this.index, index);
     this.index = Math.max(this.index, index);
-    return error;
+    return this.take(entries.flatMap(({ settings }) => settings));
   }
 
   /** Goes straight to the state after entry `index`, whatever the server has now. */
@@ -132,12 +127,9 @@ export class Access {
     const { log, storage } = this.#raft;
     const snapshot = storage.snapshots.current;
     if (snapshot === undefined) return undefined;
-    const later = log.configurationEntries.filter((entry) => {
-      return entry.index > snapshot.index && entry.index <= index;
-    });
     this.#values = new Map();
     this.index = Math.max(index, snapshot.index);
-    for (const { settings } of [snapshot, ...later]) {
+    for (const { settings } of [snapshot, ...entriesBetween(log, snapshot.index, index)]) {
       for (const change of settings) if (isAccess(change[0])) this.note(change);
     }
     // Roles sort before the users that refer to them.

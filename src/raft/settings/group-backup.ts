@@ -14,10 +14,10 @@
 import { pathIn } from '../../persistence/rdb-file.ts';
 import { Failure } from '../../platform/failure.ts';
 import { hasFeature, newestVersion } from '../features.ts';
+import { type Checked, isCount, isText, parseJson, record, shape } from '../json-checks.ts';
 import type { SettingChange } from '../storage/record.ts';
 import type { SettingsHost } from './host.ts';
 import { configPrefix, isAcl, isConfiguration, requirePass } from './names.ts';
-import type { ConfigurationDigests } from './own-configuration.ts';
 import { isSharedDirective } from './shared-directives.ts';
 import type { SettingOwner, SharedSettings } from './shared-settings.ts';
 
@@ -25,10 +25,14 @@ const setting = 'origin';
 const keptName = 'restored-settings';
 const tagDigits = 8;
 
-interface Saved extends ConfigurationDigests {
-  readonly version: number;
-  readonly settings: Readonly<Record<string, string>>;
-}
+const isTexts = record(isText);
+const isSaved = shape({
+  version: isCount,
+  settings: isTexts,
+  configured: isTexts,
+  written: isTexts,
+});
+type Saved = Checked<typeof isSaved>;
 
 export class GroupBackup implements SettingOwner {
   /** The group's origin. */
@@ -72,16 +76,14 @@ export class GroupBackup implements SettingOwner {
   /** Changes whenever `settingsText` may have to be stored again. */
   get revision(): string {
     const { ownConfiguration } = this.#settings;
-    const settings = this.#settings;
-    return `${this.term} ${settings.revision} ${ownConfiguration.revision}`;
+    return `${this.term} ${this.#settings.revision} ${ownConfiguration.revision}`;
   }
 
   get settingsText(): string {
     const { host, state, version } = this.#raft;
-    const settings = this.#settings;
     const isSecret = (name: string): boolean =>
       !isAcl(name) && host.config.isSensitive(name.slice(configPrefix.length));
-    const kept = settings.all.filter(([name]) => isConfiguration(name) && !isSecret(name));
+    const kept = this.#settings.all.filter(([name]) => isConfiguration(name) && !isSecret(name));
     const saved: Saved = {
       version,
       settings: Object.fromEntries(kept.map(([name, value = '']) => [name, value])),
@@ -94,12 +96,11 @@ export class GroupBackup implements SettingOwner {
   /** Gives an origin to a group that has moved up from version 1, or was cloned. */
   tick(): void {
     const { state } = this.#raft;
-    const settings = this.#settings;
     if (!this.#raft.isLeading || !hasFeature(this.#raft.version, 'backupOrigin')) return;
     const text = this.#ownOrigin(this.text ?? `${state.group.slice(0, tagDigits)} 0 data`);
     if (text === this.text) return;
     this.text = text;
-    settings.changed(setting);
+    this.#settings.changed(setting);
   }
 
   // Founding a group.
@@ -150,7 +151,7 @@ export class GroupBackup implements SettingOwner {
     const [source, text] = kept.split('\n');
     this.#source = source;
     if (!text) return undefined;
-    const saved = parse(text);
+    const saved = parseJson(text, isSaved);
     if (saved === undefined) return "the group's settings are damaged";
     if (saved.version > newestVersion) return "the group's settings are from a later release";
     return this.#apply(saved);
@@ -159,7 +160,6 @@ export class GroupBackup implements SettingOwner {
   #apply(saved: Saved): string | undefined {
     const { applier, host } = this.#raft;
     const { ownConfiguration } = this.#settings;
-    const settings = this.#settings;
     const { acl, sessions } = host.engine;
     const all = Object.entries(saved.settings);
     const lines = all.filter(([name]) => isAcl(name)).map(([, line]) => `${line}\n`);
@@ -172,28 +172,19 @@ export class GroupBackup implements SettingOwner {
       );
     });
     if (unknown !== undefined) return "the group's settings have an unknown directive";
-    const error = settings.setDirectives(all);
+    const error = this.#settings.setDirectives(all);
     if (error !== undefined) return error;
     acl.replaceAll(sessions, users, applier.session);
     host.log.write(
       'notice',
       `Restored the group's shared directives and ${users.users.size} users`,
     );
-    const restored = settings.configuration();
+    const restored = this.#settings.configuration();
     // The server has its own `requirepass`, but the default user is the backup's.
     restored.delete(requirePass);
     const edits = ownConfiguration.editsSince(saved, restored);
-    return settings.setDirectives(edits) ?? settings.configure(edits, 'the configuration');
-  }
-}
-
-function parse(text: string): Saved | undefined {
-  const isTexts = (value: unknown): boolean =>
-    value instanceof Object && Object.values(value).every((one) => typeof one === 'string');
-  try {
-    const saved = JSON.parse(text) as Saved;
-    return [saved.settings, saved.configured, saved.written].every(isTexts) ? saved : undefined;
-  } catch {
-    return undefined;
+    return (
+      this.#settings.setDirectives(edits) ?? this.#settings.configure(edits, 'the configuration')
+    );
   }
 }

@@ -67,8 +67,7 @@ export class OwnConfiguration {
   /** Called when the server has written these settings to its files; see (2). */
   written({ directives, users }: { readonly directives: boolean; readonly users: boolean }): void {
     const { state } = this.#raft;
-    const settings = this.#settings;
-    const current = [...settings.configuration()];
+    const current = [...this.#settings.configuration()];
     const saved = new Map(current.filter(([name]) => (isAcl(name) ? users : directives)));
     state.written = { ...state.written, ...digestsOf(saved) };
     this.#hasWritten = true;
@@ -79,13 +78,12 @@ export class OwnConfiguration {
   /** Passes on the edits, until the group has them. */
   tick(): void {
     const { applier, consensus, log, router, state, transport } = this.#raft;
-    const settings = this.#settings;
     if (!this.#mayHaveEdits || !isVoter(log.membership, state.id)) return;
     const isCurrent = applier.isReadable && applier.appliedIndex >= consensus.commitIndex;
     if (!isCurrent || !(this.#raft.isLeading || router.isCurrent) || this.#raft.hasChanges) return;
     // A directive that the group's version does not share has no value in the group.
-    const edits = this.editsSince(state, settings).filter(([name]) => {
-      return isAcl(name) || settings.get(name) !== undefined;
+    const edits = this.editsSince(state, this.#settings).filter(([name]) => {
+      return isAcl(name) || this.#settings.get(name) !== undefined;
     });
     if (edits.length === 0 || this.#raft.sharding?.hasTakenEdits) this.#settle();
     else if (this.#raft.isLeading) this.accept(state.id, edits);
@@ -100,11 +98,10 @@ export class OwnConfiguration {
   /** On the leader, makes a member's edits the group's. */
   accept(from: MemberId, edits: readonly SettingChange[]): void {
     const { host, sharding, state, transport } = this.#raft;
-    const settings = this.#settings;
     const runId = from === state.id ? host.runId : (transport.outbound(from)?.peer?.runId ?? '');
     const origin = `the configuration of ${this.#raft.nameOf(from)}`;
     if (!this.#raft.isLeading || sharding?.takesEdits(edits, origin, runId)) return;
-    const error = settings.configure(edits, origin);
+    const error = this.#settings.configure(edits, origin);
     if (error === undefined || error === this.#refusal) return;
     this.#refusal = error;
     host.log.write('warning', `Can't apply ${origin} to the Raft group: ${printable(error)}`);
@@ -147,12 +144,11 @@ export class OwnConfiguration {
   /** Records the configuration for the next start, and logs what the group overrides. */
   #settle(): void {
     const { host, state } = this.#raft;
-    const settings = this.#settings;
     const before = JSON.stringify(state);
     const defaults = new Map([...this.#initial].filter(([name]) => !isAcl(name)));
     this.#mayHaveEdits = false;
     for (const name of this.#stated.keys()) {
-      if (!isDeleted(name, settings)) continue;
+      if (!isDeleted(name, this.#settings)) continue;
       const why = 'the Raft group has deleted it. ACL SETUSER creates it again';
       host.log.write('warning', `Ignoring the configured ${labelOf(name)}: ${why}`);
     }
@@ -166,7 +162,7 @@ export class OwnConfiguration {
       this.#raft.saveState();
     }
     const overridden = [...this.#initial].filter(([name, value]) => {
-      return (settings.get(name) ?? (isAcl(name) ? '' : value)) !== value;
+      return (this.#settings.get(name) ?? (isAcl(name) ? '' : value)) !== value;
     });
     if (overridden.length === 0) return;
     const list = overridden.map(([name]) => labelOf(name)).join(', ');

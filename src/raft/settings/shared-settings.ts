@@ -11,13 +11,14 @@
  * (2) What changes on a member that does not serve as the leader is undone.
  * (3) The group's settings override a member's configuration; but see own-configuration.ts.
  */
+
 import { assert } from '../../base/assert.ts';
 import type { DirectiveName } from '../../engine/config/directives/table.ts';
 import { ReplyError } from '../../engine/reply-error.ts';
 import { hasFeature, newestVersion } from '../features.ts';
 import type { SettingChange } from '../storage/record.ts';
 import { Access } from './access.ts';
-import { ChangeLog } from './change-log.ts';
+import { logChanges } from './change-log.ts';
 import { GroupBackup } from './group-backup.ts';
 import type { SettingsHost } from './host.ts';
 import {
@@ -53,7 +54,8 @@ export class SharedSettings {
   /** Counts the changes of users, roles and directives in the map. */
   revision = 0;
   readonly #raft: SettingsHost;
-  readonly #changeLog: ChangeLog;
+  /** The server's log has the changes up to this entry, from this process or an earlier one. */
+  #loggedIndex: number;
   #values = new Map<string, string>();
   readonly #owners = new Map<string, SettingOwner>();
   /** The scripts and owned settings for which the server may differ from the map. */
@@ -68,7 +70,7 @@ export class SharedSettings {
     const { config, engine, scripting } = raft.host;
     this.#raft = raft;
     this.access = new Access(raft);
-    this.#changeLog = new ChangeLog(raft);
+    this.#loggedIndex = raft.consensus.commitIndex;
     this.ownConfiguration = new OwnConfiguration(raft, this);
     this.backup = new GroupBackup(raft, this);
     engine.acl.changed = (name) => this.#aclChanged(name);
@@ -114,12 +116,11 @@ export class SharedSettings {
   }
 
   #directiveChanged(directive: string): void {
-    const { config, replication } = this.#raft.host;
+    const { config, engine, replication } = this.#raft.host;
     const name = configPrefix + directive;
     if (this.#isApplying || !isSharedDirective(config, directive, this.#raft.version)) return;
     // Followers can change a directive only between two transactions.
     if (this.#raft.isLeading && shapesData(directive)) {
-      const { engine } = this.#raft.host;
       const hasFed = replication.producer.stream.unitEnds(true);
       if (hasFed && engine.running !== undefined) engine.fed?.(engine.running);
     }
@@ -285,7 +286,8 @@ export class SharedSettings {
 
   /** Applies and logs what has been committed of the users; see access.ts. */
   committed(index: number): string | undefined {
-    this.#changeLog.advance(index);
+    if (index > this.#loggedIndex) logChanges(this.#raft, this.#loggedIndex, index);
+    this.#loggedIndex = index;
     if (index <= this.access.index) return undefined;
     return this.#applying(() => this.access.advance(index));
   }

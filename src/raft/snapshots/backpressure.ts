@@ -43,7 +43,7 @@ export class Backpressure {
   readonly #raft: SnapshotsHost;
   readonly #snapshots: Snapshots;
   readonly #reserve: Reserve;
-  readonly #garbage: GarbageLimit;
+  readonly #garbage = new GarbageLimit();
   /** What this member imposes on clients as the leader. */
   #imposed = free;
   #allowedBytes = 0;
@@ -54,7 +54,6 @@ export class Backpressure {
     this.#raft = raft;
     this.#snapshots = snapshots;
     this.#reserve = new Reserve(raft.host.platform.disk, raft.storage.snapshots.directory);
-    this.#garbage = new GarbageLimit(raft.host.engine);
   }
 
   of(id: MemberId): number {
@@ -81,17 +80,16 @@ export class Backpressure {
 
   /** One turn can add more to the log, and to memory, than a tick should. */
   afterFlush(): void {
-    this.#garbage.enforce();
+    this.#garbage.enforce(this.#raft.host.engine);
     if (this.own === free && this.#snapshots.backlogBytes > this.#allowedBytes) this.update();
   }
 
   /** Call when the leader has changed. */
   update(): void {
     const { consensus, leader, log } = this.#raft;
-    const snapshots = this.#snapshots;
     this.#allowedBytes = this.allowedBytes;
-    const isLate = snapshots.backlogBytes > this.#allowedBytes;
-    if (this.isOutOfSpace || (isLate && snapshots.problem !== '')) this.own = full;
+    const isLate = this.#snapshots.backlogBytes > this.#allowedBytes;
+    if (this.isOutOfSpace || (isLate && this.#snapshots.problem !== '')) this.own = full;
     else this.own = isLate || log.isDiskBehind() ? late : free;
     if (this.#imposed === late) this.pausedMs += consensus.nowMs - this.#updatedMs;
     this.#updatedMs = consensus.nowMs;
@@ -161,8 +159,7 @@ export class Backpressure {
   #watchSpace(): void {
     const { consensus, host, log, state, storage } = this.#raft;
     const { unsaved } = storage;
-    const snapshots = this.#snapshots;
-    const problem = (log.files.problem ?? unsaved)?.message ?? snapshots.problem;
+    const problem = (log.files.problem ?? unsaved)?.message ?? this.#snapshots.problem;
     if (isLackOfSpace(problem)) this.#ranOut();
     if (
       problem !== '' ||
@@ -175,7 +172,7 @@ export class Backpressure {
       (storage.snapshots.current?.bytes ?? 0) / 16,
     );
     const bytes = Math.ceil(Math.min(Math.max(wanted, reserveBytesMin), reserveBytesMax));
-    if (2 * this.#reserve.bytes > bytes || (this.isOutOfSpace && snapshots.isTaking)) return;
+    if (2 * this.#reserve.bytes > bytes || (this.isOutOfSpace && this.#snapshots.isTaking)) return;
     this.#refillAtMs = consensus.nowMs + refillPeriodMs;
     const failed = this.#reserve.fill(bytes, this.isOutOfSpace ? bytes : 0);
     if (failed !== undefined && isLackOfSpace(failed.message)) this.#ranOut();

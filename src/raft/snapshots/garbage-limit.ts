@@ -12,17 +12,11 @@ import type { Engine } from '../../engine/engine.ts';
 const stepItems = 100;
 
 export class GarbageLimit {
-  readonly #engine: Engine;
   /** The largest size of the data without garbage, but at most the current `maxmemory`. */
   #peakBytes = 0;
 
-  constructor(engine: Engine) {
-    this.#engine = engine;
-  }
-
   /** Called at the end of each turn. */
-  enforce(): void {
-    const { gates, keyspace, memoryLimit } = this.#engine;
+  enforce({ gates, keyspace, memoryLimit }: Engine): void {
     const { arena, reclaimer } = keyspace;
     if (gates.busy !== undefined) return;
     while (!reclaimer.isIdle && arena.usedBytes > this.#peakBytes) reclaimer.slice(stepItems);

@@ -7,6 +7,7 @@
 
 import type { File } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
+import { recordCopy } from '../comparison/provenance.ts';
 import type { MemberId } from '../core/membership.ts';
 import {
   decodeSnapshot,
@@ -39,8 +40,8 @@ export class SnapshotTransfers {
   readonly #snapshots: Snapshots;
   readonly #sending = new Map<MemberId, Transfer>();
   readonly #retryAtMs = new Map<MemberId, number>();
-  /** For each member whose data is broken, the snapshot that was current when it said so. */
-  readonly #repairs = new Map<MemberId, Snapshot | undefined>();
+  /** The members whose data is broken, and for which a new snapshot was requested. */
+  readonly #repairs = new Set<MemberId>();
   #receiving: Transfer | undefined;
   #isInstalling = false;
 
@@ -71,13 +72,11 @@ export class SnapshotTransfers {
 
   /** A member's data is broken. The current snapshot may be the cause, so it gets a new one. */
   repair(to: MemberId, index: number): void {
-    const { storage } = this.#raft;
-    const snapshots = this.#snapshots;
     if (this.#sending.has(to) || this.#isResting(to)) return;
     if (!this.#repairs.has(to)) {
-      this.#repairs.set(to, storage.snapshots.current);
-      snapshots.want(Math.min(index, this.#raft.log.lastIndex));
-    } else if (!snapshots.isWanted) {
+      this.#repairs.add(to);
+      this.#snapshots.want(Math.min(index, this.#raft.log.lastIndex));
+    } else if (!this.#snapshots.isWanted) {
       this.#repairs.delete(to);
       this.send(to);
     }
@@ -86,15 +85,14 @@ export class SnapshotTransfers {
   /** Starts a transfer unless one is under way. */
   send(to: MemberId): void {
     const { host, log, storage, transport } = this.#raft;
-    const snapshots = this.#snapshots;
     const channel = transport.outbound(to);
     const snapshot = storage.snapshots.current;
     if (channel === undefined || snapshot === undefined || this.#isSuspect) return;
-    if (this.#sending.has(to) || this.#isResting(to) || snapshots.isWanted) return;
+    if (this.#sending.has(to) || this.#isResting(to) || this.#snapshots.isWanted) return;
     const file = host.platform.disk.openNow(storage.snapshots.pathOf(snapshot.name), 'read');
     if (file instanceof Failure || !log.continuesFrom(snapshot.index)) {
       if (!(file instanceof Failure)) file.closeNow();
-      snapshots.want(log.firstIndex - 1);
+      this.#snapshots.want(log.firstIndex - 1);
       return;
     }
     const transfer = { channel, snapshot, file, position: 0 };
@@ -118,13 +116,12 @@ export class SnapshotTransfers {
 
   #sendPiece(to: MemberId, transfer: Transfer): void {
     const { consensus } = this.#raft;
-    const snapshots = this.#snapshots;
     const { channel, file, position, snapshot } = transfer;
     const bytes = new Uint8Array(Math.min(pieceBytes, snapshot.bytes - position));
     file.readAt(position, bytes, 0, bytes.length, (count) => {
       if (this.#sending.get(to) !== transfer) return;
       if (count !== bytes.length) {
-        snapshots.want(snapshot.index);
+        this.#snapshots.want(snapshot.index);
         this.#endSending(to);
         return;
       }
@@ -196,14 +193,13 @@ export class SnapshotTransfers {
 
   #install({ channel, file, snapshot }: Transfer): void {
     const { applier, consensus, host } = this.#raft;
-    const snapshots = this.#snapshots;
     this.#receiving = undefined;
     this.#isInstalling = true;
     file.close(() => {});
     // The log is about to change, which must not happen under a campaign.
     consensus.mayLead = false;
-    this.#raft.comparison.provenance.copying(channel.id, snapshot);
-    snapshots.publish(snapshot, (result) => {
+    recordCopy(this.#raft, channel.id, snapshot);
+    this.#snapshots.publish(snapshot, (result) => {
       this.#isInstalling = false;
       if (typeof result === 'string') {
         this.#failed(channel, result);
@@ -211,7 +207,7 @@ export class SnapshotTransfers {
       }
       if (result !== undefined) {
         this.received++;
-        snapshots.received();
+        this.#snapshots.received();
         host.log.write('notice', `Received the Raft snapshot at entry ${snapshot.index}`);
         this.#raft.comparison.repair.received();
         applier.load();

@@ -36,9 +36,9 @@ export class Snapshots {
   taken = 0;
   /** Why the latest attempt failed, or empty. */
   problem = '';
+  isTaking = false;
   readonly #raft: SnapshotsHost;
   readonly #store: SnapshotStore;
-  #isTaking = false;
   /** True if the log has had no room since the latest snapshot began. */
   #wasLate = false;
   /** True while a snapshot is being written at low priority. */
@@ -69,12 +69,8 @@ export class Snapshots {
   /** How much of the running snapshot is written, from 0 to 1. */
   get progress(): number {
     const { keys, keysSeen, running } = this.#raft.host.snapshots;
-    if (!this.#isTaking) return 0;
+    if (!this.isTaking) return 0;
     return running === 'raft' ? Math.min(1, keysSeen / Math.max(1, keys)) : 1;
-  }
-
-  get isTaking(): boolean {
-    return this.#isTaking;
   }
 
   /** True while a requested snapshot does not exist yet. */
@@ -93,14 +89,14 @@ export class Snapshots {
     const { backpressure, transfers } = this;
     this.#compact();
     this.#wasLate ||=
-      backpressure.own !== free || (!this.#isTaking && this.#usedShare > urgentShare);
+      backpressure.own !== free || (!this.isTaking && this.#usedShare > urgentShare);
     if (this.#isOutrun) {
       this.#isYielding = false;
       this.#wasLate = true;
       host.log.write('notice', 'The Raft snapshot is late. Starting it again at normal priority');
       host.snapshots.cancel();
     }
-    if (this.#isTaking || consensus.nowMs < this.#retryAtMs || applier.state !== 'ready') return;
+    if (this.isTaking || consensus.nowMs < this.#retryAtMs || applier.state !== 'ready') return;
     if (host.snapshots.running !== undefined || host.engine.gates.busy !== undefined) return;
     // A new snapshot would make the transfer of the current one start again.
     const dueBytes = transfers.isSending ? backpressure.allowedBytes : this.thresholdBytes;
@@ -144,7 +140,7 @@ export class Snapshots {
       terms: hasFeature(this.#raft.version, 'termHistory') ? log.termsUpTo(index) : undefined,
     };
     const ended = (result: Snapshot | string | undefined): void => {
-      this.#isTaking = false;
+      this.isTaking = false;
       this.problem = typeof result === 'string' ? result : '';
       const { nowMs } = this.#raft.consensus;
       const restMs = Math.min(Math.max(10 * (nowMs - startMs), restMsMin), restMsMax);
@@ -159,7 +155,7 @@ export class Snapshots {
         host.log.write('notice', `Saved a Raft snapshot at entry ${index} (${result.bytes} bytes)`);
       }
     };
-    this.#isTaking = true;
+    this.isTaking = true;
     this.#isYielding = !this.#wasLate;
     this.write(info, (snapshot) => {
       this.#isYielding = false;

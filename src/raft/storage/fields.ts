@@ -7,6 +7,16 @@ import { copyBytes, latin1, writeLatin1 } from '../../base/bytes.ts';
 /** Thrown for input that does not have the expected form. */
 export class Malformed extends Error {}
 
+/** Returns undefined if `read` meets malformed input. */
+export function unlessMalformed<Result>(read: () => Result): Result | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof Malformed) return undefined;
+    throw error;
+  }
+}
+
 const bytesMin = 4096;
 /** A larger buffer is released by `clear`. */
 const idleBytesMax = 4 * 1024 * 1024;

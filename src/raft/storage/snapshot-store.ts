@@ -6,11 +6,12 @@
  *     not name are deleted.
  * (2) A snapshot holds only committed entries.
  */
+
 import { Crc64 } from '../../base/crc64.ts';
 import type { Disk, File } from '../../platform/disk.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { LogBase, TermStart } from '../core/protocol.ts';
-import { FieldReader, FieldWriter, Malformed } from './fields.ts';
+import { FieldReader, FieldWriter, Malformed, unlessMalformed } from './fields.ts';
 import {
   readMembership,
   readSettings,
@@ -178,7 +179,7 @@ export function decodeSnapshot(encoded: Uint8Array): Snapshot | undefined {
   checksum.update(encoded, 0, Math.max(0, end));
   if (end <= 0 || !checksum.matches(encoded, end)) return undefined;
   const reader = new FieldReader(encoded, 0, end);
-  try {
+  return unlessMalformed(() => {
     const [index, term, offset, database, bytes] = Array.from({ length: 5 }, () => reader.number());
     const name = reader.text();
     const membership = readMembership(reader);
@@ -186,10 +187,7 @@ export function decodeSnapshot(encoded: Uint8Array): Snapshot | undefined {
     const terms = reader.isDone ? undefined : readTerms(reader, { index, term });
     if (!namePattern.test(name)) return undefined;
     return { index, term, offset, database, bytes, name, membership, settings, terms };
-  } catch (error) {
-    if (error instanceof Malformed) return undefined;
-    throw error;
-  }
+  });
 }
 
 function writeTerms(writer: FieldWriter, terms: readonly TermStart[]): void {

@@ -12,11 +12,6 @@ const silenceMs = 500;
 /** This many connections can always wait for their first bytes, so that members get in. */
 const undecidedMin = 4;
 
-export interface Acceptors {
-  client(connection: Connection): void;
-  member(connection: Connection): void;
-}
-
 export class NewConnections {
   /** For each connection that is not classified yet, oldest first: treats it as a client. */
   readonly #undecided = new Set<() => void>();
@@ -32,7 +27,7 @@ export class NewConnections {
     }
   }
 
-  classify(connection: Connection, clock: Clock, to: Acceptors): void {
+  classify(connection: Connection, clock: Clock, to: { asClient(): void; asMember(): void }): void {
     let first: Uint8Array = new Uint8Array(0);
     const decided = (): void => {
       timer.cancel();
@@ -40,7 +35,7 @@ export class NewConnections {
     };
     const asClient = (): void => {
       decided();
-      to.client(connection);
+      to.asClient();
       if (first.length > 0) connection.handler.received(first, first.length);
     };
     this.#undecided.add(asClient);
@@ -53,7 +48,7 @@ export class NewConnections {
           asClient();
         } else if (length === greeting.length) {
           decided();
-          to.member(connection);
+          to.asMember();
         }
       },
       drained() {},

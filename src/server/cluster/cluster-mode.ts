@@ -21,6 +21,7 @@ import { readNodes, writeNodes } from '../../cluster/nodes-file.ts';
 import { NodesStore } from '../../cluster/nodes-store.ts';
 import { Redirects } from '../../cluster/redirects.ts';
 import { ClusterSettings } from '../../cluster/settings.ts';
+import { releaseSlots, removeSlots } from '../../cluster/slot-migration/slot-data.ts';
 import {
   compactRangesText,
   readSlotRanges,
@@ -33,7 +34,6 @@ import type { Server } from '../server.ts';
 import { Bus } from './bus.ts';
 import { clientViewOf } from './client-view.ts';
 import { ServerDataState } from './data-state.ts';
-import { releaseSlots, removeSlots } from './slot-data.ts';
 import { SlotEnds } from './slot-migration/ends.ts';
 
 const tickMs = 100;

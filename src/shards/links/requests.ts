@@ -111,7 +111,7 @@ export const requests = {
 function onLeader(handle: (ctx: Context, leader: ShardLeader) => void): Handler {
   return (ctx, { leader, raft }) => {
     const { consensus, router } = raft;
-    const isHere = router.isLeading && router.routeOf(ctx.session)?.isDirect === true;
+    const isHere = raft.isLeading && router.routeOf(ctx.session)?.isDirect === true;
     if (isHere && leader !== undefined) handle(ctx, leader);
     else fail(`NOTLEADER ${consensus.leader === undefined ? '?' : raft.nameOf(consensus.leader)}`);
   };

@@ -11,6 +11,7 @@
  */
 
 import { keySlot } from '../../base/crc16.ts';
+import { SlotCopy } from '../../cluster/slot-migration/slot-copy.ts';
 import {
   isInRanges,
   rangesOfSlots,
@@ -18,14 +19,12 @@ import {
   slotRangesText,
 } from '../../cluster/slot-migration/slot-ranges.ts';
 import { slicedThreads } from '../../persistence/sliced-threads.ts';
-import type { SlotSource } from '../host.ts';
 import { codeOf, problemOf, ShardLink } from '../links/shard-link.ts';
 import { givesAll, type ShardId } from '../map/shard-map.ts';
 import type { ShardState } from '../map/shard-state.ts';
 import type { ShardLeader } from '../shard-leader.ts';
 import { DefinitionsCopy } from './definitions-copy.ts';
-import type { SourceEvent } from './handover.ts';
-import { HandoverSource } from './handover.ts';
+import { HandoverSource, type SourceEvent } from './handover.ts';
 import { notItsTurn } from './imports.ts';
 
 const pieceBytes = 256 * 1024;
@@ -51,7 +50,7 @@ export class Export {
   readonly #leader: ShardLeader;
   readonly #link: ShardLink;
   readonly #handover: HandoverSource;
-  readonly #copy: SlotSource;
+  readonly #copy: SlotCopy;
   readonly #definitions: DefinitionsCopy;
   /** A piece of the snapshot must be released once it is sent. */
   readonly #queue: { readonly bytes: Uint8Array; readonly isOfSnapshot: boolean }[] = [];
@@ -72,7 +71,7 @@ export class Export {
     this.#handover = new HandoverSource({ target, ranges: this.ranges }, 'asking');
     this.#link = new ShardLink(leader, { peer: target, replyMsMax });
     this.#definitions = new DefinitionsCopy(leader, target);
-    this.#copy = leader.server.copySlots(slots, {
+    this.#copy = new SlotCopy(leader.server, slots, {
       snapshotStarted() {},
       piece: (bytes) => {
         this.#queue.push({ bytes, isOfSnapshot: true });

@@ -8,12 +8,13 @@
  */
 
 import { assert } from '../../base/assert.ts';
+import { cleanSlots } from '../../cluster/slot-migration/slot-cleaner.ts';
 import { type SlotRanges, slotsOfRanges } from '../../cluster/slot-migration/slot-ranges.ts';
 import { SlotSet } from '../../cluster/slot-set.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';
 import type { Session } from '../../engine/session.ts';
-import type { SlotSink } from '../host.ts';
+import { SlotIntake } from '../../replication/slot-intake.ts';
 import type { ShardId } from '../map/shard-map.ts';
 import { isRemoved, type ShardState } from '../map/shard-state.ts';
 import type { ShardLeader } from '../shard-leader.ts';
@@ -36,7 +37,7 @@ interface Import {
   readonly source: ShardId;
   readonly handover: HandoverTarget;
   readonly slots: SlotSet;
-  readonly intake: SlotSink;
+  readonly intake: SlotIntake;
   heardMs: number;
 }
 
@@ -81,7 +82,7 @@ export class Imports {
       slots.add(slot);
     }
     shard.raft.router.routeOf(session)?.expectBulkInput();
-    const intake = shard.server.receiveSlots();
+    const intake = new SlotIntake(shard.server);
     this.#imports.set(session, { session, source, handover, slots, intake, heardMs: nowMs });
   }
 
@@ -186,7 +187,7 @@ export class Imports {
     this.mayHaveOrphans = false;
     if (slots.length === 0) return;
     this.isCleaning = true;
-    server.cleanSlots({
+    cleanSlots(server, {
       slots,
       isForeign,
       isWanted: () => !leader.hasEnded && !isRemoved(leader.state),

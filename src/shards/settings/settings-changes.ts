@@ -71,7 +71,7 @@ export class SettingsChanges {
     for (let i = 0; i < args.count; i++)
       if (args.length(i) > wordBytesMax) return refused('an argument is longer than 16 MB');
     if (name !== 'acl|load') return this.#hold(session, command, args.texts(0));
-    const { error, path, text } = server.aclFileOf(session);
+    const { error, path, text } = this.#leader.raft.router.aclFiles.of(session);
     if (error !== '') return `ERR Error loading ACLs, opening file '${path}': ${error}`;
     return path === '' ? undefined : this.#hold(session, command, [path, text]);
   }

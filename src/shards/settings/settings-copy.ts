@@ -11,6 +11,7 @@ import { call, takes } from '../../engine/execute.ts';
 import { noCarrier } from '../../engine/no-carrier.ts';
 import { Session } from '../../engine/session.ts';
 import { encodeLibraries } from '../../persistence/rdb/library-payload.ts';
+import { isText, list, parseJson, where } from '../../raft/json-checks.ts';
 import {
   configPrefix,
   createdPrefix,
@@ -89,14 +90,8 @@ function changesTo(wanted: Map<string, string>, own: Map<string, string>): Setti
 }
 
 export function parsePairs(text: string): Pairs | undefined {
-  const isPair = (pair: unknown): boolean =>
-    Array.isArray(pair) && pair.length === 2 && pair.every((one) => typeof one === 'string');
-  try {
-    const pairs: unknown = JSON.parse(text);
-    return Array.isArray(pairs) && pairs.every(isPair) ? pairs : undefined;
-  } catch {
-    return undefined;
-  }
+  const isPair = where(list(isText), ({ length }) => length === 2);
+  return parseJson(text, list(isPair)) as Pairs | undefined;
 }
 
 /** Runs a command without its gates, and returns the reply in RESP. */

@@ -7,6 +7,7 @@
  */
 
 import { asciiLower } from '../../base/ascii.ts';
+import { fileLines } from '../../base/byte-text.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { sha256Hex } from '../../base/sha256.ts';
 import { ReplyError } from '../../engine/reply-error.ts';
@@ -66,7 +67,7 @@ export class SettingsMaker {
       return failed('the change is invalid');
     if (kind === 'acl|setuser' || kind === 'acl|setrole') return this.#setRules(change);
     if (kind !== 'acl|load') return this.#repeatedReply(change) ?? runCommand(server, kind, words);
-    const users = server.readUsers({ path: words[0], text: words[1], error: '' });
+    const users = server.engine.acl.users.read(fileLines(words[1]), words[0]);
     if (typeof users === 'string') return failed(users);
     server.engine.acl.replaceAll(server.engine.sessions, users, raft.applier.session);
     return ok;

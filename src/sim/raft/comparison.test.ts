@@ -337,7 +337,7 @@ test('the comparison sees the users and directives that are in effect', () => {
   first.server!.config.decide('maxmemory-samples', '9');
   repaired(group, first);
   assert.match(fileOf(first, 'divergence.txt'), /the setting "config maxmemory-samples"/);
-  group.until('its new data is confirmed', () => first.raft!.comparison.provenance.source === '');
+  group.until('its new data is confirmed', () => first.raft!.state.copy === undefined);
   const { acl } = second.server!.engine;
   const { changed } = acl;
   acl.changed = () => {};

@@ -50,7 +50,7 @@ export async function restoreNodes(group: ResettableGroup): Promise<void> {
   // current roles.
   const isAcceptable = (): boolean => open.length < nodes.length || layoutOf(nodes) === layout;
   const before = open.map(({ server }) => server);
-  const leadersBefore = before.filter((server) => raftOf(server)?.router.isLeading);
+  const leadersBefore = before.filter((server) => raftOf(server)?.isLeading);
   await Promise.all(open.map((node) => node.clearFaults()));
   let isRestored = isAcceptable();
   if (isRestored) {
@@ -66,7 +66,7 @@ export async function restoreNodes(group: ResettableGroup): Promise<void> {
   for (const [i, { server }] of open.entries()) {
     if (raftOf(server) === undefined) keepScripts(before[i], server);
     // A Raft group keeps its scripts in its log. The leader of a new group passes them on.
-    else if (!isKept && raftOf(server)?.router.isLeading === true) {
+    else if (!isKept && raftOf(server)?.isLeading === true) {
       const members = server.config.text('raft-members');
       const old = leadersBefore.findLast(({ config }) => config.text('raft-members') === members);
       server.event(() => keepScripts(old ?? server, server));

@@ -39,7 +39,7 @@ function shardOf({ shard }: Server): string {
 
 function raftRoleOf({ consensus, host, router, whyUnready }: Raft): string {
   if (whyUnready !== undefined) return `not ready: ${whyUnready}`;
-  const role = router.isLeading ? 'leader' : 'follower';
+  const role = raft.isLeading ? 'leader' : 'follower';
   return `${role} in term ${consensus.term}, offset ${host.replication.offset}`;
 }
 

@@ -7,6 +7,7 @@ import type { ClusterNode } from '../../../cluster/node.ts';
 import type { MigrationEnds } from '../../../cluster/slot-migration/commands.ts';
 import type { SlotJob } from '../../../cluster/slot-migration/job.ts';
 import type { SlotMigrations } from '../../../cluster/slot-migration/migrations.ts';
+import { cleanSlots } from '../../../cluster/slot-migration/slot-cleaner.ts';
 import type { SlotRanges } from '../../../cluster/slot-migration/slot-ranges.ts';
 import type { MigrationStep } from '../../../cluster/slot-migration/step.ts';
 import type { Context } from '../../../engine/context.ts';
@@ -16,7 +17,6 @@ import type { ClusterMode } from '../cluster-mode.ts';
 import { ExportEnd } from './export-end.ts';
 import { ImportEnd } from './import-end.ts';
 import { ImportRequests } from './import-requests.ts';
-import { cleanSlots } from './slot-cleaner.ts';
 
 export class SlotEnds implements MigrationEnds {
   /** The peak number of bytes that were received but not yet applied, sampled at each tick. */

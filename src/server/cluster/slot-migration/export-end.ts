@@ -13,6 +13,7 @@ import { asciiLower } from '../../../base/ascii.ts';
 import { latin1 } from '../../../base/bytes.ts';
 import type { SlotJob } from '../../../cluster/slot-migration/job.ts';
 import { migrationLogin } from '../../../cluster/slot-migration/login.ts';
+import { SlotCopy } from '../../../cluster/slot-migration/slot-copy.ts';
 import { syncSlots } from '../../../cluster/slot-migration/step.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { Connecting, Connection } from '../../../platform/network.ts';
@@ -21,7 +22,6 @@ import type { Reply } from '../../../resp/reply.ts';
 import { ReplyParser } from '../../../resp/reply-parser.ts';
 import { encodeRequest } from '../../../resp/request-writer.ts';
 import type { Server } from '../../server.ts';
-import { SlotCopy } from './slot-copy.ts';
 
 /** The limit on changes buffered for the target. */
 const waitingBytesMax = 512 * 1024 * 1024;

@@ -10,10 +10,10 @@ import type { SlotJob } from '../../../cluster/slot-migration/job.ts';
 import { syncSlots } from '../../../cluster/slot-migration/step.ts';
 import type { Inflow, Session } from '../../../engine/session.ts';
 import { LinkCarrier } from '../../../replication/replica/link-carrier.ts';
+import { SlotIntake } from '../../../replication/slot-intake.ts';
 import { encodeRequest } from '../../../resp/request-writer.ts';
 import type { ClientConnection } from '../../clients/connection.ts';
 import type { Server } from '../../server.ts';
-import { SlotIntake } from './slot-intake.ts';
 
 const heldBytesMax = 256 * 1024 * 1024;
 const nothing = new Uint8Array(0);

@@ -2,12 +2,12 @@
 
 import { latin1Bytes } from '../../base/bytes.ts';
 import { keySlot } from '../../base/crc16.ts';
-import type { SlotSet } from '../../cluster/slot-set.ts';
 import type { Engine } from '../../engine/engine.ts';
-import type { Server } from '../server.ts';
+import type { SlotSet } from '../slot-set.ts';
+import type { SlotHost } from './slot-copy.ts';
 
 /** Deletes the slots' keys, here and on the replicas. */
-export function removeSlots({ engine }: Server, slots: readonly number[]): void {
+export function removeSlots({ engine }: SlotHost, slots: readonly number[]): void {
   const { keyspace } = engine;
   for (const database of keyspace.databases) {
     for (const slot of slots) {

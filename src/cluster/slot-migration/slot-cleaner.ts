@@ -2,7 +2,7 @@
  * Deletes the keys of whole slots in the background. The work is split into short time slices,
  * which together use at most half of the main thread's time.
  */
-import type { Server } from '../../server.ts';
+import type { SlotHost } from './slot-copy.ts';
 
 const budgetUs = 1000;
 const keysPerClockCheck = 32;
@@ -19,7 +19,7 @@ export interface Cleaning {
   done(): void;
 }
 
-export function cleanSlots(server: Server, cleaning: Cleaning): void {
+export function cleanSlots(server: SlotHost, cleaning: Cleaning): void {
   const { keyspace, monotonicUs, pause, stats } = server.engine;
   const { slots } = cleaning;
   let at = 0;

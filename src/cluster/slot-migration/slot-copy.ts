@@ -2,10 +2,24 @@
  * Produces the contents of some slots as commands: first a snapshot of their keys, in pieces, and
  * then the changes since that snapshot.
  */
-import { SlotStream } from '../../../cluster/slot-migration/slot-stream.ts';
-import { pieceMemory, pieceOf, slotJob } from '../../../persistence/stream-job.ts';
-import type { Threads } from '../../../platform/threads.ts';
-import type { Server } from '../../server.ts';
+
+import type { Engine } from '../../engine/engine.ts';
+import type { ChangeFeed } from '../../engine/feed.ts';
+import type { SnapshotJobs } from '../../persistence/snapshot-jobs.ts';
+import { pieceMemory, pieceOf, slotJob } from '../../persistence/stream-job.ts';
+import type { Platform } from '../../platform/platform.ts';
+import type { Threads } from '../../platform/threads.ts';
+import { SlotStream } from './slot-stream.ts';
+
+/** What copying and deleting slots needs from the server. */
+export interface SlotHost {
+  readonly engine: Engine;
+  readonly platform: Platform;
+  readonly snapshots: SnapshotJobs;
+  readonly feed: ChangeFeed;
+  feedChanged(): void;
+  event(work: () => void): void;
+}
 
 export interface CopyListener {
   snapshotStarted(): void;
@@ -16,14 +30,14 @@ export interface CopyListener {
 }
 
 export class SlotCopy {
-  readonly #server: Server;
+  readonly #server: SlotHost;
   readonly #slots: readonly number[];
   readonly #listener: CopyListener;
   #stream: SlotStream | undefined;
   #isCopying = false;
   #isClosed = false;
 
-  constructor(server: Server, slots: readonly number[], listener: CopyListener) {
+  constructor(server: SlotHost, slots: readonly number[], listener: CopyListener) {
     this.#server = server;
     this.#slots = slots;
     this.#listener = listener;

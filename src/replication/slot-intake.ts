@@ -1,0 +1,59 @@
+/**
+ * Runs the commands that a `SlotCopy` has produced. They run like a primary's replication stream,
+ * bypassing the checks that apply to clients.
+ */
+
+import type { Engine } from '../engine/engine.ts';
+import { noCarrier } from '../engine/no-carrier.ts';
+import type { RequestBatch } from '../engine/request-batch.ts';
+import { type Carrier, Session } from '../engine/session.ts';
+import { ReplyBuffers } from '../resp/reply-buffers.ts';
+import { ReplyWriter } from '../resp/reply-writer.ts';
+import { PrimaryStream } from './replica/stream.ts';
+import type { Replication } from './replication.ts';
+
+interface IntakeHost {
+  readonly engine: Engine;
+  readonly batch: RequestBatch;
+  readonly replication: Replication;
+  readonly clients: { nextId(): number };
+}
+
+export class SlotIntake {
+  readonly session: Session;
+  readonly stream: PrimaryStream;
+  readonly #server: IntakeHost;
+
+  constructor(server: IntakeHost, carrier?: Carrier) {
+    this.#server = server;
+    this.session = primarySession(server, carrier);
+    this.stream = new PrimaryStream(server.engine, this.session, server.batch, {
+      needsAll: true,
+      knowsOriginalNames: server.engine.mode.movesSlots,
+      applied() {},
+      reportError: (line) => server.engine.log('warning', line),
+    });
+  }
+
+  /**
+   * Returns an error message on failure. The migration must then be aborted, or the source would go
+   * on to delete data that this node does not have.
+   */
+  run(bytes: Uint8Array): string | undefined {
+    const { engine, replication } = this.#server;
+    if (engine.memoryLimit.keep() === 'full') return 'Ran out of memory (OOM) during slot import';
+    if (engine.writeRefusal !== undefined) return engine.writeRefusal;
+    if (replication.applyStream(this.stream, bytes, 0, bytes.length)) return undefined;
+    return this.stream.refusal?.text ?? 'The source sent an invalid request';
+  }
+}
+
+/** Returns a session that runs another server's writes, and replies to none. */
+export function primarySession({ clients, engine }: IntakeHost, carrier = noCarrier): Session {
+  const reply = new ReplyWriter(new ReplyBuffers());
+  const session = new Session(clients.nextId(), reply, carrier, engine.keyspace.nowMs);
+  session.isAuthenticated = true;
+  session.isPrimary = true;
+  session.replyMode = 'off';
+  return session;
+}
