@@ -31,7 +31,7 @@ import { Router } from './clients/router.ts';
 import { Comparison } from './comparison/comparison.ts';
 import { Consensus } from './core/consensus.ts';
 import { type MemberId, memberOf } from './core/membership.ts';
-import { because, type Effect, type RoleChange } from './core/protocol.ts';
+import { because, type CoreMessage, type Effect, type RoleChange } from './core/protocol.ts';
 import { Discovery } from './discovery/discovery.ts';
 import { hasFeature } from './features.ts';
 import { publishRefusal, raftHooks } from './guard.ts';
@@ -50,9 +50,9 @@ import { FieldReader, Malformed } from './storage/fields.ts';
 import type { LogReader } from './storage/log.ts';
 import { readSettings } from './storage/record.ts';
 import type { MemberState } from './storage/state-file.ts';
-import { Storage } from './storage/storage.ts';
+import { openStorage, Storage } from './storage/storage.ts';
 import type { Channel } from './transport/channel.ts';
-import type { Message } from './transport/messages.ts';
+import type { Message, MessageOf } from './transport/messages.ts';
 import { NewConnections } from './transport/new-connection.ts';
 import { type Announcement, Transport } from './transport/transport.ts';
 
@@ -69,6 +69,8 @@ const forLeader = new Set<Message['type']>([
   'order',
   'wantSnapshot',
 ]);
+
+type Handlers = { [Type in Message['type']]?: (from: Channel, message: MessageOf<Type>) => void };
 
 export class Raft implements LocalMember {
   readonly host: RaftHost;
@@ -100,7 +102,7 @@ export class Raft implements LocalMember {
   /** Opens the member's directory, which the caller has locked. */
   static open(host: RaftHost, directory: string): Raft | Failure {
     let raft: Raft | undefined;
-    const opened = Storage.open({
+    const opened = openStorage({
       disk: host.platform.disk,
       directory,
       newId: () => host.randomId().slice(0, 16),
@@ -175,7 +177,7 @@ export class Raft implements LocalMember {
 
   /** Takes a new connection, and passes it to `asClient` unless it is from a member. */
   accept(connection: Connection, isLocal: boolean, asClient: () => void): void {
-    const asMember = (): void => this.transport.accept(connection, isLocal);
+    const asMember = (): void => this.transport.peers.accept(connection, isLocal);
     this.newConnections.classify(connection, this.host.platform.clock, { asClient, asMember });
   }
 
@@ -268,80 +270,58 @@ export class Raft implements LocalMember {
       // These come in long runs, and change nothing but one client's held output.
       this.router.receive(channel, message);
       this.host.endTurnSoon(false);
-    } else this.event(() => this.#receiveChecked(channel, message));
+    } else this.event(() => this.#receive(channel, message));
   }
 
   /** An event must run to its end, so an invalid message is dealt with inside it. */
-  #receiveChecked(channel: Channel, message: Message): void {
+  #receive(channel: Channel, message: Message): void {
     try {
-      this.receive(channel, message);
+      const handle = this.#handlers[message.type];
+      if (handle !== undefined) handle(channel, message as never);
+      else if (channel.dialed === undefined) this.router.receive(channel, message);
+      else this.leader?.remote.receive(channel, message);
     } catch (error) {
       if (!(error instanceof Malformed)) throw error;
       channel.close(`it sent an invalid message: ${error.message}`);
     }
   }
 
-  receive(channel: Channel, message: Message): void {
-    const { consensus, leader, members } = this;
-    const { transfers } = this.snapshots;
-    const { id } = channel;
-    switch (message.type) {
-      case 'requestVote':
-      case 'requestVoteReply':
-      case 'appendEntries':
-      case 'appendEntriesReply':
-      case 'timeoutNow':
-        this.perform(consensus.receive(id, message));
-        return;
-      case 'ping':
-        members.upgrade.pinged(channel, message);
-        if (channel.isClosed) return;
-        members.key.pinged(channel, message.keyProof);
-        this.transport.pinged(channel, message);
-        return;
-      case 'join':
-        this.members.invite(message.address, false);
-        return;
-      case 'adopt':
-        this.members.formation.adopted(channel, message);
-        return;
-      case 'installSnapshot':
-        transfers.piece(channel, message);
-        return;
-      case 'installSnapshotReply':
-        transfers.stored(id, message);
-        return;
-      case 'wantSnapshot':
-        if (consensus.leadership !== undefined) transfers.repair(id, message.index);
-        return;
-      case 'configure':
-        this.settings.ownConfiguration.accept(id, readSettings(new FieldReader(message.settings)));
-        return;
-      case 'aclFile':
-        this.router.aclFiles.received.set(channel, message);
-        return;
-      case 'order':
-      case 'orderRefused':
-        this.orders.receive(channel, message);
-        return;
-      case 'compare':
-      case 'compareReply':
-      case 'diverged':
-      case 'compareAll':
-      case 'compareAllReply':
-        this.comparison.receive(channel, message);
-        return;
-      case 'keysRead':
-        this.#reads.receive(message.keys);
-        return;
-      case 'attach':
-        if (message.term === consensus.term) this.leaderRole.attach(channel, message.attachment);
-        return;
-      default:
-        if (channel.dialed === undefined) this.router.receive(channel, message);
-        else leader?.remote.receive(channel, message);
-    }
-  }
+  readonly #toCore = ({ id }: Channel, message: CoreMessage): void =>
+    this.perform(this.consensus.receive(id, message));
+
+  /** Messages without a handler are about forwarded clients. */
+  readonly #handlers: Handlers = {
+    requestVote: this.#toCore,
+    requestVoteReply: this.#toCore,
+    appendEntries: this.#toCore,
+    appendEntriesReply: this.#toCore,
+    timeoutNow: this.#toCore,
+    ping: (channel, ping) => {
+      this.members.upgrade.pinged(channel, ping);
+      if (channel.isClosed) return;
+      this.members.key.pinged(channel, ping.keyProof);
+      this.transport.pinged(channel, ping);
+    },
+    join: (_, { address }) => this.members.invite(address, false),
+    adopt: (channel, offer) => this.members.formation.adopted(channel, offer),
+    installSnapshot: (channel, piece) => this.snapshots.transfers.piece(channel, piece),
+    installSnapshotReply: ({ id }, reply) => this.snapshots.transfers.stored(id, reply),
+    wantSnapshot: ({ id }, { index }) => this.snapshots.transfers.repair(id, index),
+    configure: ({ id }, { settings }) =>
+      this.settings.ownConfiguration.accept(id, readSettings(new FieldReader(settings))),
+    aclFile: (channel, file) => this.router.aclFiles.received.set(channel, file),
+    order: (channel, order) => this.orders.received(channel, order),
+    orderRefused: (_, refusal) => this.orders.refused(refusal),
+    compare: (channel, question) => this.comparison.asked(channel, question),
+    compareReply: ({ id }, reply) => this.comparison.answered(id, reply),
+    diverged: ({ id }, verdict) => this.comparison.condemned(id, verdict),
+    compareAll: (channel, { request }) => this.comparison.compareAll(channel, request),
+    compareAllReply: (_, reply) => this.comparison.requests.finish(reply.request, reply),
+    keysRead: (_, { keys }) => this.#reads.receive(keys),
+    attach: (channel, { attachment, term }) => {
+      if (term === this.consensus.term) this.leaderRole.attach(channel, attachment);
+    },
+  };
 
   perform(effects: readonly Effect[]): void {
     for (const effect of effects) {

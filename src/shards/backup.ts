@@ -1,7 +1,6 @@
 /** What a shard tells the backup service, and writes into its stream for it. */
 
-import { shardIdDigits } from './map/map-text.ts';
-import { misplacedSlots, type Ownership, ownershipMark } from './map/shard-map.ts';
+import { misplacedSlots, type Ownership, ownershipMark, shardIdDigits } from './map/shard-map.ts';
 import type { ShardState } from './map/shard-state.ts';
 import type { Shard } from './shard.ts';
 

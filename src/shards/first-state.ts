@@ -12,8 +12,7 @@ import { printable } from '../raft/settings/names.ts';
 import type { MemberState } from '../raft/storage/state-file.ts';
 import { searchDefinitions } from '../types/search/descriptor.ts';
 import type { LinkedSlots } from './linked-slots.ts';
-import { shardIdDigits } from './map/map-text.ts';
-import { firstMap } from './map/shard-map.ts';
+import { firstMap, shardIdDigits } from './map/shard-map.ts';
 import type { ShardState } from './map/shard-state.ts';
 import type { Shard } from './shard.ts';
 

@@ -5,8 +5,7 @@
 
 import type { Reply } from '../resp/reply.ts';
 import { problemOf, ShardLink, textOf } from './links/shard-link.ts';
-import { parseMap } from './map/map-text.ts';
-import { shardsMax } from './map/shard-map.ts';
+import { parseMap, shardsMax } from './map/shard-map.ts';
 import type { ShardLeader } from './shard-leader.ts';
 
 const periodMs = 500;

@@ -1,9 +1,9 @@
 /** Describes this group's members for the map. Each member states its addresses in its pings. */
 
 import { ClusterSettings } from '../cluster/settings.ts';
+import { parseJson } from '../raft/json-checks.ts';
 import type { ShardHost } from './host.ts';
-import { parseEndpoints } from './map/map-text.ts';
-import type { Endpoints, ShardMember } from './map/shard-map.ts';
+import { type Endpoints, isEndpoints, type ShardMember } from './map/shard-map.ts';
 import type { Shard } from './shard.ts';
 
 export function ownEndpoints({ config }: ShardHost): Endpoints {
@@ -11,7 +11,7 @@ export function ownEndpoints({ config }: ShardHost): Endpoints {
   const plain = { host: '', port, tlsPort, hostname: '', views: '' };
   const endpoints = { ...plain, host: announcedHost, hostname, views };
   // One invalid text would make the other shards refuse the whole map.
-  return parseEndpoints(JSON.stringify(endpoints)) ?? plain;
+  return parseJson(JSON.stringify(endpoints), isEndpoints) ?? plain;
 }
 
 export function ownMember({ raft, server }: Shard): ShardMember {
@@ -34,7 +34,7 @@ export function currentMembers(
     }
     const ping = transport.of(id)?.ping;
     const known = before.find((member) => member.id === id);
-    const endpoints = parseEndpoints(ping?.endpoints ?? '') ?? known;
+    const endpoints = parseJson(ping?.endpoints ?? '', isEndpoints) ?? known;
     if (endpoints === undefined || !isVoter) continue;
     const { host, hostname, port, tlsPort, views } = endpoints;
     const health = { isDown: !transport.isResponsive(id), offset: ping?.offset ?? 0 };

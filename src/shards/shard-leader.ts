@@ -16,9 +16,8 @@ import { ShardIdentity } from './links/identity.ts';
 import { Logins } from './links/logins.ts';
 import { QueryLinks } from './links/query-links.ts';
 import { logChanges } from './log-changes.ts';
-import { problemLengthMax } from './map/map-text.ts';
 import { reviewPlan } from './map/plan.ts';
-import { countOf, type ShardMap, withMemberList } from './map/shard-map.ts';
+import { countOf, problemLengthMax, type ShardMap, withMemberList } from './map/shard-map.ts';
 import type { ShardState } from './map/shard-state.ts';
 import { currentMembers } from './members.ts';
 import { Imports } from './moves/imports.ts';
@@ -33,40 +32,31 @@ export class ShardLeader {
   readonly shard: Shard;
   readonly server: ShardHost;
   readonly raft: ShardGroup;
-  readonly logins: Logins;
-  readonly gossip: Gossip;
+  readonly logins: Logins = new Logins(this);
+  readonly gossip: Gossip = new Gossip(this);
   readonly identity: ShardIdentity;
-  readonly key: ClusterKey;
-  readonly moves: Moves;
-  readonly imports: Imports;
-  readonly joining: Joining;
-  readonly queries: QueryLinks;
+  readonly key: ClusterKey = new ClusterKey(this);
+  readonly moves: Moves = new Moves(this);
+  readonly imports: Imports = new Imports(this);
+  readonly joining: Joining = new Joining(this);
+  readonly queries: QueryLinks = new QueryLinks(this);
   readonly relay: Relay;
-  readonly settings: SettingsSync;
-  readonly changes: SettingsChanges;
+  readonly settings: SettingsSync = new SettingsSync(this);
+  readonly changes: SettingsChanges = new SettingsChanges(this);
   /** Why the group is not a shard yet, or does not act as one. */
   obstacle = '';
   hasEnded = false;
   /** Runs after RAFT RECOVER. */
   #survey: Survey | undefined;
-  #isRedirectDue = false;
+  readonly #scheduled = new Set<object>();
   readonly #linked = new LinkedSlots();
 
   constructor(shard: Shard) {
     this.shard = shard;
     this.server = shard.server;
     this.raft = shard.raft;
-    this.logins = new Logins(this);
-    this.gossip = new Gossip(this);
     this.identity = new ShardIdentity(this);
-    this.key = new ClusterKey(this);
-    this.moves = new Moves(this);
-    this.imports = new Imports(this);
-    this.joining = new Joining(this);
-    this.queries = new QueryLinks(this);
     this.relay = new Relay(this);
-    this.settings = new SettingsSync(this);
-    this.changes = new SettingsChanges(this);
   }
 
   /** The state and the map. Only for work that begins after the shard has joined its cluster. */
@@ -92,6 +82,16 @@ export class ShardLeader {
     };
     if (ms <= 0) clock.soon(run);
     else clock.after(Math.ceil(ms), run);
+  }
+
+  /** Like `after`, unless the part's previous work has yet to run. */
+  once(part: object, ms: number, work: () => void): void {
+    if (this.#scheduled.has(part)) return;
+    this.#scheduled.add(part);
+    this.after(ms, () => {
+      this.#scheduled.delete(part);
+      work();
+    });
   }
 
   log(level: 'notice' | 'warning', text: string): void {
@@ -204,12 +204,9 @@ export class ShardLeader {
 
   /** Deals with the clients that wait or listen on slots that may have left. */
   redirectClients(): void {
-    if (this.#isRedirectDue) return;
-    this.#isRedirectDue = true;
-    this.after(0, () => {
+    this.once(this, 0, () => {
       const { routing, server } = this.shard;
       const { engine } = server;
-      this.#isRedirectDue = false;
       if (this.shard.state === undefined) return;
       for (const session of engine.blocking.keyCount === 0 ? [] : [...engine.sessions.values()]) {
         const refusal = routing.redirects.refusalOfWaiting(session);
@@ -226,7 +223,8 @@ export class ShardLeader {
   }
 
   abortMoves(reason: string): void {
-    this.moves.abort(reason);
+    // If the export has frozen its slots, RESOLVE finds out what has become of them.
+    this.moves.export?.end(reason);
     this.imports.drop(() => true);
   }
 

@@ -19,38 +19,38 @@ export interface AdminHost extends StatusHost {
 }
 
 export const handlers = {
-  add({ args, session }: Context, raft: AdminHost): void {
-    const subject = args.word(2);
+  add(ctx: Context, raft: AdminHost): void {
+    const subject = ctx.args.word(2);
     if (parseMemberAddress(subject) === undefined) fail('ERR The address must be host:port');
-    raft.orders.give(session, { kind: 'add', subject });
+    raft.orders.give(ctx, { kind: 'add', subject });
   },
 
   remove(ctx: Context, raft: AdminHost): void {
-    raft.orders.give(ctx.session, { kind: 'remove', subject: memberAt(ctx, raft) });
+    raft.orders.give(ctx, { kind: 'remove', subject: memberAt(ctx, raft) });
   },
 
   transfer(ctx: Context, raft: AdminHost): void {
     const { leader } = raft.consensus;
     if (ctx.args.count > 2) {
-      raft.orders.give(ctx.session, { kind: 'transfer', subject: memberAt(ctx, raft) });
+      raft.orders.give(ctx, { kind: 'transfer', subject: memberAt(ctx, raft) });
     } else if (leader === undefined) fail(`ERR Can't transfer: ${raft.whyUnavailable}`);
-    else raft.orders.give(ctx.session, { kind: 'leave', subject: leader });
+    else raft.orders.give(ctx, { kind: 'leave', subject: leader });
   },
 
-  upgrade({ reply, session }: Context, raft: AdminHost): void {
+  upgrade(ctx: Context, raft: AdminHost): void {
     const refusal = raft.withinEvent(() => raft.members.upgrade.begin());
     if (refusal !== undefined) fail(`ERR Can't upgrade: ${refusal}`);
-    if (raft.members.upgrade.isNewest) reply.ok();
-    else raft.orders.give(session, { kind: 'upgrade', subject: '' });
+    if (raft.members.upgrade.isNewest) ctx.reply.ok();
+    else raft.orders.give(ctx, { kind: 'upgrade', subject: '' });
   },
 
-  rekey({ session }: Context, raft: AdminHost): void {
+  rekey(ctx: Context, raft: AdminHost): void {
     if (!hasFeature(raft.version, 'keyRotation'))
       fail("ERR Can't rekey: the group needs RAFT UPGRADE first");
     // A member that lags could take an earlier replacement for this one.
     const unready = whyUnready(raft);
     if (unready !== undefined) fail(`ERR Can't rekey: ${unready}`);
-    raft.orders.give(session, { kind: 'rekey', subject: raft.state.keyGeneration ?? '' });
+    raft.orders.give(ctx, { kind: 'rekey', subject: raft.state.keyGeneration ?? '' });
   },
 
   canstop(ctx: Context, raft: AdminHost): void {

@@ -5,11 +5,12 @@
  * pings carry it to the leader.
  */
 
-import type { Session } from '../../engine/session.ts';
+import type { Context } from '../../engine/context.ts';
 import { memberOf } from '../core/membership.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { MessageOf } from '../transport/messages.ts';
 import type { StatusHost } from './status.ts';
+import { type BlockedCommand, block } from './subcommands.ts';
 
 const timeoutMs = 10_000;
 const repeatMs = 200;
@@ -26,9 +27,7 @@ export interface Order {
   readonly subject: string;
 }
 
-interface Pending extends Order {
-  readonly session: Session;
-  readonly ended: () => void;
+interface Pending extends Order, BlockedCommand {
   readonly sinceMs: number;
   sentMs: number;
 }
@@ -42,19 +41,16 @@ export class Orders {
   }
 
   /** Blocks the running command until the order has been carried out. */
-  give(session: Session, order: Order): void {
-    const { consensus, host } = this.#raft;
-    const ended = (): void => host.engine.replyOf(session).ok();
-    const sentMs = Number.NEGATIVE_INFINITY;
-    this.#pending.add({ ...order, session, ended, sinceMs: consensus.nowMs, sentMs });
-    host.engine.blockWithoutKeys(session, { timeoutMs: 0, ended, ignoresClientUnblock: true });
+  give(ctx: Context, order: Order): void {
+    const sinceMs = this.#raft.consensus.nowMs;
+    this.#pending.add({ ...order, ...block(ctx), sinceMs, sentMs: Number.NEGATIVE_INFINITY });
   }
 
   tick(): void {
     const { consensus, transport } = this.#raft;
     for (const order of [...this.#pending]) {
       const { kind, subject } = order;
-      if (order.session.blocked?.ended !== order.ended) this.#pending.delete(order);
+      if (!order.isWaiting()) this.#pending.delete(order);
       else if (this.#isDone(order)) this.#finish(order, undefined);
       else if (consensus.nowMs - order.sinceMs > timeoutMs)
         this.#finish(order, this.#lateText(order));
@@ -62,7 +58,7 @@ export class Orders {
       else if (consensus.leader !== undefined && consensus.nowMs - order.sentMs >= repeatMs) {
         order.sentMs = consensus.nowMs;
         transport.inbound(consensus.leader)?.send({ type: 'order', kind, subject });
-        const refusal = consensus.leadership === undefined ? undefined : this.#carryOut(order);
+        const refusal = this.#carryOut(order);
         if (refusal !== undefined) this.#finish(order, refusal);
       }
     }
@@ -96,13 +92,14 @@ export class Orders {
     const name = order.kind === 'leave' ? 'transfer' : order.kind;
     const text = error === undefined ? undefined : `ERR Can't ${name}: ${error}`;
     this.#pending.delete(order);
-    this.#raft.host.engine.unblock(order.session, text);
+    order.finish(text);
   }
 
-  /** On the leader. Returns an error message if the order cannot be carried out. */
+  /** Only a leader acts. Returns an error message if the order cannot be carried out. */
   #carryOut({ kind, subject }: { kind: string; subject: string }): string | undefined {
-    const { members, state } = this.#raft;
+    const { consensus, members, state } = this.#raft;
     const { transfer } = this.#raft.leaderRole;
+    if (consensus.leadership === undefined) return undefined;
     if (kind === 'rekey') members.key.replace(subject);
     if (kind === 'add') return members.invite(subject, true);
     if (kind === 'remove') return members.remove(subject);
@@ -110,15 +107,14 @@ export class Orders {
     return subject === state.id ? transfer.begin('an operator asked for it') : undefined;
   }
 
-  receive(channel: Channel, message: MessageOf<'order'> | MessageOf<'orderRefused'>): void {
-    const { kind, subject } = message;
-    if (message.type === 'orderRefused') {
-      for (const order of [...this.#pending]) {
-        if (order.kind === kind && order.subject === subject) this.#finish(order, message.reason);
-      }
-    } else if (this.#raft.consensus.leadership !== undefined) {
-      const reason = this.#carryOut(message);
-      if (reason !== undefined) channel.send({ type: 'orderRefused', kind, subject, reason });
+  received(channel: Channel, order: MessageOf<'order'>): void {
+    const reason = this.#carryOut(order);
+    if (reason !== undefined) channel.send({ ...order, type: 'orderRefused', reason });
+  }
+
+  refused({ kind, reason, subject }: MessageOf<'orderRefused'>): void {
+    for (const order of [...this.#pending]) {
+      if (order.kind === kind && order.subject === subject) this.#finish(order, reason);
     }
   }
 }

@@ -7,7 +7,7 @@ import type { Transport } from '../transport/transport.ts';
 
 export interface ClientsHost extends LocalMember {
   readonly applier: Pick<Applier, 'appliedIndex' | 'isReadable'>;
-  readonly transport: Pick<Transport, 'accept' | 'inbound'>;
+  readonly transport: Pick<Transport, 'inbound' | 'peers'>;
   readonly settings: Pick<SharedSettings, 'changed' | 'own'>;
   readonly leader: Pick<Leader, 'currentTurn' | 'remote' | 'restored'> | undefined;
   readonly whyUnavailable: string;

@@ -21,7 +21,7 @@ export function firstRoute(
     link.giveShortReads?.((_token, bytes, start, end) => {
       link.handler.received(bytes.subarray(start), end - start);
     }, 0);
-    raft.transport.accept(link, isLocal);
+    raft.transport.peers.accept(link, isLocal);
   };
   return {
     isDirect: false,

@@ -14,7 +14,7 @@ import type { MemberId } from '../core/membership.ts';
 import { hasFeature } from '../features.ts';
 import { requirePass } from '../settings/names.ts';
 import type { Channel } from '../transport/channel.ts';
-import type { Message, MessageOf } from '../transport/messages.ts';
+import type { MessageOf } from '../transport/messages.ts';
 import type { ComparisonHost } from './host.ts';
 import { confirmCopy } from './provenance.ts';
 import { Repair } from './repair.ts';
@@ -22,8 +22,6 @@ import { Requests } from './requests.ts';
 import { Rounds } from './rounds.ts';
 import { decodeSubjects, encodeSums, type Subject, unknown } from './subject.ts';
 import { SubjectSums } from './subject-sums.ts';
-
-type ComparisonMessage = Extract<Message, { type: `compare${string}` | 'diverged' }>;
 
 interface Question extends Omit<MessageOf<'compare'>, 'subjects'> {
   readonly channel: Channel;
@@ -64,22 +62,20 @@ export class Comparison {
     this.applied();
   }
 
-  receive(channel: Channel, message: ComparisonMessage): void {
-    const { leader, term } = this.#raft.consensus;
-    const isFromLeader = 'term' in message && message.term === term && channel.id === leader;
-    if (message.type === 'compare') this.#asked(channel, message, isFromLeader);
-    else if (message.type === 'compareReply') {
-      if (message.term === term) this.#rounds?.answered(channel.id, message);
-    } else if (message.type === 'diverged') {
-      if (!isFromLeader) return;
-      this.repair.refusedIndex = 0;
-      this.#diverged(message.report.split('\n'), true);
-    } else if (message.type === 'compareAll') {
-      const { request } = message;
-      this.#rounds?.compareAll((outcome) => {
-        channel.send({ type: 'compareAllReply', request, ...outcome });
-      });
-    } else this.requests.finish(message.request, message);
+  answered(from: MemberId, reply: MessageOf<'compareReply'>): void {
+    if (reply.term === this.#raft.consensus.term) this.#rounds?.answered(from, reply);
+  }
+
+  compareAll(channel: Channel, request: number): void {
+    this.#rounds?.compareAll((outcome) => {
+      channel.send({ type: 'compareAllReply', request, ...outcome });
+    });
+  }
+
+  condemned(by: MemberId, { report, term }: MessageOf<'diverged'>): void {
+    if (term !== this.#raft.consensus.term || by !== this.#raft.consensus.leader) return;
+    this.repair.refusedIndex = 0;
+    this.#diverged(report.split('\n'), true);
   }
 
   /** Called when a command of the log fails. It succeeded on the leader, with other data. */
@@ -124,7 +120,9 @@ export class Comparison {
 
   // On the other members.
 
-  #asked(channel: Channel, message: MessageOf<'compare'>, isFromLeader: boolean): void {
+  asked(channel: Channel, message: MessageOf<'compare'>): void {
+    const { leader, term } = this.#raft.consensus;
+    const isFromLeader = message.term === term && channel.id === leader;
     const subjects = isFromLeader ? decodeSubjects(message.subjects) : undefined;
     if (isFromLeader) confirmCopy(this.#raft, message.confirmedIndex);
     this.#question = { ...message, channel, subjects: subjects ?? [] };

@@ -115,8 +115,7 @@ export class Eligibility {
   /** See (2). */
   #passOn(): void {
     const { consensus, log } = this.#raft;
-    const { preference } = this.#leaderRole;
-    const successor = preference.successors.find(
+    const successor = this.#leaderRole.preference.successors.find(
       (id) => consensus.leadership?.peers.get(id)?.durableIndex === log.lastIndex,
     );
     if (successor !== undefined)
@@ -149,7 +148,6 @@ export class Eligibility {
 
   #checkLeaving(hasSuccessor: boolean, ineligibleMs: number): void {
     const { consensus, host, router } = this.#raft;
-    const { preference } = this.#leaderRole;
     const leaving = this.#leaving;
     if (leaving?.done === undefined) return;
     leaving.drain ??= router.beginDrain();
@@ -161,7 +159,7 @@ export class Eligibility {
       leaving.drain.abort();
     }
     // The successor may need this member's vote, and then waits for its sessions.
-    const isElecting = !router.isCurrent && preference.successors.length > 0;
+    const isElecting = !router.isCurrent && this.#leaderRole.preference.successors.length > 0;
     const isWaiting = consensus.leadership === undefined ? isElecting : hasSuccessor;
     if (leaving.wasLeader && isWaiting && ineligibleMs < 8 * consensus.electionTimeoutMs) return;
     const { done } = leaving;

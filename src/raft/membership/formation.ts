@@ -216,14 +216,12 @@ export class Formation {
   /** Saves the group's ID and key. Returns false if that failed. */
   #enter(group: string, key: string, hardState?: HardState): boolean {
     const { state } = this.#raft;
-    const { ownConfiguration } = this.#raft.settings;
-    const { peers } = this.#raft.transport;
-    Object.assign(state, { group, key, configured: ownConfiguration.digests });
+    Object.assign(state, { group, key, configured: this.#raft.settings.ownConfiguration.digests });
     if (!this.#raft.saveState(hardState)) {
       Object.assign(state, { group: '', key: '' });
       return false;
     }
-    peers.reconnect();
+    this.#raft.transport.peers.reconnect();
     return true;
   }
 }

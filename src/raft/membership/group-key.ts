@@ -72,12 +72,11 @@ export class GroupKey implements SettingOwner {
   /** Makes a key the current one, unless it is older; see (2). */
   take(key: string, generation = ''): void {
     const { state } = this.#raft;
-    const { peers } = this.#raft.transport;
     const { formerKeys, key: before, keyGeneration } = state;
     if (generation <= (keyGeneration ?? '')) return;
     const former = this.accepted.slice(0, formerKeysMax);
     Object.assign(state, { key, keyGeneration: generation, formerKeys: former });
-    if (this.#raft.saveState()) peers.reconnect(({ isMember }) => !isMember);
+    if (this.#raft.saveState()) this.#raft.transport.peers.reconnect(({ isMember }) => !isMember);
     else Object.assign(state, { key: before, keyGeneration, formerKeys });
   }
 
@@ -106,7 +105,6 @@ export class GroupKey implements SettingOwner {
 
   #endFormerKeys(): void {
     const { host, log, state, transport } = this.#raft;
-    const { peers } = transport;
     const hasKey = (channel: Channel | undefined): boolean =>
       channel !== undefined && this.#proofs.get(channel) === this.proofOn(channel);
     const others = log.membership.members.filter(({ id }) => id !== state.id);
@@ -114,7 +112,7 @@ export class GroupKey implements SettingOwner {
       return;
     delete state.formerKeys;
     this.#raft.saveState();
-    peers.reconnect((channel) => !hasKey(channel));
+    transport.peers.reconnect((channel) => !hasKey(channel));
     host.log.write('notice', "All members have the Raft group's new key. The former key is void");
   }
 }

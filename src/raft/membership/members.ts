@@ -101,7 +101,6 @@ export class Members {
   tick(): void {
     this.formation.tick();
     const { consensus, log } = this.#raft;
-    const { peers } = this.#raft.transport;
     const { commitIndex, leadership, nowMs } = consensus;
     for (const [address, { untilMs }] of this.#invitations) {
       if (untilMs <= nowMs) this.#invitations.delete(address);
@@ -112,7 +111,7 @@ export class Members {
     }
     const { awaited, members } = log.membership;
     const addresses = [...members.map(({ address }) => address), ...awaited, ...this.invited];
-    const channels = addresses.flatMap((address) => peers.at(address) ?? []);
+    const channels = addresses.flatMap((address) => this.#raft.transport.peers.at(address) ?? []);
     for (const channel of leadership.isEstablished ? channels : []) this.#offer(channel);
     for (const [id, { channel }] of [...(this.#raft.leader?.remote.gateways ?? [])]) {
       if (!this.isMember(id)) channel.close('', true);
@@ -131,7 +130,6 @@ export class Members {
   /** Sends the key to a server that lacks it, if it wants to join or an operator wants it to. */
   #offer(channel: Channel): void {
     const { log, state } = this.#raft;
-    const { peers } = this.#raft.transport;
     const { members, removed } = log.membership;
     const { dialed = '', id, isMember, peer } = channel;
     const invitation = this.#invitations.get(dialed);
@@ -149,7 +147,7 @@ export class Members {
     channel.send({
       type: 'adopt',
       group,
-      sealedKey: peers.seal(channel, key),
+      sealedKey: this.#raft.transport.peers.seal(channel, key),
       keyGeneration,
       isOrdered,
     });
@@ -174,12 +172,11 @@ export class Members {
 
   #updateAddress(): boolean {
     const { log, state, transport } = this.#raft;
-    const { peers } = transport;
     const { membership } = log;
     for (const member of membership.members) {
       // The member itself decides, because a second name may reach it only by a stale DNS record.
       const announced = transport.of(member.id)?.ping.address ?? '';
-      const confirmed = peers.idAt(announced) === member.id ? announced : undefined;
+      const confirmed = transport.peers.idAt(announced) === member.id ? announced : undefined;
       const address = member.id === state.id ? transport.ownAddress : confirmed;
       if (address === undefined || address === '' || address === member.address) continue;
       const members = membership.members.map((one) => (one === member ? { ...one, address } : one));

@@ -97,7 +97,6 @@ export class Upgrade {
 
   #mark(version: number): boolean {
     const { host, state } = this.#raft;
-    const { peers } = this.#raft.transport;
     const before = state.version;
     assert(version > before, 'raft: the version of a directory only moves up');
     state.version = version;
@@ -107,7 +106,7 @@ export class Upgrade {
     }
     const text = `The Raft directory has version ${version} now; earlier releases cannot open it`;
     if (this.#raft.log.lastIndex > 0) host.log.write('notice', text);
-    for (const channel of peers.channels) {
+    for (const channel of this.#raft.transport.peers.channels) {
       if (versionOf(channel.peer as Identity) < version) channel.close('');
     }
     return true;

@@ -75,8 +75,7 @@ export class GroupBackup implements SettingOwner {
 
   /** Changes whenever `settingsText` may have to be stored again. */
   get revision(): string {
-    const { ownConfiguration } = this.#settings;
-    return `${this.term} ${this.#settings.revision} ${ownConfiguration.revision}`;
+    return `${this.term} ${this.#settings.revision} ${this.#settings.ownConfiguration.revision}`;
   }
 
   get settingsText(): string {
@@ -159,7 +158,6 @@ export class GroupBackup implements SettingOwner {
 
   #apply(saved: Saved): string | undefined {
     const { applier, host } = this.#raft;
-    const { ownConfiguration } = this.#settings;
     const { acl, sessions } = host.engine;
     const all = Object.entries(saved.settings);
     const lines = all.filter(([name]) => isAcl(name)).map(([, line]) => `${line}\n`);
@@ -182,7 +180,7 @@ export class GroupBackup implements SettingOwner {
     const restored = this.#settings.configuration();
     // The server has its own `requirepass`, but the default user is the backup's.
     restored.delete(requirePass);
-    const edits = ownConfiguration.editsSince(saved, restored);
+    const edits = this.#settings.ownConfiguration.editsSince(saved, restored);
     return (
       this.#settings.setDirectives(edits) ?? this.#settings.configure(edits, 'the configuration')
     );

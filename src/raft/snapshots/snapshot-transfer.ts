@@ -72,6 +72,7 @@ export class SnapshotTransfers {
 
   /** A member's data is broken. The current snapshot may be the cause, so it gets a new one. */
   repair(to: MemberId, index: number): void {
+    if (this.#raft.consensus.leadership === undefined) return;
     if (this.#sending.has(to) || this.#isResting(to)) return;
     if (!this.#repairs.has(to)) {
       this.#repairs.add(to);

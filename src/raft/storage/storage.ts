@@ -9,16 +9,15 @@ import type { LogFilesHost } from './log-files.ts';
 import { recoverLog } from './recovery.ts';
 import { firstIndexOf } from './segment.ts';
 import { SnapshotStore } from './snapshot-store.ts';
-import { loadState, type MemberState, saveState } from './state-file.ts';
+import { loadState, type MemberState, type StoredState, saveState } from './state-file.ts';
 
 export interface StorageHost extends LogFilesHost {
   newId(): string;
   log(level: 'notice' | 'warning', text: string): void;
 }
 
-interface OpenDirectory {
-  readonly state: MemberState;
-  readonly hardState: HardState;
+interface Files {
+  readonly store: SnapshotStore;
   readonly log: RaftLog;
   readonly commitIndex: number;
 }
@@ -40,19 +39,13 @@ export class Storage {
   unsaved: Failure | undefined;
   readonly #host: StorageHost;
 
-  /** The caller has locked the directory. */
-  static open(host: StorageHost): Storage | Failure {
-    const store = new SnapshotStore(host.disk, host.directory);
-    const opened = openDirectory(host, store);
-    return opened instanceof Failure ? opened : new Storage(host, store, opened);
-  }
-
-  private constructor(host: StorageHost, store: SnapshotStore, opened: OpenDirectory) {
+  constructor(host: StorageHost, stored: StoredState, { commitIndex, log, store }: Files) {
+    const { integrity, term, votedFor, ...own } = stored;
     this.#host = host;
-    this.state = opened.state;
-    this.log = opened.log;
+    this.state = own;
+    this.log = log;
     this.snapshots = store;
-    this.recovered = opened;
+    this.recovered = { hardState: { term, votedFor, integrity }, commitIndex };
   }
 
   /** Returns false if the state could not be saved. */
@@ -67,8 +60,10 @@ export class Storage {
   }
 }
 
-function openDirectory(host: StorageHost, store: SnapshotStore): OpenDirectory | Failure {
+/** The caller has locked the directory. */
+export function openStorage(host: StorageHost): Storage | Failure {
   const { directory, disk } = host;
+  const store = new SnapshotStore(disk, directory);
   const state = create(disk, directory) ?? loadState(disk, directory);
   if (state instanceof Failure) return state;
   if (state === undefined) return openEmpty(host, store);
@@ -94,8 +89,7 @@ function openDirectory(host: StorageHost, store: SnapshotStore): OpenDirectory |
   }
   // If its state could not be saved, a member may have stored entries of a later term.
   if (state.term < log.lastTerm) Object.assign(state, { term: log.lastTerm, votedFor: state.id });
-  const { integrity, term, votedFor, ...own } = state;
-  return { state: own, hardState: { term, votedFor, integrity }, log, commitIndex };
+  return new Storage(host, state, { store, log, commitIndex });
 }
 
 function create(disk: Disk, directory: string): Failure | undefined {
@@ -104,7 +98,7 @@ function create(disk: Disk, directory: string): Failure | undefined {
   return failed.code === 'EEXIST' ? undefined : failed;
 }
 
-function openEmpty(host: StorageHost, store: SnapshotStore): OpenDirectory | Failure {
+function openEmpty(host: StorageHost, store: SnapshotStore): Storage | Failure {
   const { directory, disk } = host;
   const names = disk.readDirectoryNow(directory);
   if (names instanceof Failure) return names;
@@ -116,11 +110,6 @@ function openEmpty(host: StorageHost, store: SnapshotStore): OpenDirectory | Fai
   const failed = store.open();
   if (failed instanceof Failure) return failed;
   const hardState = { term: 0, votedFor: '', integrity: 'sound' } as const;
-  const own = { id: host.newId(), group: '', key: '', configured: {} };
-  return {
-    state: { ...own, version: 1 },
-    hardState,
-    log: new RaftLog(host, noBase),
-    commitIndex: 0,
-  };
+  const state = { id: host.newId(), group: '', key: '', configured: {}, version: 1, ...hardState };
+  return new Storage(host, state, { store, log: new RaftLog(host, noBase), commitIndex: 0 });
 }

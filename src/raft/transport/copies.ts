@@ -28,7 +28,7 @@ const isChecking = 'a former address has not been checked yet';
 
 export class Copies {
   readonly #raft: LocalMember;
-  readonly #transport: Pick<Transport, 'isResponsive' | 'peers' | 'timeoutMs'>;
+  readonly #transport: Transport;
   /** `original` has been found at its recorded address. */
   #status: 'checking' | 'presumed' | 'original' | 'copy';
   /** By run ID, since when a second process has claimed to be a member; -1 once it is a copy. */
@@ -80,7 +80,7 @@ export class Copies {
     if (this.obstacle !== undefined) return this.#status === 'copy' ? isMarked : isChecking;
     const recorded = memberOf(log.membership, id)?.address;
     if (recorded === undefined || dialed === recorded) return undefined;
-    const known = transport.peers.outbound(id);
+    const known = transport.outbound(id);
     const sinceMs = this.#rivals.get(runId) ?? consensus.nowMs;
     if (known?.peer?.runId === runId) return undefined;
     if (sinceMs >= 0 && (known === undefined || !transport.isResponsive(id))) {

@@ -18,16 +18,13 @@
 import { assert } from '../../base/assert.ts';
 import type { BeaconTarget } from '../../platform/beacon.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { Connecting, Connection, Network, TcpEndpoint } from '../../platform/network.ts';
+import type { Connecting, Connection, TcpEndpoint } from '../../platform/network.ts';
 import type { MemberId } from '../core/membership.ts';
-import type { TlsPolicy } from './address.ts';
+import { printable } from '../settings/names.ts';
 import { Channel, type ChannelOwner } from './channel.ts';
-import type { Copies } from './copies.ts';
-import type { Dialer } from './dialer.ts';
-import type { HandshakeStep } from './handshake.ts';
-import { type Credentials, greeting, Handshake, wrongSecret } from './handshake.ts';
-import type { Identity } from './messages.ts';
-import { frameOf, type Message, type MessageOf } from './messages.ts';
+import { greeting, Handshake, type HandshakeStep, wrongSecret } from './handshake.ts';
+import { frameOf, type Identity, type Message, type MessageOf } from './messages.ts';
+import type { Transport, TransportHost } from './transport.ts';
 
 const redialMs = 200;
 /** An address that led to this server is checked again, because its DNS record may be stale. */
@@ -41,63 +38,39 @@ const inClear =
   'WARNING: Raft members talk in clear text, although this server has a TLS port. List the TLS ' +
   "ports in raft-members and set 'raft-tls yes', or set 'raft-tls no' to accept this.";
 
-export interface PeersHost extends Omit<ChannelOwner, 'closed'> {
-  readonly network: Network;
-  readonly dialer: Dialer;
-  readonly copies: Pick<Copies, 'refusal'>;
-  readonly timeoutMs: number;
-  readonly tls: TlsPolicy;
-  /** `isLocal` is false if the peer connected from another machine. */
-  credentials(isLocal: boolean): Credentials;
-  nonce(): string;
-  /** All addresses at which members are or may be. */
-  addresses(): ReadonlySet<string>;
-  log(level: 'notice' | 'warning', text: string): void;
-  connected(channel: Channel): void;
-  disconnected(channel: Channel): void;
-  /** The member's event loop is busy. `term` is the one that it leads, or 0. */
-  busy(channel: Channel, term: number): void;
-}
-
-interface Dial {
+class Dial {
   channel: Channel | undefined;
   connecting: Connecting | undefined;
-  waitMs: number;
+  waitMs = 0;
   /** The number of consecutive handshakes that took too long; see (2). */
-  doublings: number;
+  doublings = 0;
   /** The endpoint of the attempt, until it has had an answer or has found nobody listening. */
   unanswered: TcpEndpoint | undefined;
-  isSelf: boolean;
+  isSelf = false;
   /** The server that was last found at the address, until an attempt fails. */
   id: MemberId | undefined;
   /** Why the last attempt failed, or empty. */
-  problem: string;
+  problem = '';
 }
 
 export class Peers implements ChannelOwner {
-  readonly #host: PeersHost;
+  /** For each member, the channel on which this server sends requests to it. */
+  readonly outbound = new Map<MemberId, Channel>();
+  /** For each member, the channel on which it sends requests to this server. */
+  readonly inbound = new Map<MemberId, Channel>();
+  readonly #raft: TransportHost;
+  readonly #transport: Transport;
   readonly #dials = new Map<string, Dial>();
   readonly #channels = new Set<Channel>();
   readonly #handshakes = new Map<Channel, Handshake>();
   /** The finished handshakes of peers that are not members, which can seal the group's key. */
   readonly #guests = new Map<Channel, Handshake>();
-  readonly #outbound = new Map<MemberId, Channel>();
-  readonly #inbound = new Map<MemberId, Channel>();
   readonly #inboundByToken = new Map<string, Channel>();
   readonly #reported = new Set<string>();
 
-  constructor(host: PeersHost) {
-    this.#host = host;
-  }
-
-  /** The channel on which this server sends requests to a member. */
-  outbound(id: MemberId): Channel | undefined {
-    return this.#outbound.get(id);
-  }
-
-  /** The channel on which a member sends requests to this server. */
-  inbound(id: MemberId): Channel | undefined {
-    return this.#inbound.get(id);
+  constructor(raft: TransportHost, transport: Transport) {
+    this.#raft = raft;
+    this.#transport = transport;
   }
 
   /** All authenticated channels. */
@@ -107,8 +80,8 @@ export class Peers implements ChannelOwner {
 
   /** The beacon uses IP addresses, so that it does not wait for DNS. */
   beaconTargets(term: number): BeaconTarget[] {
-    return [...this.#outbound.values()].map(({ connection, dialed = '', token }) => {
-      const to = this.#host.dialer.endpointOf(dialed);
+    return [...this.outbound.values()].map(({ connection, dialed = '', token }) => {
+      const to = this.#transport.dialer.endpointOf(dialed);
       const host = connection?.remote.kind === 'tcp' ? connection.remote.host : to.host;
       return {
         to: { ...to, host, isTls: connection?.isTls === true },
@@ -158,7 +131,7 @@ export class Peers implements ChannelOwner {
   }
 
   tick(elapsedMs: number): void {
-    const addresses = this.#host.addresses();
+    const addresses = this.#transport.addresses();
     for (const channel of [...this.#channels]) {
       channel.silentMs += elapsedMs;
       this.#check(channel);
@@ -169,7 +142,7 @@ export class Peers implements ChannelOwner {
       this.#dials.delete(address);
     }
     for (const address of addresses) {
-      const dial = this.#dials.get(address) ?? newDial();
+      const dial = this.#dials.get(address) ?? new Dial();
       this.#dials.set(address, dial);
       dial.waitMs -= elapsedMs;
       if (dial.channel === undefined && dial.waitMs <= 0) this.#dial(address, dial);
@@ -178,7 +151,7 @@ export class Peers implements ChannelOwner {
 
   #check(channel: Channel): void {
     const { connection, dialed, peer, silentMs } = channel;
-    const { timeoutMs, tls } = this.#host;
+    const { timeoutMs, tls } = this.#transport;
     if (tls === 'refused' && connection !== undefined && connection.isTls !== true) {
       channel.close(needsTls);
     }
@@ -193,13 +166,13 @@ export class Peers implements ChannelOwner {
   }
 
   #dial(address: string, dial: Dial): void {
-    const host = this.#host;
-    const to = host.dialer.endpointOf(address);
+    const { host } = this.#raft;
+    const to = this.#transport.dialer.endpointOf(address);
     const channel = new Channel(this, address);
     dial.channel = channel;
     dial.unanswered = to;
     this.#channels.add(channel);
-    dial.connecting = host.network.connect(to, channel, (result) => {
+    dial.connecting = host.platform.network.connect(to, channel, (result) => {
       if (dial.channel === channel) dial.connecting = undefined;
       if (result instanceof Failure) {
         if (result.code === 'ECONNREFUSED' && dial.channel === channel) {
@@ -210,7 +183,8 @@ export class Peers implements ChannelOwner {
         result.destroy();
       } else {
         channel.connection = result;
-        this.#handshakes.set(channel, new Handshake(host.credentials(true), host.nonce(), true));
+        const handshake = new Handshake(this.#transport.credentials(true), host.randomId(), true);
+        this.#handshakes.set(channel, handshake);
         result.write(greeting, 0, greeting.length);
       }
     });
@@ -218,9 +192,9 @@ export class Peers implements ChannelOwner {
 
   /** Takes over a connection that began with the greeting. */
   accept(connection: Connection, isLocal: boolean): void {
-    const host = this.#host;
+    const { host } = this.#raft;
     const channel = new Channel(this, undefined);
-    const handshake = new Handshake(host.credentials(isLocal), host.nonce(), false);
+    const handshake = new Handshake(this.#transport.credentials(isLocal), host.randomId(), false);
     if (this.#handshakes.size >= handshakesMax) {
       [...this.#handshakes.keys()].find(({ dialed }) => dialed === undefined)?.close('');
     }
@@ -228,7 +202,7 @@ export class Peers implements ChannelOwner {
     channel.connection = connection;
     this.#channels.add(channel);
     this.#handshakes.set(channel, handshake);
-    if (host.tls === 'refused' && connection.isTls !== true) {
+    if (this.#transport.tls === 'refused' && connection.isTls !== true) {
       channel.send({ type: 'refusal', reason: needsTls });
       this.#refused(channel, needsTls);
     } else channel.send(handshake.challenge);
@@ -239,7 +213,7 @@ export class Peers implements ChannelOwner {
   message(channel: Channel, message: Message): void {
     if (channel.peer !== undefined) {
       const isForGuests = message.type === 'join' || message.type === 'adopt';
-      if (channel.isMember || isForGuests) this.#host.message(channel, message);
+      if (channel.isMember || isForGuests) this.#raft.deliver(channel, message);
       return;
     }
     if (message.type === 'busy') {
@@ -261,7 +235,8 @@ export class Peers implements ChannelOwner {
       return;
     }
     if (dial !== undefined) dial.problem = '';
-    if (this.#host.tls === 'unexpected' && channel.connection?.isTls !== true) this.#warn(inClear);
+    if (this.#transport.tls === 'unexpected' && channel.connection?.isTls !== true)
+      this.#warn(inClear);
     channel.peer = step.peer;
     channel.isMember = step.isMember;
     channel.token = handshake.token;
@@ -271,7 +246,7 @@ export class Peers implements ChannelOwner {
 
   #admit({ dialed }: Channel, step: HandshakeStep): HandshakeStep {
     if (step.is !== 'done' || this.#isOwn(step.peer)) return step;
-    const reason = this.#host.copies.refusal(step.peer, dialed);
+    const reason = this.#transport.copies.refusal(step.peer, dialed);
     if (reason === undefined) return step;
     return {
       is: 'failed',
@@ -281,7 +256,7 @@ export class Peers implements ChannelOwner {
   }
 
   #isOwn({ runId }: Identity): boolean {
-    return runId === this.#host.credentials(true).identity.runId;
+    return runId === this.#transport.credentials(true).identity.runId;
   }
 
   #busy(beacon: Channel, { term, token }: MessageOf<'busy'>): void {
@@ -290,28 +265,29 @@ export class Peers implements ChannelOwner {
       beacon.close('');
       return;
     }
-    for (const channel of [inbound, this.outbound(inbound.id) ?? inbound]) channel.silentMs = 0;
-    this.#host.busy(inbound, term);
+    for (const channel of [inbound, this.outbound.get(inbound.id) ?? inbound]) channel.silentMs = 0;
+    // A member that has stepped down must not delay the election of its successor.
+    const { consensus } = this.#raft;
+    if (consensus.leadership !== undefined || term === consensus.term) this.receiving(inbound);
   }
 
   #refused(channel: Channel, reason: string): void {
     const remote = channel.connection?.remote;
-    const printable = reason.replace(/[^ -~]/g, '?').slice(0, 200);
     if (channel.dialed === undefined && remote?.kind === 'tcp') {
-      this.#warn(`Refused a Raft connection from ${remote.host}: ${printable}`);
+      this.#warn(`Refused a Raft connection from ${remote.host}: ${printable(reason)}`);
     }
-    channel.close(printable, true);
+    channel.close(printable(reason), true);
   }
 
   #warn(line: string): void {
-    if (!this.#reported.has(line)) this.#host.log('warning', line);
+    if (!this.#reported.has(line)) this.#raft.host.log.write('warning', line);
     if (this.#reported.size >= reportsMax) this.#reported.clear();
     this.#reported.add(line);
   }
 
   #register(channel: Channel): void {
     const { dialed, id } = channel;
-    const known = dialed === undefined ? this.#inbound : this.#outbound;
+    const known = dialed === undefined ? this.inbound : this.outbound;
     const other = known.get(id);
     // A second address of a connected member is kept only as a spare.
     if (other !== undefined && other.peer?.runId === channel.peer?.runId) {
@@ -324,10 +300,10 @@ export class Peers implements ChannelOwner {
     assert(!known.has(id), 'raft: a member has one channel in each direction');
     known.set(id, channel);
     if (dialed === undefined) this.#inboundByToken.set(channel.token, channel);
-    if (dialed === undefined && !this.#outbound.has(id)) {
+    if (dialed === undefined && !this.outbound.has(id)) {
       for (const dial of this.#dials.values()) if (!dial.isSelf) dial.waitMs = 0;
     }
-    this.#host.connected(channel);
+    this.#transport.connected(channel);
   }
 
   #spare(channel: Channel): void {
@@ -336,12 +312,12 @@ export class Peers implements ChannelOwner {
     if (dial !== undefined) dial.waitMs = selfRedialMs;
   }
 
-  receiving(channel: Channel): void {
-    this.#host.receiving(channel);
+  receiving({ id }: Channel): void {
+    this.#raft.event(() => this.#raft.perform(this.#raft.consensus.receiving(id)));
   }
 
   wake(): void {
-    this.#host.wake();
+    this.#raft.host.endTurnSoon(false);
   }
 
   closed(channel: Channel, reason: string): void {
@@ -356,28 +332,16 @@ export class Peers implements ChannelOwner {
       dial.channel = undefined;
       const waitMs = channel.peer === undefined ? redialMs * 2 ** dial.doublings : 0;
       dial.waitMs = dial.isSelf ? selfRedialMs : waitMs;
-      if (dial.unanswered) this.#host.dialer.unanswered(dialed as string, dial.unanswered);
+      if (dial.unanswered) this.#transport.dialer.unanswered(dialed as string, dial.unanswered);
       if (reason !== '' && reason !== dial.problem) {
-        this.#host.log('notice', `No Raft connection to ${dialed}: ${reason}`);
+        this.#raft.host.log.write('notice', `No Raft connection to ${dialed}: ${reason}`);
       }
       if (reason !== '') Object.assign(dial, { problem: reason, id: undefined, isSelf: false });
     }
-    const known = dialed === undefined ? this.#inbound : this.#outbound;
+    const known = dialed === undefined ? this.inbound : this.outbound;
     if (known.get(id) !== channel) return;
     known.delete(id);
     if (dialed === undefined) this.#inboundByToken.delete(channel.token);
-    this.#host.disconnected(channel);
+    this.#transport.disconnected(channel);
   }
-}
-
-function newDial(): Dial {
-  const unconnected = { channel: undefined, connecting: undefined, id: undefined };
-  return {
-    ...unconnected,
-    unanswered: undefined,
-    waitMs: 0,
-    doublings: 0,
-    isSelf: false,
-    problem: '',
-  };
 }

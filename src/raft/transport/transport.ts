@@ -9,19 +9,17 @@
  *     member. False claims could otherwise take the votes of a majority, again and again.
  */
 
+import { latin1Bytes } from '../../base/bytes.ts';
 import { denials } from '../../engine/acl/selector.ts';
 import type { User } from '../../engine/acl/user.ts';
-import { Args } from '../../engine/args.ts';
+import { Args, joinRequest } from '../../engine/args.ts';
 import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
 import type { Engine } from '../../engine/engine.ts';
-import type { Connection, Network } from '../../platform/network.ts';
 import { type MemberId, memberOf, votersOf } from '../core/membership.ts';
 import { hasFeature } from '../features.ts';
 import type { Sharding } from '../host.ts';
 import type { LocalMember } from '../local-member.ts';
 import { applyClone } from '../membership/clone.ts';
-import type { Formation } from '../membership/formation.ts';
-import type { GroupKey } from '../membership/group-key.ts';
 import type { Members } from '../membership/members.ts';
 import { listedAddresses, type TlsPolicy, tlsPolicyOf } from './address.ts';
 import type { Channel } from './channel.ts';
@@ -29,7 +27,6 @@ import { Copies } from './copies.ts';
 import { Dialer } from './dialer.ts';
 import type { Credentials } from './handshake.ts';
 import type { Message, MessageOf } from './messages.ts';
-import type { PeersHost } from './peers.ts';
 import { Peers } from './peers.ts';
 
 const passwordsMax = 8;
@@ -55,21 +52,17 @@ export type Announcement = Pick<
 >;
 
 export interface TransportHost extends LocalMember {
-  readonly members: Pick<Members, 'invited'> & {
-    readonly formation: Pick<Formation, 'hasData'>;
-    readonly key: Pick<GroupKey, 'accepted'>;
-  };
+  readonly members: Pick<Members, 'formation' | 'invited' | 'key'>;
   readonly sharding: Pick<Sharding, 'kind'> | undefined;
   announcement(channel: Channel): Announcement;
   deliver(channel: Channel, message: Message): void;
   disconnected(channel: Channel): void;
 }
 
-export class Transport implements PeersHost {
-  readonly network: Network;
+export class Transport {
   readonly dialer: Dialer;
   readonly copies: Copies;
-  readonly peers: Peers = new Peers(this);
+  readonly peers: Peers;
   readonly #raft: TransportHost;
   readonly #contacts = new Map<MemberId, Contact>();
   /** See (1). */
@@ -84,20 +77,16 @@ export class Transport implements PeersHost {
     applyClone(raft);
     this.copies = new Copies(raft, this);
     this.dialer = new Dialer(raft.host.config);
-    this.network = raft.host.platform.network;
+    this.peers = new Peers(raft, this);
     this.#firstPasswords = this.#passwords();
   }
 
   inbound(id: MemberId): Channel | undefined {
-    return this.peers.inbound(id);
+    return this.peers.inbound.get(id);
   }
 
   outbound(id: MemberId): Channel | undefined {
-    return this.peers.outbound(id);
-  }
-
-  accept(connection: Connection, isLocal: boolean): void {
-    this.peers.accept(connection, isLocal);
+    return this.peers.outbound.get(id);
   }
 
   of(id: MemberId): Contact | undefined {
@@ -107,7 +96,7 @@ export class Transport implements PeersHost {
   /** Returns true if the member has been heard from just now. */
   isResponsive(id: MemberId): boolean {
     const { consensus } = this.#raft;
-    const silentMs = this.peers.outbound(id)?.silentMs ?? Number.POSITIVE_INFINITY;
+    const silentMs = this.outbound(id)?.silentMs ?? Number.POSITIVE_INFINITY;
     return silentMs < 0.75 * consensus.electionTimeoutMs;
   }
 
@@ -154,8 +143,7 @@ export class Transport implements PeersHost {
     this.#pingedMs = consensus.nowMs;
     for (const channel of this.peers.channels) this.#ping(channel);
     for (const id of this.#contacts.keys()) {
-      if (memberOf(log.membership, id) !== undefined || this.peers.inbound(id) !== undefined)
-        continue;
+      if (memberOf(log.membership, id) !== undefined || this.inbound(id) !== undefined) continue;
       this.#contacts.delete(id);
       this.#seenIndexes.delete(id);
     }
@@ -201,11 +189,14 @@ export class Transport implements PeersHost {
     this.#saw(id, ping.ownIndex);
     if (isNew && skewedPings === 20 * pingsPerTimeout) {
       const how = `${Math.abs(skewMs)} ms ${skewMs > 0 ? 'ahead of' : 'behind'}`;
-      this.log('warning', `The clock of ${this.#raft.nameOf(id)} is ${how} this server's clock`);
+      host.log.write(
+        'warning',
+        `The clock of ${this.#raft.nameOf(id)} is ${how} this server's clock`,
+      );
     }
     const isOutdated = previous === undefined && ping.yourIndex > log.lastIndex;
     if (!isOutdated || consensus.integrity === 'damaged') return;
-    this.log(
+    host.log.write(
       'warning',
       `The Raft directory is out of date: it ends at entry ${log.lastIndex}, but ` +
         `${this.#raft.nameOf(id)} has seen this member with entry ${ping.yourIndex}. This member ` +
@@ -222,7 +213,10 @@ export class Transport implements PeersHost {
     const targets = this.peers.beaconTargets(consensus.leadership ? consensus.term : 0);
     const plan = { periodMs: consensus.heartbeatMs, busyMsMax, targets };
     host.platform.beacon?.follow(plan, ({ message }) => {
-      this.log('warning', `Long commands will cause Raft elections. No beacon thread: ${message}`);
+      host.log.write(
+        'warning',
+        `Long commands will cause Raft elections. No beacon thread: ${message}`,
+      );
     });
   }
 
@@ -232,9 +226,9 @@ export class Transport implements PeersHost {
     return Math.max(2000, 3 * this.#raft.consensus.electionTimeoutMs);
   }
 
+  /** `isLocal` is false if the peer connected from another machine. */
   credentials(isLocal: boolean): Credentials {
     const { host, state } = this.#raft;
-    const { formation } = this.#raft.members;
     const { config } = host;
     const identity = {
       id: state.id,
@@ -242,7 +236,7 @@ export class Transport implements PeersHost {
       group: state.group,
       address: this.ownAddress,
       listed: listedAddresses(config).sort().join(' '),
-      hasData: formation.hasData,
+      hasData: this.#raft.members.formation.hasData,
       databases: config.integer('databases'),
       version: this.#raft.storage.supportedVersion,
       markedVersion: state.version,
@@ -266,10 +260,7 @@ export class Transport implements PeersHost {
     return [...new Set(digests)].slice(0, passwordsMax);
   }
 
-  nonce(): string {
-    return this.#raft.host.randomId();
-  }
-
+  /** All addresses at which members are or may be. */
   addresses(): ReadonlySet<string> {
     const { allowedAddresses } = this.copies;
     if (allowedAddresses !== undefined) return new Set(allowedAddresses);
@@ -287,10 +278,6 @@ export class Transport implements PeersHost {
 
   get tls(): TlsPolicy {
     return tlsPolicyOf(this.#raft.host.config);
-  }
-
-  log(level: 'notice' | 'warning', text: string): void {
-    this.#raft.host.log.write(level, text);
   }
 
   connected(channel: Channel): void {
@@ -318,35 +305,13 @@ export class Transport implements PeersHost {
       consensus.leadership?.reconnected(id);
     });
   }
-
-  message(channel: Channel, message: Message): void {
-    this.#raft.deliver(channel, message);
-  }
-
-  receiving({ id }: Channel): void {
-    this.#raft.event(() => this.#raft.perform(this.#raft.consensus.receiving(id)));
-  }
-
-  /** A member that has stepped down must not delay the election of its successor. */
-  busy(channel: Channel, term: number): void {
-    const { consensus } = this.#raft;
-    if (consensus.leadership !== undefined || term === consensus.term) this.receiving(channel);
-  }
-
-  wake(): void {
-    this.#raft.host.endTurnSoon(false);
-  }
 }
 
 function isAdministrator({ acl, registry }: Engine, user: User): boolean {
+  const { bounds, bytes, count } = joinRequest([latin1Bytes('raft'), latin1Bytes('add')]);
+  const command = registry.findRequested(bytes, bounds, count);
   const args = new Args();
-  args.set(
-    Uint8Array.from('raftadd', (one) => one.charCodeAt(0)),
-    Int32Array.of(0, 4, 4, 7),
-    2,
-  );
-  const container = registry.find(args.bytes, 0, 4);
-  const command = container && registry.findSubcommand(container, args.bytes, 4, 7);
+  args.set(bytes, bounds, count);
   if (command === undefined) return user.isFree;
   return user.check(command, args, acl.placeIn(0)) === denials.none;
 }

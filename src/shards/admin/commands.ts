@@ -1,9 +1,8 @@
 /** The commands SHARD and SHARDLINK. Their handlers are loaded on first use. */
 
-import { replyHelp } from '../../commands/help.ts';
-import { type CommandDefinition, family, type Handler } from '../../engine/command.ts';
-import type { Context } from '../../engine/context.ts';
+import { type CommandDefinition, family } from '../../engine/command.ts';
 import { fail } from '../../engine/reply-error.ts';
+import { handlersOf } from '../../raft/admin/subcommands.ts';
 import * as deferredRequests from '../links/requests.ts';
 import type { Shard } from '../shard.ts';
 import * as deferredOrders from './orders.ts';
@@ -31,30 +30,13 @@ const help = [
 ];
 
 export function shardCommands(own: () => Shard | undefined): CommandDefinition[] {
-  const handlers = <Name extends string>(
-    names: readonly Name[],
-    table: () => Readonly<Record<Name, (ctx: Context, shard: Shard) => void>>,
-  ): Record<Name, Handler> => {
-    const handlerOf = (name: Name): Handler => {
-      return (ctx) => {
-        const shard = own() ?? fail('ERR This instance has cluster support disabled');
-        table()[name](ctx, shard);
-      };
-    };
-    return Object.fromEntries(names.map((name) => [name, handlerOf(name)])) as never;
-  };
-  const { subcommands } = shardLinkRows.shardlink;
-  const requestNames = Object.keys(subcommands) as (keyof typeof subcommands)[];
-  return [
-    ...family(shardRows, {
-      shard: {
-        help: (ctx) => replyHelp(ctx, help),
-        ...handlers(['list', 'status'], () => deferredStatus.views),
-        ...handlers(['keep', 'pause', 'recover', 'remove', 'resume'], () => deferredOrders.orders),
-      },
-    }),
-    ...family(shardLinkRows, {
-      shardlink: handlers(requestNames, () => deferredRequests.requests),
-    }),
-  ];
+  const enabled = (): Shard => own() ?? fail('ERR This instance has cluster support disabled');
+  const shard = handlersOf(shardRows.shard, help, (name, ctx) => {
+    const handlers = { ...deferredStatus.views, ...deferredOrders.orders };
+    handlers[name](ctx, enabled());
+  });
+  const shardlink = handlersOf(shardLinkRows.shardlink, [], (name, ctx) => {
+    deferredRequests.requests[name](ctx, enabled());
+  });
+  return [...family(shardRows, { shard }), ...family(shardLinkRows, { shardlink })];
 }

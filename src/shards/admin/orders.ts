@@ -5,6 +5,7 @@
 
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
+import { block } from '../../raft/admin/subcommands.ts';
 import {
   applyOrder,
   controllerChanging,
@@ -90,7 +91,7 @@ function give(ctx: Context, leader: ShardLeader, order: Order): void {
     ctx.reply.ok();
     return;
   }
-  const finish = hold(ctx);
+  const { finish } = block(ctx);
   const send = (attempt: number): void => {
     if (leader.map.plan.controller === state.id) {
       finish(apply());
@@ -120,7 +121,7 @@ function removeByForce(ctx: Context, leader: ShardLeader, lost: ShardId[]): void
   if (refusal() !== undefined) fail(refused(refusal() as string));
   // Any other silent shard may have taken slots from a lost one, so it must answer or be named too.
   const surveys = lost.map((subject) => new Survey(leader, subject, lost));
-  const finish = hold(ctx);
+  const { finish } = block(ctx);
   const deadlineMs = leader.nowMs + shard.server.config.integer('raft-wait-timeout');
   const advance = (): void => {
     const [survey] = surveys.filter((one) => !one.advance());
@@ -139,14 +140,4 @@ function removeByForce(ctx: Context, leader: ShardLeader, lost: ShardId[]): void
     } else leader.after(surveyPeriodMs, advance);
   };
   leader.after(0, advance);
-}
-
-/** Blocks the running command until the result is called with an error, or with none for OK. */
-function hold({ engine, reply, session }: Context): (error: string | undefined) => void {
-  const ended = (): void => reply.ok();
-  engine.blockWithoutKeys(session, { timeoutMs: 0, ignoresClientUnblock: true, ended });
-  const { blocked } = session;
-  return (error) => {
-    if (session.blocked === blocked) engine.unblock(session, error);
-  };
 }

@@ -4,6 +4,7 @@ import { slotsOfRanges } from '../../cluster/slot-migration/slot-ranges.ts';
 import { replyFields } from '../../cluster/topology.ts';
 import type { Context } from '../../engine/context.ts';
 import type { InfoField } from '../../engine/info/info.ts';
+import { tableLines } from '../../raft/admin/subcommands.ts';
 import { otherMembers } from '../links/handshake.ts';
 import { countOf, misplacedSlots, type ShardId, type ShardMap } from '../map/shard-map.ts';
 import { isRemoved, type ShardState } from '../map/shard-state.ts';
@@ -79,13 +80,9 @@ function statusLines({ leader, state }: Shard): string[] {
   const rows = shards.map(({ id, leader: address, planned, slots, state: health }) => {
     return [id === own ? `${id} (this one)` : id, address, health, `${slots}`, `${planned}`];
   });
-  const table = [['SHARD', 'LEADER', 'STATE', 'SLOTS', 'PLANNED'], ...rows];
-  const widths = table[0].map((_, i) => Math.max(...table.map((row) => row[i].length)));
   return [
     headline(map, shards),
-    ...table.map((row) =>
-      row.map((cell, i) => cell.padEnd(i + 1 < row.length ? widths[i] : 0)).join('  '),
-    ),
+    ...tableLines([['SHARD', 'LEADER', 'STATE', 'SLOTS', 'PLANNED'], ...rows]),
     ...shards.flatMap(({ id, problem }) => (problem === '' ? [] : [`Shard ${id}: ${problem}.`])),
     ...(leader?.obstacle
       ? [`This ${state.expectedBy ? 'new' : 'recovered'} group does not serve: ${leader.obstacle}.`]

@@ -6,8 +6,7 @@
 import { latin1Bytes } from '../../base/bytes.ts';
 import { sha1Hex } from '../../base/sha1.ts';
 import type { Words } from '../../link/link.ts';
-import { parseMap } from '../map/map-text.ts';
-import type { ShardId, ShardMap } from '../map/shard-map.ts';
+import { parseMap, type ShardId, type ShardMap } from '../map/shard-map.ts';
 import type { ShardLeader } from '../shard-leader.ts';
 import { problemOf, ShardLink, textOf } from './shard-link.ts';
 

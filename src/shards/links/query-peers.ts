@@ -2,7 +2,7 @@
 import type { GroupPeers } from '../../cluster/fan-out/fan-out.ts';
 import { slotsMoving } from '../../cluster/fan-out/shard.ts';
 import { overdue } from '../../cluster/redirects.ts';
-import { shardIdDigits } from '../map/map-text.ts';
+import { shardIdDigits } from '../map/shard-map.ts';
 import { isRemoved } from '../map/shard-state.ts';
 import { relaySetting } from '../pubsub/outbox.ts';
 import type { Shard } from '../shard.ts';

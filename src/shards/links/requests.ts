@@ -6,9 +6,8 @@
 import { readSlotRanges } from '../../cluster/slot-migration/slot-ranges.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
-import { parseMap } from '../map/map-text.ts';
 import { applyOrder, controllerChanging, isOrderKind } from '../map/plan.ts';
-import type { ShardId } from '../map/shard-map.ts';
+import { parseMap, type ShardId } from '../map/shard-map.ts';
 import { replyParts } from '../settings/settings-sync.ts';
 import type { Shard } from '../shard.ts';
 import type { ShardLeader } from '../shard-leader.ts';

@@ -14,79 +14,119 @@
  * (3) Equal versions differ only after a forced recovery. They are ordered by their content, so
  *     that all shards still come to agree.
  */
+
 import { slotCount } from '../../base/crc16.ts';
 import type { SlotRanges } from '../../cluster/slot-migration/slot-ranges.ts';
+import { parseMemberAddress, raftMembersMax } from '../../engine/config/directives/raft.ts';
+import {
+  type Checked,
+  isCount,
+  isFlag,
+  isText,
+  list,
+  parseJson,
+  record,
+  shape,
+  where,
+} from '../../raft/json-checks.ts';
+
+export const shardsMax = 256;
+export const shardIdDigits = 12;
+export const problemLengthMax = 300;
+
+const matching = (pattern: RegExp) => where(isText, (text) => pattern.test(text));
+const isWord = matching(/^[!-~]{0,256}$/);
 
 export type ShardId = string;
-
-export interface ShardMap {
-  /** Sorted, and covering every slot. */
-  readonly claims: readonly Claim[];
-  readonly rosters: Readonly<Record<ShardId, MemberList>>;
-  readonly plan: Plan;
-  /** The latest version of the cluster's users, functions and shared directives. */
-  readonly settings: number;
-}
+const isShardId = matching(new RegExp(`^[0-9a-f]{${shardIdDigits}}$`));
 
 export type Claim = readonly [first: number, last: number, shard: ShardId, generation: number];
+const isClaim = (value: unknown): value is Claim =>
+  Array.isArray(value) && isCount(value[1]) && isShardId(value[2]) && isCount(value[3]);
+const isClaims = where(list(isClaim, slotCount), (claims) => {
+  const endOf = (count: number): number => (count === 0 ? 0 : claims[count - 1][1] + 1);
+  const isGapless = claims.every(([first, last], i) => first === endOf(i) && last >= first);
+  return isGapless && endOf(claims.length) === slotCount;
+});
 
 /** A shard's claims as its backup records them. */
-export interface Ownership {
+export type Ownership = Checked<typeof isOwnership>;
+export const isOwnership = shape({
   /** The first digits of the cluster's ID. */
-  readonly cluster: string;
-  readonly id: ShardId;
-  readonly claims: readonly Claim[];
-}
+  cluster: isShardId,
+  id: isShardId,
+  claims: isClaims,
+});
 
 /** Precedes an `Ownership` in the replication stream. */
 export const ownershipMark = 'starling:shard ';
 
-export interface Plan {
-  readonly version: number;
-  readonly controller: ShardId;
-  readonly shards: readonly ShardId[];
-  /** The shards that give away their slots, and are then removed. */
-  readonly draining: readonly ShardId[];
-  /** The most recently removed shards. */
-  readonly removed: readonly ShardId[];
-  readonly isPaused: boolean;
-  /** Where each slot should be. The generations are 0. */
-  readonly goals: readonly Claim[];
-}
-
-export interface MemberList {
-  readonly version: number;
-  /** The leader comes first. */
-  readonly members: readonly ShardMember[];
-  /** True once the shard is drained. It never takes a slot again. */
-  readonly hasLeft: boolean;
-  /** Why the shard cannot move or serve its slots, or empty. */
-  readonly problem: string;
-}
-
 /** The addresses that a member announces to clients. */
-export interface Endpoints {
+export type Endpoints = Checked<typeof isEndpoints>;
+const endpointFields = {
   /** Empty for the host of the member's address. */
-  readonly host: string;
-  readonly port: number;
-  readonly tlsPort: number;
-  readonly hostname: string;
+  host: isWord,
+  port: isCount,
+  tlsPort: isCount,
+  hostname: isWord,
   /** The value of `cluster-announce-views`. */
-  readonly views: string;
-}
+  views: matching(/^[ -~]{0,4096}$/),
+};
+export const isEndpoints = shape(endpointFields);
 
-export interface ShardMember extends Endpoints {
-  readonly id: string;
+export type ShardMember = Checked<typeof isShardMember>;
+const isShardMember = shape({
+  ...endpointFields,
+  id: isWord,
   /** Its address in the Raft group, which other shards connect to. */
-  readonly address: string;
-  readonly isDown: boolean;
+  address: where(isText, (text) => parseMemberAddress(text) !== undefined),
+  isDown: isFlag,
   /** Its replication offset when the member list was written. */
-  readonly offset: number;
-}
+  offset: isCount,
+});
 
-export const shardsMax = 256;
+export type MemberList = Checked<typeof isMemberList>;
+const isMemberList = shape({
+  version: isCount,
+  /** The leader comes first. */
+  members: where(list(isShardMember, 2 * raftMembersMax), ({ length }) => length > 0),
+  /** True once the shard is drained. It never takes a slot again. */
+  hasLeft: isFlag,
+  /** Why the shard cannot move or serve its slots, or empty. */
+  problem: matching(new RegExp(`^[ -~]{0,${problemLengthMax}}$`)),
+});
+
+export type Plan = Checked<typeof isPlan>;
+const isPlan = shape({
+  version: isCount,
+  controller: isShardId,
+  shards: list(isShardId, shardsMax),
+  /** The shards that give away their slots, and are then removed. */
+  draining: list(isShardId, shardsMax),
+  /** The most recently removed shards. */
+  removed: list(isShardId, shardsMax),
+  isPaused: isFlag,
+  /** Where each slot should be. The generations are 0. */
+  goals: isClaims,
+});
+
+export type ShardMap = Checked<typeof isShardMap>;
+const isShardMap = shape({
+  /** Sorted, and covering every slot. */
+  claims: isClaims,
+  rosters: where(record(isMemberList), (all) => list(isShardId, 2 * shardsMax)(Object.keys(all))),
+  plan: isPlan,
+  /** The latest version of the cluster's users, functions and shared directives. */
+  settings: isCount,
+});
+
 /** No controller counts this many versions of the settings. */
 const versionsPerEra = 2 ** 32;
+
+/** Checks a map from another shard; see docs/formats/shards.md. */
+export function parseMap(json: string): ShardMap | undefined {
+  return parseJson(json, isShardMap);
+}
 
 /** The map of a new cluster. */
 export function firstMap(id: ShardId): ShardMap {

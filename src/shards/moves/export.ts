@@ -60,7 +60,6 @@ export class Export {
   /** When the latest piece was sent, and by how much the move was then ahead of its rate. */
   #sentMs = 0;
   #aheadBytes = 0;
-  #isScheduled = false;
   #frozenMs = 0;
 
   constructor(leader: ShardLeader, target: ShardId, slots: readonly number[]) {
@@ -179,12 +178,7 @@ export class Export {
   #isThrottled(): boolean {
     const waitMs = Math.min(this.#waitMs, throttleMsMax);
     if (waitMs < 1) return false;
-    if (this.#isScheduled) return true;
-    this.#isScheduled = true;
-    this.#leader.after(waitMs, () => {
-      this.#isScheduled = false;
-      this.#advance();
-    });
+    this.#leader.once(this, waitMs, () => this.#advance());
     return true;
   }
 

@@ -33,7 +33,6 @@ export class Moves {
   export: Export | undefined;
   /** Why slots do not move, or empty. */
   problem = '';
-  readonly totals: Shard['moveTotals'];
   readonly #leader: ShardLeader;
   /** See (2). */
   #slotsMax = batchSlotsMax;
@@ -50,7 +49,6 @@ export class Moves {
 
   constructor(leader: ShardLeader) {
     this.#leader = leader;
-    this.totals = leader.shard.moveTotals;
   }
 
   /** See (1). */
@@ -93,7 +91,7 @@ export class Moves {
     const goals = claimOfEachSlot(map.plan.goals);
     const targets = [...new Set(all.map((slot) => goals[slot][2]))];
     // One target that is down must not hold up the others.
-    const target = targets[this.totals.failures % targets.length];
+    const target = targets[shard.moveTotals.failures % targets.length];
     const wanted = all.filter((slot) => goals[slot][2] === target);
     if (wanted.every((slot) => this.#deferred.has(slot))) {
       for (const slot of wanted) this.#deferred.delete(slot);
@@ -125,7 +123,7 @@ export class Moves {
     const what = `slots ${compactRangesText(slots)} to shard ${target}`;
     this.export = undefined;
     this.#isAdvancing = problem === undefined;
-    this.totals.bytes += sentBytes;
+    leader.shard.moveTotals.bytes += sentBytes;
     if (leader.hasEnded) return;
     const next = (): void => leader.after(0, () => leader.shard.tick());
     next();
@@ -133,14 +131,14 @@ export class Moves {
     if (leader.raft.hasChanges) leader.raft.leader?.afterCommit(next);
     if (problem === undefined) {
       leader.log('notice', `Moved ${what} (${sentBytes} bytes, paused for ${pausedMs} ms)`);
-      this.totals.slots += slots.length;
+      leader.shard.moveTotals.slots += slots.length;
       this.#failures = 0;
       this.#slotsMax = Math.min(2 * this.#slotsMax, batchSlotsMax);
       if (this.#deferred.size === 0) this.problem = '';
       return;
     }
     const { random } = leader.server.platform;
-    this.totals.failures++;
+    leader.shard.moveTotals.failures++;
     this.#dueMs = leader.nowMs + backOffMs(backoff, ++this.#failures, random);
     if (isTooLarge) this.#slotsMax = Math.ceil(slots.length / 2);
     if (isTooLarge && slots.length === 1) this.#deferred.add(slots[0]);
@@ -152,11 +150,6 @@ export class Moves {
   #report(problem: string): void {
     if (problem !== this.problem) this.#leader.log('warning', problem);
     this.problem = problem;
-  }
-
-  /** Stops a move that has not frozen its slots yet, or leaves its outcome to `#resolve`. */
-  abort(reason: string): void {
-    this.export?.end(reason);
   }
 
   /** Lets the clients of frozen slots wait as long as they would for a leader. */

@@ -33,7 +33,6 @@ export class Relay {
   readonly #peers = new Map<ShardId, Peer>();
   /** The number of this shard's messages that are committed. */
   #committed: number;
-  #isScheduled = false;
   #hasLoggedLeaving = false;
 
   constructor(leader: ShardLeader) {
@@ -50,12 +49,7 @@ export class Relay {
     leader.raft.leader?.afterCommit(() => {
       if (leader.hasEnded) return;
       this.#committed = published;
-      if (this.#isScheduled) return;
-      this.#isScheduled = true;
-      leader.after(0, () => {
-        this.#isScheduled = false;
-        this.#advance();
-      });
+      leader.once(this, 0, () => this.#advance());
     });
   }
 

@@ -13,8 +13,7 @@ import { assert } from '../../base/assert.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { codeOf, problemOf, textOf } from '../links/shard-link.ts';
-import { parseMap } from '../map/map-text.ts';
-import type { ShardId, ShardMap } from '../map/shard-map.ts';
+import { parseMap, type ShardId, type ShardMap } from '../map/shard-map.ts';
 import type { ShardLeader } from '../shard-leader.ts';
 import { adoptSettings, settingsText } from './settings-copy.ts';
 

@@ -123,9 +123,7 @@ test('a request for a snapshot beyond the log does not stop later snapshots', ()
   const leader = group.leader.raft as Raft;
   const [liar, replaced] = group.followers;
   group.advance(2000);
-  liar.raft?.transport.peers
-    .inbound(leader.state.id)
-    ?.send({ type: 'wantSnapshot', index: 2 ** 40 });
+  liar.raft?.transport.inbound(leader.state.id)?.send({ type: 'wantSnapshot', index: 2 ** 40 });
   group.advance(500);
   replaced.machine.stop();
   replaced.restore(new Map());

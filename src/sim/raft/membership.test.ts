@@ -171,8 +171,8 @@ test('a member that has missed its removal gets nothing from the leader', () => 
     { type: 'attach', term, attachment: 1 },
   ];
   for (const message of messages) {
-    group.until('it is connected', () => removed.raft?.transport.peers.inbound(id) !== undefined);
-    removed.raft?.transport.peers.inbound(id)?.send(message);
+    group.until('it is connected', () => removed.raft?.transport.inbound(id) !== undefined);
+    removed.raft?.transport.inbound(id)?.send(message);
     group.advance(500);
   }
   assert.equal(group.leader.name, leader.name);
@@ -207,7 +207,7 @@ test("a removed member's key is void once all members have a new one, under any 
   imitated.machine.stop();
   removed.raft?.transport.peers.reconnect();
   group.advance(2000);
-  assert.equal(leader.raft?.transport.peers.inbound(state.id)?.id, undefined);
+  assert.equal(leader.raft?.transport.inbound(state.id)?.id, undefined);
   assert.match(
     removed.raft?.transport.peers.problemAt(leader.address) ?? '',
     /group key is different/,

@@ -12,7 +12,7 @@ import type { LocalMember } from '../../raft/local-member.ts';
 import { Members } from '../../raft/membership/members.ts';
 import { SharedSettings } from '../../raft/settings/shared-settings.ts';
 import { Snapshots } from '../../raft/snapshots/snapshots.ts';
-import { Storage } from '../../raft/storage/storage.ts';
+import { openStorage, Storage } from '../../raft/storage/storage.ts';
 import { Transport } from '../../raft/transport/transport.ts';
 import type { Server } from '../../server/server.ts';
 import { startServer } from '../server.ts';
@@ -29,7 +29,7 @@ function localMember(): LocalMember & { readonly reopen: () => Storage } {
   const reopen = (): Storage => {
     const place = { disk: platform.disk, directory: `${platform.host.currentDirectory()}/raft` };
     const log = { segmentBytes: () => 4096, commitIndex: () => 0, written() {} };
-    const opened = Storage.open({ ...place, ...log, newId: () => 'a', log() {} });
+    const opened = openStorage({ ...place, ...log, newId: () => 'a', log() {} });
     assert.ok(opened instanceof Storage);
     return opened;
   };

@@ -37,9 +37,9 @@ function shardOf({ shard }: Server): string {
   return `, shard ${id} with ${slots} slots${goal}`;
 }
 
-function raftRoleOf({ consensus, host, router, whyUnready }: Raft): string {
+function raftRoleOf({ consensus, host, isLeading, whyUnready }: Raft): string {
   if (whyUnready !== undefined) return `not ready: ${whyUnready}`;
-  const role = raft.isLeading ? 'leader' : 'follower';
+  const role = isLeading ? 'leader' : 'follower';
   return `${role} in term ${consensus.term}, offset ${host.replication.offset}`;
 }
 

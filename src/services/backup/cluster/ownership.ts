@@ -8,9 +8,8 @@ import { latin1 } from '../../../base/bytes.ts';
 import { lzfDecompress } from '../../../base/lzf.ts';
 import { headerBytes, opcodes } from '../../../persistence/rdb/types.ts';
 import { type Done, Failure } from '../../../platform/failure.ts';
-import { parseOwnership } from '../../../shards/map/map-text.ts';
-import type { Ownership } from '../../../shards/map/shard-map.ts';
-import { ownershipMark } from '../../../shards/map/shard-map.ts';
+import { parseJson } from '../../../raft/json-checks.ts';
+import { isOwnership, type Ownership, ownershipMark } from '../../../shards/map/shard-map.ts';
 import type { RestorePlan } from '../catalog.ts';
 import { damagedFile } from '../file-faults.ts';
 import type { ChangesFile, SnapshotFile } from '../names.ts';
@@ -98,7 +97,7 @@ export class OwnershipReader {
     }
     const records: FileRecords['records'][number][] = [];
     for (const { at, second, text } of texts) {
-      const ownership = parseOwnership(text);
+      const ownership = parseJson(text, isOwnership);
       if (ownership === undefined) return damagedFile(file.name);
       // A group that once replicated from a shard has passed that shard's records on.
       if (this.#source.clusters?.includes(ownership.cluster))
