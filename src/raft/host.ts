@@ -1,54 +1,31 @@
-/** What Raft mode needs from the server. `Server` satisfies these interfaces structurally. */
-import type { CommitBarrier } from '../engine/clients/commit-barrier.ts';
+/** What Raft mode needs from the server, beyond what replication needs. */
+
 import type { RoutedConnection } from '../engine/clients/input-route.ts';
 import type { Command } from '../engine/command.ts';
-import type { Config } from '../engine/config/config.ts';
-import type { Engine } from '../engine/engine.ts';
-import type { RequestBatch } from '../engine/request-batch.ts';
 import type { Session } from '../engine/session.ts';
-import type { Loading } from '../persistence/loading.ts';
 import type { RdbWriterOptions } from '../persistence/rdb/rdb-writer.ts';
-import type { SnapshotJobs } from '../persistence/snapshot-jobs.ts';
 import type { Connection } from '../platform/network.ts';
-import type { Platform } from '../platform/platform.ts';
-import type { Replication } from '../replication/replication.ts';
+import type { ReplicationHost } from '../replication/host.ts';
 import type { RequestLimits } from '../resp/request-parser.ts';
-import type { FunctionRunner } from '../scripting/function-runner.ts';
 import type { ScriptRunner } from '../scripting/runner.ts';
 import type { Scripts } from '../scripting/scripts.ts';
 import type { SettingChange } from './storage/record.ts';
 
-export interface RaftHost {
-  readonly platform: Platform;
-  readonly config: Config;
-  readonly engine: Engine;
-  readonly log: { role: string; readonly write: Engine['log'] };
+export interface RaftHost extends ReplicationHost {
   readonly runId: string;
-  readonly ownPort: number;
-  readonly barrier: CommitBarrier;
-  readonly batch: RequestBatch;
   readonly requestLimits: RequestLimits;
-  readonly loading: Loading;
-  readonly snapshots: SnapshotJobs;
-  readonly replication: Replication;
-  readonly clients: HostClients;
-  readonly saving: { cancel(): void };
-  readonly previousData: {
+  readonly clients: ReplicationHost['clients'] & HostClients;
+  readonly previousData: ReplicationHost['previousData'] & {
     readonly isNeeded: boolean;
     keepInBackground(successor: string, done: (error: string | undefined) => void): void;
   };
-  readonly backups: { interrupt(reason: string): void };
-  readonly scripting: {
-    readonly functions: FunctionRunner;
+  readonly backups: ReplicationHost['backups'] & { interrupt(reason: string): void };
+  readonly scripting: ReplicationHost['scripting'] & {
     readonly scripts: Scripts;
     readonly runner: ScriptRunner;
   };
-  /** Runs `work` as a separate event. */
-  event(work: () => void): void;
   /** Makes sure that the current turn ends, even if no client has output. */
   endTurnSoon(isTimed: boolean): void;
-  /** Returns 40 random hexadecimal digits. */
-  randomId(): string;
   snapshotFormat(): RdbWriterOptions;
 }
 
@@ -56,7 +33,6 @@ interface HostClients {
   readonly queryBufferMax: number;
   /** Makes the IDs of new clients start at `id`. */
   numberFrom(id: number): void;
-  nextId(): number;
   /** Opens a session for a client that another member has accepted, unless the ID is in use. */
   adopt(link: Connection, id: number): RoutedConnection | undefined;
 }

@@ -4,7 +4,7 @@
  */
 import type { Consensus } from './core/consensus.ts';
 import type { MemberId } from './core/membership.ts';
-import type { Effect, HardState } from './core/protocol.ts';
+import type { Effect } from './core/protocol.ts';
 import type { RaftHost } from './host.ts';
 import type { LogReader } from './storage/log.ts';
 import type { MemberState } from './storage/state-file.ts';
@@ -12,7 +12,7 @@ import type { Storage } from './storage/storage.ts';
 
 export interface LocalMember {
   readonly host: RaftHost;
-  readonly storage: Pick<Storage, 'snapshots' | 'supportedVersion' | 'unsaved'>;
+  readonly storage: Pick<Storage, 'save' | 'snapshots' | 'supportedVersion' | 'unsaved'>;
   readonly state: MemberState;
   readonly log: LogReader;
   readonly consensus: Consensus;
@@ -25,8 +25,8 @@ export interface LocalMember {
   /** Runs `work` as a server event, and then whatever has become possible. */
   event(work: () => void): void;
   perform(effects: readonly Effect[]): void;
-  /** Returns false if the state could not be saved. */
-  saveState(hardState?: HardState): boolean;
+  /** Returns false, and does not make the change, if the state could not be saved. */
+  saveState(change?: Partial<MemberState>): boolean;
   /** Makes this member step down soon, if it leads. */
   failLeader(reason: string): void;
 }

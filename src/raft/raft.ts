@@ -347,8 +347,8 @@ export class Raft implements LocalMember {
     this.snapshots.backpressure.update();
   }
 
-  saveState(hardState = this.consensus.hardState): boolean {
-    return this.storage.save(hardState);
+  saveState(change?: Partial<MemberState>): boolean {
+    return this.storage.save(this.consensus.hardState, change);
   }
 
   failLeader(reason: string): void {

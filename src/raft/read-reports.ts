@@ -58,7 +58,7 @@ export class ReadReports {
     report.byteString(key.bytes, key.start, key.end);
   };
 
-  /** Called on each tick, and during a handover at the end of each turn. */
+  /** Called on each tick, and during a leadership transfer at the end of each turn. */
   send(): void {
     const { log, transport } = this.#raft;
     const report = this.#report;

@@ -3,35 +3,26 @@
  * bypassing the checks that apply to clients.
  */
 
-import type { Engine } from '../engine/engine.ts';
 import { noCarrier } from '../engine/no-carrier.ts';
-import type { RequestBatch } from '../engine/request-batch.ts';
 import { type Carrier, Session } from '../engine/session.ts';
 import { ReplyBuffers } from '../resp/reply-buffers.ts';
 import { ReplyWriter } from '../resp/reply-writer.ts';
+import type { ReplicationHost } from './host.ts';
 import { PrimaryStream } from './replica/stream.ts';
-import type { Replication } from './replication.ts';
-
-interface IntakeHost {
-  readonly engine: Engine;
-  readonly batch: RequestBatch;
-  readonly replication: Replication;
-  readonly clients: { nextId(): number };
-}
 
 export class SlotIntake {
   readonly session: Session;
   readonly stream: PrimaryStream;
-  readonly #server: IntakeHost;
+  readonly #server: ReplicationHost;
 
-  constructor(server: IntakeHost, carrier?: Carrier) {
+  constructor(server: ReplicationHost, carrier?: Carrier) {
     this.#server = server;
     this.session = primarySession(server, carrier);
     this.stream = new PrimaryStream(server.engine, this.session, server.batch, {
       needsAll: true,
       knowsOriginalNames: server.engine.mode.movesSlots,
       applied() {},
-      reportError: (line) => server.engine.log('warning', line),
+      reportError: (line) => server.log.write('warning', line),
     });
   }
 
@@ -49,7 +40,7 @@ export class SlotIntake {
 }
 
 /** Returns a session that runs another server's writes, and replies to none. */
-export function primarySession({ clients, engine }: IntakeHost, carrier = noCarrier): Session {
+export function primarySession({ clients, engine }: ReplicationHost, carrier = noCarrier): Session {
   const reply = new ReplyWriter(new ReplyBuffers());
   const session = new Session(clients.nextId(), reply, carrier, engine.keyspace.nowMs);
   session.isAuthenticated = true;

@@ -1,6 +1,5 @@
 /** What a shard needs from its server and from its Raft group. */
 
-import type { SlotHost } from '../cluster/slot-migration/slot-copy.ts';
 import type { ClientView } from '../cluster/topology.ts';
 import type { Session } from '../engine/session.ts';
 import type { Router } from '../raft/clients/router.ts';
@@ -12,7 +11,7 @@ import type { SharedSettings } from '../raft/settings/shared-settings.ts';
 import type { Snapshots } from '../raft/snapshots/snapshots.ts';
 import type { Transport } from '../raft/transport/transport.ts';
 
-export type ShardHost = RaftHost & SlotHost & { viewOf(session: Session): ClientView };
+export type ShardHost = RaftHost & { viewOf(session: Session): ClientView };
 
 export interface ShardGroup extends LocalMember {
   readonly settings: SharedSettings;

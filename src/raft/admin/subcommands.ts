@@ -28,10 +28,11 @@ export interface BlockedCommand {
 export function block(
   { engine, session }: Context,
   write = (reply: ReplyWriter) => reply.ok(),
+  shown: { keptCount?: number } = {},
 ): BlockedCommand {
   const ended = (): void => write(engine.replyOf(session));
   const isWaiting = (): boolean => session.blocked?.ended === ended;
-  engine.blockWithoutKeys(session, { timeoutMs: 0, ended, ignoresClientUnblock: true });
+  engine.blockWithoutKeys(session, { ...shown, timeoutMs: 0, ended, ignoresClientUnblock: true });
   return { isWaiting, finish: (error) => isWaiting() && engine.unblock(session, error) };
 }
 

@@ -1,7 +1,7 @@
 /**
  * A connection that is silent at first is accepted as a client. It is a member's after all if its
  * greeting was only delayed, by a lost packet or a stalled process. Its session, which has run
- * nothing, is then closed, and its socket is handed over.
+ * nothing, is then closed, and its socket goes to the transport.
  */
 
 import type { InputRoute, RoutedConnection } from '../../engine/clients/input-route.ts';
@@ -14,7 +14,7 @@ export function firstRoute(
   connection: RoutedConnection,
   route: InputRoute,
 ): InputRoute {
-  const handOver = (): void => {
+  const reclassify = (): void => {
     const { isLocal, link, session } = connection;
     if (session.isClosing) return;
     link.handler.closed('');
@@ -29,7 +29,7 @@ export function firstRoute(
     takes(bytes, start, end) {
       connection.route = route;
       if (!isGreeting(bytes, start, end)) return route.takes(bytes, start, end);
-      raft.host.platform.clock.soon(handOver);
+      raft.host.platform.clock.soon(reclassify);
       return true;
     },
     finished: () => route.finished(),

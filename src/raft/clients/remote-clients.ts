@@ -9,6 +9,7 @@
  * (3) A listener's member checks that it missed nothing up to the attachment. If there have been
  *     changes between that and the return of its session, it is disconnected.
  */
+
 import type { Hold } from '../../engine/clients/commit-barrier.ts';
 import type { RoutedConnection } from '../../engine/clients/input-route.ts';
 import type { Session } from '../../engine/session.ts';
@@ -19,9 +20,8 @@ import type { RaftHost } from '../host.ts';
 import type { Leader } from '../leadership/leader.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { Message, MessageOf } from '../transport/messages.ts';
-import type { Turn } from './attachment.ts';
 import { isListener, SessionRecorder, withDeadline } from './session-recorder.ts';
-import { applySettings, SessionState, settingsOf } from './session-state.ts';
+import { applySettings, noChanges, SessionState, settingsOf } from './session-state.ts';
 
 /** One member's attachment, as the leader sees it. */
 export interface Gateway {
@@ -233,14 +233,23 @@ export class RemoteClient implements Connection {
     const consumedBytes = recorder.takeConsumedBytes();
     const changes = recorder.takeChanges();
     if (consumedBytes === 0 && changes.length === 0 && session.reply.length === 0) return undefined;
-    const turn = this.#owner.leader.currentTurn();
-    const hold = new RemoteHold(this, turn, consumedBytes, changes);
+    const { entryIndex, isOwnEntry, turn } = this.#owner.leader.currentTurn();
+    const hold = new RemoteHold(this, {
+      type: 'reply',
+      client: this.id,
+      turn,
+      entryIndex,
+      isOwnEntry,
+      consumedBytes,
+      changes,
+      bytes: noChanges,
+    });
     if (!hold.isOver || (session.heldOutput?.holds.length ?? 0) > 0) {
       this.#owner.isWithholding = true;
-      const hasMessages = turn.isOwnEntry && isListener(this.#owner.host.engine, session);
-      if (hasMessages) this.writeIndexes.push(turn.entryIndex);
-      for (const entryIndex of this.writeIndexes) {
-        this.gateway.channel.send({ type: 'withheld', client: this.id, entryIndex });
+      const hasMessages = isOwnEntry && isListener(this.#owner.host.engine, session);
+      if (hasMessages) this.writeIndexes.push(entryIndex);
+      for (const index of this.writeIndexes) {
+        this.gateway.channel.send({ type: 'withheld', client: this.id, entryIndex: index });
       }
     }
     if (this.writeIndexes.length > 0) this.writeIndexes.length = 0;
@@ -296,15 +305,11 @@ export class RemoteClient implements Connection {
 class RemoteHold implements Hold {
   length = 0;
   readonly #client: RemoteClient;
-  readonly #turn: Turn;
-  readonly #consumedBytes: number;
-  readonly #changes: Uint8Array;
+  readonly #reply: MessageOf<'reply'> & { bytes: Uint8Array };
 
-  constructor(client: RemoteClient, turn: Turn, consumedBytes: number, changes: Uint8Array) {
+  constructor(client: RemoteClient, reply: MessageOf<'reply'>) {
     this.#client = client;
-    this.#turn = turn;
-    this.#consumedBytes = consumedBytes;
-    this.#changes = changes;
+    this.#reply = reply;
   }
 
   get isOver(): boolean {
@@ -312,19 +317,10 @@ class RemoteHold implements Hold {
   }
 
   release(bytes: Uint8Array, start: number, end: number): void {
-    const { gateway, id } = this.#client;
-    const { entryIndex, isOwnEntry, turn } = this.#turn;
+    const { gateway } = this.#client;
     if (end > start) this.#client.countOutput(end - start);
-    gateway.sentTurn = Math.max(gateway.sentTurn, turn);
-    gateway.channel.send({
-      type: 'reply',
-      client: id,
-      turn,
-      entryIndex,
-      isOwnEntry,
-      consumedBytes: this.#consumedBytes,
-      changes: this.#changes,
-      bytes: bytes.subarray(start, end),
-    });
+    gateway.sentTurn = Math.max(gateway.sentTurn, this.#reply.turn);
+    this.#reply.bytes = bytes.subarray(start, end);
+    gateway.channel.send(this.#reply);
   }
 }

@@ -20,7 +20,7 @@ const markFile = 'diverged';
 const reportFile = 'divergence.txt';
 const dataFile = 'divergence.rdb';
 /** A leader resigns if no member takes over within this many election timeouts. */
-const handoverTimeouts = 5;
+const transferTimeouts = 5;
 const delayMsMin = 1000;
 const delayMsMax = 300_000;
 const reason = "its data differs from the majority's";
@@ -82,7 +82,7 @@ export class Repair {
     if (this.#state === 'sound') return;
     if (consensus.leadership !== undefined) {
       const leftMs =
-        this.#sinceMs + handoverTimeouts * consensus.electionTimeoutMs - consensus.nowMs;
+        this.#sinceMs + transferTimeouts * consensus.electionTimeoutMs - consensus.nowMs;
       if (leftMs < 0) this.#raft.failLeader(reason);
       return;
     }

@@ -11,6 +11,7 @@
  *     leader, which alone may have the acknowledged result, keeps serving and replaces no data.
  */
 
+import { assert } from '../../base/assert.ts';
 import { type MemberId, memberOf, votersOf } from '../core/membership.ts';
 import type { MessageOf } from '../transport/messages.ts';
 import type { Comparison } from './comparison.ts';
@@ -149,6 +150,7 @@ export class Rounds {
       .map(([one]) => one);
     this.#restUntilMs = nowMs + roundRestMs;
     if (asked.length === 0 && !isThorough) return;
+    assert(host.replication.offset === log.lastOffset, 'raft: a round compares logged data');
     const window = isThorough ? wholeElements : 1 + (host.platform.random.next32() >>> 2);
     const startUs = engine.monotonicUs();
     const subjects = [subjectOf('sizes'), ...this.#disputed];

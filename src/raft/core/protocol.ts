@@ -74,64 +74,70 @@ export interface HardState {
   integrity: Integrity;
 }
 
-export interface RequestVote {
-  readonly type: 'requestVote';
-  /** In a pre-vote, the term that the sender would begin. */
-  readonly term: number;
-  readonly isPreVote: boolean;
-  /** The leader has asked the sender to take over, so members need not wait for a timeout. */
-  readonly isTransfer: boolean;
-  readonly lastLogIndex: number;
-  readonly lastLogTerm: number;
-}
+/** The fields of each message, in their order on the wire. */
+export const coreSchemas = {
+  requestVote: {
+    /** In a pre-vote, the term that the sender would begin. */
+    term: 'number',
+    isPreVote: 'flag',
+    /** The leader has asked the sender to take over, so members need not wait for a timeout. */
+    isTransfer: 'flag',
+    lastLogIndex: 'number',
+    lastLogTerm: 'number',
+  },
+  requestVoteReply: {
+    term: 'number',
+    isPreVote: 'flag',
+    isGranted: 'flag',
+    integrity: 'integrity',
+  },
+  /** Without entries, this message is a heartbeat. */
+  appendEntries: {
+    term: 'number',
+    prevLogIndex: 'number',
+    prevLogTerm: 'number',
+    leaderCommit: 'number',
+    /** The latest ReadIndex round. Acknowledging it proves that the sender led when it began. */
+    round: 'number',
+    /** The receiver has caught up and may consider itself sound again. */
+    isVerified: 'flag',
+    entries: 'entries',
+  },
+  appendEntriesReply: {
+    term: 'number',
+    /** The `prevLogIndex` that did not match, or 0. */
+    rejectedIndex: 'number',
+    /** The log matches the leader's up to here. After a rejection, it may match up to here. */
+    matchIndex: 'number',
+    /** The matching part of the log is fsynced up to here. */
+    durableIndex: 'number',
+    round: 'number',
+    integrity: 'integrity',
+  },
+  /** Tells a member that has the whole log to start an election at once. */
+  timeoutNow: { term: 'number' },
+} as const;
 
-export interface RequestVoteReply {
-  readonly type: 'requestVoteReply';
-  readonly term: number;
-  readonly isPreVote: boolean;
-  readonly isGranted: boolean;
+export interface CoreFields {
+  readonly number: number;
+  readonly flag: boolean;
   readonly integrity: Integrity;
-}
-
-/** Without entries, this message is a heartbeat. */
-export interface AppendEntries {
-  readonly type: 'appendEntries';
-  readonly term: number;
-  readonly prevLogIndex: number;
-  readonly prevLogTerm: number;
-  readonly leaderCommit: number;
-  /** The latest ReadIndex round. Acknowledging it proves that the sender led when it began. */
-  readonly round: number;
-  /** The receiver has caught up and may consider itself sound again. */
-  readonly isVerified: boolean;
   readonly entries: readonly Entry[];
 }
 
-export interface AppendEntriesReply {
-  readonly type: 'appendEntriesReply';
-  readonly term: number;
-  /** The `prevLogIndex` that did not match, or 0. */
-  readonly rejectedIndex: number;
-  /** The log matches the leader's up to here. After a rejection, it may match up to here. */
-  readonly matchIndex: number;
-  /** The matching part of the log is fsynced up to here. */
-  readonly durableIndex: number;
-  readonly round: number;
-  readonly integrity: Integrity;
-}
+/** The messages that schemas describe, by their types. */
+export type Messages<Schemas, Fields> = {
+  [Type in keyof Schemas]: { readonly type: Type } & {
+    readonly [Name in keyof Schemas[Type]]: Fields[Schemas[Type][Name] & keyof Fields];
+  };
+};
 
-/** Tells a member that has the whole log to start an election at once. */
-export interface TimeoutNow {
-  readonly type: 'timeoutNow';
-  readonly term: number;
-}
-
-export type CoreMessage =
-  | RequestVote
-  | RequestVoteReply
-  | AppendEntries
-  | AppendEntriesReply
-  | TimeoutNow;
+type CoreMessages = Messages<typeof coreSchemas, CoreFields>;
+export type CoreMessage = CoreMessages[keyof CoreMessages];
+export type RequestVote = CoreMessages['requestVote'];
+export type RequestVoteReply = CoreMessages['requestVoteReply'];
+export type AppendEntries = CoreMessages['appendEntries'];
+export type AppendEntriesReply = CoreMessages['appendEntriesReply'];
 
 /** Effects are performed in order. If `save` fails, nothing may be sent until a retry succeeds. */
 export type Effect =

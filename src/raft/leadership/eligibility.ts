@@ -1,6 +1,6 @@
 /**
  * Decides whether this member is eligible to lead, and makes a leader that is not give way: by a
- * handover if possible, otherwise by resigning. A shutdown is one such reason.
+ * transfer if possible, otherwise by resigning. A shutdown is one such reason.
  *
  * (1) A member that has won an election keeps the others from holding another one. If it does not
  *     get closer to serving, for whatever reason, it resigns and stays out of the next election.

@@ -1,8 +1,8 @@
 /**
- * Which member should lead: one with room on its disk, and of those the one with the best
+ * Which member should lead: one under the least backpressure, and of those the one with the best
  * `raft-priority`. As with `replica-priority`, a lower number is better, and 0 means never.
  *
- * (1) Priorities only delay campaigns and start handovers, so safety does not depend on them.
+ * (1) Priorities only delay campaigns and start transfers, so safety does not depend on them.
  * (2) A member of priority 0 may have the only log that can win. It then campaigns late, and hands
  *     over as soon as another member has caught up.
  */
@@ -97,10 +97,14 @@ export class Preference {
     this.#betterSince = new Map(better.map((id) => [id, this.#betterSince.get(id) ?? nowMs]));
     const [best] = better;
     if (best === undefined || transfer.isRunning) return;
-    const hasMoreRoom = backpressure.of(best) < backpressure.own;
-    const waitMs = isUnwilling || (hasMoreRoom && backpressure.own === full) ? urgentMs : steadyMs;
+    const hasLessPressure = backpressure.of(best) < backpressure.own;
+    const waitMs =
+      isUnwilling || (hasLessPressure && backpressure.own === full) ? urgentMs : steadyMs;
     if (nowMs - (this.#betterSince.get(best) ?? nowMs) < waitMs) return;
     this.#betterSince.clear();
-    transfer.begin(hasMoreRoom ? 'its log has no room' : 'that member has a better priority', best);
+    transfer.begin(
+      hasLessPressure ? 'its log has no room' : 'that member has a better priority',
+      best,
+    );
   }
 }

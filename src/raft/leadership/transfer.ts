@@ -43,7 +43,7 @@ export class LeadershipTransfer {
     return this.#attempt !== undefined;
   }
 
-  /** Starts a handover unless one is running. Returns an error message if it is impossible. */
+  /** Starts a transfer unless one is running. Returns an error message if it is impossible. */
   begin(reason: string, wanted?: MemberId): string | undefined {
     const { consensus } = this.#raft;
     const { leader, preference } = this.#leaderRole;

@@ -10,7 +10,6 @@
  *     Another group may still list this server's address from an earlier use.
  */
 import { assert } from '../../base/assert.ts';
-import type { HardState } from '../core/protocol.ts';
 import { hasFeature } from '../features.ts';
 import type { InitialData } from '../host.ts';
 import { versionSetting } from '../settings/names.ts';
@@ -214,14 +213,11 @@ export class Formation {
   }
 
   /** Saves the group's ID and key. Returns false if that failed. */
-  #enter(group: string, key: string, hardState?: HardState): boolean {
-    const { state } = this.#raft;
-    Object.assign(state, { group, key, configured: this.#raft.settings.ownConfiguration.digests });
-    if (!this.#raft.saveState(hardState)) {
-      Object.assign(state, { group: '', key: '' });
-      return false;
-    }
-    this.#raft.transport.peers.reconnect();
+  #enter(group: string, key: string, hardState = this.#raft.consensus.hardState): boolean {
+    const { settings, storage, transport } = this.#raft;
+    const configured = settings.ownConfiguration.digests;
+    if (!storage.save(hardState, { group, key, configured })) return false;
+    transport.peers.reconnect();
     return true;
   }
 }

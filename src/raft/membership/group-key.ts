@@ -70,14 +70,11 @@ export class GroupKey implements SettingOwner {
   }
 
   /** Makes a key the current one, unless it is older; see (2). */
-  take(key: string, generation = ''): void {
-    const { state } = this.#raft;
-    const { formerKeys, key: before, keyGeneration } = state;
-    if (generation <= (keyGeneration ?? '')) return;
-    const former = this.accepted.slice(0, formerKeysMax);
-    Object.assign(state, { key, keyGeneration: generation, formerKeys: former });
-    if (this.#raft.saveState()) this.#raft.transport.peers.reconnect(({ isMember }) => !isMember);
-    else Object.assign(state, { key: before, keyGeneration, formerKeys });
+  take(key: string, keyGeneration = ''): void {
+    if (keyGeneration <= (this.#raft.state.keyGeneration ?? '')) return;
+    const formerKeys = this.accepted.slice(0, formerKeysMax);
+    if (!this.#raft.saveState({ key, keyGeneration, formerKeys })) return;
+    this.#raft.transport.peers.reconnect(({ isMember }) => !isMember);
   }
 
   #replaceIfDue(lastRemoved: string | undefined): void {

@@ -42,16 +42,12 @@ export function recoveryReport(raft: StatusHost): string[] {
 export function recover(raft: StatusHost): boolean {
   const { consensus, host, state, transport } = raft;
   const { peers } = transport;
-  const { formerKeys, group, key } = state;
   const members = [{ id: state.id, address: transport.ownAddress, isVoter: true }];
-  Object.assign(state, { group: host.randomId(), key: newKey(raft), formerKeys: undefined });
+  const change = { group: host.randomId(), key: newKey(raft), formerKeys: undefined };
   const effects = consensus.recover({ members, awaited: [], removed: [] }, (hardState) => {
-    return raft.saveState(hardState);
+    return raft.storage.save(hardState, change);
   });
-  if (effects === undefined) {
-    Object.assign(state, { formerKeys, group, key });
-    return false;
-  }
+  if (effects === undefined) return false;
   host.log.write('warning', `RAFT RECOVER: this member is now the new Raft group ${state.group}`);
   peers.reconnect();
   transport.forgetAll();

@@ -97,13 +97,8 @@ export class Upgrade {
 
   #mark(version: number): boolean {
     const { host, state } = this.#raft;
-    const before = state.version;
-    assert(version > before, 'raft: the version of a directory only moves up');
-    state.version = version;
-    if (!this.#raft.saveState()) {
-      state.version = before;
-      return false;
-    }
+    assert(version > state.version, 'raft: the version of a directory only moves up');
+    if (!this.#raft.saveState({ version })) return false;
     const text = `The Raft directory has version ${version} now; earlier releases cannot open it`;
     if (this.#raft.log.lastIndex > 0) host.log.write('notice', text);
     for (const channel of this.#raft.transport.peers.channels) {

@@ -5,8 +5,8 @@
  *   late   its log has outrun its snapshot or its disk, so writes must wait
  *   full   it is out of space, or late and cannot save a snapshot, so the data must not grow
  *
- * The leader sends no entries to a member without room if the others are a quorum. Otherwise it
- * pauses or refuses writes, as it does when it has no room itself.
+ * The leader sends no entries to a member under pressure if the others are a quorum. Otherwise it
+ * pauses or refuses writes, as it does when it is under pressure itself.
  *
  * (1) The log since the last snapshot is at most `limitBytes`, plus the entries that are in flight.
  *     The last quarter is granted as the snapshot advances, so writes slow down but do not stop.

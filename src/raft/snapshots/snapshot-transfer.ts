@@ -5,6 +5,7 @@
  * (1) The member acknowledges the snapshot only when it is on its disk. It loads it afterwards.
  */
 
+import { assert } from '../../base/assert.ts';
 import type { File } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
 import { recordCopy } from '../comparison/provenance.ts';
@@ -118,6 +119,7 @@ export class SnapshotTransfers {
   #sendPiece(to: MemberId, transfer: Transfer): void {
     const { consensus } = this.#raft;
     const { channel, file, position, snapshot } = transfer;
+    assert(!this.#isSuspect, 'raft: a member whose data differs sends no snapshot');
     const bytes = new Uint8Array(Math.min(pieceBytes, snapshot.bytes - position));
     file.readAt(position, bytes, 0, bytes.length, (count) => {
       if (this.#sending.get(to) !== transfer) return;

@@ -48,13 +48,14 @@ export class Storage {
     this.recovered = { hardState: { term, votedFor, integrity }, commitIndex };
   }
 
-  /** Returns false if the state could not be saved. */
-  save(hardState: HardState): boolean {
+  /** Returns false, and does not make the change, if the state could not be saved. */
+  save(hardState: HardState, change?: Partial<MemberState>): boolean {
     const host = this.#host;
-    const failed = saveState(host.disk, host.directory, { ...this.state, ...hardState });
+    const failed = saveState(host.disk, host.directory, { ...this.state, ...change, ...hardState });
     if (failed !== undefined && this.unsaved === undefined) {
       host.log('warning', `Can't save the Raft state: ${failed.message}`);
     }
+    if (failed === undefined) Object.assign(this.state, change);
     this.unsaved = failed;
     return failed === undefined;
   }

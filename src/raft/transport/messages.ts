@@ -6,26 +6,22 @@
  * and trailing fields are skipped. The kind of an appended field ends in `?`: if the sender does
  * not know the field, it reads as zero, false or empty.
  */
+
 import { type Integrity, integrities } from '../core/membership.ts';
-import type { Entry } from '../core/protocol.ts';
+import { type CoreFields, coreSchemas, type Entry, type Messages } from '../core/protocol.ts';
 import { type FieldReader, FieldWriter, Malformed } from '../storage/fields.ts';
 import { checkPayload, decodeRecord } from '../storage/record.ts';
 
-interface FieldTypes {
-  readonly number: number;
-  readonly flag: boolean;
+interface FieldTypes extends CoreFields {
   readonly text: string;
   /** In a received message, valid only while the message is being handled. */
   readonly bytes: Uint8Array;
-  readonly integrity: Integrity;
-  readonly entries: readonly Entry[];
   readonly 'number?': number;
   readonly 'flag?': boolean;
   readonly 'text?': string;
-  readonly 'bytes?': Uint8Array;
 }
 
-const absent = { number: 0, flag: false, text: '', bytes: new Uint8Array(0) };
+const absent = { number: 0, flag: false, text: '' };
 
 const identity = {
   id: 'text',
@@ -66,7 +62,7 @@ const schemas = {
     // See membership/version.ts.
     markedVersion: 'number?',
     readyVersion: 'number?',
-    // See leadership/preference.ts, leadership/zones.ts and snapshots/backpressure.ts.
+    // See leadership/preference.ts, membership/zones.ts and snapshots/backpressure.ts.
     priority: 'number?',
     zone: 'text?',
     pressure: 'number?',
@@ -77,38 +73,7 @@ const schemas = {
     /** `Sharding.announced`. */
     endpoints: 'text?',
   },
-  // Consensus (core/protocol.ts).
-  requestVote: {
-    term: 'number',
-    isPreVote: 'flag',
-    isTransfer: 'flag',
-    lastLogIndex: 'number',
-    lastLogTerm: 'number',
-  },
-  requestVoteReply: {
-    term: 'number',
-    isPreVote: 'flag',
-    isGranted: 'flag',
-    integrity: 'integrity',
-  },
-  appendEntries: {
-    term: 'number',
-    prevLogIndex: 'number',
-    prevLogTerm: 'number',
-    leaderCommit: 'number',
-    round: 'number',
-    isVerified: 'flag',
-    entries: 'entries',
-  },
-  appendEntriesReply: {
-    term: 'number',
-    rejectedIndex: 'number',
-    matchIndex: 'number',
-    durableIndex: 'number',
-    round: 'number',
-    integrity: 'integrity',
-  },
-  timeoutNow: { term: 'number' },
+  ...coreSchemas,
   // Snapshots (snapshot-transfer.ts) and shared settings.
   installSnapshot: { term: 'number', description: 'bytes', position: 'number', bytes: 'bytes' },
   installSnapshotReply: { isStored: 'flag' },
@@ -173,11 +138,8 @@ const schemas = {
 type Schemas = typeof schemas;
 type MessageType = keyof Schemas;
 
-export type MessageOf<Type extends MessageType> = { readonly type: Type } & {
-  readonly [Name in keyof Schemas[Type]]: FieldTypes[Schemas[Type][Name] & keyof FieldTypes];
-};
-
-export type Message = { [Type in MessageType]: MessageOf<Type> }[MessageType];
+export type MessageOf<Type extends MessageType> = Messages<Schemas, FieldTypes>[Type];
+export type Message = MessageOf<MessageType>;
 
 /** What a server says about itself when it connects. */
 export type Identity = Omit<MessageOf<'welcome'>, 'type' | 'proof'>;

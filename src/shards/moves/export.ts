@@ -38,7 +38,6 @@ const replyMsMax = 60_000;
 /** A change of `cluster-move-rate` takes effect within this time. */
 const throttleMsMax = 100;
 const askPeriodMs = 100;
-export const planChanged = 'the plan has changed';
 
 export class Export {
   readonly target: ShardId;
@@ -47,6 +46,8 @@ export class Export {
   sentBytes = 0;
   /** True if the target has had no memory for a piece. */
   isTooLarge = false;
+  /** True if the plan no longer wants this move. */
+  isCancelled = false;
   readonly #leader: ShardLeader;
   readonly #link: ShardLink;
   readonly #handover: HandoverSource;
@@ -135,16 +136,16 @@ export class Export {
   tick(): void {
     const { map, shard } = this.#leader;
     const isFrozen = this.phase === 'frozen' || this.phase === 'taking';
+    const isWanted = !map.plan.isPaused && givesAll(map.plan.goals, this.ranges, this.target);
     this.#link.followLeader();
     if (this.#copy.changedBytes > changedBytesMax) this.end('its keys change too quickly');
     else if (this.#delaysSnapshot) this.end('the target does not answer');
     else if (isFrozen && this.pausedMs > shard.raft.transport.timeoutMs) this.end('timed out');
-    else if (
-      !isFrozen &&
-      (map.plan.isPaused || !givesAll(map.plan.goals, this.ranges, this.target))
-    )
-      this.end(planChanged);
-    else this.#advance();
+    else if (isFrozen || isWanted) this.#advance();
+    else {
+      this.isCancelled = true;
+      this.end('the plan has changed');
+    }
   }
 
   /** See (2). */

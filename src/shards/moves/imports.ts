@@ -14,6 +14,7 @@ import { SlotSet } from '../../cluster/slot-set.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';
 import type { Session } from '../../engine/session.ts';
+import { block } from '../../raft/admin/subcommands.ts';
 import { SlotIntake } from '../../replication/slot-intake.ts';
 import type { ShardId } from '../map/shard-map.ts';
 import { isRemoved, type ShardState } from '../map/shard-state.ts';
@@ -87,7 +88,8 @@ export class Imports {
   }
 
   /** SHARDLINK DATA number bytes. Commands cannot be nested, so these get their own event. */
-  data({ args, engine, reply, session }: Context): void {
+  data(ctx: Context): void {
+    const { args, session } = ctx;
     const found = this.#imports.get(session) ?? fail(dropped);
     const refusal = found.handover.expect(args.integer(2));
     if (refusal !== undefined) {
@@ -96,17 +98,11 @@ export class Imports {
     }
     found.intake.stream.hold(args.bytes, args.start(3), args.end(3));
     const length = args.end(3) - args.start(3);
-    const ended = (): void => reply.ok();
-    engine.blockWithoutKeys(session, {
-      timeoutMs: 0,
-      ignoresClientUnblock: true,
-      keptCount: 3,
-      ended,
-    });
+    const { finish } = block(ctx, undefined, { keptCount: 3 });
     this.#leader.after(0, () => {
       const problem = this.#imports.get(session) === found ? this.#run(found, length) : dropped;
       if (problem !== undefined) this.drop((one) => one === found);
-      if (!session.isClosed) engine.unblock(session, problem);
+      finish(problem);
     });
   }
 
@@ -186,6 +182,7 @@ export class Imports {
     const slots = routing.foreign.filter((one) => database.sizeOfSlot(one) > 0 && isForeign(one));
     this.mayHaveOrphans = false;
     if (slots.length === 0) return;
+    assert(leader.moves.export?.phase !== 'copying', 'shard: no cleaning begins during a copy');
     this.isCleaning = true;
     cleanSlots(server, {
       slots,

@@ -15,7 +15,7 @@ import { claimOfEachSlot, misplacedSlots, type ShardMap } from '../map/shard-map
 import type { Frozen } from '../map/shard-state.ts';
 import type { Shard } from '../shard.ts';
 import type { ShardLeader } from '../shard-leader.ts';
-import { Export, planChanged } from './export.ts';
+import { Export } from './export.ts';
 import { HandoverSource } from './handover.ts';
 
 /** A batch limits the slots that wait for a failed target, and the work that is lost. */
@@ -116,7 +116,7 @@ export class Moves {
 
   /** Called by the export. If it has frozen its slots and failed, the outcome is still unknown. */
   ended(
-    { isTooLarge, pausedMs, sentBytes, slots, target }: Export,
+    { isCancelled, isTooLarge, pausedMs, sentBytes, slots, target }: Export,
     problem: string | undefined,
   ): void {
     const leader = this.#leader;
@@ -143,7 +143,7 @@ export class Moves {
     if (isTooLarge) this.#slotsMax = Math.ceil(slots.length / 2);
     if (isTooLarge && slots.length === 1) this.#deferred.add(slots[0]);
     else if (isTooLarge) this.#dueMs = leader.nowMs + backoff.firstMs;
-    if (this.#failures < reportedFailures || problem === planChanged) return;
+    if (this.#failures < reportedFailures || isCancelled) return;
     this.#report(`Can't move slots: ${problem.replace(/\.$/, '')}`);
   }
 

@@ -7,6 +7,7 @@
  * (2) Beyond `bytesMax`, the oldest messages are dropped. A shard that lacks them sees the gap.
  */
 
+import { assert } from '../../base/assert.ts';
 import type { SettingOwner } from '../../raft/settings/shared-settings.ts';
 import type { ShardId } from '../map/shard-map.ts';
 import type { Shard } from '../shard.ts';
@@ -62,6 +63,7 @@ export class Outbox implements SettingOwner {
   }
 
   at(number: number): Publication {
+    assert(number >= this.first, 'shard: a dropped message is never sent');
     return this.#messages[this.#messages.length - (this.state.published - number)] as Publication;
   }
 

@@ -42,7 +42,7 @@ function localMember(): LocalMember & { readonly reopen: () => Storage } {
     nameOf: (id) => id,
     event: (work) => work(),
     perform: unused,
-    saveState: (hardState = consensus.hardState) => storage.save(hardState),
+    saveState: (change) => storage.save(consensus.hardState, change),
     failLeader() {},
   };
 }
@@ -55,7 +55,7 @@ function hostWith<Host extends LocalMember>(needs: object): Host {
 test('the storage keeps the vote', () => {
   const member = localMember();
   const hardState = { term: 7, votedFor: 'b', integrity: 'damaged' } as const;
-  assert.ok(member.saveState(hardState));
+  assert.ok(member.storage.save(hardState));
   assert.deepEqual(member.reopen().recovered.hardState, hardState);
 });
 

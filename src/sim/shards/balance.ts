@@ -20,7 +20,7 @@ export function imbalanceOf(members: readonly RaftMember[]): string | undefined 
     if (!plan.shards.includes(state.id)) return `${name} is not in the plan`;
     if (plan.draining.length > 0) return `${name} sees ${plan.draining} draining`;
     if (misplacedSlots(state.map).length > 0) return `${name} sees misplaced slots`;
-    if (keyspace.sizeOf(database) !== database.size) return `${name} has stray keys`;
+    if (keyspace.sizeOf(database) !== database.size) return `${name} has orphaned keys`;
     plans.add(JSON.stringify([claims, plan]));
   }
   return plans.size === 1 ? undefined : 'the maps differ';

@@ -4,7 +4,7 @@
  * stage checks:
  *
  *   C  clients get no errors but redirects and those of an unavailable shard
- *   L  in the end the plan is carried out and even, nothing is frozen, and no stray keys remain
+ *   L  in the end the plan is carried out and even, nothing is frozen, and no orphaned keys remain
  *   D  in the end the members of each group have the same data, and never raised an alarm
  */
 
