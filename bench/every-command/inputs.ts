@@ -70,7 +70,7 @@ function inputsIn(name: string, family: Family, scale: number): Input[] {
     setup: [...new Set(fixtures)].flatMap((fixture) => validSteps(family.fixtures[fixture])),
     steps: validSteps(line).map((step) => step.replace(writtenIn(line), `$&${callNumber}`)),
     scale,
-    isRepeatable: !/WATCH|SETUSER|TRACKING|HOTKEYS|FLUSHDB|SAVE|SLEEP| 0\.01/.test(line),
+    isRepeatable: !/WATCH|SETUSER|TRACKING|HOTKEYS|FLUSHDB| SAVE|SLEEP| 0\.01/.test(line),
   });
   const lines = inputsOf(family).filter((line) => !line.includes('$P'));
   return [
@@ -84,6 +84,8 @@ function writtenIn(line: string): RegExp {
   return /^(?:MSET|.?SUBSCRIBE)/.test(line) ? /k#/g : /\b(?:copy|out)\b/g;
 }
 
+/** Redis would run VSIM in a new thread, whose CPU time cannot be read after it has ended. */
 function validSteps(line: string): string[] {
-  return stepsOf(line).flatMap(({ mustFail, template }) => (mustFail ? [] : template));
+  const steps = stepsOf(line).filter(({ mustFail }) => !mustFail);
+  return steps.map(({ template }) => template.replace(/^VSIM .*/, '$& NOTHREAD'));
 }

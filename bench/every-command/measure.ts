@@ -18,7 +18,9 @@ export interface Bench {
   readonly effort: number;
 }
 
+/** A pipeline is full at this time on the peer, or at this size of its requests and replies. */
 const pipelineUs = 1500;
+const pipelineBytes = 3_000_000;
 const callsMax = 10 ** callNumber.length;
 /** A pipeline of few calls that is shorter than this on both servers is mostly a round trip. */
 const measurableUs = 400;
@@ -39,7 +41,11 @@ export async function measure(
   const clocks = servers.map(({ pid }) => new CpuClock(pid));
   let counts = input.steps.map(() => 1);
   for (let i = 0; i < calibrations && input.isRepeatable; i++) {
-    counts = countsAfter(input, counts, await trials[1].run(clocks[1]));
+    const times = await trials[1].run(clocks[1]);
+    const loads = times.map((us, step) =>
+      Math.max(us / pipelineUs, (counts[step] * outcomes[1][step].bytes) / pipelineBytes),
+    );
+    counts = countsAfter(input, counts, loads);
     if (counts.every((count) => count === 1)) break;
     for (const trial of trials) trial.setCounts(counts);
   }
@@ -59,13 +65,16 @@ export async function measure(
   });
 }
 
-/** Steps with numbered keys build on each other, so they get the same number of calls. */
-function countsAfter({ steps }: Input, counts: number[], times: number[]): number[] {
-  const linked = times.filter((_, i) => steps[i].includes(callNumber));
-  const linkedUs = linked.reduce((sum, us) => sum + us, 0) / linked.length;
+/**
+ * Returns the counts that fill the pipelines, given how full they are. Steps with numbered keys
+ * build on each other, so they get the same number of calls.
+ */
+function countsAfter({ steps }: Input, counts: number[], loads: number[]): number[] {
+  const linked = loads.filter((_, i) => steps[i].includes(callNumber));
+  const linkedLoad = linked.reduce((sum, load) => sum + load, 0) / linked.length;
   return counts.map((count, i) => {
-    const us = steps[i].includes(callNumber) ? linkedUs : times[i];
-    return Math.min(callsMax, Math.ceil((count * pipelineUs) / us));
+    const load = steps[i].includes(callNumber) ? linkedLoad : loads[i];
+    return Math.min(callsMax, Math.ceil(count / load));
   });
 }
 

@@ -11,6 +11,9 @@ const whitespace = ' \t\n\v\f\r';
 const isPlain = (text: string): boolean => !/[^\0-\x7f]/.test(text);
 
 export function asciiLower(text: string): string {
+  let at = 0;
+  while (at < text.length && (text.charCodeAt(at) < 0x41 || text.charCodeAt(at) > 0x5a)) at++;
+  if (at === text.length) return text;
   return isPlain(text)
     ? text.toLowerCase()
     : text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());

@@ -233,7 +233,7 @@ function productHi(a: number, b: number): number {
 }
 
 function sumAt(index: number): bigint {
-  return (BigInt(sums[index * 2 + 1] >>> 0) << 32n) | BigInt(sums[index * 2] >>> 0);
+  return joined(sums[index * 2], sums[index * 2 + 1]);
 }
 
 function half(bytes: Uint8Array, at: number): number {
@@ -241,7 +241,16 @@ function half(bytes: Uint8Array, at: number): number {
 }
 
 function word(bytes: Uint8Array, at: number): bigint {
-  return (BigInt(half(bytes, at + 4) >>> 0) << 32n) | BigInt(half(bytes, at) >>> 0);
+  return joined(half(bytes, at), half(bytes, at + 4));
+}
+
+/** Converts through memory, which creates one BigInt where shifts would create four. */
+const cell = new DataView(new ArrayBuffer(8));
+
+function joined(lo: number, hi: number): bigint {
+  cell.setInt32(0, lo, true);
+  cell.setInt32(4, hi, true);
+  return cell.getBigUint64(0, true);
 }
 
 function cut(value: bigint): bigint {
@@ -255,10 +264,8 @@ function folded(a: bigint, b: bigint): bigint {
 }
 
 function swapped(value: bigint): bigint {
-  let left = value;
-  let result = 0n;
-  for (let i = 0; i < 8; i++, left >>= 8n) result = (result << 8n) | (left & 0xffn);
-  return result;
+  cell.setBigUint64(0, value, true);
+  return cell.getBigUint64(0, false);
 }
 
 function rotated(value: bigint, bits: bigint): bigint {

@@ -9,7 +9,7 @@
  *     them until it has heard from the other nodes (see `Health`).
  */
 
-import { bytesEqual } from '../base/bytes.ts';
+import { bytesEqual, latin1Bytes } from '../base/bytes.ts';
 import { keySlot } from '../base/crc16.ts';
 import { type Command, commandFlags } from '../engine/command.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -274,7 +274,7 @@ export class Redirects {
     // Return the error even if reads are allowed while the cluster is down, because the blocked
     // client is waiting for a write, and writes are refused.
     if (!health.isOk) return down;
-    const slot = keySlot(key, 0, key.length);
+    const slot = keySlot(latin1Bytes(key), 0, key.length);
     const owner = slots.owners[slot];
     if (owner === undefined) return unserved;
     if (handovers.holds(slot) === 'overdue') return overdue;

@@ -37,7 +37,7 @@ export interface BlockedState {
   readonly database: number;
   /** The type that a key must have to be ready; undefined if not blocked on keys. */
   readonly type: ValueType | undefined;
-  readonly keys: readonly Uint8Array[];
+  readonly keys: readonly string[];
   readonly needsKey: boolean;
   readonly awaitsGrowth?: boolean | undefined;
   /** Unix milliseconds; 0 means no timeout. */
@@ -77,7 +77,7 @@ export interface KeylessBlockOptions {
   readonly keptCount?: number;
 }
 
-const noKeys: readonly Uint8Array[] = [];
+const noKeys: readonly string[] = [];
 
 interface ReadyKey {
   readonly database: number;
@@ -157,16 +157,16 @@ export class Blocking {
 
   /** Blocks the session on keys of the running command. */
   wait(session: Session, command: Command, args: Args, options: WaitOptions): void {
-    const keys: Uint8Array[] = [];
+    const keys: string[] = [];
     const waiting = this.#waiting[session.database];
     for (let i = options.firstKey; i <= options.lastKey; i++) args.checkText(i);
     for (let i = options.firstKey; i <= options.lastKey; i++) {
       const name = args.text(i);
       const others = waiting.get(name);
       if (others?.has(session) === true) continue;
-      keys.push(args.copy(i));
+      keys.push(name);
       this.#heap.keep(session, 1, name.length);
-      if (others === undefined) waiting.set(name, new Set([session]));
+      if (others === undefined) waiting.set(name, new Set<Session>().add(session));
       else others.add(session);
     }
     const { nowMs } = this.#keyspace;
@@ -318,7 +318,7 @@ export class Blocking {
       const { retryAtMs = 0, database, deadlineMs = 0, keys = noKeys } = session.blocked ?? {};
       if (deadlineMs !== 0 && deadlineMs <= nowMs) timedOut(session);
       else if (retryAtMs !== 0 && retryAtMs <= nowMs && database !== undefined) {
-        for (const key of keys) this.keyReady(database, key, 0, key.length);
+        for (const key of keys) this.keyReady(database, latin1Bytes(key), 0, key.length);
       }
     }
   }
@@ -372,12 +372,11 @@ export class Blocking {
     const state = session.blocked;
     if (state === undefined) return undefined;
     const waiting = this.#waiting[state.database];
-    for (const key of state.keys) {
-      this.#heap.drop(session, 1, key.length);
-      const name = latin1(key, 0, key.length);
+    for (const name of state.keys) {
+      this.#heap.drop(session, 1, name.length);
       const others = waiting.get(name);
-      others?.delete(session);
-      if (others?.size === 0) waiting.delete(name);
+      if (others?.size === 1) waiting.delete(name);
+      else others?.delete(session);
     }
     if (state.needsKey) this.#needing--;
     if (state.awaitsGrowth === true) this.awaitingGrowth--;

@@ -32,8 +32,10 @@ export function moduleCommands(name: string): readonly string[] | undefined {
 
 /** The name of the module that a command belongs to. */
 export function moduleOfCommand(command: string): string | undefined {
-  const found = [...rowsByModule].find(([, tables]) => tables.some((rows) => command in rows));
-  return found?.[0].name;
+  for (const [module, tables] of rowsByModule) {
+    if (tables.some((rows) => command in rows)) return module.name;
+  }
+  return undefined;
 }
 
 export function replyModules(reply: ReplyWriter): void {

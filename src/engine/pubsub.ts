@@ -22,9 +22,12 @@ export type Subscriptions = Readonly<Record<SubscriptionKind, Set<string>>>;
 export type SubscriberFilter = (session: Session, kind: SubscriptionKind) => boolean;
 
 interface Topic {
-  readonly name: Uint8Array;
+  /** Empty for a channel, which is found by its name alone. */
+  readonly pattern: Uint8Array;
   readonly sessions: Set<Session>;
 }
+
+const noPattern = new Uint8Array(0);
 
 const words = {
   channels: { subscribed: 'subscribe', unsubscribed: 'unsubscribe', message: 'message' },
@@ -90,7 +93,8 @@ export class PubSub {
       const topic = this.#topics[kind].get(name);
       if (topic !== undefined) topic.sessions.add(session);
       else {
-        this.#topics[kind].set(name, { name: latin1Bytes(name), sessions: new Set([session]) });
+        const pattern = kind === 'patterns' ? latin1Bytes(name) : noPattern;
+        this.#topics[kind].set(name, { pattern, sessions: new Set<Session>().add(session) });
       }
     }
     confirm(session, kind, words[kind].subscribed, name);
@@ -144,12 +148,12 @@ export class PubSub {
       receivers++;
       this.#deliver(session, 'channels', undefined, channel, start, end, message, from, to);
     }
-    for (const { name, sessions } of this.#topics.patterns.values()) {
-      if (!globMatch(name, 0, name.length, channel, start, end, false)) continue;
+    for (const { pattern, sessions } of this.#topics.patterns.values()) {
+      if (!globMatch(pattern, 0, pattern.length, channel, start, end, false)) continue;
       for (const session of sessions) {
         if (!accepts(session, 'patterns')) continue;
         receivers++;
-        this.#deliver(session, 'patterns', name, channel, start, end, message, from, to);
+        this.#deliver(session, 'patterns', pattern, channel, start, end, message, from, to);
       }
     }
     return receivers;
@@ -205,8 +209,9 @@ export class PubSub {
     this.#heap.drop(session, 1, name.length);
     this.changed?.(session, kind, name, false);
     const topic = this.#topics[kind].get(name);
-    topic?.sessions.delete(session);
-    if (topic?.sessions.size === 0) this.#topics[kind].delete(name);
+    // Emptying the set first would make V8 rehash it.
+    if (topic?.sessions.size === 1 && topic.sessions.has(session)) this.#topics[kind].delete(name);
+    else topic?.sessions.delete(session);
   }
 
   #deliver(

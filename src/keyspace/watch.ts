@@ -63,7 +63,7 @@ export class WatchedKeys {
     const own = this.#byWatcher.get(watcher) ?? [];
     own.push(watch);
     this.#byWatcher.set(watcher, own);
-    if (others === undefined) watches.set(name, new Map([[watcher, watch]]));
+    if (others === undefined) watches.set(name, new Map<Watcher, Watch>().set(watcher, watch));
     else others.set(watcher, watch);
     watcher.watchedKeys = own.length;
     this.#heap.keep(watcher, 1, name.length);
@@ -78,8 +78,8 @@ export class WatchedKeys {
       this.#heap.drop(watcher, 1, watch.name.length);
       const watches = this.#watches[watch.database];
       const others = watches.get(watch.name);
-      others?.delete(watcher);
-      if (others?.size === 0) watches.delete(watch.name);
+      if (others?.size === 1) watches.delete(watch.name);
+      else others?.delete(watcher);
     }
     this.#count -= own.length;
     this.#byWatcher.delete(watcher);

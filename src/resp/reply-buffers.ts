@@ -130,6 +130,8 @@ export class ReplyBuffers {
    */
   takeFitted(length: number): ReplyBuffer {
     const needed = length + replyExactSlackBytes;
+    // Many more large buffers are kept than fitted ones, which matters in a pipeline.
+    if (needed <= replyLargeBufferBytes) return this.takeLarge();
     if (needed > replyFittedBytesMax) return new ReplyBuffer(needed);
     this.#usesFitted = true;
     const kept = this.#fitted;

@@ -71,11 +71,11 @@ function golden(name: string): Readonly<Record<string, Facts>> {
  */
 function plain(tree: ReplyTree): unknown {
   if (typeof tree !== 'object') return tree;
-  if (tree instanceof Map) {
-    return Object.fromEntries([...tree].map(([name, value]) => [name, plain(value)]));
+  if ('pairs' in tree) {
+    return Object.fromEntries(tree.pairs.map(([name, value]) => [name, plain(value)]));
   }
   if ('status' in tree) return tree.status;
-  return [...(tree as Iterable<ReplyTree>)].map(plain);
+  return ('set' in tree ? tree.set : tree).map(plain);
 }
 
 /**

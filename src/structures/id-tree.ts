@@ -48,7 +48,10 @@ function compareAt(view: View, node: number, word: number, id: Id): number {
 export function lowerBound(view: View, node: number, stride: number, from: number, id: Id): number {
   let low = from;
   let high = view.i32(node, nodeWords.entries);
-  while (low < high) {
+  // A queue adds at its end and removes at its front, so try these before the binary search.
+  if (low >= high || compareAt(view, node, nodeHeadWords + low * stride, id) >= 0) return low;
+  if (compareAt(view, node, nodeHeadWords + (high - 1) * stride, id) < 0) return high;
+  for (low++, high--; low < high; ) {
     const middle = (low + high) >>> 1;
     if (compareAt(view, node, nodeHeadWords + middle * stride, id) < 0) low = middle + 1;
     else high = middle;

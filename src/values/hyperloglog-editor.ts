@@ -28,6 +28,13 @@ const valuesPerRun = 4;
 const zerosPerShortRun = 64;
 /** Number of runs checked for merging after an update. */
 const joinedRuns = 5;
+/**
+ * The length of a one-byte run by its byte, or 0 for a two-byte run. A branch on the kind of each
+ * run would be unpredictable.
+ */
+const shortRuns = new Uint8Array(256);
+for (let i = 0; i < 0x40; i++) shortRuns[i] = i + 1;
+for (let i = 0x80; i < 0x100; i++) shortRuns[i] = (i & 3) + 1;
 
 /**
  * The result of raising a register. `kept` means that the register is unchanged. `corrupt` means
@@ -139,19 +146,24 @@ export class HllEditor {
     }
     let previousAt = at;
     let previousFirst = first;
+    // The next search starts two runs before the updated run, because merging may change the run in
+    // between.
+    let searchAt = at;
+    let searchIndex = first;
     let run = 0;
     while (at < length) {
-      run = runLength(bytes, at, length);
+      const shortRun = shortRuns[bytes[at]];
+      run = shortRun || runLength(bytes, at, length);
       if (index < first + run) break;
-      // The next search starts two runs before the updated run, because merging may change the run
-      // in between.
-      this.#searchAt = previousAt;
-      this.#searchIndex = previousFirst;
+      searchAt = previousAt;
+      searchIndex = previousFirst;
       previousAt = at;
       previousFirst = first;
-      at += runBytes(bytes[at]);
+      at += shortRun === 0 ? 2 : 1;
       first += run;
     }
+    this.#searchAt = searchAt;
+    this.#searchIndex = searchIndex;
     if (at >= length) return 'corrupt';
     const had = runValue(bytes[at]);
     if (had >= value) return 'kept';

@@ -83,7 +83,9 @@ function listed(ctx: Context): Iterable<Session> {
  * order in which their IDs were given.
  */
 function hasMoreThanIds({ args }: Context): boolean {
-  for (let i = 4; i < args.count; i++) if (isFilterWord(args.word(i))) return true;
+  for (let i = 4; i < args.count; i++) {
+    if (Number.isNaN(args.safeInteger(i)) && isFilterWord(args.word(i))) return true;
+  }
   return false;
 }
 

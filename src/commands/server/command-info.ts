@@ -23,26 +23,25 @@ export type ReplyTree =
   | number
   | { readonly status: string }
   | readonly ReplyTree[]
-  | ReadonlySet<ReplyTree>
-  | ReadonlyMap<string, ReplyTree>;
+  | { readonly set: readonly ReplyTree[] }
+  | { readonly pairs: readonly Field[] };
 
 export function writeTree(reply: ReplyWriter, tree: ReplyTree): void {
   if (typeof tree === 'string') reply.bulkText(tree);
   else if (typeof tree === 'number') reply.integer(tree);
-  else if (tree instanceof Map) {
-    reply.map(tree.size);
-    for (const [name, value] of tree) {
-      reply.bulkText(name);
-      writeTree(reply, value);
-    }
-  } else if (tree instanceof Set) {
-    reply.set(tree.size);
+  else if ('status' in tree) reply.simple(tree.status);
+  else if ('set' in tree) {
+    reply.set(tree.set.length);
+    for (const value of tree.set) writeTree(reply, value);
+  } else if ('length' in tree) {
+    reply.array(tree.length);
     for (const value of tree) writeTree(reply, value);
-  } else if ('status' in tree) reply.simple(tree.status);
-  else {
-    const values = [...(tree as readonly ReplyTree[])];
-    reply.array(values.length);
-    for (const value of values) writeTree(reply, value);
+  } else {
+    reply.map(tree.pairs.length);
+    for (const field of tree.pairs) {
+      reply.bulkText(field[0]);
+      writeTree(reply, field[1]);
+    }
   }
 }
 
@@ -56,10 +55,10 @@ export function commandInfo(command: Command): ReplyTree {
     command.lastKey,
     command.keyStep,
     statusSet(wordsOf(command.categories, categoryWords).map((word) => `@${word}`)),
-    new Set(command.row.tips),
-    new Set(command.keySpecs.map(keySpecInfo)),
+    { set: command.row.tips ?? [] },
+    { set: command.keySpecs.map(keySpecInfo) },
     // Redis replies with an empty set if there are no subcommands, and with an array otherwise.
-    command.subcommands.length === 0 ? new Set() : command.subcommands.map(commandInfo),
+    command.subcommands.length === 0 ? { set: [] } : command.subcommands.map(commandInfo),
   ];
 }
 
@@ -68,7 +67,7 @@ export function flagSet(mask: number, table: FlagTable): ReplyTree {
 }
 
 function statusSet(words: readonly string[]): ReplyTree {
-  return new Set(words.map((status) => ({ status })));
+  return { set: words.map((status) => ({ status })) };
 }
 
 function keySpecInfo({ notes, flags, begin, find }: KeySpec): ReplyTree {
@@ -133,7 +132,7 @@ export function commandDocs(command: Command, doc: CommandDoc | undefined): Repl
     ['doc_flags', row.docFlags === undefined ? undefined : statusSet(row.docFlags.split(' '))],
     ['deprecated_since', row.deprecatedSince],
     ['replaced_by', row.replacedBy],
-    ['history', doc?.history === undefined ? undefined : new Set(doc.history)],
+    ['history', doc?.history === undefined ? undefined : { set: doc.history }],
     ['arguments', doc?.arguments?.map(argumentDocs)],
     ['subcommands', subcommands.length === 0 ? undefined : subcommandDocs(subcommands, doc)],
   ]);
@@ -174,11 +173,9 @@ function argumentFlags({ optional, multiple, multipleToken }: ArgumentDoc): Repl
   return words.length === 0 ? undefined : statusSet(words);
 }
 
-type Field = readonly [name: string, value: ReplyTree | undefined];
+type Field = readonly [name: string, value: ReplyTree];
 
 /** Builds a map, omitting undefined fields. */
-function toTree(fields: readonly Field[]): ReplyTree {
-  const tree = new Map<string, ReplyTree>();
-  for (const [name, value] of fields) if (value !== undefined) tree.set(name, value);
-  return tree;
+function toTree(fields: readonly (readonly [string, ReplyTree | undefined])[]): ReplyTree {
+  return { pairs: fields.filter((field): field is Field => field[1] !== undefined) };
 }

@@ -4,6 +4,8 @@ import type { Args } from '../../engine/args.ts';
 import type { Name } from '../../values/stream/stream-producers.ts';
 
 const halfBytes = 8;
+const scratch = new Uint8Array(2 * halfBytes);
+const view = new DataView(scratch.buffer);
 
 /**
  * Returns a 16-byte ID for the field-value pairs that start at argument `first`. The order of the
@@ -16,7 +18,7 @@ export function contentId(args: Args, first: number): Name {
     const fieldBytes = args.length(i);
     const pair = new Uint8Array(fieldBytes + halfBytes + args.length(i + 1));
     pair.set(args.slice(i));
-    new DataView(pair.buffer).setUint32(fieldBytes, fieldBytes, true);
+    for (let at = 0; at < 4; at++) pair[fieldBytes + at] = fieldBytes >>> (8 * at);
     pair.set(args.slice(i + 1), fieldBytes + halfBytes);
     const [low, high] = xxh128(pair);
     sumLow += low;
@@ -51,9 +53,7 @@ function rotatedLeft(value: bigint): bigint {
 
 /** Concatenates the low 64 bits of both numbers. */
 function joined(first: bigint, second: bigint, isLittleEndian: boolean): Name {
-  const bytes = new Uint8Array(2 * halfBytes);
-  const view = new DataView(bytes.buffer);
   view.setBigUint64(0, first, isLittleEndian);
   view.setBigUint64(halfBytes, second, isLittleEndian);
-  return { bytes, start: 0, end: bytes.length };
+  return { bytes: scratch.slice(), start: 0, end: scratch.length };
 }

@@ -1,4 +1,5 @@
 /** Writes stream IDs and entries to a reply. */
+import { indexOfByte } from '../../base/bytes.ts';
 import { writeInteger } from '../../base/number.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import type { Id } from '../../structures/id.ts';
@@ -21,7 +22,7 @@ export function replyId(reply: ReplyWriter, id: Id): void {
     const end = writeStreamId(id, text, 0);
     high = id.high;
     highLow = id.highLow;
-    prefixBytes = text.indexOf(minus) + 1;
+    prefixBytes = indexOfByte(text, minus, 0, end) + 1;
     reply.bulk(text, 0, end);
     return;
   }

@@ -338,3 +338,17 @@ test('a node that moves when its entry count needs a second byte keeps its entri
     assert.equal((run('XRANGE', 's', '-', '+') as unknown[]).length, 130);
   }
 });
+
+test('a range starts at the right entry if the differences within a node wrap around', () => {
+  const tested = engine();
+  const numbers = [0n, 1n, 200n, 2n ** 31n, 2n ** 63n, 2n ** 64n - 2n, 2n ** 64n - 1n];
+  const all = numbers.flatMap((ms) => numbers.map((sequence) => `${ms}-${sequence}`));
+  for (let first = 1; first < 15; first++) {
+    const [key, ids] = [`s${first}`, all.slice(first)];
+    for (const [i, id] of ids.entries()) tested.run('XADD', key, id, `f${i % 2}`, 'v');
+    const found = ids.map(
+      (id) => `${tested.run('XRANGE', key, id, '+', 'COUNT', '1')}`.split(',')[0],
+    );
+    assert.deepEqual(found, ids);
+  }
+});

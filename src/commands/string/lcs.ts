@@ -2,7 +2,7 @@
  * LCS: the longest common subsequence of two strings, by dynamic programming.
  *
  * Cell (i, j) of the table is the LCS length of the first i bytes of `a` and the first j bytes of
- * `b`. It depends on (i-1, j-1), (i-1, j) and (i, j-1), so only two rows are kept. Backtracking
+ * `b`. It depends on (i-1, j-1), (i-1, j) and (i, j-1), so only one row is kept. Backtracking
  * visits earlier rows, but it only needs to know whether (i-1, j) is greater than (i, j-1).
  * Starling stores that 1 bit for each cell, whereas Redis stores 32 bits.
  *
@@ -93,34 +93,28 @@ class Table {
   }
 
   #fill(): number {
+    const { a, b } = this;
     const width = this.#width;
-    let row = new Uint32Array(width);
-    let above = new Uint32Array(width);
-    for (let i = 1; i <= this.a.length; i++) {
-      const previous = above;
-      above = row;
-      row = previous;
-      this.#fillRow(i, above, row);
-    }
-    return row[width - 1];
-  }
-
-  #fillRow(i: number, above: Uint32Array, row: Uint32Array): void {
-    const { bytes, start } = this.b;
-    const byte = this.a.bytes[this.a.start + i - 1];
     const goesUp = this.#goesUp;
-    let bit = i * this.#width;
-    for (let j = 1; j < row.length; j++) {
-      bit++;
-      if (bytes[start + j - 1] === byte) {
-        row[j] = above[j - 1] + 1;
-      } else if (above[j] > row[j - 1]) {
-        row[j] = above[j];
-        goesUp[bit >>> 3] |= 1 << (bit & 7);
-      } else {
-        row[j] = row[j - 1];
+    const row = new Int32Array(width);
+    const others = b.bytes.slice(b.start, b.end);
+    for (let i = 1; i <= a.length; i++) {
+      const byte = a.bytes[a.start + i - 1];
+      let left = 0;
+      let diagonal = 0;
+      for (let j = 1, bit = i * width + 1; j < width; j++, bit++) {
+        const above = row[j];
+        if (others[j - 1] === byte) {
+          left = diagonal + 1;
+        } else if (above > left) {
+          left = above;
+          goesUp[bit >>> 3] |= 1 << (bit & 7);
+        }
+        row[j] = left;
+        diagonal = above;
       }
     }
+    return row[width - 1];
   }
 
   isMatch(i: number, j: number): boolean {

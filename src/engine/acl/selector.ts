@@ -4,7 +4,7 @@
  * channels and databases.
  */
 import { asciiLower, asciiUpper } from '../../base/ascii.ts';
-import { latin1, latin1Bytes } from '../../base/bytes.ts';
+import { bytesEqual, latin1Bytes } from '../../base/bytes.ts';
 import { globMatch } from '../../base/glob.ts';
 import { type Command, commandFlags } from '../command.ts';
 import {
@@ -55,6 +55,9 @@ export class Selector {
   commands: CommandRules;
   #patterns: KeyPattern[] = [];
   #channels: Uint8Array[] = [];
+  /** These index the two lists by text, so that adding a rule does not search them. */
+  readonly #patternsByText = new Map<string, KeyPattern>();
+  #channelTexts = new Set<string>();
   #hasAllKeys = false;
   #hasAllChannels: boolean;
   /** Undefined means all databases. */
@@ -72,7 +75,9 @@ export class Selector {
     const copy = new Selector(this.#registry, this.#hasAllChannels);
     copy.commands = this.commands.copy();
     copy.#patterns = this.#patterns.map((pattern) => ({ ...pattern }));
+    for (const pattern of copy.#patterns) copy.#patternsByText.set(pattern.text, pattern);
     copy.#channels = [...this.#channels];
+    copy.#channelTexts = new Set(this.#channelTexts);
     copy.#hasAllKeys = this.#hasAllKeys;
     copy.#databases = this.#databases;
     return copy;
@@ -87,19 +92,23 @@ export class Selector {
       case '~*':
         this.#hasAllKeys = true;
         this.#patterns = [];
+        this.#patternsByText.clear();
         return undefined;
       case 'resetkeys':
         this.#hasAllKeys = false;
         this.#patterns = [];
+        this.#patternsByText.clear();
         return undefined;
       case 'allchannels':
       case '&*':
         this.#hasAllChannels = true;
         this.#channels = [];
+        this.#channelTexts.clear();
         return undefined;
       case 'resetchannels':
         this.#hasAllChannels = false;
         this.#channels = [];
+        this.#channelTexts.clear();
         return undefined;
       case 'alldbs':
         this.#databases = undefined;
@@ -148,17 +157,19 @@ export class Selector {
   #addPattern(text: string, allowed: number): RuleError | undefined {
     if (this.#hasAllKeys) return 'allKeys';
     if (hasSpaces(text)) return 'syntax';
-    const known = this.#patterns.find((pattern) => pattern.text === text);
-    if (known !== undefined) known.access |= allowed;
-    else this.#patterns.push({ text, bytes: latin1Bytes(text), access: allowed });
+    const known = this.#patternsByText.get(text);
+    const pattern = known ?? { text, bytes: latin1Bytes(text), access: 0 };
+    pattern.access |= allowed;
+    if (known === undefined) this.#patterns.push(pattern);
+    this.#patternsByText.set(text, pattern);
     return undefined;
   }
 
   #addChannel(text: string): RuleError | undefined {
     if (this.#hasAllChannels) return 'allChannels';
     if (hasSpaces(text)) return 'syntax';
-    const bytes = latin1Bytes(text);
-    if (!this.#channels.some((known) => isSame(known, bytes))) this.#channels.push(bytes);
+    if (!this.#channelTexts.has(text)) this.#channels.push(latin1Bytes(text));
+    this.#channelTexts.add(text);
     return undefined;
   }
 
@@ -192,7 +203,7 @@ export class Selector {
 
   get channelsText(): string {
     if (this.#hasAllChannels) return '&*';
-    return this.#channels.map((bytes) => `&${latin1(bytes, 0, bytes.length)}`).join(' ');
+    return [...this.#channelTexts].map((text) => `&${text}`).join(' ');
   }
 
   /**
@@ -330,11 +341,7 @@ export function allowsChannel(
 ): boolean {
   return allowed.some((pattern) =>
     isPattern
-      ? isSame(pattern, bytes.subarray(start, end))
+      ? bytesEqual(pattern, 0, pattern.length, bytes, start, end)
       : globMatch(pattern, 0, pattern.length, bytes, start, end, false),
   );
-}
-
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }

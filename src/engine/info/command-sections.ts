@@ -70,15 +70,16 @@ function errorFields({ stats }: Engine): InfoField[] {
 
 function latencyFields({ config, histograms, registry }: Engine): InfoField[] {
   const percentiles = config.latencyPercentiles();
+  const labels = percentiles.map((one, i) => `${i === 0 ? '' : ','}p${formatPercentile(one)}=`);
   const fields: InfoField[] = [];
   for (let id = 0; id < registry.idCount; id++) {
     const histogram = histograms.of(id);
     if (histogram === undefined) continue;
-    const values = percentiles.map(
-      (percentile) =>
-        `p${formatPercentile(percentile)}=${histogram.percentileUs(percentile).toFixed(3)}`,
-    );
-    fields.push([`latency_percentiles_usec_${registry.byId(id).name}`, values.join(',')]);
+    let values = '';
+    for (let i = 0; i < percentiles.length; i++) {
+      values += labels[i] + histogram.percentileUs(percentiles[i]).toFixed(3);
+    }
+    fields.push([`latency_percentiles_usec_${registry.byId(id).name}`, values]);
   }
   return fields;
 }

@@ -37,12 +37,14 @@ export function infoText(sections: readonly InfoSection[], words: readonly strin
       if (shown === 'named') return false;
       return isAll || (shown === 'default' && asked.has('default'));
     })
-    .map(({ title, fields }) => `# ${title}\r\n${fields().map(lineOf).join('')}`)
+    .map(({ title, fields }) => `# ${title}\r\n${linesOf(fields())}`)
     .join('\r\n');
 }
 
-function lineOf([name, value]: InfoField): string {
-  return `${name}:${value}\r\n`;
+function linesOf(fields: readonly InfoField[]): string {
+  let lines = '';
+  for (const field of fields) lines += `${field[0]}:${field[1]}\r\n`;
+  return lines;
 }
 
 const unit = 1024;

@@ -25,9 +25,11 @@ export function keysizesSection(keyspace: Keyspace): InfoSection {
 
 function databaseFields({ index, sizes }: Database): InfoField[] {
   return histograms.flatMap(([name, type]): InfoField[] => {
-    const counts = [...sizes.histogram(type)].flatMap((count, bucket) =>
-      count === 0 ? [] : [`${lowerBound(bucket)}=${count}`],
-    );
+    const histogram = sizes.histogram(type);
+    const counts: string[] = [];
+    for (let bucket = 0; bucket < histogram.length; bucket++) {
+      if (histogram[bucket] !== 0) counts.push(`${lowerBound(bucket)}=${histogram[bucket]}`);
+    }
     return counts.length === 0 ? [] : [[`db${index}_distrib_${name}`, counts.join(',')]];
   });
 }

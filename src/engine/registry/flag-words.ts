@@ -37,5 +37,7 @@ function computed(words: string, table: FlagTable): number {
 
 /** Returns the words of a mask in table order, ignoring bits that are not in the table. */
 export function wordsOf(mask: number, table: FlagTable): string[] {
-  return table.filter(([, bit]) => (mask & bit) !== 0).map(([word]) => word);
+  const words: string[] = [];
+  for (const row of table) if ((mask & row[1]) !== 0) words.push(row[0]);
+  return words;
 }

@@ -47,7 +47,11 @@ export class HeavyKeys {
   #smallest(): number {
     const sums = this.#sums;
     let smallest = 0;
-    for (let i = 1; i < sums.length; i++) if (sums[i] < sums[smallest]) smallest = i;
+    for (let i = 1, least = sums[0]; i < sums.length; i++) {
+      if (sums[i] >= least) continue;
+      least = sums[i];
+      smallest = i;
+    }
     return smallest;
   }
 

@@ -16,6 +16,7 @@ const halfBits = 7;
 const half = 1 << halfBits;
 const full = half << 1;
 const buckets = 24 * half;
+const groupBits = 6;
 /**
  * The first threshold of `distribution`, in nanoseconds. Each further threshold is twice the
  * previous one.
@@ -24,6 +25,8 @@ const levelMin = 1024;
 
 export class LatencyHistogram {
   readonly #counts = new Float64Array(buckets);
+  /** The sums of 64 buckets each, with which INFO finds a percentile in about 50 steps. */
+  readonly #groups = new Float64Array(buckets >> groupBits);
   #total = 0;
 
   get total(): number {
@@ -35,7 +38,12 @@ export class LatencyHistogram {
     const ns = us * nsPerUs;
     const value = ns > valueMax ? valueMax : ns < 1 ? 1 : ns | 0;
     const shift = 24 - Math.clz32(value | (full - 1));
-    this.#counts[(shift << halfBits) + (value >>> shift)] += calls;
+    this.#add((shift << halfBits) + (value >>> shift), calls);
+  }
+
+  #add(bucket: number, calls: number): void {
+    this.#counts[bucket] += calls;
+    this.#groups[bucket >> groupBits] += calls;
     this.#total += calls;
   }
 
@@ -44,21 +52,20 @@ export class LatencyHistogram {
    * might have been reset in between.
    */
   differ(now: LatencyHistogram, before: LatencyHistogram): void {
-    this.#total = 0;
     for (let i = 0; i < buckets; i++) {
-      const count = Math.max(0, now.#counts[i] - before.#counts[i]);
-      this.#counts[i] = count;
-      this.#total += count;
+      this.#add(i, Math.max(0, now.#counts[i] - before.#counts[i]) - this.#counts[i]);
     }
   }
 
   /** Sets this histogram to the sum of the others. */
   sum(all: Iterable<LatencyHistogram | undefined>): void {
     this.#counts.fill(0);
+    this.#groups.fill(0);
     this.#total = 0;
     for (const one of all) {
       if (one === undefined) continue;
       for (let i = 0; i < buckets; i++) this.#counts[i] += one.#counts[i];
+      for (let i = 0; i < this.#groups.length; i++) this.#groups[i] += one.#groups[i];
       this.#total += one.#total;
     }
   }
@@ -68,7 +75,10 @@ export class LatencyHistogram {
     const share = Math.min(percentile, 100) / 100;
     const wanted = Math.max(1, Math.floor(share * this.#total + 0.5));
     let count = 0;
-    for (let i = 0; i < buckets; i++) {
+    const groups = this.#groups;
+    let group = 0;
+    while (group < groups.length && count + groups[group] < wanted) count += groups[group++];
+    for (let i = group << groupBits; i < buckets; i++) {
       count += this.#counts[i];
       if (count < wanted) continue;
       return (percentile === 0 ? lowestOf(i) : highestOf(i)) / nsPerUs;
@@ -145,9 +155,9 @@ function shiftOf(bucket: number): number {
 
 function lowestOf(bucket: number): number {
   const shift = shiftOf(bucket);
-  return (bucket - (shift << halfBits)) * 2 ** shift;
+  return (bucket - (shift << halfBits)) * (1 << shift);
 }
 
 function highestOf(bucket: number): number {
-  return lowestOf(bucket) + 2 ** shiftOf(bucket) - 1;
+  return lowestOf(bucket) + (1 << shiftOf(bucket)) - 1;
 }

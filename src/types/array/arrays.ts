@@ -13,8 +13,9 @@
  *     or deletions, and then becomes sparse if a dense layout would be less than 40% full. A sparse
  *     slice becomes dense when the dense layout needs no more memory than the sparse layout.
  */
-import { addIntegers, type Integer, uint64Max } from '../../base/integer.ts';
-import { hiOfBigint, loOfBigint } from '../../base/number.ts';
+import { addIntegers, type Integer } from '../../base/integer.ts';
+import { hiOf, hiOfBigint, loOf, loOfBigint } from '../../base/number.ts';
+import type { Args } from '../../engine/args.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { Element } from '../../structures/element.ts';
 import { Id } from '../../structures/id.ts';
@@ -88,9 +89,10 @@ export class Arrays {
   /** Sets the index of the last insertion. Pass undefined if there has been no insertion. */
   setInserted(root: number, index: Integer | undefined): void {
     const arena = this.#arena;
-    const value = index === undefined ? uint64Max : BigInt(index);
-    arena.setI32(root, arrayWords.inserted, loOfBigint(value));
-    arena.setI32(root, arrayWords.inserted + 1, hiOfBigint(value));
+    const value = index ?? -1;
+    const isSafe = typeof value === 'number';
+    arena.setI32(root, arrayWords.inserted, isSafe ? loOf(value) : loOfBigint(value));
+    arena.setI32(root, arrayWords.inserted + 1, isSafe ? hiOf(value) : hiOfBigint(value));
   }
 
   // Elements.
@@ -106,10 +108,42 @@ export class Arrays {
 
   /** Stores a value at `index`. Returns true if the index was empty. */
   set(root: number, index: Integer, bytes: Uint8Array, start: number, end: number): boolean {
-    const slice = this.#slice;
-    const offset = offsetOf(index);
-    const number = sliceOf(index);
+    this.#openSlice(root, sliceOf(index));
+    const isNew = this.#put(offsetOf(index), bytes, start, end);
+    if (isNew) this.#countAdded(root, 1);
+    return isNew;
+  }
+
+  /**
+   * Stores the arguments in [from, to) at consecutive indexes from `first` on. Returns how many of
+   * these indexes were empty.
+   */
+  setAll(root: number, first: Integer, args: Args, from: number, to: number): number {
+    let filled = 0;
+    let offset = offsetOf(first);
+    for (let at = from, number = sliceOf(first); at < to; number++, offset = 0) {
+      const before = filled;
+      this.#openSlice(root, number);
+      for (; at < to && offset < sliceSize; at++, offset++) {
+        if (this.#put(offset, args.bytes, args.start(at), args.end(at))) filled++;
+      }
+      if (filled > before) this.#countAdded(root, filled - before);
+    }
+    return filled;
+  }
+
+  #openSlice(root: number, number: number): void {
     if (!this.#finder.find(root, number)) this.#addSlice(root, number);
+  }
+
+  #countAdded(root: number, added: number): void {
+    this.#store();
+    this.#arena.setF64(root, 0, countOf(this.#arena, root) + added);
+  }
+
+  /** Returns true if the offset was unused. The caller must then call `#countAdded`. */
+  #put(offset: number, bytes: Uint8Array, start: number, end: number): boolean {
+    const slice = this.#slice;
     const had = slice.find(this.#arena, offset);
     if (had >= 0) {
       this.#freeTexts(had, had + 1);
@@ -119,8 +153,6 @@ export class Arrays {
     this.#write(this.#makeRoom(offset), bytes, start, end);
     slice.last = slice.count === 0 ? offset : Math.max(slice.last, offset);
     slice.count++;
-    this.#store();
-    this.#arena.setF64(root, 0, countOf(this.#arena, root) + 1);
     return true;
   }
 
@@ -195,9 +227,9 @@ export class Arrays {
   #copyTexts(): void {
     const arena = this.#arena;
     const { cells } = this.#slice;
-    for (let place = 0; place < this.#places; place++) {
+    const end = this.#places;
+    for (let place = this.#nextText(0, end); place < end; place = this.#nextText(place + 1, end)) {
       const text = this.#textOf(place);
-      if (text === 0) continue;
       const bytes = textHeadBytes + arena.i32(text, 0);
       const own = arena.alloc(bytes);
       arena.copyBlock(text, 0, own, 0, bytes);
@@ -337,7 +369,12 @@ export class Arrays {
     const capacity = Math.min(most, Math.floor(arena.sizeFor(unit * Math.min(room, most)) / unit));
     const packed = arena.alloc(unit * capacity);
     if (!isSparse) arena.fill(packed, 0, cellBytes * capacity, 0);
-    for (let place = 0, to = 0; count > 0 && place < this.#places; place++) {
+    const places = count === 0 ? 0 : this.#places;
+    const isShifted = places > 0 && !isSparse && !slice.isSparse && first <= slice.first;
+    if (isShifted) {
+      arena.copyBlock(cells, 0, packed, cellBytes * (slice.first - first), cellBytes * places);
+    }
+    for (let place = 0, to = 0; !isShifted && place < places; place++) {
       if (!slice.isSparse && !isUsed(arena, cells, place)) continue;
       const offset = slice.isSparse ? slice.offsetAt(arena, place) : slice.first + place;
       const at = isSparse ? to : offset - first;
@@ -368,9 +405,11 @@ export class Arrays {
       const from = Math.max(0, begin - first);
       const to = Math.min(end - first, this.#places);
       if (from >= to) return;
-      for (let place = from; place < to; place++) if (isUsed(arena, cells, place)) slice.count--;
       this.#freeTexts(from, to);
-      arena.fill(cells, cellBytes * from, cellBytes * (to - from), 0);
+      for (let place = from; place < to; place++) {
+        if (isUsed(arena, cells, place)) slice.count--;
+        arena.setF64(cells, place, 0);
+      }
     }
     if (slice.count === 0 || slice.count === count) return;
     if (last < end) slice.last = this.#lastBefore(begin);
@@ -434,10 +473,18 @@ export class Arrays {
     return kind === cellKinds.block ? arena.i32(cells, 2 * place + 1) : 0;
   }
 
+  /** Returns the first cell in [from, to) that has a string block, or `to`. */
+  #nextText(from: number, to: number): number {
+    const bytes = this.#arena.bytes(this.#slice.cells);
+    const base = this.#arena.base(this.#slice.cells);
+    let place = from;
+    while (place < to && bytes[base + cellBytes * place] !== cellKinds.block) place++;
+    return place;
+  }
+
   #freeTexts(from: number, to: number): void {
-    for (let place = from; place < to; place++) {
-      const text = this.#textOf(place);
-      if (text !== 0) this.#arena.free(text);
+    for (let place = this.#nextText(from, to); place < to; place = this.#nextText(place + 1, to)) {
+      this.#arena.free(this.#textOf(place));
     }
   }
 }

@@ -124,3 +124,14 @@ test('ARINFO reports slices', () => {
   assert.deepEqual(ask('ARINFO none'), { error: 'ERR no such key' });
   assert.deepEqual([ask('TYPE a'), ask('OBJECT ENCODING a')], ['array', 'sliced-array']);
 });
+
+test('consecutive values cross slices, replace sparse ones and wrap around a ring', () => {
+  const { ask } = open();
+  const values = Array.from({ length: 4300 }, (_, i) => (i % 3 === 0 ? `long-text-${i}` : `${i}`));
+  ask('ARMSET a 7 kept 4010 old-long-text 6000 old 8000 old');
+  assert.equal(ask(`ARSET a 4000 ${values.join(' ')}`), 4297);
+  assert.deepEqual(ask('ARGETRANGE a 4000 8299'), values);
+  assert.deepEqual([ask('ARCOUNT a'), ask('ARGET a 7')], [4301, 'kept']);
+  assert.equal(ask(`ARRING r 4100 ${values.join(' ')}`), 199);
+  assert.deepEqual(ask('ARLASTITEMS r 4100'), values.slice(200));
+});

@@ -39,12 +39,7 @@ function arset(ctx: Context): void {
   if (addIntegers(first, values) > uint64Max) fail('ERR array index overflow');
   const root = writeArray(ctx);
   const arrays = arraysOf(keyspace.values);
-  let filled = 0;
-  for (let i = 0; i < values; i++) {
-    const at = 3 + i;
-    const index = addIntegers(first, i);
-    if (arrays.set(root, index, args.bytes, args.start(at), args.end(at))) filled++;
-  }
+  const filled = arrays.setAll(root, first, args, 3, args.count);
   arrayChanged(ctx, 'arset', values);
   reply.integer(filled);
 }

@@ -24,7 +24,7 @@ export function sliceOf(index: Integer): number {
 }
 
 export function offsetOf(index: Integer): number {
-  return typeof index === 'number' ? index % sliceSize : Number(index & 0xfffn);
+  return typeof index === 'number' ? index & (sliceSize - 1) : Number(index & 0xfffn);
 }
 
 export function indexOf(number: number, offset: number): Integer {
@@ -42,7 +42,11 @@ export function insertedAt(view: View, root: number): Integer | undefined {
   const lo = view.i32(root, arrayWords.inserted);
   const hi = view.i32(root, arrayWords.inserted + 1);
   if ((lo & hi) === -1) return undefined;
-  return integerOf(BigInt.asUintN(64, bigintOf(lo, hi)));
+  return indexOfHalves(lo, hi);
+}
+
+export function indexOfHalves(lo: number, hi: number): Integer {
+  return hi === 0 ? lo >>> 0 : integerOf(BigInt.asUintN(64, bigintOf(lo, hi)));
 }
 
 /** Finds the slices of an array and loads them into `slice`. */

@@ -40,9 +40,7 @@ export function arinsert(ctx: Context): void {
   const root = writeArray(ctx);
   const first = nextOf(ctx, root);
   if (addIntegers(first, values) > uint64Max) fail('ERR insert index overflow');
-  for (let i = 0; i < values; i++) {
-    arrays.set(root, addIntegers(first, i), args.bytes, args.start(2 + i), args.end(2 + i));
-  }
+  arrays.setAll(root, first, args, 2, args.count);
   const last = addIntegers(first, values - 1);
   arrays.setInserted(root, last);
   arrayChanged(ctx, 'arinsert', values);
@@ -83,9 +81,12 @@ export function arring(ctx: Context): void {
   if (size <= 0) fail('ERR size must be positive');
   const root = ringOf(ctx, size);
   let index: Integer = 0;
-  for (let i = 3; i < args.count; i++) {
-    index = remainder(nextOf(ctx, root), size);
-    arrays.set(root, index, args.bytes, args.start(i), args.end(i));
+  for (let at = 3; at < args.count; ) {
+    const first = remainder(nextOf(ctx, root), size);
+    const count = Math.min(args.count - at, Number(addIntegers(size, -first)));
+    arrays.setAll(root, first, args, at, at + count);
+    at += count;
+    index = addIntegers(first, count - 1);
     arrays.setInserted(root, index);
   }
   arrayChanged(ctx, 'arring', args.count - 3);

@@ -5,11 +5,12 @@
  *     partway through, the caller rewinds and repeats the call when more bytes have arrived.
  * (2) If an index occurs twice, the last value wins, as in Redis.
  */
-import { integerOf, uint64Max } from '../../base/integer.ts';
-import { bigintOf, writeInt64, writeShortDouble } from '../../base/number.ts';
+import { uint64Max } from '../../base/integer.ts';
+import { writeInt64, writeShortDouble } from '../../base/number.ts';
 import { missing, type RdbInput, RdbString } from '../../persistence/rdb/rdb-input.ts';
 import { more, type ValueBuilder, whole } from '../../persistence/rdb/value-builder.ts';
 import { encodings, rootOf } from '../../values/value.ts';
+import { indexOfHalves } from './cursor.ts';
 import { arraysOf, arrayTag } from './tag.ts';
 
 /** The tag before each value. A short string has up to 7 bytes. */
@@ -69,7 +70,7 @@ export class ArrayReader {
   /** Returns the number that `input.unsigned` last read. */
   #number(): number | bigint {
     const { high, low } = this.#input;
-    return integerOf(BigInt.asUintN(64, bigintOf(low, high)));
+    return indexOfHalves(low, high);
   }
 
   #element(): number {

@@ -78,6 +78,18 @@ function add(lo: number, hi: number, addedLo: number, addedHi: number): number {
 
 let sumHigh = 0;
 
+/** Subtracts two uint64 values. The result is rounded beyond 2^53. */
+function difference(hi: number, lo: number, fromHi: number, fromLo: number): number {
+  return ((hi >>> 0) - (fromHi >>> 0)) * 2 ** 32 + ((lo >>> 0) - (fromLo >>> 0));
+}
+
+/** Returns an integer element, or a negative number unless it is from 0 to 2^31 - 1. */
+function naturalAt(bytes: Uint8Array, at: number): number {
+  const head = bytes[at];
+  if (head < 0x80) return head;
+  return head === integer64 ? -1 : smallInteger(bytes, at);
+}
+
 export class StreamCursor {
   /** ID of the current entry. */
   readonly id = new Id();
@@ -127,7 +139,42 @@ export class StreamCursor {
     const nodes = this.#view.i32(root, streamWords.nodes);
     const found = this.#nodes.seekBack(nodes, isForward ? start : end);
     const isThere = found || (isForward && this.#nodes.first(nodes));
-    if (isThere) this.#enter();
+    if (!isThere) return;
+    this.#enter();
+    if (isForward) this.#skipUnwanted();
+  }
+
+  /**
+   * Skips the node's leading entries that `next` would reject, by their stored differences alone.
+   * It stops early at a difference that is negative or needs 64 bits, which may have wrapped.
+   */
+  #skipUnwanted(): void {
+    const bytes = this.#view.bytes(this.listpack);
+    const base = this.#view.base(this.listpack);
+    const start = this.#start;
+    const nodeId = this.#nodeId;
+    const firstWanted = difference(start.high, start.highLow, nodeId.high, nodeId.highLow);
+    const secondWanted = difference(start.low, start.lowLow, nodeId.low, nodeId.lowLow);
+    const unwantedFlags = this.#withDeleted ? 0 : entryFlags.deleted;
+    let entryAt = base + this.#at;
+    // Flags below 128 are stored as one byte, followed by their back-length.
+    for (let flags = bytes[entryAt]; flags < 0x80; flags = bytes[entryAt]) {
+      let at = entryAt + 2 + entryBytes(bytes, entryAt + 2);
+      if ((flags & unwantedFlags) === 0) {
+        const first = naturalAt(bytes, entryAt + 2);
+        if (first < 0 || first > firstWanted) break;
+        if (first === firstWanted) {
+          const second = naturalAt(bytes, at);
+          if (second < 0 || second >= secondWanted) break;
+        }
+      }
+      at += entryBytes(bytes, at);
+      const hasSameFields = (flags & entryFlags.sameFields) !== 0;
+      let left = hasSameFields ? this.#fields + 1 : 2 * integerOf(bytes, at) + 2;
+      for (; left > 0; left--) at += entryBytes(bytes, at);
+      entryAt = at;
+    }
+    this.#at = entryAt - base;
   }
 
   /** Advances to the next entry. Returns false at the end of the range. */

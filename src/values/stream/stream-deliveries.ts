@@ -48,9 +48,10 @@ export class DeliveryOrder {
     const trees = this.#trees;
     const key = this.#key.set(hi, lo, id.highLow, id.lowLow);
     while (!trees.insert(order, key)) key.increment();
-    [id.high, id.highLow, id.low, id.lowLow].forEach((word, i) => {
-      trees.setWord(i, word);
-    });
+    trees.setWord(0, id.high);
+    trees.setWord(1, id.highLow);
+    trees.setWord(2, id.low);
+    trees.setWord(3, id.lowLow);
   }
 
   remove(order: number, id: Id, lo: number, hi: number): void {

@@ -10,6 +10,7 @@ export const idTextBytesMax = 41;
 const parsedBytesMax = 127;
 
 const minus = 0x2d;
+const idText = new Uint8Array(idTextBytesMax);
 
 /**
  * The result of `parseStreamId`. `whole` is a complete ID. `open` is `<ms>-*`, whose sequence
@@ -34,13 +35,11 @@ export function parseStreamId(
   const first = parseSafeInteger(bytes, start, dash < 0 ? end : dash);
   if (first >= 0) {
     id.setFirst(first);
-    if (dash >= 0) {
-      const second = parseSafeInteger(bytes, dash + 1, end);
-      if (second >= 0) {
-        id.low = Math.floor(second / 0x1_0000_0000) | 0;
-        id.lowLow = second | 0;
-        return 'whole';
-      }
+    const second = dash < 0 ? missing : parseSafeInteger(bytes, dash + 1, end);
+    if (dash < 0 || second >= 0) {
+      id.low = Math.floor(second / 0x1_0000_0000) | 0;
+      id.lowLow = second | 0;
+      return 'whole';
     }
   }
   return parseOddId(bytes, start, end, missing, id);
@@ -113,6 +112,5 @@ function writeUint64(lo: number, hi: number, target: Uint8Array, at: number): nu
 }
 
 export function streamIdText(id: Id): string {
-  const text = new Uint8Array(idTextBytesMax);
-  return latin1(text, 0, writeStreamId(id, text, 0));
+  return latin1(idText, 0, writeStreamId(id, idText, 0));
 }
