@@ -80,7 +80,7 @@ function countsAfter({ steps }: Input, counts: number[], loads: number[]): numbe
 
 /** Runs until V8's compiler threads have been nearly idle for some runs, or until a time limit. */
 async function warmUp(trial: Trial, clock: CpuClock, effort: number): Promise<void> {
-  const endMs = performance.now() + 150 * effort;
+  const endMs = performance.now() + 300 * effort;
   for (let quiet = 0; quiet < 3 * effort && performance.now() < endMs; ) {
     const [allUs, mainUs] = [clock.readUs(), clock.mainThreadUs()];
     await trial.run(clock);
