@@ -28,8 +28,9 @@ import {
   toDouble,
 } from './binary-float.ts';
 import { latin1, writeLatin1 } from './bytes.ts';
-import { exactTens, quickDigits, quotientOfDigits } from './digits/double-digits.ts';
+import { exactTens, quickDigits, quotientOfDigits, roundedDigits } from './digits/double-digits.ts';
 import { shortDigits, shortDigitsMax } from './digits/grisu.ts';
+import { formatGeneral } from './general-text.ts';
 
 const minus = 0x2d;
 const zero = 0x30;
@@ -425,6 +426,11 @@ function writePositive(value: number, target: Uint8Array, at: number): number {
   if (power >= 0 || (power <= -7 && Math.abs(exponent) >= 4)) {
     return writeScientific(count, exponent, target, at);
   }
+  return writeFraction(count, power, target, at);
+}
+
+/** Writes `digitBytes` × 10^power in plain notation. The power is negative. */
+function writeFraction(count: number, power: number, target: Uint8Array, at: number): number {
   const whole = count + power;
   if (whole > 0) {
     const next = writeDigits(0, whole, target, at);
@@ -464,6 +470,15 @@ export function writeShortDouble(value: number, target: Uint8Array, at: number):
   const magnitude = Math.abs(value);
   if (magnitude === Number.POSITIVE_INFINITY) return writeLatin1('inf', target, next);
   return writePositive(magnitude, target, next);
+}
+
+/** Like `formatGeneral`, but writes at most `doubleBytesMax` bytes and returns their end. */
+export function writeGeneral(value: number, target: Uint8Array, at: number): number {
+  if (Number.isSafeInteger(value)) return writeDouble(value, target, at);
+  const found = roundedDigits(Math.abs(value), digitBytes);
+  if (found === 0) return writeLatin1(formatGeneral(value), target, at);
+  target[at] = minus;
+  return writeFraction(found & 31, found >> 5, target, value < 0 ? at + 1 : at);
 }
 
 const textBytes = new Uint8Array(doubleBytesMax);

@@ -55,12 +55,12 @@ export class Prng {
 
   #belowWord(bound: number): number {
     // Rejection sampling: values at or above the last multiple of `bound` are redrawn.
-    const limit = twoTo32 - (twoTo32 % bound);
     for (;;) {
       const drawn = this.next32();
-      // V8 represents the remainder of a large number as a double. `>>> 0` converts the remainder
-      // to V8's small integer representation.
-      if (drawn < limit) return (drawn % bound) >>> 0;
+      // For numbers above 2^31, `%` would call a slow library function.
+      const multiple = Math.floor(drawn / bound) * bound;
+      // `>>> 0` converts the double to V8's small integer representation.
+      if (multiple + bound <= twoTo32) return (drawn - multiple) >>> 0;
     }
   }
 

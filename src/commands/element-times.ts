@@ -78,12 +78,12 @@ function persist(ctx: Context, kind: TimedKind): void {
   for (let i = first; i < args.count; i++) {
     const start = args.start(i);
     const end = args.end(i);
-    const atMs = ref === 0 ? noField : times.timeOf(ref, args.bytes, start, end);
-    if (atMs >= 0) {
-      times.clearTime(ref, args.bytes, start, end);
+    if (ref !== 0 && times.clearTime(ref, args.bytes, start, end)) {
       changed.push(i);
+      reply.integer(outcomes.done);
+    } else {
+      reply.integer(ref === 0 ? noField : times.timeOf(ref, args.bytes, start, end));
     }
-    reply.integer(atMs >= 0 ? outcomes.done : atMs);
   }
   if (changed.length === 0) return;
   db.fieldsChanged(ref);

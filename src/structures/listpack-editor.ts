@@ -40,6 +40,7 @@ import {
   string32,
   terminator,
 } from './listpack-entry.ts';
+import type { ListpackSearch } from './listpack-search.ts';
 
 /** The maximum size of a listpack. It is slightly less than the largest possible allocation. */
 const bytesMax = 512 * 1024 * 1024;
@@ -60,6 +61,8 @@ function integerBytes(lo: number, hi: number): number {
 export class Listpacks {
   /** The position of the last edit; see (2). */
   at = 0;
+  /** The number of entries that `removeMatches` removed. */
+  removedMatches = 0;
   readonly #arena: Arena;
   // These fields describe the entry for which `#plan` last chose an encoding. The entry is an
   // integer if `#integerBytes` is not 0.
@@ -253,6 +256,26 @@ export class Listpacks {
     const moved = this.#makeRoom(ref, at, this.#entryBytes(ref, at), 0);
     this.#addToCount(moved, -1);
     if (this.#arena.u8(moved, at) === terminator) this.at = 0;
+    return moved;
+  }
+
+  /**
+   * Removes up to `most` entries that match `search`, of which the first is at `at`, and sets
+   * `removedMatches`. The entries that stay are moved only once.
+   */
+  removeMatches(ref: number, at: number, search: ListpackSearch, most: number): number {
+    const arena = this.#arena;
+    let gapAt = at;
+    let gapEnd = at;
+    let removed = 0;
+    for (; removed < most && search.forward(arena, ref, gapEnd, bytesMax); removed++) {
+      arena.move(ref, gapAt, gapEnd, search.at - gapEnd);
+      gapAt += search.at - gapEnd;
+      gapEnd = search.at + this.#entryBytes(ref, search.at);
+    }
+    const moved = this.#makeRoom(ref, gapAt, gapEnd - gapAt, 0);
+    this.#addToCount(moved, -removed);
+    this.removedMatches = removed;
     return moved;
   }
 

@@ -26,6 +26,7 @@ import {
   entriesOf,
   firstIn,
   headDoubles,
+  indexOfRecord,
   insertionIndex,
   nodeWords,
   recordIn,
@@ -108,16 +109,14 @@ export class OrderedTrees {
   /** Removes the entry, which must be in the tree. */
   remove(root: number, score: number, record: number): void {
     const leaf = this.#path.descend(root, score, record);
-    const at = insertionIndex(this.#arena, leaf, score, record);
-    this.#assertIs(leaf, at, record);
+    const at = this.#indexOf(leaf, record);
     this.#removeRun(root, leaf, at, 1);
   }
 
   /** Replaces `old` with `record`. `old` must have the same key and still be readable. */
   replace(root: number, score: number, old: number, record: number): void {
     const leaf = this.#path.descend(root, score, old);
-    const at = insertionIndex(this.#arena, leaf, score, old);
-    this.#assertIs(leaf, at, old);
+    const at = this.#indexOf(leaf, old);
     this.#nodes.setWord(leaf, recordColumn, at, record);
     if (at === firstIn(this.#arena, leaf)) this.#path.leafBegins(root, leaf);
   }
@@ -125,8 +124,7 @@ export class OrderedTrees {
   /** Changes the score of an entry, which must be in the tree with `oldScore`. */
   rescore(root: number, oldScore: number, record: number, score: number): void {
     const leaf = this.#path.descend(root, oldScore, record);
-    const at = insertionIndex(this.#arena, leaf, oldScore, record);
-    this.#assertIs(leaf, at, record);
+    const at = this.#indexOf(leaf, record);
     if (this.#staysAt(leaf, at, score)) {
       this.#arena.setF64(leaf, headDoubles + at, score);
       if (at === firstIn(this.#arena, leaf)) this.#path.leafBegins(root, leaf);
@@ -488,10 +486,10 @@ export class OrderedTrees {
     return arena.i32(leaf, nodeWords.next) === 0 || score < scoreIn(arena, leaf, last);
   }
 
-  #assertIs(leaf: number, at: number, record: number): void {
-    const arena = this.#arena;
-    const isThere = at < endIn(arena, leaf) && recordIn(arena, leaf, at) === record;
-    assert(isThere, 'tree: the entry is at the position of its score');
+  #indexOf(leaf: number, record: number): number {
+    const at = indexOfRecord(this.#arena, leaf, record);
+    assert(at >= 0, 'tree: the entry is at the position of its score');
+    return at;
   }
 
   // Resizing a tree's only leaf.

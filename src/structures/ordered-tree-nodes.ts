@@ -5,6 +5,7 @@
  * either `leafColumns` or `innerColumns`.
  */
 import type { Arena } from '../memory/arena.ts';
+import { addToWord } from '../memory/counters.ts';
 import {
   childIn,
   countIn,
@@ -56,6 +57,16 @@ export class TreeNodes {
     arena.setI32(node, word, value);
   }
 
+  addToCount(node: number, at: number, added: number): void {
+    const arena = this.#arena;
+    addToWord(
+      arena,
+      node,
+      columnWord(arena.i32(node, nodeWords.capacity), countColumn) + at,
+      added,
+    );
+  }
+
   /** Overwrites `count` entries of a leaf, starting at `at`, with those starting at `from`. */
   setEntries(
     leaf: number,
@@ -95,7 +106,7 @@ export class TreeNodes {
     if (at > firstIn(arena, leaf) || arena.i32(leaf, nodeWords.previous) !== 0) {
       this.closeGap(leaf, at, taken, leafColumns);
     } else {
-      arena.setI32(leaf, nodeWords.places, arena.i32(leaf, nodeWords.places) + (taken << 16));
+      addToWord(arena, leaf, nodeWords.places, taken << 16);
     }
   }
 
@@ -128,14 +139,14 @@ export class TreeNodes {
   #openGap(node: number, at: number, added: number, columns: number): void {
     const arena = this.#arena;
     this.#shift(node, at, at + added, endIn(arena, node) - at, columns);
-    arena.setI32(node, nodeWords.places, arena.i32(node, nodeWords.places) + added);
+    addToWord(arena, node, nodeWords.places, added);
   }
 
   /** Removes `taken` entries starting at `at`, and shifts the following ones down. */
   closeGap(node: number, at: number, taken: number, columns: number): void {
     const arena = this.#arena;
     this.#shift(node, at + taken, at, endIn(arena, node) - at - taken, columns);
-    arena.setI32(node, nodeWords.places, arena.i32(node, nodeWords.places) - taken);
+    addToWord(arena, node, nodeWords.places, -taken);
   }
 
   #shift(node: number, from: number, to: number, moved: number, columns: number): void {
@@ -155,7 +166,7 @@ export class TreeNodes {
     const moved = endIn(arena, node) - cut;
     this.copyEntries(node, cut, target, 0, moved, columns);
     arena.setI32(target, nodeWords.places, moved);
-    arena.setI32(node, nodeWords.places, arena.i32(node, nodeWords.places) - moved);
+    addToWord(arena, node, nodeWords.places, -moved);
   }
 
   copyEntries(

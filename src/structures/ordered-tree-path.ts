@@ -4,6 +4,7 @@
  * here update the inner nodes along the path.
  */
 import type { Arena } from '../memory/arena.ts';
+import { addToWord } from '../memory/counters.ts';
 import {
   childFor,
   childIn,
@@ -15,7 +16,7 @@ import {
   rootWords,
   scoreIn,
 } from './ordered-tree.ts';
-import { countColumn, recordColumn, type TreeNodes } from './ordered-tree-nodes.ts';
+import { recordColumn, type TreeNodes } from './ordered-tree-nodes.ts';
 
 /** Inner nodes have at least two children, so 2^31 entries need at most this many levels. */
 export const levelsMax = 32;
@@ -88,11 +89,9 @@ export class TreePath {
   addToCounts(root: number, added: number): void {
     const arena = this.#arena;
     const levels = arena.i32(root, rootWords.levels);
-    arena.setI32(root, rootWords.entries, arena.i32(root, rootWords.entries) + added);
+    addToWord(arena, root, rootWords.entries, added);
     for (let level = 0; level < levels; level++) {
-      const node = this.nodes[level];
-      const at = this.places[level];
-      this.#editor.setWord(node, countColumn, at, countIn(arena, node, at) + added);
+      this.#editor.addToCount(this.nodes[level], this.places[level], added);
     }
   }
 

@@ -25,12 +25,13 @@
  * (4) The tree owns its root and nodes; the caller owns the records. A record that moves is
  *     replaced in the tree before its old block is freed.
  *
- * This file reads trees through a `View` (live memory or a snapshot); `ordered-tree-editor.ts`
- * modifies them, using `ordered-tree-nodes.ts`.
+ * This file reads trees, mostly through a `View` (live memory or a snapshot).
+ * `ordered-tree-editor.ts` modifies them, using `ordered-tree-nodes.ts`.
  */
 import { compareBytes } from '../base/bytes.ts';
+import type { Arena } from '../memory/arena.ts';
 import type { View } from '../memory/view.ts';
-import { keyAt, keyLength } from './record.ts';
+import { compareKeys, keyAt, keyLength } from './record.ts';
 
 export const rootWords = { entries: 0, levels: 1, top: 2, freeing: 3 } as const;
 export const nodeWords = { places: 0, capacity: 1, previous: 2, next: 3 } as const;
@@ -77,58 +78,60 @@ export function count(view: View, root: number): number {
   return view.i32(root, rootWords.entries);
 }
 
-/** Compares the keys of two records, as memcmp does. */
-export function compareKeys(view: View, a: number, b: number): number {
-  const aStart = view.base(a) + keyAt(view, a);
-  const bStart = view.base(b) + keyAt(view, b);
-  return compareBytes(
-    view.bytes(a),
-    aStart,
-    aStart + keyLength(view, a),
-    view.bytes(b),
-    bStart,
-    bStart + keyLength(view, b),
-  );
-}
-
-/** Returns true if entry `at` of a node is at or after (score, record). */
-function isFrom(view: View, node: number, at: number, score: number, record: number): boolean {
-  const own = scoreIn(view, node, at);
-  if (own !== score) return own > score;
-  const ownRecord = recordIn(view, node, at);
-  return ownRecord === record || compareKeys(view, ownRecord, record) >= 0;
-}
-
-/** Returns true if entry `at` of a node is after (score, record). */
-function isAfter(view: View, node: number, at: number, score: number, record: number): boolean {
-  const own = scoreIn(view, node, at);
-  if (own !== score) return own > score;
-  const ownRecord = recordIn(view, node, at);
-  return ownRecord !== record && compareKeys(view, ownRecord, record) > 0;
+/**
+ * Returns the index of the first entry, from index `from` on, that is after (score, record). An
+ * equal entry counts as well unless `skipsEqual` is set.
+ */
+function search(
+  arena: Arena,
+  node: number,
+  from: number,
+  score: number,
+  record: number,
+  skipsEqual: boolean,
+): number {
+  const words = arena.words(node);
+  const data = arena.dataView(node);
+  const base = arena.base(node) >>> 2;
+  const scoresAt = (base << 2) + nodeHeadBytes;
+  const recordsWord = base + nodeHeadWords + 2 * words[base + nodeWords.capacity];
+  let low = from;
+  let high = words[base + nodeWords.places] & 0xffff;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const own = data.getFloat64(scoresAt + (middle << 3), true);
+    if (own > score) high = middle;
+    else if (own < score) low = middle + 1;
+    else {
+      const ownRecord = words[recordsWord + middle];
+      const order = ownRecord === record ? 0 : compareKeys(arena, ownRecord, record);
+      if (order > 0 || (order === 0 && !skipsEqual)) high = middle;
+      else low = middle + 1;
+    }
+  }
+  return low;
 }
 
 /** Returns the index of the child that holds or would hold (score, record). @hot */
-export function childFor(view: View, node: number, score: number, record: number): number {
-  let low = 1;
-  let high = endIn(view, node);
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (isAfter(view, node, middle, score, record)) high = middle;
-    else low = middle + 1;
-  }
-  return low - 1;
+export function childFor(arena: Arena, node: number, score: number, record: number): number {
+  return search(arena, node, 1, score, record, true) - 1;
 }
 
 /** Returns the index in a leaf at which (score, record) is or would be inserted. @hot */
-export function insertionIndex(view: View, leaf: number, score: number, record: number): number {
-  let low = firstIn(view, leaf);
-  let high = endIn(view, leaf);
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (isFrom(view, leaf, middle, score, record)) high = middle;
-    else low = middle + 1;
+export function insertionIndex(arena: Arena, leaf: number, score: number, record: number): number {
+  return search(arena, leaf, firstIn(arena, leaf), score, record, false);
+}
+
+/** Returns the index of a record in a leaf, or -1. Unlike a search, it reads no keys. */
+export function indexOfRecord(arena: Arena, leaf: number, record: number): number {
+  const words = arena.words(leaf);
+  const base = arena.base(leaf) >>> 2;
+  const recordsWord = base + nodeHeadWords + 2 * words[base + nodeWords.capacity];
+  const end = endIn(arena, leaf);
+  for (let at = firstIn(arena, leaf); at < end; at++) {
+    if (words[recordsWord + at] === record) return at;
   }
-  return low;
+  return -1;
 }
 
 /** Returns the number of entries in the subtrees of all children before `at`. */
@@ -143,15 +146,15 @@ function countBefore(view: View, node: number, at: number): number {
  * Returns the number of entries before (score, record). If that entry is in the tree, the result is
  * its rank. @hot
  */
-export function rankOf(view: View, root: number, score: number, record: number): number {
-  let node = view.i32(root, rootWords.top);
+export function rankOf(arena: Arena, root: number, score: number, record: number): number {
+  let node = arena.i32(root, rootWords.top);
   let rank = 0;
-  for (let levels = view.i32(root, rootWords.levels); levels > 0; levels--) {
-    const child = childFor(view, node, score, record);
-    rank += countBefore(view, node, child);
-    node = childIn(view, node, child);
+  for (let levels = arena.i32(root, rootWords.levels); levels > 0; levels--) {
+    const child = childFor(arena, node, score, record);
+    rank += countBefore(arena, node, child);
+    node = childIn(arena, node, child);
   }
-  return rank + insertionIndex(view, node, score, record) - firstIn(view, node);
+  return rank + insertionIndex(arena, node, score, record) - firstIn(arena, node);
 }
 
 /** Returns the score of the first entry, or infinity if the tree is empty. */

@@ -10,6 +10,7 @@ import type { Arena } from '../memory/arena.ts';
 import { FloatingListpacks, startOf } from './floating-listpack.ts';
 import * as listpack from './listpack.ts';
 import type { Listpacks } from './listpack-editor.ts';
+import type { ListpackSearch } from './listpack-search.ts';
 import {
   containerPacked,
   containerPlain,
@@ -386,6 +387,24 @@ export class Quicklists {
     this.#setData(node, data, this.#listpacks.remove(data, at));
     this.#removedOne(cursor.listRef, node);
     cursor.removedFromNode(this.#listpacks.at);
+  }
+
+  /**
+   * Removes up to `most` matches from the cursor's packed node, starting with its current element,
+   * and moves the cursor past the node. Returns the number removed.
+   */
+  removeMatches(cursor: QuicklistCursor, search: ListpackSearch, most: number): number {
+    const arena = this.#arena;
+    const node = cursor.nodeRef;
+    const at = cursor.at - startOf(arena, nodeData(arena, node));
+    const data = this.#settled(node);
+    this.#setData(node, data, this.#listpacks.removeMatches(data, at, search, most));
+    const removed = this.#listpacks.removedMatches;
+    this.#addNodeElements(node, -removed);
+    this.#addElements(cursor.listRef, -removed);
+    cursor.removedFromNode(0);
+    if (nodeElements(arena, node) === 0) this.#removeNode(cursor.listRef, node);
+    return removed;
   }
 
   /**

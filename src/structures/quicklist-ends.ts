@@ -36,6 +36,7 @@ import { entryOverheadBytes, nodeBytesUsual } from './quicklist-limits.ts';
 
 /** No int64 takes this many bytes in decimal, so an element this long is always a string. */
 const stringBytesMin = 21;
+const nine = 0x39;
 
 export class QuicklistEnds {
   readonly #arena: Arena;
@@ -44,10 +45,10 @@ export class QuicklistEnds {
     this.#arena = arena;
   }
 
-  /** Prepends a string of 21 to 4,095 bytes to the first node. @hot bench/listpack.ts */
+  /** Prepends a string of up to 4,095 bytes to the first node. @hot bench/listpack.ts */
   pushHead(ref: number, bytes: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
-    if (length < stringBytesMin || length >= string12Bytes) return false;
+    if (!isShortString(bytes, start, length)) return false;
     const arena = this.#arena;
     const root = arena.words(ref);
     const rootAt = arena.base(ref) >>> 2;
@@ -78,10 +79,10 @@ export class QuicklistEnds {
     return true;
   }
 
-  /** Appends a string of 21 to 4,095 bytes to the last node. @hot bench/listpack.ts */
+  /** Appends a string of up to 4,095 bytes to the last node. @hot bench/listpack.ts */
   pushTail(ref: number, bytes: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
-    if (length < stringBytesMin || length >= string12Bytes) return false;
+    if (!isShortString(bytes, start, length)) return false;
     const arena = this.#arena;
     const root = arena.words(ref);
     const rootAt = arena.base(ref) >>> 2;
@@ -173,7 +174,7 @@ export class QuicklistEnds {
     return true;
   }
 
-  /** Writes a string whose length is in [`stringBytesMin`, `string12Bytes`). */
+  /** Writes a string whose length is below `string12Bytes`. */
   #writeEntry(data: number, at: number, bytes: Uint8Array, start: number, end: number): void {
     const arena = this.#arena;
     const view = arena.dataView(data);
@@ -194,6 +195,11 @@ export class QuicklistEnds {
     this.#arena.setI32(node, kindWord, kind);
     this.#arena.setI32(ref, elementsWord, elements);
   }
+}
+
+/** Returns true if the element is shorter than `string12Bytes` and obviously not an integer. */
+function isShortString(bytes: Uint8Array, start: number, length: number): boolean {
+  return length < stringBytesMin ? length > 0 && bytes[start] > nine : length < string12Bytes;
 }
 
 /** Returns the entry size for a string whose length is below `string12Bytes`. */

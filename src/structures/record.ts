@@ -78,6 +78,20 @@ export function writeRecordKey(
   arena.copyIn(ref, 4 + (words << 2), bytes, start, end);
 }
 
+/** Copies a record that ends with its key. */
+export function duplicateRecord(arena: Arena, ref: number): number {
+  const length = keyAt(arena, ref) + keyLength(arena, ref);
+  const copy = arena.alloc(length);
+  const count = (length + 3) >>> 2;
+  const source = arena.words(ref);
+  const target = arena.words(copy);
+  const from = arena.base(ref) >>> 2;
+  const to = arena.base(copy) >>> 2;
+  arena.willWrite(copy, 0, count << 2);
+  for (let i = 0; i < count; i++) target[to + i] = source[from + i];
+  return copy;
+}
+
 /** Returns true if the record's key equals bytes[start, end). */
 export function recordHasKey(
   arena: Arena,
@@ -105,4 +119,27 @@ export function recordHasKey(
   const stored = arena.bytes(ref);
   for (let at = word << 2; i < end; i++, at++) if (stored[at] !== bytes[i]) return false;
   return true;
+}
+
+/** Compares the keys of two records as memcmp does, a word at a time. */
+export function compareKeys(arena: Arena, a: number, b: number): number {
+  const aWords = arena.words(a);
+  const bWords = arena.words(b);
+  let aWord = arena.base(a) >>> 2;
+  let bWord = arena.base(b) >>> 2;
+  let aLength = (aWords[aWord] >>> 8) & 255;
+  let bLength = (bWords[bWord] >>> 8) & 255;
+  aWord += aWords[aWord] & 7;
+  bWord += bWords[bWord] & 7;
+  if (aLength === longKey) aLength = aWords[aWord];
+  if (bLength === longKey) bLength = bWords[bWord];
+  for (let left = Math.min(aLength, bLength); left > 0; left -= 4) {
+    const differences = aWords[++aWord] ^ bWords[++bWord];
+    if (differences === 0) continue;
+    // The lowest byte that differs comes first, and may lie beyond the end of a key.
+    const shift = (31 - Math.clz32(differences & -differences)) & 24;
+    if (shift >>> 3 >= left) break;
+    return ((aWords[aWord] >>> shift) & 255) - ((bWords[bWord] >>> shift) & 255);
+  }
+  return aLength - bLength;
 }

@@ -27,6 +27,7 @@
 import { assert } from '../base/assert.ts';
 import type { Prng } from '../base/prng.ts';
 import type { Arena } from '../memory/arena.ts';
+import { addToWord } from '../memory/counters.ts';
 import { recordHasKey } from './record.ts';
 import {
   directorySize,
@@ -252,7 +253,7 @@ export class Tables {
       segment = this.segmentFor(root, hash);
     }
     this.#place(segment, hash, record);
-    arena.setI32(root, rCount, arena.i32(root, rCount) + 1);
+    addToWord(arena, root, rCount, 1);
   }
 
   /** Replaces `old` with `record`, which has the same key. */
@@ -270,11 +271,13 @@ export class Tables {
     const slot = this.#slotOf(segment, hash, record);
     if (slot < 0) return false;
     this.#closeGap(segment, slot);
-    const left = arena.i32(segment, sCount) - 1;
-    arena.setI32(segment, sCount, left);
-    arena.setI32(root, rCount, arena.i32(root, rCount) - 1);
-    // Shrink a segment that is less than about a third full.
-    if (left < (5 * arena.i32(segment, sSlots)) >>> 4) this.#segments.shrink(root, segment);
+    const left = addToWord(arena, segment, sCount, -1);
+    addToWord(arena, root, rCount, -1);
+    // Shrink a segment that is less than about a third full. A full-size one must wait until a
+    // neighbour has room, so it does not try after every removal.
+    const slots = arena.i32(segment, sSlots);
+    const isDue = (left & 7) === 0 || slots < fullSlots;
+    if (isDue && left < (5 * slots) >>> 4) this.#segments.shrink(root, segment);
     return true;
   }
 
@@ -283,12 +286,9 @@ export class Tables {
     const arena = this.#arena;
     if (arena.i32(root, rCount) === 0) return 0;
     const depth = arena.i32(root, rDepth);
+    const directory = arena.i32(root, rDirectory);
     for (;;) {
-      const entry = depth === 0 ? 0 : prng.next32() >>> (32 - depth);
-      const segment = depth === 0 ? arena.i32(root, rDirectory) : this.#entry(root, entry);
-      // A segment may have several directory entries. Accept only its first entry, so that all
-      // segments are equally likely.
-      if (entry > 0 && this.#entry(root, entry - 1) === segment) continue;
+      const segment = depth === 0 ? directory : this.#randomSegment(directory, depth, prng);
       const words = arena.words(segment);
       const base = arena.base(segment) >>> 2;
       // Scaling a 32-bit random number favours some slots slightly. There are so few slots compared
@@ -421,6 +421,23 @@ export class Tables {
     return segmentFor(this.#arena, root, hash);
   }
 
+  /**
+   * A segment may have several directory entries. Only its first entry is accepted, so that all
+   * segments are equally likely.
+   */
+  #randomSegment(directory: number, depth: number, prng: Prng): number {
+    const words = this.#arena.words(directory);
+    const base = this.#arena.base(directory) >>> 2;
+    const mask = (1 << depth) - 1;
+    for (;;) {
+      const bits = prng.next32() | 0;
+      for (let shift = 32 - depth; shift >= 0; shift -= depth) {
+        const at = base + ((bits >> shift) & mask);
+        if (at === base || words[at - 1] !== words[at]) return words[at];
+      }
+    }
+  }
+
   #entry(root: number, entry: number): number {
     return this.#arena.i32(this.#arena.i32(root, rDirectory), entry);
   }
@@ -468,8 +485,9 @@ export class Tables {
       const home = ((hash & fieldMask) * slots) >>> fieldBits;
       const reachable = gap <= next ? gap < home && home <= next : gap < home || home <= next;
       if (reachable) continue;
-      arena.setI32(segment, segmentHeadWords + (gap << 1), hash);
-      arena.setI32(segment, segmentHeadWords + (gap << 1) + 1, record);
+      arena.willWrite(segment, (segmentHeadWords + (gap << 1)) << 2, 8);
+      words[base + (gap << 1)] = hash;
+      words[base + (gap << 1) + 1] = record;
       gap = next;
     }
     arena.setI32(segment, segmentHeadWords + (gap << 1) + 1, 0);

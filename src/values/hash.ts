@@ -374,18 +374,21 @@ export class Hashes {
       this.#timedSmall.setTime(ref, at, atMs);
       return;
     }
-    const record = this.#recordOf(ref, bytes, start, end);
+    const hash = this.#hasher.hash(bytes, start, end);
+    const record = this.#tables.find(fieldsOf(this.#arena, ref), hash, bytes, start, end);
     assert(record !== 0, 'hash: only an existing field can have a TTL');
-    this.#timed.setTime(ref, this.#hasher.hash(bytes, start, end), record, atMs);
+    this.#timed.setTime(ref, hash, record, atMs);
   }
 
   /** Removes the field's TTL. Returns true if it had one. */
   clearTime(ref: number, bytes: Uint8Array, start: number, end: number): boolean {
-    if (this.timeOf(ref, bytes, start, end) < 0) return false;
-    if (isListpack(this.#arena, ref)) {
-      this.#timedSmall.setTime(ref, this.#timedSmall.find(ref, bytes, start, end), 0);
+    if (encodingOf(this.#arena, ref) === encodings.timedTable) {
+      const record = this.#recordOf(ref, bytes, start, end);
+      if (record === 0 || fieldTime(this.#arena, record) < 0) return false;
+      this.#timed.clearTime(ref, record);
     } else {
-      this.#timed.clearTime(ref, this.#recordOf(ref, bytes, start, end));
+      if (this.timeOf(ref, bytes, start, end) < 0) return false;
+      this.#timedSmall.setTime(ref, this.#timedSmall.find(ref, bytes, start, end), 0);
     }
     return true;
   }
@@ -409,7 +412,7 @@ export class Hashes {
     const arena = this.#arena;
     this.spread(ref);
     const small = fieldsOf(arena, ref);
-    const root = this.#tables.create();
+    const root = this.#tables.createFor(this.count(ref));
     const inner = this.#inner;
     const { field, value } = inner;
     const times: { readonly name: Uint8Array; readonly atMs: number }[] = [];

@@ -114,7 +114,7 @@ function play(ref: number, twin: string[], { kind, index, count, text }: Step): 
       playInsert(ref, twin, text, kind === 9);
       break;
     case 11:
-      playRemove(ref, twin, text, count % 2 === 0);
+      playRemove(ref, twin, text, count);
       break;
     case 12:
     case 13:
@@ -136,14 +136,16 @@ function playInsert(ref: number, twin: string[], text: string, isAfter: boolean)
   twin.splice(place + (isAfter ? 1 : 0), 0, text);
 }
 
-/** Removes all elements equal to the text, starting from either end. */
-function playRemove(ref: number, twin: string[], text: string, isForward: boolean): void {
+/** Removes up to `most` elements equal to the text. If `most` is odd, starts from the tail. */
+function playRemove(ref: number, twin: string[], text: string, most: number): void {
   const bytes = latin1Bytes(text);
-  lists.walk(ref, isForward ? 0 : -1, isForward);
+  const isForward = most % 2 === 0;
+  let removed = 0;
+  for (; removed < most && twin.includes(text); removed++) {
+    twin.splice(isForward ? twin.indexOf(text) : twin.lastIndexOf(text), 1);
+  }
   search.begin(bytes, 0, bytes.length);
-  while (lists.find(search, Number.POSITIVE_INFINITY)) lists.remove();
-  const kept = twin.filter((other) => other !== text);
-  twin.splice(0, twin.length, ...kept);
+  assert.equal(lists.removeMatches(ref, search, most, isForward), removed);
 }
 
 /**

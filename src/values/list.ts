@@ -294,6 +294,21 @@ export class Lists {
     }
   }
 
+  /** Removes the first or last `most` elements that match. Returns the number removed. */
+  removeMatches(ref: number, search: ListpackSearch, most: number, isForward: boolean): number {
+    let removed = 0;
+    this.walk(ref, isForward ? 0 : -1, isForward);
+    while (removed < most && this.find(search, Number.POSITIVE_INFINITY)) {
+      if (isForward && this.#isQuicklist && this.walkListpack !== 0) {
+        removed += this.#quicklists.removeMatches(this.#cursor, search, most - removed);
+      } else {
+        this.remove();
+        removed++;
+      }
+    }
+    return removed;
+  }
+
   // Iteration.
 
   /**

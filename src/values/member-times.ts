@@ -66,7 +66,8 @@ export class MemberTimes implements ElementTimes {
   clearTime(ref: number, bytes: Uint8Array, start: number, end: number): boolean {
     const sets = this.#sets;
     const record = hasTimes(this.#arena, ref) ? sets.recordOf(ref, bytes, start, end) : 0;
-    if (record === 0 || fieldTime(this.#arena, record) < 0) return false;
+    if (record === 0 || sets.timed.isHidden(record)) return false;
+    if (fieldTime(this.#arena, record) < 0) return false;
     sets.timed.clearTime(ref, record);
     return true;
   }

@@ -47,7 +47,7 @@ import {
   seek,
 } from '../structures/listpack.ts';
 import { Listpacks } from '../structures/listpack-editor.ts';
-import { longKeyWords, writeRecordKey } from '../structures/record.ts';
+import { duplicateRecord, longKeyWords, writeRecordKey } from '../structures/record.ts';
 import type { Tables } from '../structures/table.ts';
 import { Fields } from './fields.ts';
 import { SetCursor } from './set-cursor.ts';
@@ -402,8 +402,8 @@ export class Sets {
     const encoding = encodingOf(arena, ref);
     if (encoding === encodings.listpack) return this.#listpacks.copy(root);
     if (encoding === encodings.intset) return this.#intsets.copy(root);
-    if (hasTimes(arena, ref)) return this.timed.copy(ref, (record) => arena.duplicate(record));
-    return this.#tables.copy(root, (record) => arena.duplicate(record));
+    const copy = (record: number): number => duplicateRecord(arena, record);
+    return hasTimes(arena, ref) ? this.timed.copy(ref, copy) : this.#tables.copy(root, copy);
   }
 
   /**

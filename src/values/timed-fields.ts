@@ -13,7 +13,7 @@ import type { Arena } from '../memory/arena.ts';
 import type { View } from '../memory/view.ts';
 import type { ByteList } from '../structures/byte-list.ts';
 import { Element } from '../structures/element.ts';
-import { lowestScore, rankOfScore } from '../structures/ordered-tree.ts';
+import { lowestScore, rankOfScore, TreeCursor } from '../structures/ordered-tree.ts';
 import { OrderedTrees } from '../structures/ordered-tree-editor.ts';
 import { readKey } from '../structures/record.ts';
 import type { Tables } from '../structures/table.ts';
@@ -138,13 +138,15 @@ export class TimedFields {
 
   /** Copies the table and the tree, and returns a new root block that points to the copies. */
   copy(ref: number, copyRecord: (record: number) => number): number {
+    const table = this.#tables.copy(fieldsOf(this.#arena, ref), copyRecord);
     const times = this.#trees.create();
-    const table = this.#tables.copy(fieldsOf(this.#arena, ref), (record) => {
-      const copied = copyRecord(record);
-      const atMs = fieldTime(this.#arena, copied);
-      if (atMs >= 0) this.#trees.insert(times, atMs, copied);
-      return copied;
-    });
+    const entry = new TreeCursor(this.#arena);
+    for (let isThere = entry.seek(timesOf(this.#arena, ref), 0); isThere; isThere = entry.next()) {
+      readKey(this.#arena, entry.record(), this.#name);
+      const { bytes, end, start } = this.#name;
+      const hash = this.#host.hasher.hash(bytes, start, end);
+      this.#trees.append(times, entry.score(), this.#tables.find(table, hash, bytes, start, end));
+    }
     return createRoot(this.#arena, table, times);
   }
 

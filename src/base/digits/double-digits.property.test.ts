@@ -1,21 +1,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../bytes.ts';
-import { quickDigits, writeDecimals } from './double-digits.ts';
 import { repetitions } from '../extent.conformance.ts';
-import { shortDigits, shortDigitsMax } from './grisu.ts';
-import { parseDouble } from '../number.ts';
+import { formatGeneral } from '../general-text.ts';
+import { doubleBytesMax, parseDouble, writeGeneral } from '../number.ts';
 import { Prng } from '../prng.ts';
+import { quickDigits, writeDecimals } from './double-digits.ts';
+import { shortDigits } from './grisu.ts';
 
 const rounds = repetitions(20_000);
 const prng = new Prng(1);
-const digits = new Uint8Array(shortDigitsMax);
+const digits = new Uint8Array(doubleBytesMax);
 
 const anyFraction = (): number => (prng.below(2 ** 21) * 2 ** 32 + prng.next32()) / 2 ** 53;
 const textOf = (found: number): string => `${latin1(digits, 0, found & 31)}e${found >> 5}`;
 
-/** Returns false if `quickDigits` declines. */
+/** Checks both kinds of digits. Returns false if `quickDigits` declines. */
 function checkDigits(value: number): boolean {
+  assert.equal(latin1(digits, 0, writeGeneral(-value, digits, 0)), formatGeneral(-value));
   const found = quickDigits(value, digits);
   if (found !== 0) assert.equal(textOf(found), textOf(shortDigits(value, digits)));
   return found !== 0;
@@ -25,7 +27,7 @@ function checkParsing(text: string): void {
   assert.equal(parseDouble(latin1Bytes(text), 0, text.length), Number(text), text);
 }
 
-test('quick digits are those of Grisu2, and are rarely declined', () => {
+test('digits are those of the general algorithms, and are rarely declined', () => {
   let accepted = 0;
   for (let i = 0; i < rounds; i++) {
     const value = (1 + anyFraction()) * 2 ** (prng.below(65) - 16);
@@ -35,7 +37,7 @@ test('quick digits are those of Grisu2, and are rarely declined', () => {
   assert.ok(accepted > 0.9 * rounds);
 });
 
-test('quick digits are those of Grisu2 around powers of two and of ten', () => {
+test('digits are those of the general algorithms around powers of two and of ten', () => {
   for (let power = -60; power <= 60; power++) {
     for (let steps = -20; steps <= 20; steps++) {
       checkDigits(2 ** power * (1 + steps * 2 ** -53));

@@ -33,14 +33,10 @@ const bits = new DataView(new ArrayBuffer(8));
 export function quickDigits(value: number, digits: Uint8Array): number {
   // The interval of a power of two is asymmetric, but in this range its exact digits are shortest.
   if (!(value >= 1e-5 && value < 1e15)) return 0;
-  bits.setFloat64(0, value);
-  const biased = bits.getInt32(0) >>> 20;
-  // 1233 / 4096 approximates log10(2).
-  let power = digitCount - 1 - (((biased - 1023) * 1233) >> 12);
-  if (value * exactTens[power] >= 1e17) power--;
+  const power = scalingPower(value);
   const scale = exactTens[power];
   // Half the distance to the next double. Once scaled, it is between 0.55 and 11.2.
-  bits.setInt32(0, (biased - 53) << 20);
+  bits.setInt32(0, (biasedExponent(value) - 53) << 20);
   bits.setInt32(4, 0);
   const radius = bits.getFloat64(0) * scale;
   const high = Math.floor((value * scale) / lowLimit);
@@ -50,11 +46,21 @@ export function quickDigits(value: number, digits: Uint8Array): number {
     const distance = Math.abs(nearest - low);
     if (distance > radius + radius * grisuError) continue;
     if (distance > Math.min(radius, unit / 2) - radius * grisuError) return 0;
-    const count = writeTrimmed(high | 0, nearest | 0, digits, 0);
-    // Next to a power of ten, there can be 16 or 18 digits.
-    return digits[0] === zero ? 0 : (digitCount - count - power) * 32 + count;
+    return writeScaled(high | 0, nearest | 0, power, digits);
   }
   return 0;
+}
+
+/** Like `quickDigits`, but rounds to 17 digits. Declines the values that %g gives an exponent. */
+export function roundedDigits(value: number, digits: Uint8Array): number {
+  if (!(value >= 1e-4 && value < 1e15)) return 0;
+  const power = scalingPower(value);
+  const scale = exactTens[power];
+  const high = Math.floor((value * scale) / lowLimit);
+  const low = value * scale - high * lowLimit + productError(value, scale);
+  const nearest = Math.floor(low + 0.5);
+  if (Math.abs(nearest - low) > 0.499 || value * scale <= 1e16) return 0;
+  return writeScaled(high | 0, nearest | 0, power, digits);
 }
 
 /**
@@ -83,6 +89,25 @@ export function quotientOfDigits(
   const correction = (remainder + (productError(head, headScale) + tail)) / divisor;
   const result = quotient + correction * (1 + correctionError);
   return result === quotient + correction * (1 - correctionError) ? result : Number.NaN;
+}
+
+function biasedExponent(value: number): number {
+  bits.setFloat64(0, value);
+  return bits.getInt32(0) >>> 20;
+}
+
+/** Returns the power of ten that gives the value 17 digits before the point. */
+function scalingPower(value: number): number {
+  // 1233 / 4096 approximates log10(2).
+  const power = digitCount - 1 - (((biasedExponent(value) - 1023) * 1233) >> 12);
+  return value * exactTens[power] < 1e17 ? power : power - 1;
+}
+
+/** Writes the digits of a value that was scaled by 10^power. Returns what `quickDigits` does. */
+function writeScaled(high: number, low: number, power: number, digits: Uint8Array): number {
+  const count = writeTrimmed(high, low, digits, 0);
+  // Next to a power of ten, there can be 16 or 18 digits.
+  return digits[0] === zero ? 0 : (digitCount - count - power) * 32 + count;
 }
 
 /** Returns the exact product minus the rounded product. */

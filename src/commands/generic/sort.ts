@@ -292,8 +292,13 @@ function replyAll(ctx: Context, { order, strings }: Selection, gets: readonly So
   const { reply } = ctx;
   const found = new Element();
   reply.array(order.length * Math.max(1, gets.length));
+  if (gets.length === 0) {
+    order.forEach((i) => {
+      reply.bulk(strings.bytes(i), strings.start(i), strings.end(i));
+    });
+    return;
+  }
   for (const i of order) {
-    if (gets.length === 0) reply.bulk(strings.bytes(i), strings.start(i), strings.end(i));
     for (const get of gets) {
       if (get.look(ctx, read(strings, i, found))) reply.bulk(found.bytes, found.start, found.end);
       else reply.nullBulk();

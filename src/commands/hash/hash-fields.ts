@@ -3,6 +3,7 @@
  * returned as a reference to its record (its keyspace entry). The reference is 0 if there is no
  * hash.
  */
+
 import type { Context } from '../../engine/context.ts';
 import { fail, wrongArity } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
@@ -10,6 +11,7 @@ import { encodings, types } from '../../values/value.ts';
 import type { TimedKind } from '../element-arguments.ts';
 import { notifyFieldsFrom } from '../element-events.ts';
 import { replyElement } from '../reply-element.ts';
+import { reserveTable } from '../reserved-table.ts';
 
 export const hashKind: TimedKind = {
   type: types.hash,
@@ -65,6 +67,7 @@ export function setPairs(ctx: Context): number {
   const filled = had === 0 ? filledHash(ctx) : 0;
   const ref = filled === 0 ? hashToFill(ctx, had, 2) : filled;
   const { bounds, bytes, count } = args;
+  const reserved = reserveTable(keyspace, ref, (count >> 1) - 1);
   let added = filled === 0 ? 0 : (count >> 1) - 1;
   for (let i = filled === 0 ? 4 : 2 * count; i < 2 * count; i += 4) {
     const isNew = hashes.set(
@@ -78,6 +81,7 @@ export function setPairs(ctx: Context): number {
     );
     if (isNew) added++;
   }
+  if (reserved !== 0) keyspace.tables.trim(reserved);
   if (added === 1 && count === 4) hashes.grew(ref);
   ctx.db.fieldsChanged(ref);
   ctx.changed(1, eventClasses.hash, 'hset');

@@ -25,6 +25,7 @@ import {
   timeOf,
   timeWords,
 } from '../element-times.ts';
+import { reserveTable } from '../reserved-table.ts';
 import { hashKind, hashToFill, replyValue } from './hash-fields.ts';
 
 /** HGETDEL key FIELDS count field [field ...] */
@@ -139,6 +140,7 @@ export function hsetex(ctx: Context): void {
   const { bytes } = args;
   const isDeletion = atMs !== noTime && isPast(ctx, atMs);
   const fields: number[] = [];
+  const reserved = reserveTable(ctx.keyspace, ref, (fieldsEnd - first) >> 1);
   let isKept = false;
   for (let i = first; i < fieldsEnd; i += 2) {
     const start = args.start(i);
@@ -148,6 +150,7 @@ export function hsetex(ctx: Context): void {
     else if (atMs !== noTime && !isDeletion) hashes.setTime(ref, bytes, start, end, atMs);
     fields.push(i);
   }
+  if (reserved !== 0) ctx.keyspace.tables.trim(reserved);
   reply.integer(1);
   ctx.changed(1, eventClasses.hash, 'hset');
   notifyFields(ctx, 'hset', fields);

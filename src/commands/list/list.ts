@@ -184,10 +184,8 @@ function lrem(ctx: Context): void {
   }
   const isForward = wanted >= 0;
   const most = wanted === 0 ? Number.POSITIVE_INFINITY : Math.abs(wanted);
-  let count = 0;
   search.begin(args.bytes, args.start(3), args.end(3));
-  lists.walk(ref, isForward ? 0 : -1, isForward);
-  for (; count < most && lists.find(search, Number.POSITIVE_INFINITY); count++) lists.remove();
+  const count = lists.removeMatches(ref, search, most, isForward);
   if (count > 0) {
     touched(ctx, 1);
     ctx.notify(1, eventClasses.list, 'lrem');

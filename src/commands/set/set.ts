@@ -17,6 +17,7 @@ import { timeCommands } from '../element-times.ts';
 import { beginScanReply, scanCursor, scanOptions } from '../generic/scan.ts';
 import { replyElement } from '../reply-element.ts';
 import { replyEntries } from '../reply-elements.ts';
+import { reserveTable } from '../reserved-table.ts';
 import { moveTime } from './carried-times.ts';
 import { newSet } from './new-set.ts';
 import { setRows } from './rows.ts';
@@ -34,10 +35,12 @@ function sadd(ctx: Context): void {
   let ref = liveFields(ctx, ctx.writeType(1, types.set), 2, args.count);
   if (ref === 0) ref = newSet(ctx, 1, 2, args.count - 2);
   else sets.prepare(ref, args.count - 2);
+  const reserved = reserveTable(keyspace, ref, args.count - 2);
   let added = 0;
   for (let i = 2; i < args.count; i++) {
     if (sets.add(ref, args.bytes, args.start(i), args.end(i))) added++;
   }
+  if (reserved !== 0) keyspace.tables.trim(reserved);
   if (added > 0) {
     ctx.changed(1, eventClasses.set, 'sadd');
     ctx.dirty(added - 1);

@@ -65,14 +65,13 @@ export function zintercard(ctx: Context): void {
   const { keyspace } = ctx;
   const { limit, sources } = read(ctx, 1, 'inter', 'card');
   sortSources(sources);
-  const [first, ...others] = sources;
-  let members = 0;
+  const [first] = sources;
+  const others = sources.filter((other) => other.ref !== first.ref);
+  const most = limit === 0 ? first.members : Math.min(limit, first.members);
+  let members = others.length === 0 ? most : 0;
   const walk = new Walk(keyspace, first);
-  while ((limit === 0 || members < limit) && walk.next()) {
-    if (others.every((other) => other.ref === first.ref || walk.isIn(other))) {
-      members++;
-    }
-  }
+  const isIn = (other: Source): boolean => walk.isIn(other);
+  while (members < most && walk.next()) if (others.every(isIn)) members++;
   ctx.reply.integer(members);
 }
 

@@ -65,7 +65,30 @@ test('sorted sets that are built in bulk agree with a Map, and leak nothing', ()
     checkStored(engine, sorted(a).slice(first, -1));
     run('ZRANGESTORE', 'd', 'a', '-inf', '+inf', 'BYSCORE', 'LIMIT', first, -1);
     checkStored(engine, sorted(a).slice(first));
+    run('COPY', 'a', 'd');
+    run('ZREMRANGEBYRANK', 'd', 1, first);
+    checkStored(engine, sorted(a).toSpliced(1, first));
+    const repeated = [...a, ...b].flatMap(([member, score]) => [String(score), member]);
+    assert.equal(run('ZADD', 'd', ...repeated), union.length);
+    checkStored(engine, new Map([...a, ...b]));
     run('DEL', 'a', 'b');
     assert.equal(keyspace.arena.usedBytes, emptyBytes);
+  }
+});
+
+test('a result keeps no room for the members that it did not get', () => {
+  const { keyspace, run } = testEngine([sortedSetCommands, setCommands]);
+  const numbers = Array.from({ length: 5000 }, (_, i) => i);
+  run('SADD', 'a', ...numbers.map((i) => `m${i}`));
+  run('SADD', 'b', ...numbers.map((i) => `m${i + 4800}`));
+  for (const request of [
+    ['SINTERSTORE', 'c', 'a', 'b'],
+    ['ZINTERSTORE', 'd', 2, 'a', 'b'],
+    ['SADD', 'e', ...numbers.map((i) => i % 200)],
+    ['ZADD', 'f', ...numbers.flatMap((i) => [i, i % 200])],
+  ]) {
+    const { usedBytes } = keyspace.arena;
+    assert.equal(run(...request), 200);
+    assert.ok(keyspace.arena.usedBytes - usedBytes < 200 * 64, `${request[0]}`);
   }
 });

@@ -1,5 +1,5 @@
 /** ZRANDMEMBER and ZSCAN, which return members in no particular order. */
-import { formatGeneral } from '../../base/general-text.ts';
+import { doubleBytesMax, writeGeneral } from '../../base/number.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { Element } from '../../structures/element.ts';
@@ -119,6 +119,7 @@ function replyDifferent(ctx: Context, ref: number, wanted: number, withScores: b
 }
 
 const storedScore = new Element();
+const scoreText = new Uint8Array(doubleBytesMax);
 
 /** ZSCAN key cursor [MATCH pattern] [COUNT count] [NOSCORES] */
 export function zscan(ctx: Context): void {
@@ -169,7 +170,7 @@ function replyStep(ctx: Context, ref: number, cursor: number): void {
     reply.bulk(bytes, start, end);
     replied++;
     if (scanOptions.isNamesOnly) continue;
-    reply.bulkText(formatGeneral(memberScore(arena, record)));
+    reply.bulk(scoreText, 0, writeGeneral(memberScore(arena, record), scoreText, 0));
     replied++;
   }
   reply.closeArray(mark, replied);

@@ -10,6 +10,7 @@ import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors, wrongArity } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
+import { Element } from '../../structures/element.ts';
 import { types } from '../../values/value.ts';
 import { putFlags } from '../../values/zset/zset.ts';
 import { sortedSetRows } from './rows.ts';
@@ -119,6 +120,9 @@ function put(ctx: Context, given: number): void {
   let ref = ctx.writeType(1, types.zset);
   if (ref !== 0) {
     zsets.expect(ref, pairs);
+  } else if (flags === 0 && pairs > zsets.maxListpackEntries) {
+    buildZset(ctx, pairs, first);
+    return;
   } else if ((flags & putFlags.onlyExisting) === 0) {
     ref = addZset(ctx, pairs, first + 1);
   } else {
@@ -139,6 +143,27 @@ function addZset({ args, db, keyspace }: Context, pairs: number, first: number):
   const encoding = zsets.encodingFor(pairs, args.length(first));
   const root = zsets.createFor(encoding, pairs, scores, bytes, bounds, first);
   return db.addCollection(bytes, args.start(1), args.end(1), types.zset, encoding, root);
+}
+
+/** Like `addZset` and `putPairs` without flags, but builds a large sorted set in bulk. */
+function buildZset(ctx: Context, pairs: number, first: number): void {
+  const { args, db, keyspace, reply } = ctx;
+  const builder = keyspace.values.zsetBuilder;
+  const member = new Element();
+  let changes = 0;
+  builder.begin(pairs);
+  for (let i = 0; i < pairs; i++) {
+    member.setString(args.bytes, args.start(first + 2 * i + 1), args.end(first + 2 * i + 1));
+    const hash = keyspace.hasher.hash(member.bytes, member.start, member.end);
+    if (!builder.find(hash, member)) builder.add(hash, member, scores[i]);
+    else if (builder.score !== scores[i]) builder.setScore(scores[i]);
+    else continue;
+    changes++;
+  }
+  reply.integer(builder.count);
+  db.add(builder.finish(args.bytes, args.start(1), args.end(1)));
+  ctx.changed(1, eventClasses.zset, 'zadd');
+  ctx.dirty(changes - 1);
 }
 
 /** Adds the pairs starting at argument `first`, replies and signals the change. */

@@ -6,6 +6,7 @@
  * (1) A builder must not be used after `propagate`, because the next request reuses it.
  */
 import { copyBytes, writeLatin1 } from '../../base/bytes.ts';
+import { integerLength, writeInteger } from '../../base/number.ts';
 import { requestBytesMax } from '../../resp/limits.ts';
 import { Args } from '../args.ts';
 import type { Context } from '../context.ts';
@@ -28,6 +29,11 @@ export class RequestBuilder extends Args {
   }
 
   add(part: FeedPart): this {
+    if (typeof part === 'number' && Number.isSafeInteger(part)) {
+      const at = this.#append(integerLength(part));
+      writeInteger(part, this.bytes, at);
+      return this;
+    }
     const value = typeof part === 'number' ? String(part) : part;
     const at = this.#append(value.length);
     if (typeof value === 'string') writeLatin1(value, this.bytes, at);

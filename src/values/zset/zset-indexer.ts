@@ -1,14 +1,14 @@
 /**
- * Fills the hash table and the tree of a new large sorted set in bulk. The tree receives its
- * entries in order, a leaf at a time, so that no entry is searched for or moved.
+ * Fills the hash table and the tree of a large sorted set in bulk. The tree receives its entries
+ * in order, a leaf at a time, so that no entry is searched for or moved.
  */
 import type { Arena } from '../../memory/arena.ts';
 import { Element } from '../../structures/element.ts';
 import type { Hasher } from '../../structures/hasher.ts';
 import { bytesKey, sortBytesPerItem, sortedByKeys } from '../../structures/index-sort.ts';
-import { compareKeys, TreeCursor } from '../../structures/ordered-tree.ts';
+import { TreeCursor, count as treeCount } from '../../structures/ordered-tree.ts';
 import type { OrderedTrees } from '../../structures/ordered-tree-editor.ts';
-import { readKey } from '../../structures/record.ts';
+import { compareKeys, duplicateRecord, readKey } from '../../structures/record.ts';
 import type { Tables } from '../../structures/table.ts';
 import { TableWalk } from '../../structures/table-walk.ts';
 import type { ValueHost } from '../value-host.ts';
@@ -81,24 +81,43 @@ export class ZsetIndexer {
     const arena = this.#arena;
     const table = arena.i32(root, zsetRootWords.table);
     const tree = arena.i32(root, zsetRootWords.tree);
-    const member = this.#member;
     const records = this.#runRecords;
-    const hashes = this.#runHashes;
     this.#tables.reserve(table, end - first);
     this.#entries.seek(sourceTree, first);
     for (let left = end - first; left > 0; ) {
       const taken = this.#entries.take(left, true, records, this.#runScores);
-      for (let i = 0; i < taken; i++) {
-        readKey(arena, records[i], member);
-        hashes[i] = this.#hasher.hash(member.bytes, member.start, member.end);
-        this.#runHomes[i] = this.#tables.home(table, hashes[i]);
-        records[i] = arena.duplicate(records[i]);
-      }
-      arena.loadAll(this.#runHomes, taken);
-      for (let i = 0; i < taken; i++) this.#tables.insert(table, hashes[i], records[i]);
+      for (let i = 0; i < taken; i++) records[i] = duplicateRecord(arena, records[i]);
+      this.#insertRun(table, taken);
       this.#trees.appendRun(tree, this.#runScores, records, taken);
       left -= taken;
     }
+  }
+
+  /** Returns a new table of all members of `tree`. */
+  tableOf(tree: number): number {
+    let left = treeCount(this.#arena, tree);
+    const table = this.#tables.createFor(left);
+    this.#entries.seek(tree, 0);
+    while (left > 0) {
+      const taken = this.#entries.take(left, true, this.#runRecords, this.#runScores);
+      this.#insertRun(table, taken);
+      left -= taken;
+    }
+    return table;
+  }
+
+  /** Inserts the first `count` of `#runRecords`, after prefetching their slots. */
+  #insertRun(table: number, count: number): void {
+    const member = this.#member;
+    const records = this.#runRecords;
+    const hashes = this.#runHashes;
+    for (let i = 0; i < count; i++) {
+      readKey(this.#arena, records[i], member);
+      hashes[i] = this.#hasher.hash(member.bytes, member.start, member.end);
+      this.#runHomes[i] = this.#tables.home(table, hashes[i]);
+    }
+    this.#arena.loadAll(this.#runHomes, count);
+    for (let i = 0; i < count; i++) this.#tables.insert(table, hashes[i], records[i]);
   }
 
   #orderOf(records: Int32Array, scores: Float64Array): Uint32Array {

@@ -391,15 +391,20 @@ export class Zsets {
       return;
     }
     const records = this.#records;
+    // If few members remain, a new table for them is cheaper than removing the others from the old.
+    const rebuilds = members > 2 * (this.length(ref) - members);
     for (let left = members; left > 0; ) {
       left -= this.#trees.removeSome(this.#treeOf(root), rank, left, records);
       assert(records.length > 0, 'zset: the range to remove exists');
       for (const record of records) {
-        this.#tables.remove(this.#tableOf(root), this.#hashOf(record), record);
+        if (!rebuilds) this.#tables.remove(this.#tableOf(root), this.#hashOf(record), record);
         this.#arena.free(record);
       }
       records.length = 0;
     }
+    if (!rebuilds) return;
+    this.#tables.free(this.#tableOf(root));
+    this.#arena.setI32(root, zsetRootWords.table, this.#indexer.tableOf(this.#treeOf(root)));
   }
 
   #hasRoom(ref: number, length: number): boolean {
