@@ -38,10 +38,10 @@ versions of Node.js and outside Linux.`,
     title: 'Every command',
     program: ['every-command'],
     runsOnce: true,
-    text: `CPU time per pipelined call on a warm server, for the commands that Redis also has, except
-those of modules, clusters and replication. Small values have 10 elements or arguments, and large
-ones 10,000, or 50,000 in the family \`fivefold\`. The medians are followed by the ten large calls
-over 50 µs with the lowest ratio. Parts in parentheses or angle brackets are repeated for each
+    text: `CPU time per pipelined call on a warm server, for the commands that Redis also has,
+except those of modules, clusters and replication. Small values have 10 elements or arguments, and
+large ones 10,000, or 50,000 in the family \`fivefold\`. The medians are followed by the ten large
+calls over 50 µs with the lowest ratio. Parts in parentheses or angle brackets are repeated for each
 element, and \`$N\` is their number.`,
   },
   {
@@ -49,7 +49,7 @@ element, and \`$N\` is their number.`,
     title: 'Saving, loading and full syncs',
     program: ['operations'],
     runsOnce: true,
-    text: `Elapsed time with data sets that take about 500 MB in Redis: JSON strings of 350 bytes with
+    text: `Elapsed time with data that takes about 500 MB in Redis: JSON strings of 350 bytes with
 TTLs, incompressible values of 2 KB, short strings and counters, hashes of six fields, and lists,
 sets, sorted sets and hashes of 100 to 700 elements. Primary and replica share two cores, and files
 are in the page cache. The AOF has one command per key. Replay and restart include the start of the
