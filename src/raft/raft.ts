@@ -176,7 +176,7 @@ export class Raft implements LocalMember {
   }
 
   /** Takes a new connection, and passes it to `asClient` unless it is from a member. */
-  accept(connection: Connection, isLocal: boolean, asClient: () => void): void {
+  accept(connection: Connection, isLocal: boolean, asClient: (first: Uint8Array) => void): void {
     const asMember = (): void => this.transport.peers.accept(connection, isLocal);
     this.newConnections.classify(connection, this.host.platform.clock, { asClient, asMember });
   }

@@ -32,6 +32,7 @@ import type { Platform } from '../platform/platform.ts';
 import type { Raft } from '../raft/raft.ts';
 import { ReplyBuffers } from '../resp/reply-buffers.ts';
 import { RequestScratch } from '../resp/request-parser.ts';
+import { beginsShardLink } from '../shards/links/first-request.ts';
 import { ClientEviction } from './clients/client-eviction.ts';
 import { Clients } from './clients/clients.ts';
 import { type ClientConnection, isLocalAddress } from './clients/connection.ts';
@@ -139,8 +140,11 @@ export abstract class Runtime {
     this.listeners = new Listeners(
       platform.network,
       (link, isSentinel) => {
-        if (this.raft === undefined || isSentinel) this.clients.accept(link, isSentinel);
-        else this.raft.accept(link, isLocalAddress(link.remote), () => this.clients.accept(link));
+        const classified = (first: Uint8Array): void =>
+          this.clients.accept(link, beginsShardLink(first) ? 'shard' : 'client');
+        if (isSentinel) this.clients.accept(link, 'sentinel client');
+        else if (this.raft === undefined) this.clients.accept(link);
+        else this.raft.accept(link, isLocalAddress(link.remote), classified);
         this.raft?.newConnections.bound(() => this.clients.freeFiles);
       },
       (message) => this.log.write('warning', message),

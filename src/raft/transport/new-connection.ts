@@ -27,7 +27,11 @@ export class NewConnections {
     }
   }
 
-  classify(connection: Connection, clock: Clock, to: { asClient(): void; asMember(): void }): void {
+  classify(
+    connection: Connection,
+    clock: Clock,
+    to: { asClient(first: Uint8Array): void; asMember(): void },
+  ): void {
     let first: Uint8Array = new Uint8Array(0);
     const decided = (): void => {
       timer.cancel();
@@ -35,7 +39,7 @@ export class NewConnections {
     };
     const asClient = (): void => {
       decided();
-      to.asClient();
+      to.asClient(first);
       if (first.length > 0) connection.handler.received(first, first.length);
     };
     this.#undecided.add(asClient);

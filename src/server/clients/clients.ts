@@ -80,6 +80,8 @@ export class Clients {
   #nextId = 1;
   /** The number of clients that another server has accepted, and counts toward its limit. */
   #adopted = 0;
+  /** Links of other shards that were accepted beyond the limit, on the descriptors for links. */
+  readonly #reserved = new Set<ClientConnection>();
 
   constructor(server: Runtime) {
     this.#server = server;
@@ -106,14 +108,12 @@ export class Clients {
 
   // Accepting and closing.
 
-  accept(link: Connection, isSentinelClient = false): void {
+  accept(link: Connection, kind: 'client' | 'sentinel client' | 'shard' = 'client'): void {
     const { engine, log } = this.#server;
     const { stats } = engine;
     if (log.writes('verbose')) log.write('verbose', `Accepted ${acceptedText(link.remote)}`);
-    if (
-      this.#connections.size - this.#adopted >=
-      Math.min(this.#clientsMax, this.#files.acceptedMax)
-    ) {
+    const isFull = this.#counted >= Math.min(this.#clientsMax, this.#files.acceptedMax);
+    if (isFull && (kind !== 'shard' || this.#reserved.size >= this.#server.linkFiles)) {
       stats.connectionsRejected++;
       refuse(link, tooManyClients);
       return;
@@ -125,10 +125,11 @@ export class Clients {
     }
     stats.connectionsReceived++;
     const connection = this.#open(link, this.#nextId++);
+    if (isFull) this.#reserved.add(connection);
     link.setKeepAlive(this.#keepAliveSeconds);
     adoptUser(this.#server, connection.session, link);
     this.early.accepted(connection);
-    if (isSentinelClient) connection.session.becomeSentinelClient();
+    if (kind === 'sentinel client') connection.session.becomeSentinelClient();
     else this.#server.raft?.router.accepted(connection);
   }
 
@@ -172,6 +173,7 @@ export class Clients {
   closed(connection: ClientConnection): void {
     this.#connections.delete(connection.session.id);
     if (connection.session.isForwarded) this.#adopted--;
+    this.#reserved.delete(connection);
     this.#server.engine.sessionClosed(connection.session);
     this.#server.sessionClosed(connection.session);
     this.#server.clientMemory.closed(connection);
@@ -304,7 +306,12 @@ export class Clients {
 
   /** The number of descriptors that are neither used by clients nor reserved. */
   get freeFiles(): number {
-    return this.#files.keptMax - (this.#connections.size - this.#adopted);
+    return this.#files.keptMax - this.#counted;
+  }
+
+  /** The number of connections that count toward `maxclients`. */
+  get #counted(): number {
+    return this.#connections.size - this.#adopted - this.#reserved.size;
   }
 
   /**
