@@ -155,7 +155,6 @@ function load(file: Uint8Array): number {
     checksSum: true,
     sanitizes: false,
     replaces: false,
-    fileBytes: file.length,
   });
   for (let at = 0; ; ) {
     const progress = reader.step(pieceBytes);

@@ -19,7 +19,7 @@ export interface DataSet {
 const keyNumber = '#########';
 const poolKeysMax = 20_000;
 const poolBytesMax = 16e6;
-const year2100Ms = 4_102_444_800_000;
+const nextWeekMs = Date.now() + 7 * 86_400_000;
 
 const random = randomSequence();
 const vocabulary = `account order payment delivery customer product review the of and for with new
@@ -75,7 +75,7 @@ export const dataSets: Readonly<Record<string, DataSet>> = {
   json: {
     title: 'JSON strings',
     keyBytes: 470,
-    command: () => ['SET', `order:${keyNumber}`, jsonText(), 'PXAT', `${year2100Ms + random()}`],
+    command: () => ['SET', `order:${keyNumber}`, jsonText(), 'PXAT', `${nextWeekMs + random()}`],
   },
   random: {
     title: 'incompressible values',

@@ -48,8 +48,8 @@ test('any range in any pieces gives the CRC of the definition', () => {
 });
 
 test('a long input gives the CRC of the definition, wherever it ends', () => {
-  const bytes = new Uint8Array(33_000).map((_, i) => i * 7 + (i >> 8));
-  for (const length of [1023, 1024, 1025, 1032, 4095, 4096, 4111, 16_384, 33_000]) {
+  const bytes = new Uint8Array(34_816).map((_, i) => i * 7 + (i >> 8));
+  for (const length of [1023, 1024, 1025, 1032, 4095, 4096, 4111, 16_384, 33_000, 34_816]) {
     const input = bytes.subarray(0, length);
     assert.equal(crcOf(input).value(), twin(input), `${length} bytes`);
   }

@@ -81,7 +81,7 @@ export class Crc64 {
     this.#addBytes(bytes, wordsEnd, end);
   }
 
-  /** About three times as fast as `#addWords`. */
+  /** Several times as fast as `#addWords`. */
   #addBlocks(kernels: Kernels, bytes: Uint8Array, start: number, end: number): void {
     const { crcTable, exports, state } = kernels;
     if (crcTable[2] === 0) {

@@ -9,6 +9,8 @@
  * that maps each 3-byte sequence to its last position. The hash function, table size and insertion
  * policy are those of Redis, so that equal values produce identical files.
  */
+import { blockBytes, copyBlocks } from './bytes.ts';
+import { type Kernels, kernelsFor } from './kernels/kernels.ts';
 
 const literalMax = 32;
 const offsetMax = 8192;
@@ -179,6 +181,15 @@ function endViews(): void {
   }
 }
 
+/** The kernel's input and output, with the bytes that it may overrun, each fit in 32 KiB. */
+const kernelBytesMax = 32_000;
+const kernelSourceAt = 32_768;
+/** Longer ranges are copied to and from the kernel natively. */
+const loopCopyBytesMax = 512;
+/** Counts the output until it is enough to repay the loading of the kernels. */
+let decompressedBytes = 0;
+let kernels: Kernels | undefined;
+
 /** Decompresses source[start, end). Returns true if it fills target[at, targetEnd) exactly. @hot */
 export function lzfDecompress(
   source: Uint8Array,
@@ -189,9 +200,36 @@ export function lzfDecompress(
   targetEnd: number,
 ): boolean {
   beginViews(source, target);
-  const isWhole = decompress(source, start, end, target, at, targetEnd);
+  if (kernels === undefined) {
+    decompressedBytes += targetEnd - at;
+    kernels = kernelsFor(decompressedBytes);
+  }
+  const isWhole =
+    kernels !== undefined && suitsKernel(end - start) && suitsKernel(targetEnd - at)
+      ? decompressByKernel(kernels, start, end, at, targetEnd - at)
+      : decompress(source, start, end, target, at, targetEnd);
   endViews();
   return isWhole;
+}
+
+function suitsKernel(length: number): boolean {
+  return length >= blockBytes && length <= kernelBytesMax;
+}
+
+/** @hot bench/lzf.ts */
+function decompressByKernel(
+  { exports, input, inputView }: Kernels,
+  start: number,
+  end: number,
+  at: number,
+  length: number,
+): boolean {
+  if (end - start > loopCopyBytesMax) input.set(viewedSource.subarray(start, end), kernelSourceAt);
+  else copyBlocks(sourceView, start, end, inputView, kernelSourceAt);
+  if (exports.decompress(end - start, length) === 0) return false;
+  if (length > loopCopyBytesMax) viewedTarget.set(input.subarray(0, length), at);
+  else copyBlocks(inputView, 0, length, targetView, at);
+  return true;
 }
 
 function decompress(

@@ -286,14 +286,11 @@ export class Database {
     this.attach(ref);
   }
 
-  /** Presizes the tables. Does nothing unless the database is empty. */
+  /** Presizes the tables for these totals. It takes time in proportion to them. */
   reserve(keys: number, expiring: number): void {
     const { tables } = this.#host;
-    if (this.size > 0) return;
-    tables.free(this.#keys);
-    tables.free(this.#expiring);
-    this.#keys = tables.createFor(keys);
-    this.#expiring = tables.createFor(expiring);
+    tables.reserve(this.#keys, keys - this.size);
+    tables.reserve(this.#expiring, expiring - this.expiringSize);
   }
 
   /**

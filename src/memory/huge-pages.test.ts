@@ -38,6 +38,17 @@ test('a large arena asks for huge pages in its full chunks and in new ones', () 
   assert.ok([...advised.keys()].every((memory) => memory !== barelyUsed));
 });
 
+test('a large load gets huge pages from its start, and a small one gets none', () => {
+  const { arena, advised } = watchedArena();
+  grow(arena, 1);
+  arena.hugePages.expect(100 * mebibyte);
+  assert.equal(advised.size, 0);
+  arena.hugePages.expect(500 * mebibyte);
+  assert.equal(advised.size, 1);
+  grow(arena, 70);
+  assert.equal(advised.size, 2);
+});
+
 test('only the usable half of a fine chunk gets huge pages', () => {
   const { arena, advised } = watchedArena();
   grow(arena, 130);

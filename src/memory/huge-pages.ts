@@ -8,6 +8,7 @@
  *     wastes less than one huge page.
  * (2) A small arena gets no advice, because even that waste would be noticeable.
  * (3) A renewed chunk (renewals.ts) has gaps, so it has no huge pages until it is full again.
+ * (4) A large data set that is about to be loaded lifts these conditions, as it fills the gaps.
  */
 import { type PageRuns, pageBytes } from './page-runs.ts';
 
@@ -28,20 +29,36 @@ export class HugePages {
   advise: AdviseHugePages | undefined;
   readonly #arena: ArenaUse;
   readonly #advised = new WeakSet<SharedArrayBuffer>();
+  #runs: readonly (PageRuns | undefined)[] = [];
+  /** True from `expect` until the arena is large. */
+  #isFilling = false;
 
   constructor(arena: ArenaUse) {
     this.#arena = arena;
   }
 
+  /** Announces that about `bytes` of data will be loaded; see (4). */
+  expect(bytes: number): void {
+    this.#isFilling = bytes >= largeBytesMin;
+    if (this.#isFilling) this.#adviseChunks(-1);
+  }
+
   /** Called when the arena has grown by the chunk `added`. `runs` has the pages of each chunk. */
   chunkAdded(added: number, runs: readonly (PageRuns | undefined)[]): void {
+    this.#runs = runs;
+    if (this.advise !== undefined) this.#adviseChunks(added);
+  }
+
+  #adviseChunks(added: number): void {
     const { advise } = this;
-    if (advise === undefined || this.#arena.activeBytes < largeBytesMin) return;
-    runs.forEach((pages, chunk) => {
+    if (this.#arena.activeBytes >= largeBytesMin) this.#isFilling = false;
+    else if (!this.#isFilling) return;
+    if (advise === undefined) return;
+    this.#runs.forEach((pages, chunk) => {
       const memory = this.#arena.memory[chunk];
       if (pages === undefined || memory === undefined || this.#advised.has(memory)) return;
       const isResident = pages.untouchedPages * pageBytes < hugePageBytes;
-      if (!isResident && chunk !== added) return;
+      if (!isResident && chunk !== added && !this.#isFilling) return;
       this.#advised.add(memory);
       advise(memory, pages.pages * pageBytes);
     });

@@ -69,6 +69,7 @@ export class Loading {
     keyspace.settings.expiry = 'off';
     this.startedSeconds = Math.floor(keyspace.nowMs / 1000);
     this.totalBytes = totalBytes;
+    keyspace.arena.hugePages.expect(totalBytes);
     this.loadedBytes = 0;
     this.memoryBytes = 0;
     this.keysLoaded = 0;

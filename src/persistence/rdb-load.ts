@@ -17,7 +17,8 @@ export interface ArrivingFile {
   isWhole: boolean;
 }
 
-const pieceBytes = 1024 * 1024;
+/** A piece stays in the CPU cache between reading and parsing. */
+const pieceBytes = 128 * 1024;
 /** Extra buffer space, because a pipe or a growing file holds more than its reported size. */
 const pieceBytesMin = 16 * 1024;
 
@@ -42,7 +43,7 @@ export class RdbLoad {
     this.#arriving = arriving;
     this.totalBytes = totalBytes;
     this.#piece = new Uint8Array(Math.min(pieceBytes, totalBytes + pieceBytesMin));
-    this.reader = new RdbReader({ ...options, fileBytes: totalBytes });
+    this.reader = new RdbReader(options);
   }
 
   static open(disk: Disk, path: string, options: RdbReaderOptions): RdbLoad | Failure {

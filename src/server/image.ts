@@ -84,7 +84,8 @@ export function addKeys(server: Server, keyspace: Keyspace): void {
   const { engine } = server;
   const { auxiliary, databases } = engine.keyspace;
   const isEmpty = databases.every(({ size }) => size === 0) && auxiliary.commands().length === 0;
-  if (isEmpty && engine.feed === undefined) {
+  // During a full sync, the arena can hold keys that are in no database yet.
+  if (isEmpty && engine.feed === undefined && server.replication.link?.isSyncing !== true) {
     become(server, keyspace);
     return;
   }

@@ -73,8 +73,8 @@ const sweptSlots = 16;
 const recordsUsual = 750;
 /** Minimum directory entries per segment when presizing. */
 const reservedEntries = 16;
-/** Presizing reserves at most 64 MiB, because an announced record count may be wrong. */
-const reservedSegmentsMax = 8192;
+/** Presizing reserves at most 256 MiB, because it clears that memory in one step. */
+const reservedSegmentsMax = 32_768;
 /** `trim` rebuilds a table that takes more than this per record. A presized one takes 11 bytes. */
 const trimmedRecordBytesMax = 14;
 

@@ -11,13 +11,14 @@
  *     name can be appended to the form. Any other change converts the hash to a plain listpack
  *     first.
  */
+import { sourceView } from '../base/bytes.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Element } from '../structures/element.ts';
 import { EntryBuffer } from '../structures/entry-buffer.ts';
 import { count as entryCount, find, headerBytes, nextAt, read } from '../structures/listpack.ts';
 import type { Listpacks } from '../structures/listpack-editor.ts';
 import { entryBytes, integer32, terminator } from '../structures/listpack-entry.ts';
-import { countFilled, firstValueAt, formOf, namesOf, pairsOf } from './form.ts';
+import { countFilled, firstValueAt, formOf, formWords, namesOf, pairsOf } from './form.ts';
 import { Forms } from './forms.ts';
 import { encodings, rootOf, setEncoding, setRoot } from './value.ts';
 
@@ -83,18 +84,63 @@ export class FilledForms {
     arena.free(pairs);
   }
 
+  /**
+   * Creates a hash from a valid listpack of pairs outside the arena, if it has the names of the
+   * latest form. Returns the root, or 0. It replaces a copy of the listpack and `settle`.
+   * @hot bench/rdb.ts
+   */
+  adopt(bytes: Uint8Array, start: number): number {
+    const form = this.#forms.latest;
+    if (form === 0) return 0;
+    const arena = this.#arena;
+    const names = arena.i32(form, formWords.names);
+    const nameBytes = arena.bytes(names);
+    let nameAt = arena.base(names) + headerBytes;
+    let length = firstValueAt + 1;
+    let entries = 1;
+    for (let at = start + headerBytes; bytes[at] !== terminator; entries++) {
+      const valueAt = at + entryBytes(bytes, at);
+      // The form's terminator differs from the first byte of any name.
+      while (at < valueAt) if (bytes[at++] !== nameBytes[nameAt++]) return 0;
+      at += entryBytes(bytes, at);
+      length += at - valueAt;
+    }
+    const root = this.#allocate(form, length);
+    arena.setU32(root, 0, length);
+    arena.setU16(root, 4, entries);
+    arena.willWrite(root, 0, length);
+    const source = sourceView(bytes);
+    const target = arena.dataView(root);
+    let to = arena.base(root) + firstValueAt;
+    for (let at = start + headerBytes; bytes[at] !== terminator; ) {
+      at += entryBytes(bytes, at);
+      const end = at + entryBytes(bytes, at);
+      for (; at + 4 <= end; at += 4, to += 4) target.setInt32(to, source.getInt32(at, true), true);
+      while (at < end) target.setUint8(to++, bytes[at++]);
+    }
+    target.setUint8(to, terminator);
+    return root;
+  }
+
   /** Creates a hash from the values in `#values` and returns its root. */
   #fill(form: number): number {
     const arena = this.#arena;
     const values = this.#values;
-    const root = arena.alloc(firstValueAt + values.length + 1);
+    const root = this.#allocate(form, firstValueAt + values.length + 1);
     arena.setU32(root, 0, firstValueAt + 1);
     arena.setU16(root, 4, 1);
+    return this.#listpacks.appendEncoded(root, values, 0);
+  }
+
+  /** Allocates a hash's listpack, and writes only the entry that refers to the form. */
+  #allocate(form: number, length: number): number {
+    const arena = this.#arena;
+    const root = arena.alloc(length);
     arena.setU8(root, headerBytes, integer32);
     arena.setU32(root, headerBytes + 1, form);
     arena.setU8(root, headerBytes + 5, 5);
     this.#forms.take(form);
-    return this.#listpacks.appendEncoded(root, values, 0);
+    return root;
   }
 
   /** Converts the hash to a plain listpack. */

@@ -55,6 +55,10 @@ export class Forms {
   /** The most recently used form, or 0. The next hash often has the same fields. */
   #latest = 0;
 
+  get latest(): number {
+    return this.#latest;
+  }
+
   constructor(arena: Arena, listpacks: Listpacks) {
     this.#arena = arena;
     this.#listpacks = listpacks;

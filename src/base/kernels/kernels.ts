@@ -14,6 +14,8 @@ type RangeKernel = (at: number, end: number) => number | undefined;
 interface Exports extends Record<'countOnes' | 'crc' | 'xxh3', RangeKernel> {
   readonly memory: { readonly buffer: ArrayBuffer };
   prepareCrc(): void;
+  /** Returns 1 if the LZF data is valid and yields exactly `plainBytes`. */
+  decompress(packedBytes: number, plainBytes: number): number;
   /** These combine the window with the input. */
   and(length: number): void;
   or(length: number): void;
@@ -47,6 +49,7 @@ export class Kernels {
   readonly state: Int32Array;
   readonly window: Uint8Array;
   readonly input: Uint8Array;
+  readonly inputView: DataView;
 
   constructor(exports: Exports) {
     const { buffer } = exports.memory;
@@ -55,6 +58,7 @@ export class Kernels {
     this.state = new Int32Array(buffer, stateAt, 256);
     this.window = new Uint8Array(buffer, windowAt, inputAt - windowAt);
     this.input = new Uint8Array(buffer, inputAt);
+    this.inputView = new DataView(buffer, inputAt);
   }
 
   /** Runs a kernel on each block of the range, and returns the sum of its results. */

@@ -31,7 +31,7 @@
         (i64.xor (i64.shr_u (i64.load (local.get $at)) (i64.const 8)) (entry 0 $low 0)))
       (br_if $next (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 8))) (i32.const 30720)))))
 
-  (func (export "crc") (param $at i32) (param $end i32)
+  (func $crcByTable (param $at i32) (param $end i32)
     (local $crc i64) (local $a i32) (local $b i32) (local $c i32) (local $d i32)
     (local.set $crc (i64.load (i32.const 32768)))
     (loop $next
@@ -45,6 +45,81 @@
         (i64.xor (four 24576 $a) (four 16384 $b))))
       (repeat $next $at 16 (local.get $end)))
     (i64.store (i32.const 32768) (local.get $crc)))
+
+  ;; Divides the input, in place, by a multiple of the CRC's polynomial that has few terms, all at
+  ;; whole bytes. That takes only XORs and leaves 1024 bytes with the same CRC, in the window.
+  ;; $at trails the current position by 1024 bytes. With y = x^8, the multiple is y^1024 plus y^n
+  ;; for each (back n).
+  (macro back (%n) (v128.xor (v128.load offset=%n (local.get $at))))
+  (macro reduced ()
+    (v128.load offset=1024 (local.get $at))
+    (back 75) (back 154) (back 417) (back 423) (back 465)
+    (back 476) (back 577) (back 693) (back 714))
+  (func (export "crc") (param $at i32) (param $end i32) (local $to i32)
+    (if (i32.lt_u (i32.sub (local.get $end) (local.get $at)) (i32.const 2048))
+      (then (return (call $crcByTable (local.get $at) (local.get $end)))))
+    (i64.store (local.get $at) (i64.xor (i64.load (local.get $at)) (i64.load (i32.const 32768))))
+    (i64.store (i32.const 32768) (i64.const 0))
+    (memory.fill (advance $at -1024) (i32.const 0) (i32.const 1024))
+    (drop (advance $end -2048))
+    (loop $quotient
+      (v128.store offset=1024 (local.get $at) (reduced))
+      (repeat $quotient $at 16 (local.get $end)))
+    (loop $remainder
+      (v128.store offset=49152 (local.get $to) (reduced))
+      (v128.store offset=1024 (local.get $at) (lanes 0))
+      (drop (advance $at 16))
+      (repeat $remainder $to 16 (i32.const 1024)))
+    (call $crcByTable (i32.const 49152) (i32.const 50176)))
+
+  ;; Decompresses LZF (lzf.ts) from the second half of the input into the first. Literals and copies
+  ;; alternate unpredictably, so both take the same path, which moves 32 bytes. Up to 300 bytes after
+  ;; either range may be accessed.
+  (macro bits (%shift %mask) (i32.and (i32.shr_u (local.get $word) (i32.const %shift)) (i32.const %mask)))
+  (func (export "decompress") (param $end i32) (param $outEnd i32) (result i32)
+    (local $at i32) (local $out i32) (local $word i32) (local $control i32) (local $from i32)
+    (local $length i32) (local $isLong i32) (local $i i32) (local $high v128)
+    (local.set $at (i32.const 98304))
+    (local.set $out (i32.const 65536))
+    (drop (advance $end 98304))
+    (drop (advance $outEnd 65536))
+    (macro ifLiteral (%then %else) (select %then %else (i32.lt_u (local.get $control) (i32.const 32))))
+    (macro distance () (i32.sub (local.get $out) (local.get $from)))
+    (macro copyBy (%step %load %store)
+      (loop $copy
+        (%store (i32.add (local.get $out) (local.get $i)) (%load (i32.add (local.get $from) (local.get $i))))
+        (repeat $copy $i %step (local.get $length))))
+    (loop $next
+      (local.set $word (i32.load (local.get $at)))
+      (local.set $control (i32.load8_u (local.get $at)))
+      (local.set $isLong (i32.shr_u (i32.add (local.get $control) (i32.const 32)) (i32.const 8)))
+      (local.set $length (ifLiteral
+        (i32.add (local.get $control) (i32.const 1))
+        (i32.add (i32.add (bits 5 7) (i32.const 2)) (i32.mul (bits 8 255) (local.get $isLong)))))
+      (local.set $from (ifLiteral
+        (i32.add (local.get $at) (i32.const 1))
+        (i32.sub (i32.sub (local.get $out) (i32.const 1)) (i32.or
+          (i32.shl (bits 0 31) (i32.const 8))
+          (select (bits 16 255) (bits 8 255) (local.get $isLong))))))
+      (local.set $at (i32.add (i32.add (local.get $at) (i32.const 2))
+        (ifLiteral (local.get $control) (local.get $isLong))))
+      (if (i32.lt_u (local.get $from) (i32.const 65536)) (then (return (i32.const 0))))
+      (block $copied
+        (block $slow
+          (br_if $slow (i32.gt_u (local.get $length) (i32.const 32)))
+          (br_if $slow (i32.gt_u (local.get $length) (distance)))
+          (local.set $high (v128.load offset=16 (local.get $from)))
+          (v128.store (local.get $out) (v128.load (local.get $from)))
+          (v128.store offset=16 (local.get $out) (local.get $high))
+          (br $copied))
+        (local.set $i (i32.const 0))
+        (if (i32.lt_u (distance) (i32.const 16))
+          (then (copyBy 1 i32.load8_u i32.store8))
+          (else (copyBy 16 v128.load v128.store))))
+      (local.set $out (i32.add (local.get $out) (local.get $length)))
+      (if (i32.lt_u (local.get $at) (local.get $end))
+        (then (br_if $next (i32.lt_u (local.get $out) (local.get $outEnd))))))
+    (i32.and (i32.eq (local.get $at) (local.get $end)) (i32.eq (local.get $out) (local.get $outEnd))))
 
   (macro ones (%offset) (i64.popcnt (i64.load offset=%offset (local.get $at))))
   (func (export "countOnes") (param $at i32) (param $end i32) (result i32) (local $sum i64)

@@ -12,18 +12,26 @@ import type { LoaderHost } from './file-loader.ts';
 
 const pieceBytes = 1024 * 1024;
 
+/** The CRC of a file's first `end` bytes. The loader notes these, so that little is read twice. */
+export interface PrefixCrc {
+  readonly end: number;
+  readonly lo: number;
+  readonly hi: number;
+}
+
 interface FileRange {
   readonly path: string;
   readonly start: number;
   /** May lie beyond the end of the file. */
   readonly end: number;
-  /** The checksum to continue. */
+  /** The checksum of the bytes before `start`. */
   readonly crc: Crc64;
+  readonly prefixes?: readonly PrefixCrc[];
 }
 
 export function checksumRange(
   host: LoaderHost,
-  { crc, end, path, start }: FileRange,
+  { crc, end, path, prefixes, start }: FileRange,
   done: (crc: Crc64 | undefined) => void,
 ): void {
   const stat = host.disk.statNow(path);
@@ -44,16 +52,19 @@ export function checksumRange(
       done(isRead ? crc : undefined);
     }
   };
-  step(start);
+  const known = prefixes?.findLast((prefix) => prefix.end > start && prefix.end <= until);
+  if (known !== undefined) Object.assign(crc, { lo: known.lo, hi: known.hi });
+  step(known?.end ?? start);
 }
 
 /** An RDB base is identified by its size and its own checksum, if loading verifies that. */
 export function checksumBase(
   host: LoaderHost,
-  path: string,
+  file: Pick<FileRange, 'path' | 'prefixes'>,
   done: (checksum: number | undefined) => void,
 ): void {
   const { config, disk } = host;
+  const { path } = file;
   const stat = disk.statNow(path);
   if (stat instanceof Failure) {
     done(undefined);
@@ -71,5 +82,5 @@ export function checksumBase(
   const endsWithCommand = trailer.endsWith('\r\n');
   const crc = new Crc64();
   if (config.bool('rdbchecksum') && trailer !== noChecksum && !endsWithCommand) finish(crc);
-  else checksumRange(host, { crc, path, start: 0, end: trailerAt }, finish);
+  else checksumRange(host, { ...file, crc, start: 0, end: trailerAt }, finish);
 }

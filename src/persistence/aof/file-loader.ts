@@ -15,6 +15,7 @@
  *     allows it.
  */
 import { latin1 } from '../../base/bytes.ts';
+import { Crc64 } from '../../base/crc64.ts';
 import type { Config } from '../../engine/config/config.ts';
 import type { Engine, EngineLog } from '../../engine/engine.ts';
 import type { Clock } from '../../platform/clock.ts';
@@ -28,6 +29,7 @@ import { headerBytes, signatures } from '../rdb/types.ts';
 import { auxTaker } from '../rdb-notes.ts';
 import { isCommandPrefix, likelyCause } from './command-prefix.ts';
 import { fakeSession } from './fake-session.ts';
+import type { PrefixCrc } from './file-checksum.ts';
 import type { LogFile } from './manifest.ts';
 import { Replay } from './replay.ts';
 
@@ -60,6 +62,9 @@ const sliceUs = 10_000;
 const sectorBytes = 512;
 
 export class FileLoader {
+  readonly prefixes: PrefixCrc[] = [];
+  /** Undefined for a file that starts with RDB data, which has its own checksum. */
+  #crc: Crc64 | undefined = new Crc64();
   readonly #host: LoaderHost;
   readonly #name: string;
   readonly #isBase: boolean;
@@ -139,10 +144,13 @@ export class FileLoader {
     return 'unopened';
   }
 
+  /** Reads synchronously: the system reads ahead anyway, and waking a thread costs more. */
   #read(): void {
     this.#makeRoom();
     const start = this.#end;
-    this.#file?.readAt(this.#position, this.#bytes, start, start + pieceBytes, (count) => {
+    this.#host.clock.soon(() => {
+      const count = this.#file?.readAtNow(this.#position, this.#bytes, start, start + pieceBytes);
+      if (count === undefined) return;
       this.#host.event(() => {
         if (count instanceof Failure) this.#unreadable(count);
         else if (count === 0) this.#ended();
@@ -173,6 +181,10 @@ export class FileLoader {
     this.#position += count;
     loading.loadedBytes += count;
     if (isFirst && this.#isRdb()) this.#beginPreamble();
+    if (this.#crc !== undefined) {
+      this.#crc.update(this.#bytes, this.#end - count, this.#end);
+      this.prefixes.push({ end: this.#position, lo: this.#crc.lo, hi: this.#crc.hi });
+    }
     if (this.#preamble === undefined) {
       this.#runSlice();
       return;
@@ -192,6 +204,7 @@ export class FileLoader {
     const { keyspace } = engine;
     const what = this.#isOld ? 'RDB preamble from AOF file' : 'RDB base file on AOF loading';
     log('notice', `Reading ${what}...`);
+    this.#crc = undefined;
     this.#preamble = new RdbReader({
       ...loadOptions(engine),
       keyspace,
@@ -201,7 +214,6 @@ export class FileLoader {
       checksSum: config.bool('rdbchecksum') && !engine.switches.skipsChecksums,
       sanitizes: config.enumeration('sanitize-dump-payload') === 'yes',
       replaces: false,
-      fileBytes: this.#fileBytes,
       aux: auxTaker(log, loading, keyspace.nowMs),
       library: loading.library,
       notice: (line) => log('notice', line),

@@ -12,7 +12,7 @@ import { Crc64 } from '../../base/crc64.ts';
 import { checksumBase, checksumRange } from './file-checksum.ts';
 import { FileLoader, type FileOutcome, type LoaderHost, lengthUnknown } from './file-loader.ts';
 import { type LogFile, loadedFiles, type Manifest } from './manifest.ts';
-import { contentsChecksum, type ResumePoint, type StatedContents } from './resume-point.ts';
+import { contentsChecksum, type ResumePoint } from './resume-point.ts';
 
 /** `none`: there is no AOF. `empty`: all of its files are empty. */
 export type LoadOutcome = 'ok' | 'truncated' | 'empty' | 'none' | 'failed';
@@ -99,7 +99,7 @@ export class LogLoader {
         return;
       }
       const { resumePoints, streamPosition } = loader.positions;
-      this.#verify(file, resumePoints.contents, (isIntact) => {
+      this.#verify(file, loader, (isIntact) => {
         const counts = isIntact && isLast && file === this.#manifest.increments[0];
         if (counts) this.#resumePoint = resumePoints.point;
         if (isIntact && streamPosition !== undefined) {
@@ -115,13 +115,13 @@ export class LogLoader {
   /** Computes a file's checksum. Passes false to `done` if it is not the stated one. */
   #verify(
     file: LogFile,
-    stated: StatedContents | undefined,
+    { positions, prefixes }: FileLoader,
     done: (isIntact: boolean) => void,
   ): void {
     const host = this.#host;
     const path = `${this.#directory}/${file.name}`;
     if (file.role === 'b') {
-      checksumBase(host, path, (checksum) => {
+      checksumBase(host, { path, prefixes }, (checksum) => {
         this.#baseChecksum = checksum;
         done(true);
       });
@@ -133,8 +133,9 @@ export class LogLoader {
       return;
     }
     const base = this.#baseChecksum;
+    const stated = positions.resumePoints.contents;
     const at = stated?.at ?? 0;
-    checksumRange(host, { path, start: 0, end: at, crc: new Crc64() }, (crc) => {
+    checksumRange(host, { path, prefixes, start: 0, end: at, crc: new Crc64() }, (crc) => {
       if (crc === undefined || base === undefined) {
         done(stated === undefined);
         return;
@@ -146,7 +147,8 @@ export class LogLoader {
           'The AOF was modified by another program, so its replication offset is not used.',
         );
       }
-      checksumRange(host, { path, start: at, end: Number.POSITIVE_INFINITY, crc }, (whole) => {
+      const rest = { path, prefixes, start: at, end: Number.POSITIVE_INFINITY, crc };
+      checksumRange(host, rest, (whole) => {
         this.#incrementCrc = whole;
         done(isIntact);
       });

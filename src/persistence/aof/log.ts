@@ -276,7 +276,7 @@ export class AppendOnlyLog {
     const generation = ++this.#generation;
     this.#resumePoints.base = base === undefined ? 0 : undefined;
     if (base === undefined) return;
-    checksumBase(this.#host, this.directory.pathOf(base.name), (checksum) => {
+    checksumBase(this.#host, { path: this.directory.pathOf(base.name) }, (checksum) => {
       if (generation === this.#generation) this.#resumePoints.base = checksum;
     });
   }

@@ -16,9 +16,11 @@ import type { Args } from '../../engine/args.ts';
 import type { Command } from '../../engine/command.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { replay, takes } from '../../engine/execute.ts';
+import { RequestBatch } from '../../engine/request-batch.ts';
 import type { Session } from '../../engine/session.ts';
 import { Transaction } from '../../engine/transaction.ts';
-import { needMore, protocolError, RequestParser } from '../../resp/request-parser.ts';
+import { InsertPrefetch } from '../../keyspace/insert-prefetch.ts';
+import { RequestParser } from '../../resp/request-parser.ts';
 import { Id } from '../../structures/id.ts';
 import { producedMark, readProduced } from '../../values/stream/produced-text.ts';
 import { typeOf, types } from '../../values/value.ts';
@@ -59,6 +61,8 @@ export class Replay {
   readonly #engine: Engine;
   readonly #session: Session;
   readonly #parser = new RequestParser({ maxBulkBytes: Number.POSITIVE_INFINITY });
+  readonly #batch = new RequestBatch();
+  readonly #prefetch: InsertPrefetch;
   /** File offset of the next byte to process. */
   #position: number;
   #transaction: Transaction | undefined;
@@ -71,6 +75,8 @@ export class Replay {
     this.#session = session;
     this.#position = position;
     this.goodUntil = position;
+    this.#parser.takesLines = false;
+    this.#prefetch = new InsertPrefetch(engine.keyspace, this.#batch.hashes);
   }
 
   /** True while a MULTI is open. If the file ended here, the transaction would be truncated. */
@@ -84,49 +90,81 @@ export class Replay {
    */
   run(bytes: Uint8Array, at: number, end: number, commandsMax: number): number {
     const stopAfter = this.commands + commandsMax;
+    const origin = this.#position - at;
     let from = at;
-    while (from < end && this.commands < stopAfter) {
-      const next = this.#one(bytes, from, end);
-      if (next < 0) break;
-      this.#position += next - from;
-      from = next;
-      if (this.#transaction === undefined) this.goodUntil = this.#position;
+    let isComplete = true;
+    while (isComplete && from < end && this.commands < stopAfter && this.error === undefined) {
+      if (bytes[from] === star) isComplete = this.#requests(bytes, from, end, stopAfter);
+      else if (bytes[from] === hash) isComplete = this.#annotationLine(bytes, from, end);
+      else this.error = badFormat;
+      from = this.#position - origin;
     }
     return from;
   }
 
-  /**
-   * Processes one annotation or command and returns the position after it. Returns `needMore` if it
-   * is incomplete, and `protocolError` if it is invalid or has failed.
-   */
-  #one(bytes: Uint8Array, at: number, end: number): number {
-    const first = bytes[at];
-    if (first === hash) {
-      const lineEnd = bytes.subarray(at, Math.min(end, at + annotationBytesMax)).indexOf(newline);
-      if (lineEnd >= 0) {
-        this.#note(latin1(bytes, at, at + lineEnd), this.#position + lineEnd + 1);
-        return at + lineEnd + 1;
-      }
-      return end - at < annotationBytesMax ? needMore : this.#fail(badFormat);
+  /** Returns false if the annotation is incomplete. */
+  #annotationLine(bytes: Uint8Array, at: number, end: number): boolean {
+    const lineEnd = bytes.subarray(at, Math.min(end, at + annotationBytesMax)).indexOf(newline);
+    if (lineEnd < 0) {
+      if (end - at >= annotationBytesMax) this.error = badFormat;
+      return false;
     }
-    if (first !== star) return this.#fail(badFormat);
+    this.#note(latin1(bytes, at, at + lineEnd), this.#position + lineEnd + 1);
+    this.#advance(lineEnd + 1);
+    return true;
+  }
+
+  /** Runs a batch, whose keys are prefetched together. Returns false at an incomplete request. */
+  #requests(bytes: Uint8Array, at: number, end: number, stopAfter: number): boolean {
+    const engine = this.#engine;
+    const batch = this.#batch;
     const parser = this.#parser;
-    const count = parser.next(bytes, at, end);
-    if (count === needMore) return needMore;
-    if (count === protocolError || count === 0) return this.#fail(badFormat);
-    const { args } = this.#engine.context;
-    args.set(bytes, parser.bounds, count);
-    if (!endsLines(args)) return this.#fail(badFormat);
-    const after = parser.position;
-    this.commands++;
-    const command = this.#find(args);
-    if (command === undefined) {
-      const name = latin1(bytes, args.start(0), args.end(0));
-      return this.#fail({ is: 'unknownCommand', name });
+    const alone = batch.gather(engine, parser, bytes, at, end);
+    if (batch.count > 1) {
+      const db = engine.keyspace.databases[this.#session.database];
+      batch.preload(engine, db);
+      this.#prefetch.expiries(db, batch.count);
     }
-    if (!takes(command, args)) return this.#fail(badFormat);
-    this.#take(command, args);
-    return this.error === undefined ? after : protocolError;
+    let from = at;
+    // A gap before a request follows an error, or is an empty request that the batch has skipped.
+    for (let i = 0; i < batch.count && batch.starts[i] === from && this.commands < stopAfter; i++) {
+      batch.open(engine, i);
+      from = this.#request(from, batch.commands[i]);
+    }
+    engine.keyspace.hasher.forget();
+    if (from === batch.position && bytes[from] === star && this.commands < stopAfter) {
+      if (batch.end === 'incomplete') return false;
+      if (alone > 0) {
+        engine.context.args.set(bytes, parser.bounds, alone);
+        from = this.#request(from, undefined);
+      }
+    }
+    parser.forget();
+    if (from === at) this.error ??= badFormat;
+    return true;
+  }
+
+  /** Runs the context's request, which starts at `at`. Returns its end, or `at` after an error. */
+  #request(at: number, known: Command | undefined): number {
+    const { args } = this.#engine.context;
+    const after = args.end(args.count - 1) + 2;
+    const command = this.#find(args, known);
+    this.commands++;
+    if (!endsLines(args) || (command !== undefined && !takes(command, args))) {
+      this.error = badFormat;
+    } else if (command === undefined) {
+      this.error = { is: 'unknownCommand', name: latin1(args.bytes, args.start(0), args.end(0)) };
+    } else {
+      this.#take(command, args);
+    }
+    if (this.error !== undefined) return at;
+    this.#advance(after - at);
+    return after;
+  }
+
+  #advance(count: number): void {
+    this.#position += count;
+    if (this.#transaction === undefined) this.goodUntil = this.#position;
   }
 
   #note(annotation: string, at: number): void {
@@ -155,9 +193,9 @@ export class Replay {
     return { id, offset: offset + this.goodUntil - at };
   }
 
-  #find(args: Args): Command | undefined {
+  #find(args: Args, known: Command | undefined): Command | undefined {
     const { registry } = this.#engine;
-    const command = registry.find(args.bytes, args.start(0), args.end(0));
+    const command = known ?? registry.find(args.bytes, args.start(0), args.end(0));
     if (command?.subcommandNames === undefined || args.count === 1) return command;
     return registry.findSubcommand(command, args.bytes, args.start(1), args.end(1));
   }
@@ -189,13 +227,7 @@ export class Replay {
     if (engine.stats.unexpectedErrors === errorsBefore) return;
     if (engine.config.enumeration('propagation-error-behavior') !== 'stop') return;
     if (this.#lacksEntries && name.startsWith('x')) return;
-    this.#fail({ is: 'failedCommand', name });
-  }
-
-  #fail(error: ReplayError): number {
-    this.error = error;
-    this.#parser.forget();
-    return protocolError;
+    this.error = { is: 'failedCommand', name };
   }
 }
 

@@ -5,14 +5,21 @@
  *
  * (1) The batch owns its records until `flush` passes them to the database. If `flush` finds a
  *     duplicate key, it frees the records that follow the duplicate.
+ * (2) The tables are presized, because growing them would move each key about twice. The announced
+ *     count may be wrong, so that happens only once a share of those keys has arrived.
  */
 import type { Database } from '../../keyspace/database.ts';
+import { InsertPrefetch, prefetchedKeysMax } from '../../keyspace/insert-prefetch.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { keyAt, keyLength } from '../../structures/record.ts';
 
-const keysMax = 128;
+const keysMax = prefetchedKeysMax;
+/** See (2). */
+const announcedPerLoadedMax = 32;
+/** The size of both presized tables, per key. */
+const tableBytesPerKey = 24;
 
-type BatchTarget = Pick<Keyspace, 'arena' | 'databases' | 'values'>;
+type BatchTarget = Pick<Keyspace, 'arena' | 'databases' | 'tables' | 'values'>;
 
 export class KeyBatch {
   /** A record that was not inserted because its key already exists, or 0. */
@@ -22,19 +29,28 @@ export class KeyBatch {
   readonly #replaces: boolean;
   readonly #hashes = new Int32Array(keysMax);
   readonly #refs = new Int32Array(keysMax);
-  /**
-   * Receives the existing records that `prefetchRecords` finds for the keys. These results are
-   * ignored, because a key that occurs twice in the batch can make them stale.
-   */
-  readonly #likely = new Int32Array(keysMax);
-  readonly #places = new Int32Array(keysMax);
+  readonly #prefetch: InsertPrefetch;
   #count = 0;
+  /** The counts that the file announces for `db`, until its tables are presized. */
+  #announced: { readonly keys: number; readonly expiring: number } | undefined;
 
   /** If `replaces` is set, an existing key is overwritten. */
   constructor(keyspace: BatchTarget, replaces: boolean) {
     this.#keyspace = keyspace;
     this.#replaces = replaces;
+    this.#prefetch = new InsertPrefetch(keyspace, this.#hashes);
     this.db = keyspace.databases[0];
+  }
+
+  /** The batch must be empty. */
+  select(db: Database): void {
+    this.db = db;
+    this.#announced = undefined;
+  }
+
+  /** Notes the announced counts, unless `db` already has keys. */
+  expect(keys: number, expiring: number): void {
+    if (this.db.size === 0) this.#announced = { keys, expiring: Math.min(keys, expiring) };
   }
 
   /** Queues a record for `db`. `hash` is the hash of its key. */
@@ -53,7 +69,9 @@ export class KeyBatch {
     const { values } = this.#keyspace;
     const hashes = this.#hashes;
     const count = this.#count;
-    this.db.prefetchRecords(hashes, count, this.#likely, this.#places);
+    this.#presize();
+    this.#prefetch.keys(this.db, count);
+    this.#prefetch.expiries(this.db, count);
     this.#count = 0;
     for (let i = 0; i < count; i++) {
       const ref = this.#refs[i];
@@ -64,6 +82,14 @@ export class KeyBatch {
         this.duplicate = ref;
       }
     }
+  }
+
+  #presize(): void {
+    if (this.#announced === undefined) return;
+    const { expiring, keys } = this.#announced;
+    if (keys > announcedPerLoadedMax * (this.db.size + this.#count)) return;
+    this.#announced = undefined;
+    if (this.#keyspace.arena.headroom.has(keys * tableBytesPerKey)) this.db.reserve(keys, expiring);
   }
 
   /**

@@ -131,12 +131,13 @@ export class PackedReader {
   }
 
   #listpack(type: PackedType, packed: RdbString): number {
-    const reason = `${nameOf(type)} listpack integrity check failed.`;
     const isPairs = type !== valueTypes.setListpack;
     const count = acceptListpack(packed);
-    if (count < 0 || (isPairs && count % 2 === 1)) return this.#input.fail(reason);
-    const ref = this.#values.listpacks.adopt(packed.bytes, packed.start, packed.end);
+    if (count < 0 || (isPairs && count % 2 === 1)) return this.#input.fail(invalidListpack(type));
     if (this.sanitizes) this.sanitized++;
+    if (type === valueTypes.hashListpack && this.#hashWithForm(packed, count)) return whole;
+    const reason = invalidListpack(type);
+    const ref = this.#values.listpacks.adopt(packed.bytes, packed.start, packed.end);
     // Duplicates are harmless in a listpack but would corrupt a hash table. A listpack that is
     // large enough to be converted is therefore always checked.
     const isChecked = this.sanitizes || count > this.#entriesMax(type);
@@ -150,6 +151,15 @@ export class PackedReader {
     return type === valueTypes.zsetListpack
       ? this.#zset(ref, count, reason)
       : this.#set(ref, count);
+  }
+
+  /** Needs no check for duplicates, because the names of a form are distinct. */
+  #hashWithForm({ bytes, start }: RdbString, count: number): boolean {
+    const { hashes } = this.#values;
+    if (count === 0 || count >>> 1 > hashes.maxListpackEntries) return false;
+    const root = hashes.forms.adopt(bytes, start);
+    if (root !== 0) this.#builder.createCollection(types.hash, encodings.form, root);
+    return root !== 0;
   }
 
   /** Returns the entry count above which the encoding changes to `hashtable` or `skiplist`. */
@@ -194,6 +204,10 @@ export class PackedReader {
     this.#arena.free(ref);
     return empty;
   }
+}
+
+function invalidListpack(type: PackedType): string {
+  return `${nameOf(type)} listpack integrity check failed.`;
 }
 
 function nameOf(type: PackedType): string {

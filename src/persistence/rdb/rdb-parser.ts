@@ -1,5 +1,6 @@
 /**
  * Parses uncompressed RDB data into a keyspace, for `RdbReader`, which documents `feed` and `step`.
+ * It follows the structure of the file, and leaves keys and values to key-reader.ts.
  *
  *   header ──▶ opcode ──▶ value, element by element ──▶ opcode ──▶ ... ──▶ checksum
  *
@@ -14,18 +15,14 @@
 
 import { latin1 } from '../../base/bytes.ts';
 import { Crc64 } from '../../base/crc64.ts';
-import { redacted } from '../../base/redacted.ts';
 import type { SavedAuxiliary } from '../../keyspace/auxiliary.ts';
 import { takeProduced } from '../../keyspace/produced.ts';
-import { keyAt, keyLength } from '../../structures/record.ts';
 import { producedField } from '../../values/stream/produced-text.ts';
-import { expiryWords } from '../../values/value.ts';
 import { codecOfModule, unknownModule } from '../type-codecs.ts';
 import { AuxiliaryReader, privateAuxiliary } from './auxiliary-data.ts';
 import type { Expansion } from './expansion.ts';
 import { readHeader } from './header.ts';
-import { KeyBatch } from './key-batch.ts';
-import { KeyMetadata } from './key-metadata.ts';
+import { KeyReader } from './key-reader.ts';
 import { readModuleId } from './module-codec.ts';
 import { newerFile } from './newer.ts';
 import {
@@ -53,32 +50,24 @@ import {
   valkeyVersion,
   valueTypes,
 } from './types.ts';
-import { empty, more, whole } from './value-builder.ts';
-import { ValueReader } from './value-reader.ts';
+import { more, whole } from './value-builder.ts';
 
 type State = 'header' | 'opcode' | 'value' | 'auxiliary' | 'section' | 'checksum' | Stopped;
 type Stopped = 'compressed' | 'done' | 'failed';
 
-/** Maximum key length in a log message. */
-const loggedKeyBytesMax = 128;
-/** Maximum number of empty keys that are logged. */
-const loggedEmptyKeysMax = 10;
 /** A unit that consumes no input counts as this many bytes towards the byte limit of `step`. */
 const idleUnitBytes = 256;
 const unitsAtOnce = 256;
 const arenaFullLine = 'Out of memory loading DB: the data set has reached the limit of 56 GiB';
 const checksumBytes = 8;
-/** Minimum size of a key in a file: its type and two lengths. */
-const keyBytesMin = 3;
+/** The checksum is updated in pieces that are long, but still in the CPU cache. */
+const summedBytesMin = 24 * 1024;
 
 export class RdbParser {
-  keysLoaded = 0;
-  keysExpired = 0;
-  emptyKeysSkipped = 0;
+  readonly keys: KeyReader;
   dialect: RdbDialect = { version: 0, isValkey: false };
   error: RdbError | undefined;
   #checksSum: boolean;
-  #dropsExpired: boolean;
   #isTrusted = false;
   #mayBeCompressed = true;
   #hasSkippedMetadata = false;
@@ -86,54 +75,34 @@ export class RdbParser {
   readonly #keyspace: LoadTarget;
   readonly input = new RdbInput();
   readonly #crc = new Crc64();
-  readonly #batch: KeyBatch;
-  readonly #values: ValueReader;
   readonly #key = new RdbString();
   readonly #value = new RdbString();
-  /** The key of the collection that is being read. */
-  readonly #collectionKey = new RdbString();
   #state: State = 'header';
   /** The number of bytes left in the budget of the current `step` call. */
   #left = 0;
   /** The checksum covers the input up to this position. */
   #summedAt = 0;
-  /**
-   * How many more keys the tables may be presized for. It starts at the number of keys that could
-   * fit in the file.
-   */
-  #preallocationKeysLeft: number;
-  readonly #metadata = new KeyMetadata(this.input);
   readonly #auxiliary = new AuxiliaryReader(this.input);
 
   readonly #sections: SectionReader;
 
   constructor(options: RdbReaderOptions, expansion: Expansion) {
-    const { keyspace, replaces, sanitizes } = options;
     this.#options = options;
-    this.#keyspace = keyspace;
-    this.#batch = new KeyBatch(keyspace, replaces);
-    this.#values = new ValueReader(keyspace, this.input);
-    this.#values.sanitizes = sanitizes;
-    this.#values.expansion = expansion;
+    this.#keyspace = options.keyspace;
+    this.keys = new KeyReader(this.input, options);
+    this.keys.values.expansion = expansion;
     this.#checksSum = options.checksSum;
-    this.#dropsExpired = options.dropsExpired;
-    this.#sections = new SectionReader(this.input, this.#values.templates, {
+    this.#sections = new SectionReader(this.input, this.keys.values.templates, {
       command: (request) => {
         if (options.command === undefined) return 'only a server can run its inline commands';
         this.#flush();
-        return options.command(this.#batch.db.index, request);
+        return options.command(this.keys.batch.db.index, request);
       },
       skipped: (name) => {
         if (!this.#hasSkippedMetadata) this.#warn(`Skipping the key metadata of class '${name}'`);
         this.#hasSkippedMetadata = true;
       },
     });
-    this.#preallocationKeysLeft = Math.floor((options.fileBytes ?? 0) / keyBytesMin);
-  }
-
-  /** Number of values that were checked for duplicates. */
-  get sanitized(): number {
-    return this.#values.sanitized;
   }
 
   /** True if parsing stopped at the start of the input, because the input is compressed. */
@@ -170,8 +139,7 @@ export class RdbParser {
     this.#left = bytes;
     let outcome = more;
     while (outcome === more && this.#left > 0 && this.#isReading) {
-      // Update the checksum while the bytes are still in the CPU cache.
-      this.#sum();
+      if (input.at - this.#summedAt >= summedBytesMin) this.#sum();
       outcome = this.#units();
       if (outcome === more && this.#keyspace.arena.isFull) this.#refuse(arenaFullLine, 'refused');
     }
@@ -242,7 +210,7 @@ export class RdbParser {
     }
     this.dialect = dialect;
     // An inline command can remove the TTL of a key that has already been read.
-    if (dialect.isValkey && dialect.version > valkeyVersion) this.#dropsExpired = false;
+    if (dialect.isValkey && dialect.version > valkeyVersion) this.keys.dropsExpired = false;
     if (isNewer(dialect)) {
       this.#checksSum = !this.#isTrusted;
       this.#warn(`Loading unknown RDB version ${dialect.version}, as rdb-version-check allows`);
@@ -257,17 +225,17 @@ export class RdbParser {
       case missing:
         return missing;
       case valueTypes.string:
-        return this.#string();
+        return this.keys.readString();
       case opcodes.expiryMs:
-        return this.#metadata.readExpiry(true);
+        return this.keys.metadata.readExpiry(true);
       case opcodes.expirySeconds:
-        return this.#metadata.readExpiry(false);
+        return this.keys.metadata.readExpiry(false);
       case opcodes.idle:
-        return this.#metadata.readIdle();
+        return this.keys.metadata.readIdle();
       case opcodes.frequency:
-        return this.#metadata.readFrequency();
+        return this.keys.metadata.readFrequency();
       case opcodes.noEvict:
-        this.#metadata.isNoEvict = true;
+        this.keys.metadata.isNoEvict = true;
         return more;
       case opcodes.hashTemplate:
       case opcodes.moduleMetadata:
@@ -311,21 +279,17 @@ export class RdbParser {
       return this.#refuse(line, 'refused');
     }
     this.#flush();
-    this.#batch.db = databases[index];
+    this.keys.batch.select(databases[index]);
     return more;
   }
 
-  /** Presizes the hash tables. Growing them incrementally would move each key about twice. */
   #resizeDb(): number {
     const { input } = this;
     const keys = input.length();
     if (keys < 0) return keys;
     const expiring = input.length();
     if (expiring < 0) return expiring;
-    const plausibleCount = Math.min(keys, this.#preallocationKeysLeft);
-    this.#preallocationKeysLeft -= plausibleCount;
-    this.#flush();
-    this.#batch.db.reserve(plausibleCount, Math.min(expiring, plausibleCount));
+    this.keys.batch.expect(keys, expiring);
     return more;
   }
 
@@ -350,7 +314,8 @@ export class RdbParser {
     if (saved !== undefined) return this.#loadAuxiliary(saved);
     const text = latin1(value.bytes, value.start, value.end);
     this.#flush();
-    if (field === producedField) takeProduced(this.#keyspace, this.#batch.db, text);
+    if (field === 'used-mem') this.#keyspace.arena.hugePages.expect(Number(text));
+    if (field === producedField) takeProduced(this.#keyspace, this.keys.batch.db, text);
     else this.#options.aux?.(field, text);
     return more;
   }
@@ -436,102 +401,29 @@ export class RdbParser {
 
   // Keys and values.
 
-  #string(): number {
-    const { input } = this;
-    const key = this.#key;
-    const value = this.#value;
-    const outcome = input.string(key);
-    if (outcome < 0) return outcome;
-    const valueOutcome = input.string(value);
-    if (valueOutcome < 0) return valueOutcome;
-    if (this.#isOver()) {
-      this.#drop(key);
-      return more;
-    }
-    const ref = this.#keyspace.records.createString(
-      key.bytes,
-      key.start,
-      key.end,
-      value.bytes,
-      value.start,
-      value.end,
-      this.#metadata.expires ? expiryWords : 0,
-    );
-    this.#add(ref, this.#keyspace.hasher.hash(key.bytes, key.start, key.end));
-    return more;
-  }
-
   #beginCollection(type: number): number {
     if (isNewer(this.dialect) && !(type in rdbTypeNames)) {
       return this.input.refuse(`type or opcode ${numberOf(type)} is unknown`);
     }
-    const key = this.#key;
-    const outcome = this.input.string(key);
+    const outcome = this.input.string(this.#key);
     if (outcome < 0) return outcome;
     const checked = type === valueTypes.module ? this.#checkModule() : whole;
     if (checked !== whole) return checked;
-    const kept = this.#collectionKey;
-    kept.copy(key.bytes, key.start, key.end);
-    this.#values.begin(type as RdbType, kept.bytes, kept.start, kept.end, this.#metadata.expires);
+    this.keys.beginCollection(type as RdbType, this.#key);
     this.#state = 'value';
     return more;
   }
 
   #element(): number {
-    const outcome = this.#values.step();
-    if (outcome === more || outcome < 0) return outcome;
+    const outcome = this.keys.readElement();
+    if (outcome !== whole) return outcome;
     this.#state = 'opcode';
-    const { bytes, end, start } = this.#collectionKey;
-    if (outcome === empty) {
-      if (this.emptyKeysSkipped++ < loggedEmptyKeysMax) {
-        this.#notice(`rdbLoadObject skipping empty key: ${latin1(bytes, start, end)}`);
-      }
-      this.#metadata.reset();
-      return more;
-    }
-    const ref = this.#values.take();
-    if (this.#isOver()) {
-      this.#keyspace.values.free(ref);
-      this.#drop(this.#collectionKey);
-    } else {
-      this.#add(ref, this.#keyspace.hasher.hash(bytes, start, end));
-    }
     return more;
   }
 
-  /** Returns true if the key being read has expired and must be skipped. */
-  #isOver(): boolean {
-    return this.#metadata.expiresBefore(this.#options.nowMs) && this.#dropsExpired;
-  }
-
-  #drop({ bytes, end, start }: RdbString): void {
-    this.keysExpired++;
-    this.#options.dropped?.(this.#batch.db.index, bytes, start, end);
-    this.#metadata.reset();
-  }
-
-  #add(ref: number, hash: number): void {
-    this.#metadata.apply(this.#keyspace, ref, this.#options.nowMs);
-    this.#batch.add(ref, hash);
-    this.keysLoaded++;
-    this.#metadata.reset();
-  }
-
   #flush(): void {
-    const batch = this.#batch;
-    batch.flush();
-    if (batch.duplicate === 0) return;
-    const { arena, values } = this.#keyspace;
-    const ref = batch.duplicate;
-    const start = arena.base(ref) + keyAt(arena, ref);
-    const key = latin1(arena.bytes(ref), start, start + keyLength(arena, ref));
-    values.free(ref);
-    batch.duplicate = 0;
-    const shown = this.#options.hidesKeys === true ? redacted : key;
-    this.fail({
-      kind: 'corrupt',
-      lines: [`RDB has duplicated key '${shown}' in DB ${batch.db.index}`],
-    });
+    const problem = this.keys.flush();
+    if (problem !== undefined) this.#refuse(problem, 'corrupt');
   }
 
   // Completion and errors.
@@ -550,7 +442,7 @@ export class RdbParser {
     if (this.#state === 'failed') return;
     this.#state = 'done';
     this.#keyspace.observers?.loaded();
-    const { emptyKeysSkipped, keysExpired, keysLoaded } = this;
+    const { emptyKeysSkipped, keysExpired, keysLoaded } = this.keys;
     const skipped = emptyKeysSkipped === 0 ? '' : `, empty keys skipped: ${emptyKeysSkipped}`;
     this.#notice(
       `Done loading RDB, keys loaded: ${keysLoaded}, keys expired: ${keysExpired}${skipped}.`,
@@ -565,15 +457,9 @@ export class RdbParser {
   /** Fails after a read has returned `broken`. */
   #broken(): void {
     const { isRefused, reason } = this.input;
-    const what = this.#state === 'value' ? `key '${this.#keyText}'` : 'the RDB data';
+    const what = this.#state === 'value' ? `key '${this.keys.keyText}'` : 'the RDB data';
     if (isRefused) this.#refuse(`Cannot load ${what}: ${reason}`, 'refused');
     else this.#corrupt(reason);
-  }
-
-  get #keyText(): string {
-    if (this.#options.hidesKeys === true) return redacted;
-    const { bytes, end, start } = this.#collectionKey;
-    return latin1(bytes, start, Math.min(end, start + loggedKeyBytesMax));
   }
 
   /** Fails with a corruption error. The lines in `before` are logged first. */
@@ -581,15 +467,15 @@ export class RdbParser {
     const error = corrupt(reason, {
       position: this.input.position,
       doing: this.#state === 'checksum' ? 'check-sum' : 'read-object-value',
-      key: this.#state === 'value' ? this.#keyText : undefined,
-      type: this.#values.type,
-      keysRead: this.keysLoaded + this.keysExpired,
+      key: this.#state === 'value' ? this.keys.keyText : undefined,
+      type: this.keys.values.type,
+      keysRead: this.keys.keysLoaded + this.keys.keysExpired,
     });
     this.fail({ ...error, lines: [...before, ...error.lines] });
   }
 
   fail(error: RdbError): void {
-    this.#values.abandon();
+    this.keys.values.abandon();
     this.error ??= error;
     this.#state = 'failed';
   }

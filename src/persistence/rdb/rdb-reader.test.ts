@@ -245,16 +245,16 @@ test('empty keys are skipped and reported, the first ten by name', () => {
   );
 });
 
-test('space is reserved for the announced keys, up to what the file can hold', () => {
-  const bytesFor = (hint: string, fileBytes: number): number => {
+test('space is reserved for the announced keys only after a share of them has arrived', () => {
+  const bytesFor = (hint: string, count: number): number => {
     const keyspace = testKeyspace(2);
-    assert.equal(read(hint, { keyspace, fileBytes }).error, undefined);
+    const keys = Array.from({ length: count }, (_, i) => `\x00\x05${10_000 + i}\x01v`).join('');
+    assert.equal(read(hint + keys, { keyspace }).error, undefined);
+    assert.equal(keyspace.databases[0].size, count);
     return keyspace.arena.usedBytes;
   };
-  const million = '\xfb\x80\x00\x0f\x42\x40\x00';
-  assert.ok(bytesFor(million, 10e6) > 8e6);
-  assert.ok(bytesFor(million, 1000) < 10e3);
-  const inEach = `\xfe\x00${million}\xfe\x01${million}`;
-  assert.ok(bytesFor(inEach, 3e6) < bytesFor(million, 3e6) + 1000);
-  assert.ok(bytesFor(million.repeat(100), 3e6) < bytesFor(million, 3e6) + 1000);
+  const hint65536 = '\xfb\x80\x00\x01\x00\x00\x00';
+  assert.equal(bytesFor(hint65536, 2000), bytesFor('', 2000));
+  assert.ok(bytesFor(hint65536, 2100) > 8 * 65_536);
+  assert.equal(bytesFor(`\xfe\x01${hint65536}\xfe\x00`, 2100), bytesFor('', 2100));
 });

@@ -42,8 +42,6 @@ export interface RdbReaderOptions {
   readonly sanitizes: boolean;
   /** Whether an existing key is overwritten. Otherwise a duplicate key is an error. */
   readonly replaces: boolean;
-  /** The file size, if known. It bounds the number of keys to preallocate for. */
-  readonly fileBytes?: number;
   /** `rdb-version-check relaxed`: whether to try a file of a newer, unknown version. */
   readonly isRelaxed?: boolean;
   /** If true, errors do not name the key. */
@@ -84,15 +82,15 @@ export class RdbReader {
   }
 
   get keysLoaded(): number {
-    return this.#parser.keysLoaded;
+    return this.#parser.keys.keysLoaded;
   }
 
   get keysExpired(): number {
-    return this.#parser.keysExpired;
+    return this.#parser.keys.keysExpired;
   }
 
   get emptyKeysSkipped(): number {
-    return this.#parser.emptyKeysSkipped;
+    return this.#parser.keys.emptyKeysSkipped;
   }
 
   /** The file's RDB version, or 0 until the header has been read. */
@@ -110,7 +108,7 @@ export class RdbReader {
 
   /** Number of values that were checked for duplicates. */
   get sanitized(): number {
-    return this.#parser.sanitized;
+    return this.#parser.keys.values.sanitized;
   }
 
   /** Bytes of the file that were read. */

@@ -393,6 +393,8 @@ export class ValueReader {
     const had = sets.count(ref);
     if (had + this.#left > sets.maxListpackEntries) {
       sets.convert(ref, encodings.table);
+      const expected = this.#input.plausibleCount(this.#left);
+      this.#builder.host.tables.reserve(rootOf(this.#arena, ref), expected);
     } else if (had > 0) {
       sets.convert(ref, encodings.listpack);
     } else {

@@ -11,7 +11,6 @@
  */
 
 import type { SavedAuxiliary } from '../../keyspace/auxiliary.ts';
-import { Database } from '../../keyspace/database.ts';
 import { loadOptions } from '../../persistence/load-options.ts';
 import { type LoadTarget, RdbReader } from '../../persistence/rdb/rdb-reader.ts';
 import { auxTaker, ownPrefix } from '../../persistence/rdb-notes.ts';
@@ -19,6 +18,7 @@ import { Functions } from '../../scripting/functions.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Memo } from '../lost-writes/divergence-state.ts';
 import type { LoadListener, Reception } from './reception.ts';
+import { discardStaging, stagingFor } from './staging.ts';
 
 export interface DirectPlan {
   /** True to load into temporary databases and keep the current data until the end. */
@@ -37,7 +37,7 @@ export class DirectReception implements Reception {
   readonly memos: Memo[] = [];
   readonly #server: ReplicationHost;
   readonly #plan: DirectPlan;
-  readonly #databases: Database[] = [];
+  #staging: LoadTarget | undefined;
   /** The functions in the payload. The server's current functions stay callable until the swap. */
   readonly #functions = new Functions();
   #reader: RdbReader | undefined;
@@ -51,9 +51,7 @@ export class DirectReception implements Reception {
   begins(totalBytes: number): void {
     const { aof, config, engine, loading, log, replication, saving } = this.#server;
     if (this.#plan.swaps) {
-      for (const { index } of engine.keyspace.databases) {
-        this.#databases.push(new Database(engine.keyspace, index));
-      }
+      this.#staging = stagingFor(engine.keyspace, (saved) => this.#auxiliary.push(saved));
     } else {
       const unsaved = replication.discardHistory();
       if (unsaved !== undefined) {
@@ -73,31 +71,7 @@ export class DirectReception implements Reception {
     } else {
       loading.begin(totalBytes);
     }
-    this.#reader = this.#readerInto(this.#target());
-  }
-
-  #target(): LoadTarget {
-    const { keyspace } = this.#server.engine;
-    if (!this.#plan.swaps) return keyspace;
-    const { arena, hasher, records, settings, tables, values } = keyspace;
-    const { clockOfNewKeys } = keyspace;
-    const databases = this.#databases;
-    const auxiliary = {
-      load: (saved: SavedAuxiliary): undefined => {
-        this.#auxiliary.push(saved);
-      },
-    };
-    return {
-      arena,
-      auxiliary,
-      clockOfNewKeys,
-      databases,
-      hasher,
-      records,
-      settings,
-      tables,
-      values,
-    };
+    this.#reader = this.#readerInto(this.#staging ?? engine.keyspace);
   }
 
   #readerInto(keyspace: LoadTarget): RdbReader {
@@ -155,13 +129,13 @@ export class DirectReception implements Reception {
       this.#fail(reader);
       this.#server.log.write('warning', this.problem ?? '');
     }
-    const isIn = isWhole && (!this.#plan.swaps || this.#swap(talk));
+    const isIn = isWhole && (this.#staging === undefined || this.#swap(this.#staging, talk));
     if (isIn) this.#end();
     talk.done(isIn);
   }
 
   /** Swaps in the loaded databases. Returns false if the current data must be kept. */
-  #swap(talk: LoadListener): boolean {
+  #swap(staging: LoadTarget, talk: LoadListener): boolean {
     const { aof, engine, log } = this.#server;
     const { keyspace } = engine;
     const unsaved = talk.replaces();
@@ -174,7 +148,7 @@ export class DirectReception implements Reception {
     aof.suspend();
     log.write('notice', 'MASTER <-> REPLICA sync: Swapping active DB with loaded DB');
     for (const db of keyspace.databases) {
-      const loaded = this.#databases[db.index];
+      const loaded = staging.databases[db.index];
       engine.watched.databaseChanges(db, loaded);
       db.swapWith(loaded);
       engine.swapped(db.index, db.index);
@@ -209,13 +183,13 @@ export class DirectReception implements Reception {
       this.#discard();
     } else {
       keyspace.emptyAll(false);
+      this.#server.scripting.functions.clear();
     }
   }
 
   #discard(): void {
-    const { reclaimer } = this.#server.engine.keyspace;
-    for (const db of this.#databases) reclaimer.freeKeys(db.take());
-    this.#databases.length = 0;
+    if (this.#staging !== undefined) discardStaging(this.#server.engine.keyspace, this.#staging);
+    this.#staging = undefined;
   }
 
   #end(): void {

@@ -2,7 +2,7 @@
  * Receives the primary's RDB payload in one of two ways:
  *
  *   via a file  written to a temporary file, loaded when complete, and then renamed to the
- *               server's own RDB file
+ *               server's own RDB file; an empty replica loads it meanwhile (early-load.ts)
  *   directly    parsed as it arrives (direct-reception.ts)
  */
 
@@ -18,9 +18,12 @@ import { Failure, failure } from '../../platform/failure.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Memo } from '../lost-writes/divergence-state.ts';
 import { SyncFile } from '../sync-file.ts';
+import { EarlyLoad } from './early-load.ts';
 
 /** The interval between keepalives to the primary during loading. */
 const keepAliveUs = 1_000_000;
+/** The file is fsynced in the background after this many bytes, so that the last fsync is short. */
+const unsyncedBytesMax = 8 * 1024 * 1024;
 const failedLoad =
   'Failed trying to load the MASTER synchronization DB from disk, check server logs.';
 
@@ -81,6 +84,10 @@ export class FileReception implements Reception {
    */
   readonly #head: RdbReader;
   #headBytes = 0;
+  #early: EarlyLoad | undefined;
+  #unsyncedBytes = 0;
+  /** Set during a background fsync, to the work that waits for it. */
+  #afterSync: (() => void) | undefined;
 
   private constructor(server: ReplicationHost, file: File, path: string) {
     this.#server = server;
@@ -106,7 +113,12 @@ export class FileReception implements Reception {
     );
   }
 
-  begins(): void {}
+  begins(): void {
+    const { config, engine } = this.#server;
+    const isEmpty = engine.keyspace.databases.every(({ size }) => size === 0);
+    if (!isEmpty || config.integer('key-load-delay') !== 0) return;
+    this.#early = new EarlyLoad(engine.keyspace, this.#loadOptions());
+  }
 
   payload(bytes: Uint8Array, start: number, end: number): void {
     if (this.#headBytes < headerBytes) this.#readHead(bytes, start, end);
@@ -116,6 +128,21 @@ export class FileReception implements Reception {
       else if (written === 0) this.#failure = failure('ENOSPC');
       else at += written;
     }
+    this.#unsyncedBytes += end - start;
+    if (this.#unsyncedBytes >= unsyncedBytesMax && this.#afterSync === undefined) this.#sync();
+    this.#early?.feed(bytes, start, end);
+  }
+
+  #sync(): void {
+    this.#unsyncedBytes = 0;
+    this.#afterSync = () => {};
+    this.#file.datasync((failed) => {
+      const work = this.#afterSync;
+      this.#afterSync = undefined;
+      // The system reports a failed write to only one fsync.
+      this.#failure ??= failed;
+      if (work !== undefined) this.#server.event(work);
+    });
   }
 
   #readHead(bytes: Uint8Array, start: number, end: number): void {
@@ -126,6 +153,10 @@ export class FileReception implements Reception {
   }
 
   finish(talk: LoadListener): void {
+    if (this.#afterSync !== undefined) {
+      this.#afterSync = () => this.finish(talk);
+      return;
+    }
     if (this.#headBytes < headerBytes) {
       this.#head.end();
       this.#logError(this.#head.error?.lines ?? []);
@@ -134,7 +165,7 @@ export class FileReception implements Reception {
       return;
     }
     this.#server.saving.cancel();
-    this.#failure = this.#file.syncNow();
+    this.#failure ??= this.#file.syncNow();
     if (this.#failure === undefined) {
       const unsaved = talk.replaces();
       if (unsaved === undefined) {
@@ -182,22 +213,46 @@ export class FileReception implements Reception {
     aof.suspend();
     const isLazy = config.bool('replica-lazy-flush');
     engine.keyspace.emptyAll(isLazy);
-    const load = this.#open(this.#path);
+    this.#server.scripting.functions.clear();
+    if (this.#early?.isComplete === true) {
+      this.#install(this.#early, talk);
+      return;
+    }
+    this.#early?.discard();
+    const load = RdbLoad.open(this.#server.platform.disk, this.#path, this.#loadOptions());
     if (load instanceof Failure) {
       this.#settle(false);
       talk.done(false);
       return;
     }
-    this.#server.loading.begin(load.totalBytes);
-    this.#log('notice', 'MASTER <-> REPLICA sync: Loading DB in memory');
+    this.#beginLoading(load.totalBytes);
     this.#slice(load, talk, engine.monotonicUs() + keepAliveUs);
   }
 
-  #open(path: string): RdbLoad | Failure {
-    const { engine, loading, platform } = this.#server;
+  #beginLoading(totalBytes: number): void {
+    this.#server.loading.begin(totalBytes);
+    this.#log('notice', 'MASTER <-> REPLICA sync: Loading DB in memory');
+  }
+
+  #install(early: EarlyLoad, talk: LoadListener): void {
+    const { loading } = this.#server;
+    this.#beginLoading(early.reader.position);
+    loading.keysLoaded = early.reader.keysLoaded;
+    const isLoaded = early.install();
+    loading.end();
+    if (isLoaded) {
+      this.#settle(true);
+      talk.done(true);
+    } else {
+      this.memos.length = 0;
+      this.#load(talk);
+    }
+  }
+
+  #loadOptions(): RdbReaderOptions {
+    const { engine, loading } = this.#server;
     const takeAux = auxTaker(engine.log, loading, engine.keyspace.nowMs);
-    this.#server.scripting.functions.clear();
-    return RdbLoad.open(platform.disk, path, {
+    return {
       ...this.#readerOptions(),
       library: loading.library,
       aux: (name, value) => {
@@ -207,7 +262,7 @@ export class FileReception implements Reception {
       },
       notice: (line) => this.#log('notice', line),
       warning: (line) => this.#log('warning', line),
-    });
+    };
   }
 
   #readerOptions(): RdbReaderOptions {
@@ -232,6 +287,7 @@ export class FileReception implements Reception {
     loading.keysLoaded = reader.keysLoaded;
     if (outcome !== 'more' || !talk.isWanted()) {
       loading.end();
+      if (outcome === 'more') load.abandon();
       if (outcome === 'failed') this.#logError(load.errorLines);
       if (outcome !== 'done') this.#empty();
       this.#settle(outcome === 'done');
@@ -262,18 +318,21 @@ export class FileReception implements Reception {
   #empty(): void {
     const { keyspace } = this.#server.engine;
     keyspace.emptyAll(false);
+    this.#server.scripting.functions.clear();
   }
 
   /** Aborts the transfer and removes the temporary file. */
   drop(): void {
     if (!this.#isOpen) return;
+    this.#early?.discard();
     this.#close();
     this.#server.platform.disk.unlinkNow(this.#path);
   }
 
   #close(): void {
     this.#isOpen = false;
-    this.#file.closeNow();
+    if (this.#afterSync === undefined) this.#file.closeNow();
+    else this.#afterSync = () => this.#file.closeNow();
   }
 
   #log(level: 'notice' | 'warning', line: string): void {
