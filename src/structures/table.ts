@@ -134,8 +134,15 @@ export class Tables {
   reserve(root: number, added: number): boolean {
     const count = this.count(root);
     if (added <= count || count >= reservedSegmentsMax * recordsUsual) return false;
+    if (!this.canReserve(count + added)) return false;
     this.#rebuild(root, count + added);
     return true;
+  }
+
+  /** Returns false if memory is too scarce to size a table for records that might never come. */
+  canReserve(records: number): boolean {
+    // `trim` needs a second table.
+    return this.#arena.headroom.has(2 * trimmedRecordBytesMax * records);
   }
 
   /** Shrinks a table that was presized for many more records than it received. */

@@ -33,12 +33,16 @@ function checkStored({ run }: TestEngine, pairs: Iterable<Pair>): void {
   assert.equal(run('ZREM', 'd', 'absent', ...expected.map(([member]) => member)), expected.length);
 }
 
-test('sorted sets that are built in bulk agree with a Map, and leak nothing', () => {
+test('sorted sets that are built in bulk agree with a Map, and leak nothing', (t) => {
   const engine = testEngine([sortedSetCommands, setCommands, genericCommands]);
   const { keyspace, run } = engine;
   const emptyBytes = keyspace.arena.usedBytes;
   const prng = new Prng(1);
+  let hasMemory = true;
+  t.mock.method(keyspace.arena.headroom, 'has', () => hasMemory);
   for (let round = 0; round < repetitions(30); round++) {
+    // Without spare memory, tables are not presized and members are not sorted.
+    hasMemory = round % 5 !== 4;
     const a = anyPairs(prng);
     const b = anyPairs(prng);
     run('ZADD', 'a', ...[...a].flatMap(([member, score]) => [String(score), member]));

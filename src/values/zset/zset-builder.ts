@@ -37,7 +37,7 @@ export class ZsetBuilder {
 
   /** Starts a result with room for `expected` members. It may get more or fewer. */
   begin(expected: number): void {
-    this.#table = this.#tables.createFor(expected);
+    this.#table = this.#tables.createFor(this.#tables.canReserve(expected) ? expected : 0);
   }
 
   /** The number of members collected so far. */
