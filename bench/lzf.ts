@@ -1,4 +1,5 @@
 /** Benchmarks LZF on compressible and incompressible values. */
+import { lzfKernel } from '../src/base/kernels/lzf-compress.ts';
 import { lzfCompress, lzfDecompress } from '../src/base/lzf.ts';
 import { leaf } from './leaf.ts';
 
@@ -17,4 +18,9 @@ for (const length of [64, 1024, 65_536]) {
   leaf(`lzfCompress of ${length} bytes of noise`, 1, () =>
     lzfCompress(noise, 0, length, target, 0, length),
   );
+  for (const [name, bytes] of Object.entries({ words, noise })) {
+    leaf(`the kernel on ${length} bytes of ${name}`, 1, () =>
+      lzfKernel()?.compress(bytes, 0, length, length) ? 1 : 0,
+    );
+  }
 }

@@ -1,12 +1,10 @@
 /**
- * Measures tail latency under a mixed open-loop workload at a fixed rate, alternating between a
- * peer server (redis-server by default) and Starling.
+ * Measures tail latency under a mixed open-loop workload at a fixed rate, beside the peers.
  *
- *   node dist/bench/tail.js [RUNS] [PROGRAM] [REQUESTS-PER-SECOND] [SITUATION]
+ *   node dist/bench/tail.js [--rate 20000] [--only WORD] [--peers Redis,Valkey]
  *
- * The situations are: no background work; a BGSAVE; a million keys expiring at once; and a million
- * inserts that make the hash table grow. To select a situation, pass a word from its name as
- * SITUATION. Each result is the median over the runs.
+ * `--only` selects the situations whose names contain the word. A peer can also be the path of
+ * another build's starling-server.js.
  *
  * (1) Latency is measured from the write to the socket, so that a delay in the client does not
  *     count against the server.
@@ -16,31 +14,30 @@
  */
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
 import type { Connection as Link } from '../src/platform/network.ts';
+import { sized } from './figures/measurement.ts';
+import { report } from './figures/summary.ts';
 import { opened, runClosedLoop } from './harness/closed-loop.ts';
 import { Connection } from './harness/connection.ts';
 import { MixedRequests, mixes } from './harness/mixes.ts';
+import { usualPeers } from './harness/peers.ts';
 import { ReplyCount } from './harness/reply-count.ts';
-import { table } from './harness/report.ts';
-import {
-  compareWith,
-  moveToClientCore,
-  peerVersion,
-  Server,
-  type ServerName,
-} from './harness/server.ts';
-import { median, percentile } from './harness/statistics.ts';
+import { exitOnSignals, moveToClientCore, Server, starlingProgram } from './harness/server.ts';
+import { percentile } from './harness/statistics.ts';
 
 const connections = 20;
-const warmUpRequests = 800_000;
-const keys = 1_000_000;
-const plainMs = 4000;
+const warmUpRequests = sized(800_000, 800);
+const keys = sized(1_000_000, 1000);
+const plainMs = sized(1000, 20);
 /** The keys all expire this long after the first one was written. */
-const lifeMs = 7000;
-const expiryMs = 5000;
+const lifeMs = sized(5000, 0);
+const expiryMs = sized(4000, 20);
 const addedPerTurn = 250;
 const priority = -15;
-const shares = [50, 99, 99.9, 100] as const;
+const shares = [99, 99.9] as const;
+/** The rounds of a situation that leaves the data as it is. */
+const rounds = sized(5, 1);
 
 const mix = new MixedRequests(mixes[1]);
 const value = 'x'.repeat(64);
@@ -106,32 +103,42 @@ class OpenLoop {
 }
 
 type Waits = readonly number[];
-type Situation = (loop: OpenLoop, server: Server, control: Connection) => Promise<Waits>;
+/** Returns the latencies of each round. */
+type Situation = (loop: OpenLoop, server: Server, control: Connection) => Promise<Waits[]>;
 
+/** The situations run in this order on one server. */
 const situations: Readonly<Record<string, Situation>> = {
-  'nothing else': (loop) => loop.during(() => sleep(plainMs)),
-  'a BGSAVE': (loop, _, control) => {
-    return loop.during(async () => {
-      await control.run(['BGSAVE']);
-      do await sleep(100);
-      while ((await control.ask(['INFO', 'persistence'])).includes('bgsave_in_progress:1'));
-    });
-  },
-  'a million keys expire at once': async (loop, _, control) => {
-    const atMs = Date.now() + lifeMs;
-    const command = ['SET', 'gone:__each_int__', value, 'PXAT', `${atMs}`];
-    await control.load({ command, count: keys });
-    if (Date.now() > atMs - 500) throw new Error('the keys expired before all were written');
-    await sleep(atMs - 500 - Date.now());
-    return loop.during(() => sleep(expiryMs));
-  },
-  'a million keys are added': async (loop, { port }) => {
+  'No background work': (loop) => repeated(loop, () => sleep(plainMs)),
+  'The first BGSAVE': async (loop, _, control) => [await loop.during(() => save(control))],
+  'A later BGSAVE': (loop, _, control) => repeated(loop, () => save(control)),
+  'A million keys are added': async (loop, { port }) => {
     const link = await opened(port);
     const waits = await loop.during(() => addKeys(link));
     link.destroy();
-    return waits;
+    return [waits];
+  },
+  'A BGSAVE with the added keys': (loop, _, control) => repeated(loop, () => save(control)),
+  'A million keys expire at once': async (loop, _, control) => {
+    const atMs = Date.now() + lifeMs;
+    const command = ['SET', 'gone:__each_int__', value, 'PXAT', `${atMs}`];
+    await control.load({ command, count: keys });
+    if (lifeMs > 0 && Date.now() > atMs) throw new Error('keys expired before all were written');
+    await sleep(Math.max(0, atMs - 100 - Date.now()));
+    return [await loop.during(() => sleep(expiryMs))];
   },
 };
+
+async function repeated(loop: OpenLoop, work: () => Promise<unknown>): Promise<Waits[]> {
+  const all: Waits[] = [];
+  for (let round = 0; round < rounds; round++) all.push(await loop.during(work));
+  return all;
+}
+
+async function save(control: Connection): Promise<void> {
+  await control.run(['BGSAVE']);
+  do await sleep(100);
+  while ((await control.ask(['INFO', 'persistence'])).includes('bgsave_in_progress:1'));
+}
 
 /** Adds a batch of keys every millisecond, on a separate connection. */
 async function addKeys(link: Link): Promise<void> {
@@ -147,13 +154,12 @@ async function addKeys(link: Link): Promise<void> {
   }
 }
 
-/** Starts a server and returns its latency percentiles in each situation. */
-async function measure(
-  name: ServerName,
-  perSecond: number,
-  chosen: readonly string[],
-): Promise<readonly number[][]> {
-  const server = await Server.start(name, { usesBothCores: true });
+/** Starts a server and returns its latencies in each situation. */
+async function measure(program: readonly string[]): Promise<Waits[][]> {
+  // The server would inherit a raised priority.
+  tryPriority(0);
+  const server = await Server.start('starling', { program, usesBothCores: true });
+  tryPriority(priority);
   const control = await Connection.open(server.port);
   let from = 0;
   await runClosedLoop({
@@ -164,49 +170,48 @@ async function measure(
     batches: () => mix.batches(4, 7919 * from++),
     reply: { replies: 4 },
   });
-  const loop = await OpenLoop.open(server.port, perSecond);
-  const figures: number[][] = [];
-  for (const situation of chosen) {
-    const waits = await situations[situation](loop, server, control);
-    figures.push(shares.map((share) => percentile(waits, share)));
-  }
+  const loop = await OpenLoop.open(server.port, Number(options.rate));
+  await loop.during(() => sleep(plainMs));
+  const found: Waits[][] = [];
+  for (const situation of chosen) found.push(await situations[situation](loop, server, control));
   loop.close();
   control.close();
   await server.stop();
-  return figures;
+  return found;
 }
 
-interface Plan {
-  readonly runs: number;
-  readonly peer: string;
-  readonly perSecond: number;
-  readonly word: string;
-}
-
-async function main({ runs, peer, perSecond, word }: Plan): Promise<void> {
-  moveToClientCore();
-  compareWith([peer]);
-  const chosen = Object.keys(situations).filter((situation) => situation.includes(word));
-  const found: Record<ServerName, (readonly number[][])[]> = { redis: [], starling: [] };
-  for (let run = 0; run < runs; run++) {
-    const order: ServerName[] = run % 2 === 0 ? ['redis', 'starling'] : ['starling', 'redis'];
-    for (const name of order) found[name].push(await measure(name, perSecond, chosen));
+function tryPriority(niceness: number): void {
+  try {
+    setPriority(niceness);
+  } catch {
+    console.error('tail: cannot raise the priority of the client');
   }
-  const cells = (name: ServerName, i: number): string =>
-    shares.map((_, k) => median(found[name].map((run) => run[i][k])).toFixed(2)).join(' / ');
-  const rows = chosen.map((situation, i) => {
-    return [situation, cells('redis', i), cells('starling', i)];
-  });
-  console.log('p50 / p99 / p99.9 / longest wait, ms\n');
-  console.log(table(['Meanwhile', peerVersion(), 'Starling'], rows));
-  process.exit();
 }
 
-// Avoid being delayed by other processes on this core, such as a server's child process.
-try {
-  setPriority(priority);
-} catch {
-  console.error('tail: runs at ordinary priority');
+const { values: options } = parseArgs({
+  options: {
+    rate: { type: 'string', default: '20000' },
+    only: { type: 'string', default: '' },
+    peers: { type: 'string', default: [...usualPeers.keys()].join() },
+  },
+});
+const chosen = Object.keys(situations).filter((name) => name.includes(options.only));
+const peers = options.peers.split(',').filter((name) => name !== '');
+
+exitOnSignals();
+moveToClientCore();
+const all = [await measure(starlingProgram)];
+for (const name of peers) all.push(await measure(usualPeers.get(name) ?? [process.execPath, name]));
+for (const [i, situation] of chosen.entries()) {
+  for (const share of shares) {
+    const [own, ...others] = all.map((found) => found[i].map((waits) => percentile(waits, share)));
+    report({
+      name: `${situation}, p${share}`,
+      unit: 'ms',
+      better: 'lower',
+      own,
+      peers: Object.fromEntries(peers.map((name, k) => [name, others[k]])),
+    });
+  }
 }
-const [runs = '1', peer = 'redis-server', perSecond = '20000', word = ''] = process.argv.slice(2);
-await main({ runs: Number(runs), peer, perSecond: Number(perSecond), word });
+process.exit(0);

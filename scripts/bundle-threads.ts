@@ -13,6 +13,7 @@ import { dirname, join } from 'node:path';
 import { deflateRawSync } from 'node:zlib';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { deferredImports, withoutTypeCommands } from './bundle-deferred.ts';
+import { plainPrivateNames } from './bundle-private-names.ts';
 
 /** See (1). With `eval`, the flags of the process would determine whether the code is a module. */
 const bootstrap = [
@@ -58,9 +59,10 @@ function withJobs(compiled: string): Plugin[] {
       export const importJob = (module) => jobs[module];`),
     deferredImports(
       entries.map((name) => join(compiled, `${name}.js`)),
-      [withoutTypeCommands],
+      [withoutTypeCommands, plainPrivateNames],
     ),
     withoutTypeCommands,
+    plainPrivateNames,
   ];
 }
 

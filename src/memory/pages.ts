@@ -23,8 +23,10 @@
  *     arena releases from being returned to the system.
  */
 import { assert } from '../base/assert.ts';
+import { copyShared } from '../base/shared-copy.ts';
 import type { Arena, WriteBarrier } from './arena.ts';
 import { pageBytes } from './page-runs.ts';
+import { preparedMax } from './view.ts';
 
 const chunkShift = 22;
 const chunkUnitMask = 0x3fffff;
@@ -33,7 +35,7 @@ const areaPageShift = 14;
 const areaPages = 1 << areaPageShift;
 const areaBytes = areaPages * pageBytes;
 const pageLongs = pageBytes / 8;
-const cacheLineWords = 16;
+const pageWordShift = pageShift - 2;
 /** Copy numbers must fit in 31 bits. */
 const numberMax = 0x7fff_ffff;
 
@@ -209,6 +211,7 @@ export interface Memory {
   readonly bytes: Uint8Array;
   readonly words: Int32Array;
   readonly longs: BigInt64Array;
+  readonly doubles: Float64Array;
 }
 
 interface ReadChunk extends Memory {
@@ -221,17 +224,18 @@ const fence = new Int32Array(new SharedArrayBuffer(4));
 /** Reads bytes and words of a snapshot, in the thread that writes or in another one. */
 export class PageReader {
   readonly #chunks: (ReadChunk | undefined)[];
+  readonly #words: Int32Array[];
+  /** The positions of the first and last words of the blocks in a batch. */
+  readonly #firsts = new Int32Array(preparedMax);
+  readonly #lasts = new Int32Array(preparedMax);
   readonly #areas: Memory[];
   readonly #firstCopy: number;
   /** Receives prefetched values, so that the compiler cannot eliminate the loads. */
   #loaded = 0;
 
   constructor(memory: SnapshotMemory) {
-    this.#chunks = memory.chunks.map((chunk) =>
-      chunk === undefined
-        ? undefined
-        : { ...memoryOf(chunk.memory), copyOf: new Int32Array(chunk.copyOf) },
-    );
+    this.#chunks = Array.from(memory.chunks, (chunk) => chunk && readChunk(chunk));
+    this.#words = this.#chunks.map((chunk) => chunk?.words ?? nothing);
     this.#areas = memory.areas.map(memoryOf);
     this.#firstCopy = memory.firstCopy;
   }
@@ -245,11 +249,11 @@ export class PageReader {
   word(ref: number, word: number): number {
     const chunk = this.#chunk(ref);
     const at = (((ref & chunkUnitMask) << 2) >>> fineness(ref)) + word;
-    const page = at >>> (pageShift - 2);
+    const page = at >>> pageWordShift;
     const live = chunk.words[at];
     const copy = this.#copyOf(chunk, page);
     if (copy < 0) return live;
-    const start = (copy & (areaPages - 1)) << (pageShift - 2);
+    const start = (copy & (areaPages - 1)) << pageWordShift;
     return this.#areas[copy >>> areaPageShift].words[start + (at & (pageBytes / 4 - 1))];
   }
 
@@ -272,47 +276,61 @@ export class PageReader {
     }
   }
 
-  /**
-   * Copies the first `size` bytes of a block to the start of `target`. `size` is a multiple of 8.
-   */
-  readBlock(ref: number, size: number, target: Memory): void {
-    this.readLive(ref, size, target);
-    this.order();
-    this.correct(ref, size, target);
+  /** Copies the first `size` bytes of a block to `at` in `target`. Both are multiples of 8. */
+  readBlock(ref: number, size: number, target: Memory, at: number): void {
+    const start = ((ref & chunkUnitMask) << 1) >>> fineness(ref);
+    copyLongs(this.#chunk(ref), start, start + (size >>> 3), target, at >> 3);
+    this.#order();
+    this.#correct(ref, size, target, at);
   }
 
-  // The three steps of `readBlock` are `readLive`, `order` and `correct`. They are public so that a
-  // caller can read several blocks with a single call of `order`.
+  /**
+   * Copies up to `preparedMax` blocks of at most a page each, one after another. Their cache misses
+   * overlap, and they share one fence.
+   */
+  readBlocks(refs: Int32Array, sizes: Int32Array, count: number, target: Memory, at: number): void {
+    const firsts = this.#firsts;
+    const lasts = this.#lasts;
+    for (let i = 0; i < count; i++) {
+      const first = ((refs[i] & chunkUnitMask) << 2) >>> fineness(refs[i]);
+      firsts[i] = first;
+      lasts[i] = first + (sizes[i] >> 2) - 1;
+    }
+    this.#touch(refs, firsts, count);
+    this.#touch(refs, lasts, count);
+    const { longs } = target;
+    for (let i = 0, to = at >> 3; i < count; i++) {
+      const live = this.#chunk(refs[i]).longs;
+      const last = lasts[i] >> 1;
+      for (let from = firsts[i] >> 1; from <= last; from++) longs[to++] = live[from];
+    }
+    this.#order();
+    for (let i = 0, to = at; i < count; to += sizes[i++]) {
+      const { copyOf } = this.#chunk(refs[i]);
+      const copy = Math.max(copyOf[firsts[i] >> pageWordShift], copyOf[lasts[i] >> pageWordShift]);
+      if (copy >= this.#firstCopy) this.#correct(refs[i], sizes[i], target, to);
+    }
+  }
 
   /**
-   * Prefetches the first two cache lines of the blocks `refs[first]`, `refs[first + 2]` and so on,
-   * skipping zero references. The loop does nothing else, so that the loads overlap.
+   * Prefetches one word of each block. The CPU overlaps only loads that are within a few hundred
+   * instructions of each other, so the loop does nothing else.
    */
-  touch(refs: Int32Array, first: number): void {
+  #touch(refs: Int32Array, positions: Int32Array, count: number): void {
+    const chunks = this.#words;
     let loaded = 0;
-    for (let i = first; i < refs.length; i += 2) {
-      if (refs[i] === 0) continue;
-      const { words } = this.#chunk(refs[i]);
-      const at = ((refs[i] & chunkUnitMask) << 2) >>> fineness(refs[i]);
-      loaded ^= words[at] ^ words[Math.min(at + cacheLineWords, words.length - 1)];
-    }
+    for (let i = 0; i < count; i++) loaded ^= chunks[refs[i] >>> chunkShift][positions[i]];
     this.#loaded ^= loaded;
   }
 
-  /** Copies the live contents of the block. */
-  readLive(ref: number, size: number, target: Memory): void {
-    const start = ((ref & chunkUnitMask) << 1) >>> fineness(ref);
-    copyLongs(this.#chunk(ref), start, start + (size >>> 3), target, 0);
-  }
-
   /** Memory fence: later reads cannot be reordered before earlier ones, on any CPU. */
-  order(): void {
+  #order(): void {
     Atomics.store(fence, 0, 0);
     Atomics.load(fence, 0);
   }
 
   /** Patches `target` with the saved copies of pages that changed since the snapshot began. */
-  correct(ref: number, size: number, target: Memory): void {
+  #correct(ref: number, size: number, target: Memory, at: number): void {
     const { copyOf } = this.#chunk(ref);
     const start = ((ref & chunkUnitMask) << 1) >>> fineness(ref);
     const end = start + (size >>> 3);
@@ -323,7 +341,7 @@ export class PageReader {
       if (copy >= 0) {
         const shift = ((copy & (areaPages - 1)) - page) * pageLongs;
         const area = this.#areas[copy >>> areaPageShift];
-        copyLongs(area, from + shift, pieceEnd + shift, target, from - start);
+        copyLongs(area, from + shift, pieceEnd + shift, target, (at >> 3) + from - start);
       }
       from = pieceEnd;
     }
@@ -340,9 +358,15 @@ export class PageReader {
    * copy, the data that the caller has just read from the live page is valid.
    */
   #copyOf(chunk: ReadChunk, page: number): number {
-    this.order();
+    this.#order();
     return chunk.copyOf[page] - this.#firstCopy;
   }
+}
+
+/** With a spread, the objects could have different shapes, which would slow every access. */
+function readChunk({ copyOf, memory }: GuardedChunk): ReadChunk {
+  const { bytes, doubles, longs, words } = memoryOf(memory);
+  return { bytes, words, longs, doubles, copyOf: new Int32Array(copyOf) };
 }
 
 export function memoryOf(buffer: ArrayBuffer | SharedArrayBuffer): Memory {
@@ -350,15 +374,16 @@ export function memoryOf(buffer: ArrayBuffer | SharedArrayBuffer): Memory {
     bytes: new Uint8Array(buffer),
     words: new Int32Array(buffer),
     longs: new BigInt64Array(buffer),
+    doubles: new Float64Array(buffer),
   };
 }
 
-/** Up to this many 64-bit words are copied in a loop. For longer ranges, `set` is faster. */
+/** Up to this many 64-bit words are copied in a loop. For longer ranges, a call is faster. */
 const loopLongsMax = 64;
 
 function copyLongs(source: Memory, start: number, end: number, target: Memory, at: number): void {
   if (end - start > loopLongsMax) {
-    target.bytes.set(source.bytes.subarray(start << 3, end << 3), at << 3);
+    copyShared(source.bytes, start << 3, end << 3, target.bytes, at << 3);
     return;
   }
   const from = source.longs;

@@ -5,6 +5,7 @@ import { Prng } from '../base/prng.ts';
 import { Arena } from './arena.ts';
 import { PageCopies } from './pages.ts';
 import { SnapshotView, slotCount } from './snapshot-view.ts';
+import { preparedMax } from './view.ts';
 
 interface Block {
   readonly ref: number;
@@ -103,6 +104,8 @@ test('a snapshot reads the state at its start, despite later writes, frees and a
         if (kept.length > 0) check(view, kept[random.below(kept.length)], random);
       }
       heap.freeAll();
+      const refs = Int32Array.from(kept, ({ ref }) => ref);
+      view.prepare(refs, random.below(refs.length + 1), () => refs[random.below(refs.length)]);
       for (const block of kept) check(view, block, random);
       copies.end();
     }),
@@ -155,22 +158,23 @@ test('a released chunk stays in the snapshot, and its replacement is not in it',
   copies.end();
 });
 
-test("a block's bytes stay valid while all other slots are filled", () => {
-  const arena = new Arena();
-  const refs = Array.from({ length: slotCount + 1 }, (_, i) => {
-    const ref = arena.alloc(100);
-    arena.fill(ref, 0, 100, i);
-    return ref;
-  });
-  const copies = new PageCopies(arena);
-  const view = new SnapshotView(copies.begin());
-  const first = view.bytes(refs[0]);
-  for (const ref of refs.slice(1, slotCount)) view.bytes(ref);
-  assert.equal(first[99], 0);
-  assert.equal(view.bytes(refs[0]), first);
-  view.bytes(refs[slotCount]);
-  assert.equal(first[99], 0);
-  copies.end();
+test("a block's bytes stay valid while other blocks are requested and a batch is prepared", () => {
+  const random = new Prng(1);
+  const heap = new Heap();
+  for (let seed = 0; seed < 600; seed++) {
+    const length = seed < 400 ? 512 : seed < 570 ? 8192 : seed < 598 ? 20_000 : 1_100_000;
+    heap.do({ does: 'add', length, at: 0, seed });
+  }
+  const refs = Int32Array.from(heap.blocks, ({ ref }) => ref);
+  const view = new SnapshotView(new PageCopies(heap.arena).begin());
+  for (let round = 0; round < 300; round++) {
+    const block = heap.blocks[random.below(refs.length)];
+    const held = view.bytes(block.ref).subarray(view.base(block.ref));
+    const first = round % 4 === 0 ? 570 : 400;
+    for (let i = 1; i < slotCount; i++) view.bytes(refs[first + random.below(600 - first)]);
+    view.prepare(refs.subarray(random.below(200)), preparedMax, () => refs[random.below(400)]);
+    assert.deepEqual(held.subarray(0, block.length), pattern(block));
+  }
 });
 
 test('every writer of the arena copies the page before it changes it, and only once', () => {

@@ -1,95 +1,83 @@
 /**
  * A `View` of a snapshot. Data structures read blocks through it in the same way as they read the
- * live arena, but see the blocks as of the start of the snapshot. The view caches copies of
- * recently used blocks in buffers called slots.
+ * live arena, but see the blocks as of the start of the snapshot. The view reads from copies of the
+ * blocks. Small blocks are appended to one buffer, the ring, whose two halves are filled in turn.
+ * Each large block has a buffer of its own, called a slot.
  *
- *   prepare(refs) ──▶ copies a batch of blocks ┐
- *   bytes(ref)    ──▶ copies the whole block ──┴─▶ into a slot, which serves later reads
- *   i32(ref)      ──▶ reads in place if the block is not in a slot (pages.ts)
+ *   prepare(refs)         copies a batch of small blocks
+ *   bytes, base, f64      copy the whole block, unless it has a copy
+ *   i32, u8               read in place if the block has no copy (pages.ts)
  *
- * (1) The array that `bytes` returns for a block stays valid until `slotCount - 1` other blocks
- *     have been requested since that block was last used.
+ * (1) The results of `bytes` and `base` stay valid while `slotCount - 1` other blocks are requested
+ *     and one batch is prepared. A later call can return another copy of the same block.
  * (2) The size of a block comes from its chunk's page table (allocator.ts), which is part of the
  *     snapshot.
- * (3) The buffer for a block larger than `keptBytesMax` is released when the block leaves its slot.
+ * (3) The buffer for a block larger than `keptBytesMax` is released once `slotCount` other blocks
+ *     have been copied since its last use.
  */
 import { assert } from '../base/assert.ts';
 import { chunkPages, pageBytes, pageOf, tablePages } from './page-runs.ts';
 import { type Memory, memoryOf, PageReader, type SnapshotMemory } from './pages.ts';
 import { classBytes } from './size-classes.ts';
-import type { Lead, View } from './view.ts';
+import { type Lead, preparedMax, type View } from './view.ts';
 
 const chunkShift = 22;
 const chunkUnitMask = 0x3fffff;
 /**
- * The number of cached blocks. It is far more than a reader needs at once, even one that traverses
- * a structure with several cursors and compares elements.
+ * Far more blocks than a reader needs at once, even one that traverses a structure with several
+ * cursors and compares elements.
  */
 export const slotCount = 16;
-/**
- * Limits on the number and size of the blocks that `prepare` copies in advance. Each block passed
- * to `prepare` counts twice: once for itself and once for the block that it links to.
- */
-const preparedMax = 64;
-const preparedBytesMax = 1024;
-const slotBytesMin = preparedBytesMax;
-/** An extra slot that holds a prepared block while the `leadsTo` callback reads its link. */
-const askedSlot = slotCount;
+const smallBytesMax = 8192;
+/** Larger blocks gain little from being copied in a batch. */
+const preparedBytesMax = 512;
+/** Includes the blocks that those of the batch link to. */
+const batchBytesMax = 2 * preparedMax * preparedBytesMax;
+/** Follows from (1). */
+const halfBytes = slotCount * smallBytesMax + batchBytesMax;
+const indexBits = 12;
 /** Slots up to this many bytes keep their memory for the next block. */
 const keptBytesMax = 1 << 20;
 
-class Slot {
-  memory: Memory;
-  doubles: Float64Array;
-
-  constructor() {
-    const buffer = new ArrayBuffer(slotBytesMin);
-    this.memory = memoryOf(buffer);
-    this.doubles = new Float64Array(buffer);
-  }
-
-  reserve(bytes: number): void {
-    const capacity = this.memory.bytes.length;
-    if (bytes <= capacity && capacity <= keptBytesMax) return;
-    const taken = bytes > keptBytesMax ? bytes : 2 ** Math.ceil(Math.log2(bytes));
-    const buffer = new ArrayBuffer(Math.max(taken, slotBytesMin));
-    this.memory = memoryOf(buffer);
-    this.doubles = new Float64Array(buffer);
-  }
+interface Slot {
+  readonly ref: number;
+  readonly memory: Memory;
+  /** The value of `#copies` when the slot was last selected. */
+  used: number;
 }
 
 export class SnapshotView implements View {
   readonly #pages: PageReader;
   /** Page tables by chunk number, copied on first use. */
   readonly #tables: Int32Array[] = [];
-  readonly #slots = Array.from({ length: slotCount + 1 }, () => new Slot());
-  /**
-   * The blocks that `prepare` has copied in advance. The entries from index `#nextPrepared` on have
-   * not been requested yet. Reference 0 marks an empty entry. The entries come in pairs: a block
-   * passed to `prepare`, then the block that it links to.
-   */
-  readonly #prepared = Array.from({ length: preparedMax }, () => new Slot());
-  readonly #preparedRefs = new Int32Array(preparedMax);
-  readonly #preparedSizes = new Int32Array(preparedMax);
-  #nextPrepared = preparedMax;
-  /** The block in each slot, and the logical time of its last use. */
-  readonly #refs = new Int32Array(slotCount + 1);
-  readonly #uses = new Float64Array(slotCount);
-  #time = 0;
-  #latest = 0;
+  readonly #ring = memoryOf(new ArrayBuffer(2 * halfBytes));
+  /** The free part of the current half. */
+  #freeAt = 0;
+  #freeEnd = halfBytes;
+  /** Pairs of a reference and its position in the current half. A collision replaces a pair. */
+  readonly #index = new Int32Array(2 << indexBits);
+  /** The most recently used slot is the first. */
+  readonly #slots: Slot[] = [];
+  #copies = 0;
+  /** The selected block, and the location of its copy. Most reads are of this block. */
+  #ref = 0;
+  #memory = this.#ring;
+  #base = 0;
+  readonly #batch = new Int32Array(preparedMax);
+  readonly #sizes = new Int32Array(preparedMax);
 
   constructor(memory: SnapshotMemory) {
     this.#pages = new PageReader(memory);
   }
 
   bytes(ref: number): Uint8Array {
-    const slot = this.#find(ref);
-    return this.#slots[slot >= 0 ? slot : this.#load(ref)].memory.bytes;
+    if (ref !== this.#ref) this.#select(ref);
+    return this.#memory.bytes;
   }
 
-  /** A block always starts at offset 0 of its slot. */
-  base(_ref: number): number {
-    return 0;
+  base(ref: number): number {
+    if (ref !== this.#ref) this.#select(ref);
+    return this.#base;
   }
 
   u8(ref: number, at: number): number {
@@ -97,61 +85,46 @@ export class SnapshotView implements View {
   }
 
   i32(ref: number, word: number): number {
-    const slot = this.#find(ref);
-    return slot >= 0 ? this.#slots[slot].memory.words[word] : this.#pages.word(ref, word);
+    if (ref !== this.#ref && !this.#find(ref)) return this.#pages.word(ref, word);
+    return this.#memory.words[(this.#base >> 2) + word];
   }
 
   f64(ref: number, index: number): number {
-    const slot = this.#find(ref);
-    return this.#slots[slot >= 0 ? slot : this.#load(ref)].doubles[index];
+    if (ref !== this.#ref) this.#select(ref);
+    return this.#memory.doubles[(this.#base >> 3) + index];
   }
 
   prepare(refs: Int32Array, count: number, leadsTo: Lead | undefined): void {
-    const prepared = this.#preparedRefs;
-    const first = preparedMax - 2 * count;
-    for (let i = 0, at = first; i < count; i++, at += 2) {
-      prepared[at] = refs[i];
-      prepared[at + 1] = 0;
+    assert(count <= preparedMax, 'snapshot: a batch fits in the ring');
+    this.#reserve(2 * count * preparedBytesMax);
+    const copied = this.#copyBatch(refs, count);
+    if (leadsTo === undefined) return;
+    const batch = this.#batch;
+    let links = 0;
+    for (let i = 0; i < copied; i++) {
+      const next = leadsTo(this, batch[i]);
+      if (next !== 0) batch[links++] = next;
     }
-    this.#copyPrepared(first);
-    if (leadsTo !== undefined) {
-      for (let at = first; at < preparedMax; at += 2) {
-        if (prepared[at] !== 0) prepared[at + 1] = this.#next(at, leadsTo);
-      }
-      this.#copyPrepared(first + 1);
-    }
-    this.#nextPrepared = first;
+    if (links > 0) this.#copyBatch(batch, links);
   }
 
-  /**
-   * Copies the blocks of entries `first`, `first + 2` and so on. Drops blocks that are too large.
-   */
-  #copyPrepared(first: number): void {
-    const pages = this.#pages;
-    const sizes = this.#preparedSizes;
-    const prepared = this.#preparedRefs;
-    pages.touch(prepared, first);
-    for (let at = first; at < preparedMax; at += 2) {
-      if (prepared[at] === 0) continue;
-      sizes[at] = this.sizeOf(prepared[at]);
-      if (sizes[at] > preparedBytesMax) prepared[at] = 0;
-      else pages.readLive(prepared[at], sizes[at], this.#prepared[at].memory);
+  /** Copies the blocks that are small enough, lists them in `#batch`, and returns their number. */
+  #copyBatch(refs: Int32Array, count: number): number {
+    const batch = this.#batch;
+    const sizes = this.#sizes;
+    const at = this.#freeAt;
+    let copied = 0;
+    for (let i = 0; i < count; i++) {
+      const ref = refs[i];
+      const size = this.sizeOf(ref);
+      if (size > preparedBytesMax) continue;
+      batch[copied] = ref;
+      sizes[copied++] = size;
+      this.#append(ref, size);
     }
-    pages.order();
-    for (let at = first; at < preparedMax; at += 2) {
-      if (prepared[at] !== 0) pages.correct(prepared[at], sizes[at], this.#prepared[at].memory);
-    }
-  }
-
-  /** Returns the block that a prepared block links to. */
-  #next(at: number, leadsTo: Lead): number {
-    const ref = this.#preparedRefs[at];
-    this.#slots[askedSlot] = this.#prepared[at];
-    this.#refs[askedSlot] = ref;
-    this.#latest = askedSlot;
-    const next = leadsTo(this, ref);
-    this.#refs[askedSlot] = 0;
-    return next;
+    this.#count(copied);
+    this.#pages.readBlocks(batch, sizes, copied, this.#ring, at);
+    return copied;
   }
 
   sizeOf(ref: number): number {
@@ -176,61 +149,99 @@ export class SnapshotView implements View {
     this.#pages.read(ref, at, length, target, to);
   }
 
-  /** Returns the slot that holds the block, or -1. */
-  #find(ref: number): number {
-    if (this.#refs[this.#latest] === ref) return this.#latest;
-    const refs = this.#refs;
-    for (let slot = 0; slot < slotCount; slot++) {
-      if (refs[slot] !== ref) continue;
-      this.#uses[slot] = ++this.#time;
-      this.#latest = slot;
-      return slot;
+  #select(ref: number): void {
+    if (!this.#find(ref)) this.#load(ref);
+  }
+
+  /** Selects the block if it has a copy. */
+  #find(ref: number): boolean {
+    const pair = pairOf(ref);
+    if (this.#index[pair] !== ref) return this.#findSlot(ref);
+    this.#use(ref, this.#ring, this.#index[pair + 1]);
+    return true;
+  }
+
+  #findSlot(ref: number): boolean {
+    const slots = this.#slots;
+    for (let i = 0; i < slots.length; i++) {
+      const slot = slots[i];
+      if (slot.ref !== ref) continue;
+      for (let to = i; to > 0; to--) slots[to] = slots[to - 1];
+      slots[0] = slot;
+      slot.used = this.#copies;
+      this.#use(ref, slot.memory, 0);
+      return true;
     }
-    return this.#nextPrepared === preparedMax ? -1 : this.#findPrepared(ref);
+    return false;
   }
 
-  /** Moves a prepared block into a slot, and discards the prepared blocks before it. */
-  #findPrepared(ref: number): number {
-    for (let at = this.#nextPrepared; at < preparedMax; at++) {
-      if (this.#preparedRefs[at] !== ref) continue;
-      const slot = this.#oldest();
-      const emptied = this.#slots[slot];
-      this.#slots[slot] = this.#prepared[at];
-      this.#prepared[at] = emptied;
-      this.#nextPrepared = at + 1;
-      this.#take(slot, ref);
-      return slot;
-    }
-    return -1;
+  #use(ref: number, memory: Memory, base: number): void {
+    this.#ref = ref;
+    // Storing an object costs a write barrier.
+    if (this.#memory !== memory) this.#memory = memory;
+    this.#base = base;
   }
 
-  #take(slot: number, ref: number): void {
-    this.#refs[slot] = ref;
-    this.#uses[slot] = ++this.#time;
-    this.#latest = slot;
-  }
-
-  #load(ref: number): number {
+  #load(ref: number): void {
     const size = this.sizeOf(ref);
-    const slot = this.#oldest();
-    this.#refs[slot] = 0;
-    this.#slots[slot].reserve(size);
-    this.#pages.readBlock(ref, size, this.#slots[slot].memory);
-    this.#take(slot, ref);
-    return slot;
+    this.#count(1);
+    if (size <= smallBytesMax) {
+      this.#reserve(size);
+      this.#use(ref, this.#ring, this.#append(ref, size));
+    } else {
+      this.#use(ref, this.#takeSlot(ref, size), 0);
+    }
+    this.#pages.readBlock(ref, size, this.#memory, this.#base);
   }
 
-  #oldest(): number {
-    const uses = this.#uses;
-    let oldest = 0;
-    for (let slot = 1; slot < slotCount; slot++) if (uses[slot] < uses[oldest]) oldest = slot;
-    return oldest;
+  /** Counts new copies; see (3). */
+  #count(copies: number): void {
+    const slots = this.#slots;
+    for (let i = slots.length - 1; i >= 0 && slots[i].used + slotCount <= this.#copies; i--) {
+      if (slots[i].memory.bytes.length > keptBytesMax) slots.splice(i, 1);
+    }
+    this.#copies += copies;
+  }
+
+  /** Continues in the other half of the ring if this one has too little room. */
+  #reserve(bytes: number): void {
+    if (this.#freeAt + bytes <= this.#freeEnd) return;
+    this.#freeAt = this.#freeEnd % (2 * halfBytes);
+    this.#freeEnd = this.#freeAt + halfBytes;
+    this.#index.fill(0);
+    this.#use(0, this.#ring, 0);
+  }
+
+  /** Assigns reserved room to the block, and returns its position. */
+  #append(ref: number, size: number): number {
+    const at = this.#freeAt;
+    const pair = pairOf(ref);
+    this.#index[pair] = ref;
+    this.#index[pair + 1] = at;
+    this.#freeAt = at + size;
+    return at;
+  }
+
+  #takeSlot(ref: number, size: number): Memory {
+    const slots = this.#slots;
+    let memory = slots.length === slotCount ? slots.pop()?.memory : undefined;
+    if (memory === undefined || memory.bytes.length < size || memory.bytes.length > keptBytesMax) {
+      const capacity = size > keptBytesMax ? size : 2 ** Math.ceil(Math.log2(size));
+      memory = memoryOf(new ArrayBuffer(capacity));
+    }
+    slots.unshift({ ref, memory, used: this.#copies });
+    return memory;
   }
 
   #loadTable(chunk: number): Int32Array {
     const table = memoryOf(new ArrayBuffer(chunkPages * 4));
-    this.#pages.readBlock(chunk << chunkShift, chunkPages * 4, table);
+    this.#pages.readBlock(chunk << chunkShift, chunkPages * 4, table, 0);
     this.#tables[chunk] = table.words;
     return table.words;
   }
+}
+
+/** Returns the position of a block's pair in the index. */
+function pairOf(ref: number): number {
+  return (Math.imul(ref, 0x61c88647) >>> (32 - indexBits)) << 1;
 }

@@ -15,13 +15,15 @@ export interface View {
   /** The little-endian 32-bit word at byte `4 * word` of the block. */
   i32(ref: number, word: number): number;
   /**
-   * Prefetches the first `count` blocks of `refs` (at most 32), which the caller will read next, in
-   * this order. For each of them, also prefetches the linked block that `leadsTo` returns.
+   * Prefetches the first `count` blocks of `refs` (at most `preparedMax`), which the caller will
+   * read next. For each of them, also prefetches the linked block that `leadsTo` returns.
    */
   prepare(refs: Int32Array, count: number, leadsTo: Lead | undefined): void;
   /** The double at byte `8 * index` of the block. */
   f64(ref: number, index: number): number;
 }
+
+export const preparedMax = 128;
 
 /** Returns the block that `ref` links to, or 0. It must not read any block other than `ref`. */
 export type Lead = (view: View, ref: number) => number;

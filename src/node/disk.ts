@@ -30,6 +30,7 @@ const appending = O_WRONLY | O_CREAT | O_APPEND | syncFlag;
 
 /** The mode of new files, before the umask. */
 const fileMode = 0o666;
+const largeFileBytes = 1 << 20;
 
 export function nodeDisk(
   directory: WorkingDirectory = processDirectory,
@@ -44,7 +45,7 @@ export function nodeDisk(
     fs.rename(from, to, answerVoid(tried));
   };
   const renameNow = (from: Buffer, to: Buffer): Failure | undefined => {
-    const failed = attemptVoid(() => fs.renameSync(from, to));
+    const failed = freeingLater(to, () => attemptVoid(() => fs.renameSync(from, to)));
     return readers.vacate(to, failed) ? renameNow(from, to) : failed;
   };
   return withDeferredDenials({
@@ -215,4 +216,18 @@ function replaceTextNow(
 function keepMode(path: Buffer, successor: Buffer): void {
   const before = attempt(() => fs.statSync(path));
   if (!(before instanceof Failure)) fs.chmodSync(successor, before.mode & 0o7777);
+}
+
+/**
+ * Keeps a large file open while it is replaced. Its blocks and cached pages are then freed by the
+ * asynchronous close, instead of blocking the server. Windows replaces no open file.
+ */
+function freeingLater(path: Buffer, replace: () => Failure | undefined): Failure | undefined {
+  const number = attempt(() => {
+    const stats = onWindows ? undefined : fs.lstatSync(path, { throwIfNoEntry: false });
+    return stats?.isFile() && stats.size >= largeFileBytes ? fs.openSync(path, 'r') : undefined;
+  });
+  const failed = replace();
+  if (typeof number === 'number') fs.close(number, () => {});
+  return failed;
 }

@@ -1,11 +1,13 @@
 /**
- * Writes an RDB file incrementally with synchronous disk calls. It runs in a background thread, or
+ * Writes an RDB file incrementally. It runs in a background thread, or
  * on the main thread for SAVE.
  *
  *   open the temporary file ──▶ write ──▶ sync ──▶ close          then `renameToFinal` renames it
  *
  * (1) The old file stays intact until the new one is complete and synced.
  * (2) The temporary file is removed after a write error.
+ * (3) In a job, the incremental syncs are asynchronous, so that encoding continues. The system
+ *     reports a disk error to only one sync, so the file is not complete until all have returned.
  */
 
 import type { BulkItem } from '../keyspace/auxiliary.ts';
@@ -19,6 +21,8 @@ import { RdbWriter, type RdbWriterOptions } from './rdb/rdb-writer.ts';
 
 /** Bytes written between incremental syncs (REDIS_AUTOSYNC_BYTES). */
 const syncedBytes = 4 * 1024 * 1024;
+/** Writing waits for a disk that is this far behind, which bounds the delay of other syncs. */
+const unsyncedBytesMax = 4 * syncedBytes;
 
 /** The options for one of two formats: RDB, or the commands of an AOF base file. */
 export type SnapshotFormat = RdbWriterOptions | BaseCommandsOptions;
@@ -35,16 +39,23 @@ export interface RdbFilePlan {
   readonly syncsOften: boolean;
 }
 
+interface WritingPlan extends RdbFilePlan {
+  readonly bulk?: Iterator<BulkItem>;
+  /** True if callbacks can run between the steps; see (3). */
+  readonly isJob?: boolean;
+}
+
 /** A sink that writes to a file and discards all data after the first failure. */
 class FileSink implements ByteSink {
   failure: Failure | undefined;
+  isSyncing = false;
   readonly #file: JobFile;
-  readonly #syncsOften: boolean;
+  readonly #plan: WritingPlan;
   #unsynced = 0;
 
-  constructor(file: JobFile, syncsOften: boolean) {
+  constructor(file: JobFile, plan: WritingPlan) {
     this.#file = file;
-    this.#syncsOften = syncsOften;
+    this.#plan = plan;
   }
 
   write(bytes: Uint8Array, start: number, end: number): void {
@@ -55,9 +66,21 @@ class FileSink implements ByteSink {
       else at += written;
     }
     this.#unsynced += end - start;
-    if (!this.#syncsOften || this.#unsynced < syncedBytes) return;
+    const isDue = this.#unsynced >= (this.isSyncing ? unsyncedBytesMax : syncedBytes);
+    if (isDue && this.#plan.syncsOften && this.failure === undefined) this.#sync();
+  }
+
+  #sync(): void {
     this.#unsynced = 0;
-    this.failure ??= this.#file.datasyncNow();
+    if (this.isSyncing || this.#plan.isJob !== true) {
+      this.failure = this.#file.datasyncNow();
+      return;
+    }
+    this.isSyncing = true;
+    this.#file.datasync((failed) => {
+      this.isSyncing = false;
+      this.failure ??= failed;
+    });
   }
 }
 
@@ -69,8 +92,9 @@ export class RdbFile {
   readonly #file: JobFile | undefined;
   readonly #sink: FileSink | undefined;
   readonly #writer: RdbWriter | BaseCommands | undefined;
+  #hasStopped = false;
 
-  constructor(view: View, disk: JobDisk, plan: RdbFilePlan & { bulk?: Iterator<BulkItem> }) {
+  constructor(view: View, disk: JobDisk, plan: WritingPlan) {
     this.#disk = disk;
     this.#plan = plan;
     const file = disk.openNow(temporaryPath(plan), 'write');
@@ -82,7 +106,7 @@ export class RdbFile {
       return;
     }
     this.#file = file;
-    this.#sink = new FileSink(file, plan.syncsOften);
+    this.#sink = new FileSink(file, plan);
     const { format } = plan;
     this.#writer =
       'version' in format
@@ -96,6 +120,11 @@ export class RdbFile {
     return this.#writer?.keys ?? 0;
   }
 
+  /** True if `step` can do nothing until a sync returns. */
+  get isWaiting(): boolean {
+    return this.#hasStopped && this.#sink?.isSyncing === true;
+  }
+
   /**
    * Writes up to `units` units, each a key or a part of a large value. Returns true once the file
    * is complete or writing has failed. After a failure, `error` is set.
@@ -104,10 +133,11 @@ export class RdbFile {
     const sink = this.#sink;
     const writer = this.#writer;
     if (sink === undefined || writer === undefined) return true;
-    const isWhole = writer.step(units);
+    this.#hasStopped ||= writer.step(units) || sink.failure !== undefined;
+    if (!this.#hasStopped || sink.isSyncing) return false;
     if (sink.failure !== undefined) this.#failed('rdbSaveRio', sink.failure);
-    else if (isWhole) this.#complete();
-    return isWhole || this.error !== undefined;
+    else this.#complete();
+    return true;
   }
 
   #complete(): void {

@@ -11,6 +11,8 @@ import type { Job, JobKind, ThreadData } from '../platform/threads.ts';
 import { KeyPace } from './key-pace.ts';
 import { RdbFile, type RdbFilePlan } from './rdb-file.ts';
 
+const syncWaitUs = 500;
+
 /** Maps an interface to a plain object type, which can be passed to a thread. */
 export type Plain<Type> = { readonly [Name in keyof Type]: Type[Name] };
 
@@ -35,7 +37,7 @@ export const saveJob: JobKind<SaveJobData> = {
   name: 'saveJob',
   begin({ auxiliary, keyDelay, memory, plan, progress }, { disk, pause, report }): Job {
     const bulk = frozenBulk(auxiliary);
-    const file = new RdbFile(new SnapshotView(memory), disk, { ...plan, bulk });
+    const file = new RdbFile(new SnapshotView(memory), disk, { ...plan, bulk, isJob: true });
     const counters = new Int32Array(progress);
     const pace = new KeyPace(keyDelay, pause);
     let isWritten = false;
@@ -43,6 +45,7 @@ export const saveJob: JobKind<SaveJobData> = {
       step(units) {
         if (pace.sleepIfDue()) return false;
         if (isWritten) return true;
+        if (file.isWaiting) pause(syncWaitUs);
         const keys = file.keys;
         isWritten = file.step(pace.unitsOf(units));
         Atomics.store(counters, 0, file.keys);

@@ -12,6 +12,7 @@
  * (2) A slot is reused only after its chunk was acknowledged.
  */
 
+import { copyShared } from '../base/shared-copy.ts';
 import { type FrozenAuxiliary, frozenBulk } from '../keyspace/auxiliary.ts';
 import type { DatabaseRoots } from '../keyspace/key-walk.ts';
 import type { SnapshotMemory } from '../memory/pages.ts';
@@ -80,7 +81,7 @@ class Pieces implements ByteSink {
   write(bytes: Uint8Array, start: number, end: number): void {
     for (let at = start; at < end; ) {
       const count = Math.min(end - at, pieceBytes - this.#length);
-      this.#memory.set(bytes.subarray(at, at + count), this.#free[0] * pieceBytes + this.#length);
+      copyShared(bytes, at, at + count, this.#memory, this.#free[0] * pieceBytes + this.#length);
       this.#length += count;
       at += count;
       if (this.#length === pieceBytes) this.flush();

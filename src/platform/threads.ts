@@ -70,15 +70,16 @@ export interface JobHost {
   pause(us: number): void;
 }
 
-/** A job has its own thread, so its disk calls are synchronous. */
+/** A job has its own thread, so its disk calls may block. */
 export interface JobDisk
   extends Pick<Disk, 'readAllNow' | 'renameNow' | 'statNow' | 'syncDirectoryNow' | 'unlinkNow'> {
   openNow(path: string, how: OpenHow): JobFile | Failure;
 }
 
+/** The callback of `datasync` runs between two steps. */
 export type JobFile = Pick<
   File,
-  'closeNow' | 'datasyncNow' | 'readAtNow' | 'syncNow' | 'truncateNow' | 'writeNow'
+  'closeNow' | 'datasync' | 'datasyncNow' | 'readAtNow' | 'syncNow' | 'truncateNow' | 'writeNow'
 >;
 
 export interface Job {

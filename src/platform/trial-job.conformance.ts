@@ -55,6 +55,10 @@ export const trialFileJob: JobKind<TrialFileData> = {
     const file = disk.openNow(temporary, 'write');
     if (file instanceof Failure) throw new Error(file.code);
     let written = 0;
+    let isSynced = false;
+    file.datasync(() => {
+      isSynced = true;
+    });
     return {
       step() {
         if (written < bytes.length) {
@@ -62,6 +66,7 @@ export const trialFileJob: JobKind<TrialFileData> = {
           pause(pauseUs);
           return false;
         }
+        if (!isSynced) return false;
         const failed = file.syncNow() ?? file.closeNow() ?? disk.renameNow(temporary, path);
         report(failed === undefined ? 'renamed' : failed.code);
         return true;

@@ -9,7 +9,7 @@ import { Prng } from '../base/prng.ts';
 import { Keyspace } from '../keyspace/keyspace.ts';
 import { RdbFile, type RdbFilePlan, renameToFinal } from '../persistence/rdb-file.ts';
 import { rootsOf } from '../persistence/snapshot-jobs.ts';
-import { type Failure, failure } from '../platform/failure.ts';
+import { type Done, type Failure, failure } from '../platform/failure.ts';
 import type { JobDisk, JobFile } from '../platform/threads.ts';
 import { succeeded } from '../platform/trial.conformance.ts';
 import { World } from './world.ts';
@@ -23,7 +23,9 @@ function faulty(
   disk: JobDisk,
   failsAt: number,
   fault: Fault,
-): { disk: JobDisk; calls: () => number } {
+): { disk: JobDisk; calls: () => number; syncs: Done<undefined>[] } {
+  /** The asynchronous syncs, which the test completes. */
+  const syncs: Done<undefined>[] = [];
   let calls = 0;
   const attempt = <Result>(run: () => Result): Result | Failure =>
     ++calls === failsAt ? failure('EIO') : run();
@@ -42,11 +44,13 @@ function faulty(
         : real.writeNow(bytes, start, (start + end) >> 1);
     },
     syncNow: () => attemptVoid(() => real.syncNow()),
+    datasync: (done) => void syncs.push(done),
     datasyncNow: () => attemptVoid(() => real.datasyncNow()),
     closeNow: () => attemptVoid(() => real.closeNow()),
   });
   return {
     calls: () => calls,
+    syncs,
     disk: {
       openNow: (path, how) => {
         const opened = attempt(() => disk.openNow(path, how));
@@ -123,5 +127,24 @@ test('whichever call fails, the old file stays, nothing is left behind, and the 
       assert.deepEqual(content, old, `call ${n}`);
       assert.deepEqual(names, ['dump.rdb'], `call ${n}`);
     }
+  }
+});
+
+test('a job writes during a sync, and fails if the sync fails after the last write', () => {
+  const keyspace = data();
+  const value = new Uint8Array(9 << 20);
+  keyspace.databases[0].addString(old, 0, old.length, value, 0, value.length);
+  const plan = planFor(keyspace);
+  const format = { ...plan.format, compresses: false };
+  for (const result of [undefined, failure('EIO')]) {
+    const disk = new World(1).addMachine('machine').boot().disk;
+    const { disk: slow, syncs } = faulty(disk, 0, 'error');
+    const file = new RdbFile(keyspace.arena, slow, { ...plan, format, isJob: true });
+    assert.deepEqual([file.step(1000), file.step(1000)], [false, false]);
+    assert.deepEqual([file.keys, file.isWaiting, syncs.length], [301, true, 1]);
+    syncs[0](result);
+    assert.equal(file.step(1), true);
+    assert.equal(file.error === undefined, result === undefined);
+    assert.deepEqual(disk.readDirectoryNow('/'), result === undefined ? ['temp.rdb'] : []);
   }
 });

@@ -251,8 +251,6 @@ export class TreeCursor {
   readonly #view: View;
   #leaf = 0;
   #at = 0;
-  /** Receives prefetched values, so that the compiler cannot eliminate the loads. */
-  #loaded = 0;
 
   constructor(view: View) {
     this.#view = view;
@@ -315,9 +313,7 @@ export class TreeCursor {
       records[i] = recordIn(view, leaf, at);
       scores[i] = scoreIn(view, leaf, at);
     }
-    let loaded = 0;
-    for (let i = 0; i < taken; i++) loaded ^= view.i32(records[i], 0);
-    this.#loaded ^= loaded;
+    view.prepare(records, taken, undefined);
     this.#at += step * (taken - 1);
     if (isForward) this.next();
     else this.previous();

@@ -5,7 +5,7 @@
  * (1) No record may be added to or removed from the table during the iteration. Reading records is
  *     allowed.
  */
-import type { Lead, View } from '../memory/view.ts';
+import { type Lead, preparedMax, type View } from '../memory/view.ts';
 import type { Tables } from './table.ts';
 import {
   directorySize,
@@ -17,10 +17,10 @@ import {
 } from './table-layout.ts';
 
 /**
- * The number of slots whose records are prefetched together. It is large enough for the memory
- * loads to overlap, and small enough to waste little if the iteration ends early.
+ * The number of slots in a segment's first batch of prefetched records. It is small, so that little
+ * is wasted if the iteration ends early. In the larger batches that follow, more loads overlap.
  */
-const slotsAtOnce = 32;
+const slotsAtFirst = 32;
 
 /**
  * A SCAN call stops after `stepsPerCount` × COUNT calls of `Tables.scan`, even if it has found few
@@ -39,8 +39,8 @@ export class TableWalk {
   #entry = 0;
   #entries = 0;
   /** Prefetched records. Those from `#next` to `#count` have not been returned yet. */
-  readonly #records = new Int32Array(slotsAtOnce);
-  readonly #recordSlots = new Int32Array(slotsAtOnce);
+  readonly #records = new Int32Array(preparedMax);
+  readonly #recordSlots = new Int32Array(preparedMax);
   #next = 0;
   #count = 0;
 
@@ -84,9 +84,6 @@ export class TableWalk {
     if (this.#entry === this.#entries) return false;
     const view = this.#view;
     this.#segment = segmentAt(view, this.#root, this.#entry);
-    // Slots are read one by one. If the view is a snapshot, this call makes it copy the whole
-    // segment first.
-    view.bytes(this.#segment);
     this.#entry += entriesOfSegment(view, this.#root, this.#segment);
     this.#slot = 0;
     this.#slots = slotsOfSegment(view, this.#segment);
@@ -96,14 +93,19 @@ export class TableWalk {
   /** Collects and prefetches the records of the next slots, so that their cache misses overlap. */
   #gather(): void {
     const view = this.#view;
-    const end = Math.min(this.#slot + slotsAtOnce, this.#slots);
+    // Slots are read one by one. If the view is a snapshot, this call makes it copy the whole
+    // segment first.
+    view.bytes(this.#segment);
+    const end = Math.min(this.#slot === 0 ? slotsAtFirst : this.#slot + preparedMax, this.#slots);
     let count = 0;
-    for (; this.#slot < end; this.#slot++) {
-      const record = recordInSlot(view, this.#segment, this.#slot);
-      if (record === 0) continue;
-      this.#recordSlots[count] = this.#slot;
-      this.#records[count++] = record;
+    for (let slot = this.#slot; slot < end; slot++) {
+      const record = recordInSlot(view, this.#segment, slot);
+      this.#recordSlots[count] = slot;
+      this.#records[count] = record;
+      // Counts a slot that is not empty. A branch would often be mispredicted.
+      count += (record | (0 - record)) >>> 31;
     }
+    this.#slot = end;
     this.#next = 0;
     this.#count = count;
     view.prepare(this.#records, count, this.#leadsTo);

@@ -17,7 +17,7 @@ import type { Element } from '../structures/element.ts';
 import { EntryBuffer } from '../structures/entry-buffer.ts';
 import { count as entryCount, find, headerBytes, nextAt, read } from '../structures/listpack.ts';
 import type { Listpacks } from '../structures/listpack-editor.ts';
-import { entryBytes, integer32, terminator } from '../structures/listpack-entry.ts';
+import { entryBytes, integer32, readInt32, terminator } from '../structures/listpack-entry.ts';
 import { countFilled, firstValueAt, formOf, formWords, namesOf, pairsOf } from './form.ts';
 import { Forms } from './forms.ts';
 import { encodings, rootOf, setEncoding, setRoot } from './value.ts';
@@ -148,7 +148,7 @@ export class FilledForms {
     const arena = this.#arena;
     const root = rootOf(arena, ref);
     const pairs = pairsOf(arena, root);
-    setRoot(arena, ref, this.#listpacks.adopt(pairs, 0, pairs.length));
+    setRoot(arena, ref, this.#listpacks.adopt(pairs, 0, readInt32(pairs, 0)));
     setEncoding(arena, ref, encodings.listpack);
     this.free(root);
   }

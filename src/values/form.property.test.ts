@@ -181,7 +181,7 @@ test('hashes with the same fields behave like Maps, and leak nothing', () => {
         if (encodingOf(arena, ref) !== encodings.form) continue;
         formed++;
         const bytes = pairsOf(arena, rootOf(arena, ref));
-        const pairs = latin1(bytes, 0, bytes.length);
+        const pairs = latin1(bytes, 0, new DataView(bytes.buffer).getInt32(0, true));
         hashes.spread(ref);
         const plain = rootOf(arena, ref);
         const start = arena.base(plain);

@@ -14,8 +14,9 @@
  * This file has the readers, which work on any `View` (live memory or a snapshot). The writers are
  * in filled-form.ts.
  */
+import { sourceView } from '../base/bytes.ts';
 import type { View } from '../memory/view.ts';
-import { byteLength, count, headerBytes } from '../structures/listpack.ts';
+import { count, headerBytes } from '../structures/listpack.ts';
 import { entryBytes, readInt32, terminator } from '../structures/listpack-entry.ts';
 
 export const formWords = { users: 0, names: 1, signature: 2 } as const;
@@ -32,7 +33,9 @@ export function formOf(view: View, root: number): number {
 
 /** Returns the form's listpack of names, which starts with the hash's field names. */
 export function namesOf(view: View, root: number): number {
-  return view.i32(formOf(view, root), formWords.names);
+  const form = formOf(view, root);
+  // Unlike `i32`, this makes a snapshot keep a copy of the form for the next hash.
+  return readInt32(view.bytes(form), view.base(form) + 4 * formWords.names);
 }
 
 /** Returns the number of fields in the hash. */
@@ -44,32 +47,59 @@ const scratchBytesMin = 1024;
 /** A scratch buffer larger than this is not reused. */
 const scratchBytesMax = 1 << 20;
 let scratch = new Uint8Array(scratchBytesMin);
+let scratchView = new DataView(scratch.buffer);
+const strideBytes = 16;
 
-/** Returns the hash as a listpack of name-value pairs. The result is valid until the next call. */
+/**
+ * Returns an array that starts with the hash as a listpack of name-value pairs. The listpack's
+ * header has its length. The result is valid until the next call.
+ */
 export function pairsOf(view: View, root: number): Uint8Array {
-  const names = namesOf(view, root);
-  const lengthMax = byteLength(view, names) + byteLength(view, root);
-  if (scratch.length < lengthMax || scratch.length > scratchBytesMax) {
-    scratch = new Uint8Array(Math.max(lengthMax, scratchBytesMin));
-  }
-  const nameBytes = view.bytes(names);
   const valueBytes = view.bytes(root);
-  let nameAt = view.base(names) + headerBytes;
-  let valueAt = view.base(root) + firstValueAt;
+  let valueAt = view.base(root);
+  const names = namesOf(view, root);
+  const nameBytes = view.bytes(names);
+  let nameAt = view.base(names);
+  const nameView = sourceView(nameBytes);
+  const valueView = sourceView(valueBytes);
+  const room = nameView.getInt32(nameAt, true) + valueView.getInt32(valueAt, true) + strideBytes;
+  if (scratch.length < room || scratch.length > scratchBytesMax) {
+    scratch = new Uint8Array(Math.max(room, scratchBytesMin));
+    scratchView = new DataView(scratch.buffer);
+  }
+  nameAt += headerBytes;
+  valueAt += firstValueAt;
   let to = headerBytes;
   let entries = 0;
   for (; valueBytes[valueAt] !== terminator; entries += 2) {
-    const name = entryBytes(nameBytes, nameAt);
-    const value = entryBytes(valueBytes, valueAt);
-    for (let i = 0; i < name; i++) scratch[to + i] = nameBytes[nameAt + i];
-    for (let i = 0; i < value; i++) scratch[to + name + i] = valueBytes[valueAt + i];
+    const name = copyEntry(nameBytes, nameView, nameAt, to);
+    const value = copyEntry(valueBytes, valueView, valueAt, to + name);
     nameAt += name;
     valueAt += value;
     to += name + value;
   }
   scratch[to++] = terminator;
-  const storedCount = Math.min(entries, 0xffff);
-  for (let i = 0; i < 4; i++) scratch[i] = to >>> (8 * i);
-  for (let i = 0; i < 2; i++) scratch[4 + i] = storedCount >>> (8 * i);
-  return scratch.subarray(0, to);
+  scratchView.setInt32(0, to, true);
+  scratchView.setUint16(4, Math.min(entries, 0xffff), true);
+  return scratch;
+}
+
+/**
+ * Copies an entry to `scratch` and returns its length. Copying whole strides writes a few bytes too
+ * many, but avoids a mispredicted branch for most entries.
+ */
+function copyEntry(bytes: Uint8Array, source: DataView, at: number, to: number): number {
+  const length = entryBytes(bytes, at);
+  if (at + length + strideBytes > bytes.length) {
+    scratch.set(bytes.subarray(at, at + length), to);
+    return length;
+  }
+  const target = scratchView;
+  for (let i = 0; i < length; i += strideBytes) {
+    target.setInt32(to + i, source.getInt32(at + i, true), true);
+    target.setInt32(to + i + 4, source.getInt32(at + i + 4, true), true);
+    target.setInt32(to + i + 8, source.getInt32(at + i + 8, true), true);
+    target.setInt32(to + i + 12, source.getInt32(at + i + 12, true), true);
+  }
+  return length;
 }

@@ -34,9 +34,9 @@ export class Peer {
     args: readonly string[] = [],
   ): Promise<Peer> {
     const all = [...directives, '--enable-debug-command', 'yes', ...args];
-    const isOurs = program === starling;
-    const child = isOurs
-      ? spawn(process.execPath, [serverPath, ...all], { cwd: directory })
+    const script = program === starling ? serverPath : program;
+    const child = script.endsWith('.js')
+      ? spawn(process.execPath, [script, ...all], { cwd: directory })
       : spawn(program, all, { cwd: directory });
     t.after(() => child.kill('SIGKILL'));
     return Peer.of(program, child, directory);

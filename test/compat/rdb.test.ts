@@ -19,7 +19,7 @@ import {
 import { rdbVersions } from '../../src/persistence/rdb/types.ts';
 import { encodingNames, encodingOf } from '../../src/values/value.ts';
 import { scratchDirectory } from '../system/program.ts';
-import { Peer } from './peer.ts';
+import { Peer, starling } from './peer.ts';
 import { dataSet } from './rdb-data.ts';
 import { redisLatest, skipWithoutLatest } from './redis-latest.ts';
 
@@ -68,6 +68,29 @@ for (const program of programs) {
     });
   }
 }
+
+test('other servers load the file of a BGSAVE', async (t) => {
+  const directory = scratchDirectory(t);
+  const ours = await Peer.start(t, starling, directory);
+  const json = (length: number): string =>
+    JSON.stringify(Array.from({ length }, (_, i) => ({ id: i * length, name: `item ${i}` })));
+  const compressible = Array.from({ length: 200 }, (_, i) => [
+    ['SET', `json:${i}`, json(i)],
+    ['HSET', `user:${i}`, 'name', `user ${i}`, 'visits', `${i}`, 'note', 'ab'.repeat(i % 32)],
+  ]).flat();
+  await ours.run(...dataSet(6), ...compressible, ['SET', 'long', json(20_000)], ['BGSAVE']);
+  while ((await ours.text('INFO', 'persistence')).includes('rdb_bgsave_in_progress:1'));
+  const digest = await ours.text('DEBUG', 'DIGEST');
+  for (const name of ['STARLING_REDIS_LATEST', 'STARLING_VALKEY', 'STARLING_RELEASED']) {
+    const program = process.env[name] ?? '';
+    await t.test(name, { skip: program === '' && `${name} is not set` }, async (t) => {
+      const own = scratchDirectory(t);
+      copyFileSync(join(directory, 'dump.rdb'), join(own, 'dump.rdb'));
+      const peer = await Peer.start(t, program, own, ['--sanitize-dump-payload', 'yes']);
+      assert.equal(await peer.text('DEBUG', 'DIGEST'), digest);
+    });
+  }
+});
 
 test('a file of Redis loads with the same encodings', { skip: skipWithout80 }, async (t) => {
   const directory = scratchDirectory(t);

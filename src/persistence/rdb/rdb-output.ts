@@ -4,6 +4,7 @@
  */
 import { copyBytes } from '../../base/bytes.ts';
 import { Crc64 } from '../../base/crc64.ts';
+import { lzfKernel } from '../../base/kernels/lzf-compress.ts';
 import { lzfCompress } from '../../base/lzf.ts';
 import { integerBytesMax, parseSafeInteger, writeInt64 } from '../../base/number.ts';
 import type { Element } from '../../structures/element.ts';
@@ -26,13 +27,18 @@ const headBytes = 32;
 const savedBytesMin = 4;
 /** A scratch buffer that has grown beyond this size is not kept for reuse. */
 const scratchBytesKept = 1 << 20;
+/** A shorter output does not repay the loading of the faster compressor. */
+const kernelBytesMin = 4096;
 
 export interface OutputOptions {
   readonly compresses: boolean;
   /** Shorter strings are never compressed. The default is `uncompressedBytesMax` + 1. */
   readonly compressedBytesMin?: number;
-  /** Whether to give up on incompressible data. The bytes may then differ from those of Redis. */
-  readonly samplesCompression?: boolean;
+  /**
+   * Whether to use the faster compressor, and to give up on incompressible data. The bytes then
+   * differ from those of Redis.
+   */
+  readonly favorsSpeed?: boolean;
   /** Whether to compute the checksum. Saving is faster without it. */
   readonly sums: boolean;
 }
@@ -61,7 +67,7 @@ export class RdbOutput {
     this.#sink = sink;
     this.compresses = options.compresses;
     this.#compressedBytesMin = options.compressedBytesMin ?? uncompressedBytesMax + 1;
-    this.#sampler = options.samplesCompression ? new CompressionSampler() : undefined;
+    this.#sampler = options.favorsSpeed ? new CompressionSampler() : undefined;
     this.#sums = options.sums;
   }
 
@@ -185,7 +191,15 @@ export class RdbOutput {
 
   /** Writes a string without special encoding. */
   plainString(bytes: Uint8Array, start: number, end: number): void {
-    this.length(end - start);
+    const length = end - start;
+    const at = this.#at;
+    if (length < 64 && at + length < bufferBytes) {
+      this.#buffer[at] = length;
+      copyBytes(bytes, start, end, this.#buffer, at + 1);
+      this.#at = at + 1 + length;
+      return;
+    }
+    this.length(length);
     this.raw(bytes, start, end);
   }
 
@@ -215,19 +229,36 @@ export class RdbOutput {
    */
   #compress(bytes: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
-    if (this.#sampler?.skips(length)) return false;
+    const sampler = this.#sampler;
+    if (sampler?.skips(length)) return false;
     const most = length - savedBytesMin;
-    if (this.#compressed.length < most) this.#compressed = new Uint8Array(Math.max(most, 8192));
-    const compressed = this.#compressed;
-    const to = lzfCompress(bytes, start, end, compressed, 0, most);
-    if (compressed.length > scratchBytesKept) this.#compressed = new Uint8Array(0);
-    this.#sampler?.tried(length, to > 0 ? length - to : 0);
-    if (to <= 0) return false;
+    const isLong = this.written + length >= kernelBytesMin;
+    const kernel = sampler !== undefined && isLong ? lzfKernel() : undefined;
+    let compressed: Uint8Array | undefined;
+    let to: number;
+    if (kernel === undefined) {
+      compressed = this.#scratch(most);
+      to = lzfCompress(bytes, start, end, compressed, 0, most);
+    } else {
+      compressed = kernel.compress(bytes, start, end, most);
+      to = kernel.length;
+    }
+    if (compressed === undefined || to <= 0) {
+      sampler?.tried(length, 0);
+      return false;
+    }
+    sampler?.tried(length, length - to);
     this.byte(encodedBits | stringEncodings.lzf);
     this.length(to);
     this.length(length);
     this.raw(compressed, 0, to);
     return true;
+  }
+
+  #scratch(bytes: number): Uint8Array {
+    if (bytes > scratchBytesKept) return new Uint8Array(bytes);
+    if (this.#compressed.length < bytes) this.#compressed = new Uint8Array(Math.max(bytes, 8192));
+    return this.#compressed;
   }
 
   #room(bytes: number): void {

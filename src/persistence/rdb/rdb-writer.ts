@@ -48,7 +48,6 @@ import { ValueWriter } from './value-writer.ts';
 
 const elementsPerUnit = 64;
 
-/** `compresses` is `rdbcompression`, `sums` is `rdbchecksum`. */
 /** What is known of the server that will read a file. */
 export interface RdbReceiver {
   /** The newest RDB version that it is known to load. */
@@ -56,7 +55,8 @@ export interface RdbReceiver {
   readonly backLength: BackLengthForm | undefined;
 }
 
-export interface RdbWriterOptions extends OutputOptions {
+/** `compresses` is `rdbcompression`, `sums` is `rdbchecksum`. */
+export interface RdbWriterOptions extends Omit<OutputOptions, 'favorsSpeed'> {
   readonly version: RdbVersion;
   /** Defaults to `long`. */
   readonly backLength?: BackLengthSetting;
@@ -102,7 +102,7 @@ export class RdbWriter {
   constructor(view: View, sink: ByteSink, options: RdbWriterOptions) {
     this.#view = view;
     this.#options = options;
-    this.#output = new RdbOutput(sink, options);
+    this.#output = new RdbOutput(sink, { ...options, favorsSpeed: true });
     this.#values = new ValueWriter(view, this.#output, options.version, options.backLength);
     this.#walk = new KeyWalk(view);
   }

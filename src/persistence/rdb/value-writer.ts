@@ -17,6 +17,7 @@ import { startOf } from '../../structures/floating-listpack.ts';
 import { byteLength as intsetBytes } from '../../structures/intset.ts';
 import { byteLength as listpackBytes, count as listpackCount } from '../../structures/listpack.ts';
 import { boundaryBytesMin, hasBoundaryEntry } from '../../structures/listpack-boundary.ts';
+import { readInt32 } from '../../structures/listpack-entry.ts';
 import { count as treeCount } from '../../structures/ordered-tree.ts';
 import {
   containerPacked,
@@ -141,9 +142,9 @@ export class ValueWriter {
 
   #formHasBoundary(root: number): boolean {
     const view = this.#view;
-    return [root, namesOf(view, root)].some((ref) =>
-      hasBoundaryEntry(view.bytes(ref), view.base(ref)),
-    );
+    if (hasBoundaryEntry(view.bytes(root), view.base(root))) return true;
+    const names = namesOf(view, root);
+    return hasBoundaryEntry(view.bytes(names), view.base(names));
   }
 
   /** Writes a small value completely, or the header of a large one. */
@@ -162,13 +163,13 @@ export class ValueWriter {
         this.#beginListpack(ref, root);
         break;
       case encodings.form: {
-        if (!this.#isPacked(ref)) {
+        const pairs = pairsOf(view, root);
+        if (hasBoundaryEntry(pairs, 0)) {
           this.#output.length(countFilled(view, root));
           this.#beginTable(ref, true);
           break;
         }
-        const pairs = pairsOf(view, root);
-        this.#output.string(pairs, 0, pairs.length);
+        this.#output.string(pairs, 0, readInt32(pairs, 0));
         break;
       }
       case encodings.quicklist:

@@ -186,7 +186,7 @@ export class Snapshots {
       temporary: name,
       target: name,
       databases: rootsOf(host.engine.keyspace),
-      format: { ...host.snapshotFormat(), samplesCompression: true, sums: true },
+      format: { ...host.snapshotFormat(), sums: true },
       syncsOften: true,
     };
     const failed = host.snapshots.run('raft', {
