@@ -22,7 +22,7 @@ export function raftHooks(raft: StatusHost): RaftHooks {
   const reaches = (index: number, offset: number): boolean => (log.offsetAt(index) ?? -1) >= offset;
   return {
     refusal: (session, command) => refusal(raft, session, command),
-    intercept: (session, command) => raft.sharding?.intercept(session, command),
+    intercept: (session, command) => raft.sharding?.leader?.changes.intercept(session, command),
     hasOlderReplicas: (session) =>
       !hasFeature(raft.version, 'newCommands') && session !== applier.session,
     replyRole: (session, reply) => replyRole(raft, session, reply),
@@ -73,7 +73,7 @@ function refusal(raft: StatusHost, session: Session, command: Command): string |
 function dataCopy(raft: StatusHost): string {
   const { applier, host, sharding } = raft;
   const { transfers } = raft.snapshots;
-  const changes = applier.rollbacks + transfers.received + (sharding?.layout ?? 0);
+  const changes = applier.rollbacks + transfers.received + (sharding?.routing.layout ?? 0);
   return `${host.runId.slice(0, 12)}-${changes}`;
 }
 

@@ -45,23 +45,26 @@ export interface Sharding {
   readonly kind: string;
   /** This member's addresses for clients, which its pings carry. */
   readonly announced: string;
-  /** Changes when slots move, and the order of a query's results with them. */
-  readonly layout: number;
+  /** `layout` changes when slots move, and the order of a query's results with them. */
+  readonly routing: { readonly layout: number };
   /** Returns the setting with which a new group is a shard, or why its data does not allow that. */
   found(group: string): SettingChange | string;
   /** Called when `Raft.leader` has changed, before any client is affected. */
   leaderChanged(): void;
-  /** Called when a subscriber's session has been re-created on this leader. */
-  sessionRestored(): void;
-  /** See `RaftHooks.intercept`. */
-  intercept(session: Session, command: Command): string | undefined;
-  /** Returns true if a member's edited settings go to the cluster instead of this group alone. */
-  takesEdits(edits: readonly SettingChange[], origin: string, runId: string): boolean;
+  /** `redirectClients` is called when a subscriber's session has been re-created here. */
+  readonly leader: { readonly changes: ClusterSettingsHooks; redirectClients(): void } | undefined;
   /** True once the cluster has taken this process's edits, even if they were changed again. */
   readonly hasTakenEdits: boolean;
   /** True until the cluster's key has been replaced after the group's. */
   readonly isRekeying: boolean;
   tick(): void;
+}
+
+interface ClusterSettingsHooks {
+  /** See `RaftHooks.intercept`. */
+  intercept(session: Session, command: Command): string | undefined;
+  /** Returns true if a member's edited settings go to the cluster instead of this group alone. */
+  takesEdits(edits: readonly SettingChange[], origin: string, runId: string): boolean;
 }
 
 /** The data that a server has before it founds a group: its RDB file, its AOF or a backup. */

@@ -258,7 +258,6 @@ export class Raft implements LocalMember {
 
   disconnected(channel: Channel): void {
     this.snapshots.transfers.cancel(channel);
-    this.router.disconnected(channel);
     if (channel.dialed !== undefined) this.leader?.remote.drop(channel.id);
   }
 

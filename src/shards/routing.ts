@@ -129,11 +129,12 @@ export class Routing implements ClusterReader, Handovers {
 
   #refusalOf(session: Session, command: Command): string | undefined {
     const { flags, keySpecs, name } = command;
-    const { admission } = this.#shard;
+    const { admission, leader } = this.#shard;
     if (admission.isClosed && !admission.allows(command)) return unverified;
     if (this.#isOutdated && keySpecs.length === 0 && !admission.allows(command)) return outdated;
     // A script's commands pass no other gate.
-    if (session.isScript && command.has('settings')) return this.#shard.intercept(session, command);
+    if (session.isScript && command.has('settings'))
+      return leader?.changes.intercept(session, command);
     if (session.database !== 0 && (keySpecs.length > 0 || (flags & aboutKeys) !== 0)) {
       return otherDatabase;
     }

@@ -8,7 +8,6 @@
  */
 
 import { assert } from '../base/assert.ts';
-import type { Command } from '../engine/command.ts';
 import type { Session } from '../engine/session.ts';
 import { type Sharding, shardSetting } from '../raft/host.ts';
 import type { SettingOwner } from '../raft/settings/shared-settings.ts';
@@ -19,8 +18,7 @@ import { firstState, foundingRefusal } from './first-state.ts';
 import type { ShardGroup, ShardHost } from './host.ts';
 import { rotationOf } from './links/cluster-key.ts';
 import type { ShardMap } from './map/shard-map.ts';
-import type { ShardPhase } from './map/shard-state.ts';
-import { phaseOf, type ShardState, withMap } from './map/shard-state.ts';
+import { phaseOf, type ShardPhase, type ShardState, withMap } from './map/shard-state.ts';
 import { ownEndpoints } from './members.ts';
 import { Outbox } from './pubsub/outbox.ts';
 import { Routing } from './routing.ts';
@@ -135,10 +133,6 @@ export class Shard implements Sharding, SettingOwner {
     return this.server.config.text('cluster-join') === '' ? 'first' : 'joining';
   }
 
-  get layout(): number {
-    return this.routing.layout;
-  }
-
   get announced(): string {
     return JSON.stringify(ownEndpoints(this.server));
   }
@@ -157,14 +151,6 @@ export class Shard implements Sharding, SettingOwner {
     this.routing.refresh();
   }
 
-  intercept(session: Session, command: Command): string | undefined {
-    return this.leader?.changes.intercept(session, command);
-  }
-
-  takesEdits(edits: readonly SettingChange[], origin: string, runId: string): boolean {
-    return this.leader?.changes.takesEdits(edits, origin, runId) === true;
-  }
-
   get isRekeying(): boolean {
     if (this.state?.map === undefined) return false;
     const { groupKey, next } = rotationOf(this.state);
@@ -173,10 +159,6 @@ export class Shard implements Sharding, SettingOwner {
 
   get hasTakenEdits(): boolean {
     return this.state?.edited?.includes(this.server.runId) === true;
-  }
-
-  sessionRestored(): void {
-    this.leader?.redirectClients();
   }
 
   sessionClosed(session: Session): void {

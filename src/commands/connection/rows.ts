@@ -106,6 +106,7 @@ export const clientRows = {
       reply: {
         arity: 3,
         flags: 'noscript loading stale sentinel',
+        traits: 'unrefusable',
         categories: 'connection',
         since: '3.2.0',
       },
@@ -178,7 +179,7 @@ export const connectionRows = {
   quit: {
     arity: -1,
     flags: 'noscript loading stale fast no_auth allow_busy',
-    traits: 'on_member discovery',
+    traits: 'on_member discovery unrefusable',
     group: 'connection',
     categories: 'connection',
     since: '1.0.0',
@@ -189,6 +190,7 @@ export const connectionRows = {
   reset: {
     arity: 1,
     flags: 'noscript loading stale fast no_auth allow_busy',
+    traits: 'unrefusable',
     group: 'connection',
     categories: 'connection',
     since: '6.2.0',

@@ -18,6 +18,8 @@ const traits = [
   /** Its LIMIT pages through an order that can differ between copies of the data. */
   'pages',
   'kills_script',
+  /** Its client relies on the new state of the connection, and may not notice an error. */
+  'unrefusable',
   /** It only waits for earlier writes, so it can be repeated elsewhere. */
   'waits',
   /** It may read or change one server's state outside the replication stream. */

@@ -59,9 +59,9 @@ export const handlers = {
     ctx.reply.ok();
   },
 
-  compare(ctx: Context, { comparison }: AdminHost): void {
+  compare(ctx: Context, { comparison, consensus }: AdminHost): void {
     if (!comparison.isSupported) fail("ERR Can't compare: the group needs RAFT UPGRADE first");
-    comparison.requests.add(ctx);
+    comparison.requests.add(ctx, consensus.nowMs);
   },
 
   members({ reply }: Context, raft: AdminHost): void {

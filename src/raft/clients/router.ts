@@ -81,7 +81,7 @@ export class Router implements CommitPolicy {
   /**
    * The attachment whose replies arrive on a channel. They count until their routes are resolved.
    */
-  readonly #sources = new Map<Channel, Attachment>();
+  readonly #sources = new WeakMap<Channel, Attachment>();
   #asking:
     | { readonly channel: Channel; readonly term: number; readonly number: number }
     | undefined;
@@ -340,10 +340,6 @@ export class Router implements CommitPolicy {
       this.resumeAll();
       this.update();
     }
-  }
-
-  disconnected(channel: Channel): void {
-    this.#sources.delete(channel);
   }
 
   tick(): void {

@@ -130,9 +130,7 @@ export class SessionMirror {
     const session = this.#session;
     const name = command?.name;
     const isInTransaction = state.modes.transaction !== 'none';
-    if (name === 'quit' || name === 'reset' || name === 'client|reply' || state.isSubscribed) {
-      return false;
-    }
+    if (command?.has('unrefusable') || state.isSubscribed) return false;
     if (name === 'multi' && !isInTransaction) {
       state.modes = { ...state.modes, transaction: 'aborted' };
       engine.replyOf(session).ok();

@@ -30,7 +30,7 @@ interface Question extends Omit<MessageOf<'compare'>, 'subjects'> {
 
 export class Comparison {
   readonly repair: Repair;
-  readonly requests: Requests;
+  readonly requests = new Requests();
   /** The differences that this member has found as the leader, or was found to have. */
   differences = 0;
   /** The passes that this member has completed as the leader. */
@@ -44,7 +44,6 @@ export class Comparison {
     this.#raft = raft;
     this.#sums = new SubjectSums(raft.host);
     this.repair = new Repair(raft);
-    this.requests = new Requests(raft);
   }
 
   get isSupported(): boolean {
@@ -58,7 +57,7 @@ export class Comparison {
 
   tick(): void {
     this.repair.tick();
-    this.requests.tick(this.#rounds);
+    this.requests.tick(this.#raft, this.#rounds);
     this.applied();
   }
 

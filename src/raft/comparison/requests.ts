@@ -13,25 +13,18 @@ interface Request extends BlockedCommand {
 }
 
 export class Requests {
-  readonly #raft: ComparisonHost;
   readonly #pending = new Map<number, Request>();
   #count = 0;
 
-  constructor(raft: ComparisonHost) {
-    this.#raft = raft;
-  }
-
   /** Blocks the running command until everything has been compared. */
-  add(ctx: Context): void {
+  add(ctx: Context, leaderSeenMs: number): void {
     const command = block(ctx, (reply) => reply.integer(request.keys));
-    const leaderSeenMs = this.#raft.consensus.nowMs;
     const request: Request = { ...command, keys: 0, sentTo: undefined, term: 0, leaderSeenMs };
     this.#pending.set(++this.#count, request);
   }
 
   /** `rounds` is set if this member leads. */
-  tick(rounds: Rounds | undefined): void {
-    const { consensus, host, transport } = this.#raft;
+  tick({ consensus, host, transport }: ComparisonHost, rounds: Rounds | undefined): void {
     const { leader = '', nowMs, term } = consensus;
     const channel = transport.inbound(leader);
     const target = rounds ?? channel;

@@ -20,5 +20,5 @@ export interface LeaderHost extends LocalMember {
   readonly comparison: Pick<Comparison, 'repair'>;
   readonly journal: Pick<RaftJournal, 'add'>;
   readonly discovery: { readonly events: Pick<DiscoveryEvents, 'announce'> };
-  readonly sharding: Pick<Sharding, 'leaderChanged' | 'sessionRestored'> | undefined;
+  readonly sharding: Pick<Sharding, 'leader' | 'leaderChanged'> | undefined;
 }

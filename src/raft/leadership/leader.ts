@@ -96,7 +96,7 @@ export class Leader {
   restored(session: Session): void {
     session.writtenOffset = this.#raft.host.replication.offset;
     this.#restored.push(session);
-    if (session.subscriptions !== undefined) this.#raft.sharding?.sessionRestored();
+    if (session.subscriptions !== undefined) this.#raft.sharding?.leader?.redirectClients();
     if (this.isServing) this.#flushCaches();
   }
 

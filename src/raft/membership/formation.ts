@@ -185,11 +185,9 @@ export class Formation {
   adopted(channel: Channel, offer: MessageOf<'adopt'>): void {
     const { group, isOrdered, keyGeneration, sealedKey } = offer;
     const { consensus, host, state } = this.#raft;
-    const { peers } = this.#raft.transport;
     if (channel.isMember || this.#isFounding || group !== channel.peer?.group) return;
     if (!/^[0-9a-f]{40}$/.test(group) || !/^(\d{32})?$/.test(keyGeneration)) return;
-    if (state.group === group)
-      this.#members.key.take(peers.seal(channel, sealedKey), keyGeneration);
+    if (state.group === group) this.#members.key.take(channel.seal(sealedKey), keyGeneration);
     if (state.group !== '') return;
     if (!isOrdered && !this.#listedPeers.some((peer) => peer.group === group)) {
       this.#offers.set(channel, offer);
@@ -197,7 +195,7 @@ export class Formation {
     }
     state.keyGeneration = keyGeneration || undefined;
     const { hasData } = this;
-    const key = peers.seal(channel, sealedKey);
+    const key = channel.seal(sealedKey);
     if (!consensus.join((hardState) => this.#enter(group, key, hardState))) return;
     host.log.write('notice', `Joining the Raft group ${group}`);
     if (host.config.text('restore-from') !== '') {

@@ -147,7 +147,7 @@ export class Members {
     channel.send({
       type: 'adopt',
       group,
-      sealedKey: this.#raft.transport.peers.seal(channel, key),
+      sealedKey: channel.seal(key),
       keyGeneration,
       isOrdered,
     });

@@ -10,6 +10,6 @@ export interface SettingsHost extends LocalMember {
   readonly transport: Pick<Transport, 'inbound' | 'outbound'>;
   readonly router: { readonly isCurrent: boolean };
   readonly leader: Pick<Leader, 'wrote'> | undefined;
-  readonly sharding: Pick<Sharding, 'hasTakenEdits' | 'takesEdits'> | undefined;
+  readonly sharding: Pick<Sharding, 'hasTakenEdits' | 'leader'> | undefined;
   readonly hasChanges: boolean;
 }

@@ -100,7 +100,7 @@ export class OwnConfiguration {
     const { host, sharding, state, transport } = this.#raft;
     const runId = from === state.id ? host.runId : (transport.outbound(from)?.peer?.runId ?? '');
     const origin = `the configuration of ${this.#raft.nameOf(from)}`;
-    if (!this.#raft.isLeading || sharding?.takesEdits(edits, origin, runId)) return;
+    if (!this.#raft.isLeading || sharding?.leader?.changes.takesEdits(edits, origin, runId)) return;
     const error = this.#settings.configure(edits, origin);
     if (error === undefined || error === this.#refusal) return;
     this.#refusal = error;

@@ -296,7 +296,6 @@ export class SharedSettings {
   reset(settings: readonly SettingChange[]): string | undefined {
     const { commitIndex } = this.#raft.consensus;
     this.record([...this.#values.keys()].map((name) => [name, undefined]));
-    this.#values = new Map();
     this.#pending = [];
     this.record(settings);
     return this.#applying(() => this.access.rebuild(commitIndex)) ?? this.setDirectives(settings);

@@ -36,6 +36,8 @@ export class Channel implements ConnectionHandler {
   isMember = false;
   /** Proves that a beacon's signal is from the member that dialed this channel. */
   token = '';
+  /** Encrypts or decrypts the group's key, if the peer has proved only a password. */
+  seal = (_key: string): string => '';
   isClosed = false;
   /** For how long nothing has arrived. */
   silentMs = 0;

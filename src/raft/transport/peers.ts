@@ -63,8 +63,6 @@ export class Peers implements ChannelOwner {
   readonly #dials = new Map<string, Dial>();
   readonly #channels = new Set<Channel>();
   readonly #handshakes = new Map<Channel, Handshake>();
-  /** The finished handshakes of peers that are not members, which can seal the group's key. */
-  readonly #guests = new Map<Channel, Handshake>();
   readonly #inboundByToken = new Map<string, Channel>();
   readonly #reported = new Set<string>();
 
@@ -114,11 +112,6 @@ export class Peers implements ChannelOwner {
     const channel = this.at(address);
     if (channel === undefined) return this.problemAt(address) === wrongSecret;
     return !channel.isMember && channel.peer?.group !== '';
-  }
-
-  /** Encrypts or decrypts the group's key for a channel to or from a new member. */
-  seal(channel: Channel, key: string): string {
-    return this.#guests.get(channel)?.seal(key) ?? '';
   }
 
   flush(): void {
@@ -241,7 +234,7 @@ export class Peers implements ChannelOwner {
     channel.isMember = step.isMember;
     channel.token = handshake.token;
     if (step.isMember) this.#register(channel);
-    else this.#guests.set(channel, handshake);
+    else channel.seal = (key) => handshake.seal(key);
   }
 
   #admit({ dialed }: Channel, step: HandshakeStep): HandshakeStep {
@@ -325,7 +318,6 @@ export class Peers implements ChannelOwner {
     const dial = this.#dials.get(dialed ?? '');
     this.#channels.delete(channel);
     this.#handshakes.delete(channel);
-    this.#guests.delete(channel);
     if (dial?.channel === channel) {
       dial.connecting?.cancel();
       dial.connecting = undefined;

@@ -13,20 +13,13 @@ import type { ShardLeader } from '../shard-leader.ts';
 const kinds = ['ft_index0', 'scdtype00'];
 
 export class DefinitionsCopy {
-  readonly #leader: ShardLeader;
-  readonly #target: ShardId;
   /** The stamp of the definitions that the target is known to have. At first, none. */
   #copied = '0,0,0';
   #isCopying = false;
 
-  constructor(leader: ShardLeader, target: ShardId) {
-    this.#leader = leader;
-    this.#target = target;
-  }
-
   /** Returns true if the target has the definitions. Otherwise copies them, and calls `done`. */
-  isCurrent(done: (problem: string | undefined) => void): boolean {
-    const { shard, state } = this.#leader;
+  isCurrent(leader: ShardLeader, target: ShardId, done: (problem?: string) => void): boolean {
+    const { shard, state } = leader;
     const { engine } = shard.server;
     const { keyspace } = engine;
     if (!kinds.some((name) => keyspace.auxiliary.has(auxiliaryKind(name)!))) return true;
@@ -34,7 +27,7 @@ export class DefinitionsCopy {
     const { stampOf, synchronizerOf } = searchDefinitions();
     const stamp = stampOf(keyspace).join();
     if (stamp === this.#copied) return true;
-    const both = [state.id, this.#target].map((id) => this.#primaryOf(id));
+    const both = [state.id, target].map((id) => primaryOf(leader, id));
     this.#isCopying = true;
     synchronizerOf(engine).runAmong(both, false, (outcome) => {
       const problem = typeof outcome === 'string' ? outcome : undefined;
@@ -44,17 +37,17 @@ export class DefinitionsCopy {
     });
     return false;
   }
+}
 
-  /** With `ownsSlots`, a failure of the shard fails the synchronization. */
-  #primaryOf(id: ShardId): Primary {
-    return {
-      id,
-      address: id,
-      ownsSlots: true,
-      send: ({ database, ...message }, answered) => {
-        const request = { database, user: undefined };
-        this.#leader.queries.send(id, { ...message, request }, false, answered);
-      },
-    };
-  }
+/** With `ownsSlots`, a failure of the shard fails the synchronization. */
+function primaryOf(leader: ShardLeader, id: ShardId): Primary {
+  return {
+    id,
+    address: id,
+    ownsSlots: true,
+    send: ({ database, ...message }, answered) => {
+      const request = { database, user: undefined };
+      leader.queries.send(id, { ...message, request }, false, answered);
+    },
+  };
 }

@@ -52,7 +52,7 @@ export class Export {
   readonly #link: ShardLink;
   readonly #handover: HandoverSource;
   readonly #copy: SlotCopy;
-  readonly #definitions: DefinitionsCopy;
+  readonly #definitions = new DefinitionsCopy();
   /** A piece of the snapshot must be released once it is sent. */
   readonly #queue: { readonly bytes: Uint8Array; readonly isOfSnapshot: boolean }[] = [];
   #pieces = 0;
@@ -70,7 +70,6 @@ export class Export {
     this.ranges = rangesOfSlots(slots);
     this.#handover = new HandoverSource({ target, ranges: this.ranges }, 'asking');
     this.#link = new ShardLink(leader, { peer: target, replyMsMax });
-    this.#definitions = new DefinitionsCopy(leader, target);
     this.#copy = new SlotCopy(leader.server, slots, {
       snapshotStarted() {},
       piece: (bytes) => {
@@ -209,7 +208,8 @@ export class Export {
     if (pause.holdsFor('client', keyspace.nowMs)) return;
     // The last piece counts toward the rate too, or small batches would not be throttled.
     if (this.#rounds === 0 && this.#isThrottled()) return;
-    if (!this.#definitions.isCurrent((why) => (why ? this.end(why) : this.#advance()))) return;
+    const copied = (why?: string): void => (why ? this.end(why) : this.#advance());
+    if (!this.#definitions.isCurrent(this.#leader, this.target, copied)) return;
     const changes = this.#copy.takeChanges();
     for (let at = 0; at < changes.length; at += pieceBytes) {
       this.#queue.push({ bytes: changes.subarray(at, at + pieceBytes), isOfSnapshot: false });

@@ -13,7 +13,6 @@ import { backOffMs } from '../../link/back-off.ts';
 import { LinkedSlots } from '../linked-slots.ts';
 import { claimOfEachSlot, misplacedSlots, type ShardMap } from '../map/shard-map.ts';
 import type { Frozen } from '../map/shard-state.ts';
-import type { Shard } from '../shard.ts';
 import type { ShardLeader } from '../shard-leader.ts';
 import { Export } from './export.ts';
 import { HandoverSource } from './handover.ts';

@@ -267,7 +267,7 @@ test('a shard that copies one batch after another still takes its snapshots', ()
   source.until('it copies', () => server.snapshots.running === 'slots');
   source.ask(source.leader, 'BGBACKUP');
   source.until('it takes a snapshot', () => server.snapshots.running === 'backup');
-  assert.ok(Number(shardLeader?.moves.totals.slots) <= 2048);
+  assert.ok(Number(shardLeader?.shard.moveTotals.slots) <= 2048);
 });
 
 test('the backup of a group continues when it becomes a shard, and when its leader fails', () => {

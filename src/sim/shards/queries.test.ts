@@ -111,7 +111,7 @@ test('queries cover each key once while slots move, and the index outlives its f
   queryUntil(() => source.routing.foreign.length === 16_384);
   cluster.balance();
   assert.ok(answers > 4, `${answers} answers`);
-  assert.equal(source.leader?.moves.totals.slots, 16_384);
+  assert.equal(source.moveTotals.slots, 16_384);
   first.leader.machine.crash();
   assert.deepEqual(keysOf(askLeader(second, ...search)), docs);
 });
@@ -119,18 +119,18 @@ test('queries cover each key once while slots move, and the index outlives its f
 test('changing and synchronizing definitions aborts no move', () => {
   const cluster = new ShardedCluster(5, 1, { size: 1, args: ['--cluster-move-rate', '2000'] });
   const [first] = cluster.groups;
-  const { moves } = cluster.shardOf(first).leader!;
+  const { moveTotals } = cluster.shardOf(first);
   fill(cluster);
   const second = cluster.add();
-  first.until('a move has ended', () => moves.totals.slots > 0);
-  const { failures } = moves.totals;
+  first.until('a move has ended', () => moveTotals.slots > 0);
+  const { failures } = moveTotals;
   let terms = 0;
   while (cluster.slotCounts[1] < 8192) {
     assert.equal(askLeader(second, 'FT.DICTADD', 'words', `w${terms++}`), 1);
     first.advance(50);
   }
   assert.ok(terms > 3, `${terms} changes`);
-  assert.equal(moves.totals.failures, failures);
+  assert.equal(moveTotals.failures, failures);
   assert.equal(keysOf(askLeader(second, 'FT.DICTDUMP', 'words')).length, terms);
 });
 
