@@ -19,6 +19,7 @@ const stagedBytesMin = 384;
 const stageBytes = 32_768;
 
 const stage = new Uint8Array(stageBytes + wordBytes);
+let zeros: Uint8Array | undefined;
 
 /** Copies source[start, end) to target[at, …). The arrays have different buffers. */
 type NativeCopy = typeof copyShared;
@@ -63,6 +64,19 @@ export function moveShared(bytes: Uint8Array, to: number, from: number, length: 
     bytes.copyWithin(to, from, from + length);
   } else {
     copyShared(bytes, from, from + length, bytes, to);
+  }
+}
+
+/** Fills bytes[start, end). V8 would write each byte singly, so long runs of zeros are copied. */
+export function fillShared(bytes: Uint8Array, value: number, start: number, end: number): void {
+  if (value !== 0 || end - start < stagedBytesMin) {
+    bytes.fill(value, start, end);
+    return;
+  }
+  zeros ??= new Uint8Array(stageBytes + wordBytes);
+  const from = (bytes.byteOffset + start) & wordMask;
+  for (let at = start; at < end; at += stageBytes) {
+    copyShared(zeros, from, from + Math.min(stageBytes, end - at), bytes, at);
   }
 }
 

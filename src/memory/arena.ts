@@ -23,7 +23,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { blockBytes, blockCopyBytesMax, copyBlocks } from '../base/bytes.ts';
-import { copyShared, moveShared } from '../base/shared-copy.ts';
+import { copyShared, fillShared, moveShared } from '../base/shared-copy.ts';
 import { systemMemory } from '../base/system-memory.ts';
 import { Allocator } from './allocator.ts';
 import { Headroom } from './headroom.ts';
@@ -468,7 +468,7 @@ export class Arena implements View {
     if (length <= 0) return;
     if (this.#barrier !== null) this.#barrier.before(ref, at, length);
     const start = (((ref & chunkUnitMask) << 4) >>> ((ref >>> 22) & (ref >>> 23) & 1)) + at;
-    this.#bytes[ref >>> chunkShift].fill(value, start, start + length);
+    fillShared(this.#bytes[ref >>> chunkShift], value, start, start + length);
   }
 
   /** Installs a barrier that is notified before every write. Pass null to remove it. */

@@ -1,7 +1,7 @@
 /** Compares copying with `memcpy`, as this version of Node provides it, with `Uint8Array.set`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { copyFromShared, copyShared, copySlackBytes } from '../base/shared-copy.ts';
+import { copyFromShared, copyShared, copySlackBytes, fillShared } from '../base/shared-copy.ts';
 import { installNativeCopy } from './native-copy.ts';
 
 installNativeCopy();
@@ -32,6 +32,9 @@ test('copies to, from and within shared memory are exact at every length and ali
       copyShared(target, start, start + length, target, at);
       const moved = pattern.slice().copyWithin(at, start, start + length);
       assert.equal(Buffer.compare(target, moved), 0);
+
+      fillShared(target, 0, at, at + length);
+      assert.equal(Buffer.compare(target, moved.fill(0, at, at + length)), 0);
     }
   }
 });

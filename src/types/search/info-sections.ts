@@ -27,7 +27,7 @@ const fieldOptions: Readonly<Record<string, (field: Field) => boolean>> = {
   Flat: (field) => field.type === 'VECTOR' && field.algorithm === 'FLAT',
   HNSW: (field) => field.type === 'VECTOR' && field.algorithm === 'HNSW',
 };
-const queryCommands = ['ft.search', 'ft.aggregate', 'ft.hybrid', 'ft.profile'];
+const queryCommands = new Set(['ft.search', 'ft.aggregate', 'ft.hybrid', 'ft.profile', 'ft.cursor']);
 const settings: Readonly<Record<string, DirectiveName>> = {
   default_scorer: 'search-default-scorer',
   minimal_term_prefix: 'search-min-prefix',
@@ -86,14 +86,15 @@ const sections: Readonly<Record<string, (state: State) => InfoField[]>> = {
   ],
   queries({ engine: { registry, stats } }) {
     const { calls, failed, usec } = stats.commands;
-    const idsOf = (names: readonly string[]) =>
-      Array.from({ length: registry.idCount }, (_, id) => id).filter((id) =>
-        names.includes(registry.byId(id).name),
-      );
+    const all: number[] = [];
+    for (let id = 0; id < registry.idCount; id++) {
+      const isUsed = calls[id] + failed[id] + usec[id] > 0;
+      if (isUsed && queryCommands.has(registry.byId(id).name)) all.push(id);
+    }
+    const queries = all.filter((id) => registry.byId(id).name !== 'ft.cursor');
     const succeeded = (ids: number[]) => sum(ids, (id) => calls[id] - failed[id]);
-    const all = idsOf([...queryCommands, 'ft.cursor']);
     return [
-      ['total_queries_processed', succeeded(idsOf(queryCommands))],
+      ['total_queries_processed', succeeded(queries)],
       ['total_query_commands', succeeded(all)],
       ['total_query_execution_time_ms', Math.floor(sum(all, (id) => usec[id]) / 1000)],
       ['total_active_queries', 0],

@@ -210,11 +210,11 @@ class TokenReader {
   }
 
   #match(pattern: RegExp): string | undefined {
-    pattern.lastIndex = this.at;
-    const found = pattern.exec(this.#text);
-    if (found === null) return undefined;
+    const { at } = this;
+    pattern.lastIndex = at;
+    if (!pattern.test(this.#text)) return undefined;
     this.at = pattern.lastIndex;
-    return found[0];
+    return this.#text.slice(at, this.at);
   }
 
   #token(last: Token | undefined): Token | undefined {
@@ -245,16 +245,17 @@ class TokenReader {
 
   #list(): Token | undefined {
     const values: FieldValue[] = [];
-    this.at++;
-    for (;;) {
-      this.#match(/[\t-\r ]*/y);
-      if (this.#match(/\]/y) !== undefined) return { is: 'value', value: values };
+    this.#match(/\[[\t-\r ]*/y);
+    while (this.#text[this.at] !== ']') {
       const value = this.#value();
       if (value === undefined) return undefined;
       values.push(value.value);
+      if (this.#match(/[\t-\r ]*,[\t-\r ]*/y) !== undefined) continue;
       this.#match(/[\t-\r ]*/y);
-      if (this.#text[this.at] !== ']' && this.#match(/,/y) === undefined) return undefined;
+      if (this.#text[this.at] !== ']') return undefined;
     }
+    this.at++;
+    return { is: 'value', value: values };
   }
 
   #operator(): Token | undefined {
