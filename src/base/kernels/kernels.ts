@@ -29,7 +29,12 @@ interface Exports extends Record<'countOnes' | 'crc' | 'xxh3', RangeKernel> {
 
 /** Shorter inputs do not repay the copy, or the loading of the module. */
 const bytesMin = 4096;
-const [stateAt, windowAt, inputAt] = [32_768, 49_152, 65_536];
+/**
+ * The window starts in the middle of a page. Long values start just after a page boundary, and on
+ * AMD processors a copy is slow if its target's offset in a page is slightly above its source's.
+ */
+const [stateAt, windowAt, inputAt] = [32_768, 47_104, 65_536];
+const windowBytes = 16_384;
 const blockBytes = 32_768;
 
 let loaded: Kernels | undefined | null = null;
@@ -56,7 +61,7 @@ export class Kernels {
     this.exports = exports;
     this.crcTable = new Int32Array(buffer, 0, 512);
     this.state = new Int32Array(buffer, stateAt, 256);
-    this.window = new Uint8Array(buffer, windowAt, inputAt - windowAt);
+    this.window = new Uint8Array(buffer, windowAt, windowBytes);
     this.input = new Uint8Array(buffer, inputAt);
     this.inputView = new DataView(buffer, inputAt);
   }

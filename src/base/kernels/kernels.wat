@@ -2,7 +2,7 @@
 ;;
 ;;   0        CRC-64: 16 tables of 256 entries; table k has the effect of a byte and k zero bytes
 ;;   32768    the state: a CRC, XXH3's accumulators and secret, or four histograms
-;;   49152    the window: 16 KiB of a result, or the registers of a HyperLogLog
+;;   47104    the window: 16 KiB of a result, or the registers of a HyperLogLog
 ;;   65536    the input
 ;;
 ;; Every range from $at to $end is a positive multiple of the loop's step.
@@ -131,8 +131,8 @@
     (i32.wrap_i64 (local.get $sum)))
 
   (macro combine (%operation %offset)
-    (v128.store offset=49152+%offset (local.get $at)
-      (%operation (v128.load offset=49152+%offset (local.get $at)) (v128.load offset=65536+%offset (local.get $at)))))
+    (v128.store offset=47104+%offset (local.get $at)
+      (%operation (v128.load offset=47104+%offset (local.get $at)) (v128.load offset=65536+%offset (local.get $at)))))
   (macro bitwise (%name %operation)
     (func (export %name) (param $end i32) (local $at i32)
       (loop $next
@@ -148,7 +148,7 @@
     (loop $next
       (local.set $v (i8x16.swizzle (v128.load (local.get $from))
         (v128.const i8x16 0 1 2 -1 3 4 5 -1 6 7 8 -1 9 10 11 -1)))
-      (v128.store offset=49152 (local.get $at) (i8x16.max_u (v128.load offset=49152 (local.get $at))
+      (v128.store offset=47104 (local.get $at) (i8x16.max_u (v128.load offset=47104 (local.get $at))
         (v128.or
           (v128.or (field i32x4.shl 0 0x3f) (field i32x4.shl 2 0x3f00))
           (v128.or (field i32x4.shl 4 0x3f0000) (field i32x4.shl 6 0x3f000000)))))
@@ -157,7 +157,7 @@
 
   (func (export "packRegisters") (local $to i32) (local $at i32) (local $v v128)
     (loop $next
-      (local.set $v (v128.load offset=49152 (local.get $at)))
+      (local.set $v (v128.load offset=47104 (local.get $at)))
       (v128.store offset=65536 (local.get $to) (i8x16.swizzle
         (v128.or
           (v128.or (field i32x4.shr_u 0 0x3f) (field i32x4.shr_u 2 0xfc0))
@@ -168,7 +168,7 @@
 
   ;; Neighboring registers are often equal. With one histogram, each would wait for the last store.
   (macro tally (%offset %table)
-    (local.set $cell (i32.shl (i32.load8_u offset=49152+%offset (local.get $at)) (i32.const 2)))
+    (local.set $cell (i32.shl (i32.load8_u offset=47104+%offset (local.get $at)) (i32.const 2)))
     (i32.store offset=32768+%table (local.get $cell)
       (i32.add (i32.load offset=32768+%table (local.get $cell)) (i32.const 1))))
   (func (export "countRegisters") (local $at i32) (local $cell i32)

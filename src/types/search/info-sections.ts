@@ -27,7 +27,13 @@ const fieldOptions: Readonly<Record<string, (field: Field) => boolean>> = {
   Flat: (field) => field.type === 'VECTOR' && field.algorithm === 'FLAT',
   HNSW: (field) => field.type === 'VECTOR' && field.algorithm === 'HNSW',
 };
-const queryCommands = new Set(['ft.search', 'ft.aggregate', 'ft.hybrid', 'ft.profile', 'ft.cursor']);
+const queryCommands = new Set([
+  'ft.search',
+  'ft.aggregate',
+  'ft.hybrid',
+  'ft.profile',
+  'ft.cursor',
+]);
 const settings: Readonly<Record<string, DirectiveName>> = {
   default_scorer: 'search-default-scorer',
   minimal_term_prefix: 'search-min-prefix',
