@@ -44,6 +44,13 @@ export class Machine {
     return this.#results;
   }
 
+  /** Returns `results` and drops them, so that they take no heap space from the next script. */
+  takeResults(): Results {
+    const results = this.#results;
+    this.#results = undefined;
+    return results;
+  }
+
   /**
    * Calls a function. Returns true if the function has already finished. Otherwise the caller must
    * continue it with `run`.

@@ -140,7 +140,7 @@ export class ScriptRunner {
     const lua = this.#lua as Lua;
     try {
       if (!part()) return false;
-      this.#sendResult = () => this.reply(first(lua.machine.results));
+      this.#sendResult = () => this.reply(first(lua.machine.takeResults()));
     } catch (error) {
       lua.machine.discard();
       if (!(error instanceof LuaError || error instanceof Stop)) throw error;

@@ -143,7 +143,7 @@ export class Scripts {
     try {
       setArguments(plain, keys, values);
       plain.call(script.plain, []);
-      runner.reply(first(plain.machine.results));
+      runner.reply(first(plain.machine.takeResults()));
       return true;
     } catch (error) {
       if (!(error instanceof Stop) || error.reason === 'memory') {

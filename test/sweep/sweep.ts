@@ -149,7 +149,7 @@ export class Sweep {
 /** Returns the part of a reply that is searched for errors. Binary payloads are left out. */
 function textOf(reply: Buffer): string {
   const text = reply.toString('latin1', 0, 4096);
-  return text.includes('\0') || text.startsWith('$') ? '' : `${text}\n${reply.subarray(-256)}`;
+  return text.includes('\0') || text.startsWith('$') ? '' : `${text} ${reply.subarray(-256)}`;
 }
 
 async function catchUp({ toPrimary, toReplica }: Pair): Promise<void> {
