@@ -16,6 +16,7 @@ import type { Sharding } from '../host.ts';
 import type { LeaderRole } from '../leadership/leader-role.ts';
 import type { LocalMember } from '../local-member.ts';
 import type { Members } from '../membership/members.ts';
+import type { SharedSettings } from '../settings/shared-settings.ts';
 import { pressureNames } from '../snapshots/backpressure.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
 import { hostAndPort } from '../transport/address.ts';
@@ -28,6 +29,7 @@ export interface StatusHost extends LocalMember {
   readonly members: Members;
   readonly leaderRole: LeaderRole;
   readonly router: Router;
+  readonly settings: SharedSettings;
   readonly snapshots: Snapshots;
   readonly comparison: Comparison;
   readonly sharding: Sharding | undefined;

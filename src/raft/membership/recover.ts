@@ -43,7 +43,8 @@ export function recover(raft: StatusHost): boolean {
   const { consensus, host, state, transport } = raft;
   const { peers } = transport;
   const members = [{ id: state.id, address: transport.ownAddress, isVoter: true }];
-  const change = { group: host.randomId(), key: newKey(raft), formerKeys: undefined };
+  const formerTag = raft.settings.backup.loggedTag;
+  const change = { group: host.randomId(), key: newKey(raft), formerKeys: undefined, formerTag };
   const effects = consensus.recover({ members, awaited: [], removed: [] }, (hardState) => {
     return raft.storage.save(hardState, change);
   });

@@ -55,15 +55,26 @@ export class GroupBackup implements SettingOwner {
 
   // Making backups.
 
-  /** Undefined in version 1. Unlike the group's ID, the tag survives RAFT RECOVER. */
+  get loggedTag(): string | undefined {
+    return this.#settings.get(setting)?.slice(0, tagDigits);
+  }
+
+  /** Undefined in version 1. */
   get origin(): { tag: string; foundedMs: number; source: string } | undefined {
     const [tag, foundedMs, source] = this.#ownOrigin(this.#settings.get(setting))?.split(' ') ?? [];
     return tag === undefined ? undefined : { tag, foundedMs: Number(foundedMs), source };
   }
 
-  /** A clone must not continue the backup of the original. Its origin ends with that group's ID. */
+  /**
+   * A recovered group takes the backup over, like a restored one, because the other members may
+   * return. A clone must not continue it. Its origin ends with the original group's ID.
+   */
   #ownOrigin(text: string | undefined): string | undefined {
-    const { clone, group } = this.#raft.state;
+    const { clone, formerTag, group } = this.#raft.state;
+    if (formerTag !== undefined && text?.startsWith(formerTag)) {
+      const [, foundedMs, , ...rest] = text.split(' ');
+      return [group.slice(0, tagDigits), foundedMs, formerTag, ...rest].join(' ');
+    }
     if (!clone?.from || text === undefined || text.endsWith(clone.from)) return text;
     const { nowMs } = this.#raft.host.engine.keyspace;
     return `${group.slice(0, tagDigits)} ${nowMs} empty ${clone.from}`;
@@ -92,7 +103,7 @@ export class GroupBackup implements SettingOwner {
     return JSON.stringify(saved);
   }
 
-  /** Gives an origin to a group that has moved up from version 1, or was cloned. */
+  /** Gives an origin to a group that has moved up from version 1, or was cloned or recovered. */
   tick(): void {
     const { state } = this.#raft;
     if (!this.#raft.isLeading || !hasFeature(this.#raft.version, 'backupOrigin')) return;

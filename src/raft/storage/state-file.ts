@@ -25,6 +25,8 @@ export interface MemberState {
   /** Set once the key has been replaced; see membership/group-key.ts. */
   keyGeneration?: string | undefined;
   formerKeys?: readonly string[] | undefined;
+  /** The group's tag in backups before the latest RAFT RECOVER; see settings/group-backup.ts. */
+  formerTag?: string | undefined;
   /** The latest `raft-clone`, and the group that the directory belonged to before it, if any. */
   clone?: { readonly name: string; readonly from: string };
   /** A digest of each shared setting as the member's own configuration last gave it. */

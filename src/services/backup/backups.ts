@@ -300,7 +300,9 @@ export class Backups implements BackupActivity {
     const group = this.#server.raft?.settings.backup;
     const origin = group?.origin;
     if (group === undefined || origin === undefined) return true;
-    this.#claim ??= new GroupClaim(this.#server, target);
+    this.#claim ??= new GroupClaim(this.#server, target, origin.tag);
+    // RAFT RECOVER starts another history. Joined to the former one, it would hide the lost writes.
+    if (this.#claim.tag !== origin.tag) this.#continuity.uploadBuffer(target);
     this.#claim.tick(group, origin);
     const { verdict } = this.#claim;
     if (verdict === 'allowed' || (verdict === 'unknown' && this.#sender !== undefined)) return true;

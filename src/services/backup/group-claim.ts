@@ -3,7 +3,7 @@
  * whenever they change, and the latest such file names the group that the backup belongs to.
  *
  * (1) No member writes to, or prunes, the backup of another group. A group takes a backup over only
- *     if it was restored from it.
+ *     if it was restored from it, or recovered from that group.
  * (2) A backup without such files is from a standalone server or an earlier release. Only a group
  *     that began with data continues it.
  * (3) Only committed settings are stored, and they precede the first snapshot. So does the file
@@ -32,6 +32,8 @@ const overlapMs = 120_000;
 export class GroupClaim {
   /** `unknown` until the directory has been listed. */
   verdict: 'unknown' | 'allowed' | 'refused' = 'unknown';
+  /** The group's tag at the last tick. */
+  tag: string;
   readonly #server: BackupHost;
   readonly #target: Target;
   #latest: SettingsFile | undefined;
@@ -45,7 +47,8 @@ export class GroupClaim {
   #listAtUs = 0;
   #uploadAtUs = 0;
 
-  constructor(server: BackupHost, target: Target) {
+  constructor(server: BackupHost, target: Target, tag: string) {
+    this.tag = tag;
     this.#server = server;
     this.#target = target;
   }
@@ -66,13 +69,15 @@ export class GroupClaim {
   tick(group: BackedUpGroup, origin: GroupOrigin): void {
     const { engine, replication } = this.#server;
     const nowUs = engine.monotonicUs();
+    this.tag = origin.tag;
     if (this.#isBusy) return;
     if (nowUs >= this.#listAtUs) this.#list(origin);
     else if (this.verdict === 'allowed' && replication.role.is === 'leader') {
       const cluster = this.#server.shard?.backup.cluster;
       if (nowUs < this.#uploadAtUs) return;
       if (cluster !== undefined && cluster !== this.#storedCluster) this.#uploadCluster(cluster);
-      else if (group.revision !== this.#stored) this.#upload(group, origin);
+      else if (group.revision !== this.#stored || this.#latest?.group === origin.source)
+        this.#upload(group, origin);
     } else this.#failure = this.verdict === 'unknown' ? this.#failure : undefined;
   }
 

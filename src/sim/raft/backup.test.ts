@@ -385,3 +385,24 @@ for (const release of ['this', 'an earlier']) {
     assert.equal(infoOf(group, group.leader).backup_health, 'ok');
   });
 }
+
+test('a recovered group takes the backup over, and leaves the lost writes restorable', () => {
+  const bucket = new SimBucket(1);
+  const group = groupOn(bucket, 1, shop);
+  const writer = new Writer(group);
+  writer.run(5);
+  const survivor = group.members.find((member) => member !== group.leader) as RaftMember;
+  const others = group.members.filter((member) => member !== survivor);
+  group.isolate(survivor);
+  writer.digests.clear();
+  writer.run(10);
+  for (const { machine } of others) machine.crash();
+  group.advance(3000);
+  assert.match(String(group.ask(survivor, 'RAFT', 'RECOVER', 'FORCE')), /now a new group/);
+  group.advance(90_000);
+  writer.verify(bucket, new Prng(1));
+  for (const member of others) member.boot();
+  group.advance(5000);
+  for (const { machine } of others) assert.match(machine.lines.join(), /Backup refused/);
+  assert.equal(infoOf(group, survivor).backup_health, 'ok');
+});
