@@ -65,6 +65,16 @@ process. The replica is new, and \`repl-diskless-sync-delay\` is 0.`,
     text: `Two of the data sets above, at ten times the size.`,
   },
   {
+    id: 'tail',
+    title: 'Tail latency',
+    program: ['tail'],
+    runsOnce: true,
+    text: `Latency of a mixed workload at a fixed 20,000 requests per second on 20 connections. The
+server and its background work share two cores with the client. The first two BGSAVE situations have
+only the workload's own keys, so they mostly show the start of a save. The first snapshot also makes
+V8 compile the write commands again.`,
+  },
+  {
     id: 'large',
     title: 'A large data set',
     program: ['large'],
