@@ -20,7 +20,7 @@ export interface ShardGroup extends LocalMember {
   readonly router: Pick<Router, 'aclFiles' | 'placements' | 'routeOf'>;
   readonly snapshots: Pick<Snapshots, 'backlogBytes' | 'isWanted' | 'thresholdBytes'>;
   readonly leader: Pick<Leader, 'afterCommit' | 'hasEnded'> | undefined;
-  readonly leaderRole: Pick<LeaderRole, 'elections' | 'transfer'>;
+  readonly leaderRole: Pick<LeaderRole, 'transfer'>;
   readonly import: { readonly isFollowed: boolean };
   readonly hasChanges: boolean;
 }

@@ -187,10 +187,6 @@ export class ShardLeader {
     const problem = (why ?? '').replace(/[^ -~]/g, '?').slice(0, problemLengthMax);
     const isSame = before?.members === members && before.hasLeft === hasLeft;
     if (members.length === 0 || (isSame && before.problem === problem)) return;
-    const hasMoved = before?.members.every((old) =>
-      members.every(({ address }) => address !== old.address),
-    );
-    if (hasMoved && this.gossip.others.length > 0) shard.change({ ...this.state, hasMoved });
     shard.publish(withMemberList(map, id, { members, hasLeft, problem }));
   }
 

@@ -153,8 +153,8 @@ export class Shard implements Sharding, SettingOwner {
 
   get isRekeying(): boolean {
     if (this.state?.map === undefined) return false;
-    const { groupKey, next } = rotationOf(this.state);
-    return next.length > 0 || groupKey < (this.raft.state.keyGeneration ?? '');
+    const { groupKey, isRetiring, next } = rotationOf(this.state);
+    return isRetiring || next.length > 0 || groupKey < (this.raft.state.keyGeneration ?? '');
   }
 
   get hasTakenEdits(): boolean {

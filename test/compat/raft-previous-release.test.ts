@@ -125,8 +125,6 @@ test('a cluster is upgraded and taken back in the middle of moves', { skip }, as
   await b.start(current);
   // The previous release knows only one key, so each shard must have finished replacing it.
   await a.replies('RAFT REKEY', /^OK/);
-  await until(() => shards.every(({ log }) => log.includes("have the cluster's new key")));
-  await writer.advance();
   await stopAll(shards);
   await startAll(shards, released);
   await a.replies('CONFIG SET cluster-move-rate 0', /^OK/);

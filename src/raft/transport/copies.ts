@@ -7,6 +7,8 @@
  * (2) A member that answers is never replaced by another process with its ID. Once both have been
  *     alive for a while, the other is told that it is a copy.
  * (3) A copy records that in a file, so it stays out even when the original stops.
+ * (4) A member is accepted from a new address only if its `raft-members` names an address of this
+ *     deployment, or this server was told to dial it. A silent original is no proof of a move.
  */
 import { Failure } from '../../platform/failure.ts';
 import { memberOf, votersOf } from '../core/membership.ts';
@@ -25,8 +27,13 @@ const rivalsMax = 256;
 const isMarked = 'its directory is a copy';
 const isSuperseded = 'the original of this member is running';
 const isChecking = 'a former address has not been checked yet';
+const isUnrelated =
+  'a server whose raft-members lists none of this group may be a copy. If the member has moved, ' +
+  'list the other members too, or run RAFT ADD with its new address';
 
 export class Copies {
+  /** True once this process has been reached at its own address. */
+  hasFoundSelf = false;
   readonly #raft: LocalMember;
   readonly #transport: Transport;
   /** `original` has been found at its recorded address. */
@@ -62,6 +69,7 @@ export class Copies {
     const own = this.#address;
     if (this.#status === 'copy') return;
     if (peers.isSelf(own)) this.#status = 'original';
+    this.hasFoundSelf ||= peers.isSelf(this.#transport.ownAddress);
     const checked = this.allowedAddresses ?? [];
     const isCopy =
       (this.#status !== 'original' && peers.problemAt(own) === sameDirectory) ||
@@ -84,6 +92,7 @@ export class Copies {
     const sinceMs = this.#rivals.get(runId) ?? consensus.nowMs;
     if (known?.peer?.runId === runId) return undefined;
     if (sinceMs >= 0 && (known === undefined || !transport.isResponsive(id))) {
+      if (dialed === undefined && !this.#isRelated(listed.split(' '))) return isUnrelated;
       return listed.split(' ').includes(recorded) || this.#isProbed(recorded)
         ? undefined
         : isChecking;
@@ -94,6 +103,13 @@ export class Copies {
     this.#rivals.set(runId, isCopy ? -1 : sinceMs);
     // A dialer would take its own verdict for that of the other server.
     return isCopy && dialed === undefined ? isSuperseded : 'another process has this member ID';
+  }
+
+  /** See (4). */
+  #isRelated(listed: readonly string[]): boolean {
+    const { host, log } = this.#raft;
+    const recorded = log.membership.members.map(({ address }) => address);
+    return [...recorded, ...listedAddresses(host.config)].some((one) => listed.includes(one));
   }
 
   get #address(): string {

@@ -47,10 +47,12 @@ export const orders = {
   recover({ args, reply }: Context, shard: Shard): void {
     if (!args.is(2, 'force')) fail(replyErrors.syntax);
     const leader = leaderOf(shard);
-    if (shard.isVerified) fail('ERR This shard is not waiting for the others');
-    // The shards that have not answered may have settings that this one has forgotten.
-    if (leader.settings.isController) shard.publish(withNewEra(leader.map));
-    leader.trustState();
+    const wasInDoubt = leader.identity.confirm();
+    if (!shard.isVerified) {
+      // The shards that have not answered may have settings that this one has forgotten.
+      if (leader.settings.isController) shard.publish(withNewEra(leader.map));
+      leader.trustState();
+    } else if (!wasInDoubt) fail('ERR This shard is not waiting for the others');
     reply.ok();
   },
 };

@@ -72,7 +72,7 @@ export const shardDocs: DocsOf<typeof shardRows> = {
       list: { summary: 'List the shards with their states and slots', complexity },
       pause: { summary: 'Start no more slot moves', complexity },
       recover: {
-        summary: 'After RAFT RECOVER, serve without having heard from all other shards',
+        summary: 'Confirm that this moved, restarted or recovered group is the shard',
         complexity: 'O(1)',
         arguments: [force],
       },

@@ -5,7 +5,7 @@ import { replyFields } from '../../cluster/topology.ts';
 import type { Context } from '../../engine/context.ts';
 import type { InfoField } from '../../engine/info/info.ts';
 import { tableLines } from '../../raft/admin/subcommands.ts';
-import { otherMembers } from '../links/handshake.ts';
+import { notAccepted } from '../links/identity.ts';
 import { countOf, misplacedSlots, type ShardId, type ShardMap } from '../map/shard-map.ts';
 import { isRemoved, type ShardState } from '../map/shard-state.ts';
 import type { Shard } from '../shard.ts';
@@ -87,7 +87,7 @@ function statusLines({ leader, state }: Shard): string[] {
     ...(leader?.obstacle
       ? [`This ${state.expectedBy ? 'new' : 'recovered'} group does not serve: ${leader.obstacle}.`]
       : []),
-    ...(state.isSuperseded ? [`This group does not serve: ${otherMembers}.`] : []),
+    ...(state.isSuperseded ? [notAccepted] : []),
     isRemoved(state)
       ? 'This shard was removed from the cluster, and can be stopped.'
       : `Shard ${map.plan.controller} is the controller.`,

@@ -4,12 +4,14 @@
  *
  *   a shard logs a new key ──▶ each shard that has it offers it to all others, and accepts both
  *                          ──▶ all have committed it: the former keys are retired
+ *                          ──▶ all have retired them: RAFT REKEY replies
  *
  * (1) Of two new keys, the later generation wins, and then the greater key.
  * (2) A retired key only lets a removed shard read the map. Any other shard that has missed a
  *     replacement proves a password, like a new one.
  * (3) A removed shard passes on messages while its clients leave. A new version of the settings
  *     makes it refuse them before its key ends.
+ * (4) An earlier release knows only `state.key`, which differs between shards while they retire.
  */
 
 import { newKey } from '../../raft/membership/group-key.ts';
@@ -34,6 +36,8 @@ export class ClusterKey {
   readonly #leader: ShardLeader;
   /** The newest key that each shard is known to have. */
   readonly #known = new Map<ShardId, string>();
+  /** The key that each shard is known to have as its only one; see (4). */
+  readonly #settled = new Map<ShardId, string>();
   readonly #offers = new Map<ShardId, ShardLink>();
   #removal: { readonly id: ShardId; dueMs: number; isAnnounced: boolean } | undefined;
 
@@ -42,16 +46,27 @@ export class ClusterKey {
   }
 
   tick(): void {
-    const { gossip, raft, shard, state } = this.#leader;
+    const { raft, shard, state } = this.#leader;
     const groupKey = raft.state.keyGeneration ?? '';
-    const { generation, next } = rotationOf(state);
+    const { isRetiring, next } = rotationOf(state);
     if (groupKey > rotationOf(state).groupKey) this.#replace({ groupKey });
-    else if (next.length === 0) this.#followRemovals();
-    else if (shard.committed?.rotation?.next[0] === next[0]) {
-      const lacking = gossip.others.filter((id) => this.#known.get(id) !== next[0]);
-      if (lacking.length === 0) this.#retire();
-      for (const id of lacking) if (!this.#offers.has(id)) this.#offer(id, generation, next[0]);
-    }
+    else if (next.length > 0) {
+      if (shard.committed?.rotation?.next[0] !== next[0]) return;
+      const isKnownToAll = [...this.#settled.values()].includes(next[0]);
+      if (isKnownToAll || this.#spread(next[0], this.#known)) this.#retire();
+    } else if (isRetiring && this.#spread(state.key, this.#settled)) {
+      shard.change({ ...state, rotation: { ...rotationOf(state), isRetiring: false } });
+      this.#leader.log('notice', "All shards have the cluster's new key. The former key is void");
+    } else this.#followRemovals();
+  }
+
+  /** Offers the key to each shard for which `keys` has another. Returns true if there is none. */
+  #spread(key: string, keys: ReadonlyMap<ShardId, string>): boolean {
+    const { gossip, state } = this.#leader;
+    const lacking = gossip.others.filter((id) => keys.get(id) !== key);
+    const { generation } = rotationOf(state);
+    for (const id of lacking) if (!this.#offers.has(id)) this.#offer(id, generation, key);
+    return lacking.length === 0;
   }
 
   /** See (3). */
@@ -88,6 +103,7 @@ export class ClusterKey {
     const link = new ShardLink(leader, { peer });
     const ended = (reply: Reply): void => {
       if (reply.is === 'simple') this.#known.set(peer, key);
+      if (reply.is === 'simple' && reply.text === 'ONLY') this.#settled.set(peer, key);
       link.close();
       leader.after(retryMs, () => this.#offers.delete(peer));
     };
@@ -112,9 +128,9 @@ export class ClusterKey {
     const { logins, shard, state } = this.#leader;
     const [key, ...others] = rotationOf(state).next;
     const retired = [state.key, ...others, ...rotationOf(state).retired].slice(0, keysMax);
-    shard.change({ ...state, key, rotation: { ...rotationOf(state), next: [], retired } });
+    const rotation = { ...rotationOf(state), next: [], retired, isRetiring: true };
+    shard.change({ ...state, key, rotation });
     logins.closeAll([key]);
-    this.#leader.log('notice', "All shards have the cluster's new key. The former key is void");
   }
 
   close(): void {

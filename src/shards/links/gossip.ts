@@ -59,10 +59,6 @@ export class Gossip {
     return this.#peerOf(id).link;
   }
 
-  heardMsOf(id: ShardId): number {
-    return this.#peerOf(id).heardMs;
-  }
-
   /** Sends a request whose reply is the peer's map, merges that, and reports any problem. */
   fetchMap(
     link: ShardLink,
@@ -142,8 +138,9 @@ export class Gossip {
       }
       Object.assign(peer, { isAsked: false, heardMs: this.#leader.nowMs });
       identity.heard(peer.id);
-      // A peer that does not know this shard would never ask for its map.
-      if (map !== undefined && !(this.#leader.state.id in map.rosters)) peer.lacksNews = true;
+      // A peer that does not know where this shard is would never get its map.
+      const versionIn = ({ rosters }: ShardMap) => rosters[this.#leader.state.id]?.version ?? -1;
+      if (map !== undefined && versionIn(map) < versionIn(this.#leader.map)) peer.lacksNews = true;
     });
   }
 

@@ -19,21 +19,14 @@ import type { Shard } from '../shard.ts';
 const version = 1;
 
 /** A `guest` dials without claiming the cluster's key, as a new shard does. */
-export function newHandshake(
-  { raft, server, state }: Shard,
-  side: 'acceptor' | 'dialer' | 'guest',
-): Handshake {
+export function newHandshake(shard: Shard, side: 'acceptor' | 'dialer' | 'guest'): Handshake {
+  const { leader, raft, server, state } = shard;
   const { cluster, id, key } = state as ShardState;
   const { next = [], retired = [] } = state?.rotation ?? {};
-  const { log, transport } = raft;
-  const { identity, passwords } = transport.credentials(true);
-  const others = log.membership.members.flatMap(
-    (member) => transport.of(member.id)?.ping.address ?? [],
-  );
-  const listed = [transport.ownAddress, ...others].join(' ');
-  // The version tells a directory that has moved here from an older one that was refused here.
-  const runId = `${id}${state?.map?.rosters[id]?.version ?? 0}`;
-  const place = { id, runId, group: side === 'guest' ? '' : cluster, address: '', listed };
+  const { identity, passwords } = raft.transport.credentials(true);
+  const listed = addressesOf(shard).join(' ');
+  const address = leader?.identity.isConfirmed ? identity.address : '';
+  const place = { id, runId: id, group: side === 'guest' ? '' : cluster, address, listed };
   const own = { ...identity, ...place, databases: 1, version, markedVersion: version };
   const keys = key === '' ? [] : [...next, key];
   const guestSecrets = [...passwords, ...(side === 'acceptor' ? retired : keys)];
@@ -44,6 +37,13 @@ export function newHandshake(
   );
 }
 
+/** Where the members are now. A copy may list its original's address, but is not found there. */
+export function addressesOf({ raft: { log, transport } }: Shard): string[] {
+  const others = log.membership.members.flatMap(({ id }) => transport.of(id)?.ping.address ?? []);
+  return [transport.copies.hasFoundSelf ? transport.ownAddress : '?', ...others];
+}
+
+export const unconfirmed = 'a shard with new addresses needs SHARD RECOVER FORCE';
 export const otherCluster = 'it belongs to another cluster';
 export const otherMembers = 'the cluster lists other members of this shard, which may be serving';
 export const wrongKey = 'the password or the cluster key is different';

@@ -2,16 +2,18 @@
  * Checks that the other shards are who and where the map says, and that they still count this one;
  * see docs/decisions/raft-identity.md.
  *
- * (1) A shard whose members all have new addresses is accepted only once its recorded addresses
- *     have fallen silent. If they still answer after it has appeared, it is a copy.
+ * (1) A shard whose members all have new addresses may be a copy. It is accepted only if its
+ *     recorded addresses are silent, and it has moved together with this one or is confirmed.
  * (2) Shards that have lost each other meet at `cluster-join`.
  * (3) A shard whose key is refused sends REJOIN. It may have been removed or have missed a new key,
  *     or the other group may have lost its directories and founded a new cluster.
- * (4) The first leader after a start lets its clients wait until each other shard has answered or
- *     failed to. A new cluster waits for the shards of an earlier one to get in touch.
- * (5) A shard that is told that other members answer for it serves nothing until it is accepted.
+ * (4) A group whose members have all restarted may have been replaced or removed meanwhile. It
+ *     serves once another shard has accepted it and none objects, and at first lets its clients
+ *     wait for that. A new cluster waits for the shards of an earlier one to get in touch.
+ * (5) A shard stops serving when it is told that other members answer for it.
  */
 
+import { listedAddresses } from '../../raft/transport/address.ts';
 import type { Identity } from '../../raft/transport/messages.ts';
 import { parseWelcome } from '../joining.ts';
 import type { ShardId, ShardMap } from '../map/shard-map.ts';
@@ -19,14 +21,19 @@ import { withMap } from '../map/shard-state.ts';
 import type { ShardLeader } from '../shard-leader.ts';
 import { rotationOf } from './cluster-key.ts';
 import { digestOf } from './gossip.ts';
-import { otherMembers } from './handshake.ts';
-import { problemOf, ShardLink } from './shard-link.ts';
+import { addressesOf, otherMembers, unconfirmed } from './handshake.ts';
+import { problemOf, type Rejection, ShardLink } from './shard-link.ts';
 
 /** The limits of (4): for a new cluster, and otherwise in election timeouts. */
 const foundingMs = 1500;
 const startTimeoutsMax = 2.5;
 const seedPeriodMs = 1000;
-const claimantsMax = 1024;
+/** A confirmation that was refused must not take effect at some later outage of the original. */
+const confirmationMs = 60_000;
+
+export const notAccepted =
+  'This group does not serve: it has reached no other shard since its start, or the cluster lists ' +
+  "other members. If it has the shard's latest data and no other copy runs, run SHARD RECOVER FORCE.";
 
 export class ShardIdentity {
   /** See (4). */
@@ -39,20 +46,43 @@ export class ShardIdentity {
   readonly #rejoins = new Set<ShardLink>();
   /** The outcome of the latest exchange with each shard. */
   readonly #hasAnswered = new Map<ShardId, boolean>();
-  /** Since when a shard has been refused at other addresses; see (1). */
-  readonly #claimants = new Map<string, number>();
-  /** The shards whose latest answer was that other members serve this one; see (5). */
-  readonly #objectors = new Set<ShardId>();
+  /** Why each shard has turned this one away in the latest exchange, if it has. */
+  readonly #rejections = new Map<ShardId, Rejection>();
+  #isAccepted: boolean;
+  #confirmedUntilMs = 0;
   #seedDueMs = 0;
-  #hasAskedSeed = false;
+  #hasNotedMove = false;
 
   constructor(leader: ShardLeader) {
-    const { gossip, raft, shard } = leader;
+    const { gossip, shard } = leader;
     this.#leader = leader;
     this.#sinceMs = leader.nowMs;
     this.#seed = new ShardLink(leader, { peer: undefined });
-    const isFirst = raft.leaderRole.elections.count <= 1 && shard.phase === 'serving';
+    const isFirst =
+      shard.phase === 'serving' && !this.#runs.some((run) => leader.state.runs?.includes(run));
     this.isStarting = isFirst && (gossip.others.length > 0 || this.#isNewCluster);
+    this.#isAccepted = !this.isStarting && shard.state?.isSuperseded !== true;
+  }
+
+  /** The run IDs of the members that are up. */
+  get #runs(): string[] {
+    const { raft, server } = this.#leader;
+    const { members } = raft.log.membership;
+    const others = members.flatMap(({ id }) => raft.transport.outbound(id)?.peer?.runId ?? []);
+    return [server.runId, ...others];
+  }
+
+  get isConfirmed(): boolean {
+    return this.#leader.nowMs < this.#confirmedUntilMs;
+  }
+
+  /** An operator says that this group is the shard. Returns false if that is not in doubt. */
+  confirm(): boolean {
+    if (this.#isAccepted && this.#leader.gossip.others.every((id) => this.#hasAnswered.get(id)))
+      return false;
+    this.#confirmedUntilMs = this.#leader.nowMs + confirmationMs;
+    this.#review();
+    return true;
   }
 
   get #isNewCluster(): boolean {
@@ -63,20 +93,18 @@ export class ShardIdentity {
     const leader = this.#leader;
     const { gossip, nowMs, shard } = leader;
     const isFailing = gossip.others.some((id) => this.#hasAnswered.get(id) === false);
-    this.#endStart();
-    if (gossip.others.length === 0) this.#setSuperseded(false);
+    this.#noteMove();
+    this.#review();
     if (!isFailing || shard.kind !== 'joining' || nowMs < this.#seedDueMs) return;
     this.#seedDueMs = Number.POSITIVE_INFINITY;
     gossip.fetchMap(this.#seed, ['SHARDLINK', 'MAP', digestOf(leader.map), gossip.mapText], () => {
-      const ended = (isSuperseded: boolean): void => {
-        if (isSuperseded) this.#setSuperseded(true);
-        this.#hasAskedSeed = true;
+      const ended = (): void => {
         this.#seedDueMs = leader.nowMs + seedPeriodMs;
       };
       const { rejection } = this.#seed;
       this.#seed.close();
       // `cluster-join` may name a former machine, so the word of any recorded shard counts more.
-      if (rejection === 'cluster' || !this.#isAlone) ended(false);
+      if (rejection === 'cluster' || !this.#isAlone) ended();
       else this.#rejoin(undefined, rejection, ended);
     });
   }
@@ -85,32 +113,61 @@ export class ShardIdentity {
     return !this.#leader.gossip.others.some((id) => this.#hasAnswered.get(id));
   }
 
-  #endStart(): void {
-    if (!this.isStarting) return;
+  /** If this is a copy, the other shards' recorded addresses are those of the original cluster. */
+  #noteMove(): void {
+    const { gossip, server, shard, state } = this.#leader;
+    if (this.#hasNotedMove) return;
+    this.#hasNotedMove = true;
+    if (this.#isElsewhere(state.id, [...listedAddresses(server.config), ...addressesOf(shard)]))
+      shard.change({ ...state, displaced: gossip.others, unmet: gossip.others });
+  }
+
+  #isElsewhere(id: ShardId, addresses: readonly string[]): boolean {
+    const members = this.#leader.map.rosters[id]?.members;
+    return members?.every(({ address }) => !addresses.includes(address)) === true;
+  }
+
+  /** See (4) and (5). */
+  #review(): void {
     const { gossip, nowMs, server, shard } = this.#leader;
     const { others } = gossip;
-    const awaitsSeed = shard.kind === 'joining' && this.#isAlone && !this.#hasAskedSeed;
+    const rejections = others.map((id) => this.#rejections.get(id));
     const hasAsked = others.length > 0 && others.every((id) => this.#hasAnswered.has(id));
     const answerMs = startTimeoutsMax * server.config.integer('raft-election-timeout');
     const isOverdue = nowMs - this.#sinceMs >= (others.length > 0 ? answerMs : foundingMs);
-    if ((!hasAsked || awaitsSeed) && !isOverdue) return;
+    if (shard.phase === 'removed') this.#isAccepted = true;
+    else if (rejections.includes('members')) this.#isAccepted = false;
+    else if ((hasAsked || isOverdue) && !rejections.includes('unconfirmed'))
+      this.#isAccepted ||= others.length === 0 || !this.#isAlone || this.isConfirmed;
+    if (this.isStarting && !this.#isAccepted && !isOverdue) return;
+    this.#record();
+    if (!this.isStarting) return;
     this.isStarting = false;
-    this.#leader.shard.routing.refresh();
+    shard.routing.refresh();
     this.#leader.redirectClients();
+  }
+
+  /** Tells the followers and the next leader whether the group serves. */
+  #record(): void {
+    const { shard, state } = this.#leader;
+    const [isSuperseded, runs] = [!this.#isAccepted || undefined, this.#runs];
+    if (isSuperseded === state.isSuperseded) {
+      if (runs.every((run) => state.runs?.includes(run))) return;
+    } else if (isSuperseded) this.#leader.log('warning', notAccepted);
+    else this.#leader.log('notice', 'The cluster has accepted this group. It serves its slots');
+    shard.change({ ...state, isSuperseded, runs });
   }
 
   /** Called when a shard has answered, and its map has been merged. */
   heard(id: ShardId): void {
-    const { gossip, shard } = this.#leader;
     this.#hasAnswered.set(id, true);
-    this.#objectors.delete(id);
-    this.#setSuperseded(gossip.others.some((other) => this.#objectors.has(other)));
+    this.#rejections.delete(id);
     this.refusal = '';
-    this.#endStart();
-    const { state } = this.#leader;
-    if (!state.hasMoved && !state.displaced?.includes(id)) return;
-    const displaced = state.displaced?.filter((other) => other !== id);
-    shard.change({ ...state, hasMoved: undefined, displaced });
+    this.#review();
+    const { shard, state } = this.#leader;
+    if (!state.displaced?.includes(id)) return;
+    const without = (ids?: readonly ShardId[]) => ids?.filter((other) => other !== id);
+    shard.change({ ...state, displaced: without(state.displaced), unmet: without(state.unmet) });
   }
 
   /** Called when an exchange has failed. Calls `done` when the next may begin; see (3). */
@@ -121,13 +178,10 @@ export class ShardIdentity {
       leader.log('warning', `Another cluster has the addresses of shard ${id}. Its slots are down`);
       shard.change({ ...state, displaced: [...(state.displaced ?? []), id] });
     }
-    this.#rejoin(id, rejection, (isSuperseded) => {
+    this.#rejoin(id, rejection, (reason) => {
       this.#hasAnswered.set(id, false);
-      this.#objectors.delete(id);
-      if (isSuperseded) {
-        this.#objectors.add(id);
-        this.#setSuperseded(true);
-      }
+      this.#rejections.set(id, reason);
+      this.#review();
       done();
     });
   }
@@ -135,12 +189,12 @@ export class ShardIdentity {
   /** Finds out why this shard was rejected, if it was. */
   #rejoin(
     peer: ShardId | undefined,
-    rejection: ShardLink['rejection'],
-    done: (isSuperseded: boolean) => void,
+    rejection: Rejection,
+    done: (reason: Rejection) => void,
   ): void {
     const { shard, state } = this.#leader;
     if (rejection !== 'credentials' && (rejection !== 'cluster' || shard.phase === 'removed')) {
-      done(rejection === 'members');
+      done(rejection);
       return;
     }
     const link = new ShardLink(this.#leader, { peer, isGuest: true });
@@ -153,17 +207,8 @@ export class ShardIdentity {
       const offered = peer === undefined ? undefined : key;
       if (map !== undefined && cluster === state.cluster) this.#rejoined(map, offered);
       if (map === undefined && rejection === 'credentials') this.#refused(problemOf(reply));
-      done(rejection === 'credentials' && link.rejection === 'members');
+      done(rejection === 'credentials' ? link.rejection : rejection);
     });
-  }
-
-  /** See (5). */
-  #setSuperseded(isSuperseded: boolean): void {
-    const { shard, state } = this.#leader;
-    if (isSuperseded === (state.isSuperseded === true)) return;
-    if (isSuperseded) this.#leader.log('warning', `This group does not serve: ${otherMembers}`);
-    else this.#leader.log('notice', 'The cluster has accepted this group. It serves its slots');
-    shard.change({ ...state, isSuperseded: isSuperseded || undefined });
   }
 
   #refused(why: string): void {
@@ -180,25 +225,15 @@ export class ShardIdentity {
   }
 
   /** Returns why a peer with these addresses may not speak for its shard; see (1). */
-  refusalOf({ id, listed, runId }: Identity): string | undefined {
-    const { gossip, map, server, state } = this.#leader;
-    const addresses = listed.split(' ');
-    const isElsewhere = map.rosters[id]?.members.every(
-      ({ address }) => !addresses.includes(address),
-    );
+  refusalOf({ address, id, listed }: Identity): string | undefined {
+    const { state } = this.#leader;
     // Earlier releases do not state their addresses.
-    if (listed === '' || isElsewhere !== true || id === state.id) return undefined;
-    const name = `${runId} ${addresses.sort()}`;
-    // A shard that has not been asked yet counts as heard now, which must not be after the claim.
-    const heardMs = gossip.heardMsOf(id);
-    const { nowMs } = this.#leader;
-    const sinceMs = this.#claimants.get(name) ?? nowMs;
-    if (this.#claimants.size >= claimantsMax) this.#claimants.clear();
-    this.#claimants.set(name, sinceMs);
-    const isSilent = nowMs - heardMs > server.config.integer('raft-wait-timeout');
+    if (listed === '' || id === state.id || !this.#isElsewhere(id, listed.split(' ')))
+      return undefined;
     const hasAnswered = this.#hasAnswered.get(id);
-    if (heardMs > sinceMs || hasAnswered) return otherMembers;
-    return isSilent && hasAnswered === false ? undefined : 'it is checking the former addresses';
+    if (hasAnswered) return otherMembers;
+    const isExpected = address !== '' || state.unmet?.includes(id);
+    return hasAnswered === false && isExpected ? undefined : unconfirmed;
   }
 
   /** Called when a shard of another cluster expects one of its own at this group's address. */

@@ -22,12 +22,12 @@ export const requests = {
   rejoin: onLeader((ctx, { logins }) => logins.join(ctx)),
 
   /** KEY generation sealed */
-  key: fromShard(({ args, reply, session }, { key, logins, map }, peer) => {
+  key: fromShard(({ args, reply, session }, { key, logins, map, state }, peer) => {
     args.hide(3);
     if (args.length(3) !== 64 || map.plan.removed.includes(peer)) fail(replyErrors.syntax);
-    if (!key.take(args.integer(2), logins.unseal(session, args.text(3))))
-      fail('TRYAGAIN this shard has a later key');
-    reply.ok();
+    const offered = logins.unseal(session, args.text(3));
+    if (!key.take(args.integer(2), offered)) fail('TRYAGAIN this shard has a later key');
+    reply.simple(offered === state.key ? 'ONLY' : 'OK');
   }),
 
   /** MAP digest [map] */

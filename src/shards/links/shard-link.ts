@@ -13,6 +13,7 @@ import { latin1 } from '../../base/bytes.ts';
 import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
 import { Link, type Words } from '../../link/link.ts';
 import type { Handshake } from '../../raft/transport/handshake.ts';
+import type { Identity } from '../../raft/transport/messages.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { ShardId } from '../map/shard-map.ts';
 import type { ShardLeader } from '../shard-leader.ts';
@@ -22,6 +23,7 @@ import {
   otherCluster,
   otherMembers,
   takeBytes,
+  unconfirmed,
   wrongKey,
 } from './handshake.ts';
 
@@ -35,6 +37,7 @@ export interface ShardLinkOptions {
   readonly replyBytesMax?: number;
 }
 
+export type Rejection = 'cluster' | 'credentials' | 'members' | 'unconfirmed' | undefined;
 export type Outcome = 'replied' | 'notSent' | 'unknown';
 export type Answered = (reply: Reply, outcome: Outcome) => void;
 
@@ -51,7 +54,7 @@ export class ShardLink {
   /**
    * Set if the latest connection found another cluster, or a shard that does not accept this one.
    */
-  rejection: 'cluster' | 'credentials' | 'members' | undefined;
+  rejection: Rejection;
   readonly #leader: ShardLeader;
   readonly #options: ShardLinkOptions;
   #link: Link | undefined;
@@ -129,6 +132,7 @@ export class ShardLink {
       if (why === otherCluster) this.rejection = 'cluster';
       if (why === wrongKey) this.rejection = 'credentials';
       if (why === otherMembers) this.rejection = 'members';
+      if (why === unconfirmed) this.rejection = 'unconfirmed';
       this.#problem = `${address}: ${why}`;
       if (this.#isReady) this.close(why);
       else {
@@ -172,7 +176,7 @@ export class ShardLink {
       if (step.is === 'failed') failed(step.reason);
       else if (step.is === 'continuing') {
         this.#shakeHands(link, ['SHARDLINK', 'HELLO', bytesOf(step.send)], failed);
-      } else if (!this.#options.isGuest && !(step.isMember && this.#isWanted(step.peer.id))) {
+      } else if (!this.#options.isGuest && !(step.isMember && this.#isWanted(step.peer))) {
         failed('it belongs to another shard');
       } else {
         this.#isReady = true;
@@ -182,11 +186,12 @@ export class ShardLink {
     });
   }
 
-  /** A shard that was removed by force may have claims that are void. */
-  #isWanted(id: ShardId): boolean {
-    const { map, state } = this.#leader;
+  /** `cluster-join` may name a former machine, or a removed shard whose claims are void. */
+  #isWanted(found: Identity): boolean {
+    const { identity, map, state } = this.#leader;
     const { peer } = this.#options;
-    return peer === undefined ? id !== state.id && !map.plan.removed.includes(id) : id === peer;
+    if (peer !== undefined) return found.id === peer;
+    return ![state.id, ...map.plan.removed].includes(found.id) && !identity.refusalOf(found);
   }
 
   /** Fails the pending requests. The next request makes a new connection. */

@@ -44,9 +44,8 @@ export class MapView implements ClusterView {
 
   /** Replaces all nodes. */
   show(state: ShardState | undefined, { isLeader, isVerified, member }: Viewer): void {
-    const { displaced = [], hasMoved, id: own = '', map, unreachable = [] } = state ?? {};
+    const { displaced = [], id: own = '', map, unreachable = [] } = state ?? {};
     const rosters = new Map(Object.entries(map?.rosters ?? {}).map(([id, r]) => [id, r.members]));
-    const isLost = hasMoved === true && rosters.size > 1 && unreachable.length >= rosters.size - 1;
     for (const id of displaced) rosters.delete(id);
     // The member list may not have this member yet, or may name an earlier leader.
     const listed = rosters.get(own) ?? [];
@@ -77,7 +76,7 @@ export class MapView implements ClusterView {
       owner.slots.addRange(first, last);
     }
     const voters = [...primaries.values()].filter(({ isVoter }) => isVoter);
-    const isOk = map !== undefined && isVerified && !isLost && state?.isSuperseded !== true;
+    const isOk = map !== undefined && isVerified && state?.isSuperseded !== true;
     this.health = { isOk, voters: voters.length };
   }
 }

@@ -26,11 +26,13 @@ export interface ShardState {
   readonly frozen?: Frozen | undefined;
   /** The shards that have not answered for `cluster-node-timeout`. */
   readonly unreachable: readonly ShardId[];
-  /** The shards whose recorded addresses lead to another cluster. No client is sent there. */
+  /** The shards whose recorded addresses may lead to another cluster. No client is sent there. */
   readonly displaced?: readonly ShardId[] | undefined;
-  /** True from when all members have got new addresses until another shard has answered. */
-  readonly hasMoved?: boolean | undefined;
-  /** True while the cluster says that other members serve this shard. */
+  /** The shards that have not answered since all members of this one got new addresses. */
+  readonly unmet?: readonly ShardId[] | undefined;
+  /** The run IDs of the members. If none of them is up, the whole group has restarted. */
+  readonly runs?: readonly string[];
+  /** True while other members may have taken this shard's place. */
   readonly isSuperseded?: boolean | undefined;
   /**
    * Another cluster that expects one of its shards here. `group` is then empty until an operator
@@ -46,6 +48,8 @@ export interface KeyRotation {
   readonly next: readonly string[];
   readonly generation: number;
   readonly retired: readonly string[];
+  /** True while another shard may not have retired them. */
+  readonly isRetiring?: boolean;
   /**
    * The generation of the group's key, and the last removed shard, at this shard's last rotation.
    */

@@ -31,6 +31,31 @@ test('a copy that cannot reach its original is refused by the other members', ()
   assert.doesNotMatch(String(group.ask(group.leader, 'RAFT', 'MEMBERS')), /x1/);
 });
 
+test("a copy takes a stopped member's place only on RAFT ADD", () => {
+  const group = new Group(6);
+  const [copy] = copyOf(group, 'x').members;
+  const members = (): string => String(group.ask(group.leader, 'RAFT', 'MEMBERS'));
+  group.members[0].machine.stop();
+  copy.boot();
+  group.advance(8000);
+  assert.doesNotMatch(members(), /x1/);
+  assert.equal(group.ask(group.leader, 'RAFT', 'ADD', copy.address), 'OK');
+  assert.doesNotMatch(members(), /m1/);
+  assert.equal(group.ask(copy, 'INCR', 'n'), 1);
+});
+
+test('copies that start while the group is down do not capture a member that returns', () => {
+  const group = new Group(7);
+  const copy = copyOf(group, 'x');
+  stop(group);
+  for (const member of copy.members.slice(0, 2)) member.boot();
+  copy.ask(copy.leader, 'SET', 'n', 100);
+  group.members[2].boot();
+  group.advance(5000);
+  boot(group);
+  for (const member of group.members) assert.equal(group.ask(member, 'EXISTS', 'n'), 0);
+});
+
 test('raft-clone makes copies independent, once', () => {
   const group = new Group(3);
   group.ask(group.leader, 'SET', 'n', 1);

@@ -20,6 +20,42 @@ function copies({ groups }: ShardedCluster, ...more: string[]): Group[] {
 }
 
 const ask = (group: Group, ...words: string[]): string => String(group.ask(group.leader, ...words));
+const confirm = (group: Group): void => assert.equal(ask(group, 'SHARD', 'RECOVER', 'FORCE'), 'OK');
+
+test('a copy does not take the place of a shard that is down, whatever addresses it names', () => {
+  for (const more of [[], ['--cluster-join', 'a1:6379'], ['--raft-members', 'b1:6379']]) {
+    const cluster = clusterOf(2);
+    const [a, b] = cluster.groups;
+    const [, x] = copies(cluster);
+    x.members[0].args = [...x.members[0].args, ...more];
+    ask(b, 'INCR', high);
+    stop(b);
+    boot(x);
+    a.advance(8000);
+    assert.match(ask(x, 'INCR', high), /CLUSTERDOWN/);
+    assert.match(ask(x, 'SHARD', 'STATUS'), /run SHARD RECOVER FORCE/);
+    boot(b);
+    assert.equal(cluster.ask('GET', high), '2');
+  }
+});
+
+test('a shard that reaches no other survives elections, but waits after a full restart', () => {
+  const [a, b] = new ShardedCluster(1, 2, { args }).groups;
+  stop(a);
+  for (const member of b.members) {
+    member.machine.crash();
+    member.boot();
+    b.advance(2000);
+    b.settle();
+  }
+  assert.equal(ask(b, 'INCR', high), '1');
+  stop(b);
+  boot(b);
+  assert.equal(ask(b, 'RAFT', 'TRANSFER'), 'OK');
+  assert.match(ask(b, 'INCR', high), /CLUSTERDOWN/);
+  confirm(b);
+  assert.equal(ask(b, 'INCR', high), '2');
+});
 
 test('copies do not take over a cluster, whether they start before it or after', () => {
   for (const isCold of [false, true]) {
@@ -99,7 +135,6 @@ test('RAFT REKEY replaces the key of all shards, and a shard that missed it prov
   const [former] = keys();
   const files = b.members[0].files();
   assert.equal(ask(a, 'RAFT', 'REKEY'), 'OK');
-  a.advance(1000);
   const [key] = keys();
   assert.notEqual(key, former);
   assert.deepEqual(keys(), [key, key]);
@@ -132,6 +167,7 @@ test("a shard's former machine takes no write, until the shard moves back to it"
   stop(b);
   const [, x] = copies(cluster);
   boot(x);
+  confirm(x);
   a.advance(6000);
   assert.equal(ask(x, 'INCR', high), '2');
   boot(b);
@@ -141,6 +177,7 @@ test("a shard's former machine takes no write, until the shard moves back to it"
   stop(b, x);
   b.members[0].restore(x.members[0].files());
   boot(b);
+  confirm(b);
   a.advance(6000);
   assert.match(ask(a, 'GET', high), /MOVED \d+ b1:/);
   assert.equal(ask(b, 'INCR', high), '3');

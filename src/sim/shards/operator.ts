@@ -32,6 +32,8 @@ export class Operator {
   readonly #acknowledged = new Map(keys.map((key) => [key, [] as string[]]));
   /** Stopped machines that still have a directory. */
   readonly #abandoned: Group[] = [];
+  /** Copies keep running until the cluster has been repaired. */
+  readonly #copies: Group[] = [];
   #serial = 0;
 
   /** `size` is the number of members of each group. */
@@ -45,6 +47,15 @@ export class Operator {
   /** Each takes some of the groups. */
   readonly #mistakes: Record<string, (some: Group[]) => void> = {
     copy: (some) => this.#checkRefused(this.#copy(some)),
+    copyWhileDown: ([group]) => {
+      if (!this.#hasPeers(group)) return;
+      const copies = this.#copy([group]);
+      stop(group);
+      boot(...copies);
+      this.#advance(settleMs);
+      this.#checkRefused(copies);
+      boot(group);
+    },
     clone: () => {
       const clones = this.#copy(this.#groups, '--raft-clone', `clone${this.#serial}`);
       boot(...clones);
@@ -114,6 +125,7 @@ export class Operator {
       assert(isComplete, 'operator: no acknowledged write is lost');
     }
     assert(ask(this.#groups[0], 'RAFT', 'REKEY') === 'OK', 'operator: the key can be replaced');
+    stop(...this.#copies.splice(0));
     for (const group of this.#abandoned.splice(0)) this.#revive(group);
   }
 
@@ -143,26 +155,27 @@ export class Operator {
     }
     boot(...apart);
     for (const group of strangers) startEmpty(group);
+    if (apart.length > 0) for (const group of shards) ask(group, 'SHARD', 'RECOVER', 'FORCE');
     const lost = apart.length > 0 ? [] : unreachable;
     const reply = lost.length > 0 && ask(keeper, 'SHARD', 'REMOVE', ...lost, 'FORCE');
     this.history.push(`repair at ${addressOf(keeper)}, apart: ${apart.map(addressOf)}; ${reply}`);
     return apart.length + strangers.length + lost.length === 0;
   }
 
-  /** Starts a former machine. It can learn its fate only from a shard whose address it knows. */
+  /** Starts a former machine. */
   #revive(group: Group): void {
     this.history.push(`revive ${addressOf(group)}`);
     boot(group);
-    const { cluster, id, map } = this.#stateOf(group);
-    const knowsShard = this.#groups.some((one) => {
-      const other = this.#stateOf(one).id;
-      const members = (other !== id && map?.rosters[other]?.members) || [];
-      return members.some(({ address }) => address === addressOf(one));
-    });
-    if (cluster === this.#id && knowsShard) this.#checkRefused([group]);
+    if (this.#hasPeers(group)) this.#checkRefused([group]);
     else this.#advance(1000);
     // A group that had not got as far as announcing itself may have joined now.
     for (const lost of this.#isListed(group) ? this.#lose([group]) : [group]) stop(lost);
+  }
+
+  /** The only shard of a cluster has no other to ask. */
+  #hasPeers(group: Group): boolean {
+    const { cluster, id, map } = this.#stateOf(group);
+    return cluster === this.#id && map?.plan.shards.some((other) => other !== id) === true;
   }
 
   #isListed(group: Group): boolean {
@@ -173,6 +186,7 @@ export class Operator {
 
   #checkRefused(groups: readonly Group[]): void {
     boot(...groups);
+    this.#copies.push(...groups);
     for (const group of groups) {
       group.until('it has started', () => group.members[0].raft !== undefined);
       const clients = keys.map(() => group.connect(group.members[0]));

@@ -82,8 +82,6 @@ test('a new password and RAFT REKEY lock out an earlier copy whose original is d
   for (const shard of shards) shard.password = 'rotated';
   for (const shard of shards) await shard.replies('RAFT REKEY', /^OK/);
   await b.stop();
-  // From now on, the cluster would accept this shard at a new address.
-  assert.equal(await a.run('CONFIG SET raft-wait-timeout 1500'), 'OK');
   await a.replies('SHARD STATUS', /unreachable/);
   stale.password = stale.config.requirepass = 'staging';
   await stale.start();
@@ -120,11 +118,22 @@ test('shards meet at new addresses, and a former machine takes no write', async 
   await connected(moved);
   for (const key of [low, high]) assert.equal(await route(moved, `INCR ${key}`), '2');
 
-  former[1].config['cluster-join'] = moved[0].address;
   await former[1].start();
   await former[1].replies('SHARD STATUS', /lists other members/);
   assert.match(await former[1].run(`INCR ${high}`), /^-CLUSTERDOWN/);
   assert.equal(await route(moved, `INCR ${high}`), '3');
+});
+
+test('a shard at a new address takes over only once it is confirmed', async (t) => {
+  const [a, b] = await startCluster(t, 2);
+  await b.stop();
+  const [moved] = copy([b], await installShards(t, 1));
+  await moved.start();
+  await moved.replies('SHARD STATUS', /run SHARD RECOVER FORCE/);
+  assert.equal(await a.run(`GET ${high}`), `-MOVED 15495 ${b.address}`);
+  assert.equal(await moved.run('SHARD RECOVER FORCE'), 'OK');
+  await balanced([a, moved]);
+  assert.equal(await route([a, moved], `INCR ${high}`), '2');
 });
 
 test('lost shards and one that was never admitted are removed together', async (t) => {
