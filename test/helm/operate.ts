@@ -13,6 +13,7 @@ import { until, untilDespiteErrors } from '../until.ts';
 import { api, list, pathOf, startControlPlane } from './control-plane.ts';
 import { type Claim, core, Kubelet, type Pod } from './kubelet.ts';
 import { Pods } from './pods.ts';
+import { tryPruning } from './pruning.ts';
 
 const [directory, tools] = process.argv.slice(2);
 const pods = new Pods(directory, tools);
@@ -178,4 +179,6 @@ await kubectl('delete pvc --all');
 await pods.run('helm', 'install', 'db', ...chart, ...values, '--set', 'backup.restore=true');
 await hasMembers(3);
 assert.equal(await db('--user app --pass own get writes'), `${writes}`);
+
+await tryPruning(pods, chart);
 process.exit();

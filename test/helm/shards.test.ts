@@ -21,7 +21,7 @@ interface Installed {
 }
 
 const kinds = {
-  v1: ['Service', 'PersistentVolumeClaim'],
+  v1: ['ConfigMap', 'Service', 'PersistentVolumeClaim'],
   'apps/v1': ['StatefulSet'],
   'policy/v1': ['PodDisruptionBudget'],
 };
@@ -99,7 +99,7 @@ test('shards are separate groups, and their number changes only in safe ways', {
   assert.deepEqual(selected(three['Service/db'].spec.selector), ['db']);
 
   const plain = await rendered(t, 'shards=1');
-  assert.doesNotMatch(JSON.stringify(plain), /cluster-enabled|shard/);
+  assert.doesNotMatch(JSON.stringify(plain), /cluster-enabled|db-shard/);
   await assert.rejects(rendered(t, 'shards=2', plain), /first set config\.cluster-enabled/);
   await assert.rejects(rendered(t, 'shards=2,mode=standalone'), /needs mode: raft/);
   await assert.rejects(rendered(t, 'shards=1', three), /cannot become a plain group/);
