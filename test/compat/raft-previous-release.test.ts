@@ -134,3 +134,30 @@ test('a cluster is upgraded and taken back in the middle of moves', { skip }, as
   const names = await Promise.all(shards.map((shard) => shard.run('KEYS key*')));
   assert.equal(names.join().split(',').length, keyCount);
 });
+
+test('both releases store the powers that the other has computed', { skip }, async (t) => {
+  const [member] = await installGroup(t, 1);
+  const numbers = `[${Array.from({ length: 200 }, (_, i) => i + 1.1)}]`;
+  const stored = async () => [
+    await member.run('JSON.MGET each all narrow $'),
+    await member.run('PEXPIRETIME all'),
+  ];
+  await member.start(released);
+  await inSync([member]);
+  for (const reader of [current, released]) {
+    await member.run(
+      `JSON.MSET each $ ${numbers} all $ ${numbers}`,
+      `JSON.SET narrow $ ${numbers} FPHA FP32`,
+      'EXPIRE all 9999',
+      ...Array.from({ length: 200 }, (_, i) => `JSON.NUMPOWBY each $[${i}] 1.7`),
+      'JSON.NUMPOWBY all $[*] 1.7',
+      'JSON.NUMPOWBY narrow $[0] 1.7',
+    );
+    const before = await stored();
+    assert.equal(before[0].match(/\[\[1\.17/g)?.length, 3);
+    await member.stop();
+    await member.start(reader);
+    await inSync([member]);
+    assert.deepEqual(await stored(), before);
+  }
+});

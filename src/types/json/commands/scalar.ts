@@ -3,7 +3,9 @@ import { power } from '../../../base/portable-math/power.ts';
 import { requireRoom } from '../../../engine/allocation-guard.ts';
 import type { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
+import { PayloadWriter } from '../../../persistence/rdb/payload.ts';
 import type { ReplyWriter } from '../../../resp/reply-writer.ts';
+import { exactExpiryOf, expires } from '../../../values/value.ts';
 import { exactInteger, isNumeric } from '../comparison.ts';
 import { sizeOf, textOf } from '../editor.ts';
 import { floatText, roundFloat } from '../floats.ts';
@@ -36,6 +38,8 @@ interface Arithmetic {
   /** Returns undefined if the result is not an integer or is far too large. */
   integers(a: bigint, b: bigint): bigint | undefined;
   floats(a: number, b: number): number;
+  /** Set if another server might compute a different last bit. */
+  readonly propagatesFloats?: true;
 }
 
 /** The maximum length of a number when it is written as text. */
@@ -55,11 +59,18 @@ export const nummultby = arithmetic({
   floats: (a, b) => a * b,
 });
 
-export const numpowby = arithmetic({
+const powers: Arithmetic = {
   event: 'json.numpowby',
   integers: (a, b) => (b < 0n || (b > 63n && a * a > 1n) ? undefined : a ** b),
   floats: power,
-});
+};
+const raise = arithmetic({ ...powers, propagatesFloats: true });
+const raiseAsLogged = arithmetic({ ...powers, floats: (a, b) => a ** b });
+
+/** Only earlier releases have logged the command for floats, and they computed with `**`. */
+export function numpowby(ctx: Context): void {
+  (ctx.session.repeats ? raiseAsLogged : raise)(ctx);
+}
 
 function arithmetic(operation: Arithmetic): (ctx: Context) => void {
   return (ctx) => {
@@ -72,11 +83,14 @@ function arithmetic(operation: Arithmetic): (ctx: Context) => void {
       if (!isNumber(argument)) fail('bad input number');
       results = calculateAll(matches, operation, operandOf(argument));
       checkGrowth(ctx, editor, matches.length * numberBytesMax);
+      const isSettable = matches.only !== undefined && !matches.only.parent?.floatFormat;
       editEach(editor, matches, isNumber, (node, match) => {
         const result = results[match]!;
         if (node.parent?.floatFormat) editor.replaceFloat(node, Number(result));
         else editor.replace(node, textOf(numberText(result)));
       });
+      if (operation.propagatesFloats && results.some((one) => typeof one === 'number'))
+        propagateResult(ctx, isSettable ? results[0] : undefined);
       changed(ctx, operation.event);
     }
     if (reply.resp === 3) replyEach(ctx, results, (result) => replyNumber(reply, result));
@@ -84,6 +98,22 @@ function arithmetic(operation: Arithmetic): (ctx: Context) => void {
       reply.bulkText(numberText(lastResult(results) ?? fail(jsonErrors.notNumber)));
     else reply.bulkText(`[${results.map(numberText).join()}]`);
   };
+}
+
+/** JSON.SET takes only one value and would widen a float array. Such documents are sent whole. */
+function propagateResult(ctx: Context, only: Operand | undefined): void {
+  if (!ctx.isFed) return;
+  const { args, db, keyspace } = ctx;
+  if (only !== undefined) {
+    ctx.propagateAs('JSON.SET', args.slice(1), args.slice(2), numberText(only));
+    return;
+  }
+  const ref = db.find(args.bytes, args.start(1), args.end(1));
+  const writer = new PayloadWriter(keyspace);
+  writer.write(ref);
+  const payload = writer.bytes.subarray(0, writer.length);
+  const atMs = expires(keyspace.arena, ref) ? `${exactExpiryOf(keyspace.arena, ref)}` : 0;
+  ctx.propagateAs('RESTORE', args.slice(1), atMs, payload, 'REPLACE', 'ABSTTL');
 }
 
 /**
