@@ -148,6 +148,10 @@ export class Migration {
       args.checkText(i);
       const ref = ctx.read(i);
       if (ref === 0) continue;
+      if (this.#host.isCluster && !order.copies) {
+        const link = keyspace.values.optionalStoreOf(ref)?.crossSlotLink?.(ref, ctx.db);
+        if (link !== undefined) fail(`ERR Can't migrate: ${link}`);
+      }
       const expiryMs = expiryOf(keyspace.arena, ref);
       const ttlMs = expiryMs < 0 ? 0 : Math.max(1, expiryMs - nowMs);
       this.#writer.write(ref, compresses, ctx.engine.config.enumeration('rdb-version') === '10');

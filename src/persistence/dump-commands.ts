@@ -60,6 +60,7 @@ class Dumps {
     const ttl = args.int64(2);
     if (ttl < 0n) fail('ERR Invalid TTL value, must be >= 0');
     const made = this.#read(ctx);
+    refuseCrossSlotLink(ctx, made);
     const rewritten = hasOlderReplicas(ctx) ? payloadForVersion1(ctx, made) : undefined;
     const isTypeChanged = had !== 0 && typeOf(keyspace.arena, had) !== typeOf(keyspace.arena, made);
     if (had !== 0 && isNoEvict(keyspace.arena, had)) setNoEvict(keyspace.arena, made, true);
@@ -123,6 +124,15 @@ export function dumpFamily(): CommandDefinition[] {
     restore,
     'restore-asking': restore,
   });
+}
+
+/** A migration is checked by its source, which knows whether the other key still exists. */
+function refuseCrossSlotLink({ command, engine, keyspace, session }: Context, ref: number): void {
+  if (engine.cluster === undefined || session.repeats || command.name !== 'restore') return;
+  const link = keyspace.values.optionalStoreOf(ref)?.crossSlotLink?.(ref);
+  if (link === undefined) return;
+  keyspace.values.free(ref);
+  fail(`ERR Cannot restore the value: ${link}`);
 }
 
 function readOptions({ args }: Context): RestoreOptions {

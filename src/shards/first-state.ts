@@ -69,5 +69,13 @@ export function clonedState(state: ShardState, { clone, group }: MemberState): S
     retired: [],
   };
   const displaced = Object.keys(map?.rosters ?? {}).filter((other) => other !== id);
-  return { ...state, cluster: derive(cluster), key: derive(key), rotation, group, displaced, unmet: displaced };
+  return {
+    ...state,
+    cluster: derive(cluster),
+    key: derive(key),
+    rotation,
+    group,
+    displaced,
+    unmet: displaced,
+  };
 }

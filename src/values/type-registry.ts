@@ -52,6 +52,13 @@ export interface TypeStore {
   defragment(root: Locator, mover: Relocator): Walk;
   /** Called when RENAME, MOVE, COPY or RESTORE adds the record to a database, but not on load. */
   attached?(ref: number, db: KeyHolder): void;
+  /**
+   * Returns a reason if the value is linked to a key of another slot, so that a cluster must not
+   * move it. Without a database, every key that the value would write to counts as linked.
+   */
+  crossSlotLink?(ref: number, db?: KeyHolder): string | undefined;
+  /** Forgets the links whose other key is gone. */
+  dropBrokenLinks?(ref: number, db: KeyHolder): void;
   /** The root of the value's hash table, for DEBUG HTSTATS-KEY. */
   tableOf?(ref: number): number;
 }

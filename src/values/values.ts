@@ -22,6 +22,7 @@ import {
   encodingOf,
   encodings,
   firstTypeTag,
+  isTypeTag,
   rootOf,
   setRoot,
   type TypeTag,
@@ -86,6 +87,11 @@ export class Values {
   /** The store that manages a record's value, which must be of a registered type. */
   storeOf(ref: number): TypeStore {
     return this.#store(typeOf(this.#host.arena, ref) as TypeTag);
+  }
+
+  /** Like `storeOf`, but returns undefined for a core type. */
+  optionalStoreOf(ref: number): TypeStore | undefined {
+    return isTypeTag(typeOf(this.#host.arena, ref)) ? this.storeOf(ref) : undefined;
   }
 
   #store(tag: TypeTag): TypeStore {

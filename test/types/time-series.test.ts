@@ -205,3 +205,39 @@ for (const [early, late] of [
     assert.equal(follow('TS.RANGE {a}sum - +'), '0 1 10 2');
   });
 }
+
+test('neither kind of slot migration separates the keys of a compaction rule', async (t) => {
+  const { client: plain } = await start(t);
+  const cluster = new TestCluster(0);
+  const [target, , source] = cluster.members;
+  const requests = new RequestClient(cluster.world.addMachine('writer').boot());
+  const on = ({ machine }: ClusterMember, line: string, ...more: string[]): string => {
+    const replies: Reply[] = [];
+    requests.ask(machine.address, [...line.split(' '), ...more], (each) => replies.push(each!));
+    cluster.until(() => replies.length > 0);
+    return wordsOf(replies[0]).join(' ');
+  };
+  const moveSlot = (slot: number): string => {
+    on(source, `CLUSTER MIGRATESLOTS SLOTSRANGE ${slot} ${slot} NODE`, on(target, 'CLUSTER MYID'));
+    cluster.world.advance(1000);
+    return on(source, 'CLUSTER GETSLOTMIGRATIONS');
+  };
+  const slots = { a: 15_495, d: 11_298 };
+  for (const key in slots) await plain.run('TS.CREATE', key);
+  await plain.run('TS.CREATERULE', 'a', 'd', 'AGGREGATION', 'sum', '10');
+  for (const key in slots) {
+    assert.equal(
+      on(source, `RESTORE-ASKING ${key} 0`, (await plain.dump(key)).toString('latin1')),
+      'OK',
+    );
+  }
+  for (const [key, slot] of Object.entries(slots)) {
+    assert.match(on(source, `MIGRATE ${target.machine.address} 6379 ${key} 0 5000`), /hash tag/);
+    assert.match(moveSlot(slot), RegExp(`slot ${slot}: .* hash tag: a and d`));
+  }
+  for (const time of [1, 11]) on(source, `TS.ADD a ${time} 5`);
+  assert.equal(on(source, 'TS.GET d'), '0 5');
+  on(source, 'DEL d');
+  assert.match(moveSlot(slots.a), /state success/);
+  assert.equal(on(target, 'TS.GET a'), '11 5');
+});

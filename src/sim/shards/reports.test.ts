@@ -61,12 +61,21 @@ test('a group with a compaction rule across slots does not become a shard', () =
   assert.match(String(group.ask(group.leader, 'SHARD', 'STATUS')), /is balanced/);
 });
 
-test('the slots of a restored compaction rule stay together, and the others move', () => {
+test('RESTORE refuses a compaction rule across slots', () => {
+  const cluster = new ShardedCluster(4, 1, { size: 1 });
+  const plain = groupWithRule(cluster);
+  const payload = Buffer.from(String(plain.ask(plain.leader, 'DUMP', source)), 'latin1');
+  cluster.ask('SET', source, 'kept');
+  assert.match(String(cluster.ask('RESTORE', source, 0, payload, 'REPLACE')), reason);
+  assert.equal(cluster.ask('GET', source), 'kept');
+});
+
+test('the slots of an existing compaction rule stay together, and the others move', () => {
   const cluster = new ShardedCluster(4, 1, { size: 1 });
   const plain = groupWithRule(cluster);
   for (const key of [source, destination]) {
     const payload = Buffer.from(String(plain.ask(plain.leader, 'DUMP', key)), 'latin1');
-    assert.equal(cluster.ask('RESTORE', key, 0, payload), 'OK');
+    assert.equal(cluster.ask('RESTORE-ASKING', key, 0, payload), 'OK');
   }
   cluster.add().advance(6000);
   assert.deepEqual(cluster.slotCounts, [8193, 8191]);

@@ -244,7 +244,12 @@ export class StagingServer {
   }
 
   #dump(key: string): string {
-    this.#writer.write(this.#find(key));
+    const { databases, values } = this.#local.server.engine.keyspace;
+    const ref = this.#find(key);
+    // A cluster cannot tell a broken link across slots from a live one, and would refuse the key.
+    const store = values.optionalStoreOf(ref);
+    if (store?.crossSlotLink?.(ref)) store.dropBrokenLinks?.(ref, databases[this.#database]);
+    this.#writer.write(ref);
     return latin1(this.#writer.bytes, 0, this.#writer.length);
   }
 

@@ -4,6 +4,7 @@
  * starting from its root block.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
+import { keySlot } from '../../base/crc16.ts';
 import type { Digest } from '../../base/digest.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { Locator, Relocator, Walk } from '../../memory/relocator.ts';
@@ -101,20 +102,33 @@ export class TimeSeriesStore implements TypeStore {
     const root = rootOf(arena, ref);
     const name = nameOfKey(arena, ref);
     if (name !== textAt(arena, root, rootWords.name)) {
-      // The lookup also finds expired keys, so that a replica updates the same compaction rules as
-      // its primary.
-      new Links(arena, (key, start, end) => db.find(key, start, end)).rename(root, name);
+      this.#linksIn(db).rename(root, name);
     }
     this.index?.add(db.index, root);
   }
 
-  /** Returns the source and the destination key of each compaction rule of a series. */
-  linkedKeys(ref: number, db: KeyHolder): [source: string, destination: string][] {
+  crossSlotLink(ref: number, db?: KeyHolder): string | undefined {
     const arena = this.#arena;
-    const links = new Links(arena, (key, start, end) => db.find(key, start, end));
-    return links
-      .rules(rootOf(arena, ref))
-      .map((rule) => [nameOfKey(arena, ref)!, destinationName(arena, rule)]);
+    const root = rootOf(arena, ref);
+    const name = nameOfKey(arena, ref) ?? '';
+    const links = db && this.#linksIn(db);
+    const rules = links?.rules(root) ?? [...rulesOf(arena, root)];
+    const pairs = rules.map((rule) => [name, destinationName(arena, rule)]);
+    if (links?.incomingRule(root)) pairs.push([textAt(arena, root, rootWords.source)!, name]);
+    const slotOf = (key: string): number => keySlot(latin1Bytes(key), 0, key.length);
+    const keys = pairs.find(([source, destination]) => slotOf(source) !== slotOf(destination));
+    const shown = keys?.map((key) => key.slice(0, 200).replace(/[^ -~]/g, '?')).join(' and ');
+    return shown && `the keys of a compaction rule need the same hash tag: ${shown}`;
+  }
+
+  dropBrokenLinks(ref: number, db: KeyHolder): void {
+    const root = rootOf(this.#arena, ref);
+    removeRules(this.#arena, root, (rule) => this.#linksIn(db).destination(root, rule) === 0);
+  }
+
+  /** The lookup also finds expired keys, so that a replica sees the same rules as its primary. */
+  #linksIn(db: KeyHolder): Links {
+    return new Links(this.#arena, (key, start, end) => db.find(key, start, end));
   }
 
   freeSlice(ref: number, items: number): boolean {

@@ -21,6 +21,7 @@ import { newerTypesIn } from '../../../replication/primary/incompatible-replicas
 import type { Reply } from '../../../resp/reply.ts';
 import { ReplyParser } from '../../../resp/reply-parser.ts';
 import { encodeRequest } from '../../../resp/request-writer.ts';
+import { LinkedSlots } from '../../../shards/linked-slots.ts';
 import type { Server } from '../../server.ts';
 
 /** The limit on changes buffered for the target. */
@@ -60,6 +61,8 @@ export class ExportEnd {
   #waitsFor: 'auth' | 'establish' | 'nothing' = 'establish';
   #mayFailAuth = false;
   readonly #copy: SlotCopy;
+  readonly #slots: readonly number[];
+  readonly #linked = new LinkedSlots();
   /** True once the snapshot is complete and changes may be sent. */
   #streams = false;
   #isDraining = false;
@@ -75,6 +78,7 @@ export class ExportEnd {
   constructor(server: Server, job: SlotJob, listener: ExportListener) {
     this.#server = server;
     this.#listener = listener;
+    this.#slots = job.slots;
     this.#copy = new SlotCopy(server, job.slots, {
       ...listener,
       piece: (bytes) => this.#push(bytes, true),
@@ -176,7 +180,13 @@ export class ExportEnd {
 
   /** Takes and sends a snapshot of the slots as soon as no other snapshot is running. */
   copy(): void {
-    this.#copy.start();
+    const { engine, platform } = this.#server;
+    const linked = this.#linked.advance(engine.keyspace, 0);
+    const slot = linked && this.#slots.find((one) => linked.has(one));
+    const later = (work: () => void) => platform.clock.after(1, () => this.#during(work));
+    if (linked === undefined) later(() => this.copy());
+    else if (slot === undefined) this.#copy.start();
+    else later(() => this.#listener.lost(`Can't move slot ${slot}: ${linked.get(slot)}`));
   }
 
   #copied(): void {
