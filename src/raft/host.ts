@@ -57,6 +57,8 @@ export interface Sharding {
   readonly hasTakenEdits: boolean;
   /** True until the cluster's key has been replaced after the group's. */
   readonly isRekeying: boolean;
+  /** The number of connections from other shards without TLS. */
+  readonly clearTextLinks: number;
   tick(): void;
 }
 

@@ -38,12 +38,13 @@ export class Joining {
 
   #answered(reply: Reply): void {
     const { shard, state } = this.#leader;
+    const joinedAt = shard.raft.log.membership.members.map(({ address }) => address);
     const { cluster = '', key, map } = parseWelcome(reply, this.#link) ?? {};
     if (key === undefined || map === undefined) this.#failed(problemOf(reply));
     // With a map that lists no member, this shard could never announce itself.
     else if (Object.keys(map.rosters).length === 0) this.#failed('it is still starting');
     else if (map.plan.shards.length >= shardsMax) this.#failed(`it has ${shardsMax} shards`);
-    else shard.change({ ...state, cluster, key, map });
+    else shard.change({ ...state, cluster, key, map, joinedAt });
   }
 
   #failed(problem: string): void {

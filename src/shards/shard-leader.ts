@@ -106,8 +106,8 @@ export class ShardLeader {
       this.shard.change(clonedState(this.state, this.raft.state));
     } else if (phase === 'joining') this.joining.tick();
     else if (committed?.map !== undefined) {
-      this.gossip.tick();
       this.identity.tick();
+      this.gossip.tick();
       this.queries.tick();
       this.relay.tick();
       if (phase === 'removed' || !this.#speaksForShard()) return;

@@ -138,7 +138,13 @@ export class Shard implements Sharding, SettingOwner {
   }
 
   found(group: string): SettingChange | string {
-    return foundingRefusal(this) ?? [shardSetting, JSON.stringify(firstState(this, group))];
+    const foundedMs = this.server.engine.keyspace.nowMs;
+    return (
+      foundingRefusal(this) ?? [
+        shardSetting,
+        JSON.stringify({ ...firstState(this, group), foundedMs }),
+      ]
+    );
   }
 
   leaderChanged(): void {
@@ -155,6 +161,10 @@ export class Shard implements Sharding, SettingOwner {
     if (this.state?.map === undefined) return false;
     const { groupKey, isRetiring, next } = rotationOf(this.state);
     return isRetiring || next.length > 0 || groupKey < (this.raft.state.keyGeneration ?? '');
+  }
+
+  get clearTextLinks(): number {
+    return this.leader?.logins.clearTextCount ?? 0;
   }
 
   get hasTakenEdits(): boolean {

@@ -260,7 +260,8 @@ export function infoFields(raft: StatusHost): InfoField[] {
     ['raft_has_critical_zone', Number(raft.members.zones.critical !== '')],
     [
       'raft_clear_text_links',
-      raft.transport.peers.channels.filter(({ connection }) => !connection?.isTls).length,
+      raft.transport.peers.channels.filter(({ connection }) => !connection?.isTls).length +
+        (raft.sharding?.clearTextLinks ?? 0),
     ],
     ['raft_members', members.length],
     ['raft_voters', votersOf(log.membership).length],

@@ -6,8 +6,7 @@
  *     as it is, and stating it again with its earlier value is no edit either.
  * (2) What CONFIG REWRITE or ACL SAVE wrote is not an edit. Otherwise a restart would undo the
  *     group's later changes, and could bring back a deleted user.
- * (3) Neither is a member's first line for a user that the group has deleted. It may have been
- *     copied from an older member.
+ * (3) Neither is a line for a user that the group has deleted. It may have the revoked password.
  */
 
 import { latin1Bytes } from '../../base/bytes.ts';
@@ -114,7 +113,7 @@ export class OwnConfiguration {
   ): SettingChange[] {
     const edits = new Map<string, string>();
     for (const [name, value] of this.#stated) {
-      if (!(name in configured) && isDeleted(name, settings)) continue;
+      if (isDeleted(name, settings)) continue;
       // A directive that only one of two releases shares was not edited.
       const isShared = isAcl(name) || name in configured;
       const isEdited = ![configured[name], written[name]].includes(digestOf(value));

@@ -13,6 +13,7 @@ import { problemOf, ShardLink, textOf } from './shard-link.ts';
 const periodMsMin = 1000;
 /** In a large cluster, a shard sends one digest in this time, whatever the number of shards. */
 const spacingMs = 100;
+const firstShardRetryMs = 200;
 
 interface Peer {
   readonly id: ShardId;
@@ -131,6 +132,8 @@ export class Gossip {
       const { identity } = this.#leader;
       if (problem !== undefined) {
         peer.lacksNews ||= lacksNews;
+        // A first shard that has restarted empty waits only briefly to be told so.
+        if (this.#leader.state.cluster.startsWith(peer.id)) peer.dueMs = nowMs + firstShardRetryMs;
         identity.failed(peer.id, peer.link, () => {
           peer.isAsked = false;
         });

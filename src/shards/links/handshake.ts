@@ -25,7 +25,7 @@ export function newHandshake(shard: Shard, side: 'acceptor' | 'dialer' | 'guest'
   const { next = [], retired = [] } = state?.rotation ?? {};
   const { identity, passwords } = raft.transport.credentials(true);
   const listed = addressesOf(shard).join(' ');
-  const address = leader?.identity.isConfirmed ? identity.address : '';
+  const address = leader?.identity.claim ?? '';
   const place = { id, runId: id, group: side === 'guest' ? '' : cluster, address, listed };
   const own = { ...identity, ...place, databases: 1, version, markedVersion: version };
   const keys = key === '' ? [] : [...next, key];

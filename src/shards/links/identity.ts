@@ -8,8 +8,8 @@
  * (3) A shard whose key is refused sends REJOIN. It may have been removed or have missed a new key,
  *     or the other group may have lost its directories and founded a new cluster.
  * (4) A group whose members have all restarted may have been replaced or removed meanwhile. It
- *     serves once another shard has accepted it and none objects, and at first lets its clients
- *     wait for that. A new cluster waits for the shards of an earlier one to get in touch.
+ *     serves once all other shards have accepted it, or one that serves has and none objects. At
+ *     first its clients wait for that. A new cluster waits for the shards of an earlier one.
  * (5) A shard stops serving when it is told that other members answer for it.
  */
 
@@ -27,12 +27,14 @@ import { problemOf, type Rejection, ShardLink } from './shard-link.ts';
 /** The limits of (4): for a new cluster, and otherwise in election timeouts. */
 const foundingMs = 1500;
 const startTimeoutsMax = 2.5;
+/** For this long a cluster counts as new, even if it restarts. */
+const newMs = 600_000;
 const seedPeriodMs = 1000;
 /** A confirmation that was refused must not take effect at some later outage of the original. */
 const confirmationMs = 60_000;
 
 export const notAccepted =
-  'This group does not serve: it has reached no other shard since its start, or the cluster lists ' +
+  'This group does not serve: it has reached no serving shard since its start, or the cluster lists ' +
   "other members. If it has the shard's latest data and no other copy runs, run SHARD RECOVER FORCE.";
 
 export class ShardIdentity {
@@ -49,6 +51,8 @@ export class ShardIdentity {
   /** Why each shard has turned this one away in the latest exchange, if it has. */
   readonly #rejections = new Map<ShardId, Rejection>();
   #isAccepted: boolean;
+  /** True once a shard that serves has answered. */
+  #isVouchedFor = false;
   #confirmedUntilMs = 0;
   #seedDueMs = 0;
   #hasNotedMove = false;
@@ -72,21 +76,36 @@ export class ShardIdentity {
     return [server.runId, ...others];
   }
 
-  get isConfirmed(): boolean {
+  /** What this shard says about itself in a handshake. */
+  get claim(): 'confirmed' | 'moved' | '' {
+    if (this.#isConfirmed) return 'confirmed';
+    return this.#leader.state.unmet?.length ? 'moved' : '';
+  }
+
+  get serves(): boolean {
+    return this.#isAccepted && this.#leader.shard.phase === 'serving';
+  }
+
+  get #reachesAll(): boolean {
+    return this.#leader.gossip.others.every((id) => this.#hasAnswered.get(id));
+  }
+
+  get #isConfirmed(): boolean {
     return this.#leader.nowMs < this.#confirmedUntilMs;
   }
 
   /** An operator says that this group is the shard. Returns false if that is not in doubt. */
   confirm(): boolean {
-    if (this.#isAccepted && this.#leader.gossip.others.every((id) => this.#hasAnswered.get(id)))
-      return false;
+    if (this.#isAccepted && this.#reachesAll) return false;
     this.#confirmedUntilMs = this.#leader.nowMs + confirmationMs;
     this.#review();
     return true;
   }
 
   get #isNewCluster(): boolean {
-    return this.#leader.shard.hasStartedEmpty && this.#leader.map.plan.version === 1;
+    const { map, server, shard, state } = this.#leader;
+    const isRecent = server.engine.keyspace.nowMs - (state.foundedMs ?? 0) < newMs;
+    return (shard.hasStartedEmpty || isRecent) && map.plan.version === 1;
   }
 
   tick(): void {
@@ -118,13 +137,16 @@ export class ShardIdentity {
     const { gossip, server, shard, state } = this.#leader;
     if (this.#hasNotedMove) return;
     this.#hasNotedMove = true;
-    if (this.#isElsewhere(state.id, [...listedAddresses(server.config), ...addressesOf(shard)]))
+    const addresses = [...listedAddresses(server.config), ...addressesOf(shard)];
+    const hasLeftFirst = state.joinedAt?.every((address) => !addresses.includes(address));
+    if (this.#isElsewhere(state.id, addresses) ?? hasLeftFirst)
       shard.change({ ...state, displaced: gossip.others, unmet: gossip.others });
   }
 
-  #isElsewhere(id: ShardId, addresses: readonly string[]): boolean {
+  /** Undefined for a shard without a member list. */
+  #isElsewhere(id: ShardId, addresses: readonly string[]): boolean | undefined {
     const members = this.#leader.map.rosters[id]?.members;
-    return members?.every(({ address }) => !addresses.includes(address)) === true;
+    return members?.every(({ address }) => !addresses.includes(address));
   }
 
   /** See (4) and (5). */
@@ -136,9 +158,9 @@ export class ShardIdentity {
     const answerMs = startTimeoutsMax * server.config.integer('raft-election-timeout');
     const isOverdue = nowMs - this.#sinceMs >= (others.length > 0 ? answerMs : foundingMs);
     if (shard.phase === 'removed') this.#isAccepted = true;
-    else if (rejections.includes('members')) this.#isAccepted = false;
+    else if (rejections.includes('members')) this.#isAccepted = this.#isVouchedFor = false;
     else if ((hasAsked || isOverdue) && !rejections.includes('unconfirmed'))
-      this.#isAccepted ||= others.length === 0 || !this.#isAlone || this.isConfirmed;
+      this.#isAccepted ||= this.#reachesAll || this.#isVouchedFor || this.#isConfirmed;
     if (this.isStarting && !this.#isAccepted && !isOverdue) return;
     this.#record();
     if (!this.isStarting) return;
@@ -164,7 +186,13 @@ export class ShardIdentity {
     this.#rejections.delete(id);
     this.refusal = '';
     this.#review();
-    const { shard, state } = this.#leader;
+    const { gossip, shard, state } = this.#leader;
+    if (!this.#isAccepted) {
+      // An earlier release replies with its map, and always serves.
+      gossip.linkTo(id).ask(['SHARDLINK', 'MAP', 'serving'], (reply) => {
+        this.#isVouchedFor ||= reply.is !== 'error';
+      });
+    }
     if (!state.displaced?.includes(id)) return;
     const without = (ids?: readonly ShardId[]) => ids?.filter((other) => other !== id);
     shard.change({ ...state, displaced: without(state.displaced), unmet: without(state.unmet) });
@@ -225,14 +253,16 @@ export class ShardIdentity {
   }
 
   /** Returns why a peer with these addresses may not speak for its shard; see (1). */
-  refusalOf({ address, id, listed }: Identity): string | undefined {
-    const { state } = this.#leader;
+  refusalOf({ address: claim, id, listed }: Identity): string | undefined {
+    const { map, state } = this.#leader;
     // Earlier releases do not state their addresses.
-    if (listed === '' || id === state.id || !this.#isElsewhere(id, listed.split(' ')))
-      return undefined;
+    if (listed === '' || id === state.id || map.plan.removed.includes(id)) return undefined;
+    const isElsewhere = this.#isElsewhere(id, listed.split(' '));
+    if (isElsewhere === undefined && claim === 'moved') return unconfirmed;
+    if (!isElsewhere) return undefined;
     const hasAnswered = this.#hasAnswered.get(id);
     if (hasAnswered) return otherMembers;
-    const isExpected = address !== '' || state.unmet?.includes(id);
+    const isExpected = claim === 'confirmed' || state.unmet?.includes(id);
     return hasAnswered === false && isExpected ? undefined : unconfirmed;
   }
 

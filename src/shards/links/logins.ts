@@ -30,6 +30,11 @@ export class Logins {
     this.#leader = leader;
   }
 
+  get clearTextCount(): number {
+    const { server } = this.#leader;
+    return [...this.#logins.keys()].filter((session) => !server.viewOf(session).isTls).length;
+  }
+
   /** SHARDLINK CHALLENGE */
   challenge({ reply, session }: Context): void {
     const { shard } = this.#leader;

@@ -32,6 +32,7 @@ export const requests = {
 
   /** MAP digest [map] */
   map: fromShard((ctx, leader, peer) => {
+    if (ctx.args.is(2, 'serving') && !leader.identity.serves) fail('TRYAGAIN it does not serve');
     if (ctx.args.count > 3) mergeArgument(ctx, leader, peer);
     if (ctx.args.text(2) === digestOf(leader.map)) ctx.reply.ok();
     else replyMap(ctx, leader);

@@ -30,6 +30,9 @@ export interface ShardState {
   readonly displaced?: readonly ShardId[] | undefined;
   /** The shards that have not answered since all members of this one got new addresses. */
   readonly unmet?: readonly ShardId[] | undefined;
+  /** When the group was founded, and its addresses when it joined. */
+  readonly foundedMs?: number;
+  readonly joinedAt?: readonly string[];
   /** The run IDs of the members. If none of them is up, the whole group has restarted. */
   readonly runs?: readonly string[];
   /** True while other members may have taken this shard's place. */

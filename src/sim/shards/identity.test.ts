@@ -194,3 +194,56 @@ test('a draining shard stays if all others are lost', () => {
   assert.equal(ask(b, 'SHARD', 'REMOVE', id, 'FORCE'), 'OK');
   assert.deepEqual([ask(b, 'INCR', low), ask(b, 'INCR', high)], ['1', '2']);
 });
+
+test('restarted shards do not vouch for each other while another may have removed them', () => {
+  const [a, b, c] = clusterOf(3).groups;
+  stop(a, b, c);
+  boot(a, b);
+  assert.match(ask(a, 'INCR', low), /CLUSTERDOWN/);
+  confirm(b);
+  a.advance(1500);
+  assert.equal(ask(a, 'INCR', low), '2');
+});
+
+test('an emptied first shard is stopped even if it has restarted again', () => {
+  const [a, b] = clusterOf(2).groups;
+  stop(a);
+  a.members[0].restore(new Map());
+  a.isolate(a.members[0], b.members);
+  boot(a);
+  a.settle();
+  stop(a);
+  a.world.wire.healAll();
+  boot(a);
+  a.advance(4000);
+  assert.match(ask(a, 'SET', high, '2', 'NX'), /CLUSTERDOWN/);
+});
+
+test('a copy of a shard that has not announced itself yet does not join in its place', () => {
+  const cluster = clusterOf(1);
+  const [a] = cluster.groups;
+  const b = cluster.add();
+  b.until('it has the map', () => cluster.shardOf(b).committed?.map !== undefined);
+  stop(b);
+  boot(copies(cluster)[1]);
+  a.advance(4000);
+  assert.doesNotMatch(ask(a, 'SHARD', 'STATUS'), /x1|b1/);
+  boot(b);
+  cluster.balance();
+});
+
+test('a shard moves one member at a time without a command', () => {
+  const [a, b] = new ShardedCluster(1, 2, { args }).groups;
+  const listed = b.members.map(({ address }) => address);
+  for (const [i, member] of b.members.entries()) {
+    member.machine.stop();
+    const next = copyOf(b, `x${i}-`).members[i];
+    listed[i] = next.address;
+    next.args = [...args, '--cluster-enabled', 'yes', '--raft-members', ...listed];
+    b.members[i] = next;
+    next.boot();
+    b.advance(3000);
+    assert.equal(ask(b, 'INCR', high), `${i + 1}`);
+  }
+  assert.match(ask(a, 'GET', high), /MOVED \d+ x/);
+});

@@ -169,10 +169,12 @@ test('TLS is turned on in a cluster whose shards have different ports', async (t
   const port = await freePort();
   await restart(a, { ...files, 'raft-tls': 'optional' });
   await restart(b, { ...files, 'raft-tls': 'optional', 'tls-port': `${port}` });
+  await a.replies('INFO raft', /clear_text_links:[1-9]/);
   a.target = { ...a.target, tls };
   await restart(a, { port: '0', 'tls-port': a.config.port });
   b.target = { ...b.target, port, tls };
   await restart(b, { 'raft-members': `127.0.0.1:${port}` });
+  for (const shard of shards) await shard.replies('INFO raft', /clear_text_links:0/);
   for (const shard of shards) assert.equal(await shard.run('CONFIG SET raft-tls yes'), 'OK');
   await connected(shards);
   for (const one of [low, high]) assert.equal(await route(shards, `INCR ${one}`), '2');
