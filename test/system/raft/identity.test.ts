@@ -85,6 +85,7 @@ test('a new password and RAFT REKEY lock out an earlier copy whose original is d
   await a.replies('SHARD STATUS', /unreachable/);
   stale.password = stale.config.requirepass = 'staging';
   await stale.start();
+  await stale.replies('SHARD RECOVER FORCE', /^OK/);
   await logs(stale, /# .*the password or the \w+ key is different/);
   assert.equal(await a.run('CONFIG GET requirepass'), 'requirepass,rotated');
   assert.equal(await a.run(`GET ${high}`), `-MOVED 15495 ${b.address}`);
