@@ -26,7 +26,7 @@ const help = [
   'KEEP <shard>',
   '    Cancel the removal of a shard.',
   'RECOVER FORCE',
-  '    After RAFT RECOVER, serve without having heard from all other shards.',
+  '    Confirm that this moved, restarted or recovered group is the shard.',
 ];
 
 export function shardCommands(own: () => Shard | undefined): CommandDefinition[] {

@@ -240,7 +240,8 @@ export class ShardIdentity {
   }
 
   #refused(why: string): void {
-    if (this.refusal === '' || (this.#isConfirmed && why !== this.refusal)) this.#leader.log('warning', why);
+    if (this.refusal === '' || (this.#isConfirmed && why !== this.refusal))
+      this.#leader.log('warning', why);
     this.refusal = why;
   }
 
