@@ -224,3 +224,16 @@ test('a primary continues its history only with the base that it wrote', () => {
     assert.equal(pair.resync(), 'full');
   }
 });
+
+for (const isEdited of [false, true]) {
+  test(`the checksum covers an AOF that takes several reads (edited: ${isEdited})`, () => {
+    const pair = new Pair(1);
+    asked(pair, pair.connect(pair.primary), 'SET', 'long', 'x'.repeat(1_100_000));
+    pair.write(3);
+    pair.resync();
+    pair.shutDown(pair.replica);
+    if (isEdited) pair.editAof(pair.replica, (text) => text.replace('xxxx', 'xyxx'));
+    pair.bootReplica();
+    assert.equal(pair.resync(), isEdited ? 'full' : 'partial');
+  });
+}

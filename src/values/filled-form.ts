@@ -95,12 +95,18 @@ export class FilledForms {
     const arena = this.#arena;
     const names = arena.i32(form, formWords.names);
     const nameBytes = arena.bytes(names);
+    const nameWords = arena.dataView(names);
+    const namesEnd = arena.base(names) + arena.i32(names, 0);
+    const source = sourceView(bytes);
     let nameAt = arena.base(names) + headerBytes;
     let length = firstValueAt + 1;
     let entries = 1;
     for (let at = start + headerBytes; bytes[at] !== terminator; entries++) {
       const valueAt = at + entryBytes(bytes, at);
-      // The form's terminator differs from the first byte of any name.
+      if (nameAt + valueAt - at >= namesEnd) return 0;
+      for (; at + 4 <= valueAt; at += 4, nameAt += 4) {
+        if (source.getInt32(at, true) !== nameWords.getInt32(nameAt, true)) return 0;
+      }
       while (at < valueAt) if (bytes[at++] !== nameBytes[nameAt++]) return 0;
       at += entryBytes(bytes, at);
       length += at - valueAt;
@@ -109,14 +115,20 @@ export class FilledForms {
     arena.setU32(root, 0, length);
     arena.setU16(root, 4, entries);
     arena.willWrite(root, 0, length);
-    const source = sourceView(bytes);
     const target = arena.dataView(root);
     let to = arena.base(root) + firstValueAt;
     for (let at = start + headerBytes; bytes[at] !== terminator; ) {
       at += entryBytes(bytes, at);
       const end = at + entryBytes(bytes, at);
-      for (; at + 4 <= end; at += 4, to += 4) target.setInt32(to, source.getInt32(at, true), true);
-      while (at < end) target.setUint8(to++, bytes[at++]);
+      const shift = to - at;
+      if (end - at < 4) {
+        for (; at < end; at++) target.setUint8(at + shift, bytes[at]);
+      } else {
+        for (; at < end - 4; at += 4) target.setInt32(at + shift, source.getInt32(at, true), true);
+        target.setInt32(end - 4 + shift, source.getInt32(end - 4, true), true);
+      }
+      at = end;
+      to = end + shift;
     }
     target.setUint8(to, terminator);
     return root;

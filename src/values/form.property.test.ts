@@ -211,3 +211,33 @@ test('the names of a form are stored once, and counted in equal shares', () => {
   for (const ref of [plain, ...refs]) world.delete(ref);
   assert.equal(world.arena.usedBytes, world.bytesBefore);
 });
+
+test('a loaded listpack takes the latest form exactly if it has the first names of that form', () => {
+  const names = ['identifier', '7', 'created-at', 'x'];
+  const world = new World(128);
+  const { arena, hashes, values } = world;
+  for (let i = 0; i < 5; i++) world.create(names.map((name) => [name, 'v']));
+  const anyValue = fc.oneof(fc.string(), fc.integer().map(String), fc.constant('long'.repeat(40)));
+  const anyValues = fc.array(anyValue, { minLength: 1, maxLength: 5 });
+  fc.assert(
+    fc.property(anyValues, fc.nat(7), fc.nat(10), (texts, changed, at) => {
+      const pairs = texts.map((text, i): [string, string] => {
+        const name = names[i] ?? 'surplus';
+        return [i === changed ? `${name.slice(0, at)}?${name.slice(at + 1)}` : name, text];
+      });
+      let plain = hashes.create();
+      for (const text of pairs.flat()) {
+        plain = values.listpacks.append(plain, latin1Bytes(text), 0, text.length);
+      }
+      const start = arena.base(plain);
+      const bytes = arena.bytes(plain).slice(start, start + byteLength(arena, plain));
+      const root = hashes.forms.adopt(bytes, 0);
+      const matches = pairs.every(([name], i) => name === names[i]);
+      assert.equal(root !== 0, matches);
+      if (!matches) return;
+      const ref = values.records.createCollection(bytes, 0, 0, types.hash, encodings.form, root);
+      world.look(ref, new Map(pairs));
+    }),
+    { numRuns: 200 },
+  );
+});
