@@ -36,6 +36,7 @@ const scripts = {
 };
 
 const boot = `
+  hostname $0
   for path in /etc /run /var; do mount -n -t tmpfs none $path; done
   mkdir -p /etc/systemd/system /mnt/spare /var/lib/starling
   mount -n -t tmpfs -o size=96m none /var/lib/starling
@@ -67,7 +68,8 @@ export class Machines {
     const added: number[] = [];
     while (added.length < count) {
       const [program, ...args] = (await this.#network.addHost()).prefix;
-      const holder = spawn(program, [...args, 'unshare', '-m', 'sh', '-ec', boot]);
+      const name = `db${this.#holders.length + 1}`;
+      const holder = spawn(program, [...args, 'unshare', '-mu', 'sh', '-ec', boot, name]);
       holder.stderr.pipe(process.stderr);
       holder.once('exit', () => assert.fail('a machine has lost its namespaces'));
       await once(holder.stdout, 'data');
@@ -131,7 +133,7 @@ export class Machines {
       .replace(/10\.0\.0\.(\d|\{.*?\})/g, '10.77.$1.2')
       .replace(/(?<=--to )\S+/, this.time)
       .replaceAll(exampleId, this.#id);
-    const enter = ['-t', `${this.#holders[machine - 1]}`, '-n', '-m'];
+    const enter = ['-t', `${this.#holders[machine - 1]}`, '-n', '-m', '-u'];
     const script = `exec 2>&1\n${this.#exported}\n${command}`;
     const shell = spawn('nsenter', [...enter, 'bash', '-ec', script], {
       env: { PATH: `${bin}:${process.env.PATH}`, HOME: tmpdir(), TMPDIR: tmpdir() },

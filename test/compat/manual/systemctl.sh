@@ -26,6 +26,7 @@ for unit; do
       flock -n "$run.lock" true || kill "$(cat "$run.pid")"
       flock "$run.lock" true
       ;;
+    restart) "$0" stop "$unit"; "$0" start "$unit" ;;
     kill) kill -s "$signal" "$(cat "$run.pid")" ;;
     *) echo "unsupported: $verb"; exit 1 ;;
   esac
