@@ -97,6 +97,27 @@ function copyWords(
   target.setInt32(wordsEnd + shift, last, true);
 }
 
+export const strideBytes = 16;
+
+/**
+ * Copies `length` bytes, rounded up to whole strides, for which both views must have room. For
+ * short ranges of varying length, this avoids most mispredicted branches.
+ */
+export function copyStrides(
+  source: DataView,
+  at: number,
+  length: number,
+  target: DataView,
+  to: number,
+): void {
+  for (let i = 0; i < length; i += strideBytes) {
+    target.setInt32(to + i, source.getInt32(at + i, true), true);
+    target.setInt32(to + i + 4, source.getInt32(at + i + 4, true), true);
+    target.setInt32(to + i + 8, source.getInt32(at + i + 8, true), true);
+    target.setInt32(to + i + 12, source.getInt32(at + i + 12, true), true);
+  }
+}
+
 /** The unit of `copyBlocks`, and the minimum length that it can copy. */
 export const blockBytes = 32;
 

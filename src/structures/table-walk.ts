@@ -5,7 +5,7 @@
  * (1) No record may be added to or removed from the table during the iteration. Reading records is
  *     allowed.
  */
-import { type Lead, preparedMax, type View } from '../memory/view.ts';
+import { preparedMax, type View } from '../memory/view.ts';
 import type { Tables } from './table.ts';
 import {
   directorySize,
@@ -30,7 +30,6 @@ const stepsPerCount = 10;
 
 export class TableWalk {
   readonly #view: View;
-  readonly #leadsTo: Lead | undefined;
   #root = 0;
   #segment = 0;
   #slot = 0;
@@ -44,13 +43,8 @@ export class TableWalk {
   #next = 0;
   #count = 0;
 
-  /**
-   * `leadsTo` returns a block that a record refers to. The iterator prefetches that block together
-   * with the record.
-   */
-  constructor(view: View, leadsTo: Lead | undefined) {
+  constructor(view: View) {
     this.#view = view;
-    this.#leadsTo = leadsTo;
   }
 
   begin(root: number): void {
@@ -108,7 +102,7 @@ export class TableWalk {
     this.#slot = end;
     this.#next = 0;
     this.#count = count;
-    view.prepare(this.#records, count, this.#leadsTo);
+    view.prepare(this.#records, count, undefined);
   }
 }
 

@@ -98,7 +98,7 @@ export class Tables {
   constructor(arena: Arena) {
     this.#arena = arena;
     this.#segments = new TableSegments(arena);
-    this.#walk = new TableWalk(arena, undefined);
+    this.#walk = new TableWalk(arena);
   }
 
   create(): number {

@@ -14,7 +14,7 @@
  * This file has the readers, which work on any `View` (live memory or a snapshot). The writers are
  * in filled-form.ts.
  */
-import { sourceView } from '../base/bytes.ts';
+import { copyStrides, sourceView, strideBytes } from '../base/bytes.ts';
 import type { View } from '../memory/view.ts';
 import { count, headerBytes } from '../structures/listpack.ts';
 import { entryBytes, readInt32, terminator } from '../structures/listpack-entry.ts';
@@ -48,7 +48,6 @@ const scratchBytesMin = 1024;
 const scratchBytesMax = 1 << 20;
 let scratch = new Uint8Array(scratchBytesMin);
 let scratchView = new DataView(scratch.buffer);
-const strideBytes = 16;
 
 /**
  * Returns an array that starts with the hash as a listpack of name-value pairs. The listpack's
@@ -84,22 +83,10 @@ export function pairsOf(view: View, root: number): Uint8Array {
   return scratch;
 }
 
-/**
- * Copies an entry to `scratch` and returns its length. Copying whole strides writes a few bytes too
- * many, but avoids a mispredicted branch for most entries.
- */
+/** Copies an entry to `scratch` and returns its length. */
 function copyEntry(bytes: Uint8Array, source: DataView, at: number, to: number): number {
   const length = entryBytes(bytes, at);
-  if (at + length + strideBytes > bytes.length) {
-    scratch.set(bytes.subarray(at, at + length), to);
-    return length;
-  }
-  const target = scratchView;
-  for (let i = 0; i < length; i += strideBytes) {
-    target.setInt32(to + i, source.getInt32(at + i, true), true);
-    target.setInt32(to + i + 4, source.getInt32(at + i + 4, true), true);
-    target.setInt32(to + i + 8, source.getInt32(at + i + 8, true), true);
-    target.setInt32(to + i + 12, source.getInt32(at + i + 12, true), true);
-  }
+  if (at + length + strideBytes > bytes.length) scratch.set(bytes.subarray(at, at + length), to);
+  else copyStrides(source, at, length, scratchView, to);
   return length;
 }

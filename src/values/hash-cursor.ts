@@ -54,7 +54,7 @@ export class HashCursor {
   constructor(view: View, host?: Pick<ValueHost, 'hidesBefore'>) {
     this.#view = view;
     this.#host = host;
-    this.#walk = new TableWalk(view, undefined);
+    this.#walk = new TableWalk(view);
   }
 
   begin(ref: number): void {

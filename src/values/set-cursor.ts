@@ -44,7 +44,7 @@ export class SetCursor {
   constructor(view: View, host?: Pick<ValueHost, 'hidesBefore'>) {
     this.#host = host;
     this.#view = view;
-    this.#walk = new TableWalk(view, undefined);
+    this.#walk = new TableWalk(view);
   }
 
   begin(ref: number): void {

@@ -1,17 +1,18 @@
 /**
  * Decides which strings of a snapshot are worth trying to compress. LZF is slowest on data that it
- * cannot compress, and then takes most of a snapshot's time. After a sample that saved almost
- * nothing, the next strings are written as they are. Keys come in the order of their hashes, so the
- * sample represents them.
+ * cannot compress, and then takes most of a snapshot's time. After several consecutive samples that
+ * saved almost nothing, the next strings are written as they are. The skipped part grows slowly, so
+ * that little is lost if compressible and incompressible values alternate.
  */
 const sampleBytes = 64 * 1024;
-const skippedSamples = 15;
+const skippedSamplesMax = 15;
 const savedShareMin = 1 / 32;
 
 export class CompressionSampler {
   #triedBytes = 0;
   #savedBytes = 0;
   #skippedBytesLeft = 0;
+  #poorSamples = 0;
 
   /** A string that is larger than the rest of the skipped part begins the next sample. */
   skips(length: number): boolean {
@@ -23,9 +24,9 @@ export class CompressionSampler {
     this.#triedBytes += length;
     this.#savedBytes += savedBytes;
     if (this.#triedBytes < sampleBytes) return;
-    if (this.#savedBytes < savedShareMin * this.#triedBytes) {
-      this.#skippedBytesLeft = skippedSamples * sampleBytes;
-    }
+    const isPoor = this.#savedBytes < savedShareMin * this.#triedBytes;
+    this.#poorSamples = isPoor ? this.#poorSamples + 1 : 0;
+    this.#skippedBytesLeft = Math.min(this.#poorSamples >> 2, skippedSamplesMax) * sampleBytes;
     this.#triedBytes = 0;
     this.#savedBytes = 0;
   }

@@ -2,7 +2,7 @@
  * Encodes RDB lengths, integers and strings (docs/formats/rdb.md) into a buffer, updates the CRC,
  * and passes the data to a sink block by block.
  */
-import { copyBytes } from '../../base/bytes.ts';
+import { copyBytes, copyStrides, sourceView } from '../../base/bytes.ts';
 import { Crc64 } from '../../base/crc64.ts';
 import { lzfKernel } from '../../base/kernels/lzf-compress.ts';
 import { lzfCompress } from '../../base/lzf.ts';
@@ -21,6 +21,8 @@ import {
 } from './types.ts';
 
 const bufferBytes = 65_536;
+/** A shorter string has a length of one byte. This is a whole number of strides. */
+const shortBytes = 64;
 /** Room for a header of any kind. */
 const headBytes = 32;
 /** Compression must save at least this many bytes to make up for the extra length headers. */
@@ -193,9 +195,13 @@ export class RdbOutput {
   plainString(bytes: Uint8Array, start: number, end: number): void {
     const length = end - start;
     const at = this.#at;
-    if (length < 64 && at + length < bufferBytes) {
+    if (
+      length < shortBytes &&
+      at + shortBytes < bufferBytes &&
+      start + shortBytes <= bytes.length
+    ) {
       this.#buffer[at] = length;
-      copyBytes(bytes, start, end, this.#buffer, at + 1);
+      copyStrides(sourceView(bytes), start, length, this.#view, at + 1);
       this.#at = at + 1 + length;
       return;
     }

@@ -40,7 +40,7 @@ export class ZsetIndexer {
     this.#tables = tables;
     this.#hasher = hasher;
     this.#trees = trees;
-    this.#walk = new TableWalk(arena, undefined);
+    this.#walk = new TableWalk(arena);
     this.#entries = new TreeCursor(arena);
   }
 

@@ -91,7 +91,7 @@ export class Zsets {
     this.#listpacks = new ZsetListpacks(host.arena);
     this.#trees = new OrderedTrees(host.arena);
     this.#indexer = new ZsetIndexer(host, this.#trees);
-    this.tableWalk = new TableWalk(host.arena, undefined);
+    this.tableWalk = new TableWalk(host.arena);
     this.cursor = new ZsetCursor(host.arena);
     this.#inner = new ZsetCursor(host.arena);
     this.ends = new ZsetEnds(host, this.#trees);
