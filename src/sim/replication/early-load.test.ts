@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { joinBytes, latin1, latin1Bytes } from '../../base/bytes.ts';
+import { Defragmenter } from '../../keyspace/defragmenter.ts';
 import type { File } from '../../platform/disk.ts';
 import { type Done, Failure, failure } from '../../platform/failure.ts';
 import type { Connection } from '../../platform/network.ts';
@@ -12,6 +13,7 @@ import { SimServer } from '../testing.ts';
 const offer = `+PONG\r\n+OK\r\n+OK\r\n+OK\r\n+FULLRESYNC ${'a'.repeat(40)} 100\r\n`;
 const library = `#!lua name=lib
 redis.register_function{function_name='f', callback=function() return 7 end, flags={'no-writes'}}`;
+const members = Array.from({ length: 300 }, (_, i) => `member:${i}`);
 
 function payloadOf(valueBytes: number): Uint8Array {
   const source = new SimServer(2);
@@ -20,7 +22,7 @@ function payloadOf(valueBytes: number): Uint8Array {
   source.ask('FUNCTION', 'LOAD', library);
   source.ask('SETRANGE', 'key', valueBytes - 1, 'x');
   source.ask('SELECT', 1);
-  source.ask('SADD', 'set', ...Array.from({ length: 300 }, (_, i) => `member:${i}`));
+  source.ask('SADD', 'set', ...members);
   assert.equal(source.ask('SAVE'), 'OK');
   return source.content('/dump.rdb');
 }
@@ -48,7 +50,7 @@ class Scene {
       this.#connection ??= connection;
     };
     machine.boot().network.listen({ host: machine.address, port: 1, backlog: 9 }, accept, () => {});
-    replica.start([], (platform) => {
+    replica.start(['--enable-debug-command', 'yes', '--replica-read-only', 'no'], (platform) => {
       const disk = new FaultyDisk(platform.disk, (call, path) => {
         if (call === 'read' && path.includes('temp-')) this.reads++;
         return undefined;
@@ -93,6 +95,8 @@ class Scene {
     assert.equal(this.replica.ask('DBSIZE'), 1);
     assert.equal(this.replica.ask('FCALL', 'f', 0), 7);
     assert.equal(Buffer.compare(this.replica.content('/dump.rdb'), this.#payload), 0);
+    this.replica.ask('SELECT', 1);
+    assert.deepEqual(new Set(this.replica.ask('SMEMBERS', 'set') as string[]), new Set(members));
   }
 
   #send(bytes: Uint8Array): void {
@@ -116,6 +120,43 @@ test('clients see nothing until the payload is complete, and the file is not rea
   scene.finish();
   scene.assertLoaded();
   assert.equal(scene.reads, 0);
+});
+
+for (const command of [
+  'FLUSHALL',
+  'DEBUG RELOAD',
+  'BGSAVE',
+  'SWAPDB 0 1',
+  'MEMORY PURGE',
+  'CONFIG SET replica-ignore-maxmemory no maxmemory-policy allkeys-lru maxmemory 1',
+]) {
+  test(`a half-loaded value survives ${command}`, () => {
+    const scene = new Scene(small);
+    const { replica } = scene;
+    assert.equal(replica.ask('SET', 'own', 'value'), 'OK');
+    assert.doesNotMatch(String(replica.ask(...command.split(' '))), /^-/);
+    replica.advance(500);
+    replica.ask('CONFIG', 'SET', 'maxmemory', 0);
+    scene.reads = 0;
+    scene.finish();
+    scene.assertLoaded();
+    assert.equal(scene.reads, 0);
+  });
+}
+
+test('a half-loaded value survives the defragmentation of its chunk', () => {
+  const scene = new Scene(small);
+  const { keyspace } = (scene.replica.server as Server).engine;
+  const { arena } = keyspace;
+  const [before] = arena.memory;
+  const blocks = Array.from({ length: 20_000 }, () => arena.alloc(1024));
+  for (const [i, ref] of blocks.entries()) if (i > 1000 || i % 2 === 0) arena.free(ref);
+  const defragmenter = new Defragmenter(keyspace);
+  defragmenter.start(0);
+  while (defragmenter.step(100));
+  assert.ok(arena.memory[0] !== before, 'the chunk has new memory');
+  scene.finish();
+  scene.assertLoaded();
 });
 
 test('a replica with data does not hold two data sets', () => {
