@@ -27,7 +27,7 @@ import { exitOnSignals, moveToClientCore, Server, starlingProgram } from './harn
 import { percentile } from './harness/statistics.ts';
 
 const connections = 20;
-const warmUpRequests = sized(800_000, 800);
+const warmUpRequests = sized(400_000, 800);
 const keys = sized(1_000_000, 1000);
 const plainMs = sized(1000, 20);
 /** The keys all expire this long after the first one was written. */
@@ -37,7 +37,7 @@ const addedPerTurn = 250;
 const priority = -15;
 const shares = [99, 99.9] as const;
 /** The rounds of a situation that leaves the data as it is. */
-const rounds = sized(5, 1);
+const rounds = sized(3, 1);
 
 const mix = new MixedRequests(mixes[1]);
 const value = 'x'.repeat(64);
