@@ -12,7 +12,7 @@
  */
 
 import { assert } from '../base/assert.ts';
-import { Session } from '../engine/session.ts';
+import type { Session } from '../engine/session.ts';
 import { uncounted } from '../engine/stats/uncounted.ts';
 import { loadOptions } from '../persistence/load-options.ts';
 import { RdbLoad } from '../persistence/rdb-load.ts';

@@ -50,7 +50,7 @@ import { FieldReader, Malformed } from './storage/fields.ts';
 import type { LogReader } from './storage/log.ts';
 import { readSettings } from './storage/record.ts';
 import type { MemberState } from './storage/state-file.ts';
-import { openStorage, Storage } from './storage/storage.ts';
+import { openStorage, type Storage } from './storage/storage.ts';
 import type { Channel } from './transport/channel.ts';
 import type { Message, MessageOf } from './transport/messages.ts';
 import { NewConnections } from './transport/new-connection.ts';

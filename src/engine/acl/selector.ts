@@ -57,7 +57,7 @@ export class Selector {
   #channels: Uint8Array[] = [];
   /** These index the two lists by text, so that adding a rule does not search them. */
   readonly #patternsByText = new Map<string, KeyPattern>();
-  #channelTexts = new Set<string>();
+  readonly #channelTexts = new Set<string>();
   #hasAllKeys = false;
   #hasAllChannels: boolean;
   /** Undefined means all databases. */

@@ -8,7 +8,7 @@
  * (4) The group's data is saved to a file before another history replaces it.
  */
 
-import { Session } from '../../engine/session.ts';
+import type { Session } from '../../engine/session.ts';
 import { Handshake, type HandshakeOutcome } from '../../replication/replica/handshake.ts';
 import { identityOf } from '../../replication/replica/identity.ts';
 import type { SyncPoint } from '../../replication/replica/payload-receiver.ts';

@@ -56,7 +56,7 @@ export class SharedSettings {
   readonly #raft: SettingsHost;
   /** The server's log has the changes up to this entry, from this process or an earlier one. */
   #loggedIndex: number;
-  #values = new Map<string, string>();
+  readonly #values = new Map<string, string>();
   readonly #owners = new Map<string, SettingOwner>();
   /** The scripts and owned settings for which the server may differ from the map. */
   readonly #differing = new Set<string>();
