@@ -63,7 +63,7 @@ for (const candidate of inputs) {
   if (!candidate.steps.some((step) => pattern.test(step))) continue;
   const input = await supported(candidate);
   if (input.steps.length === 0) continue;
-  const timings = [];
+  const timings: Awaited<ReturnType<typeof measure>>[] = [];
   for (const size of [smallSize, Math.ceil(largeSize / 10), largeSize]) {
     timings.push(await measure({ servers, clients, effort }, input, size));
   }

@@ -39,11 +39,6 @@ const programs: Record<ServerName, readonly string[]> = {
   starling: starlingProgram,
 };
 
-/** Sets the peer's command line. The harness calls the peer `redis`, whichever program it is. */
-export function compareWith(peer: readonly string[]): void {
-  programs.redis = peer;
-}
-
 /** Returns the peer's name and version, such as `Valkey 9.1.2`. */
 export function peerVersion(peer = programs.redis): string {
   const [program, ...args] = peer;
