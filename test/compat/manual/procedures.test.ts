@@ -91,7 +91,7 @@ const scenarios: Record<string, (site: Machines) => Promise<void>> = {
     await site.run(site.all, 'systemctl start starling@server');
     await site.until(site.all, 'starling-cli RAFT CANSTOP');
     await site.follow('runbooks/lost-majority.md', 'If no member survives');
-    await site.follow('runbooks/lost-majority.md', 'Check');
+    await checkOrders(site);
     await site.run([3], destroy);
     await site.add(1);
     await site.follow('deployment/raft.md', 'Files');
@@ -161,6 +161,8 @@ async function interruptReplica(site: Machines): Promise<void> {
 /** Changes a value in db3's snapshot, and turns off the checksum that would reveal it. */
 async function corruptMember(site: Machines): Promise<void> {
   await site.until([1], 'starling-cli -e RAFT TRANSFER 10.0.0.1:6379');
+  // Until a pass has found all equal, a member that loaded the leader's snapshot is no witness.
+  await site.until([1], 'starling-cli -e RAFT COMPARE');
   await site.run([3], 'starling-cli -e CONFIG SET raft-log-size 32kb');
   const snapshot = `${data}/raft/snapshot-*.rdb`;
   await site.until([3], `grep -q order:12 ${snapshot} || ! ${fill('filler', '1M')}`);
