@@ -31,7 +31,7 @@ const warmUpRequests = sized(400_000, 800);
 const keys = sized(1_000_000, 1000);
 const plainMs = sized(1000, 20);
 /** The keys all expire this long after the first one was written. */
-const lifeMs = sized(5000, 0);
+const lifeMs = sized(8000, 0);
 const expiryMs = sized(4000, 20);
 const addedPerTurn = 250;
 const priority = -15;
