@@ -77,7 +77,7 @@ export class Selector {
     copy.#patterns = this.#patterns.map((pattern) => ({ ...pattern }));
     for (const pattern of copy.#patterns) copy.#patternsByText.set(pattern.text, pattern);
     copy.#channels = [...this.#channels];
-    copy.#channelTexts = new Set(this.#channelTexts);
+    for (const text of this.#channelTexts) copy.#channelTexts.add(text);
     copy.#hasAllKeys = this.#hasAllKeys;
     copy.#databases = this.#databases;
     return copy;
