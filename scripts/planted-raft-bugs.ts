@@ -155,7 +155,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
     name: "a copy of the leader's data counts as a witness",
     about: 'an odd leader overwrote the majority',
     file: 'raft/comparison/provenance.ts',
-    text: 'state.copy = { source, index };',
+    text: 'raft.state.copy = { source, index };',
     by: ';',
     test: 'sim/raft/comparison.test.ts',
   },
