@@ -9,7 +9,7 @@ export const serverFamilies: Readonly<Record<string, Family>> = {
       CLIENT CAPA ( k# ) ; CLIENT LIST ID ( 99999# ) ; CLIENT KILL ID ( 99999# )
       CLIENT PAUSE ( k# ) => ERR ; CLIENT UNBLOCK ( k# ) => ERR
       CLIENT TRACKING ON BCAST ( PREFIX k#: ) ?> heap ; CLIENT TRACKINGINFO
-      HELLO 3 ; CLIENT TRACKING ON ; MGET ( k# ) ; RESET
+      HELLO 3 ; CLIENT TRACKING ON ; MGET ( k# ) ; each GET user:#:profile:% & RESET
       SUBSCRIBE ( k# ) ?> heap ; UNSUBSCRIBE ( k# )
       PSUBSCRIBE ( k# ) ?> heap ; PUNSUBSCRIBE ( k# )
       SSUBSCRIBE ( k# ) ?> heap ; SUNSUBSCRIBE ( k# )
