@@ -161,6 +161,19 @@ export class HllEditor {
       previousFirst = first;
       at += shortRun === 0 ? 2 : 1;
       first += run;
+      // Most of the time goes into this search, so skip one-byte runs four at a time.
+      for (; at + 4 <= length; at += 4) {
+        const a = shortRuns[bytes[at]];
+        const b = shortRuns[bytes[at + 1]];
+        const c = shortRuns[bytes[at + 2]];
+        const d = shortRuns[bytes[at + 3]];
+        if (a === 0 || b === 0 || c === 0 || d === 0 || index < first + a + b + c + d) break;
+        searchAt = at + 2;
+        searchIndex = first + a + b;
+        previousAt = at + 3;
+        previousFirst = searchIndex + c;
+        first = previousFirst + d;
+      }
     }
     this.#searchAt = searchAt;
     this.#searchIndex = searchIndex;

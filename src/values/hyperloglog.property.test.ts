@@ -1,5 +1,6 @@
 /** In either encoding, a HyperLogLog has the same registers as a plain array. */
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { describe, test } from 'node:test';
 import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
@@ -72,6 +73,23 @@ describe('HyperLogLog values', () => {
       ),
       { numRuns: 300 },
     );
+  });
+
+  test('have the bytes that were recorded with a search of one run at a time', () => {
+    const prng = new Prng(5);
+    const hash = createHash('sha1');
+    for (const span of [40, 400, 4000, registerCount]) {
+      const { editor } = filled(3000, []);
+      for (let i = 0; i < 1200; i++) {
+        editor.raise(prng.below(span), 1 + prng.below(2));
+        hash.update(editor.bytes.subarray(0, editor.length));
+      }
+      editor.raiseAll(
+        Uint8Array.from({ length: registerCount }, () => (prng.below(99) === 0 ? 2 : 0)),
+      );
+      hash.update(editor.bytes.subarray(0, editor.length));
+    }
+    assert.equal(hash.digest('hex'), 'ea20f9806dccc497030b38feaefd9c6784b1c20d');
   });
 
   test('are never trusted: reading any bytes after a header terminates', () => {

@@ -218,7 +218,7 @@ export const streamDocs: DocsOf<typeof streamRows> = {
       },
       delconsumer: {
         summary: 'Delete a consumer and its pending entries',
-        complexity: 'O(1)',
+        complexity: 'O(N), N = pending entries of the consumer',
         arguments: [
           { name: 'key', type: 'key', keySpec: 0 },
           { name: 'group', type: 'string' },

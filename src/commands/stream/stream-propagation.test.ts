@@ -64,6 +64,28 @@ test('an entry that is released after it was deleted stays pending everywhere', 
   }
 });
 
+test('trimming with DELREF stops at its threshold, inside a node or between two', () => {
+  const ids = [1, 2, 3, 4, 6, 7, 8, 9, 10];
+  for (let count = 0; count <= ids.length; count++) {
+    const kept = ids.slice(count).map((id) => `${id}-0`);
+    for (const threshold of [`MAXLEN ${kept.length}`, `MINID ${kept[0] ?? 11}`]) {
+      const [primary, replica] = servers();
+      const run = (request: string) => primary.run(...request.split(' '));
+      const idsOf = (request: string) => (run(request) as Plain[][]).map(([id]) => id);
+      for (const { keyspace } of [primary, replica]) keyspace.values.streams.maxNodeEntries = 4;
+      for (let id = 1; id <= 10; id++) run(`XADD s ${id} f v`);
+      run('XDEL s 5');
+      run('XGROUP CREATE s g 0');
+      run('XREADGROUP GROUP g c STREAMS s >');
+      assert.equal(run(`XTRIM s ${threshold} DELREF`), count);
+      assert.deepEqual(idsOf('XRANGE s - +'), kept);
+      assert.deepEqual(idsOf('XPENDING s g - + 99'), kept);
+      // The replica deletes the entries one at a time.
+      assert.deepEqual(stateOf(primary), stateOf(replica));
+    }
+  }
+});
+
 /** A word in parentheses is one of its alternatives, with `_` for a space or for nothing. */
 const requests = [
   'XADD s NEXT f v',

@@ -168,20 +168,38 @@ export function trimWith(
   const root = rootOf(arena, ref);
   const deletedId = idAt(arena, root, streamWords.deletedId, new Id());
   const from = new Id().copy(smallestId);
+  /** Whether the entry is still to be trimmed once `earlier` more entries have been removed. */
+  const isExcess = (each: Id, earlier: number): boolean =>
+    trim.by === 'id'
+      ? each.compare(trim.id) < 0
+      : values.streams.length(ref) - earlier > trim.length;
   let trimmed = 0;
   for (let isMore = true; isMore; ) {
     const entries = entriesOfNode(ctx, root, from);
     if (entries.length === 0 || (trim.limit > 0 && trimmed + entries.length > trim.limit)) break;
     const removed = new IdList();
-    for (const each of entries) {
-      isMore =
-        trim.by === 'id' ? each.compare(trim.id) < 0 : values.streams.length(ref) > trim.length;
-      if (!isMore) break;
-      if (remove(ctx, ref, each, policy) === answers.deleted) removed.push(each);
+    const last = entries[entries.length - 1];
+    // A lookup can miss an entry if a restored node has the wrong ID.
+    if (
+      policy === 'delref' &&
+      isExcess(last, entries.length - 1) &&
+      values.streams.has(ref, last)
+    ) {
+      for (const each of entries) {
+        forget(ctx, ref, each);
+        removed.push(each);
+      }
+      values.streams.deleteNode(ref, last);
+    } else {
+      for (const each of entries) {
+        isMore = isExcess(each, 0);
+        if (!isMore) break;
+        if (remove(ctx, ref, each, policy) === answers.deleted) removed.push(each);
+      }
     }
     propagateDeletion(ctx, removed);
     trimmed += removed.length;
-    isMore &&= from.copy(entries[entries.length - 1]).increment();
+    isMore &&= from.copy(last).increment();
   }
   // Restore `max-deleted-entry-id`, which the deletions may have raised. Unlike XDEL, trimming must
   // not change this ID, because the lag of consumer groups depends on it.

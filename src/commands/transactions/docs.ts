@@ -35,7 +35,7 @@ export const transactionDocs: DocsOf<typeof transactionRows> = {
   },
   unwatch: {
     summary: 'Stop watching all keys',
-    complexity: 'O(1)',
+    complexity: 'O(N), N = watched keys',
   },
   watch: {
     summary: 'Watch keys, so that the next transaction aborts if any of the keys changes',

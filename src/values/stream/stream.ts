@@ -325,6 +325,26 @@ export class Streams {
     return true;
   }
 
+  /**
+   * Deletes all entries of the node that holds the entry `id`. Like trimming, this does not change
+   * the greatest deleted ID.
+   */
+  deleteNode(ref: number, id: Id): void {
+    const arena = this.#arena;
+    const root = rootOf(arena, ref);
+    const inner = this.#inner;
+    inner.begin(root, id, id, true);
+    const isThere = inner.next();
+    assert(isThere, 'stream: the node to delete holds the entry');
+    inner.readNodeId(this.#nodeId);
+    const { listpack } = inner;
+    const entries = integerOf(arena.bytes(listpack), arena.base(listpack) + headerBytes);
+    arena.free(listpack);
+    this.#trees.remove(arena.i32(root, streamWords.nodes), this.#nodeId);
+    arena.setF64(root, lengthIndex, arena.f64(root, lengthIndex) - entries);
+    this.#findFirst(ref);
+  }
+
   /** Trims from the front. Returns the number of entries removed. */
   trim(ref: number, plan: StreamTrim): number {
     const arena = this.#arena;

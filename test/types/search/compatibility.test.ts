@@ -4,10 +4,11 @@ import { test } from 'node:test';
 import { TestServer } from '../../../src/server/testing.ts';
 
 function start() {
-  const client = new TestServer({}).connect();
+  const testServer = new TestServer({});
+  const client = testServer.connect();
   const ask = (line: string, ...more: string[]) => client.ask(...line.split(' '), ...more);
   const bulks = (reply: string) => [...reply.matchAll(/\$\d+\r\n(.*)\r\n/g)].map(([, it]) => it);
-  return { ask, bulks };
+  return { ask, bulks, engine: testServer.server.engine };
 }
 
 test("a missing field fails only its own part of an index's FILTER, in any order", () => {
@@ -86,6 +87,32 @@ test('INFO search describes the indexes and queries', () => {
   }
   assert.match(ask('INFO search_memory'), /# search_memory\r\nsearch_used_memory_indexes:[1-9]/);
   assert.match(ask('INFO modules'), /search_version/);
+});
+
+test('INFO search counts successful queries, and cursor reads only as commands', () => {
+  const { ask, engine } = start();
+  const counters = () => {
+    const text = ask('INFO search');
+    const names = ['queries_processed', 'query_commands', 'query_execution_time_ms'];
+    return names.map((name) => Number(new RegExp(`search_total_${name}:(\\d+)`).exec(text)?.[1]));
+  };
+  for (const line of ['FT.CREATE idx SCHEMA t TEXT', 'HSET a t x', 'HSET b t x']) ask(line);
+  assert.deepEqual(counters(), [0, 0, 0]);
+  ask('FT.SEARCH idx x');
+  ask('FT.PROFILE idx SEARCH QUERY x');
+  const cursor = /:(\d+)\r\n$/.exec(ask('FT.AGGREGATE idx * WITHCURSOR COUNT 1'))?.[1];
+  assert.deepEqual(counters(), [3, 3, 0]);
+  ask(`FT.CURSOR READ idx ${cursor}`);
+  assert.deepEqual(counters(), [3, 4, 0]);
+  for (const line of ['FT.SEARCH idx (', 'FT.SEARCH', 'FT.CURSOR READ idx 0']) {
+    assert.match(ask(line), /^-/);
+  }
+  assert.deepEqual(counters(), [3, 4, 0]);
+  // Of all commands, five count towards the time.
+  engine.stats.commands.usec.fill(1500);
+  assert.deepEqual(counters(), [3, 4, 7]);
+  ask('CONFIG RESETSTAT');
+  assert.deepEqual(counters(), [0, 0, 0]);
 });
 
 test('the default scorer and the limit on groups can be configured', () => {
