@@ -220,7 +220,8 @@ function keepMode(path: Buffer, successor: Buffer): void {
 
 /**
  * Keeps a large file open while it is replaced. Its blocks and cached pages are then freed by the
- * asynchronous close, instead of blocking the server. Windows replaces no open file.
+ * asynchronous close, instead of blocking the server. Windows replaces no open file, and neither
+ * may a file system that it shares, so a failure is retried with the file closed.
  */
 function freeingLater(path: Buffer, replace: () => Failure | undefined): Failure | undefined {
   const number = attempt(() => {
@@ -228,6 +229,8 @@ function freeingLater(path: Buffer, replace: () => Failure | undefined): Failure
     return stats?.isFile() && stats.size >= largeFileBytes ? fs.openSync(path, 'r') : undefined;
   });
   const failed = replace();
-  if (typeof number === 'number') fs.close(number, () => {});
-  return failed;
+  if (typeof number !== 'number') return failed;
+  if (failed === undefined) return void fs.close(number, () => {});
+  attemptVoid(() => fs.closeSync(number));
+  return replace();
 }
