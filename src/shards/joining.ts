@@ -3,8 +3,9 @@
  * then announces its member list, and the controller adds it to the plan.
  */
 
+import { parseMemberAddress } from '../engine/config/directives/raft.ts';
 import type { Reply } from '../resp/reply.ts';
-import { problemOf, ShardLink, textOf } from './links/shard-link.ts';
+import { codeOf, problemOf, ShardLink, textOf } from './links/shard-link.ts';
 import { parseMap, shardsMax } from './map/shard-map.ts';
 import type { ShardLeader } from './shard-leader.ts';
 
@@ -40,7 +41,12 @@ export class Joining {
     const { shard, state } = this.#leader;
     const joinedAt = shard.raft.log.membership.members.map(({ address }) => address);
     const { cluster = '', key, map } = parseWelcome(reply, this.#link) ?? {};
-    if (key === undefined || map === undefined) this.#failed(problemOf(reply));
+    if (codeOf(reply) === 'REMOVED') {
+      this.#link.hints = problemOf(reply)
+        .split(' ')
+        .filter((word) => parseMemberAddress(word));
+      this.#failed('cluster-join names a removed shard. Trying its last known controller');
+    } else if (key === undefined || map === undefined) this.#failed(problemOf(reply));
     // With a map that lists no member, this shard could never announce itself.
     else if (Object.keys(map.rosters).length === 0) this.#failed('it is still starting');
     else if (map.plan.shards.length >= shardsMax) this.#failed(`it has ${shardsMax} shards`);

@@ -86,6 +86,11 @@ export class Logins {
       if (args.length(2) === cluster.length) identity.expected(args.text(2));
       fail(`ERR ${otherCluster}`);
     }
+    // A removed shard gets no more settings, so it redirects new shards as it does clients.
+    if (args.count === 2 && settings.lags && shard.phase === 'removed') {
+      const members = map.rosters[map.plan.controller]?.members ?? [];
+      fail(['REMOVED', ...members.map(({ address }) => address)].join(' '));
+    }
     // The password may be one that the cluster does not accept.
     if (settings.lags || !shard.isVerified) fail('TRYAGAIN its group lacks the latest users');
     const sealed = isOut ? '' : login.handshake.seal(state.key);

@@ -55,6 +55,8 @@ export class ShardLink {
    * Set if the latest connection found another cluster, or a shard that does not accept this one.
    */
   rejection: Rejection;
+  /** Addresses to try before those in `cluster-join`. */
+  hints: readonly string[] = [];
   readonly #leader: ShardLeader;
   readonly #options: ShardLinkOptions;
   #link: Link | undefined;
@@ -99,7 +101,8 @@ export class ShardLink {
   get #addresses(): string[] {
     const { peer } = this.#options;
     const { server } = this.#leader.shard;
-    if (peer === undefined) return server.config.text('cluster-join').split(' ');
+    if (peer === undefined)
+      return [...this.hints, ...server.config.text('cluster-join').split(' ')];
     return this.#leader.map.rosters[peer]?.members.map(({ address }) => address) ?? [];
   }
 

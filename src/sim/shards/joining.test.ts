@@ -49,3 +49,16 @@ test('a password lets a connection only join, and only until it is revoked', () 
   assert.match(String(first.ask(late, 'SHARDLINK', 'JOIN')), /password .* is different/);
   assert.equal(first.ask(admin, 'GET', 'k'), null);
 });
+
+test('a removed shard that lacks the latest settings redirects a new shard', () => {
+  const cluster = new ShardedCluster(3, 2, { size: 1 });
+  const [first, second] = cluster.groups;
+  cluster.balance();
+  assert.equal(second.ask(second.leader, 'SHARD', 'REMOVE', cluster.idOf(first)), 'OK');
+  first.until('it is removed', () => cluster.shardOf(first).phase === 'removed');
+  assert.equal(second.ask(second.leader, 'ACL', 'SETUSER', 'late'), 'OK');
+  second.advance(10_000);
+  const third = cluster.add();
+  third.until('it has slots', () => cluster.slotCounts[2] === 8192);
+  assert.match(third.leader.machine.lines.join(), /names a removed shard/);
+});
