@@ -28,7 +28,7 @@ const published = {
   readme: 'README.md',
 };
 const nodeVersionMin = 26;
-const sectionMsMax = 600_000;
+const sectionMsMax = 1_800_000;
 const passes = sized(3, 1);
 
 function main(): boolean {

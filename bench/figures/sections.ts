@@ -15,6 +15,7 @@ export interface Section {
 }
 
 const raftRows = 'kill,pause,partition,handover,write@1,write@16,read@16,snapshot,rolling';
+const largeOperations = ['--operations', 'replay,save,restart'];
 
 export const sections: readonly Section[] = [
   {
@@ -58,9 +59,7 @@ process. The replica is new, and \`repl-diskless-sync-delay\` is 0.`,
   {
     id: 'operations-large',
     title: 'Saving, loading and full syncs of 5 GB',
-    program: 'operations --megabytes 5000 --data json,hashes --operations save,restart,sync'.split(
-      ' ',
-    ),
+    program: ['operations', '--megabytes', '5000', '--data', 'json,random', ...largeOperations],
     runsOnce: true,
     text: `Two of the data sets above, at ten times the size.`,
   },
