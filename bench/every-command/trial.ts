@@ -10,6 +10,8 @@ import type { CpuClock } from './cpu-clock.ts';
 import { callNumber, type Input } from './inputs.ts';
 
 const cleanup = `DEL copy${callNumber} out${callNumber}`;
+/** A DUMP payload can contain the placeholder too. */
+const afterKeyName = new RegExp(`(?<=\\b(?:copy|out|k\\d+))${callNumber}`);
 const flush = 'RESET & FLUSHALL SYNC & CONFIG SET notify-keyspace-events ';
 
 export interface Outcome {
@@ -84,7 +86,7 @@ export class Trial {
 }
 
 function numbered(request: Buffer, count: number): Buffer {
-  const parts = request.toString('latin1').split(callNumber);
+  const parts = request.toString('latin1').split(afterKeyName);
   const calls = Array.from({ length: count }, (_, i) =>
     parts.join(`${i}`.padStart(callNumber.length, '0')),
   );
