@@ -15,7 +15,6 @@ export interface Section {
 }
 
 const raftRows = 'kill,pause,partition,handover,write@1,write@16,read@16,snapshot,rolling';
-const largeOperations = ['--operations', 'replay,save,restart'];
 
 export const sections: readonly Section[] = [
   {
@@ -55,13 +54,6 @@ TTLs, incompressible values of 2 KB, short strings and counters, hashes of six f
 sets, sorted sets and hashes of 100 to 700 elements. Primary and replica share two cores, and files
 are in the page cache. The AOF has one command per key. Replay and restart include the start of the
 process. The replica is new, and \`repl-diskless-sync-delay\` is 0.`,
-  },
-  {
-    id: 'operations-large',
-    title: 'Saving, loading and full syncs of 5 GB',
-    program: ['operations', '--megabytes', '5000', '--data', 'json,random', ...largeOperations],
-    runsOnce: true,
-    text: `Two of the data sets above, at ten times the size.`,
   },
   {
     id: 'tail',
