@@ -123,7 +123,9 @@ function rangeText(measurements: readonly Measurement[], peer: string): string {
   const ratios = measurements.flatMap((one) => ratiosOf(one).get(peer) ?? []);
   if (ratios.length === 0) return 'not measured';
   const medians = ratios.map(({ median }) => median);
-  const ends = [Math.min(...medians), Math.max(...medians)].map((end) => `${end.toFixed(1)}×`);
+  const ends = [Math.min(...medians), Math.max(...medians)].map(
+    (end) => `${end.toFixed(end < 0.1 ? 2 : 1)}×`,
+  );
   return [...new Set(ends)].join(' to ');
 }
 
