@@ -23,6 +23,7 @@ import { Connection } from './harness/connection.ts';
 import { type DataSet, dataSets, writeAof } from './harness/data-sets.ts';
 import { usualPeers } from './harness/peers.ts';
 import { exitOnSignals, Server, starlingProgram, temporaryDirectory } from './harness/server.ts';
+import { warmMemory } from './harness/warm-memory.ts';
 
 const titles: Readonly<Record<string, string>> = {
   replay: 'AOF replay',
@@ -42,6 +43,7 @@ const { values: options } = parseArgs({
     peers: { type: 'string', default: [...usualPeers.keys()].join() },
   },
 });
+const megabytes = sized(Number(options.megabytes), 1);
 const operations = chosen(options.operations, titles);
 const peers = options.peers.split(',').filter((name) => name !== '');
 
@@ -52,7 +54,7 @@ function chosen(list: string, known: object): string[] {
 }
 
 async function measure(dataSet: DataSet, files: string): Promise<void> {
-  const keys = Math.ceil((sized(Number(options.megabytes), 1) * 1e6) / dataSet.keyBytes);
+  const keys = Math.ceil((megabytes * 1e6) / dataSet.keyBytes);
   writeAof(files, dataSet, keys);
   const programs = peers.map((name) => usualPeers.get(name) ?? [process.execPath, name]);
   const all: Record<string, number>[] = [];
@@ -77,6 +79,7 @@ async function run(
 ): Promise<Record<string, number>> {
   const seconds: Record<string, number> = {};
   const timed = async (operation: string, work: () => Promise<Server>): Promise<Server> => {
+    warmMemory(megabytes);
     const startMs = performance.now();
     const server = await work();
     seconds[operation] = (performance.now() - startMs) / 1000;

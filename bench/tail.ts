@@ -25,6 +25,7 @@ import { usualPeers } from './harness/peers.ts';
 import { ReplyCount } from './harness/reply-count.ts';
 import { exitOnSignals, moveToClientCore, Server, starlingProgram } from './harness/server.ts';
 import { percentile } from './harness/statistics.ts';
+import { warmMemory } from './harness/warm-memory.ts';
 
 const connections = 20;
 const warmUpRequests = sized(400_000, 800);
@@ -173,7 +174,10 @@ async function measure(program: readonly string[]): Promise<Waits[][]> {
   const loop = await OpenLoop.open(server.port, Number(options.rate));
   await loop.during(() => sleep(plainMs));
   const found: Waits[][] = [];
-  for (const situation of chosen) found.push(await situations[situation](loop, server, control));
+  for (const situation of chosen) {
+    warmMemory(0);
+    found.push(await situations[situation](loop, server, control));
+  }
   loop.close();
   control.close();
   await server.stop();

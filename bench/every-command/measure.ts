@@ -28,6 +28,9 @@ const fewCalls = 100;
 const calibrations = sized(3, 1);
 /** Some inputs take quadratic time. They get fewer runs. */
 const inputMsMax = 700;
+/** V8 shares the server's core, and can take a second to compile a command with large inputs. */
+const warmUpMsMax = 3000;
+const runsPerEffort = 5;
 
 /** Returns the timing of each step, or undefined if it fails or is too short to measure. */
 export async function measure(
@@ -35,7 +38,6 @@ export async function measure(
   input: Input,
   size: number,
 ): Promise<(Timing | undefined)[]> {
-  const endMs = performance.now() + inputMsMax * effort;
   const trials = clients.map((client) => new Trial(client, input, size));
   const outcomes = await Promise.all(trials.map((trial) => trial.prepare()));
   const clocks = servers.map(({ pid }) => new CpuClock(pid));
@@ -52,10 +54,14 @@ export async function measure(
   for (const [i, { isStarling }] of servers.entries()) {
     if (isStarling) await warmUp(trials[i], clocks[i], effort);
   }
+  const endMs = performance.now() + inputMsMax * effort;
   const runs: number[][][] = [[], []];
   do {
     for (const [i, trial] of trials.entries()) runs[i].push(await trial.run(clocks[i]));
-  } while (runs[0].length < 3 * effort && (performance.now() < endMs || input.isRepeatable));
+  } while (
+    runs[0].length < runsPerEffort * effort &&
+    (performance.now() < endMs || input.isRepeatable)
+  );
   for (const clock of clocks) clock.close();
   return counts.map((count, i) => {
     const [own, peer] = runs.map((all) => median(all.map((times) => times[i])));
@@ -80,7 +86,7 @@ function countsAfter({ steps }: Input, counts: number[], loads: number[]): numbe
 
 /** Runs until V8's compiler threads have been nearly idle for some runs, or until a time limit. */
 async function warmUp(trial: Trial, clock: CpuClock, effort: number): Promise<void> {
-  const endMs = performance.now() + 300 * effort;
+  const endMs = performance.now() + warmUpMsMax * effort;
   for (let quiet = 0; quiet < 3 * effort && performance.now() < endMs; ) {
     const [allUs, mainUs] = [clock.readUs(), clock.mainThreadUs()];
     await trial.run(clock);
