@@ -27,7 +27,7 @@ const usualTimeoutMs = 300_000;
  * The timeout for all groups except the unit tests. It also applies to unit test files that are
  * selected by name, because they may be running many simulator seeds.
  */
-const longTimeoutMs = 900_000;
+const longTimeoutMs = process.env.STARLING_THOROUGH === '1' ? 1_800_000 : 900_000;
 
 function groupNamed(name: string, hasWords: boolean): TestGroup {
   const { system, unit } = groups;

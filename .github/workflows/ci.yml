@@ -22,7 +22,7 @@ jobs:
   full:
     name: Full pipeline (Debian)
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: ${{ github.event_name == 'schedule' && 180 || 90 }}
     container:
       image: node:20-bookworm
       # The tests create network namespaces and run buildah.
