@@ -7,7 +7,7 @@
  */
 
 import { assert } from './assert.ts';
-import { kernelsFor } from './kernels/kernels.ts';
+import { type Kernels, kernelsFor } from './kernels/kernels.ts';
 
 /** The algorithm's default "secret", which is a public set of mixing constants. */
 const secret = Uint8Array.from(
@@ -91,8 +91,28 @@ function mixedHash(input: (at: number) => bigint, length: number): bigint {
 
 type Halves = readonly [low: bigint, high: bigint];
 
-/** Returns the 128-bit hash. The input must be at least 4 bytes long. */
-export function xxh128(bytes: Uint8Array): Halves {
+/**
+ * Returns the low and high half of the 128-bit hash of bytes[0, length). They are valid until the
+ * next hash or checksum. The length must be at least 4.
+ */
+export function xxh128(bytes: Uint8Array, length: number): BigUint64Array {
+  // BigInt arithmetic is so slow that a kernel pays at any length.
+  const kernels = length > 8 && length <= middleMax ? withSecret(Infinity) : undefined;
+  if (kernels === undefined) return BigUint64Array.from(hash128(bytes.subarray(0, length)));
+  const { input } = kernels;
+  for (let i = 0; i < length; i++) input[i] = bytes[i];
+  if (length <= shortMax) kernels.exports.shortHash128(length);
+  else kernels.exports.mixedHash128(length);
+  return kernels.longState;
+}
+
+function withSecret(length: number): Kernels | undefined {
+  const kernels = kernelsFor(length);
+  if (kernels?.secret[0] === 0) kernels.secret.set(secret);
+  return kernels;
+}
+
+function hash128(bytes: Uint8Array): Halves {
   const { length } = bytes;
   assert(length >= 4, 'xxh128: at least 4 bytes');
   const size = BigInt(length);
@@ -146,7 +166,6 @@ function mixedHash128(bytes: Uint8Array): Halves {
 
 /** The eight accumulators, each as a low and a high half. */
 const sums = new Int32Array(16);
-const secretWords = new Int32Array(secret.buffer);
 const startSums = [
   ...[prime32[3], prime64[1], prime64[2], prime64[3]],
   ...[prime64[4], prime32[2], prime64[5], prime32[1]],
@@ -155,11 +174,10 @@ const startSums = [
 function accumulate(bytes: Uint8Array, start: number, end: number): void {
   sums.set(startSums);
   let at = start;
-  const kernels = kernelsFor(end - start);
+  const kernels = withSecret(end - start);
   if (kernels !== undefined) {
     at = end - 1 - ((end - 1 - start) % stripeBytes);
     kernels.state.set(sums);
-    kernels.state.set(secretWords, sums.length);
     kernels.run(kernels.exports.xxh3, bytes, start, at);
     sums.set(kernels.state.subarray(0, sums.length));
   }

@@ -5,6 +5,7 @@ import { fc } from '../base/fast-check.conformance.ts';
 import { kernelsFor } from '../base/kernels/kernels.ts';
 import { Prng } from '../base/prng.ts';
 import { systemMemory } from '../base/system-memory.ts';
+import { xxh128 } from '../base/xxh3.ts';
 import { TestServer } from './testing.ts';
 
 const lines = [
@@ -60,4 +61,16 @@ test('kernels and their fallbacks give the same replies and values', () => {
     }
   });
   fc.assert(property, { numRuns: 25 });
+});
+
+test('the 128-bit hash of a short input is the same without the kernels', (t) => {
+  const random = new Prng(1);
+  const inputs = Array.from({ length: 1400 }, (_, i) =>
+    Uint8Array.from({ length: 4 + (i % 140) }, () => random.below(256)),
+  );
+  const hashes = () => inputs.map((bytes) => [...xxh128(bytes, bytes.length)]);
+  const withKernels = hashes();
+  systemMemory.use({ freeBytes: () => 2 ** 40, collect() {} });
+  t.after(() => systemMemory.use(undefined));
+  assert.deepEqual(hashes(), withKernels);
 });

@@ -1,7 +1,7 @@
 /**
  * Runs the loops of `kernels.wat` on long byte ranges, which are copied into its memory in blocks.
  *
- * (1) All callers share that memory, so nothing but the CRC's tables stays in it between calls.
+ * (1) All callers share that memory, so only constants stay in it between calls.
  * (2) A kernel has exactly the result of its caller's fallback.
  */
 import { copyShared } from '../shared-copy.ts';
@@ -25,6 +25,9 @@ interface Exports extends Record<'countOnes' | 'crc' | 'xxh3', RangeKernel> {
   /** Packs the registers in the window into the input. */
   packRegisters(): void;
   countRegisters(): void;
+  /** These hash the start of the input into the state. */
+  shortHash128(length: number): void;
+  mixedHash128(length: number): void;
 }
 
 /** Shorter inputs do not repay the copy, or the loading of the module. */
@@ -33,7 +36,7 @@ const bytesMin = 4096;
  * The window starts in the middle of a page. Long values start just after a page boundary, and on
  * AMD processors a copy is slow if its target's offset in a page is slightly above its source's.
  */
-const [stateAt, windowAt, inputAt] = [32_768, 47_104, 65_536];
+const [stateAt, secretAt, windowAt, inputAt] = [32_768, 33_792, 47_104, 65_536];
 const windowBytes = 16_384;
 const blockBytes = 32_768;
 
@@ -52,6 +55,8 @@ export class Kernels {
   readonly exports: Exports;
   readonly crcTable: Int32Array;
   readonly state: Int32Array;
+  readonly longState: BigUint64Array;
+  readonly secret: Uint8Array;
   readonly window: Uint8Array;
   readonly input: Uint8Array;
   readonly inputView: DataView;
@@ -61,6 +66,8 @@ export class Kernels {
     this.exports = exports;
     this.crcTable = new Int32Array(buffer, 0, 512);
     this.state = new Int32Array(buffer, stateAt, 256);
+    this.longState = new BigUint64Array(buffer, stateAt, 2);
+    this.secret = new Uint8Array(buffer, secretAt, 192);
     this.window = new Uint8Array(buffer, windowAt, windowBytes);
     this.input = new Uint8Array(buffer, inputAt);
     this.inputView = new DataView(buffer, inputAt);

@@ -1,7 +1,8 @@
 ;; Inner loops that need 64-bit integers or SIMD; see kernels.ts. Memory layout:
 ;;
 ;;   0        CRC-64: 16 tables of 256 entries; table k has the effect of a byte and k zero bytes
-;;   32768    the state: a CRC, XXH3's accumulators and secret, or four histograms
+;;   32768    the state: a CRC, XXH3's accumulators or result, or four histograms
+;;   33792    XXH3's secret, which stays between calls
 ;;   47104    the window: 16 KiB of a result, or the registers of a HyperLogLog
 ;;   65536    the input
 ;;
@@ -180,7 +181,7 @@
   ;; `addStripe` and `scramble` of xxh3.ts, on two accumulators.
   (macro stripe (%sums %offset)
     (local.set $v (v128.load offset=%offset (local.get $at)))
-    (local.set $key (v128.xor (local.get $v) (v128.load offset=32832+%offset (local.get $secret))))
+    (local.set $key (v128.xor (local.get $v) (v128.load offset=33792+%offset (local.get $secret))))
     (local.set %sums (i64x2.add (local.get %sums) (i64x2.add
       (i8x16.shuffle 8 9 10 11 12 13 14 15 0 1 2 3 4 5 6 7 (local.get $v) (local.get $v))
       (i64x2.extmul_low_i32x4_u
@@ -189,7 +190,7 @@
   (macro scramble (%sums %offset)
     (local.set %sums (i64x2.mul (v128.const i64x2 0x9e3779b1 0x9e3779b1) (v128.xor
       (v128.xor (local.get %sums) (i64x2.shr_u (local.get %sums) (i32.const 47)))
-      (v128.load offset=32960+%offset (i32.const 0))))))
+      (v128.load offset=33920+%offset (i32.const 0))))))
   (macro restore (%sums %offset) (local.set %sums (v128.load offset=%offset (i32.const 32768))))
   (macro save (%sums %offset) (v128.store offset=%offset (i32.const 32768) (local.get %sums)))
   (func (export "xxh3") (param $at i32) (param $end i32)
@@ -203,4 +204,57 @@
           (scramble $a 0) (scramble $b 16) (scramble $c 32) (scramble $d 48)
           (local.set $secret (i32.const 0))))
       (repeat $next $at 64 (local.get $end)))
-    (save $a 0) (save $b 16) (save $c 32) (save $d 48)))
+    (save $a 0) (save $b 16) (save $c 32) (save $d 48))
+
+  ;; `xxh128` of xxh3.ts: `shortHash128` for 9 to 16 bytes, and `mixedHash128` for 17 to 128.
+  (macro word (%at %offset) (i64.load offset=65536+%offset %at))
+  (macro secret (%at %offset) (i64.load offset=33792+%offset %at))
+  (macro lower (%x) (i64.and %x (i64.const 0xffffffff)))
+  (macro upper (%x) (i64.shr_u %x (i64.const 32)))
+  (macro prime1 () (i64.const 0x9e3779b185ebca87))
+  (macro prime2 () (i64.const 0xc2b2ae3d27d4eb4f))
+  (macro part (%ofA %ofB) (i64.mul (%ofA (local.get $a)) (%ofB (local.get $b))))
+  (func $productHigh (param $a i64) (param $b i64) (result i64) (local $middle i64)
+    (local.set $middle (i64.add (part upper lower) (upper (part lower lower))))
+    (i64.add (i64.add (part upper upper) (upper (local.get $middle)))
+      (upper (i64.add (part lower upper) (lower (local.get $middle))))))
+  (func $avalanche (param $x i64) (result i64)
+    (local.set $x (i64.mul (i64.const 0x165667919e3779f9)
+      (i64.xor (local.get $x) (i64.shr_u (local.get $x) (i64.const 37)))))
+    (i64.xor (local.get $x) (upper (local.get $x))))
+  (macro result128 (%low %high) (i64.store (i32.const 32768) %low) (i64.store (i32.const 32776) %high))
+
+  (func (export "shortHash128") (param $length i32) (local $a i64) (local $b i64)
+    (macro keyed (%x %at) (i64.xor %x (i64.xor (secret (i32.const %at) 0) (secret (i32.const %at) 8))))
+    (local.set $b (word (local.get $length) -8))
+    (local.set $a (keyed (i64.xor (word (i32.const 0) 0) (local.get $b)) 32))
+    (local.set $b (keyed (local.get $b) 48))
+    (local.set $b (i64.add (call $productHigh (local.get $a) (prime1))
+      (i64.add (local.get $b) (i64.mul (lower (local.get $b)) (i64.const 0x85ebca76)))))
+    (local.set $a (i64.xor
+      (i64.add (i64.mul (local.get $a) (prime1)) (i64.shl (i64.extend_i32_u (advance $length -1)) (i64.const 54)))
+      (i64x2.extract_lane 0 (i8x16.swizzle (i64x2.splat (local.get $b)) (v128.const i64x2 0x0001020304050607 0)))))
+    (result128
+      (call $avalanche (i64.mul (local.get $a) (prime2)))
+      (call $avalanche (i64.add (call $productHigh (local.get $a) (prime2)) (i64.mul (local.get $b) (prime2))))))
+
+  (func (export "mixedHash128") (param $length i32)
+    (local $one i32) (local $other i32) (local $a i64) (local $b i64) (local $low i64) (local $high i64)
+    (macro mix (%sum %own %other %offset)
+      (local.set $a (i64.xor (word (local.get %own) 0) (secret (i32.shl (local.get $one) (i32.const 1)) %offset)))
+      (local.set $b (i64.xor (word (local.get %own) 8) (secret (i32.shl (local.get $one) (i32.const 1)) %offset+8)))
+      (local.set %sum (i64.xor (i64.add (word (local.get %other) 0) (word (local.get %other) 8))
+        (i64.add (local.get %sum)
+          (i64.xor (i64.mul (local.get $a) (local.get $b)) (call $productHigh (local.get $a) (local.get $b)))))))
+    (local.set $low (i64.mul (i64.extend_i32_u (local.get $length)) (prime1)))
+    (local.set $one (i32.shl (i32.shr_u (i32.sub (local.get $length) (i32.const 1)) (i32.const 5)) (i32.const 4)))
+    (loop $next
+      (local.set $other (i32.sub (i32.sub (local.get $length) (local.get $one)) (i32.const 16)))
+      (mix $low $one $other 0)
+      (mix $high $other $one 16)
+      (br_if $next (i32.ge_s (advance $one -16) (i32.const 0))))
+    (result128
+      (call $avalanche (i64.add (local.get $low) (local.get $high)))
+      (i64.sub (i64.const 0) (call $avalanche (i64.add
+        (i64.add (i64.mul (local.get $low) (prime1)) (i64.mul (local.get $high) (i64.const 0x85ebca77c2b2ae63)))
+        (i64.mul (i64.extend_i32_u (local.get $length)) (prime2))))))))

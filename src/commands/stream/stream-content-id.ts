@@ -1,4 +1,5 @@
 /** The idempotent ID that XADD with IDMPAUTO derives from the fields of an entry. */
+import { copyBytes } from '../../base/bytes.ts';
 import { xxh3, xxh128 } from '../../base/xxh3.ts';
 import type { Args } from '../../engine/args.ts';
 import type { Name } from '../../values/stream/stream-producers.ts';
@@ -6,6 +7,8 @@ import type { Name } from '../../values/stream/stream-producers.ts';
 const halfBytes = 8;
 const scratch = new Uint8Array(2 * halfBytes);
 const view = new DataView(scratch.buffer);
+const shortPair = new Uint8Array(1024);
+const totals = new BigUint64Array(4);
 
 /**
  * Returns a 16-byte ID for the field-value pairs that start at argument `first`. The order of the
@@ -13,19 +16,21 @@ const view = new DataView(scratch.buffer);
  * recognized after a migration or a failover between Redis and Starling.
  */
 export function contentId(args: Args, first: number): Name {
-  let [sumLow, sumHigh, xorLow, xorHigh] = [0n, 0n, 0n, 0n];
+  totals.fill(0n);
   for (let i = first; i + 1 < args.count; i += 2) {
     const fieldBytes = args.length(i);
-    const pair = new Uint8Array(fieldBytes + halfBytes + args.length(i + 1));
-    pair.set(args.slice(i));
-    for (let at = 0; at < 4; at++) pair[fieldBytes + at] = fieldBytes >>> (8 * at);
-    pair.set(args.slice(i + 1), fieldBytes + halfBytes);
-    const [low, high] = xxh128(pair);
-    sumLow += low;
-    sumHigh += high;
-    xorLow ^= low;
-    xorHigh ^= high;
+    const length = fieldBytes + halfBytes + args.length(i + 1);
+    const pair = length <= shortPair.length ? shortPair : new Uint8Array(length);
+    copyBytes(args.bytes, args.start(i), args.end(i), pair, 0);
+    for (let at = 0, rest = fieldBytes; at < halfBytes; rest >>>= 8) pair[fieldBytes + at++] = rest;
+    copyBytes(args.bytes, args.start(i + 1), args.end(i + 1), pair, fieldBytes + halfBytes);
+    const hash = xxh128(pair, length);
+    totals[0] += hash[0];
+    totals[1] += hash[1];
+    totals[2] ^= hash[0];
+    totals[3] ^= hash[1];
   }
+  const [sumLow, sumHigh, xorLow, xorHigh] = totals;
   return joined(sumLow ^ rotatedLeft(xorHigh), sumHigh ^ rotatedLeft(xorLow), true);
 }
 
