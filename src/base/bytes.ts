@@ -80,7 +80,7 @@ export function copyBytes(
 }
 
 /** Copies at least 4 bytes by 32-bit words. The last word may overlap the previous one. */
-function copyWords(
+export function copyWords(
   source: DataView,
   start: number,
   end: number,

@@ -15,6 +15,7 @@ import { RequestBuilder } from '../engine/large-requests/request-builder.ts';
 import { fail } from '../engine/reply-error.ts';
 import { eventClasses } from '../keyspace/events.ts';
 import { noField, noTime } from '../values/hash.ts';
+import { firstExpiryMs } from '../values/timed-root.ts';
 import {
   type FieldRange,
   fieldsAt,
@@ -129,22 +130,31 @@ function setTimes(ctx: Context, kind: TimedKind, baseMs: number, unitMs: number)
   const ref = liveFields(ctx, had, fields.first, fields.end);
   const times = keyspace.values.timesOf(kind.type);
   const isDeletion = isPast(ctx, atMs);
+  const success = isDeletion ? outcomes.deleted : outcomes.done;
+  const { arena, hidesBefore } = keyspace;
+  // A field is looked up twice only if it has to meet a condition, or can be hidden as expired.
+  const isChecked =
+    ref !== 0 &&
+    (required.length > 0 ||
+      (!isDeletion && atMs < hidesBefore) ||
+      firstExpiryMs(arena, ref) < hidesBefore);
+  const { bytes } = args;
   const done: number[] = [];
   reply.array(fields.end - fields.first);
   for (let i = fields.first; i < fields.end; i++) {
     const start = args.start(i);
     const end = args.end(i);
-    const present = ref === 0 ? noField : times.timeOf(ref, args.bytes, start, end);
-    if (present === noField) {
-      reply.integer(noField);
-    } else if (!required.every((condition) => holds(condition, present, atMs))) {
-      reply.integer(outcomes.refused);
-    } else {
-      if (isDeletion) times.delete(ref, args.bytes, start, end);
-      else times.setTime(ref, args.bytes, start, end, atMs);
-      reply.integer(isDeletion ? outcomes.deleted : outcomes.done);
-      done.push(i);
-    }
+    const refusal = isChecked
+      ? obstacle(required, times.timeOf(ref, bytes, start, end), atMs)
+      : undefined;
+    const isDone =
+      ref !== 0 &&
+      refusal === undefined &&
+      (isDeletion
+        ? times.delete(ref, bytes, start, end)
+        : times.setTime(ref, bytes, start, end, atMs));
+    if (isDone) done.push(i);
+    reply.integer(isDone ? success : (refusal ?? noField));
   }
   if (done.length === 0) return;
   if (isDeletion) {
@@ -186,6 +196,13 @@ function readExpireOptions(
   // flags from a primary or from the AOF.
   if (required.length > 1 && !session.repeats) fail('ERR Multiple condition flags specified');
   return { fields, required };
+}
+
+/** Returns the reply for a field whose expiry must not be changed, or undefined. */
+function obstacle(required: Condition[], present: number, atMs: number): number | undefined {
+  if (present === noField) return noField;
+  for (const condition of required) if (!holds(condition, present, atMs)) return outcomes.refused;
+  return undefined;
 }
 
 /**

@@ -22,7 +22,7 @@
  * (4) Reference 0 is never allocated, because chunk 0 starts with its page table.
  */
 import { assert } from '../base/assert.ts';
-import { blockBytes, blockCopyBytesMax, copyBlocks } from '../base/bytes.ts';
+import { blockBytes, blockCopyBytesMax, copyBlocks, copyWords } from '../base/bytes.ts';
 import { copyShared, fillShared, moveShared } from '../base/shared-copy.ts';
 import { systemMemory } from '../base/system-memory.ts';
 import { Allocator } from './allocator.ts';
@@ -64,10 +64,11 @@ export type Compaction = Pick<
 /** Words per CPU cache line. */
 const lineWords = 16;
 /**
- * Up to this length, `move` uses a loop if the bytes move by an odd number of words. For such a
- * distance, `moveShared` needs three copies and takes 250 ns (base/shared-copy.ts).
+ * Up to these lengths, `move` uses a loop for whole words. `moveShared` takes at least 75 ns, and
+ * needs three copies if the distance is an odd number of words (base/shared-copy.ts).
  */
-const wordMoveBytesMax = 512;
+const evenMoveBytesMax = 256;
+const oddMoveBytesMax = 1024;
 
 /** Blocks above this length have chunks of their own. */
 export const ownChunkBytes: number = 32 * 1024 * 1024;
@@ -354,7 +355,6 @@ export class Arena implements View {
     return this.#views[ref >>> chunkShift];
   }
 
-  /** For hot functions that read many words. The block starts at word `base(ref) >>> 2`. */
   words(ref: number): Int32Array {
     return this.#words[ref >>> chunkShift];
   }
@@ -433,11 +433,8 @@ export class Arena implements View {
       copyBlocks(from, start, end, target, to);
       return;
     }
-    const wordsEnd = end - 4;
-    let i = start;
-    for (; i <= wordsEnd; i += 4, to += 4) target.setInt32(to, from.getInt32(i, true), true);
-    const bytes = this.#bytes[chunk];
-    for (; i < end; i++, to++) bytes[to] = source[i];
+    if (length >= 4) copyWords(from, start, end, target, to);
+    else for (let i = start; i < end; i++, to++) target.setUint8(to, source[i]);
   }
 
   /** Moves bytes within one block; the ranges may overlap. */
@@ -445,7 +442,8 @@ export class Arena implements View {
     if (length <= 0 || to === from) return;
     if (this.#barrier !== null) this.#barrier.before(ref, to, length);
     const base = this.base(ref);
-    if (length <= wordMoveBytesMax && ((to - from) & 7) === 4 && ((to | length) & 3) === 0) {
+    const loopBytesMax = ((to - from) & 7) === 0 ? evenMoveBytesMax : oddMoveBytesMax;
+    if (length <= loopBytesMax && ((to | from | length) & 3) === 0) {
       this.#moveWords(ref, (base + to) >>> 2, (base + from) >>> 2, length >>> 2);
       return;
     }

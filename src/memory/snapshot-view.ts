@@ -5,11 +5,11 @@
  * Each large block has a buffer of its own, called a slot.
  *
  *   prepare(refs)         copies a batch of small blocks
- *   bytes, base, f64      copy the whole block, unless it has a copy
+ *   bytes, words, f64     copy the whole block, unless it has a copy
  *   i32, u8               read in place if the block has no copy (pages.ts)
  *
- * (1) The results of `bytes` and `base` stay valid while `slotCount - 1` other blocks are requested
- *     and one batch is prepared. A later call can return another copy of the same block.
+ * (1) The results of `bytes`, `words` and `base` stay valid while `slotCount - 1` other blocks are
+ *     requested and one batch is prepared. A later call can return another copy of the same block.
  * (2) The size of a block comes from its chunk's page table (allocator.ts), which is part of the
  *     snapshot.
  * (3) The buffer for a block larger than `keptBytesMax` is released once `slotCount` other blocks
@@ -73,6 +73,11 @@ export class SnapshotView implements View {
   bytes(ref: number): Uint8Array {
     if (ref !== this.#ref) this.#select(ref);
     return this.#memory.bytes;
+  }
+
+  words(ref: number): Int32Array {
+    if (ref !== this.#ref) this.#select(ref);
+    return this.#memory.words;
   }
 
   base(ref: number): number {

@@ -11,6 +11,8 @@ export interface View {
   bytes(ref: number): Uint8Array;
   /** The offset of the block in `bytes(ref)`. */
   base(ref: number): number;
+  /** For hot functions that read many words. The block starts at word `base(ref) >>> 2`. */
+  words(ref: number): Int32Array;
   u8(ref: number, at: number): number;
   /** The little-endian 32-bit word at byte `4 * word` of the block. */
   i32(ref: number, word: number): number;

@@ -10,11 +10,13 @@
  * (2) A node that is less than a quarter full is merged with a neighbour that has room for it.
  */
 import type { Arena } from '../memory/arena.ts';
+import { addToWord } from '../memory/counters.ts';
 import { Id } from './id.ts';
 import {
   childAt,
   childIndex,
   IdCursor,
+  idIn,
   idWords,
   innerStride,
   isAt,
@@ -82,7 +84,7 @@ export class IdTrees {
     const entries = arena.i32(leaf, nodeWords.entries);
     const capacity = arena.i32(leaf, nodeWords.capacity);
     const most = capacityMax(stride);
-    arena.setI32(root, rootWords.entries, arena.i32(root, rootWords.entries) + 1);
+    addToWord(arena, root, rootWords.entries, 1);
     if (entries === capacity && capacity < most) {
       this.#leaf = this.#resize(root, leaf, stride, Math.min(2 * capacity, most));
     } else if (entries === capacity) {
@@ -98,7 +100,7 @@ export class IdTrees {
     const arena = this.#arena;
     this.#stride = arena.i32(root, rootWords.stride);
     this.#leaf = this.#descend(root, id);
-    this.#place = lowerBound(arena, this.#leaf, this.#stride, 0, id);
+    this.#place = lowerBound(arena, this.#leaf, this.#stride, id);
     return isAt(arena, this.#leaf, this.#stride, this.#place, id);
   }
 
@@ -120,15 +122,7 @@ export class IdTrees {
   }
 
   readId(id: Id): Id {
-    const arena = this.#arena;
-    const leaf = this.#leaf;
-    const at = this.#wordsAt - idWords;
-    return id.set(
-      arena.i32(leaf, at),
-      arena.i32(leaf, at + 1),
-      arena.i32(leaf, at + 2),
-      arena.i32(leaf, at + 3),
-    );
+    return idIn(this.#arena, this.#leaf, this.#wordsAt - idWords, id);
   }
 
   /** Removes the id. Returns false if it did not exist. */
@@ -143,7 +137,7 @@ export class IdTrees {
     const arena = this.#arena;
     const leaf = this.#leaf;
     this.#close(leaf, this.#stride, this.#place, 1);
-    arena.setI32(root, rootWords.entries, arena.i32(root, rootWords.entries) - 1);
+    addToWord(arena, root, rootWords.entries, -1);
     this.#rebalance(root, leaf, this.#stride, this.#depth - 1);
   }
 
@@ -183,7 +177,7 @@ export class IdTrees {
       arena.free(root);
       return false;
     }
-    arena.setI32(root, rootWords.entries, arena.i32(root, rootWords.entries) - entries);
+    addToWord(arena, root, rootWords.entries, -entries);
     // The path to the smallest id leads to the first leaf.
     this.#descend(root, this.#id.set(0, 0, 0, 0));
     this.#unlink(root, leaf);
@@ -304,12 +298,7 @@ export class IdTrees {
    */
   #addChild(root: number, child: number, depth: number): void {
     const arena = this.#arena;
-    const id = this.#id.set(
-      arena.i32(child, nodeHeadWords),
-      arena.i32(child, nodeHeadWords + 1),
-      arena.i32(child, nodeHeadWords + 2),
-      arena.i32(child, nodeHeadWords + 3),
-    );
+    const id = idIn(arena, child, nodeHeadWords, this.#id);
     if (depth < 0) {
       this.#addTop(root, child, id);
       return;

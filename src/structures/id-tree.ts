@@ -31,41 +31,45 @@ export function count(view: View, root: number): number {
   return view.i32(root, rootWords.entries);
 }
 
-/** Compares the id that starts at word offset `word` of a node with `id`. Returns -1, 0 or 1. */
-function compareAt(view: View, node: number, word: number, id: Id): number {
-  let own = view.i32(node, word);
+/** Compares the id that starts at `words[at]` with `id`. Returns -1, 0 or 1. */
+function compareAt(words: Int32Array, at: number, id: Id): number {
+  let own = words[at];
   if (own !== id.high) return own >>> 0 < id.high >>> 0 ? -1 : 1;
-  own = view.i32(node, word + 1);
+  own = words[at + 1];
   if (own !== id.highLow) return own >>> 0 < id.highLow >>> 0 ? -1 : 1;
-  own = view.i32(node, word + 2);
+  own = words[at + 2];
   if (own !== id.low) return own >>> 0 < id.low >>> 0 ? -1 : 1;
-  own = view.i32(node, word + 3);
+  own = words[at + 3];
   if (own !== id.lowLow) return own >>> 0 < id.lowLow >>> 0 ? -1 : 1;
   return 0;
 }
 
-/** Returns the first index, starting at `from`, whose id is at least `id`. */
-export function lowerBound(view: View, node: number, stride: number, from: number, id: Id): number {
+/** Returns the first index, starting at `from`, for which `compareAt` gives at least `least`. */
+function search(view: View, node: number, stride: number, from: number, id: Id, least: number) {
+  const words = view.words(node);
+  const base = view.base(node) >>> 2;
+  const first = base + nodeHeadWords;
   let low = from;
-  let high = view.i32(node, nodeWords.entries);
+  let high = words[base + nodeWords.entries];
   // A queue adds at its end and removes at its front, so try these before the binary search.
-  if (low >= high || compareAt(view, node, nodeHeadWords + low * stride, id) >= 0) return low;
-  if (compareAt(view, node, nodeHeadWords + (high - 1) * stride, id) < 0) return high;
+  if (low >= high || compareAt(words, first + low * stride, id) >= least) return low;
+  if (compareAt(words, first + (high - 1) * stride, id) < least) return high;
   for (low++, high--; low < high; ) {
     const middle = (low + high) >>> 1;
-    if (compareAt(view, node, nodeHeadWords + middle * stride, id) < 0) low = middle + 1;
+    if (compareAt(words, first + middle * stride, id) < least) low = middle + 1;
     else high = middle;
   }
   return low;
 }
 
+/** Returns the first index of a leaf whose id is at least `id`. */
+export function lowerBound(view: View, leaf: number, stride: number, id: Id): number {
+  return search(view, leaf, stride, 0, id, 0);
+}
+
 /** Returns the index of the child whose subtree holds or would hold the id. */
 export function childIndex(view: View, node: number, id: Id): number {
-  const place = lowerBound(view, node, innerStride, 1, id);
-  const isOwn =
-    place < view.i32(node, nodeWords.entries) &&
-    compareAt(view, node, nodeHeadWords + place * innerStride, id) === 0;
-  return isOwn ? place : place - 1;
+  return search(view, node, innerStride, 1, id, 1) - 1;
 }
 
 export function childAt(view: View, node: number, place: number): number {
@@ -73,8 +77,17 @@ export function childAt(view: View, node: number, place: number): number {
 }
 
 export function isAt(view: View, node: number, stride: number, place: number, id: Id): boolean {
-  if (place >= view.i32(node, nodeWords.entries)) return false;
-  return compareAt(view, node, nodeHeadWords + place * stride, id) === 0;
+  const words = view.words(node);
+  const base = view.base(node) >>> 2;
+  if (place >= words[base + nodeWords.entries]) return false;
+  return compareAt(words, base + nodeHeadWords + place * stride, id) === 0;
+}
+
+/** Reads the id that starts at word offset `word` of a node. */
+export function idIn(view: View, node: number, word: number, id: Id): Id {
+  const words = view.words(node);
+  const at = (view.base(node) >>> 2) + word;
+  return id.set(words[at], words[at + 1], words[at + 2], words[at + 3]);
 }
 
 /** A reusable position in a tree. Inserting or removing an id invalidates the cursor. */
@@ -97,15 +110,14 @@ export class IdCursor {
     }
     this.#leaf = node;
     this.#stride = view.i32(root, rootWords.stride);
-    this.#place = lowerBound(view, node, this.#stride, 0, id);
+    this.#place = lowerBound(view, node, this.#stride, id);
     return this.#isIn() || this.#enterNext();
   }
 
   /** Moves to the last id at or before `id`. Returns false if there is none. */
   seekBack(root: number, id: Id): boolean {
     if (!this.seek(root, id)) return this.last(root);
-    const word = nodeHeadWords + this.#place * this.#stride;
-    return compareAt(this.#view, this.#leaf, word, id) === 0 || this.previous();
+    return isAt(this.#view, this.#leaf, this.#stride, this.#place, id) || this.previous();
   }
 
   /** Moves to `id`. If `id` does not exist, moves to the next greater id and returns false. */
@@ -146,15 +158,7 @@ export class IdCursor {
   }
 
   readId(id: Id): Id {
-    const view = this.#view;
-    const leaf = this.#leaf;
-    const word = nodeHeadWords + this.#place * this.#stride;
-    return id.set(
-      view.i32(leaf, word),
-      view.i32(leaf, word + 1),
-      view.i32(leaf, word + 2),
-      view.i32(leaf, word + 3),
-    );
+    return idIn(this.#view, this.#leaf, nodeHeadWords + this.#place * this.#stride, id);
   }
 
   /** Returns a payload word of the current entry. */

@@ -213,13 +213,14 @@ export class OrderedTrees {
 
   #insertAt(root: number, leaf: number, at: number, score: number, record: number): void {
     const arena = this.#arena;
-    if (entriesOf(arena, leaf) === this.#limits.leafEntriesMax && this.#evenLeaf(root, leaf, at)) {
+    const entries = entriesOf(arena, leaf);
+    if (entries === this.#limits.leafEntriesMax && this.#evenLeaf(root, leaf, at)) {
       this.insert(root, score, record);
       return;
     }
     this.#path.addToCounts(root, 1);
     const capacity = arena.i32(leaf, nodeWords.capacity);
-    if (entriesOf(arena, leaf) < capacity) {
+    if (entries < capacity) {
       this.#nodes.putEntry(leaf, at, score, record);
     } else if (capacity < this.#limits.leafEntriesMax) {
       const roomy = Math.min(4 * capacity + 4, this.#limits.leafEntriesMax);

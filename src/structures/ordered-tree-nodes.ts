@@ -87,14 +87,15 @@ export class TreeNodes {
   /** Inserts an entry at index `at` of a leaf that is not full. */
   putEntry(leaf: number, at: number, score: number, record: number): void {
     const arena = this.#arena;
+    const capacity = arena.i32(leaf, nodeWords.capacity);
     let place = at;
-    if (endIn(arena, leaf) === arena.i32(leaf, nodeWords.capacity)) {
+    if (endIn(arena, leaf) === capacity) {
       place -= firstIn(arena, leaf);
       this.moveToStart(leaf);
     }
     this.#openGap(leaf, place, 1, leafColumns);
     arena.setF64(leaf, headDoubles + place, score);
-    this.setWord(leaf, recordColumn, place, record);
+    arena.setI32(leaf, columnWord(capacity, recordColumn) + place, record);
   }
 
   /**
@@ -137,16 +138,14 @@ export class TreeNodes {
 
   /** Makes room for `added` entries at `at`. */
   #openGap(node: number, at: number, added: number, columns: number): void {
-    const arena = this.#arena;
-    this.#shift(node, at, at + added, endIn(arena, node) - at, columns);
-    addToWord(arena, node, nodeWords.places, added);
+    const end = addToWord(this.#arena, node, nodeWords.places, added) & 0xffff;
+    this.#shift(node, at, at + added, end - added - at, columns);
   }
 
   /** Removes `taken` entries starting at `at`, and shifts the following ones down. */
   closeGap(node: number, at: number, taken: number, columns: number): void {
-    const arena = this.#arena;
-    this.#shift(node, at + taken, at, endIn(arena, node) - at - taken, columns);
-    addToWord(arena, node, nodeWords.places, -taken);
+    const end = addToWord(this.#arena, node, nodeWords.places, -taken) & 0xffff;
+    this.#shift(node, at + taken, at, end - at, columns);
   }
 
   #shift(node: number, from: number, to: number, moved: number, columns: number): void {

@@ -127,8 +127,8 @@ export function indexOfRecord(arena: Arena, leaf: number, record: number): numbe
   const words = arena.words(leaf);
   const base = arena.base(leaf) >>> 2;
   const recordsWord = base + nodeHeadWords + 2 * words[base + nodeWords.capacity];
-  const end = endIn(arena, leaf);
-  for (let at = firstIn(arena, leaf); at < end; at++) {
+  const places = words[base + nodeWords.places];
+  for (let at = places >>> 16, end = places & 0xffff; at < end; at++) {
     if (words[recordsWord + at] === record) return at;
   }
   return -1;

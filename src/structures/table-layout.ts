@@ -64,7 +64,12 @@ export function slotsOfSegment(view: View, segment: number): number {
 
 /** The record in a slot, 0 for none. */
 export function recordInSlot(view: View, segment: number, slot: number): number {
-  return view.i32(segment, segmentHeadWords + (slot << 1) + 1);
+  return view.i32(segment, recordWord(slot));
+}
+
+/** The word of a segment that holds a slot's record. */
+export function recordWord(slot: number): number {
+  return segmentHeadWords + (slot << 1) + 1;
 }
 
 /** The hash of the record in a slot that is not empty. */

@@ -11,7 +11,7 @@ import {
   directorySize,
   entriesOfSegment,
   hashInSlot,
-  recordInSlot,
+  recordWord,
   segmentAt,
   slotsOfSegment,
 } from './table-layout.ts';
@@ -87,13 +87,12 @@ export class TableWalk {
   /** Collects and prefetches the records of the next slots, so that their cache misses overlap. */
   #gather(): void {
     const view = this.#view;
-    // Slots are read one by one. If the view is a snapshot, this call makes it copy the whole
-    // segment first.
-    view.bytes(this.#segment);
+    const words = view.words(this.#segment);
+    const base = view.base(this.#segment) >>> 2;
     const end = Math.min(this.#slot === 0 ? slotsAtFirst : this.#slot + preparedMax, this.#slots);
     let count = 0;
     for (let slot = this.#slot; slot < end; slot++) {
-      const record = recordInSlot(view, this.#segment, slot);
+      const record = words[base + recordWord(slot)];
       this.#recordSlots[count] = slot;
       this.#records[count] = record;
       // Counts a slot that is not empty. A branch would often be mispredicted.

@@ -253,14 +253,12 @@ export class Tables {
 
   /** Adds a record whose key is not in the table. */
   insert(root: number, hash: number, record: number): void {
-    const arena = this.#arena;
     let segment = this.segmentFor(root, hash);
-    while (arena.i32(segment, sCount) >= recordsMax(arena.i32(segment, sSlots))) {
+    while (!this.#place(segment, hash, record)) {
       this.#segments.makeRoom(root, segment);
       segment = this.segmentFor(root, hash);
     }
-    this.#place(segment, hash, record);
-    addToWord(arena, root, rCount, 1);
+    addToWord(this.#arena, root, rCount, 1);
   }
 
   /** Replaces `old` with `record`, which has the same key. */
@@ -449,11 +447,13 @@ export class Tables {
     return this.#arena.i32(this.#arena.i32(root, rDirectory), entry);
   }
 
-  #place(segment: number, hash: number, record: number): void {
+  /** Returns false if the segment is full. */
+  #place(segment: number, hash: number, record: number): boolean {
     const arena = this.#arena;
     const words = arena.words(segment);
     const base = arena.base(segment) >>> 2;
     const slots = words[base + sSlots];
+    if (words[base + sCount] >= recordsMax(slots)) return false;
     let slot = ((hash & fieldMask) * slots) >>> fieldBits;
     while (words[base + segmentHeadWords + (slot << 1) + 1] !== 0) if (++slot === slots) slot = 0;
     const word = segmentHeadWords + (slot << 1);
@@ -462,6 +462,7 @@ export class Tables {
     words[base + word + 1] = record;
     arena.willWrite(segment, sCount << 2, 4);
     words[base + sCount]++;
+    return true;
   }
 
   #slotOf(segment: number, hash: number, record: number): number {

@@ -53,8 +53,10 @@ export function readFieldValue(view: View, ref: number, element: Element): void 
 
 /** Returns the field's expiry time in Unix milliseconds, or -1 if it has no TTL. */
 export function fieldTime(view: View, ref: number): number {
-  if ((view.i32(ref, 0) & hasTime) === 0) return -1;
-  return view.i32(ref, timeHighWord) * 0x1_0000_0000 + (view.i32(ref, timeLowWord) >>> 0);
+  const words = view.words(ref);
+  const base = view.base(ref) >>> 2;
+  if ((words[base] & hasTime) === 0) return -1;
+  return words[base + timeHighWord] * 0x1_0000_0000 + (words[base + timeLowWord] >>> 0);
 }
 
 /** Defragments the block that holds a long value; returns the record. */
@@ -79,7 +81,10 @@ export class Fields {
     this.#arena = arena;
   }
 
-  /** Creates a record for the field bytes[start, end) with value[from, to). */
+  /**
+   * Creates a record for the field bytes[start, end) with value[from, to). With `expires`,
+   * `setTime` will not have to move it.
+   */
   create(
     bytes: Uint8Array,
     start: number,
@@ -87,9 +92,10 @@ export class Fields {
     value: Uint8Array,
     from: number,
     to: number,
+    expires = false,
   ): number {
     const arena = this.#arena;
-    const words = plainWords + longKeyWords(end - start);
+    const words = plainWords + (expires ? timeWords : 0) + longKeyWords(end - start);
     const at = 4 + 4 * words + end - start;
     const isEmbedded = to - from <= embeddedBytesMax;
     const ref = arena.alloc(isEmbedded ? at + to - from : at);
@@ -127,9 +133,12 @@ export class Fields {
     const arena = this.#arena;
     const hasRoom = (arena.i32(ref, 0) & 7) >= plainWords + timeWords;
     const timed = hasRoom ? ref : this.#withRoomForTime(ref);
-    arena.setI32(timed, 0, arena.i32(timed, 0) | hasTime);
-    arena.setI32(timed, timeLowWord, atMs | 0);
-    arena.setI32(timed, timeHighWord, Math.floor(atMs / 0x1_0000_0000));
+    const words = arena.words(timed);
+    const base = arena.base(timed) >>> 2;
+    arena.willWrite(timed, 0, 4 + 4 * timeHighWord);
+    words[base] |= hasTime;
+    words[base + timeLowWord] = atMs;
+    words[base + timeHighWord] = Math.floor(atMs / 0x1_0000_0000);
     return timed;
   }
 
@@ -139,18 +148,19 @@ export class Fields {
 
   #withRoomForTime(ref: number): number {
     const arena = this.#arena;
+    const source = arena.words(ref);
+    const base = arena.base(ref) >>> 2;
+    const head = source[base];
     const length = keyLength(arena, ref);
-    const start = arena.base(ref) + keyAt(arena, ref);
-    const hasValue = (arena.i32(ref, 0) & 7) > longKeyWords(length);
-    const word = hasValue ? arena.i32(ref, valueWord) : 0;
-    const valueBytes = isInBlock(arena, ref) ? 0 : word;
-    const words = plainWords + timeWords + longKeyWords(length);
-    const to = 4 + 4 * words + length;
-    const moved = arena.alloc(to + valueBytes);
-    const flags = isInBlock(arena, ref) ? hasBlock : 0;
-    writeRecordKey(arena, moved, words, flags, arena.bytes(ref), start, start + length);
+    // The word with a long name's length moves together with the name and the value.
+    const ownWords = (head & 7) - longKeyWords(length);
+    const word = ownWords === 0 ? 0 : source[base + valueWord];
+    const restBytes = 4 * longKeyWords(length) + length + ((head & hasBlock) === 0 ? word : 0);
+    const restWord = 1 + plainWords + timeWords;
+    const moved = arena.alloc(4 * restWord + restBytes);
+    arena.setI32(moved, 0, head - ownWords + plainWords + timeWords);
     arena.setI32(moved, valueWord, word);
-    arena.copyBlock(ref, valueAt(arena, ref), moved, to, valueBytes);
+    arena.copyBlock(ref, 4 + 4 * ownWords, moved, 4 * restWord, restBytes);
     arena.free(ref);
     return moved;
   }

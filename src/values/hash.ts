@@ -15,7 +15,6 @@
  * (3) Input bytes may be in the arena (the memory that holds all data), but must not be part of the
  *     hash that is being modified.
  */
-import { assert } from '../base/assert.ts';
 import type { Prng } from '../base/prng.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { ByteList } from '../structures/byte-list.ts';
@@ -364,32 +363,53 @@ export class Hashes {
     return true;
   }
 
-  /** Sets the expiry time of an existing field. */
-  setTime(ref: number, bytes: Uint8Array, start: number, end: number, atMs: number): void {
-    this.spread(ref);
-    if (!hasTimes(this.#arena, ref)) this.#timesOf(ref).begin(ref);
-    if (isListpack(this.#arena, ref)) {
-      const at = this.#timedSmall.find(ref, bytes, start, end);
-      assert(at !== 0, 'hash: only an existing field can have a TTL');
-      this.#timedSmall.setTime(ref, at, atMs);
-      return;
+  /** Like `set` followed by `setTime`. */
+  setTimed(
+    ref: number,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+    value: Uint8Array,
+    from: number,
+    to: number,
+    atMs: number,
+  ): boolean {
+    if (encodingOf(this.#arena, ref) === encodings.timedTable) {
+      const table = fieldsOf(this.#arena, ref);
+      const hash = this.#hasher.hash(bytes, start, end);
+      if (this.#tables.find(table, hash, bytes, start, end) === 0) {
+        const record = this.#fields.create(bytes, start, end, value, from, to, true);
+        this.#tables.insert(table, hash, record);
+        this.#timed.setTime(ref, hash, record, atMs);
+        return true;
+      }
     }
-    const hash = this.#hasher.hash(bytes, start, end);
-    const record = this.#tables.find(fieldsOf(this.#arena, ref), hash, bytes, start, end);
-    assert(record !== 0, 'hash: only an existing field can have a TTL');
-    this.#timed.setTime(ref, hash, record, atMs);
+    const isNew = this.set(ref, bytes, start, end, value, from, to);
+    this.setTime(ref, bytes, start, end, atMs);
+    return isNew;
+  }
+
+  /** Sets the expiry time of a field. Returns false if the field does not exist. */
+  setTime(ref: number, bytes: Uint8Array, start: number, end: number, atMs: number): boolean {
+    if (!hasTimes(this.#arena, ref)) {
+      if (!this.has(ref, bytes, start, end)) return false;
+      this.spread(ref);
+      this.#timesOf(ref).begin(ref);
+    }
+    if (!isListpack(this.#arena, ref)) return this.#timed.setTimeOf(ref, bytes, start, end, atMs);
+    const at = this.#timedSmall.find(ref, bytes, start, end);
+    if (at !== 0) this.#timedSmall.setTime(ref, at, atMs);
+    return at !== 0;
   }
 
   /** Removes the field's TTL. Returns true if it had one. */
   clearTime(ref: number, bytes: Uint8Array, start: number, end: number): boolean {
     if (encodingOf(this.#arena, ref) === encodings.timedTable) {
       const record = this.#recordOf(ref, bytes, start, end);
-      if (record === 0 || fieldTime(this.#arena, record) < 0) return false;
-      this.#timed.clearTime(ref, record);
-    } else {
-      if (this.timeOf(ref, bytes, start, end) < 0) return false;
-      this.#timedSmall.setTime(ref, this.#timedSmall.find(ref, bytes, start, end), 0);
+      return record !== 0 && this.#timed.clearTime(ref, record);
     }
+    if (this.timeOf(ref, bytes, start, end) < 0) return false;
+    this.#timedSmall.setTime(ref, this.#timedSmall.find(ref, bytes, start, end), 0);
     return true;
   }
 

@@ -5,10 +5,8 @@
  *
  * (1) The first TTL converts a small set to a table. The set stays a table when its TTLs are gone.
  */
-import { assert } from '../base/assert.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { ByteList } from '../structures/byte-list.ts';
-import type { Hasher } from '../structures/hasher.ts';
 import { fieldTime } from './fields.ts';
 import { type Hashes, noField, noTime } from './hash.ts';
 import type { Sets } from './set.ts';
@@ -24,12 +22,10 @@ export type ElementTimes = Pick<
 
 export class MemberTimes implements ElementTimes {
   readonly #arena: Arena;
-  readonly #hasher: Hasher;
   readonly #sets: Sets;
 
-  constructor({ arena, hasher }: ValueHost, sets: Sets) {
+  constructor({ arena }: ValueHost, sets: Sets) {
     this.#arena = arena;
-    this.#hasher = hasher;
     this.#sets = sets;
   }
 
@@ -52,24 +48,20 @@ export class MemberTimes implements ElementTimes {
     return record === 0 || sets.timed.isHidden(record) ? noField : fieldTime(this.#arena, record);
   }
 
-  setTime(ref: number, bytes: Uint8Array, start: number, end: number, atMs: number): void {
+  setTime(ref: number, bytes: Uint8Array, start: number, end: number, atMs: number): boolean {
     const sets = this.#sets;
     if (!hasTimes(this.#arena, ref)) {
+      if (!sets.has(ref, bytes, start, end)) return false;
       if (encodingOf(this.#arena, ref) !== encodings.table) sets.convert(ref, encodings.table);
       sets.timed.begin(ref);
     }
-    const record = sets.recordOf(ref, bytes, start, end);
-    assert(record !== 0, 'set: only an existing member can have a TTL');
-    sets.timed.setTime(ref, this.#hasher.hash(bytes, start, end), record, atMs);
+    return sets.timed.setTimeOf(ref, bytes, start, end, atMs);
   }
 
   clearTime(ref: number, bytes: Uint8Array, start: number, end: number): boolean {
     const sets = this.#sets;
     const record = hasTimes(this.#arena, ref) ? sets.recordOf(ref, bytes, start, end) : 0;
-    if (record === 0 || sets.timed.isHidden(record)) return false;
-    if (fieldTime(this.#arena, record) < 0) return false;
-    sets.timed.clearTime(ref, record);
-    return true;
+    return record !== 0 && !sets.timed.isHidden(record) && sets.timed.clearTime(ref, record);
   }
 
   makePlain(ref: number): void {

@@ -99,6 +99,15 @@ export class TimedFields {
     if (keepsTime && atMs >= 0) this.setTime(ref, hash, moved, atMs);
   }
 
+  /** Sets the expiry time of the named field. Returns false if it does not exist. */
+  setTimeOf(ref: number, bytes: Uint8Array, start: number, end: number, atMs: number): boolean {
+    const hash = this.#host.hasher.hash(bytes, start, end);
+    const record = this.#tables.find(fieldsOf(this.#arena, ref), hash, bytes, start, end);
+    if (record === 0) return false;
+    this.setTime(ref, hash, record, atMs);
+    return true;
+  }
+
   /** Sets the expiry time of a field record. `hash` is the hash code of the field name. */
   setTime(ref: number, hash: number, record: number, atMs: number): void {
     const times = timesOf(this.#arena, ref);
@@ -112,12 +121,13 @@ export class TimedFields {
     this.#trees.insert(times, atMs, moved);
   }
 
-  /** Removes the field's TTL. */
-  clearTime(ref: number, record: number): void {
+  /** Removes the field's TTL. Returns true if it had one. */
+  clearTime(ref: number, record: number): boolean {
     const atMs = fieldTime(this.#arena, record);
-    if (atMs < 0) return;
+    if (atMs < 0) return false;
     this.#trees.remove(timesOf(this.#arena, ref), atMs, record);
     this.#fields.clearTime(record);
+    return true;
   }
 
   /** Appends the names of up to `most` fields that expire before `beforeMs`, oldest first. */

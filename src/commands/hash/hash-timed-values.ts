@@ -139,15 +139,18 @@ export function hsetex(ctx: Context): void {
   const { hashes } = ctx.keyspace.values;
   const { bytes } = args;
   const isDeletion = atMs !== noTime && isPast(ctx, atMs);
+  const expires = atMs !== noTime && !isDeletion;
   const fields: number[] = [];
   const reserved = reserveTable(ctx.keyspace, ref, (fieldsEnd - first) >> 1);
   let isKept = false;
   for (let i = first; i < fieldsEnd; i += 2) {
     const start = args.start(i);
     const end = args.end(i);
-    hashes.set(ref, bytes, start, end, bytes, args.start(i + 1), args.end(i + 1), keepsTimes);
+    const from = args.start(i + 1);
+    const to = args.end(i + 1);
+    if (expires) hashes.setTimed(ref, bytes, start, end, bytes, from, to, atMs);
+    else hashes.set(ref, bytes, start, end, bytes, from, to, keepsTimes);
     if (keepsTimes) isKept ||= hashes.timeOf(ref, bytes, start, end) >= 0;
-    else if (atMs !== noTime && !isDeletion) hashes.setTime(ref, bytes, start, end, atMs);
     fields.push(i);
   }
   if (reserved !== 0) ctx.keyspace.tables.trim(reserved);

@@ -368,6 +368,9 @@ export class BaseCommands {
 
   #beginStream(ref: number): void {
     this.#work = 'stream';
+    // One command can read so many pending entries that a snapshot's copy of the key is replaced.
+    const { bytes, end, start } = this.#key;
+    this.#key.setString(bytes.slice(start, end), 0, end - start);
     if (this.#options.restoresGroups && hasGroupsWithin(this.#view, ref, restoredBytesMax)) {
       this.#payload(ref);
       this.#produced = producedTexts(this.#view, ref);
@@ -379,7 +382,6 @@ export class BaseCommands {
    * producer (IDMP) state as PINGs.
    */
   #streamCommand(): void {
-    readKey(this.#view, this.#ref, this.#key);
     if (this.#produced === undefined && this.#stream.write(this.#key)) return;
     const texts = this.#options.restoresGroups ? textsWithConsumers : producedTexts;
     this.#produced ??= texts(this.#view, this.#ref);

@@ -172,11 +172,13 @@ export class TimedReader {
     const { hashes, memberTimes, sets } = this.#builder.host.values;
     const { ref } = this.#builder;
     const { bytes, end, start } = field;
-    const isNew = this.#isSet
-      ? sets.add(ref, bytes, start, end)
-      : hashes.set(ref, bytes, start, end, value.bytes, value.start, value.end);
-    const times = this.#isSet ? memberTimes : hashes;
-    if (isNew && atMs !== noTime) times.setTime(ref, bytes, start, end, atMs);
+    if (!this.#isSet) {
+      return atMs === noTime
+        ? hashes.set(ref, bytes, start, end, value.bytes, value.start, value.end)
+        : hashes.setTimed(ref, bytes, start, end, value.bytes, value.start, value.end, atMs);
+    }
+    const isNew = sets.add(ref, bytes, start, end);
+    if (isNew && atMs !== noTime) memberTimes.setTime(ref, bytes, start, end, atMs);
     return isNew;
   }
 

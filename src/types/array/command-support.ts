@@ -23,6 +23,7 @@ const element = new Element();
 /** Parses an index of at most 2^64 - 2. */
 export function indexAt(args: Args, at: number): Integer {
   const index = readUint64(args.bytes, args.start(at), args.end(at));
+  if (typeof index === 'number') return index;
   return index === undefined || index === uint64Max ? fail(badIndex) : index;
 }
 

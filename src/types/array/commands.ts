@@ -89,7 +89,7 @@ function removeRanges(ctx: Context, words: 1 | 2, event: string): void {
     const root = rootOf(keyspace.arena, ref);
     for (let i = 2; i < args.count; i += words) {
       const one = indexAt(args, i);
-      const other = indexAt(args, i + words - 1);
+      const other = words === 1 ? one : indexAt(args, i + 1);
       removed += one <= other ? arrays.remove(root, one, other) : arrays.remove(root, other, one);
     }
     const isEmpty = countOf(keyspace.arena, root) === 0;

@@ -55,11 +55,13 @@ export class Slice {
   capacity = 0;
 
   read(view: View, holder: number, word: number): void {
-    const counts = view.i32(holder, word + 1);
-    const window = view.i32(holder, word + 2);
+    const words = view.words(holder);
+    const at = (view.base(holder) >>> 2) + word;
+    const counts = words[at + 1];
+    const window = words[at + 2];
     this.holder = holder;
     this.word = word;
-    this.cells = view.i32(holder, word);
+    this.cells = words[at];
     this.count = counts & 0x7fff;
     this.isSparse = (counts & 0x8000) !== 0;
     this.last = counts >>> 16;

@@ -57,10 +57,16 @@ export class DeliveryOrder {
   remove(order: number, id: Id, lo: number, hi: number): void {
     const cursor = this.#cursor;
     const key = this.#key.set(hi, lo, id.highLow, id.lowLow);
+    const trees = this.#trees;
+    if (trees.find(order, key) && readOrdered(trees, this.#id).compare(id) === 0) {
+      trees.removeFound(order);
+      return;
+    }
+    // See (1).
     let isThere = cursor.seek(order, key);
     while (isThere && readOrdered(cursor, this.#id).compare(id) !== 0) isThere = cursor.next();
     assert(isThere, 'stream: a pending entry is in the ordered index');
-    this.#trees.remove(order, cursor.readId(key));
+    trees.remove(order, cursor.readId(key));
   }
 
   /** Returns the latest delivery time before `ms`, or 0 if there is none. */
@@ -80,6 +86,6 @@ export class DeliveryOrder {
 }
 
 /** Reads the entry ID at the cursor's position in the index. */
-export function readOrdered(cursor: IdCursor, id: Id): Id {
+export function readOrdered(cursor: IdCursor | IdTrees, id: Id): Id {
   return id.set(cursor.word(0), cursor.word(1), cursor.word(2), cursor.word(3));
 }
