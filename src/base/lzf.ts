@@ -128,7 +128,8 @@ export function lzfCompress(
       continue;
     }
     const literals = from - literalsAt;
-    if (out + literals + Math.ceil(literals / literalMax) + 4 >= targetEnd) return -1;
+    const runs = ((literals + literalMax - 1) / literalMax) | 0;
+    if (out + literals + runs + 4 >= targetEnd) return -1;
     out = writeLiterals(source, literalsAt, from, target, out);
     const length = commonLength(source, earlier, from, Math.min(matchEnd - from, copyMax));
     out = writeCopy(length, from - earlier, target, out);

@@ -74,10 +74,10 @@ export class Sha1 {
     let e = state[4];
     for (let i = 0; i < 80; i++) {
       let mixed: number;
-      if (i < 20) mixed = (d ^ (b & (c ^ d))) + 0x5a827999;
-      else if (i < 40) mixed = (b ^ c ^ d) + 0x6ed9eba1;
-      else if (i < 60) mixed = ((b & c) | (d & (b | c))) + 0x8f1bbcdc;
-      else mixed = (b ^ c ^ d) + 0xca62c1d6;
+      if (i < 20) mixed = ((d ^ (b & (c ^ d))) + 0x5a827999) | 0;
+      else if (i < 40) mixed = ((b ^ c ^ d) + 0x6ed9eba1) | 0;
+      else if (i < 60) mixed = (((b & c) | (d & (b | c))) + 0x8f1bbcdc) | 0;
+      else mixed = ((b ^ c ^ d) + 0xca62c1d6) | 0;
       const next = (rotate(a, 5) + mixed + e + schedule[i]) | 0;
       e = d;
       d = c;

@@ -98,8 +98,9 @@ class Table {
     const goesUp = this.#goesUp;
     const row = new Int32Array(width);
     const others = b.bytes.slice(b.start, b.end);
-    for (let i = 1; i <= a.length; i++) {
-      const byte = a.bytes[a.start + i - 1];
+    const { bytes, length, start } = a;
+    for (let i = 1; i <= length; i++) {
+      const byte = bytes[start + i - 1];
       let left = 0;
       let diagonal = 0;
       for (let j = 1, bit = i * width + 1; j < width; j++, bit++) {

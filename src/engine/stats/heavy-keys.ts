@@ -22,6 +22,8 @@ export class HeavyKeys {
   readonly #names: string[] = [];
   readonly #sums: Float64Array;
   readonly #inherited: Float64Array;
+  #least = Number.NaN;
+  #leastPlace = 0;
 
   constructor(places: number) {
     this.#sums = new Float64Array(places);
@@ -46,12 +48,17 @@ export class HeavyKeys {
 
   #smallest(): number {
     const sums = this.#sums;
+    // Sums only grow, so a later one that equals the last minimum is a minimum too.
+    const next = this.#leastPlace + 1;
+    if (next < sums.length && sums[next] === this.#least) return ++this.#leastPlace;
     let smallest = 0;
     for (let i = 1, least = sums[0]; i < sums.length; i++) {
       if (sums[i] >= least) continue;
       least = sums[i];
       smallest = i;
     }
+    this.#least = sums[smallest];
+    this.#leastPlace = smallest;
     return smallest;
   }
 

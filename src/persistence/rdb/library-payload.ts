@@ -5,7 +5,6 @@
  *   at the end:        RDB version (2 bytes) | CRC64 of all preceding bytes (8 bytes)
  */
 import { joinBytes, latin1, latin1Bytes } from '../../base/bytes.ts';
-import { Crc64 } from '../../base/crc64.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { isPayload } from './payload.ts';
 import { RdbInput, RdbString } from './rdb-input.ts';
@@ -21,7 +20,7 @@ export function encodeLibraries(codes: readonly string[]): Uint8Array {
       pieces.push(bytes.slice(start, end));
     },
   };
-  const output = new RdbOutput(sink, { compresses: true, sums: false });
+  const output = new RdbOutput(sink, { compresses: true, sums: true });
   for (const code of codes) {
     const bytes = latin1Bytes(code);
     output.byte(opcodes.function);
@@ -29,13 +28,8 @@ export function encodeLibraries(codes: readonly string[]): Uint8Array {
   }
   output.byte(rdbVersions.redis72);
   output.byte(0);
-  output.flush();
-  const body = joinBytes(pieces);
-  const crc = new Crc64();
-  crc.update(body, 0, body.length);
-  const sum = new Uint8Array(8);
-  crc.write(sum, 0);
-  return joinBytes([body, sum]);
+  output.checksum();
+  return joinBytes(pieces);
 }
 
 /** Returns the source code of the libraries. Throws a reply error if the payload is invalid. */

@@ -106,6 +106,11 @@ export function rdbCapabilities(): string[] {
   return [...new Set([rdb11Capability, fieldExpiryCapability, rdb17Capability, ...ofTypes])];
 }
 
+function isRdbCapability(args: Args, at: number): boolean {
+  if (args.is(at, fieldExpiryCapability) || args.is(at, rdb17Capability)) return true;
+  return storedTypes.some(({ support }) => args.is(at, support.capability));
+}
+
 /** The capability that a replica announces if it makes backups. */
 export const backupCapability = 'backup';
 
@@ -139,8 +144,7 @@ export function readPreferences(args: Args, index: number, preferences: Preferen
         isKnown(preferences);
         // Every Starling release reads the long form.
         preferences.backLength = 'long';
-      } else if (rdbCapabilities().includes(args.word(at)))
-        preferences.capabilities.add(args.word(at));
+      } else if (isRdbCapability(args, at)) preferences.capabilities.add(args.word(at));
       return;
     case 'version':
       // Valkey sends this option. Every Valkey release loads RDB version 11.

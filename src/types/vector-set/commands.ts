@@ -318,12 +318,26 @@ function vrandmember(ctx: Context): void {
   }
   reply.array(Math.min(count, size));
   // Floyd's sampling algorithm: every subset of this size is equally likely.
-  const chosen = new Set<number>();
+  const chosen = count * denseShareMin < size ? new Set<number>() : flagSet(size);
   for (let last = Math.max(0, size - count); last < size; last++) {
     const index = random.below(last + 1);
-    chosen.add(chosen.has(index) ? last : index);
+    const taken = chosen.has(index) ? last : index;
+    chosen.add(taken);
+    replyNode(taken);
   }
-  for (const index of chosen) replyNode(index);
+}
+
+/** A sample of at least one in this many elements is faster to track with a flag for each. */
+const denseShareMin = 64;
+
+function flagSet(size: number): { has(index: number): boolean; add(index: number): void } {
+  const flags = new Uint8Array(size);
+  return {
+    has: (index) => flags[index] === 1,
+    add(index) {
+      flags[index] = 1;
+    },
+  };
 }
 
 /** VRANGE key start end [count] */
