@@ -252,13 +252,21 @@ test('reserving, trimming and copying keep every record and leak nothing', () =>
       for (let k = before; k < before + after; k++) twin.add(String(k));
       tables.trim(root);
       twin.check();
-      assert.ok(tables.bytesUsed(root) <= 128 + 18 * twin.records.size);
+      // The red zone of the test's arena makes a segment an eighth larger.
+      assert.ok(tables.bytesUsed(root) <= 128 + 18 * 1.125 * twin.records.size);
       const copy = tables.copy(root, (record) => record);
       for (const [key, record] of twin.records) assert.ok(tables.remove(copy, spread(key), record));
       assert.equal(tables.count(copy), 0);
       tables.free(copy);
       twin.end();
     }),
-    { numRuns: repetitions(15) },
+    // The emptiest tables with two and with three segments.
+    {
+      numRuns: 2 + repetitions(15),
+      examples: [
+        [0, 20_000, 920],
+        [1495, 1496, 6],
+      ],
+    },
   );
 });
