@@ -210,6 +210,7 @@ function programsEndingIn(ending: string, plugins: Plugin[]): Promise<Built> {
   const names = Object.keys(programs).filter((name) => programs[name].endsWith(`${name}${ending}`));
   return build({
     ...shipped,
+    minifySyntax: true,
     format: 'cjs',
     entryPoints: Object.fromEntries(
       names.map((name) => [`bin/${name}`, join(compiled, 'bin', `${name}.js`)]),
