@@ -28,15 +28,19 @@ const published = {
   readme: 'README.md',
 };
 const nodeVersionMin = 26;
-const sectionMsMax = 1_800_000;
-const passes = sized(3, 1);
+const sectionMsMax = 3_600_000;
 
 function main(): boolean {
   const { positionals: ids, values: options } = parseArgs({
-    options: { out: { type: 'string' }, render: { type: 'boolean' }, compare: { type: 'string' } },
+    options: {
+      out: { type: 'string' },
+      render: { type: 'boolean' },
+      compare: { type: 'string' },
+      once: { type: 'boolean' },
+    },
     allowPositionals: true,
   });
-  const { compare, out, render } = options;
+  const { compare, once = false, out, render } = options;
   const results = out ?? join(root, published.results);
   if (compare !== undefined) return agrees(results, compare);
   if (sized(false, true) && out === undefined) throw new Error('BENCH_TINY needs --out');
@@ -44,7 +48,7 @@ function main(): boolean {
   if (!ids.every((id) => known.includes(id))) throw new Error(`the sections: ${known.join(', ')}`);
   if (!render) {
     const wanted = sections.filter(({ id }) => ids.length === 0 || ids.includes(id));
-    measureAll(wanted, results);
+    measureAll(wanted, results, once);
   }
   writePages(results, out);
   return true;
@@ -72,8 +76,9 @@ function currentSetting(): Setting {
 }
 
 /** See (1). A section whose program fails keeps its earlier results. */
-function measureAll(wanted: readonly Section[], results: string): void {
-  const setting = currentSetting();
+function measureAll(wanted: readonly Section[], results: string, isOnePass: boolean): void {
+  const passes = isOnePass ? 1 : sized(3, 1);
+  const setting = { ...currentSetting(), isOnePass };
   const found = new Map(wanted.map((section) => [section, [] as Measurement[]]));
   for (let pass = 1; pass <= passes; pass++) {
     for (const [section, all] of found) {

@@ -20,10 +20,10 @@ import { sized } from './figures/measurement.ts';
 import { report } from './figures/summary.ts';
 import type { Command } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';
-import { type DataSet, dataSets, writeAof } from './harness/data-sets.ts';
+import { aofPath, type DataSet, dataSets, writeAof } from './harness/data-sets.ts';
 import { usualPeers } from './harness/peers.ts';
 import { exitOnSignals, Server, starlingProgram, temporaryDirectory } from './harness/server.ts';
-import { warmMemory } from './harness/warm-memory.ts';
+import { warmFile, warmMemory } from './harness/warm-memory.ts';
 
 const titles: Readonly<Record<string, string>> = {
   replay: 'AOF replay',
@@ -89,6 +89,7 @@ async function run(
   };
   const kind = { program, usesBothCores: true };
   const args = ['--appendonly', 'yes', '--auto-aof-rewrite-percentage', '0'];
+  warmFile(join(files, aofPath));
   const primary = await timed('replay', () => Server.start('redis', { ...kind, files, args }));
   await ask(primary, ['CONFIG', 'SET', 'appendonly', 'no', 'repl-diskless-sync-delay', '0']);
   const saved = join(files, 'dump.rdb');
@@ -105,6 +106,7 @@ async function run(
   }
   await primary.stop();
   if (operations.includes('restart')) {
+    warmFile(saved);
     const restarted = await timed('restart', () => Server.start('redis', { ...kind, files }));
     await restarted.stop();
   }

@@ -14,8 +14,9 @@ export function performancePage(run: Run): string {
 ${settingText(setting)}
 
 The Starling column gives Starling's own result. Every other column is a ratio to that server, and
-**a ratio above 1 means that Starling is better**. The servers take turns in short rounds, and most
-sections are measured three times, with new processes. A cell gives the median of all rounds and, in
+**a ratio above 1 means that Starling is better**. The servers take turns in short rounds. Unless it
+says otherwise, a section is measured three times, with new processes.
+A cell gives the median of all rounds and, in
 parentheses, their spread: the 10th to 90th percentile, or the whole range if there are fewer than
 10 rounds. The machine is shared, so trust ratios more than absolute values. The spread does not
 cover other processors: on a 2 GHz Xeon, the ratios for traffic are up to an eighth lower than on an
@@ -54,7 +55,8 @@ function sectionText(section: Section, { measurements, setting }: Result, usual:
     return [section.titles?.[one.name] ?? one.name, ownText(one), ...cells];
   });
   const note = settingText(setting) === settingText(usual) ? '' : `\n${settingText(setting)}`;
-  const once = section.runsOnce ? '\nThis section is measured only once, so it is less exact.' : '';
+  const isOnce = section.runsOnce || setting.isOnePass;
+  const once = isOnce ? '\nThis section is measured only once, so it is less exact.' : '';
   const heads = ['Measurement', 'Starling', ...peers];
   return `## ${section.title}\n\n${section.text}${once}${note}\n\n${table(heads, rows)}`;
 }

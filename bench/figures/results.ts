@@ -12,6 +12,7 @@ export interface Setting {
   /** The versions of Node.js and the peers. */
   readonly software: string;
   readonly isTiny: boolean;
+  readonly isOnePass?: boolean;
 }
 
 export interface Result {

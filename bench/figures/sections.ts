@@ -53,7 +53,15 @@ element, and \`$N\` is their number.`,
 TTLs, incompressible values of 2 KB, short strings and counters, hashes of six fields, and lists,
 sets, sorted sets and hashes of 100 to 700 elements. Primary and replica share two cores, and files
 are in the page cache. The AOF has one command per key. Replay and restart include the start of the
-process. The replica is new, and \`repl-diskless-sync-delay\` is 0.`,
+process. The replica is new, and \`repl-diskless-sync-delay\` is 0. Memory is used and freed before
+each operation, because a load can take twice as long if the hypervisor has reclaimed free pages.`,
+  },
+  {
+    id: 'operations-large',
+    title: 'Saving, loading and full syncs of 5 GB',
+    program: ['operations', '--megabytes', '5000', '--data', 'json,random'],
+    runsOnce: true,
+    text: `Two of the data sets above, at ten times the size.`,
   },
   {
     id: 'tail',

@@ -5,7 +5,7 @@
  * repetition, because each value is stored and compressed separately.
  */
 import { closeSync, fsyncSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { type Command, encode, randomSequence, writeDigits } from './commands.ts';
 
 export interface DataSet {
@@ -16,6 +16,7 @@ export interface DataSet {
   readonly command: (index: number) => Command;
 }
 
+export const aofPath = 'appendonlydir/appendonly.aof.1.base.aof';
 const keyNumber = '#########';
 const poolKeysMax = 20_000;
 const poolBytesMax = 16e6;
@@ -101,8 +102,8 @@ export function writeAof(directory: string, { command, keyBytes }: DataSet, keys
   const requests = times(poolKeys, (i) => encode(command(i)));
   const numbersAt = requests.map((request) => request.indexOf(keyNumber));
   const pool = Buffer.from(requests.join(''), 'latin1');
-  const files = join(directory, 'appendonlydir');
-  const name = 'appendonly.aof.1.base.aof';
+  const files = join(directory, dirname(aofPath));
+  const name = basename(aofPath);
   mkdirSync(files, { recursive: true });
   writeFileSync(join(files, 'appendonly.aof.manifest'), `file ${name} seq 1 type b\n`);
   const file = openSync(join(files, name), 'w');

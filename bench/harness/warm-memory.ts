@@ -4,6 +4,7 @@
  * load. A server would otherwise gain from running directly after another one.
  */
 import { spawnSync } from 'node:child_process';
+import { closeSync, openSync, readSync } from 'node:fs';
 import { sized } from '../figures/measurement.ts';
 
 /** Small pages come from the gaps first, so it takes more to reach the memory for huge pages. */
@@ -14,4 +15,12 @@ export function warmMemory(megabytes: number): void {
   const length = Math.ceil((megabytes + extraMegabytes) / 100);
   const code = `Array.from({ length: ${length} }, () => Buffer.alloc(1e8, 1))`;
   if (sized(true, false)) spawnSync(process.execPath, ['--eval', code]);
+}
+
+/** Brings a file back into the page cache, from which earlier operations may have displaced it. */
+export function warmFile(path: string): void {
+  const file = openSync(path, 'r');
+  const piece = Buffer.alloc(1 << 20);
+  while (readSync(file, piece) > 0);
+  closeSync(file);
 }
