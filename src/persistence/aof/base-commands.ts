@@ -368,7 +368,7 @@ export class BaseCommands {
 
   #beginStream(ref: number): void {
     this.#work = 'stream';
-    // One command can read so many pending entries that a snapshot's copy of the key is replaced.
+    // Copy the key, because reading a large consumer group can evict it from the snapshot's cache.
     const { bytes, end, start } = this.#key;
     this.#key.setString(bytes.slice(start, end), 0, end - start);
     if (this.#options.restoresGroups && hasGroupsWithin(this.#view, ref, restoredBytesMax)) {
