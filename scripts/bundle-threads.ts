@@ -10,7 +10,7 @@
  */
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { deflateRawSync } from 'node:zlib';
+import { brotliCompressSync, constants } from 'node:zlib';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { deferredImports, withoutTypeCommands } from './bundle-deferred.ts';
 import { plainPrivateNames } from './bundle-private-names.ts';
@@ -20,7 +20,7 @@ const bootstrap = [
   "import{createRequire}from'node:module'",
   "const load=createRequire(process.execPath),{Buffer}=load('node:buffer')",
   "const packed=Buffer.from(load('node:worker_threads').workerData.program,'base64')",
-  "const code=load('node:zlib').inflateRawSync(packed).toString()",
+  "const code=load('node:zlib').brotliDecompressSync(packed).toString()",
   "load('node:vm').runInThisContext(code,{filename:'starling-thread'})(load)",
 ].join(';');
 
@@ -66,7 +66,7 @@ function withJobs(compiled: string): Plugin[] {
   ];
 }
 
-/** Returns a script whose value is a function of `require`, deflated and in base64. */
+/** Returns a script whose value is a function of `require`, compressed and in base64. */
 async function pack(options: BuildOptions): Promise<string> {
   const { outputFiles } = await build({
     ...options,
@@ -77,7 +77,9 @@ async function pack(options: BuildOptions): Promise<string> {
     footer: { js: '})' },
     supported: { 'dynamic-import': false },
   });
-  return deflateRawSync(outputFiles[0].contents, { level: 9 }).toString('base64');
+  // A higher quality takes ten times as long.
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 9 };
+  return brotliCompressSync(outputFiles[0].contents, { params }).toString('base64');
 }
 
 /** Substitutes `code` for `src/node/job-code.ts`. The source map still names the original. */
