@@ -31,6 +31,8 @@ import {
   isNoEvict,
   isTypeTag,
   setAccessClock,
+  expiryWords,
+  setExpiryWords,
   setExpiryHalves,
   typeOf,
   type ValueType,
@@ -341,9 +343,16 @@ export class Database {
     value: Uint8Array,
     from: number,
     to: number,
+    expiryMs = 0,
   ): number {
-    const ref = this.#host.records.createString(key, start, end, value, from, to);
+    const { arena, records, tables } = this.#host;
+    const words = expiryMs === 0 ? 0 : expiryWords;
+    const ref = records.createString(key, start, end, value, from, to, words);
     this.#insert(hash, ref);
+    if (expiryMs !== 0) {
+      setExpiryWords(arena, ref, expiryMs);
+      tables.insert(this.#expiring, hash, ref);
+    }
     this.#announce(ref, key, start, end);
     return ref;
   }

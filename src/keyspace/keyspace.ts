@@ -203,11 +203,12 @@ export class Keyspace {
     from: number,
     to: number,
     keepsExpiry: boolean,
+    newKeyExpiryMs = 0,
   ): number {
     const hash = this.hasher.hash(key, start, end);
     const had = db.findHashed(hash, key, start, end);
     if (had === 0 || (this.#expired(db, had, key, start, end) && this.expiryMode === 'delete')) {
-      return db.addStringHashed(hash, key, start, end, value, from, to);
+      return db.addStringHashed(hash, key, start, end, value, from, to, newKeyExpiryMs);
     }
     if (typeOf(this.arena, had) !== types.string) {
       const made = this.records.createString(key, start, end, value, from, to);

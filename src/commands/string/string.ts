@@ -129,7 +129,9 @@ function store(ctx: Context, flags: number, value: number, time: number, match =
     if (exists === ((flags & optionFlags.nx) !== 0)) return false;
   }
   if (match !== 0 && !isAllowed(ctx, flags, match)) return false;
-  const ref = put(ctx, 1, value, time !== 0 || (flags & optionFlags.keepTtl) !== 0);
+  // A new key gets a future expiry at once, because adding one copies the record.
+  const futureMs = typeof expiryMs === 'number' && expiryMs > ctx.nowMs ? expiryMs : 0;
+  const ref = put(ctx, 1, value, time !== 0 || (flags & optionFlags.keepTtl) !== 0, futureMs);
   ctx.changed(1, eventClasses.string, 'set');
   if (time !== 0) {
     setExpiry(ctx, ref, expiryMs);
@@ -161,7 +163,13 @@ function propagateWithoutGet(ctx: Context): void {
 }
 
 /** Stores argument `value` under the key at argument `key`. Returns a reference to the key. */
-function put(ctx: Context, key: number, value: number, keepsExpiry: boolean): number {
+function put(
+  ctx: Context,
+  key: number,
+  value: number,
+  keepsExpiry: boolean,
+  newKeyExpiryMs = 0,
+): number {
   const { args, db, keyspace } = ctx;
   const { bytes } = args;
   return keyspace.putString(
@@ -173,6 +181,7 @@ function put(ctx: Context, key: number, value: number, keepsExpiry: boolean): nu
     args.start(value),
     args.end(value),
     keepsExpiry,
+    newKeyExpiryMs,
   );
 }
 
