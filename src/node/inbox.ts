@@ -3,10 +3,10 @@ import type { ConnectionHandler } from '../platform/network.ts';
 import { ReadWindow } from './network/read-window.ts';
 
 /**
- * Short requests take the same time with any buffer size. A 100 KB pipeline costs 20% less to
- * process with a 128 KiB buffer than with a 64 KiB one. A 256 KiB buffer brings no further gain.
+ * Short requests take the same time with any buffer size. Pipelines gain up to 128 KiB, and full
+ * syncs beyond that. A larger buffer would let one read delay other clients for too long.
  */
-const bytesMax = 131_072;
+const bytesMax = 262_144;
 
 export class Inbox {
   readonly bytes = new Uint8Array(bytesMax);

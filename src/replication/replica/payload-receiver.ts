@@ -16,6 +16,8 @@ import { Transfer } from './transfer.ts';
 export interface SyncPoint {
   readonly id: string;
   readonly offset: number;
+  /** See `Handshake`. */
+  readonly waivesChecksum?: boolean;
 }
 
 export interface ReceiverOwner {
@@ -70,7 +72,7 @@ export class PayloadReceiver {
           ? `streamed RDB from master with EOF ${reception.target}`
           : `${totalBytes} bytes from master ${reception.target}`;
         this.#note(`receiving ${what}`);
-        reception.begins(totalBytes);
+        reception.begins(totalBytes, isMarked && point.waivesChecksum === true);
       },
       payload: (bytes, start, end) => reception.payload(bytes, start, end),
     });

@@ -5,7 +5,7 @@ import { latin1Bytes } from '../../base/bytes.ts';
 import { fc } from '../../base/fast-check.conformance.ts';
 import { Transfer } from './transfer.ts';
 
-const mark = 'm'.repeat(40);
+const mark = `${'mmx'.repeat(13)}!`;
 
 interface Taken {
   readonly transfer: Transfer;
@@ -55,8 +55,8 @@ test('a payload of known length ends there, and the following bytes are not cons
 
 test('a payload with an EOF mark is complete, and excludes the mark', () => {
   fc.assert(
-    fc.property(data, cuts, (text, at) => {
-      const body = text.replaceAll('m', 'n');
+    fc.property(data, cuts, fc.nat(39), (text, at, length) => {
+      const body = mark.slice(0, length) + text + mark.slice(0, length);
       const taken = take(`\n$EOF:${mark}\r\n${body}${mark}`, at);
       assert.equal(taken.transfer.state, 'done');
       assert.equal(taken.payload, body);

@@ -11,7 +11,7 @@
  *     received data, because the primary sends nothing after the mark until the replica sends an
  *     ACK.
  */
-import { latin1 } from '../../base/bytes.ts';
+import { latin1, latin1Bytes } from '../../base/bytes.ts';
 
 const markBytes = 40;
 const lineBytesMax = 1024;
@@ -38,8 +38,7 @@ export class Transfer {
   readonly #sink: TransferSink;
   #line = '';
   #mark = '';
-  /** The last bytes received, held back because they may be the mark. */
-  readonly #held = new Uint8Array(2 * markBytes);
+  /** The last bytes received equal this many bytes at the start of the mark, and are held back. */
   #heldBytes = 0;
 
   constructor(sink: TransferSink) {
@@ -113,22 +112,17 @@ export class Transfer {
   }
 
   #marked(bytes: Uint8Array, at: number, end: number): number {
-    const held = this.#held;
-    const count = end - at;
-    this.receivedBytes += count;
-    if (count >= markBytes) {
-      this.#sink.payload(held, 0, this.#heldBytes);
-      this.#sink.payload(bytes, at, end - markBytes);
-      held.set(bytes.subarray(end - markBytes, end));
-      this.#heldBytes = markBytes;
-    } else {
-      held.set(bytes.subarray(at, end), this.#heldBytes);
-      const surplus = Math.max(0, this.#heldBytes + count - markBytes);
-      this.#sink.payload(held, 0, surplus);
-      held.copyWithin(0, surplus, this.#heldBytes + count);
-      this.#heldBytes += count - surplus;
-    }
-    if (latin1(held, 0, this.#heldBytes) === this.#mark) this.state = 'done';
+    const mark = this.#mark;
+    const held = mark.slice(0, this.#heldBytes);
+    const tail = held + latin1(bytes, Math.max(at, end - markBytes), end);
+    let from = tail.indexOf(mark[0], tail.length - markBytes);
+    while (from >= 0 && !mark.startsWith(tail.slice(from))) from = tail.indexOf(mark[0], from + 1);
+    this.#heldBytes = from < 0 ? 0 : tail.length - from;
+    this.receivedBytes += end - at;
+    const released = Math.min(held.length, tail.length - this.#heldBytes);
+    if (released > 0) this.#sink.payload(latin1Bytes(held), 0, released);
+    if (end - this.#heldBytes > at) this.#sink.payload(bytes, at, end - this.#heldBytes);
+    if (this.#heldBytes === markBytes) this.state = 'done';
     return end;
   }
 
