@@ -11,7 +11,9 @@ type Host = Pick<Keyspace, 'arena' | 'tables'>;
 export class InsertPrefetch {
   readonly #host: Host;
   readonly #hashes: Int32Array;
-  readonly #places = new Int32Array(2 * prefetchedKeysMax);
+  readonly #places = new Int32Array(prefetchedKeysMax);
+  /** Receives prefetched values, so that the compiler cannot eliminate the loads. */
+  #loaded = 0;
 
   /** The methods use the first `count` elements of `hashes`. */
   constructor(host: Host, hashes: Int32Array) {
@@ -30,10 +32,12 @@ export class InsertPrefetch {
   /** An insertion reads the key's slot and the header of its segment. */
   #table(root: number, count: number): void {
     const { arena, tables } = this.#host;
-    for (let i = 0; i < count; i++) {
-      this.#places[2 * i] = tables.home(root, this.#hashes[i]);
-      this.#places[2 * i + 1] = tables.segmentFor(root, this.#hashes[i]);
-    }
-    arena.loadAll(this.#places, 2 * count);
+    const places = this.#places;
+    for (let i = 0; i < count; i++) places[i] = tables.home(root, this.#hashes[i]);
+    arena.loadAll(places, count);
+    for (let i = 0; i < count; i++) places[i] = tables.segmentFor(root, this.#hashes[i]);
+    let loaded = 0;
+    for (let i = 0; i < count; i++) loaded ^= arena.i32(places[i], 0);
+    this.#loaded ^= loaded;
   }
 }

@@ -13,6 +13,7 @@ import {
   backLengthBytes,
   encodedBytes,
   readInt32,
+  shortEntryBytes,
   string32,
   terminator,
 } from './listpack-entry.ts';
@@ -47,19 +48,6 @@ export function checkListpack(bytes: Uint8Array, start: number, end: number): nu
   let count = 0;
   let at = start + headerBytes;
   for (; at < last; count++) {
-    const head = bytes[at];
-    // Most entries are short strings or small integers, so these are checked inline.
-    if (head < 0x80) {
-      if (bytes[at + 1] !== 1) return -1;
-      at += 2;
-      continue;
-    }
-    if (head < 0xc0) {
-      const next = at + (head & 0x3f) + 2;
-      if (next > last || bytes[next - 1] !== (head & 0x3f) + 1) return -1;
-      at = next;
-      continue;
-    }
     const entry = checkedEntryBytes(bytes, at, last);
     if (entry === 0) return -1;
     at += entry;
@@ -69,9 +57,15 @@ export function checkListpack(bytes: Uint8Array, start: number, end: number): nu
 }
 
 /** Returns the size of the entry at `at`, or 0 if it is invalid or extends past `last`. */
-function checkedEntryBytes(bytes: Uint8Array, at: number, last: number): number {
+export function checkedEntryBytes(bytes: Uint8Array, at: number, last: number): number {
+  const size = shortEntryBytes[bytes[at]];
+  if (size === 0) return checkedLongEntryBytes(bytes, at, last);
+  return at + size <= last && bytes[at + size - 1] === size - 1 ? size : 0;
+}
+
+function checkedLongEntryBytes(bytes: Uint8Array, at: number, last: number): number {
   const head = bytes[at];
-  const headBytes = head < 0xe0 ? 1 : head < string32 ? 2 : head === string32 ? 5 : 1;
+  const headBytes = head < string32 ? 2 : head === string32 ? 5 : 1;
   if (last - at < headBytes) return 0;
   const encoded = encodedBytes(bytes, at);
   if (encoded === 0) return 0;

@@ -36,6 +36,15 @@ export function backLengthBytes(encodedLength: number): number {
   return encodedLength < 268_435_455 ? 4 : 5;
 }
 
+/**
+ * The size of an entry by its first byte, or 0 if that byte does not determine it. For entries of
+ * mixed encodings, this is faster than the branches of `entryBytes`.
+ */
+export const shortEntryBytes: Uint8Array = new Uint8Array(256).map((_, head) => {
+  const isShort = head < 0xe0 || (head > string32 && head <= integer64);
+  return isShort ? entryBytes(Uint8Array.of(head), 0) : 0;
+});
+
 /** Returns the size of the whole entry at `at`. A valid entry must start there. */
 export function entryBytes(bytes: Uint8Array, at: number): number {
   const head = bytes[at];

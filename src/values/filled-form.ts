@@ -11,14 +11,15 @@
  *     name can be appended to the form. Any other change converts the hash to a plain listpack
  *     first.
  */
-import { sourceView } from '../base/bytes.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Element } from '../structures/element.ts';
 import { EntryBuffer } from '../structures/entry-buffer.ts';
 import { count as entryCount, find, headerBytes, nextAt, read } from '../structures/listpack.ts';
+import type { ListpackBytes } from '../structures/listpack-check.ts';
 import type { Listpacks } from '../structures/listpack-editor.ts';
 import { entryBytes, integer32, readInt32, terminator } from '../structures/listpack-entry.ts';
-import { countFilled, firstValueAt, formOf, formWords, namesOf, pairsOf } from './form.ts';
+import { countFilled, firstValueAt, formOf, namesOf, pairsOf } from './form.ts';
+import { valuesOfPairs } from './form-values.ts';
 import { Forms } from './forms.ts';
 import { encodings, rootOf, setEncoding, setRoot } from './value.ts';
 
@@ -85,52 +86,13 @@ export class FilledForms {
   }
 
   /**
-   * Creates a hash from a valid listpack of pairs outside the arena, if it has the names of the
-   * latest form. Returns the root, or 0. It replaces a copy of the listpack and `settle`.
-   * @hot bench/rdb.ts
+   * Creates a hash from an unchecked listpack of pairs outside the arena, if it is valid and has
+   * the names of the latest form. Returns the root, or 0.
    */
-  adopt(bytes: Uint8Array, start: number): number {
+  adopt(pairs: ListpackBytes, fieldsMax: number): number {
     const form = this.#forms.latest;
-    if (form === 0) return 0;
-    const arena = this.#arena;
-    const names = arena.i32(form, formWords.names);
-    const nameBytes = arena.bytes(names);
-    const nameWords = arena.dataView(names);
-    const namesEnd = arena.base(names) + arena.i32(names, 0);
-    const source = sourceView(bytes);
-    let nameAt = arena.base(names) + headerBytes;
-    let length = firstValueAt + 1;
-    let entries = 1;
-    for (let at = start + headerBytes; bytes[at] !== terminator; entries++) {
-      const valueAt = at + entryBytes(bytes, at);
-      if (nameAt + valueAt - at >= namesEnd) return 0;
-      for (; at + 4 <= valueAt; at += 4, nameAt += 4) {
-        if (source.getInt32(at, true) !== nameWords.getInt32(nameAt, true)) return 0;
-      }
-      while (at < valueAt) if (bytes[at++] !== nameBytes[nameAt++]) return 0;
-      at += entryBytes(bytes, at);
-      length += at - valueAt;
-    }
-    const root = this.#allocate(form, length);
-    arena.setU32(root, 0, length);
-    arena.setU16(root, 4, entries);
-    arena.willWrite(root, 0, length);
-    const target = arena.dataView(root);
-    let to = arena.base(root) + firstValueAt;
-    for (let at = start + headerBytes; bytes[at] !== terminator; ) {
-      at += entryBytes(bytes, at);
-      const end = at + entryBytes(bytes, at);
-      const shift = to - at;
-      if (end - at < 4) {
-        for (; at < end; at++) target.setUint8(at + shift, bytes[at]);
-      } else {
-        for (; at < end - 4; at += 4) target.setInt32(at + shift, source.getInt32(at, true), true);
-        target.setInt32(end - 4 + shift, source.getInt32(end - 4, true), true);
-      }
-      at = end;
-      to = end + shift;
-    }
-    target.setUint8(to, terminator);
+    const root = form === 0 ? 0 : valuesOfPairs(this.#arena, form, pairs, fieldsMax);
+    if (root !== 0) this.#forms.take(form);
     return root;
   }
 
@@ -138,21 +100,14 @@ export class FilledForms {
   #fill(form: number): number {
     const arena = this.#arena;
     const values = this.#values;
-    const root = this.#allocate(form, firstValueAt + values.length + 1);
+    const root = arena.alloc(firstValueAt + values.length + 1);
     arena.setU32(root, 0, firstValueAt + 1);
     arena.setU16(root, 4, 1);
-    return this.#listpacks.appendEncoded(root, values, 0);
-  }
-
-  /** Allocates a hash's listpack, and writes only the entry that refers to the form. */
-  #allocate(form: number, length: number): number {
-    const arena = this.#arena;
-    const root = arena.alloc(length);
     arena.setU8(root, headerBytes, integer32);
     arena.setU32(root, headerBytes + 1, form);
     arena.setU8(root, headerBytes + 5, 5);
     this.#forms.take(form);
-    return root;
+    return this.#listpacks.appendEncoded(root, values, 0);
   }
 
   /** Converts the hash to a plain listpack. */

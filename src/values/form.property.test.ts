@@ -2,9 +2,10 @@
  * Compares many small hashes with Maps. Most hashes start with the same fields in the same order,
  * so they share one stored list of field names (a form). Later changes make their fields differ.
  */
+import { checkListpack } from '../structures/listpack-check.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1, latin1Bytes } from '../base/bytes.ts';
+import { latin1, latin1Bytes, strideBytes } from '../base/bytes.ts';
 import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import { PoisonedArena } from '../memory/testing.ts';
@@ -230,8 +231,10 @@ test('a loaded listpack takes the latest form exactly if it has the first names 
         plain = values.listpacks.append(plain, latin1Bytes(text), 0, text.length);
       }
       const start = arena.base(plain);
-      const bytes = arena.bytes(plain).slice(start, start + byteLength(arena, plain));
-      const root = hashes.forms.adopt(bytes, 0);
+      const end = byteLength(arena, plain);
+      const bytes = arena.bytes(plain).slice(start, start + end + strideBytes);
+      assert.equal(hashes.forms.adopt({ bytes, start: 0, end }, pairs.length - 1), 0);
+      const root = hashes.forms.adopt({ bytes, start: 0, end }, pairs.length);
       const matches = pairs.every(([name], i) => name === names[i]);
       assert.equal(root !== 0, matches);
       if (!matches) return;
@@ -240,4 +243,31 @@ test('a loaded listpack takes the latest form exactly if it has the first names 
     }),
     { numRuns: 200 },
   );
+});
+
+test('a listpack with any damaged byte takes a form only if it is valid, and stays unchanged', () => {
+  const pairs: Pairs = [
+    ['7', '5'],
+    ['identifier', 'long'.repeat(40)],
+    ['x', '70000'],
+    ['created-at', 'text'],
+  ];
+  const world = new World(128);
+  const { arena, hashes } = world;
+  hashes.maxListpackValueBytes = 200;
+  const refs = Array.from({ length: 5 }, () => world.create(pairs));
+  const end = byteLength(arena, rootOf(arena, refs[0]));
+  const intact = pairsOf(arena, rootOf(arena, refs[4])).slice(0, end + strideBytes);
+  let adopted = 0;
+  for (let change = 0; change < 256 * end; change++) {
+    const bytes = intact.slice();
+    bytes[change >> 8] = change;
+    const root = hashes.forms.adopt({ bytes, start: 0, end }, 128);
+    if (root === 0) continue;
+    adopted++;
+    assert.equal(checkListpack(bytes, 0, end), 2 * pairs.length);
+    assert.deepEqual(pairsOf(arena, root).subarray(0, end), bytes.subarray(0, end));
+    hashes.forms.free(root);
+  }
+  assert.ok(adopted > 256 * 160, 'a string value may hold any byte');
 });

@@ -14,10 +14,15 @@
  * This file has the readers, which work on any `View` (live memory or a snapshot). The writers are
  * in filled-form.ts.
  */
-import { copyStrides, sourceView, strideBytes } from '../base/bytes.ts';
+import { copyBytes, copyStrides, sourceView, strideBytes } from '../base/bytes.ts';
 import type { View } from '../memory/view.ts';
 import { count, headerBytes } from '../structures/listpack.ts';
-import { entryBytes, readInt32, terminator } from '../structures/listpack-entry.ts';
+import {
+  entryBytes,
+  readInt32,
+  shortEntryBytes,
+  terminator,
+} from '../structures/listpack-entry.ts';
 
 export const formWords = { users: 0, names: 1, signature: 2 } as const;
 
@@ -43,11 +48,8 @@ export function countFilled(view: View, root: number): number {
   return count(view, root) - 1;
 }
 
-const scratchBytesMin = 1024;
-/** A scratch buffer larger than this is not reused. */
-const scratchBytesMax = 1 << 20;
-let scratch = new Uint8Array(scratchBytesMin);
-let scratchView = new DataView(scratch.buffer);
+const scratch = new Uint8Array(32_768);
+const scratchView = new DataView(scratch.buffer);
 
 /**
  * Returns an array that starts with the hash as a listpack of name-value pairs. The listpack's
@@ -62,31 +64,30 @@ export function pairsOf(view: View, root: number): Uint8Array {
   const nameView = sourceView(nameBytes);
   const valueView = sourceView(valueBytes);
   const room = nameView.getInt32(nameAt, true) + valueView.getInt32(valueAt, true) + strideBytes;
-  if (scratch.length < room || scratch.length > scratchBytesMax) {
-    scratch = new Uint8Array(Math.max(room, scratchBytesMin));
-    scratchView = new DataView(scratch.buffer);
-  }
+  const pairs = room <= scratch.length ? scratch : new Uint8Array(room);
+  const hasSlack = nameAt + room <= nameBytes.length && valueAt + room <= valueBytes.length;
+  const usesStrides = pairs === scratch && hasSlack;
   nameAt += headerBytes;
   valueAt += firstValueAt;
   let to = headerBytes;
   let entries = 0;
   for (; valueBytes[valueAt] !== terminator; entries += 2) {
-    const name = copyEntry(nameBytes, nameView, nameAt, to);
-    const value = copyEntry(valueBytes, valueView, valueAt, to + name);
+    const name = shortEntryBytes[nameBytes[nameAt]] || entryBytes(nameBytes, nameAt);
+    const value = shortEntryBytes[valueBytes[valueAt]] || entryBytes(valueBytes, valueAt);
+    if (usesStrides) {
+      copyStrides(nameView, nameAt, name, scratchView, to);
+      copyStrides(valueView, valueAt, value, scratchView, to + name);
+    } else {
+      copyBytes(nameBytes, nameAt, nameAt + name, pairs, to);
+      copyBytes(valueBytes, valueAt, valueAt + value, pairs, to + name);
+    }
     nameAt += name;
     valueAt += value;
     to += name + value;
   }
-  scratch[to++] = terminator;
-  scratchView.setInt32(0, to, true);
-  scratchView.setUint16(4, Math.min(entries, 0xffff), true);
-  return scratch;
-}
-
-/** Copies an entry to `scratch` and returns its length. */
-function copyEntry(bytes: Uint8Array, source: DataView, at: number, to: number): number {
-  const length = entryBytes(bytes, at);
-  if (at + length + strideBytes > bytes.length) scratch.set(bytes.subarray(at, at + length), to);
-  else copyStrides(source, at, length, scratchView, to);
-  return length;
+  pairs[to++] = terminator;
+  const header = pairs === scratch ? scratchView : sourceView(pairs);
+  header.setInt32(0, to, true);
+  header.setUint16(4, entries, true);
+  return pairs;
 }

@@ -36,8 +36,8 @@ const seenMin = 4;
  * must store a reference to the form.
  */
 const namesBytesMin = 12;
-/** Maximum total size of a form's names. */
-const namesBytesMax = 16_384;
+/** Maximum total size of a form's names. None can be a boundary entry (listpack-boundary.ts). */
+const namesBytesMax = 16_000;
 const places = 1024;
 /** Number of slots probed for a signature. */
 const reach = 8;

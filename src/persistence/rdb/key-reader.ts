@@ -70,11 +70,19 @@ export class KeyReader {
     return more;
   }
 
-  /** Copies the key, because the value may span several chunks of the input. */
-  beginCollection(type: RdbType, { bytes, end, start }: RdbString): void {
+  /** Starts the value of a key, and reads its first unit as `readElement` does. */
+  beginCollection(type: RdbType, { bytes, end, start }: RdbString): number {
     const key = this.#key;
+    key.bytes = bytes;
+    key.start = start;
+    key.end = end;
+    this.values.begin(type, bytes, start, end, this.metadata.expires);
+    const outcome = this.readElement();
+    if (outcome === whole) return outcome;
+    // The rest of the value may be in later chunks of the input.
     key.copy(bytes, start, end);
-    this.values.begin(type, key.bytes, key.start, key.end, this.metadata.expires);
+    this.values.moveKey(key, this.metadata.expires);
+    return outcome;
   }
 
   /** Returns `whole` after the collection's last element. */

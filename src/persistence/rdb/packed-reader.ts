@@ -56,6 +56,7 @@ export class PackedReader {
       case valueTypes.zsetZiplist:
         return this.#ziplistPairs(type, packed);
       case valueTypes.hashListpack:
+        return this.#hashWithForm(packed) ? whole : this.#listpack(type, packed);
       case valueTypes.zsetListpack:
       case valueTypes.setListpack:
         return this.#listpack(type, packed);
@@ -135,7 +136,6 @@ export class PackedReader {
     const count = acceptListpack(packed);
     if (count < 0 || (isPairs && count % 2 === 1)) return this.#input.fail(invalidListpack(type));
     if (this.sanitizes) this.sanitized++;
-    if (type === valueTypes.hashListpack && this.#hashWithForm(packed, count)) return whole;
     const reason = invalidListpack(type);
     const ref = this.#values.listpacks.adopt(packed.bytes, packed.start, packed.end);
     // Duplicates are harmless in a listpack but would corrupt a hash table. A listpack that is
@@ -154,12 +154,13 @@ export class PackedReader {
   }
 
   /** Needs no check for duplicates, because the names of a form are distinct. */
-  #hashWithForm({ bytes, start }: RdbString, count: number): boolean {
+  #hashWithForm(packed: RdbString): boolean {
     const { hashes } = this.#values;
-    if (count === 0 || count >>> 1 > hashes.maxListpackEntries) return false;
-    const root = hashes.forms.adopt(bytes, start);
-    if (root !== 0) this.#builder.createCollection(types.hash, encodings.form, root);
-    return root !== 0;
+    const root = hashes.forms.adopt(packed, hashes.maxListpackEntries);
+    if (root === 0) return false;
+    if (this.sanitizes) this.sanitized++;
+    this.#builder.createCollection(types.hash, encodings.form, root);
+    return true;
   }
 
   /** Returns the entry count above which the encoding changes to `hashtable` or `skiplist`. */

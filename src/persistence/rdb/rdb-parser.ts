@@ -409,9 +409,11 @@ export class RdbParser {
     if (outcome < 0) return outcome;
     const checked = type === valueTypes.module ? this.#checkModule() : whole;
     if (checked !== whole) return checked;
-    this.keys.beginCollection(type as RdbType, this.#key);
+    this.input.mark();
+    const first = this.keys.beginCollection(type as RdbType, this.#key);
+    if (first === whole) return more;
     this.#state = 'value';
-    return more;
+    return first;
   }
 
   #element(): number {

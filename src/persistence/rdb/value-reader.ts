@@ -141,6 +141,11 @@ export class ValueReader {
     this.#mayBeSmall = false;
   }
 
+  /** Continues with a copy of the key that `begin` received. */
+  moveKey({ bytes, end, start }: RdbString, expires: boolean): void {
+    this.#builder.setKey(bytes, start, end, expires);
+  }
+
   /** Returns the finished record and passes its ownership to the caller. */
   take(): number {
     return this.#builder.take();

@@ -31,7 +31,7 @@ import {
 } from '../../structures/quicklist.ts';
 import { readKey, tailOf } from '../../structures/record.ts';
 import { recordCount } from '../../structures/table-layout.ts';
-import { countFilled, namesOf, pairsOf } from '../../values/form.ts';
+import { countFilled, pairsOf } from '../../values/form.ts';
 import { HashCursor } from '../../values/hash-cursor.ts';
 import { blockHeadBytes } from '../../values/records.ts';
 import { SetCursor } from '../../values/set-cursor.ts';
@@ -134,17 +134,9 @@ export class ValueWriter {
     const view = this.#view;
     const root = rootOf(view, ref);
     const encoding = encodingOf(view, ref);
-    if (encoding === encodings.form) return !this.#formHasBoundary(root);
-    if (encoding !== encodings.listpack) return false;
+    if (encoding !== encodings.listpack && encoding !== encodings.form) return false;
     if (typeOf(view, ref) === types.set && this.#version < rdbVersions.redis72) return false;
     return !hasBoundaryEntry(view.bytes(root), view.base(root));
-  }
-
-  #formHasBoundary(root: number): boolean {
-    const view = this.#view;
-    if (hasBoundaryEntry(view.bytes(root), view.base(root))) return true;
-    const names = namesOf(view, root);
-    return hasBoundaryEntry(view.bytes(names), view.base(names));
   }
 
   /** Writes a small value completely, or the header of a large one. */
@@ -248,8 +240,8 @@ export class ValueWriter {
     }
     if (encoding === encodings.block) {
       const root = rootOf(view, ref);
-      const length = view.i32(root, 0);
       const bytes = view.bytes(root);
+      const length = view.i32(root, 0);
       const start = view.base(root) + blockHeadBytes;
       this.#output.string(bytes, start, start + length);
       return;
