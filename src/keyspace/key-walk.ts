@@ -2,27 +2,28 @@
  * A reusable iterator over all keys of a database. It reads through a `View`, so it works on both
  * live memory and snapshots. It is used to read snapshots.
  *
- * The walk collects a run of keys from the hash table, and returns them roughly in the order of
- * their addresses. In the table's order, each key would cost several TLB misses.
+ * A large database's keys are first collected from the hash table, and then returned in the order
+ * of their addresses. In the table's order, each key would cost several cache and TLB misses.
  *
  * (1) Keys must not be added to or removed from the view during a walk.
  */
+import { assert } from '../base/assert.ts';
+import { RefSet } from '../memory/ref-set.ts';
 import { preparedMax, type View } from '../memory/view.ts';
 import {
   directorySize,
   entriesOfSegment,
   recordCount,
-  recordInSlot,
+  recordWord,
   segmentAt,
+  segmentBytesMax,
+  slotsIn,
   slotsOfSegment,
 } from '../structures/table-layout.ts';
 import { valueBlock } from '../values/value.ts';
 
-const runKeysMax = 1 << 17;
 /** Fewer keys do not repay the sorting. */
 const sortedKeysMin = 4096;
-const digitBits = 11;
-const digitMask = (1 << digitBits) - 1;
 
 /** The locations of a database's hash tables, which a `KeyWalk` in this or another thread needs. */
 export interface DatabaseRoots {
@@ -39,14 +40,20 @@ export class KeyWalk {
   #root = 0;
   /** The directory entry of the next segment. */
   #entry = 0;
+  /** The number of keys that have not been returned. */
+  #left = 0;
+  #sorted: RefSet | undefined;
   /** The records from `#next` to `#count` have not been returned yet. */
-  #run = new Int32Array(0);
-  #spare = new Int32Array(0);
+  readonly #run = new Int32Array(slotsIn(segmentBytesMax));
   #next = 0;
   #count = 0;
 
   constructor(view: View) {
     this.#view = view;
+  }
+
+  get isDone(): boolean {
+    return this.#left === 0;
   }
 
   /** Starts the walk. Returns false if the database is empty. */
@@ -55,70 +62,61 @@ export class KeyWalk {
     this.expiring = recordCount(this.#view, expiringRoot);
     this.#root = keysRoot;
     this.#entry = 0;
+    this.#left = this.keys;
     this.#next = 0;
     this.#count = 0;
-    const capacity = Math.min(this.keys + 1, runKeysMax);
-    if (this.#run.length < capacity) {
-      this.#run = new Int32Array(capacity);
-      this.#spare = new Int32Array(capacity);
-    }
+    if (this.keys >= sortedKeysMin) this.#sorted = new RefSet();
     return this.keys > 0;
   }
 
   /**
-   * Returns a reference to the next key's record (the block that stores the key), or 0 at the end.
+   * Returns a reference to the next key's record (the block that stores the key). Returns 0 if the
+   * call has only collected keys. The walk must not be done.
    */
   next(): number {
-    if (this.#next === this.#count && !this.#collect()) return 0;
+    if (this.#next === this.#count) {
+      this.#next = 0;
+      this.#count = this.#nextRun();
+      if (this.#count === 0) return 0;
+    }
     const next = this.#next++;
     if (next % preparedMax === 0) {
       const count = Math.min(preparedMax, this.#count - next);
       this.#view.prepare(this.#run.subarray(next), count, valueBlock);
     }
+    this.#left--;
     return this.#run[next];
   }
 
-  /** Starts the next run. Returns false if no key is left. */
-  #collect(): boolean {
-    const view = this.#view;
-    const entries = directorySize(view, this.#root);
-    this.#next = 0;
-    this.#count = 0;
-    while (this.#entry < entries) {
-      const segment = segmentAt(view, this.#root, this.#entry);
-      // This makes a snapshot copy the whole segment, instead of each slot.
-      view.bytes(segment);
-      if (this.#count + slotsOfSegment(view, segment) > runKeysMax) break;
-      this.#count = this.#append(segment, this.#count);
-      this.#entry += entriesOfSegment(view, this.#root, segment);
+  /** Refills `#run`, and returns the number of records in it. */
+  #nextRun(): number {
+    const sorted = this.keys >= sortedKeysMin ? this.#sorted : undefined;
+    if (this.#entry === directorySize(this.#view, this.#root)) {
+      const count = sorted?.take(this.#run) ?? 0;
+      assert(count > 0, 'walk: a table has as many records as its root says');
+      return count;
     }
-    if (this.#count >= sortedKeysMin) {
-      sortByDigit(this.#run.subarray(0, this.#count), this.#spare, 32 - 2 * digitBits);
-      sortByDigit(this.#spare.subarray(0, this.#count), this.#run, 32 - digitBits);
-    }
-    return this.#count > 0;
+    const count = this.#readSegment();
+    if (sorted === undefined) return count;
+    sorted.add(this.#run, count);
+    return 0;
   }
 
-  /** Appends a segment's records to the run, and returns its new length. */
-  #append(segment: number, length: number): number {
+  /** Copies the next segment's records to `#run`, and returns their number. */
+  #readSegment(): number {
     const view = this.#view;
     const run = this.#run;
-    let count = length;
+    const segment = segmentAt(view, this.#root, this.#entry);
+    this.#entry += entriesOfSegment(view, this.#root, segment);
+    const words = view.words(segment);
+    const base = view.base(segment) >>> 2;
+    let count = 0;
     for (let slot = 0, slots = slotsOfSegment(view, segment); slot < slots; slot++) {
-      const record = recordInSlot(view, segment, slot);
+      const record = words[base + recordWord(slot)];
       run[count] = record;
       // Counts a slot that is not empty. A branch would often be mispredicted.
       count += (record | (0 - record)) >>> 31;
     }
     return count;
   }
-}
-
-/** One pass of a radix sort. */
-function sortByDigit(source: Int32Array, target: Int32Array, shift: number): void {
-  const starts = new Int32Array(digitMask + 2);
-  const { length } = source;
-  for (let i = 0; i < length; i++) starts[((source[i] >> shift) & digitMask) + 1]++;
-  for (let digit = 1; digit <= digitMask; digit++) starts[digit] += starts[digit - 1];
-  for (let i = 0; i < length; i++) target[starts[(source[i] >> shift) & digitMask]++] = source[i];
 }

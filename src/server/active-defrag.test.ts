@@ -198,7 +198,9 @@ function keysIn(view: View, { databases }: Keyspace): string[] {
   const key = new Element();
   const keys: string[] = [];
   walk.begin(databases[0].roots);
-  for (let ref = walk.next(); ref !== 0; ref = walk.next()) {
+  while (!walk.isDone) {
+    const ref = walk.next();
+    if (ref === 0) continue;
     readKey(view, ref, key);
     keys.push(String.fromCharCode(...key.bytes.subarray(key.start, key.end)));
   }

@@ -111,7 +111,6 @@ export class BaseCommands {
   #databases: readonly DatabaseRoots[] = [];
   /** Index of the next database to write. */
   #next = 0;
-  #isInDatabase = false;
   #work: Work = 'none';
   /** The record (key and value) being written, and the number of its elements still to write. */
   #ref = 0;
@@ -180,17 +179,14 @@ export class BaseCommands {
 
   /** Starts the next key. Returns false if none is left. */
   #nextKey(): boolean {
-    for (;;) {
-      const ref = this.#isInDatabase ? this.#walk.next() : 0;
-      if (ref !== 0) {
-        this.#record(ref);
-        return true;
-      }
-      this.#isInDatabase = false;
+    while (this.#walk.isDone) {
       this.#joined();
       if (this.#next === this.#databases.length) return false;
       this.#beginDatabase(this.#databases[this.#next++]);
     }
+    const ref = this.#walk.next();
+    if (ref !== 0) this.#record(ref);
+    return true;
   }
 
   #beginDatabase(roots: DatabaseRoots): void {
@@ -198,7 +194,6 @@ export class BaseCommands {
     this.#output.head(2);
     this.#output.text('SELECT');
     this.#output.text(String(roots.index));
-    this.#isInDatabase = true;
   }
 
   #record(ref: number): void {

@@ -94,7 +94,6 @@ export class RdbWriter {
   #databases: readonly DatabaseRoots[] = [];
   /** Index of the next database to write. */
   #next = 0;
-  #isInDatabase = false;
   #isInValue = false;
   /** The IDMP state that a stream's RDB type cannot hold. Aux fields after the key have it. */
   #produced: Iterator<string> | undefined;
@@ -151,19 +150,16 @@ export class RdbWriter {
 
   /** Starts the next key. If none is left, ends the file and returns false. */
   #nextKey(): boolean {
-    for (;;) {
-      const ref = this.#isInDatabase ? this.#walk.next() : 0;
-      if (ref !== 0) {
-        this.#record(ref);
-        return true;
-      }
-      this.#isInDatabase = false;
+    while (this.#walk.isDone) {
       if (this.#next === this.#databases.length) {
         this.#end();
         return false;
       }
       this.#beginDatabase(this.#databases[this.#next++]);
     }
+    const ref = this.#walk.next();
+    if (ref !== 0) this.#record(ref);
+    return true;
   }
 
   #beginDatabase(roots: DatabaseRoots): void {
@@ -175,7 +171,6 @@ export class RdbWriter {
     output.byte(opcodes.resizeDb);
     output.length(walk.keys);
     output.length(walk.expiring);
-    this.#isInDatabase = true;
   }
 
   #record(ref: number): void {
