@@ -79,6 +79,8 @@ const noWords = new Int32Array(0);
 const noDoubles = new Float64Array(0);
 const noView = new DataView(noBytes.buffer);
 const recentSourcesMax = 6;
+/** V8 collects type feedback only after a function's first few calls. */
+const warmUpCalls = 32;
 
 export class Arena implements View {
   /** The memory of each chunk, for readers in other threads. Undefined for a released chunk. */
@@ -103,6 +105,8 @@ export class Arena implements View {
   onLowMemory: (isLowOnMemory: boolean) => void = () => {};
   /** Released bytes, including request buffers, that might still await garbage collection. */
   droppedBytes = 0;
+  /** Released page copies, which the next snapshot reuses unless they are collected first. */
+  spareBytes = 0;
   /** Released bytes that stay in memory because the active snapshot still needs them. */
   #keptBytes = 0;
   #barrier: WriteBarrier | null = null;
@@ -228,7 +232,7 @@ export class Arena implements View {
    */
   get residentBytes(): number {
     const waiting = this.#ready.touchedBytes + this.droppedBytes + this.#keptBytes;
-    return this.#allocator.residentBytes + waiting;
+    return this.#allocator.residentBytes + waiting + this.spareBytes;
   }
 
   /**
@@ -370,7 +374,7 @@ export class Arena implements View {
   }
 
   setU8(ref: number, at: number, value: number): void {
-    if (this.#barrier !== null) this.#barrier.before(ref, at, 1);
+    this.willWrite(ref, at, 1);
     this.#bytes[ref >>> chunkShift][
       (((ref & chunkUnitMask) << 4) >>> ((ref >>> 22) & (ref >>> 23) & 1)) + at
     ] = value;
@@ -378,7 +382,7 @@ export class Arena implements View {
 
   /** Little-endian; `at` may be unaligned. */
   setU16(ref: number, at: number, value: number): void {
-    if (this.#barrier !== null) this.#barrier.before(ref, at, 2);
+    this.willWrite(ref, at, 2);
     this.#views[ref >>> chunkShift].setUint16(
       (((ref & chunkUnitMask) << 4) >>> ((ref >>> 22) & (ref >>> 23) & 1)) + at,
       value,
@@ -388,7 +392,7 @@ export class Arena implements View {
 
   /** Little-endian; `at` may be unaligned. */
   setU32(ref: number, at: number, value: number): void {
-    if (this.#barrier !== null) this.#barrier.before(ref, at, 4);
+    this.willWrite(ref, at, 4);
     this.#views[ref >>> chunkShift].setInt32(
       (((ref & chunkUnitMask) << 4) >>> ((ref >>> 22) & (ref >>> 23) & 1)) + at,
       value,
@@ -397,14 +401,14 @@ export class Arena implements View {
   }
 
   setI32(ref: number, word: number, value: number): void {
-    if (this.#barrier !== null) this.#barrier.before(ref, word << 2, 4);
+    this.willWrite(ref, word << 2, 4);
     this.#words[ref >>> chunkShift][
       (((ref & chunkUnitMask) << 2) >>> ((ref >>> 22) & (ref >>> 23) & 1)) + word
     ] = value;
   }
 
   setF64(ref: number, index: number, value: number): void {
-    if (this.#barrier !== null) this.#barrier.before(ref, index << 3, 8);
+    this.willWrite(ref, index << 3, 8);
     this.#doubles[ref >>> chunkShift][
       (((ref & chunkUnitMask) << 1) >>> ((ref >>> 22) & (ref >>> 23) & 1)) + index
     ] = value;
@@ -419,7 +423,7 @@ export class Arena implements View {
   copyIn(ref: number, at: number, source: Uint8Array, start: number, end: number): void {
     const length = end - start;
     if (length <= 0) return;
-    if (this.#barrier !== null) this.#barrier.before(ref, at, length);
+    this.willWrite(ref, at, length);
     const chunk = ref >>> chunkShift;
     let to = (((ref & chunkUnitMask) << 4) >>> ((ref >>> 22) & (ref >>> 23) & 1)) + at;
     if (length > blockCopyBytesMax) {
@@ -440,7 +444,7 @@ export class Arena implements View {
   /** Moves bytes within one block; the ranges may overlap. */
   move(ref: number, to: number, from: number, length: number): void {
     if (length <= 0 || to === from) return;
-    if (this.#barrier !== null) this.#barrier.before(ref, to, length);
+    this.willWrite(ref, to, length);
     const base = this.base(ref);
     const loopBytesMax = ((to - from) & 7) === 0 ? evenMoveBytesMax : oddMoveBytesMax;
     if (length <= loopBytesMax && ((to | from | length) & 3) === 0) {
@@ -464,7 +468,7 @@ export class Arena implements View {
 
   fill(ref: number, at: number, length: number, value: number): void {
     if (length <= 0) return;
-    if (this.#barrier !== null) this.#barrier.before(ref, at, length);
+    this.willWrite(ref, at, length);
     const start = (((ref & chunkUnitMask) << 4) >>> ((ref >>> 22) & (ref >>> 23) & 1)) + at;
     fillShared(this.#bytes[ref >>> chunkShift], value, start, start + length);
   }
@@ -476,6 +480,17 @@ export class Arena implements View {
     this.#barrier = barrier;
     this.droppedBytes += this.#keptBytes;
     this.#keptBytes = 0;
+  }
+
+  /**
+   * Gives V8 type feedback for a barrier, which must be inactive. Otherwise the first snapshot
+   * would deoptimize every write command while clients wait.
+   */
+  warmUpBarrier(barrier: WriteBarrier): void {
+    const current = this.#barrier;
+    this.#barrier = barrier;
+    for (let i = 0; i < warmUpCalls; i++) this.willWrite(0, 0, 0);
+    this.#barrier = current;
   }
 
   // Chunks, for the allocator.

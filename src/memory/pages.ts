@@ -36,6 +36,8 @@ const areaPages = 1 << areaPageShift;
 const areaBytes = areaPages * pageBytes;
 const pageLongs = pageBytes / 8;
 const pageWordShift = pageShift - 2;
+/** Copies up to this size do not justify a garbage collection on a busy server; see (4). */
+const spareBytesMax = 32 * 1024 * 1024;
 /** Copy numbers must fit in 31 bits. */
 const numberMax = 0x7fff_ffff;
 
@@ -133,7 +135,8 @@ export class PageCopies implements WriteBarrier {
   end(): void {
     assert(this.#isActive, 'pages: only an active snapshot can be ended');
     this.#arena.setBarrier(null);
-    this.#arena.droppedBytes += this.copiedBytes;
+    if (this.copiedBytes > spareBytesMax) this.#arena.droppedBytes += this.copiedBytes;
+    else this.#arena.spareBytes = Math.max(this.#arena.spareBytes, this.copiedBytes);
     this.#isActive = false;
     this.#copyOf = [];
     this.#areasBefore = this.#areas.map(({ buffer }) => new WeakRef(buffer));
@@ -166,7 +169,7 @@ export class PageCopies implements WriteBarrier {
     const number = this.#nextCopy++;
     const index = number - this.#firstCopy;
     const to = (index & (areaPages - 1)) << pageShift;
-    this.#areas[index >>> areaPageShift].set(live.subarray(from, from + pageBytes), to);
+    copyShared(live, from, from + pageBytes, this.#areas[index >>> areaPageShift], to);
     Atomics.store(copyOf, page, number);
     // This load keeps the CPU from moving the caller's next write ahead of the store above.
     Atomics.load(copyOf, page);
@@ -240,6 +243,14 @@ export class PageReader {
     this.#firstCopy = memory.firstCopy;
   }
 
+  release(): void {
+    const empty = new SharedArrayBuffer(0);
+    // With no object of this shape left, V8 would discard the code that reads chunks.
+    this.#chunks.fill(readChunk({ memory: empty, copyOf: empty }));
+    this.#words.fill(nothing);
+    this.#areas.length = 0;
+  }
+
   /** Returns the size of the chunk, or 0 if it did not exist. */
   chunkBytes(chunk: number): number {
     return this.#chunks[chunk]?.bytes.length ?? 0;
@@ -286,7 +297,7 @@ export class PageReader {
 
   /**
    * Copies up to `preparedMax` blocks of at most a page each, one after another. Their cache misses
-   * overlap, and they share one fence.
+   * overlap, adjacent blocks are copied together, and all share one fence.
    */
   readBlocks(refs: Int32Array, sizes: Int32Array, count: number, target: Memory, at: number): void {
     const firsts = this.#firsts;
@@ -298,11 +309,13 @@ export class PageReader {
     }
     this.#touch(refs, firsts, count);
     this.#touch(refs, lasts, count);
-    const { longs } = target;
-    for (let i = 0, to = at >> 3; i < count; i++) {
-      const live = this.#chunk(refs[i]).longs;
-      const last = lasts[i] >> 1;
-      for (let from = firsts[i] >> 1; from <= last; from++) longs[to++] = live[from];
+    for (let i = 0, to = at >> 3; i < count; ) {
+      const chunk = refs[i] >>> chunkShift;
+      const start = firsts[i++] >> 1;
+      while (i < count && firsts[i] === lasts[i - 1] + 1 && refs[i] >>> chunkShift === chunk) i++;
+      const end = (lasts[i - 1] + 1) >> 1;
+      copyLongs(this.#chunk(refs[i - 1]), start, end, target, to);
+      to += end - start;
     }
     this.#order();
     for (let i = 0, to = at; i < count; to += sizes[i++]) {

@@ -154,6 +154,13 @@ export class SnapshotView implements View {
     this.#pages.read(ref, at, length, target, to);
   }
 
+  /** Drops the snapshot's memory. Nothing can be read afterwards. */
+  release(): void {
+    this.#pages.release();
+    this.#tables.length = 0;
+    this.#slots.length = 0;
+  }
+
   #select(ref: number): void {
     if (!this.#find(ref)) this.#load(ref);
   }

@@ -5,15 +5,18 @@ import os from 'node:os';
 import { test } from 'node:test';
 import { CpuYielder, cpuYielder } from './cpu-yielder.ts';
 
-test('a thread sleeps between its steps while the rest of the process is busy', () => {
-  let times = { process: 1000, thread: 300 };
-  const way = new CpuYielder(0, times, () => times);
-  assert.equal(way.sleepUs(10), 0, 'nothing was measured yet');
-  times = { process: 1170, thread: 390 };
-  assert.ok(way.sleepUs(100) > 0, 'the others had 80 of 100 ms');
-  times = { process: 1300, thread: 480 };
-  assert.ok(way.sleepUs(149) > 0, 'it is too early for another look');
-  assert.equal(way.sleepUs(200), 0, 'the others had 40 of 100 ms');
+test('the busier the server is, the more often a thread sleeps', () => {
+  const sleeps = (mainMs: number, othersMs: number): number => {
+    const times = { process: mainMs + othersMs + 90, main: mainMs, thread: 90 };
+    const yielder = new CpuYielder(0, { process: 0, main: 0, thread: 0 }, () => times);
+    const steps = Array.from({ length: 24 }, (_, i) => yielder.sleepUs(100 + i / 8));
+    return steps.filter((us) => us > 0).length;
+  };
+  assert.equal(sleeps(1, 0), 0);
+  assert.equal(sleeps(1, 30), 0, 'the compiler and the disk are not clients');
+  assert.equal(sleeps(20, 0), 8);
+  assert.equal(sleeps(80, 0), 24);
+  assert.equal(sleeps(30, 30), 24);
 });
 
 test('a thread keeps working if the kernel does not report its CPU time', (t) => {

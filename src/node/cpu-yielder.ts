@@ -10,6 +10,9 @@
  * is busy. This lets the server or the client move to the background thread's CPU. A fully loaded
  * server then keeps 90% of its throughput instead of 67%, but the background job takes twice as
  * long.
+ *
+ * Even a lightly loaded server can be queued behind the background thread until the scheduler's
+ * next tick, which takes up to 4 ms. Less frequent sleeps limit that delay.
  */
 import { readFileSync } from 'node:fs';
 import { availableParallelism, setPriority } from 'node:os';
@@ -21,6 +24,9 @@ const niceness = 10;
 const cpusMax = 2;
 /** The rest of the process is busy when it runs for more than this share of the time. */
 const busyShare = 0.5;
+/** The main thread is serving clients when it runs for more than this share of the time. */
+const servingShare = 0.08;
+const servingRunMs = 0.3;
 const measuredMs = 50;
 /** The requested length of a sleep. The actual sleep lasts about 70 µs. */
 const shortUs = 20;
@@ -28,6 +34,7 @@ const shortUs = 20;
 /** Cumulative CPU time in milliseconds. */
 export interface CpuTimes {
   readonly process: number;
+  readonly main: number;
   readonly thread: number;
 }
 
@@ -35,24 +42,34 @@ export class CpuYielder {
   readonly #read: () => CpuTimes;
   #sinceMs: number;
   #since: CpuTimes;
-  #sleepUs = 0;
+  /** How long the thread may run without a sleep. */
+  #runMs = servingRunMs;
+  #sleptMs: number;
 
   constructor(nowMs: number, since: CpuTimes, read: () => CpuTimes) {
     this.#read = read;
     this.#sinceMs = nowMs;
+    this.#sleptMs = nowMs;
     this.#since = since;
   }
 
   /** Returns how long to sleep before the step that starts at `nowMs`. */
   sleepUs(nowMs: number): number {
+    if (nowMs - this.#sinceMs >= measuredMs) this.#measure(nowMs);
+    if (nowMs - this.#sleptMs < this.#runMs) return 0;
+    this.#sleptMs = nowMs;
+    return shortUs;
+  }
+
+  #measure(nowMs: number): void {
     const elapsedMs = nowMs - this.#sinceMs;
-    if (elapsedMs < measuredMs) return this.#sleepUs;
     const times = this.#read();
     const others = times.process - this.#since.process - (times.thread - this.#since.thread);
-    this.#sleepUs = others > busyShare * elapsedMs ? shortUs : 0;
+    if (times.main - this.#since.main <= servingShare * elapsedMs) this.#runMs = Infinity;
+    else this.#runMs = servingRunMs;
+    if (others > busyShare * elapsedMs) this.#runMs = 0;
     this.#sinceMs = nowMs;
     this.#since = times;
-    return this.#sleepUs;
   }
 }
 
@@ -80,6 +97,7 @@ export function cpuYielder(isAwaited: boolean): CpuYielder | undefined {
 /** Throws if the kernel does not report per-thread CPU time, as in gVisor. */
 function cpuTimes(): CpuTimes {
   const { system, user } = process.cpuUsage();
-  const threadNs = Number.parseInt(readFileSync('/proc/thread-self/schedstat', 'latin1'), 10);
-  return { process: (system + user) / 1000, thread: threadNs / 1e6 };
+  const msOf = (task: string): number =>
+    Number.parseInt(readFileSync(`/proc/${task}/schedstat`, 'latin1'), 10) / 1e6;
+  return { process: (system + user) / 1000, main: msOf('self'), thread: msOf('thread-self') };
 }

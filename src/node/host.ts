@@ -10,8 +10,6 @@ import {
   totalmem,
   type,
 } from 'node:os';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { argumentBytes, byteText, unicodeText } from '../base/byte-text.ts';
 import { type MemoryProbe, systemMemory } from '../base/system-memory.ts';
 import { setAddressSpaceLimit } from '../memory/kernel-memory.ts';
@@ -27,6 +25,7 @@ import type {
 import { builtin } from './builtin.ts';
 import { collation } from './collation.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
+import { garbageCollector } from './garbage-collector.ts';
 import { forgetHeapStatistics, heapStatistics, oldGenerationBytesMax } from './heap-statistics.ts';
 import { releaseLocks } from './locks/locks.ts';
 import { memoryQuota, quota } from './quota.ts';
@@ -255,18 +254,6 @@ function releaseMemorySoon(isRetry = false): void {
     else releaseMemorySoon(true);
   }, steppedMs);
   timer.unref();
-}
-
-/**
- * Returns V8's `gc` function, which exists in contexts created while `--expose-gc` is set. We call
- * `gc` without arguments, because its parameters differ between V8 versions.
- */
-function garbageCollector(): () => void {
-  if (typeof globalThis.gc === 'function') return () => void globalThis.gc?.();
-  setFlagsFromString('--expose-gc');
-  const found: unknown = runInNewContext('globalThis.gc');
-  setFlagsFromString('--no-expose-gc');
-  return typeof found === 'function' ? () => void found() : () => {};
 }
 
 /**

@@ -59,7 +59,7 @@ export function nodePlatform(
     disk: nodeDisk(directory, onWindows ? heldFiles(clock) : noHeldFiles),
     locks: nodeLocks(directory),
     random: nodeRandom(),
-    threads: nodeThreads(keepsProcess),
+    threads: nodeThreads({ keepsProcess }),
     log: nodeLog(directory),
     host: nodeHost(directory),
     beacon,

@@ -1,5 +1,5 @@
 /**
- * The entry point of a worker thread. It imports the job's module and runs the job step by step.
+ * The entry point of a worker thread. It imports each job's module and runs the job step by step.
  * Between steps it checks for messages from the job's owner (the code that started the job).
  */
 import { fstat } from 'node:fs';
@@ -9,15 +9,23 @@ import {
   receiveMessageOnPort,
   workerData,
 } from 'node:worker_threads';
+import { assert } from '../base/assert.ts';
 import { systemMemory } from '../base/system-memory.ts';
-import { type JobHost, type JobKind, stepUnits, type ThreadData } from '../platform/threads.ts';
+import {
+  type Job,
+  type JobHost,
+  type JobKind,
+  stepUnits,
+  type ThreadData,
+} from '../platform/threads.ts';
 import { nodeClock } from './clock.ts';
-import { cpuYielder, lowerThreadPriority } from './cpu-yielder.ts';
+import { type CpuYielder, cpuYielder, lowerThreadPriority } from './cpu-yielder.ts';
 import { nodeDisk } from './disk.ts';
 import { heldFiles, noHeldFiles } from './held-files.ts';
 import { importJob } from './job-code.ts';
+import { releaseJobMemory, type SharedBuffers, sharedBuffersIn } from './job-memory.ts';
 import { installNativeCopy } from './native-copy.ts';
-import type { FromWorker, WorkerStart } from './threads.ts';
+import type { FromWorker, JobStart, ToWorker, WorkerStart } from './threads.ts';
 import { setImmediate } from './timers.ts';
 import { onWindows, processDirectory } from './working-directory.ts';
 
@@ -33,42 +41,70 @@ const heldMs = 10_000;
 /** How often the event loop runs, for the callbacks of disk calls. */
 const turnMs = 1;
 
+/** Not every runtime can terminate a thread while it waits. */
+const waitMs = 1000;
+
+/** V8 would discard the compiled code together with the last objects that it was made for. */
+let latestJob: Job;
+
 const host: JobHost = {
   report: (message) => post({ says: 'report', message }),
   disk: nodeDisk(processDirectory, onWindows ? heldFiles(nodeClock(), heldMs) : noHeldFiles),
   pause: (us) => void Atomics.wait(clock, 0, 0, us / 1000),
 };
 
-async function work(start: WorkerStart): Promise<void> {
+async function work({ inbox, isMemoryLimited, isReusable, posted }: WorkerStart): Promise<void> {
   // The main thread measures the memory. Here, it matters only that there is a limit.
-  if (start.isMemoryLimited) systemMemory.use({ freeBytes: () => Number.MAX_VALUE, collect() {} });
-  const kind = (await importJob(start.module))[start.name] as JobKind<ThreadData>;
+  if (isMemoryLimited) systemMemory.use({ freeBytes: () => Number.MAX_VALUE, collect() {} });
   installNativeCopy();
   // The first asynchronous call starts the process's thread pool, which inherits the priority.
   fstat(0, () => {});
-  if (start.stepsBack === true) lowerThreadPriority();
-  const job = kind.begin(start.data, host);
-  const way = kind.isUrgent === true ? undefined : cpuYielder(kind.isAwaited === true);
-  let turnedMs = 0;
-  do {
-    const nowMs = performance.now();
-    if (nowMs - turnedMs >= turnMs) {
-      turnedMs = nowMs;
-      await new Promise<void>((resolve) => setImmediate(resolve));
-    }
-    deliverAll(start.inbox, (message) => job.receive(message));
-    const sleepUs = way?.sleepUs(nowMs) ?? 0;
-    if (sleepUs > 0) host.pause(sleepUs);
-  } while (!job.step(stepUnits));
-  post({ says: 'done' });
+  for (let jobs = 0; ; jobs++) {
+    while (Atomics.load(posted, 0) === jobs) Atomics.wait(posted, 0, jobs, waitMs);
+    const buffers = await runNextJob(inbox);
+    post({ says: 'done' });
+    if (!isReusable || !(await releaseJobMemory(latestJob, buffers))) return;
+    post({ says: 'idle' });
+  }
 }
 
-function deliverAll(inbox: MessagePort, deliver: (message: ThreadData) => void): void {
-  for (;;) {
-    const found = receiveMessageOnPort(inbox);
-    if (found === undefined) return;
-    deliver(found.message as ThreadData);
+async function runNextJob(inbox: MessagePort): Promise<SharedBuffers> {
+  const { data, module, name } = nextStart(inbox);
+  const kind = (await importJob(module))[name] as JobKind<ThreadData>;
+  if (kind.isUrgent !== true) lowerThreadPriority();
+  latestJob = kind.begin(data, host);
+  const yielder = kind.isUrgent === true ? undefined : cpuYielder(kind.isAwaited === true);
+  while (!runTurn(latestJob, inbox, yielder)) {
+    await new Promise<void>((resolve) => setImmediate(resolve));
   }
+  return sharedBuffersIn(data);
+}
+
+/** Skips the messages that came too late for the previous job. */
+function nextStart(inbox: MessagePort): JobStart {
+  for (;;) {
+    const next = receive(inbox);
+    assert(next !== undefined, 'worker: a job is posted before it is counted');
+    if (next.says === 'start') return next;
+  }
+}
+
+/** Returns true if the job has finished. */
+function runTurn(job: Job, inbox: MessagePort, yielder: CpuYielder | undefined): boolean {
+  const startMs = performance.now();
+  for (let nowMs = startMs; nowMs - startMs < turnMs; nowMs = performance.now()) {
+    for (let next = receive(inbox); next?.says === 'message'; next = receive(inbox)) {
+      job.receive(next.message);
+    }
+    const sleepUs = yielder?.sleepUs(nowMs) ?? 0;
+    if (sleepUs > 0) host.pause(sleepUs);
+    if (job.step(stepUnits)) return true;
+  }
+  return false;
+}
+
+function receive(inbox: MessagePort): ToWorker | undefined {
+  return receiveMessageOnPort(inbox)?.message;
 }
 
 work(workerData as WorkerStart).catch((error: unknown) =>

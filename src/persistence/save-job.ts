@@ -37,7 +37,8 @@ export const saveJob: JobKind<SaveJobData> = {
   name: 'saveJob',
   begin({ auxiliary, keyDelay, memory, plan, progress }, { disk, pause, report }): Job {
     const bulk = frozenBulk(auxiliary);
-    const file = new RdbFile(new SnapshotView(memory), disk, { ...plan, bulk, isJob: true });
+    const view = new SnapshotView(memory);
+    const file = new RdbFile(view, disk, { ...plan, bulk, isJob: true });
     const counters = new Int32Array(progress);
     const pace = new KeyPace(keyDelay, pause);
     let isWritten = false;
@@ -54,6 +55,7 @@ export const saveJob: JobKind<SaveJobData> = {
         return isWritten && !pace.isSlow;
       },
       receive() {},
+      release: () => view.release(),
     };
   },
 };

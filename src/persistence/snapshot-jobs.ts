@@ -76,6 +76,10 @@ export class SnapshotJobs {
   constructor(host: SnapshotHost) {
     this.#host = host;
     this.#copies = new PageCopies(host.keyspace.arena);
+    host.keyspace.arena.warmUpBarrier(this.#copies);
+    // V8 treats a field as a constant until it changes, and then deoptimizes its readers.
+    host.keyspace.isKept = true;
+    host.keyspace.isKept = false;
   }
 
   /** The purpose of the running job, or undefined if no job is running. */

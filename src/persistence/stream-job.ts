@@ -29,6 +29,7 @@ const slotsMax = 40;
 const aheadMax = 32;
 /** How long the job sleeps when too many chunks are unacknowledged. */
 const waitUs = 500;
+const noBytes = new Uint8Array(0);
 
 /**
  * Allocates only as many slots as a job that writes about `dataBytes` needs. The memory has to be
@@ -61,7 +62,7 @@ export interface StreamJobData {
 
 class Pieces implements ByteSink {
   readonly #host: JobHost;
-  readonly #memory: Uint8Array;
+  #memory: Uint8Array = noBytes;
   /** Writable slots. The first one is being filled. */
   readonly #free: number[];
   /** Slots of the unacknowledged chunks; -1 for a chunk that was sent as a copy. */
@@ -103,6 +104,10 @@ class Pieces implements ByteSink {
   taken(pieces: number): void {
     for (const slot of this.#ahead.splice(0, pieces)) if (slot >= 0) this.#free.push(slot);
   }
+
+  release(): void {
+    this.#memory = noBytes;
+  }
 }
 
 export const streamJob: JobKind<StreamJobData> = {
@@ -138,6 +143,10 @@ export const streamJob: JobKind<StreamJobData> = {
       },
       receive(taken) {
         if (typeof taken === 'number') pieces.taken(taken);
+      },
+      release() {
+        view.release();
+        pieces.release();
       },
     };
   },

@@ -90,6 +90,11 @@ export interface Job {
   step(units: number): boolean;
   /** Receives a message from the owner, between two steps. */
   receive(message: ThreadData): void;
+  /**
+   * Drops the finished job's references to shared memory. Only then can its thread be reused, so
+   * the job must also have closed its files.
+   */
+  release?(): void;
 }
 
 export interface JobOwner {

@@ -8,8 +8,10 @@ import { byteText } from '../base/byte-text.ts';
 import { tuneCompilers } from '../node/compiler.ts';
 import { disableInspectorSignal } from '../node/debugger.ts';
 import { adviseHugePages, trimCHeap } from '../node/direct/system.ts';
+import { exposeGarbageCollector } from '../node/garbage-collector.ts';
 import { programArguments } from '../node/host.ts';
 import { nodePlatform } from '../node/platform.ts';
+import { nodeThreads } from '../node/threads.ts';
 import type { LaunchOptions } from '../server/launch.ts';
 import { isAnswered } from '../server/program.ts';
 import { startSentinel as launchSentinel } from '../server/sentinel/startup.ts';
@@ -58,14 +60,19 @@ export {
   timeSeries,
 };
 
+/** Longer than the 60 seconds between the saves of a busy server with the default save points. */
+const idleThreadMs = 120_000;
+
 /** Runs a server on the real platform (Node.js), as opposed to the simulated one. */
 export function runServer(): void {
   disableInspectorSignal();
   tuneCompilers();
+  exposeGarbageCollector();
   trimCHeap();
   const platform = nodePlatform();
+  const threads = nodeThreads({ keepsProcess: true, idleMs: idleThreadMs });
   start({
-    platform: { ...platform, host: { ...platform.host, adviseHugePages } },
+    platform: { ...platform, threads, host: { ...platform.host, adviseHugePages } },
     args: platform.host.args,
     reportError: (text) => process.stderr.write(text, 'latin1'),
   });

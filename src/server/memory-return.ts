@@ -64,9 +64,9 @@ export class MemoryReturn {
       this.#beginPeriod();
       this.#quietLeft = quietCollections;
     }
-    const { droppedBytes, usedBytes } = this.#engine.keyspace.arena;
+    const { droppedBytes, spareBytes, usedBytes } = this.#engine.keyspace.arena;
     if (droppedBytes <= usedBytes * negligibleShare) {
-      if (droppedBytes > 0) this.#quietLeft = Math.max(1, this.#quietLeft);
+      if (droppedBytes + spareBytes > 0) this.#quietLeft = Math.max(1, this.#quietLeft);
       this.#collectWhenQuiet();
       return;
     }
@@ -81,7 +81,7 @@ export class MemoryReturn {
   purge(): void {
     const { arena } = this.#engine.keyspace;
     arena.purge();
-    if (arena.droppedBytes > 0) this.#collect(true);
+    if (arena.droppedBytes + arena.spareBytes > 0) this.#collect(true);
   }
 
   #collectWhenQuiet(): void {
@@ -110,6 +110,7 @@ export class MemoryReturn {
     if (isAtOnce) this.#host.releaseMemory();
     else this.#host.releaseMemorySoon();
     keyspace.arena.droppedBytes = 0;
+    keyspace.arena.spareBytes = 0;
     this.#lastUs = monotonicUs();
     this.#tookUs = this.#lastUs - startUs;
     this.#quietLeft = Math.max(1, this.#quietLeft);
