@@ -48,12 +48,12 @@ element, and \`$N\` is their number.`,
     id: 'operations',
     title: 'Saving, loading and full syncs',
     program: ['operations'],
-    runsOnce: true,
     text: `Elapsed time with data that takes about 500 MB in Redis: JSON strings of 350 bytes with
 TTLs, incompressible values of 2 KB, short strings and counters, hashes of six fields, and lists,
 sets, sorted sets and hashes of 100 to 700 elements. Primary and replica share two cores, and files
 are in the page cache. The AOF has one command per key. Replay and restart include the start of the
-process. The replica is new, and \`repl-diskless-sync-delay\` is 0. Memory is used and freed before
+process. The replica is new, and \`repl-diskless-sync-delay\` is 0. BGSAVE starts a thread, which
+the syncs reuse. Memory is used and freed before
 each operation, because a load can take twice as long if the hypervisor has reclaimed free pages.`,
   },
   {
@@ -67,11 +67,10 @@ each operation, because a load can take twice as long if the hypervisor has recl
     id: 'tail',
     title: 'Tail latency',
     program: ['tail'],
-    runsOnce: true,
     text: `Latency of a mixed workload at a fixed 20,000 requests per second on 20 connections. The
 server and its background work share two cores with the client. The first two BGSAVE situations have
-only the workload's own keys, so they mostly show the start of a save. The first snapshot also makes
-V8 compile the write commands again.`,
+only the workload's own keys, so they mostly show the start of a save. The first one also starts
+a thread.`,
   },
   {
     id: 'large',
