@@ -79,6 +79,7 @@ export interface BaseCommandsOptions {
   /**
    * If true, strings that have no expiry are batched into MSET commands. All keys must be in one
    * hash slot. When a Valkey node receives the commands, batching cuts its CPU time by a third.
+   * The other strings get their expiry with SET, instead of a second command.
    */
   readonly joinsStrings?: boolean;
   /**
@@ -209,7 +210,6 @@ export class BaseCommands {
     }
     if (type === types.string) {
       this.#string(ref);
-      this.#attributes(ref);
       return;
     }
     if (type === types.list) this.#beginList(ref);
@@ -241,9 +241,18 @@ export class BaseCommands {
   }
 
   #string(ref: number): void {
-    this.#output.head(3);
-    this.#output.text('SET');
-    this.#stringAndKey(ref, this.#output);
+    const output = this.#output;
+    const mayJoin = this.#pairs !== undefined && !isNoEvict(this.#view, ref);
+    const expiryMs = mayJoin && expires(this.#view, ref) ? exactExpiryOf(this.#view, ref) : 0;
+    output.head(expiryMs > 0 ? 5 : 3);
+    output.text('SET');
+    this.#stringAndKey(ref, output);
+    if (expiryMs <= 0) {
+      this.#attributes(ref);
+      return;
+    }
+    output.text('PXAT');
+    output.text(String(expiryMs));
   }
 
   #stringAndKey(ref: number, output: RequestOutput): void {
