@@ -41,6 +41,7 @@ import {
   compressedSignature,
   headerBytes,
   isNewer,
+  noChecksumField,
   numberOf,
   opcodes,
   type RdbDialect,
@@ -68,6 +69,8 @@ export class RdbParser {
   dialect: RdbDialect = { version: 0, isValkey: false };
   error: RdbError | undefined;
   #checksSum: boolean;
+  /** If this is false, any checksum other than 0 is found to be wrong. */
+  #expectsSum = true;
   #isTrusted = false;
   #mayBeCompressed = true;
   #hasSkippedMetadata = false;
@@ -316,6 +319,7 @@ export class RdbParser {
     this.#flush();
     if (field === 'used-mem') this.#keyspace.arena.hugePages.expect(Number(text));
     if (field === producedField) takeProduced(this.#keyspace, this.keys.batch.db, text);
+    else if (field === noChecksumField) this.#expectsSum = false;
     else this.#options.aux?.(field, text);
     return more;
   }
@@ -433,7 +437,8 @@ export class RdbParser {
   /** Adds the bytes consumed so far to the checksum. */
   #sum(): void {
     const { at, bytes } = this.input;
-    if (this.#checksSum && this.#state !== 'checksum' && this.#state !== 'done') {
+    const isSummed = this.#state !== 'checksum' && this.#state !== 'done';
+    if (this.#checksSum && this.#expectsSum && isSummed) {
       this.#crc.update(bytes, this.#summedAt, at);
     }
     this.#summedAt = at;

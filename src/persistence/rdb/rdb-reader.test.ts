@@ -208,6 +208,13 @@ test('a wrong checksum is detected unless verification is disabled', () => {
   assert.equal(digestOf(careless), digestOf(keyspace));
 });
 
+test('announcing that there is no checksum does not excuse a wrong one', () => {
+  const text = `\xfa${string('no-checksum')}${string('1')}${pair('a', '1')}`;
+  assert.equal(errorOf(text), undefined);
+  const file = latin1Bytes(`REDIS0011${text}\xff12345678`);
+  assert.equal(feedAll(testReader(testKeyspace(1)), file).error?.kind, 'corrupt');
+});
+
 test('an error names the key being read, and earlier keys are kept', () => {
   const arena = new PoisonedArena();
   const keyspace = testKeyspace(1, { arena });

@@ -261,3 +261,6 @@ export const encodedBits = 0xc0;
 export const integerTextBytesMax = 11;
 /** Strings longer than this are compressed if compression is enabled. */
 export const uncompressedBytesMax = 20;
+
+/** This aux field announces a checksum of 0, so that the reader need not compute one. */
+export const noChecksumField = 'no-checksum';

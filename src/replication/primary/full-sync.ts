@@ -12,6 +12,7 @@
  * (3) A diskless job is cancelled when its last replica disconnects.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
+import { noChecksumField } from '../../persistence/rdb/types.ts';
 import { pathIn } from '../../persistence/rdb-file.ts';
 import { rootsOf, type SnapshotOutcome } from '../../persistence/snapshot-jobs.ts';
 import { pieceMemory, pieceOf, streamJob } from '../../persistence/stream-job.ts';
@@ -170,10 +171,12 @@ export class SocketSync implements FullSync {
     const { rdbVersion, wantsNoKeys } = this.#copy;
     const usual = this.#server.payloadFormat(this.#copy);
     const all = [...this.#replicas.keys()].map(({ preferences }) => preferences);
+    const sums = usual.sums && !all.every((it) => it.wantsNoChecksum);
     const made = {
       ...usual,
       compresses: usual.compresses && !all.every((it) => it.wantsNoCompression),
-      sums: usual.sums && !all.every((it) => it.wantsNoChecksum),
+      sums,
+      aux: sums ? usual.aux : [...usual.aux, [noChecksumField, '1'] as const],
     };
     // The keys may require a newer RDB version than the replica requested. A payload that contains
     // only functions has no keys, so it uses the requested version.

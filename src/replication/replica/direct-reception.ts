@@ -48,7 +48,7 @@ export class DirectReception implements Reception {
     this.#plan = plan;
   }
 
-  begins(totalBytes: number, skipsChecksum: boolean): void {
+  begins(totalBytes: number): void {
     const { aof, config, engine, loading, log, replication, saving } = this.#server;
     if (this.#plan.swaps) {
       this.#staging = stagingFor(engine.keyspace, (saved) => this.#auxiliary.push(saved));
@@ -71,10 +71,10 @@ export class DirectReception implements Reception {
     } else {
       loading.begin(totalBytes);
     }
-    this.#reader = this.#readerInto(this.#staging ?? engine.keyspace, skipsChecksum);
+    this.#reader = this.#readerInto(this.#staging ?? engine.keyspace);
   }
 
-  #readerInto(keyspace: LoadTarget, skipsChecksum: boolean): RdbReader {
+  #readerInto(keyspace: LoadTarget): RdbReader {
     const { config, engine, loading, log } = this.#server;
     const { nowMs } = engine.keyspace;
     const takeAux = auxTaker(engine.log, loading, nowMs);
@@ -88,7 +88,7 @@ export class DirectReception implements Reception {
       keyspace,
       nowMs,
       dropsExpired: false,
-      checksSum: config.bool('rdbchecksum') && !skipsChecksum,
+      checksSum: config.bool('rdbchecksum'),
       sanitizes: config.enumeration('sanitize-dump-payload') !== 'no',
       replaces: false,
       aux: (name, value) => {

@@ -134,14 +134,3 @@ test('PSYNC is sent again if the primary refuses it in a pipeline', () => {
   assert.equal(handshake.refusedPipelining, true);
   assert.equal(handshake.line(`+FULLRESYNC ${id} 120`).outcome?.is, 'full');
 });
-
-test('the checksum is waived only if the replica asks and the primary agrees', () => {
-  const waives = (loadsFromSocket: boolean, reply: string): boolean => {
-    const handshake = new Handshake({ ...plan, loadsFromSocket });
-    output(handshake, '+PONG', '+OK', reply, '+OK');
-    return handshake.waivesChecksum;
-  };
-  assert.equal(waives(true, '+OK'), true);
-  assert.equal(waives(true, '-ERR Unrecognized REPLCONF option'), false);
-  assert.equal(waives(false, '+OK'), false);
-});

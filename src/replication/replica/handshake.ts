@@ -107,8 +107,6 @@ const laterErrors = ['-NOMASTERLINK', '-LOADING', '-MASTERDOWN'];
 const authErrors = ['-NOAUTH', '-NOPERM', '-ERR operation not permitted'];
 
 export class Handshake {
-  /** True if the primary has agreed that a streamed payload needs no checksum. */
-  waivesChecksum = false;
   readonly #plan: HandshakePlan;
   #waiting: Waiting = 'ping';
   readonly #lineage = new LineageReader();
@@ -218,7 +216,6 @@ export class Handshake {
         `(Non critical) Master does not understand REPLCONF ${replconfLogNames[what]}: ${text}`,
       ]);
     }
-    if (what === 'plain') this.waivesChecksum = text.startsWith('+');
     const afterAddress = this.#plan.loadsFromSocket === true ? 'plain' : 'capabilities';
     if (what === 'port') this.#waiting = this.#plan.address === '' ? afterAddress : 'address';
     else if (what === 'address') this.#waiting = afterAddress;

@@ -16,8 +16,6 @@ import { Transfer } from './transfer.ts';
 export interface SyncPoint {
   readonly id: string;
   readonly offset: number;
-  /** See `Handshake`. */
-  readonly waivesChecksum?: boolean;
 }
 
 export interface ReceiverOwner {
@@ -72,7 +70,7 @@ export class PayloadReceiver {
           ? `streamed RDB from master with EOF ${reception.target}`
           : `${totalBytes} bytes from master ${reception.target}`;
         this.#note(`receiving ${what}`);
-        reception.begins(totalBytes, isMarked && point.waivesChecksum === true);
+        reception.begins(totalBytes);
       },
       payload: (bytes, start, end) => reception.payload(bytes, start, end),
     });

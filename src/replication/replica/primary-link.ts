@@ -215,7 +215,7 @@ export class PrimaryLink extends UpstreamLink {
     if (outcome.is === 'continue') {
       this.#continue(outcome.id);
     } else {
-      this.#beginTransfer({ ...outcome, waivesChecksum: handshake.waivesChecksum });
+      this.#beginTransfer(outcome);
     }
   }
 

@@ -43,7 +43,7 @@ export interface Reception {
   /** The RDB aux fields in the payload that are specific to Starling. */
   readonly memos: readonly Memo[];
   /** Called after the transfer header. `totalBytes` is 0 if the size is unknown. */
-  begins(totalBytes: number, skipsChecksum: boolean): void;
+  begins(totalBytes: number): void;
   payload(bytes: Uint8Array, start: number, end: number): void;
   /** Called when the payload is complete. Installs it as the server's data set. */
   finish(talk: LoadListener): void;

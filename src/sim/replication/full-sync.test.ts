@@ -247,6 +247,7 @@ test('compression and the checksum are skipped if all receivers of a diskless pa
     assert.match(heard(), /REDIS.*key/s);
     assert.equal(heard().includes('x'.repeat(1000)), !isCompressed);
     assert.equal(heard().includes(`\xff${'\0'.repeat(8)}`), !hasChecksum);
+    assert.equal(heard().includes('no-checksum'), !hasChecksum);
   }
 });
 
