@@ -16,12 +16,14 @@ import { attempt, failureOf } from './failures.ts';
 import { startWorker } from './job-code.ts';
 import { threadLimits } from './thread-limits.ts';
 import { clearTimeout, setTimeout } from './timers.ts';
+import { type KnownDirectory, knownDirectory } from './working-directory.ts';
 
 export interface JobStart {
   readonly says: 'start';
   readonly module: string;
   readonly name: string;
   readonly data: ThreadData;
+  readonly directory: KnownDirectory;
 }
 
 export type ToWorker = JobStart | { readonly says: 'message'; readonly message: ThreadData };
@@ -72,7 +74,8 @@ export function nodeThreads({ idleMs, keepsProcess }: ThreadOptions): Threads {
       const reuses = idleMs !== undefined && isUrgent !== true && !systemMemory.isLimited;
       const thread = reuses ? (takeIdle() ?? startThread(keep)) : startThread(undefined);
       if (thread instanceof Failure) return thread;
-      return thread.run({ says: 'start', module, name, data }, { owner, done, keepsProcess });
+      const start: JobStart = { says: 'start', module, name, data, directory: knownDirectory() };
+      return thread.run(start, { owner, done, keepsProcess });
     },
   };
 }

@@ -27,7 +27,7 @@ import { releaseJobMemory, type SharedBuffers, sharedBuffersIn } from './job-mem
 import { installNativeCopy } from './native-copy.ts';
 import type { FromWorker, JobStart, ToWorker, WorkerStart } from './threads.ts';
 import { setImmediate } from './timers.ts';
-import { onWindows, processDirectory } from './working-directory.ts';
+import { directoryKnownAs, onWindows } from './working-directory.ts';
 
 function post(what: FromWorker): void {
   parentPort?.postMessage(what);
@@ -47,9 +47,8 @@ const waitMs = 1000;
 /** V8 would discard the compiled code together with the last objects that it was made for. */
 let latestJob: Job;
 
-const host: JobHost = {
+const host: Omit<JobHost, 'disk'> = {
   report: (message) => post({ says: 'report', message }),
-  disk: nodeDisk(processDirectory, onWindows ? heldFiles(nodeClock(), heldMs) : noHeldFiles),
   pause: (us) => void Atomics.wait(clock, 0, 0, us / 1000),
 };
 
@@ -69,10 +68,11 @@ async function work({ inbox, isMemoryLimited, isReusable, posted }: WorkerStart)
 }
 
 async function runNextJob(inbox: MessagePort): Promise<SharedBuffers> {
-  const { data, module, name } = nextStart(inbox);
+  const { data, directory, module, name } = nextStart(inbox);
   const kind = (await importJob(module))[name] as JobKind<ThreadData>;
   if (kind.isUrgent !== true) lowerThreadPriority();
-  latestJob = kind.begin(data, host);
+  const held = onWindows ? heldFiles(nodeClock(), heldMs) : noHeldFiles;
+  latestJob = kind.begin(data, { ...host, disk: nodeDisk(directoryKnownAs(directory), held) });
   const yielder = kind.isUrgent === true ? undefined : cpuYielder(kind.isAwaited === true);
   while (!runTurn(latestJob, inbox, yielder)) {
     await new Promise<void>((resolve) => setImmediate(resolve));

@@ -1,12 +1,19 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { codeOf } from '../platform/trial.conformance.ts';
 import { hasByteNames } from './trial.conformance.ts';
-import { guestDirectory, onWindows, processDirectory, socketPath } from './working-directory.ts';
+import {
+  directoryKnownAs,
+  guestDirectory,
+  knownDirectory,
+  onWindows,
+  processDirectory,
+  socketPath,
+} from './working-directory.ts';
 
 function scratch(t: TestContext): string {
   const directory = realpathSync(mkdtempSync(join(tmpdir(), 'starling-folder-')));
@@ -37,6 +44,25 @@ test('a removed working directory has no name', {
   process.chdir(path);
   rmSync(path, { recursive: true });
   assert.equal(processDirectory.path, '');
+});
+
+test('the paths of a job follow a renamed working directory, but not a changed one', {
+  skip: onWindows && 'it cannot be renamed there',
+}, (t) => {
+  const before = process.cwd();
+  t.after(() => process.chdir(before));
+  const path = join(scratch(t), 'data');
+  const file = join(path, 'temp.rdb');
+  mkdirSync(path);
+  process.chdir(path);
+  const directory = directoryKnownAs(knownDirectory());
+  assert.equal(String(directory.at(file)), file);
+  renameSync(path, `${path}.old`);
+  // Like a new thread, this one now sees the new name.
+  process.chdir('.');
+  assert.equal(String(directory.at(file)), './temp.rdb');
+  process.chdir(before);
+  assert.equal(String(directory.at(file)), file);
 });
 
 test('a guest changes its own working directory, not that of the process', (t) => {

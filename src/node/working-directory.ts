@@ -49,6 +49,33 @@ export function currentDirectory(): string {
   return typeof path === 'string' ? path : '';
 }
 
+/** The working directory as one thread knows it. Each thread caches the name that it first saw. */
+export interface KnownDirectory {
+  readonly path: string;
+  readonly identity: string;
+}
+
+export function knownDirectory(): KnownDirectory {
+  return { path: processDirectory.path, identity: identityOf(statsOf('.')) };
+}
+
+/** Like `processDirectory`, for paths that come from the thread that made `known`. */
+export function directoryKnownAs(known: KnownDirectory): WorkingDirectory {
+  return {
+    ...processDirectory,
+    at(path) {
+      const inner = innerPath(known.path, path);
+      const stats = statsOf('.');
+      const isMoved = identityOf(stats) === known.identity && isReplaced(known.path, stats);
+      return bytesOf(isMoved ? (inner ?? path) : path);
+    },
+  };
+}
+
+function identityOf(stats: BigIntStats | Failure): string {
+  return stats instanceof Failure ? '' : `${stats.dev}:${stats.ino}`;
+}
+
 /** Returns a private working directory, which is initially the process's working directory. */
 export function guestDirectory(): WorkingDirectory {
   let directory = processDirectory.path;
