@@ -109,7 +109,19 @@ export function auxiliaryKind(name: string): AuxiliaryKind | undefined {
   return kinds.find((kind) => kind.name === name);
 }
 
-export function* frozenBulk(frozen: readonly FrozenAuxiliary[] = []): Generator<BulkItem> {
+/** Unlike a generator, the result does not refer to `frozen` once it is exhausted. */
+export function frozenBulk(frozen: readonly FrozenAuxiliary[] = []): Iterator<BulkItem> {
+  let items = encodeAll(frozen);
+  return {
+    next() {
+      const next = items.next();
+      if (next.done === true) items = encodeAll([]);
+      return next;
+    },
+  };
+}
+
+function* encodeAll(frozen: readonly FrozenAuxiliary[]): Generator<BulkItem> {
   for (const [name, data] of frozen) {
     for (const item of auxiliaryKind(name)!.encodeFrozen!(data)) yield [name, item];
   }

@@ -2,7 +2,7 @@
  * Compares many small hashes with Maps. Most hashes start with the same fields in the same order,
  * so they share one stored list of field names (a form). Later changes make their fields differ.
  */
-import { checkListpack } from '../structures/listpack-check.ts';
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes, strideBytes } from '../base/bytes.ts';
@@ -12,6 +12,7 @@ import { PoisonedArena } from '../memory/testing.ts';
 import type { Element } from '../structures/element.ts';
 import { Hasher } from '../structures/hasher.ts';
 import { byteLength } from '../structures/listpack.ts';
+import { checkListpack } from '../structures/listpack-check.ts';
 import { Tables } from '../structures/table.ts';
 import { pairsOf } from './form.ts';
 import { encodingNames, encodingOf, encodings, rootOf, types } from './value.ts';
