@@ -129,10 +129,8 @@ class RaftStage extends Stage<RaftScenario, RaftMember> {
     const raft = leader?.raft;
     if (is === 'hitLeader') this.#hitLeader(step.member + forMs, forMs);
     else if (is === 'add') this.members[this.scenario.size].boot();
-    else if (is === 'terminate') {
-      (leader ?? member).machine.signal('SIGTERM');
-      this.later((1000 + forMs) * usPerMs, () => (leader ?? member).boot());
-    } else if (is === 'transfer')
+    else if (is === 'terminate') this.#terminate(leader ?? member, forMs);
+    else if (is === 'transfer')
       this.#onLeader(() => raft?.leaderRole.transfer.begin('a step asked for it'));
     else if (is === 'full' || is === 'failSync') this.#breakDisk(member, is, forMs);
     else if (is === 'move') {
@@ -171,6 +169,21 @@ class RaftStage extends Stage<RaftScenario, RaftMember> {
       this.cut(leader, others[choice % (others.length - 1)], 200);
       this.later(150 * usPerMs, () => this.stop(leader, 'crash', forMs));
     } else this.stop(leader, how, forMs);
+  }
+
+  /** Restarts the member, even if its shutdown outlasts the planned downtime or all other faults. */
+  #terminate(member: RaftMember, forMs: number): void {
+    const { machine, run } = member;
+    const restart = (): void => {
+      if (member.run !== run) return;
+      if (machine.isRunning) this.world.after(1000 * usPerMs, restart);
+      else {
+        member.boot();
+        this.disturbed();
+      }
+    };
+    machine.signal('SIGTERM');
+    this.world.after((1000 + forMs) * usPerMs, restart);
   }
 
   #breakDisk(member: RaftMember, how: 'full' | 'failSync', forMs: number): void {
