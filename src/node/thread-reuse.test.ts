@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { EventEmitter, on } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import type { Worker } from 'node:worker_threads';
 import { Prng } from '../base/prng.ts';
@@ -10,7 +11,6 @@ import type { JobKind, ThreadData } from '../platform/threads.ts';
 import { exposeGarbageCollector } from './garbage-collector.ts';
 import { type Ending, reuseJob } from './reuse-job.conformance.ts';
 import { type FromWorker, nodeThreads } from './threads.ts';
-import { nodeTrial } from './trial.conformance.ts';
 
 const skip =
   ('bun' in process.versions || 'deno' in process.versions) && 'the flags are for Node.js';
@@ -18,21 +18,20 @@ const skip =
 function setUp(t: TestContext, idleMs = 60_000) {
   exposeGarbageCollector();
   const threads = nodeThreads({ keepsProcess: true, idleMs });
-  const trial = nodeTrial({});
-  const events: string[] = [];
+  const emitter = new EventEmitter();
+  const events = on(emitter, 'event', { signal: AbortSignal.timeout(120_000) });
   const watch = (worker: Worker): void => {
-    worker.on('message', ({ says }: FromWorker) => says === 'idle' && events.push(says));
-    worker.on('exit', () => events.push('exit'));
+    worker.on('message', ({ says }: FromWorker) => says === 'idle' && emitter.emit('event', says));
+    worker.on('exit', () => emitter.emit('event', 'exit'));
   };
   process.on('worker', watch);
+  // A thread without a job does not keep the process alive.
+  const keepAlive = setInterval(() => {}, 1000);
   t.after(() => {
     process.off('worker', watch);
-    trial.close();
+    clearInterval(keepAlive);
   });
-  const nextEvent = async () => {
-    await trial.until(() => events.length > 0);
-    return events.shift();
-  };
+  const nextEvent = async () => (await events.next()).value[0];
   const start = <Data extends ThreadData>(kind: JobKind<Data>, data: Data) => {
     const reports: ThreadData[] = [];
     const results: unknown[] = [];

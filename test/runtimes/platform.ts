@@ -109,7 +109,7 @@ export async function platformTests(t: TestContext, { name, words }: Installed):
     // Some of the expected failures occasionally pass.
     const unknown = [...failed].filter((test) => failing[name]?.includes(test) !== true);
     assert.deepEqual(unknown, [], output);
-    assert.match(output, /^(?:# pass| ?)\s*[12]\d\d\b|\b1\d\d passed/m, output.slice(-2000));
+    assert.match(output, /^(?:# pass| ?)\s*[1-9]\d\d\b|\b1\d\d passed/m, output.slice(-2000));
   });
 }
 
