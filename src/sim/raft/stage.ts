@@ -171,7 +171,7 @@ class RaftStage extends Stage<RaftScenario, RaftMember> {
     } else this.stop(leader, how, forMs);
   }
 
-  /** Restarts the member, even if its shutdown outlasts the planned downtime or all other faults. */
+  /** Restarts the member, even if its shutdown outlasts its downtime or all other faults. */
   #terminate(member: RaftMember, forMs: number): void {
     const { machine, run } = member;
     const restart = (): void => {
