@@ -8,7 +8,7 @@ import { setTimeout } from './timers.ts';
 
 /** A compilation that is still in progress can refer to the job's objects. */
 const pausesMs = [0, 50, 200];
-/** A worker exits if its heap and its private buffers have grown beyond this size. */
+/** A worker exits if its live objects and its private buffers have grown beyond this size. */
 const ownBytesMax = 48 * 1024 * 1024;
 /** A job may keep shared buffers of this size. */
 const counterBytesMax = 64;
@@ -31,7 +31,7 @@ export async function releaseJobMemory(job: Job, buffers: SharedBuffers): Promis
     await new Promise<void>((resolve) => setTimeout(resolve, pauseMs));
     gc();
     const heap = getHeapStatistics();
-    const isSmall = heap.total_physical_size + heap.external_memory <= ownBytesMax;
+    const isSmall = heap.used_heap_size + heap.external_memory <= ownBytesMax;
     if (isSmall && buffers.every((buffer) => buffer.deref() === undefined)) return true;
   }
   return false;

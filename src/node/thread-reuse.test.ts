@@ -84,5 +84,6 @@ test('a snapshot is released, and the idle thread exits in time', { skip }, asyn
     progress: new SharedArrayBuffer(4),
     keyDelay: new SharedArrayBuffer(4),
   });
-  assert.deepEqual([await nextEvent(), await nextEvent()], ['idle', 'exit']);
+  assert.equal(await nextEvent(), 'idle');
+  assert.equal(await nextEvent(), 'exit');
 });
