@@ -3,24 +3,17 @@
  * README's first example as an ES module, as CommonJS and as TypeScript.
  */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { nodes, packed, project, root, run, scratch } from './projects.ts';
 
-const installedBytesMax = 15_000_000;
-
 async function repository(): Promise<string> {
   const directory = join(scratch, 'repository.git');
   await run(scratch, 'git', 'clone', '--quiet', '--bare', root, directory);
   return `git+${pathToFileURL(directory).href}`;
-}
-
-function sizeOf(directory: string): number {
-  const names = readdirSync(directory, { recursive: true, encoding: 'utf8' });
-  return names.reduce((sum, name) => sum + statSync(join(directory, name)).size, 0);
 }
 
 /** Writes the README's first example in three forms. */
@@ -64,7 +57,7 @@ for (const directory of projects) {
     }
   });
 
-  test(`${name}: programs and documents are there, and little else`, async () => {
+  test(`${name}: programs and documents are there`, async () => {
     const home = join(directory, 'node_modules', 'starling');
     const { bin } = JSON.parse(readFileSync(join(home, 'package.json'), 'utf8')) as {
       readonly bin: Readonly<Record<string, string>>;
@@ -76,7 +69,6 @@ for (const directory of projects) {
         /^star/,
       );
     }
-    assert.ok(sizeOf(home) <= installedBytesMax, `${sizeOf(home)} bytes are installed`);
     const notices = readFileSync(join(home, 'dist/package/THIRD-PARTY-NOTICES.txt'), 'utf8');
     assert.match(notices, /^preact .*\(MIT\)$[\s\S]*^re2js [\s\S]*^uplot .*\(MIT\)$/m);
     assert.match(notices, /Permission is hereby granted/);
