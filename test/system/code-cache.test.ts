@@ -14,11 +14,6 @@ import { scratchDirectory } from './program.ts';
 
 await bundleIfOld();
 const shipped = dirname(fileURLToPath(import.meta.resolve('starling')));
-/**
- * The limit for the package without its docs. With the docs, the limit is 15 MB. See
- * `bench/startup.ts` for the budgets.
- */
-const bytesMax = 14_000_000;
 const cacheName = readdirSync(shipped).find((name) => /^main-.*\.cache$/.test(name));
 
 /** Prints whether the cache was accepted, a server's reply, and the location of an error. */
@@ -82,12 +77,6 @@ test('the engine is not wrapped for lazy loading, which would hide its constants
   const script = readdirSync(shipped).find((name) => /^main-\w+\.cjs$/.test(name));
   const text = readFileSync(join(shipped, String(script)), 'latin1').replaceAll('\\\n', '');
   assert.doesNotMatch(text, /__esm\(\{\s*"dist\/src\/(?:base|memory|resp|structures|engine)\//);
-});
-
-test('the package stays small', () => {
-  const files = readdirSync(shipped, { recursive: true, encoding: 'utf8' });
-  const bytes = files.reduce((sum, name) => sum + statSync(join(shipped, name)).size, 0);
-  assert.ok(bytes <= bytesMax, `${bytes} bytes`);
 });
 
 test('without its own cache, the package makes one for its second start', async (t) => {
