@@ -139,7 +139,8 @@ function statOf(stats: fs.Stats): FileStat {
   const { size, mtimeMs } = stats;
   // On Windows any file may be executed, but Node does not report that.
   const mode = (stats.mode & 0o7777) | (onWindows ? 0o111 : 0);
-  return { kind, sizeBytes: size, mode, modifiedMs: Math.floor(mtimeMs) };
+  const changedMs = Math.floor(stats.ctimeMs);
+  return { kind, sizeBytes: size, mode, modifiedMs: Math.floor(mtimeMs), changedMs };
 }
 
 /**

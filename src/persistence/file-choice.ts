@@ -3,9 +3,10 @@
  * other file is certain to be the right one. The evidence is a record that the server writes when
  * it has both; see docs/formats/aof.md.
  *
- * (1) Modification times never overrule `appendonly`, because copying a file changes them.
+ * (1) File times never decide against a file that has data, because copying a file changes them.
  * (2) A record applies only to the files that it identifies. If it is lost or stale, `appendonly`
  *     decides, and the other file counts as unique.
+ * (3) An RDB file that someone has put back never yields to a disabled AOF.
  */
 
 /** How far an AOF has come: the sequence numbers of its base and its last file, and its size. */
@@ -17,14 +18,17 @@ export interface FilesRecord {
   readonly aof: AofExtent;
   /** Which of the two has all the writes of the other. */
   readonly newer: 'rdb' | 'aof' | 'same';
-  /** True if CONFIG SET enabled the AOF, on a server that had started without it. */
+  /** True if CONFIG SET enabled the AOF in the last run, which had started without it. */
   readonly isSwitchedOn: boolean;
+  /** Tells the RDB file from a copy of it; see (3). 0 if there was no file. */
+  readonly rdbChangedMs: number;
 }
 
 export interface FoundRdb {
   readonly fingerprint: string;
   readonly isEmpty: boolean;
   readonly modifiedMs: number;
+  readonly changedMs: number;
 }
 
 export interface FoundAof {
@@ -49,8 +53,7 @@ export interface FileChoice {
 }
 
 export function chooseFile(found: FoundFiles, appendOnly: boolean): FileChoice {
-  const files = { ...found, record: validRecord(found) };
-  return appendOnly ? withAofEnabled(files) : withAofDisabled(files);
+  return appendOnly ? withAofEnabled(found) : withAofDisabled(found);
 }
 
 /**
@@ -70,25 +73,33 @@ function validRecord({ rdb, record }: FoundFiles): FilesRecord | undefined {
   return record?.rdb === (rdb?.fingerprint ?? '') ? record : undefined;
 }
 
-function withAofEnabled({ aof, rdb, record }: FoundFiles): FileChoice {
+function withAofEnabled(found: FoundFiles): FileChoice {
+  const { aof, rdb } = found;
+  const record = validRecord(found);
   if (rdb === undefined) return { loads: 'aof', isOtherUnique: false };
-  if (aof === undefined || aof.isUnused) {
+  // An AOF that began empty beside this RDB file says that the file's keys were deleted.
+  const hasArrived = record === undefined && rdb.changedMs >= (aof?.modifiedMs ?? 0);
+  if (aof === undefined || (aof.isUnused && hasArrived)) {
     if (rdb.isEmpty) return { loads: 'aof', isOtherUnique: false };
     return { loads: 'rdb', because: 'there is no AOF with data', isOtherUnique: false };
   }
   const growth = record === undefined ? -1 : compare(aof.extent, record.aof);
   if (record?.newer === 'rdb' && growth === 0) {
-    return { loads: 'rdb', because: 'it was saved after the AOF had stopped', isOtherUnique: true };
+    const because = 'it was saved after the AOF had stopped';
+    return { loads: 'rdb', because, isOtherUnique: !aof.isUnused };
   }
   const isContained = record?.newer !== 'rdb' && growth >= 0;
   return { loads: 'aof', isOtherUnique: !isContained && !rdb.isEmpty };
 }
 
-function withAofDisabled({ aof, record }: FoundFiles): FileChoice {
+function withAofDisabled(found: FoundFiles): FileChoice {
+  const { aof, rdb } = found;
+  const record = validRecord(found);
   if (aof === undefined || aof.isUnused) return { loads: 'rdb', isOtherUnique: false };
   const growth = record === undefined ? -1 : compare(aof.extent, record.aof);
   if (record?.newer !== 'aof' && growth === 0) return { loads: 'rdb', isOtherUnique: false };
-  if (record?.isSwitchedOn === true && growth >= 0) {
+  const isUntouched = record?.rdbChangedMs === (rdb?.changedMs ?? 0);
+  if (record?.isSwitchedOn === true && isUntouched && growth >= 0) {
     const because = 'CONFIG SET had enabled it, and it is newer than the RDB file';
     return { loads: 'aof', because, isOtherUnique: true };
   }
@@ -100,12 +111,16 @@ function compare(one: AofExtent, other: AofExtent): number {
   return one[0] - other[0] || one[1] - other[1] || one[2] - other[2];
 }
 
-export function formatRecord({ aof, isSwitchedOn, newer, rdb }: FilesRecord): string {
-  return `rdb ${rdb}\naof ${aof.join(' ')}\nnewer ${newer}\nswitched-on ${Number(isSwitchedOn)}\n`;
+export function formatRecord(record: FilesRecord): string {
+  const { aof, isSwitchedOn, newer, rdb, rdbChangedMs } = record;
+  return (
+    `rdb ${rdb}\naof ${aof.join(' ')}\nnewer ${newer}\nswitched-on ${Number(isSwitchedOn)}\n` +
+    `rdb-changed ${rdbChangedMs}\n`
+  );
 }
 
 const recordPattern =
-  /^rdb (.*)\naof (\d+) (\d+) (\d+)\nnewer (rdb|aof|same)\nswitched-on ([01])\n/;
+  /^rdb (.*)\naof (\d+) (\d+) (\d+)\nnewer (rdb|aof|same)\nswitched-on ([01])\n(?:rdb-changed (\d+)\n)?/;
 
 /** Returns undefined if the text is invalid or incomplete. */
 export function parseRecord(text: string): FilesRecord | undefined {
@@ -116,5 +131,7 @@ export function parseRecord(text: string): FilesRecord | undefined {
     aof: [Number(found[2]), Number(found[3]), Number(found[4])],
     newer: found[5] as FilesRecord['newer'],
     isSwitchedOn: found[6] === '1',
+    // Release 0.3.0 wrote no such line, and let `switched-on` outlive its run.
+    rdbChangedMs: Number(found[7] ?? -1),
   };
 }

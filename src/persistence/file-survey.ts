@@ -21,7 +21,9 @@ const emptyRdbPattern = /aof-(?:base|preamble)\xc0.\xff.{8}$/s;
 export function surveyRdb(disk: Disk, path: string): FoundRdb | undefined {
   const stat = disk.statNow(path);
   if (stat instanceof Failure) {
-    return isMissing(stat) ? undefined : { fingerprint: stat.code, isEmpty: false, modifiedMs: 0 };
+    return isMissing(stat)
+      ? undefined
+      : { fingerprint: stat.code, isEmpty: false, modifiedMs: 0, changedMs: 0 };
   }
   if (stat.kind !== 'file') return undefined;
   const { modifiedMs, sizeBytes } = stat;
@@ -36,6 +38,7 @@ export function surveyRdb(disk: Disk, path: string): FoundRdb | undefined {
     fingerprint: `${sizeBytes} ${sum}`,
     isEmpty: sizeBytes === 0 || (head.length === sizeBytes && emptyRdbPattern.test(head)),
     modifiedMs,
+    changedMs: stat.changedMs ?? modifiedMs,
   };
 }
 

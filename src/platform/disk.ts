@@ -68,6 +68,8 @@ export interface FileStat {
   /** Permission bits. */
   readonly mode: number;
   readonly modifiedMs: number;
+  /** When the file or its metadata last changed, if known. No copy can preserve this time. */
+  readonly changedMs?: number;
 }
 
 export interface File {

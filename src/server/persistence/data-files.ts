@@ -42,6 +42,8 @@ export class DataFiles {
   readonly #own = new Map<string, string>();
   #descendsFromAof = true;
   #startedWithoutAof = false;
+  /** True if another server is writing the AOF and the record. */
+  #isAofTaken = false;
 
   constructor(server: Server) {
     this.#server = server;
@@ -84,15 +86,20 @@ export class DataFiles {
     this.#startedWithoutAof = !config.bool('appendonly');
     let choice = this.preview();
     if (choice.loads === 'aof' && this.#startedWithoutAof && !aof.log.lock.takeNow()) {
+      this.#isAofTaken = true;
       choice = { loads: 'rdb', isOtherUnique: true };
     }
     const { because, isOtherUnique, loads } = choice;
     if (loads === 'aof' && isOtherUnique) this.#own.clear();
     this.keepsAof = loads === 'rdb' && isOtherUnique;
     this.#descendsFromAof = !this.keepsAof || because !== undefined;
-    if (!this.#startedWithoutAof) this.forgetSwitch();
     if (because !== undefined || isOtherUnique) log.write('warning', this.#explain(choice));
     return loads;
+  }
+
+  /** Called before the first write, which a disabled AOF would miss. */
+  loaded(): void {
+    if (!this.#isAofTaken) this.forgetSwitch();
   }
 
   #explain({ because, loads }: FileChoice): string {
@@ -162,7 +169,7 @@ export class DataFiles {
   /** Called when `appendonly` is known to say what the operator wants. */
   forgetSwitch(): void {
     const record = this.#readRecord();
-    if (record?.isSwitchedOn === true) this.#writeRecord({ ...record, isSwitchedOn: false });
+    if (record?.isSwitchedOn === true) this.#writeRecord({ ...record, isSwitchedOn: false }, true);
   }
 
   get #isSwitchedOn(): boolean {
@@ -177,20 +184,22 @@ export class DataFiles {
   // The record.
 
   #record(relation: NonNullable<AofRelation>): void {
-    const rdb = this.rdb?.fingerprint ?? '';
-    this.#writeRecord({ ...relation, rdb, isSwitchedOn: this.#isSwitchedOn });
+    const { changedMs: rdbChangedMs = 0, fingerprint: rdb = '' } = this.rdb ?? {};
+    const isSwitchedOn = this.#isSwitchedOn;
+    const overrules = relation.newer === 'rdb' || isSwitchedOn;
+    this.#writeRecord({ ...relation, rdb, rdbChangedMs, isSwitchedOn }, overrules);
   }
 
   #readRecord(): FilesRecord | undefined {
     return parseRecord(readPart(this.#server.platform.disk, this.#recordPath, [0, recordBytesMax]));
   }
 
-  /** A record is synced only if it can overrule `appendonly`. Losing another costs one copy. */
-  #writeRecord(record: FilesRecord): void {
+  /** A record is synced only if it changes which file is loaded. Losing another costs one copy. */
+  #writeRecord(record: FilesRecord, isSynced: boolean): void {
     const { platform, raft } = this.#server;
     if (raft !== undefined) return;
     const text = formatRecord(record);
-    if (record.newer === 'rdb' || record.isSwitchedOn) {
+    if (isSynced) {
       platform.disk.replaceTextNow(this.#recordPath, text);
       return;
     }

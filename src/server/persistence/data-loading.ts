@@ -180,6 +180,7 @@ export function loadDataSet(server: Server, ready: () => void, arriving?: Arrivi
   }
   const loaded = (): void => {
     log.deleteHistory();
+    server.dataFiles.loaded();
     ready();
   };
   if (server.dataFiles.choose() === 'aof') loadLog(server, loaded);

@@ -129,14 +129,37 @@ test('a snapshot that began before the last write to the AOF does not win', () =
   assert.equal(node.restart('yes'), 11);
 });
 
-test('an AOF that only CONFIG SET enabled is loaded, unless a snapshot is copied in', () => {
+test('an AOF that only CONFIG SET enabled is loaded once, since it misses later writes', () => {
   const node = nodeWith(10, 'no');
-  node.ask('SAVE');
   node.setAof('yes');
   node.fill(1000);
   assert.equal(node.restart('no'), 1000);
-  assert.equal(node.restart('no'), 1000);
-  assert.equal(node.restart('no', copyIn(dumpOf(5))), 5);
+  node.ask('FLUSHDB');
+  node.machine.crash();
+  assert.equal(node.restart('no'), 0);
+});
+
+test('a snapshot that is put back wins over an AOF that only CONFIG SET enabled', () => {
+  for (const isPutBack of [false, true]) {
+    const node = nodeWith(10, 'no');
+    node.ask('SAVE');
+    node.setAof('yes');
+    node.ask('FLUSHDB');
+    const prepare = isPutBack ? copyIn(node.content('/dump.rdb')) : undefined;
+    assert.equal(node.restart('no', prepare), isPutBack ? 10 : 0);
+  }
+});
+
+test('keys that were deleted before the AOF was enabled stay deleted, even without a record', () => {
+  const node = nodeWith(10, 'no');
+  node.ask('SAVE');
+  node.ask('FLUSHDB');
+  node.advance(10);
+  node.setAof('yes');
+  assert.equal(node.restart('yes'), 0);
+  assert.equal(node.machine.disk.unlink('/.dump.rdb.state'), undefined);
+  assert.equal(node.restart('yes'), 0);
+  assert.match(node.log, /WARNING: Not loading \/dump\.rdb/);
 });
 
 test('a newer AOF that is not loaded survives saves and rewrites', () => {
