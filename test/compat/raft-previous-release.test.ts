@@ -1,4 +1,4 @@
-/** Upgrades a Raft group and a cluster from the previous release and takes them back. */
+/** Upgrades a Raft group and a cluster from earlier releases and takes them back. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
@@ -16,10 +16,20 @@ import {
 } from '../system/raft/installation.ts';
 import { until } from '../until.ts';
 
-const released = process.env.STARLING_RELEASED ?? '';
-const skip = released === '' && 'STARLING_RELEASED is not set';
 const current = undefined;
 const writePauseMs = 30;
+
+const releases = { '0.3.0': 'STARLING_RELEASED', '0.2.0': 'STARLING_RELEASED_0_2' };
+
+function testFrom(
+  version: keyof typeof releases,
+  name: string,
+  run: (t: TestContext, released: string) => Promise<void>,
+): void {
+  const released = process.env[releases[version]] ?? '';
+  const skip = released === '' && `${releases[version]} is not set`;
+  test(`${version}: ${name}`, { skip }, (t) => run(t, released));
+}
 
 /** Appends unique numbers to a list in each quarter of the slots. */
 class Writer {
@@ -67,7 +77,7 @@ class Writer {
   }
 }
 
-test('a group is upgraded and taken back under writes', { skip }, async (t) => {
+testFrom('0.3.0', 'a group is upgraded and taken back under writes', async (t, released) => {
   const members = await installGroup(t, 3);
   // Members take snapshots all the time, so each release reads those of the other.
   configure(members, { 'raft-log-size': '16kb' });
@@ -90,7 +100,11 @@ test('a group is upgraded and taken back under writes', { skip }, async (t) => {
   await writer.verify();
 });
 
-test('a cluster is upgraded and taken back in the middle of moves', { skip }, async (t) => {
+for (const version of ['0.3.0', '0.2.0'] as const) {
+  testFrom(version, 'a cluster is upgraded and taken back in the middle of moves', upgradeCluster);
+}
+
+async function upgradeCluster(t: TestContext, released: string): Promise<void> {
   const shards = await installShards(t, 2);
   const [a, b] = shards;
   const keyCount = 4000;
@@ -112,18 +126,18 @@ test('a cluster is upgraded and taken back in the middle of moves', { skip }, as
   };
   await b.start(released);
   await moving(a);
-  for (const releases of [
+  for (const programs of [
     [current, current],
     [released, current],
     [current, released],
   ]) {
     await stopAll(shards);
-    await Promise.all(shards.map((shard, i) => shard.start(releases[i])));
+    await Promise.all(shards.map((shard, i) => shard.start(programs[i])));
     await moving(a);
   }
   await b.stop('SIGTERM');
   await b.start(current);
-  // The previous release knows only one key, so each shard must have finished replacing it.
+  // Release 0.2.0 knows only one key, so each shard must have finished replacing it.
   await a.replies('RAFT REKEY', /^OK/);
   await stopAll(shards);
   await startAll(shards, released);
@@ -133,9 +147,10 @@ test('a cluster is upgraded and taken back in the middle of moves', { skip }, as
   await writer.verify();
   const names = await Promise.all(shards.map((shard) => shard.run('KEYS key*')));
   assert.equal(names.join().split(',').length, keyCount);
-});
+}
 
-test('both releases store the powers that the other has computed', { skip }, async (t) => {
+// Release 0.2.0 rounds powers differently, and logs the command instead of its result.
+testFrom('0.2.0', 'each release stores the powers that the other computed', async (t, released) => {
   const [member] = await installGroup(t, 1);
   const numbers = `[${Array.from({ length: 200 }, (_, i) => i + 1.1)}]`;
   const stored = async () => [
