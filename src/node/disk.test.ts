@@ -5,7 +5,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { type TestContext, test } from 'node:test';
 import { diskConformance } from '../platform/disk.conformance.ts';
 import { codeOf, on, succeeded, success } from '../platform/trial.conformance.ts';
-import { nodeDisk } from './disk.ts';
+import { freeBytesOf, nodeDisk } from './disk.ts';
 import { hasByteNames, nodeTrial } from './trial.conformance.ts';
 
 diskConformance('node disk', () => nodeTrial({}));
@@ -83,4 +83,12 @@ test('a file can be replaced while it is read, and truncated after a rename', as
     assert.deepEqual([String(read), disk.loadTextNow(to)], ['old', 'new']);
     assert.deepEqual(disk.readDirectoryNow(trial.directory), ['to']);
   }
+});
+
+test('free space is not counted in the transfer size of a shared directory', () => {
+  const [bavail, bsize] = [10, 1 << 20];
+  assert.equal(freeBytesOf({ bavail, bsize, type: 0x65735546 }), 40_960);
+  assert.equal(freeBytesOf({ bavail, bsize, type: 0x65735546, frsize: 512 }), 5120);
+  const nfs = 0x6969;
+  assert.equal(freeBytesOf({ bavail, bsize, type: nfs }), 10 << 20);
 });

@@ -74,6 +74,9 @@ export function nodeDisk(
       fs.stat(at(path), (error, stats) => done(error ? failureOf(error) : statOf(stats)));
     },
     statNow: (path) => attempt(() => statOf(fs.statSync(at(path)))),
+    freeBytes(path, done) {
+      fs.statfs(at(path), (error, stats) => done(error ? failureOf(error) : freeBytesOf(stats)));
+    },
     freeBytesNow: (path) =>
       attempt(() => {
         const { bavail, bsize } = fs.statfsSync(at(path));
@@ -89,6 +92,21 @@ export function nodeDisk(
       opening.retryNow(() => attempt(() => fs.readFileSync(at(path), 'latin1'))),
     replaceTextNow: (path, text) => replaceTextNow({ at, replacing }, path, text),
   });
+}
+
+/** Linux's magic numbers of FUSE, which includes virtiofs, and of Docker Desktop's layer on it. */
+const fuseTypes: readonly number[] = [0x65735546, 0x6a656a63];
+const usualBlockBytes = 4096;
+
+/**
+ * Blocks are counted in units of `frsize`, which Node.js may not report. `bsize` is the same,
+ * except that FUSE can set it to a transfer size such as 1 MiB.
+ */
+export function freeBytesOf(
+  stats: Pick<fs.StatsFs, 'bavail' | 'bsize' | 'type'> & { readonly frsize?: number },
+): number {
+  const { bavail, bsize, frsize, type } = stats;
+  return bavail * (frsize || (fuseTypes.includes(type) ? Math.min(bsize, usualBlockBytes) : bsize));
 }
 
 function makeDirectoryNow(path: Buffer, mode: number | undefined): Failure | undefined {
@@ -140,7 +158,14 @@ function statOf(stats: fs.Stats): FileStat {
   // On Windows any file may be executed, but Node does not report that.
   const mode = (stats.mode & 0o7777) | (onWindows ? 0o111 : 0);
   const changedMs = Math.floor(stats.ctimeMs);
-  return { kind, sizeBytes: size, mode, modifiedMs: Math.floor(mtimeMs), changedMs };
+  return {
+    kind,
+    sizeBytes: size,
+    mode,
+    modifiedMs: Math.floor(mtimeMs),
+    changedMs,
+    device: stats.dev,
+  };
 }
 
 /**

@@ -44,6 +44,7 @@ export interface Disk {
   statNow(path: string): FileStat | Failure;
 
   /** Returns the space available in the directory's file system. Absent if that is not known. */
+  freeBytes?(directory: string, done: Done<number>): void;
   freeBytesNow?(directory: string): number | Failure;
 
   /** Returns the sorted names of the entries, without the directory's path. */
@@ -70,6 +71,8 @@ export interface FileStat {
   readonly modifiedMs: number;
   /** When the file or its metadata last changed, if known. No copy can preserve this time. */
   readonly changedMs?: number;
+  /** Identifies the file system, if there can be several. */
+  readonly device?: number;
 }
 
 export interface File {

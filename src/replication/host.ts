@@ -6,6 +6,7 @@ import type { ChangeFeed } from '../engine/feed.ts';
 import type { RequestBatch } from '../engine/request-batch.ts';
 import type { Session } from '../engine/session.ts';
 import type { AppendOnlyLog } from '../persistence/aof/log.ts';
+import type { DataDirectory } from '../persistence/directory/data-directory.ts';
 import type { Loading } from '../persistence/loading.ts';
 import type { RdbReceiver, RdbWriterOptions } from '../persistence/rdb/rdb-writer.ts';
 import type { SnapshotJobs } from '../persistence/snapshot-jobs.ts';
@@ -29,6 +30,7 @@ export interface ReplicationHost {
   readonly clients: HostClients;
   readonly aof: HostAof;
   readonly saving: HostSaving;
+  readonly directory: DataDirectory;
   /** `installRdb` renames a snapshot of the current data to the server's RDB file. */
   readonly dataFiles: { installRdb(temporary: string, path: string): Failure | undefined };
   readonly previousData: HostPreviousData;

@@ -1,8 +1,3 @@
-/**
- * Implements `rdb-del-sync-files`: deletes the RDB files left by replication if the server has
- * persistence disabled.
- */
-import { pathIn } from '../persistence/rdb-file.ts';
 import type { ReplicationHost } from './host.ts';
 
 export class SyncFile {
@@ -45,9 +40,8 @@ export class SyncFile {
   }
 
   #remove(line: string): void {
-    const { config, log, platform } = this.#server;
+    const { directory, log } = this.#server;
     log.write('notice', line);
-    const path = pathIn(platform.host.currentDirectory(), config.text('dbfilename'));
-    platform.disk.unlink(path, () => {});
+    directory.disk.unlink(directory.rdbPath, () => {});
   }
 }

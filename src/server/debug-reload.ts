@@ -36,10 +36,13 @@ export function debugReload(server: () => Server): Handler {
 /**
  * A Raft leader's data may not be committed yet, so it must not end up in the server's RDB file.
  */
-function withOwnFile<Result>({ config, platform, raft }: Server, reload: () => Result): Result {
+function withOwnFile<Result>(
+  { config, directory, platform, raft }: Server,
+  reload: () => Result,
+): Result {
   if (raft === undefined) return reload();
   const name = config.text('dbfilename');
-  const temporary = `temp-reload-${platform.host.fileMark}.rdb`;
+  const temporary = directory.temporaryName('reload');
   config.decide('dbfilename', temporary);
   const result = reload();
   config.decide('dbfilename', name);

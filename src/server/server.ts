@@ -16,6 +16,7 @@ import { expiryHzMin } from '../engine/keyspace-settings.ts';
 import type { Session } from '../engine/session.ts';
 import { MemoryWatch } from '../engine/stats/memory-stats.ts';
 import { FsyncPolicy } from '../persistence/aof/fsync-policy.ts';
+import { DataDirectory } from '../persistence/directory/data-directory.ts';
 import { GroupCommit } from '../persistence/group-commit.ts';
 import { Loading } from '../persistence/loading.ts';
 import type { RdbReceiver, RdbWriterOptions } from '../persistence/rdb/rdb-writer.ts';
@@ -70,6 +71,7 @@ export class Server extends Runtime {
   /** Delivers every data change to its consumers, such as the AOF and the replicas. */
   readonly feed = new ChangeFeed();
   readonly saving: Saving;
+  readonly directory: DataDirectory = new DataDirectory(this);
   readonly dataFiles: DataFiles = new DataFiles(this);
   readonly previousData: PreviousData = new PreviousData(this);
   readonly replication: Replication;

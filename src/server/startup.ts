@@ -5,7 +5,7 @@ import type { CommandDefinition } from '../engine/command.ts';
 import type { LoadedLines, LoadFailure } from '../engine/config/config-file.ts';
 import { modeOf } from '../engine/config/mode.ts';
 import type { Arena } from '../memory/arena.ts';
-import { removeLeftovers } from '../persistence/leftovers.ts';
+import { removeLeftovers } from '../persistence/directory/leftovers.ts';
 import { restoreOrLoad } from '../services/backup/restore-on-start.ts';
 import { serverSubject } from '../services/console/server-subject.ts';
 import { serverJournal } from '../services/journal/journals.ts';

@@ -83,6 +83,7 @@ function runTick(server: Server): void {
   server.typeWork.run();
   const { fullSyncs } = server.replication.replicas;
   fullSyncs.beforeOtherSnapshots();
+  server.directory.budget.tick();
   server.saving.tick();
   server.aof.tick();
   // Another server may be using the directory, and backing up newer data.

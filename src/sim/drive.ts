@@ -100,6 +100,10 @@ export class SimDrive implements Disk {
     this.#later<FileStat>(() => this.statNow(path), done);
   }
 
+  freeBytes(_directory: string, done: Done<number>): void {
+    this.#later(() => this.#disk.freeBytes, done);
+  }
+
   freeBytesNow(): number {
     return this.#disk.freeBytes;
   }

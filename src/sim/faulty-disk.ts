@@ -102,6 +102,11 @@ export class FaultyDisk implements Disk {
     return this.#faultOf('stat', path)?.failure ?? this.#disk.statNow(path);
   }
 
+  freeBytes(directory: string, done: Done<number>): void {
+    if (this.#disk.freeBytes !== undefined) this.#disk.freeBytes(directory, done);
+    else this.#disk.stat(directory, () => done(Number.POSITIVE_INFINITY));
+  }
+
   readDirectory(path: string, done: Done<readonly string[]>): void {
     this.#disk.readDirectory(path, (names) =>
       done(this.#faultOf('readDirectory', path)?.failure ?? names),

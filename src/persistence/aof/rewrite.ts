@@ -13,6 +13,7 @@
  *     minutes. BGREWRITEAOF is not subject to this backoff.
  */
 import { Failure } from '../../platform/failure.ts';
+import { temporaryName } from '../directory/names.ts';
 import type { AofHost, AppendOnlyLog } from './log.ts';
 import {
   lastIncrement,
@@ -195,7 +196,7 @@ export class LogRewrite {
   }
 
   get #temporaryPath(): string {
-    return `temp-rewriteaof-bg-${this.#host.fileMark}.aof`;
+    return temporaryName('rewrite', this.#host.fileMark);
   }
 
   /** Flushes all changes to the old file and directs later ones to a new file. */

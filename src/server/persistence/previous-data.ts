@@ -1,26 +1,12 @@
 /**
  * Keeps a data set that is about to be replaced: the one in memory before a full sync, or a file
- * that the server has not loaded. The copies are named and limited by `persistence/kept-copies.ts`.
+ * that the server has not loaded. The copies are named and limited by `persistence/directory/`.
  *
  * (1) The copy is on disk before the data is dropped. A replica writes it on the main thread.
  *     A Raft leader must keep sending heartbeats, so it waits for a background job.
  * (2) Older copies are deleted only after the new one is complete.
  */
-import {
-  formatManifest,
-  isEmpty,
-  loadedFiles,
-  type Manifest,
-  manifestName,
-  withoutHistory,
-} from '../../persistence/aof/manifest.ts';
-import {
-  aofCopies,
-  describeAof,
-  rdbCopies,
-  rdbCopyPath,
-  surplusCopies,
-} from '../../persistence/kept-copies.ts';
+import { isEmpty, loadedFiles, type Manifest } from '../../persistence/aof/manifest.ts';
 import { pathIn, RdbFile, type RdbFilePlan } from '../../persistence/rdb-file.ts';
 import { saveJob, threadPlan } from '../../persistence/save-job.ts';
 import { rootsOf } from '../../persistence/snapshot-jobs.ts';
@@ -99,15 +85,12 @@ export class PreviousData {
     what: string,
     writeError: string | undefined,
   ): string | undefined {
-    const { dataFiles, engine, platform } = this.#server;
-    const { disk } = platform;
-    const { rdbPath } = dataFiles;
+    const { disk } = this.#server.platform;
     const path = pathIn(directory, temporary);
-    const copy = rdbCopyPath(disk, rdbPath, engine.keyspace.nowMs);
-    const error =
-      writeError ?? (disk.renameNow(path, copy) ?? disk.syncDirectoryNow(directory))?.message;
+    const copy = this.#server.directory.newCopyPath();
+    const error = writeError ?? this.#server.directory.keep(path, copy)?.message;
     if (error === undefined) {
-      this.#kept(copy, rdbPath, what);
+      this.#announce(copy, what);
       this.latest = copy;
       return undefined;
     }
@@ -121,47 +104,26 @@ export class PreviousData {
 
   /** Renames `temporary` to `path`, and keeps the RDB file that is there. */
   replaceFile(temporary: string, path: string): Failure | undefined {
-    const { engine, platform } = this.#server;
-    const { disk } = platform;
-    if (this.#copiesMax === 0) return disk.renameNow(temporary, path);
-    const copy = rdbCopyPath(disk, path, engine.keyspace.nowMs);
-    const unmoved = disk.renameNow(path, copy);
-    // Another server in the directory may have just moved the file.
-    if (unmoved !== undefined)
-      return unmoved.code === 'ENOENT' ? disk.renameNow(temporary, path) : unmoved;
-    const failed = disk.renameNow(temporary, path);
-    if (failed !== undefined) disk.renameNow(copy, path);
-    else this.#kept(copy, path, `${path}, which this server has not loaded, is replaced`);
-    return failed;
+    const { directory } = this.#server;
+    if (this.#copiesMax === 0) return directory.disk.renameNow(temporary, path);
+    const copy = directory.replaceAndKeep(temporary, path);
+    if (typeof copy !== 'string') return copy;
+    this.#announce(copy, `${path}, which this server has not loaded, is replaced`);
+    return undefined;
   }
 
   /** Moves the files of a replaced AOF, which no manifest lists any more, to a new directory. */
   keepAof(manifest: Manifest): void {
-    const { aof, log, platform } = this.#server;
-    const { directory } = aof.log;
-    const { disk, host } = platform;
+    const { aof, directory, log } = this.#server;
     if (this.#copiesMax === 0 || isEmpty(manifest)) return;
-    const { copies, unused } = aofCopies(disk, host.currentDirectory(), directory.path);
+    const copy = directory.keepAof(manifest);
     const names = loadedFiles(manifest).map(({ name }) => name);
-    disk.mkdirNow(unused);
-    const text = formatManifest(withoutHistory(manifest));
-    let failed =
-      disk.syncDirectoryNow(host.currentDirectory()) ??
-      disk.replaceTextNow(pathIn(unused, manifestName(directory.logName)), text);
-    for (const name of names)
-      failed ??= disk.renameNow(directory.pathOf(name), pathIn(unused, name));
-    failed ??= disk.syncDirectoryNow(unused);
     const outcome =
-      failed === undefined
-        ? `It is kept in ${unused}. To bring it back, stop the server, replace ${directory.path} ` +
-          'with that directory, and start the server with appendonly yes.'
-        : `Its files (${names.join(', ')}) are kept, but cannot be moved to ${unused}: ` +
-          failed.message;
+      copy instanceof Failure
+        ? `Its files (${names.join(', ')}) are kept, but cannot be moved: ${copy.message}`
+        : `It is kept in ${copy}. To bring it back, stop the server, replace ` +
+          `${aof.log.directory.path} with that directory, and start the server with appendonly yes.`;
     log.write('warning', `The AOF, which this server has not loaded, is replaced. ${outcome}`);
-    if (failed !== undefined) return;
-    for (const old of surplusCopies([...copies, describeAof(disk, unused)], this.#copiesMax)) {
-      for (const file of old.files) this.#remove(file);
-    }
   }
 
   get #copiesMax(): number {
@@ -170,7 +132,7 @@ export class PreviousData {
 
   #plan(): RdbFilePlan {
     const { config, engine, platform } = this.#server;
-    const temporary = `temp-previous-${platform.host.fileMark}.rdb`;
+    const temporary = this.#server.directory.temporaryName('copy');
     return {
       directory: platform.host.currentDirectory(),
       temporary,
@@ -194,9 +156,8 @@ export class PreviousData {
     return file.error;
   }
 
-  /** Logs a new copy of the RDB file `original`, and removes the copies that it displaces. */
-  #kept(copy: string, original: string, what: string): void {
-    const { config, log, platform } = this.#server;
+  #announce(copy: string, what: string): void {
+    const { config, log } = this.#server;
     const aof = config.bool('appendonly') ? ` move ${config.text('appenddirname')} away,` : '';
     const steps =
       this.#server.raft === undefined
@@ -204,14 +165,5 @@ export class PreviousData {
           'server as a primary'
         : 'start a standalone server from that file, and point the group at it with REPLICAOF';
     log.write('warning', `${what}. It is kept in ${copy}. To bring it back, ${steps}.`);
-    const copies = rdbCopies(platform.disk, original);
-    // The clock may have been set back.
-    copies.sort((one, other) => Number(one.path === copy) - Number(other.path === copy));
-    for (const old of surplusCopies(copies, this.#copiesMax)) this.#remove(old.path);
-  }
-
-  #remove(path: string): void {
-    this.#server.log.write('notice', `Removing ${path} because of previous-data-copies`);
-    this.#server.platform.disk.unlinkNow(path);
   }
 }

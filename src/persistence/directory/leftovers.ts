@@ -5,30 +5,22 @@
  *     wait is short if the process in the file's name is gone. It is not zero, because a process in
  *     another container is invisible.
  */
-import type { EngineLog } from '../engine/engine.ts';
-import { Failure } from '../platform/failure.ts';
-import type { Platform } from '../platform/platform.ts';
-import { pathIn } from './rdb-file.ts';
+import type { EngineLog } from '../../engine/engine.ts';
+import { Failure } from '../../platform/failure.ts';
+import type { Platform } from '../../platform/platform.ts';
+import { pathIn } from '../rdb-file.ts';
+import { markOf } from './names.ts';
 
 const orphanMs = 5000;
 /** If the process exists, its PID may have been reused. */
 const abandonedMs = 3_600_000;
-
-/** Each pattern captures a `Host.fileMark`, which starts with the PID. */
-const mark = String.raw`(\d{1,9}(?:\.\d+|-[0-9a-f]{8})?)`;
-const patterns = [
-  String.raw`^temp-\d{10}\.${mark}\.rdb$`,
-  String.raw`^temp-(?:previous-|reload-)?${mark}(?:-\d+)?\.rdb$`,
-  String.raw`^temp-(?:rewriteaof-bg|rewriteaof|lost-slots)-${mark}\.aof$`,
-  String.raw`^temp-${mark}-\d+\.spill$`,
-];
 
 /** Must be called before this server creates a temporary file. */
 export function removeLeftovers({ clock, disk, host }: Platform, log: EngineLog): void {
   const directory = host.currentDirectory();
   const names = disk.readDirectoryNow(directory);
   for (const name of names instanceof Failure ? [] : names) {
-    const owner = ownerOf(name);
+    const owner = markOf(name);
     if (owner === undefined) continue;
     const path = pathIn(directory, name);
     const found = disk.statNow(path);
@@ -48,9 +40,4 @@ export function removeLeftovers({ clock, disk, host }: Platform, log: EngineLog)
     if (waitMs > 0) clock.after(waitMs, remove);
     else remove();
   }
-}
-
-function ownerOf(name: string): string | undefined {
-  if (!name.startsWith('temp-')) return undefined;
-  return patterns.map((pattern) => name.match(pattern)?.[1]).find((one) => one !== undefined);
 }

@@ -1,0 +1,142 @@
+/**
+ * Optional files live in the space that necessary files do not need, and give it back in this
+ * order:
+ *
+ *   holders (the spill, a copy in progress) ──▶ kept files (`evictionOrder`)
+ *
+ * (1) A kept file is deleted only after a write to its volume has failed, never because of an
+ *     estimate.
+ * (2) Data that is given up is always logged and counted.
+ */
+import { assert } from '../../base/assert.ts';
+import type { Engine } from '../../engine/engine.ts';
+import { type Done, Failure } from '../../platform/failure.ts';
+import type { Platform } from '../../platform/platform.ts';
+import { evictionOrder, type KeptFile } from './kept-copies.ts';
+import { directoryOf } from './publish.ts';
+
+/** The writer of optional files that are still open. */
+export interface Holder {
+  readonly sizeBytes: number;
+  /** Frees the space, if possible before it returns. */
+  release(): void;
+}
+
+interface BudgetHost {
+  readonly platform: Platform;
+  readonly engine: Engine;
+  event(work: () => void): void;
+}
+
+interface KeptFiles {
+  readonly path: string;
+  kept(): KeptFile[];
+  remove(file: KeptFile): Failure | undefined;
+}
+
+/** Holders leave as much free as they hold, up to this size. */
+const marginBytesMax = 16 * 1024 * 1024;
+const checkPeriodUs = 1_000_000;
+
+export class Budget {
+  /** The number of kept files that were deleted for lack of space, or could not be written. */
+  dropped = 0;
+  readonly #host: BudgetHost;
+  readonly #directory: KeptFiles;
+  readonly #holders = new Set<Holder>();
+  #checkAtUs = 0;
+  /** A full disk fails writes in every turn, so a fruitless search is not repeated at once. */
+  #searchAtUs = 0;
+
+  constructor(host: BudgetHost, directory: KeptFiles) {
+    this.#host = host;
+    this.#directory = directory;
+  }
+
+  addHolder(holder: Holder): void {
+    assert(!this.#holders.has(holder), 'budget: a holder is added once');
+    this.#holders.add(holder);
+  }
+
+  /** Asks whether `bytes` more of optional files leave room for a snapshot. Reserves nothing. */
+  request(bytes: number, done: Done<undefined>): void {
+    this.#measure((freeBytes) => {
+      const neededBytes = bytes + this.#host.engine.keyspace.arena.usedBytes + this.#marginBytes;
+      const why = `the disk has ${freeBytes} bytes free, of ${neededBytes} required`;
+      done(freeBytes < neededBytes ? new Failure('ENOSPC', why) : undefined);
+    });
+  }
+
+  /** Releases a holder shortly before the disk is full, in case it needs time to free its space. */
+  tick(): void {
+    const { monotonicUs } = this.#host.engine;
+    if (this.#marginBytes === 0 || monotonicUs() < this.#checkAtUs) return;
+    this.#checkAtUs = Number.POSITIVE_INFINITY;
+    this.#measure((freeBytes) => {
+      this.#checkAtUs = monotonicUs() + checkPeriodUs;
+      if (freeBytes < this.#marginBytes) this.#host.event(() => this.#releaseHolder());
+    });
+  }
+
+  /** Frees some space after a write to `path` has failed. Returns false if nothing can give way. */
+  makeRoom(path: string, writer?: Holder): boolean {
+    const { monotonicUs } = this.#host.engine;
+    const mayHelp = (optional: string): boolean => this.#isSameVolume(optional, directoryOf(path));
+    if (this.#marginBytes > 0 && mayHelp(this.#directory.path) && this.#releaseHolder(writer)) {
+      return true;
+    }
+    if (monotonicUs() < this.#searchAtUs) return false;
+    for (const file of evictionOrder(this.#directory.kept())) {
+      if (!mayHelp(directoryOf(file.path)) || this.#directory.remove(file) !== undefined) continue;
+      const what = `${file.path} (${file.cause}, ${file.sizeBytes} bytes)`;
+      this.reportLoss(`The disk is full. Deleted ${what} to make room for ${path}`);
+      return true;
+    }
+    this.#searchAtUs = monotonicUs() + checkPeriodUs;
+    return false;
+  }
+
+  keptFileAdded(): void {
+    this.#searchAtUs = 0;
+  }
+
+  /** See (2). */
+  reportLoss(text: string): void {
+    this.dropped++;
+    this.#host.engine.log('warning', `WARNING: ${text}. That data may exist nowhere else.`);
+  }
+
+  #releaseHolder(except?: Holder): boolean {
+    for (const holder of this.#holders) {
+      const { sizeBytes } = holder;
+      if (holder === except || sizeBytes === 0) continue;
+      holder.release();
+      if (holder.sizeBytes < sizeBytes) return true;
+    }
+    return false;
+  }
+
+  get #marginBytes(): number {
+    let heldBytes = 0;
+    for (const { sizeBytes } of this.#holders) heldBytes += sizeBytes;
+    return Math.min(heldBytes, marginBytesMax);
+  }
+
+  /** The directories of the AOF and of Raft may be mount points. */
+  #isSameVolume(one: string, other: string): boolean {
+    const [first, second] = [one, other].map((path) => this.#host.platform.disk.statNow(path));
+    if (first instanceof Failure || second instanceof Failure) return false;
+    return first.device === second.device;
+  }
+
+  /** Unknown space counts as enough, because a failed write corrects the mistake. */
+  #measure(done: (freeBytes: number) => void): void {
+    const { clock, disk } = this.#host.platform;
+    const unknown = Number.POSITIVE_INFINITY;
+    if (disk.freeBytes === undefined) clock.soon(() => done(unknown));
+    else
+      disk.freeBytes(this.#directory.path, (free) =>
+        done(free instanceof Failure ? unknown : free),
+      );
+  }
+}
