@@ -18,7 +18,7 @@ import type { Args } from '../engine/args.ts';
 import { type CommandDefinition, family } from '../engine/command.ts';
 import type { Context } from '../engine/context.ts';
 import type { Engine } from '../engine/engine.ts';
-import { requireHeap } from '../engine/large-requests/heap-guard.ts';
+import { requireFreeHeap } from '../engine/large-requests/heap-guard.ts';
 import { fail, replyErrors } from '../engine/reply-error.ts';
 import type { Session } from '../engine/session.ts';
 import type { Database } from '../keyspace/database.ts';
@@ -104,7 +104,7 @@ export class Migration {
     const { db, reply, session } = ctx;
     const order = readOrder(ctx);
     if (session.deniesBlocking) fail("ERR MIGRATE isn't allowed in a transaction or a script");
-    requireHeap(ctx.engine.heapUse, order.endKey - order.firstKey);
+    requireFreeHeap(ctx.engine.heapUse, order.endKey - order.firstKey);
     const keys = this.#pack(ctx, order);
     if (keys.length === 0) {
       reply.simple('NOKEY');

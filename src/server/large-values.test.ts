@@ -8,9 +8,12 @@ import { RequestClient, SimServer } from '../sim/testing.ts';
 
 const mebibyte = 1024 * 1024;
 
-function serverWithKeys(): SimServer {
+function serverWithKeys(memoryLimitBytes = 4096 * mebibyte): SimServer {
   const server = new SimServer(1);
-  server.start(['--maxmemory', '10mb', '--maxmemory-policy', 'allkeys-lru']);
+  server.start(['--maxmemory', '10mb', '--maxmemory-policy', 'allkeys-lru'], (platform) => {
+    Object.assign(platform.host, { memoryLimitBytes });
+    return platform;
+  });
   assert(server.isReady());
   for (let i = 0; i < 128; i++) server.ask('SET', `key${i}`, new Uint8Array(16 * 1024));
   return server;
@@ -53,7 +56,11 @@ function stall(server: SimServer, name: string, count: number, next?: Uint8Array
     }
   });
   server.advance(100);
-  return { client, read: () => link?.resume() };
+  const send = (...words: (string | Uint8Array)[]): void => {
+    const bytes = encodeRequest(words);
+    link?.write(bytes, 0, bytes.length);
+  };
+  return { client, send, read: () => link?.resume(), close: () => link?.destroy() };
 }
 
 function field(server: SimServer, name: string): number {
@@ -84,8 +91,50 @@ test('the requests that wait while a client is throttled evict nothing', () => {
   assert.deepEqual([client.replies.length, evicted(server)], [240, 0]);
 });
 
-test('stalled clients are closed while their unsent values exceed maxmemory', () => {
+test('a client may send for a long time before it reads', () => {
   const server = serverWithKeys();
+  const value = new Uint8Array(200_000);
+  const { client, read, send } = stall(server, 'a', 0);
+  for (let i = 0; i < 100; i++) {
+    send('SET', 'large', value);
+    send('GET', 'large');
+    server.advance(100);
+  }
+  server.advance(7000);
+  read();
+  server.advance(3000);
+  assert.deepEqual([client.replies.length, evicted(server)], [200, 0]);
+});
+
+test('a write behind unread replies runs although the client does not read', () => {
+  const server = serverWithKeys();
+  server.ask('SET', 'large', new Uint8Array(100_000));
+  const { send } = stall(server, 'a', 80);
+  for (const count of [1, 2]) {
+    server.advance(1000);
+    send('GET', 'large');
+    send('RPUSH', 'list', 'x');
+    server.advance(1000);
+    assert.equal(server.ask('LLEN', 'list'), count);
+  }
+});
+
+test('the writes of a throttled client run when it disconnects', () => {
+  // With this little memory, nothing else lets them run.
+  const server = serverWithKeys(12 * mebibyte);
+  server.ask('SET', 'large', new Uint8Array(100_000));
+  const { close, send } = stall(server, 'a', 80, encodeRequest(['RPUSH', 'list', 'x']));
+  for (const line of ['MULTI', 'GET', 'DEL list', 'EXEC', 'MULTI', 'RPUSH list x', 'EXEC'])
+    send(...line.split(' '));
+  server.advance(2000);
+  assert(Number(server.ask('LLEN', 'list')) < 80);
+  close();
+  server.advance(1000);
+  assert.deepEqual([server.ask('LLEN', 'list'), field(server, 'connected_clients')], [81, 1]);
+});
+
+test('stalled clients are closed while the machine has no room for their unsent values', () => {
+  const server = serverWithKeys(24 * mebibyte);
   server.ask('SET', 'large', new Uint8Array(3 * mebibyte));
   for (const name of 'abcde') stall(server, name, 2);
   assert.equal(server.ask('SET', 'k', 'v'), 'OK');

@@ -153,6 +153,7 @@ export abstract class Runtime {
       const limits = [config.integer('maxmemory'), config.integer('maxmemory-clients')];
       this.clientMemory.isOn = limits.some((limit) => limit !== 0);
       this.clientMemory.limitBytes = config.integer('maxmemory');
+      this.clientMemory.spareBytes = (platform.host.memoryLimitBytes - limits[0]) / 2;
       if (this.clientMemory.isOn) this.clients.countAll();
     });
     config.watch(['proto-max-bulk-len'], () => {

@@ -299,6 +299,7 @@ export class TestServer {
         },
         releaseMemorySoon: () => {},
         systemMemoryBytes: 0,
+        memoryLimitBytes: 0,
         stall: (us: number) => {
           this.#us += us;
         },

@@ -14,7 +14,7 @@ import {
 import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
 import { takes } from '../../engine/execute.ts';
-import { requireHeap } from '../../engine/large-requests/heap-guard.ts';
+import { requireFreeHeap } from '../../engine/large-requests/heap-guard.ts';
 import { fail } from '../../engine/reply-error.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { replyHelp } from '../help.ts';
@@ -152,7 +152,7 @@ function cat({ args, engine, reply }: Context): void {
 /** ACL SETUSER username [rule ...] */
 function setUser({ args, engine, reply, session }: Context): void {
   for (let i = 2; i < args.count; i++) args.hide(i);
-  if (!session.repeats) requireHeap(engine.heapUse, args.count - 3);
+  if (!session.repeats) requireFreeHeap(engine.heapUse, args.count - 3);
   const name = args.text(2);
   if (hasSpaces(name)) fail("ERR Usernames can't contain spaces or null characters");
   const user = engine.acl.users.changed(name, args.texts(3));
@@ -200,7 +200,7 @@ function getUser({ args, engine, reply }: Context): void {
 /** ACL SETROLE name [rule ...] */
 function setRole({ args, engine, reply, session }: Context): void {
   for (let i = 2; i < args.count; i++) args.hide(i);
-  if (!session.repeats) requireHeap(engine.heapUse, args.count - 3);
+  if (!session.repeats) requireFreeHeap(engine.heapUse, args.count - 3);
   const name = args.text(2);
   const wrong = engine.acl.users.roles.change(name, args.texts(3));
   if (wrong !== undefined) fail(`ERR ${wrong}`);

@@ -9,9 +9,10 @@
  * (3) Redis stores a large argument without copying it, and sends a large value by reference. Here
  *     both are copies. They count toward `maxmemory-clients`, but keys are not evicted for them.
  * (4) The clients bear the cost instead. While the copies exceed a quarter of `maxmemory`, a client
- *     with unsent copies is *throttled*: its next request waits until it has read them. While they
- *     exceed `maxmemory`, such a client is closed if it stops reading. The requests that wait
- *     count as copies too, because Redis would have run them and freed their memory.
+ *     with unsent copies is *throttled*: its next request waits until it has read them. Such a
+ *     client is closed only if it stops reading while they exceed `maxmemory` and `spareBytes`. The
+ *     requests that wait count as copies too, because Redis would have run them and freed their
+ *     memory.
  */
 import { memoryOf, overflowBytes } from '../client-line.ts';
 import type { Session } from '../session.ts';
@@ -45,6 +46,8 @@ export class ClientMemory {
   evictableBytes = 0;
   /** `maxmemory`, or 0. */
   limitBytes = 0;
+  /** What the machine or container can spare for copies, besides `maxmemory`. */
+  spareBytes = 0;
   /** The connection that is running requests from a large query buffer, if any. */
   running: Holder | undefined;
   /** The part of `bytes` that holds copies of large values; see (3). */
@@ -62,6 +65,10 @@ export class ClientMemory {
     return this.bytes - this.exemptBytes;
   }
 
+  get hasRoom(): boolean {
+    return this.#copyBytes < this.spareBytes;
+  }
+
   /** Returns true if the client's next request should wait; see (4). */
   throttles(holder: Holder): boolean {
     return this.#addsToExcess(holder, throttlingShare * this.limitBytes);
@@ -69,7 +76,7 @@ export class ClientMemory {
 
   /** Returns true if the client should be closed unless it reads; see (4). */
   isExcessive(holder: Holder): boolean {
-    return !holder.session.noEvict && this.#addsToExcess(holder, this.limitBytes);
+    return !holder.session.noEvict && this.#addsToExcess(holder, this.limitBytes) && !this.hasRoom;
   }
 
   #addsToExcess(holder: Holder, bytesMax: number): boolean {

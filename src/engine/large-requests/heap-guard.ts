@@ -17,3 +17,14 @@ export function requireHeap({ bytesMax }: HeapUse, count: number): void {
     `ERR too many arguments: the JavaScript heap has room for ${countMax} (raise --max-old-space-size)`,
   );
 }
+
+/**
+ * Like `requireHeap`, for names that are not client state and may use any free part of the heap.
+ */
+export function requireFreeHeap(heap: HeapUse, count: number): void {
+  const bytes = count * entryBytes;
+  if (bytes <= heap.bytesMax || heap.hasRoom(bytes)) return;
+  fail(
+    'ERR too many arguments: the JavaScript heap has no room for them (raise --max-old-space-size)',
+  );
+}

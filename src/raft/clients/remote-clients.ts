@@ -92,7 +92,7 @@ export class RemoteClients {
     const client = found?.gateway === gateway ? found : undefined;
     if (message.type === 'open') this.#open(gateway, message);
     else if (message.type === 'resumed') gateway.isResumed = true;
-    else if (message.type === 'close') client?.abandon();
+    else if (message.type === 'close') client?.disconnected();
     else if (message.type === 'flow' && client !== undefined) client.isPaused = message.isPaused;
   }
 
@@ -267,6 +267,11 @@ export class RemoteClient implements Connection {
     const mayReply = !this.isPaused && !this.gateway.channel.isCongested;
     if (!mayReply) this.#owner.isWithholding = true;
     return mayReply;
+  }
+
+  disconnected(): void {
+    if (this.#owner.leader.isServing) this.#connection?.runThrottledWrites();
+    this.abandon();
   }
 
   /** Closes the session without telling the client's member. */

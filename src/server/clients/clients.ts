@@ -50,17 +50,13 @@ const unauthenticatedQueryBytesMax = 1024 * 1024;
 const unauthenticatedOutputBytesMax = 64 * 1024;
 /** The absolute output buffer limit, which applies even if none is configured. */
 const outputBytesMax = 1024 * 1024 * 1024;
-/**
- * The share of the JavaScript heap that client state, such as subscriptions and watched keys, may
- * use. A single request that names a million channels or keys can double that usage before the next
- * check.
- */
-const heapShareMax = 0.25;
 /** The number of leading bytes that are logged from an oversized query buffer. */
 const loggedQueryBytes = 64;
 /** Every client is checked once a second, and each tick checks at least this many clients. */
 const clientsPerTickMin = 5;
-/** How long a client may read nothing while unsent values exceed `maxmemory`. */
+/** How long a client may read nothing before its throttled writes run. */
+const throttledMsMax = 500;
+/** How long a client may read nothing while unsent values threaten to exhaust the memory. */
 const stalledMsMax = 5000;
 
 export class Clients {
@@ -89,7 +85,7 @@ export class Clients {
     this.#place = this.#connections.values();
     const { config, platform } = server;
     this.#files = new ClientFiles(server);
-    server.engine.heapUse.bytesMax = platform.host.memory().heapLimitBytes * heapShareMax;
+    server.engine.heapUse.measureWith(platform.host);
     this.#outputLimits = config.outputLimits();
     config.watch(['client-output-buffer-limit'], () => {
       this.#outputLimits = config.outputLimits();
@@ -225,13 +221,14 @@ export class Clients {
     const canTimeOut = this.#timeoutMs > 0 && connection.route?.isAway !== true;
     if (canTimeOut && isIdle(connection.session, nowMs - this.#timeoutMs)) {
       this.#server.log.write('verbose', 'Closing idle client');
+      connection.runThrottledWrites();
       connection.close('now');
       return;
     }
-    if (
-      connection.stalledMs(nowMs) >= stalledMsMax &&
-      this.#server.clientMemory.isExcessive(connection)
-    ) {
+    const stalledMs = connection.stalledMs(nowMs);
+    if (stalledMs >= throttledMsMax) connection.throttle.clientStalled();
+    if (stalledMs >= stalledMsMax && this.#server.clientMemory.isExcessive(connection)) {
+      connection.runThrottledWrites();
       this.#evict(connection.session, ' that does not read its replies');
       return;
     }

@@ -12,7 +12,7 @@
  * (2) A turn's replies are sent at the end of the turn, through the commit barrier. If earlier
  *     replies are still unsent, the new replies wait until the link has drained.
  * (3) A session runs no requests while it is blocked, suspended by `setHeld`, throttled
- *     (client-memory.ts) or closing. Input that arrives meanwhile stays in the query buffer,
+ *     (throttle.ts) or closing. Input that arrives meanwhile stays in the query buffer,
  *     subject to client-query-buffer-limit.
  * (4) If a session is closed by its own request, it is freed and removed from the engine when that
  *     request ends. If anything else closes the session, it is freed and removed immediately.
@@ -44,6 +44,7 @@ import { RequestParser } from '../../resp/request-parser.ts';
 import { blockHeadBytes } from '../../values/records.ts';
 import type { Runtime } from '../runtime.ts';
 import { RequestRunner } from './request-runner.ts';
+import { Throttle } from './throttle.ts';
 import type { TurnRequests } from './turn-requests.ts';
 
 const droppedBytesMin = 4 * 1024 * 1024;
@@ -61,6 +62,7 @@ export interface Outflow {
 export class ClientConnection implements ConnectionHandler, RoutedConnection, ReplyGuard {
   readonly session: Session;
   readonly counted = new Counted();
+  readonly throttle: Throttle;
   outflow: Outflow | undefined;
   route: InputRoute | undefined;
   readonly #server: Runtime;
@@ -76,9 +78,6 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
   #inflow: Inflow | undefined;
   #isRunning = false;
   #isHeld = false;
-  #isThrottled = false;
-  /** How much input has queued up because of throttling. Reset once all of it has run. */
-  #deferredBytes = 0;
   /** The bytes that had left the server when `stalledMs` last saw progress, and when that was. */
   #progressBytes = 0;
   #progressMs: number;
@@ -98,6 +97,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     reply.guard = this;
     this.session = new Session(id, reply, this, nowMs);
     this.#runner = new RequestRunner(server, this, this.#parser);
+    this.throttle = new Throttle(server, this, this.#query);
     link.giveShortReads?.(server.requests.keep, this.#token);
   }
 
@@ -137,7 +137,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
       }
     } else {
       this.#keep(bytes, start, end);
-      if (this.#isThrottled) this.throttle();
+      if (this.throttle.isOn) this.throttle.update();
       if (server.clients.allowsQuery(this)) this.#runTail();
     }
     server.clients.allowsQuery(this);
@@ -210,6 +210,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
 
   closed(reason: string): void {
     this.#server.beginEvent();
+    this.runThrottledWrites();
     if (!this.session.isClosed) this.#server.clients.lost(this, reason);
     this.#isDestroyed = true;
     this.#dispose();
@@ -269,13 +270,13 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
 
   get exemptQueryBytes(): number {
     const { bytes, length, start } = this.#query;
-    if (bytes.length <= largeQueryBytes && this.#deferredBytes === 0) return 0;
+    if (bytes.length <= largeQueryBytes && this.throttle.deferredBytes === 0) return 0;
     const { args } = this.#server.engine.context;
     const isInBuffer = this.#isRunning && args.bytes === bytes;
     const neededBytes = isInBuffer
       ? start + length - args.start(0)
       : Math.max(length, this.#parser.wantedBytes);
-    return Math.max(0, bytes.length - Math.max(0, neededBytes - this.#deferredBytes));
+    return Math.max(0, bytes.length - Math.max(0, neededBytes - this.throttle.deferredBytes));
   }
 
   get queryArgumentBytes(): number {
@@ -352,8 +353,8 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
 
   /** Runs the buffered requests after the client has been unblocked or unpaused. */
   resume(): void {
-    if (this.#isThrottled) this.throttle();
-    if (!this.session.isClosing && !this.#isThrottled) {
+    if (this.throttle.isOn) this.throttle.update();
+    if (!this.session.isClosing && !this.throttle.isOn) {
       if (this.#query.length > 0) this.#runTail();
       else this.#runner.afterRun?.();
     }
@@ -385,7 +386,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     if (heldOutput !== undefined) this.#send(heldOutput.released);
     this.#send(session.reply);
     // How much of a batched write was sent is known only after the batch.
-    if (this.#isThrottled) this.resumeSoon();
+    if (this.throttle.isOn) this.resumeSoon();
     if (this.#server.clientMemory.isOn) this.#server.clientMemory.changed(this);
     if (heldOutput !== undefined && heldOutput.holds.length > 0) {
       if (heldOutput.length > this.#share.bytes) this.#server.clients.checkOutput(this);
@@ -403,20 +404,10 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     }
   }
 
-  /**
-   * Decides whether further requests wait until the client has read its replies. They do not if
-   * they would take more memory than those replies, or come close to the query buffer limit.
-   */
-  throttle(): void {
-    const { clientMemory, clients } = this.#server;
-    if (this.#isThrottled) this.#deferredBytes = this.#query.length;
-    // The link does not always report when its own bytes have left, so they alone throttle nothing.
-    const willFlush = this.#isDraining || this.outputBytes > this.#link.pendingBytes;
-    this.#isThrottled =
-      willFlush &&
-      clientMemory.throttles(this) &&
-      this.route?.isDirect !== false &&
-      this.#query.length < Math.min(this.outputBytes, clients.queryBufferMax / 2);
+  runThrottledWrites(): void {
+    this.#runner.afterRun = undefined;
+    this.#parser.forget();
+    this.throttle.clientLeft((bytes, start, end) => this.#run(bytes, start, end));
   }
 
   /** Returns for how long pending output has made no progress. Must be called regularly. */
@@ -430,7 +421,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
 
   /** Shrinks oversized buffers and ends needless throttling. Called from the server's tick. */
   trim(nowMs: number): void {
-    if (this.#isThrottled) this.resumeSoon();
+    if (this.throttle.isOn) this.resumeSoon();
     const idleSeconds =
       Math.floor(nowMs / 1000) - Math.floor(this.session.lastInteractionMs / 1000);
     const had = this.#query.bytes.length;
@@ -511,7 +502,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     if (clientMemory.isOn && bytes.length > largeQueryBytes) clientMemory.running = this;
     const at = this.#run(bytes, start, end);
     clientMemory.running = undefined;
-    if (this.mayRun()) this.#deferredBytes = 0;
+    if (this.mayRun()) this.throttle.deferredBytes = 0;
     const isTaken = isShared && arena.endOffer();
     if (at < end) this.#findBlock(bytes, at);
     if (!isShared || at === start) {
@@ -549,7 +540,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
 
   /** Returns true if the next request may run. */
   mayRun(): boolean {
-    return !this.session.isClosing && !this.#isHeld && !this.#isThrottled;
+    return !this.session.isClosing && !this.#isHeld && !this.throttle.isOn;
   }
 
   /** Passes buffered input to `inflow`, followed by `latest`. */

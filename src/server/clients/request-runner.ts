@@ -181,6 +181,6 @@ export class RequestRunner {
   checkOutput(): void {
     if (this.#session.reply.length <= outputCheckBytes) return;
     this.#server.clients.checkOutput(this.#connection);
-    this.#connection.throttle();
+    this.#connection.throttle.update();
   }
 }

@@ -1,6 +1,7 @@
 /** Tracks the time and memory that an aggregation pipeline uses, and enforces their limits. */
 import { refuse } from '../errors.ts';
 import type { Deadline } from '../execute/deadline.ts';
+import type { HeapMeter } from '../execute/heap-meter.ts';
 import { type Row, valueBytes } from '../expression/value.ts';
 import { rowBytesMax } from './limits.ts';
 
@@ -14,9 +15,11 @@ export class Budget {
   /** A cursor sets a new deadline for each page that it reads. */
   deadline: Deadline;
   heldBytes = 0;
+  readonly #heap: HeapMeter;
 
   constructor(deadline: Deadline) {
     this.deadline = deadline;
+    this.#heap = deadline.newHeapMeter();
   }
 
   /** Reports the work of processing `bytes` bytes to the deadline. */
@@ -32,11 +35,11 @@ export class Budget {
 
   /** Throws a reply error if `bytes` more would exceed the memory limit. */
   check(bytes: number): void {
-    const bytesMax = Math.min(rowBytesMax, this.deadline.heapBytesMax);
-    if (this.heldBytes + bytes <= bytesMax) return;
+    this.#heap.check(this.heldBytes + bytes);
+    if (this.heldBytes + bytes <= rowBytesMax) return;
     refuse(
       'LIMIT_OVER',
-      `The aggregation needs more than ${bytesMax} bytes of memory (load fewer fields, or use LIMIT or WITHCURSOR)`,
+      `The aggregation needs more than ${rowBytesMax} bytes of memory (load fewer fields, or use LIMIT or WITHCURSOR)`,
     );
   }
 }

@@ -8,7 +8,6 @@ import type { Context } from '../../../engine/context.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { refuse } from '../errors.ts';
 import type { IndexReader } from '../index/reader.ts';
-import { heapBytesMax } from '../query/limits.ts';
 import { searchSettings } from '../settings.ts';
 import { cursorBytesMax, pipelineBytesMax } from './limits.ts';
 import type { Pages } from './pages.ts';
@@ -84,13 +83,13 @@ export class Cursors {
       parsedGrowth * Math.min(argumentBytes, pipelineBytesMax);
     const bytes = requestBytes + content.pages.bytes;
     const share = Math.ceil(engine.config.integer('maxmemory') * maxmemoryShare);
-    const bytesMax = Math.min(
-      heapBytesMax(engine.heapUse),
-      cursorBytesMax,
-      share || cursorBytesMax,
-    );
+    const bytesMax = Math.min(cursorBytesMax, share || cursorBytesMax);
     if (this.bytes + bytes > bytesMax) {
       refuse('LIMIT_OVER', `Open cursors would need more than ${bytesMax} bytes of memory`);
+    }
+    const { heapUse } = engine;
+    if (this.bytes + bytes > heapUse.bytesMax && !heapUse.hasRoom(0)) {
+      refuse('LIMIT_OVER', 'Open cursors would need more than the free JavaScript heap');
     }
     let id: number;
     do id = 1 + this.#keyspace.random.below(idMax);

@@ -7,7 +7,7 @@
 import { asciiUpper } from '../../../base/ascii.ts';
 import type { Handler } from '../../../engine/command.ts';
 import type { Context } from '../../../engine/context.ts';
-import { requireHeap } from '../../../engine/large-requests/heap-guard.ts';
+import { requireFreeHeap } from '../../../engine/large-requests/heap-guard.ts';
 import { RequestBuilder } from '../../../engine/large-requests/request-builder.ts';
 import { fail, wrongArity } from '../../../engine/reply-error.ts';
 import { refuse, searchError } from '../errors.ts';
@@ -81,7 +81,7 @@ function succeed(ctx: Context, name: string): void {
  */
 function checkDefinitionSize({ args, engine, session }: Context, extraBytes = 0): void {
   if (session.repeats) return;
-  requireHeap(engine.heapUse, args.count);
+  requireFreeHeap(engine.heapUse, args.count);
   const addedBytes = args.end(args.count - 1) - args.start(1) + extraBytes;
   if (indexerOf(engine).catalog.textBytes + addedBytes > textMegabytesMax * 2 ** 20) {
     refuse(

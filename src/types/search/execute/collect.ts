@@ -11,6 +11,7 @@ import { shown } from '../query/token-stream.ts';
 import { findHits, highlighted, summarized } from './excerpts.ts';
 import { checkExpansion } from './expanded.ts';
 import { FieldReader, type FieldValue } from './fields.ts';
+import type { HeapMeter } from './heap-meter.ts';
 import type { Query } from './query.ts';
 import { type SortKey, TopByNumber, TopByText } from './ranking.ts';
 import type { SearchRequest } from './request.ts';
@@ -84,9 +85,11 @@ class Collector {
   #bytes = 0;
   /** Unlike `#bytes`, this leaves out the rows that were streamed. */
   #heldBytes = 0;
+  readonly #heap: HeapMeter;
 
   constructor(index: IndexReader, query: Query, request: SearchRequest) {
     this.#index = index;
+    this.#heap = query.deadline.newHeapMeter();
     this.#query = query;
     this.#request = request;
     this.#reader = new FieldReader(index, request.options, query.deadline);
@@ -196,13 +199,14 @@ class Collector {
   #byText({ field, isDescending }: { field: string; isDescending: boolean }) {
     const query = this.#query;
     const keyOf = this.#sortKeys(field);
+    const heap = query.deadline.newHeapMeter();
     const top = new TopByText(this.#request.offset + this.#request.count, isDescending);
     this.#drive(() => {
       while (query.next()) {
         const key = keyOf(query.id, query.slot);
         top.offer(query.id, key);
         checkSize(top.bytes);
-        checkSize(top.bytes, query.deadline.heapBytesMax);
+        heap.check(top.bytes);
         query.deadline.spend(loadUnits + (typeof key === 'string' ? key.length >> 5 : 0));
       }
     });
@@ -241,7 +245,7 @@ class Collector {
     checkSize(this.#bytes);
     // A row that is held also keeps its match, its arrays and the headers of its strings.
     this.#heldBytes += bytes + 2 * overheadBytes;
-    checkSize(this.#heldBytes, this.#query.deadline.heapBytesMax);
+    this.#heap.check(this.#heldBytes);
     this.#query.deadline.spend(4 + (bytes >> 5));
   }
 

@@ -7,7 +7,8 @@
 import type { Engine } from '../../../engine/engine.ts';
 import { refuse, searchError } from '../errors.ts';
 import type { Meter } from '../index/reader.ts';
-import { heapBytesMax, positionBytesMax, timeoutMsMax } from '../query/limits.ts';
+import { positionBytesMax, timeoutMsMax } from '../query/limits.ts';
+import { HeapMeter } from './heap-meter.ts';
 
 const unitsPerCheck = 8192;
 const timeoutWarning = 'Timeout limit was reached';
@@ -20,7 +21,7 @@ export class Deadline implements Meter {
   /** The reasons why the result is incomplete. Empty unless partial results are allowed. */
   readonly warnings: string[] = [];
   readonly allowsPartial: boolean;
-  readonly heapBytesMax: number;
+  readonly #heap: Engine['heapUse'];
   readonly #monotonicUs: () => number;
   readonly #timeoutUs: number;
   #endUs = 0;
@@ -29,7 +30,7 @@ export class Deadline implements Meter {
 
   /** A `timeoutMs` of 0 selects the maximum, `timeoutMsMax`. */
   constructor({ heapUse, monotonicUs }: Engine, timeoutMs: number, allowsPartial: boolean) {
-    this.heapBytesMax = heapBytesMax(heapUse);
+    this.#heap = heapUse;
     this.allowsPartial = allowsPartial;
     this.#monotonicUs = monotonicUs;
     this.#timeoutUs = Math.min(timeoutMs || timeoutMsMax, timeoutMsMax) * 1000;
@@ -38,6 +39,10 @@ export class Deadline implements Meter {
 
   restart(): void {
     this.#endUs = this.#monotonicUs() + this.#timeoutUs;
+  }
+
+  newHeapMeter(): HeapMeter {
+    return new HeapMeter(this.#heap);
   }
 
   positions(length: number): Int32Array {

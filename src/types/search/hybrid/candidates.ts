@@ -15,7 +15,6 @@ import { Query } from '../execute/query.ts';
 import type { QueryContext } from '../execute/query-context.ts';
 import type { Row } from '../expression/value.ts';
 import type { IndexReader } from '../index/reader.ts';
-import { checkSize } from '../query/limits.ts';
 import { shown } from '../query/token-stream.ts';
 import type { HybridRequest } from './request.ts';
 
@@ -88,10 +87,6 @@ export function findCandidates(ctx: QueryContext, search: Search): Candidates {
   if (options.allowsPartial) budget.deadline = deadlineFor(ctx, options);
   for (const warning of [...textQuery.warnings, ...vectorQuery.warnings])
     budget.deadline.warn(warning);
-  checkSize(
-    (texts.length + vectors.length) * (matchBytes + candidateBytes),
-    budget.deadline.heapBytesMax,
-  );
   const loader = new ColumnLoader(index, plan.columns, budget);
   const load = (matches: readonly Match[]): Candidate[] => {
     const candidates: Candidate[] = [];
@@ -107,7 +102,9 @@ export function findCandidates(ctx: QueryContext, search: Search): Candidates {
   };
   const profiles =
     textProfile && vectorProfile ? [{ text: textProfile, vector: vectorProfile }] : [];
-  return { text: load(texts), vector: load(vectors), profiles };
+  const found = { text: load(texts), vector: load(vectors), profiles };
+  budget.deadline.newHeapMeter().check(0, (texts.length + vectors.length) * candidateBytes);
+  return found;
 }
 
 export function byScore(a: Pick<Match, 'id' | 'score'>, b: Pick<Match, 'id' | 'score'>): number {
@@ -120,12 +117,13 @@ function best(
   scoreMatch: (query: Query) => Pick<Match, 'score' | 'terms'>,
 ): Match[] {
   let matches: Match[] = [];
+  const heap = query.deadline.newHeapMeter();
   let threshold: number | undefined;
   runAllowingTimeout(query.deadline, () => {
     while (query.next()) {
       const { score, terms } = scoreMatch(query);
       if (threshold !== undefined && score <= threshold) continue;
-      checkSize(matches.length * matchBytes, query.deadline.heapBytesMax);
+      heap.check(matches.length * matchBytes);
       if (matches.push({ id: query.id, slot: query.slot, score, terms }) < 2 * count) continue;
       matches = matches.sort(byScore).slice(0, count);
       threshold = matches[count - 1].score;

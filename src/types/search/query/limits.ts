@@ -1,6 +1,4 @@
 /** The limits of a query. The compatibility page lists them. */
-
-import type { HeapUse } from '../../../keyspace/heap-use.ts';
 import { refuse } from '../errors.ts';
 
 export const queryBytesMax = 1024 * 1024;
@@ -47,14 +45,7 @@ export const timeoutMsMax = 60_000;
  */
 export const selectedIdsMax = 64 * 1024 * 1024;
 
-const heapBytesMin = 16 * 1024 * 1024;
-
-/** The share of the heap that one query may use. It matters only with a heap below 1 GiB. */
-export function heapBytesMax({ bytesMax }: HeapUse): number {
-  return Math.max(heapBytesMin, Math.floor(bytesMax));
-}
-
-export function checkSize(resultBytes: number, bytesMax = resultBytesMax): void {
-  if (resultBytes <= bytesMax) return;
-  refuse('LIMIT_OVER', `Result is larger than ${bytesMax} bytes`);
+export function checkSize(resultBytes: number): void {
+  if (resultBytes <= resultBytesMax) return;
+  refuse('LIMIT_OVER', `Result is larger than ${resultBytesMax} bytes`);
 }
