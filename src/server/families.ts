@@ -69,7 +69,7 @@ import { ServerDebug } from './debug-machine.ts';
 import { debugChangeId, debugReload, debugReplicate } from './debug-reload.ts';
 import { infoSections } from './info/sections.ts';
 import type { Server } from './server.ts';
-import { ServerLife } from './shutdown.ts';
+import { ServerCommands } from './server-machine.ts';
 
 export const families: readonly (readonly CommandDefinition[])[] = [
   bitmapCommands,
@@ -175,7 +175,7 @@ export function adminFamilies(server: () => Server): (readonly CommandDefinition
       },
       replyHelp,
     ),
-    serverFamily(new ServerLife(server)),
+    serverFamily(new ServerCommands(server)),
   ];
 }
 

@@ -15,9 +15,8 @@
  * (3) The server does not exit while it writes its initial AOF. SHUTDOWN then fails, but a signal
  *     stays pending, because its sender gets no error and would wait forever.
  */
-import type { ServerMachine } from '../commands/server/server.ts';
-import type { ShutdownMachine, ShutdownOptions } from '../commands/server/shutdown.ts';
-import type { RewriteReply } from '../persistence/aof/rewrite.ts';
+
+import type { ShutdownOptions } from '../commands/server/shutdown.ts';
 import type { SignalName } from '../platform/host.ts';
 import { requestFailover } from './cluster/shutdown-failover.ts';
 import { onOtherSignals } from './other-signals.ts';
@@ -326,68 +325,5 @@ export class Shutdown {
     const { listeners, log } = this.#server;
     if (listeners.hasUnixSocket) log.write('notice', 'Removing the unix socket file.');
     listeners.close();
-  }
-}
-
-/** The server side of SAVE, BGSAVE, BGREWRITEAOF, LASTSAVE and SHUTDOWN. */
-export class ServerLife implements ServerMachine, ShutdownMachine {
-  readonly #server: () => Server;
-
-  constructor(server: () => Server) {
-    this.#server = server;
-  }
-
-  lastSaveSeconds(): number {
-    return this.#server().saving.lastSaveSeconds;
-  }
-
-  rewriteLog(isInTransaction: boolean): RewriteReply {
-    return this.#server().aof.rewrite.ask(isInTransaction);
-  }
-
-  save(): 'saved' | 'busy' | { readonly failure: string } {
-    const { saving } = this.#server();
-    if (saving.isRunning) return 'busy';
-    saving.saves++;
-    return saving.save() ? 'saved' : { failure: saving.failure ?? '' };
-  }
-
-  saveInBackground(mayWait: boolean): 'started' | 'scheduled' | 'saving' | 'rewriting' | 'failed' {
-    const { saving, snapshots } = this.#server();
-    // If a backup or a Raft snapshot prevents the save, schedule the save instead of returning an
-    // error.
-    const waits = mayWait || snapshots.running === 'backup' || snapshots.running === 'raft';
-    const outcome = saving.saveInBackground();
-    if (outcome !== 'rewriting' || !waits) return outcome;
-    saving.isScheduled = true;
-    return 'scheduled';
-  }
-
-  saveSoon(): 'scheduled' | 'saving' {
-    const { saving } = this.#server();
-    if (saving.isRunning) return 'saving';
-    saving.isScheduled = true;
-    return 'scheduled';
-  }
-
-  cancelSave(): 'cancelled' | 'unscheduled' | 'idle' {
-    const { log, saving } = this.#server();
-    if (saving.isRunning) {
-      log.write('notice', 'Background saving will be aborted due to user request');
-      saving.cancel();
-      return 'cancelled';
-    }
-    if (!saving.isScheduled) return 'idle';
-    log.write('notice', 'Scheduled background saving will be cancelled due to user request');
-    saving.isScheduled = false;
-    return 'unscheduled';
-  }
-
-  shutDown(options: ShutdownOptions, failed: (error: string) => void): void {
-    this.#server().shutdown.run(options, failed);
-  }
-
-  abortShutdown(): boolean {
-    return this.#server().shutdown.abort();
   }
 }
