@@ -170,8 +170,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'expired keys are left out of a disk-based full sync',
     about: 'redis #4950',
     file: 'replication/replica/reception.ts',
-    text: 'dropsExpired: false',
-    by: 'dropsExpired: true',
+    text: '...options, aux',
+    by: '...options, aux, dropsExpired: isLive',
   },
   {
     name: 'a replica that is restarted leaves expired keys out',

@@ -1,6 +1,7 @@
 /**
- * The reader options that a server uses for all RDB data from a file or a primary, including the
- * execution of the commands that Valkey puts between the keys of a forkless sync.
+ * The options with which a server reads a data set: at start-up, for a reload, a full sync, a
+ * restore and a Raft snapshot. A caller overrides only what is particular to its source. They
+ * include the execution of the commands that Valkey puts between the keys of a forkless sync.
  *
  * (1) Only write commands run. Transaction brackets are ignored, because no client sees the data
  *     before the whole file has been loaded.
@@ -12,19 +13,33 @@ import { replay, takes } from '../engine/execute.ts';
 import type { InnerRequest } from '../engine/frame.ts';
 import type { Session } from '../engine/session.ts';
 import { fakeSession } from './aof/fake-session.ts';
+import type { Loading } from './loading.ts';
 import type { RdbReaderOptions } from './rdb/rdb-reader.ts';
+import { auxTaker } from './rdb-notes.ts';
 
 const ignoredCommands = new Set(['exec', 'multi', 'ping', 'publish', 'spublish']);
 const shownNameLength = 64;
 
 /** Unless `isLive` is set, the keys go to staging databases, on which no command can run. */
 export function loadOptions(
-  engine: Engine,
+  { engine, loading }: { readonly engine: Engine; readonly loading: Loading },
   isLive = true,
-): Pick<Required<RdbReaderOptions>, 'command' | 'expansionBytes' | 'hidesKeys' | 'isRelaxed'> {
-  const { config } = engine;
+): RdbReaderOptions {
+  const { config, keyspace, log } = engine;
   let session: Session | undefined;
   return {
+    keyspace,
+    nowMs: keyspace.nowMs,
+    // A later command in the AOF, the stream or the Raft log may depend on an expired key.
+    dropsExpired: false,
+    replaces: false,
+    checksSum: config.bool('rdbchecksum') && !engine.switches.skipsChecksums,
+    // `clients` applies only to RESTORE.
+    sanitizes: config.enumeration('sanitize-dump-payload') === 'yes',
+    library: loading.library,
+    aux: auxTaker(log, loading, keyspace.nowMs),
+    notice: (line) => log('notice', line),
+    warning: (line) => log('warning', line),
     isRelaxed: config.enumeration('rdb-version-check') === 'relaxed',
     hidesKeys: engine.hidesUserData,
     expansionBytes: config.integer('rdb-expansion-limit'),

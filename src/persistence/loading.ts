@@ -4,6 +4,7 @@
  */
 import type { Engine } from '../engine/engine.ts';
 import type { ExpiryMode } from '../keyspace/settings.ts';
+import type { RdbReader } from './rdb/rdb-reader.ts';
 
 /**
  * The position of a `#CUT` annotation in an AOF file. At this point, one file of the backup's
@@ -75,6 +76,12 @@ export class Loading {
     this.keysLoaded = 0;
     this.keysExpired = 0;
     this.cuts = [];
+  }
+
+  progress({ keysExpired, keysLoaded, position }: RdbReader): void {
+    this.loadedBytes = position;
+    this.keysLoaded = keysLoaded;
+    this.keysExpired = keysExpired;
   }
 
   end(): void {

@@ -277,7 +277,7 @@ export class Applier {
   /** Replaces the data set with the current snapshot. */
   load(): void {
     const { host, settings, storage } = this.#raft;
-    const { config, engine, loading, log, platform, scripting } = host;
+    const { engine, loading, platform, scripting } = host;
     const snapshot = storage.snapshots.current as Snapshot;
     const { keyspace } = engine;
     const unknown = settings.unknownIn(snapshot.settings, true);
@@ -294,19 +294,11 @@ export class Applier {
     // Directives also decide how the snapshot's values are stored and indexed.
     if (!this.#check(snapshot.index, settings.reset(snapshot.settings))) return;
     const load = RdbLoad.open(platform.disk, storage.snapshots.pathOf(snapshot.name), {
-      ...loadOptions(engine),
+      ...loadOptions(host),
       // The member wrote this file itself, from data that fitted.
       expansionBytes: Number.MAX_SAFE_INTEGER,
-      keyspace,
-      nowMs: keyspace.nowMs,
-      dropsExpired: false,
       checksSum: true,
-      sanitizes: config.enumeration('sanitize-dump-payload') === 'yes',
-      replaces: false,
-      library: loading.library,
       aux: auxTaker(() => {}, loading, keyspace.nowMs),
-      notice: (line) => log.write('notice', line),
-      warning: (line) => log.write('warning', line),
     });
     if (load instanceof Failure) {
       this.#fail(snapshot.index, `${snapshot.name}: ${load.message}`);

@@ -1,3 +1,7 @@
+/**
+ * Implements `rdb-del-sync-files`: deletes the RDB files left by replication if the server has
+ * persistence disabled.
+ */
 import type { ReplicationHost } from './host.ts';
 
 export class SyncFile {

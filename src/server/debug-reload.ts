@@ -16,7 +16,7 @@ export function debugReload(server: () => Server): Handler {
     if (words.size > 0) {
       fail('ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.');
     }
-    const { backups, log, saving, scripting } = server();
+    const { backups, log, platform, raft, saving, scripting } = server();
     backups.interrupt('DEBUG RELOAD');
     const error = withOwnFile(server(), () => {
       if (!savesNot && !saving.save()) return 'ERR';
@@ -24,8 +24,13 @@ export function debugReload(server: () => Server): Handler {
         keyspace.emptyAll(false);
         scripting.functions.clear();
       }
-      const isLoaded = loadRdbNow(server(), { replaces, starts: false }) === 'ok';
-      return isLoaded ? undefined : 'ERR Error trying to load the RDB dump, check server logs.';
+      const failed = loadRdbNow(server(), { replaces, starts: false });
+      if (failed !== undefined && raft !== undefined && !savesNot) {
+        // The rest of the data is in the Raft log, and a restart loads it.
+        log.write('warning', failed.message);
+        platform.host.exit(1);
+      }
+      return failed && 'ERR Error trying to load the RDB dump, check server logs.';
     });
     if (error !== undefined) fail(error);
     log.write('notice', 'DB reloaded by DEBUG RELOAD');

@@ -2,7 +2,7 @@
  * Starts a node, which is a data server or a Sentinel, from its command line. The node either ends
  * up accepting clients or exits with an error message.
  *
- *   arguments ──▶ configuration ──▶ background? ──▶ node ──▶ listeners ──▶ ready
+ * This class has the steps that both kinds share. Each kind lists all of its steps in `steps`.
  *
  * Tools depend on the order of these log lines: ` PID: N` in the logo, `Server initialized`, `Ready
  * to accept connections`. Some tools connect as soon as they see the first of these lines, so the
@@ -16,7 +16,7 @@ import { Config } from '../engine/config/config.ts';
 import { isLoadFailure, type LoadedLines, type LoadFailure } from '../engine/config/config-file.ts';
 import { Registry } from '../engine/registry/registry.ts';
 import { gitDirty, gitSha, redisVersion, starlingVersion } from '../engine/version.ts';
-import { Failure } from '../platform/failure.ts';
+import { type Done, Failure } from '../platform/failure.ts';
 import type { Platform } from '../platform/platform.ts';
 import { awaitStop } from '../services/windows-service/service.ts';
 import { loadUsers } from './acl-file.ts';
@@ -28,7 +28,8 @@ import { LogLines } from './log-lines.ts';
 import { logo } from './logo.ts';
 import { fitOpenFiles } from './open-files.ts';
 import type { Runtime, RuntimeOptions } from './runtime.ts';
-import { readConfiguration, type StartConfiguration } from './startup-config.ts';
+import { readConfiguration } from './startup-config.ts';
+import { alreadyLogged, fatal, runSteps, type Step } from './steps.ts';
 import { type Supervisor, superviseBy } from './supervised.ts';
 import { warnOfBacklog, warnOfMaxmemory, warnOfSystem } from './system-checks.ts';
 
@@ -57,6 +58,8 @@ export abstract class Launch<Node extends Runtime> {
   #supervisor: Supervisor = 'no';
   #isBackground = false;
   #node: Node | undefined;
+  /** The configuration from standard input, which a daemon inherits. */
+  #input = '';
 
   constructor(options: LaunchOptions, isSentinel: boolean) {
     const { clock, host, log } = options.platform;
@@ -83,7 +86,23 @@ export abstract class Launch<Node extends Runtime> {
     return this.#node;
   };
 
+  protected get node(): Node {
+    return this.#reach();
+  }
+
+  run(): void {
+    runSteps(this.steps(), (failure) => this.abort(failure));
+  }
+
+  /** The only exit of a start-up that has failed. */
+  protected abort({ message }: Failure): void {
+    if (message !== '') this.log.write('warning', message);
+    this.options.platform.host.exit(1);
+  }
+
   // Implemented by each kind of node.
+
+  protected abstract steps(): readonly Step[];
 
   /**
    * Returns the commands, in groups called families. The node does not exist yet when this method
@@ -109,32 +128,18 @@ export abstract class Launch<Node extends Runtime> {
 
   protected abstract create(options: RuntimeOptions): Node;
 
-  /**
-   * Calls `locked`, or exits if another server uses the node's files. This comes first, so that a
-   * refused node does not replace the other's PID file or Unix socket.
-   */
-  protected lockFiles(_node: Node, locked: () => void): void {
-    locked();
-  }
-
-  /** Called before the listeners open. */
-  protected abstract prepare(node: Node): void;
-
   /** Returns the view used by health probes, metrics and the console. */
   protected abstract monitored(node: Node): NodeView;
 
   /** Stops the node as SHUTDOWN does. */
   protected abstract end(node: Node): void;
 
-  /** Called once the listeners are open. */
-  protected abstract begin(node: Node): void;
-
   /** Returns the lines of the crash report. */
   protected abstract report(node: Node, thrown: string): readonly string[];
 
-  // The start-up sequence.
+  // The shared steps.
 
-  run(): void {
+  protected configure(): Failure | undefined {
     const { reportError, platform } = this.options;
     const { host } = platform;
     const read = readConfiguration(this.options, this.config, {
@@ -146,10 +151,9 @@ export abstract class Launch<Node extends Runtime> {
     if (!isLoadFailure(lines)) this.#users = lines;
     const wrong = isLoadFailure(lines) ? lines : this.check(lines);
     if (wrong !== undefined || isLoadFailure(lines)) {
-      if (wrong !== undefined && 'log' in wrong) this.log.write('warning', wrong.log);
-      else reportError(wrong?.stderr ?? '', wrong?.reason);
-      host.exit(1);
-      return;
+      if (wrong !== undefined && 'log' in wrong) return fatal(wrong.log);
+      reportError(wrong?.stderr ?? '', wrong?.reason);
+      return alreadyLogged;
     }
     const commands = this.modeCommands(this.#reach);
     if (commands.length > 0) this.#registry.add(commands);
@@ -158,7 +162,8 @@ export abstract class Launch<Node extends Runtime> {
       this.log.level = this.config.enumeration('loglevel');
     });
     warnOfSystem(host, (text) => this.log.write('warning', text));
-    this.#background(read);
+    this.#input = read.input;
+    return undefined;
   }
 
   /** The absolute path of the configuration file, or empty if there is none. */
@@ -166,32 +171,27 @@ export abstract class Launch<Node extends Runtime> {
     return this.#configFile;
   }
 
-  /** Daemonizes if the configuration asks for it, then continues start-up. */
-  #background(read: StartConfiguration): void {
+  /** Daemonizes if the configuration asks for it. Only the daemon continues then. */
+  protected daemonize(done: Done<undefined>): void {
     const { host } = this.options.platform;
     this.#supervisor = superviseBy(this.config, host, this.log);
     this.#isBackground = this.config.bool('daemonize') && this.#supervisor === 'no';
     if (!this.#isBackground || host.isDaemon) {
-      this.#serve();
+      done(undefined);
       return;
     }
-    host.daemonize(read.input, (failure) => {
-      if (failure !== undefined) {
-        this.log.write('warning', `Can't daemonize: ${failure.message}`);
-      }
-      host.exit(failure === undefined ? 0 : 1);
+    host.daemonize(this.#input, (failure) => {
+      if (failure === undefined) host.exit(0);
+      else done(fatal(`Can't daemonize: ${failure.message}`));
     });
   }
 
-  #serve(): void {
+  protected createNode(): Failure | undefined {
     const { platform } = this.options;
     this.#logBanner();
     this.log.role = this.config.isSentinel ? 'X' : 'M';
     // Must precede the creation of the node, which reads `maxclients`.
-    if (!fitOpenFiles(this.config, this.log, platform.host)) {
-      platform.host.exit(1);
-      return;
-    }
+    if (!fitOpenFiles(this.config, this.log, platform.host)) return alreadyLogged;
     const node = this.create({
       platform,
       registry: this.#registry,
@@ -202,16 +202,13 @@ export abstract class Launch<Node extends Runtime> {
     warnOfMaxmemory(node);
     node.configFile = this.#configFile;
     node.supervisor = this.#supervisor;
-    if (!loadUsers(node, this.#users)) {
-      platform.host.exit(1);
-      return;
-    }
-    this.lockFiles(node, () => {
-      node.pidFile = this.#pidFile();
-      if (node.pidFile !== '') writePidFile(node);
-      this.prepare(node);
-      startNetwork(node, () => this.#listen(node));
-    });
+    return loadUsers(node, this.#users) ? undefined : alreadyLogged;
+  }
+
+  protected createPidFile(): void {
+    const { node } = this;
+    node.pidFile = this.#pidFile();
+    if (node.pidFile !== '') writePidFile(node);
   }
 
   #pidFile(): string {
@@ -252,55 +249,49 @@ export abstract class Launch<Node extends Runtime> {
     }
   }
 
-  #listen(node: Node): void {
-    const { host } = this.options.platform;
-    if (applyTlsConfig(node) !== undefined) {
-      this.log.write('warning', 'Failed to configure TLS. Check logs for more info.');
-      host.exit(1);
-      return;
-    }
-    reloadTlsPeriodically(node);
-    node.listeners.listenTcp(node.listenPlan(), (failed) => {
-      if (failed === undefined) {
-        this.#listenUnix(node);
+  protected listenTcp(done: Done<undefined>): void {
+    const { node } = this;
+    startNetwork(node, () => {
+      if (applyTlsConfig(node) !== undefined) {
+        done(fatal('Failed to configure TLS. Check logs for more info.'));
         return;
       }
-      const kind = failed.isTls ? 'tls' : 'tcp';
-      this.log.write('warning', `Failed listening on port ${failed.port} (${kind}), aborting.`);
-      host.exit(1);
+      reloadTlsPeriodically(node);
+      node.listeners.listenTcp(node.listenPlan(), (failed) => {
+        const kind = failed?.isTls ? 'tls' : 'tcp';
+        done(failed && fatal(`Failed listening on port ${failed.port} (${kind}), aborting.`));
+      });
     });
   }
 
-  #listenUnix(node: Node): void {
+  protected listenUnix(done: Done<undefined>): void {
     const path = this.config.text('unixsocket');
     if (path === '') {
-      this.#ready(node);
+      done(undefined);
       return;
     }
     const mode = this.config.integer('unixsocketperm');
-    node.listeners.listenUnix(path, mode === 0 ? undefined : mode, (failure) => {
-      if (failure === undefined) {
-        this.#ready(node);
-        return;
-      }
-      this.log.write('warning', `Failed opening Unix socket: bind: ${failure.message}`);
-      this.options.platform.host.exit(1);
+    this.node.listeners.listenUnix(path, mode === 0 ? undefined : mode, (failure) => {
+      done(failure && fatal(`Failed opening Unix socket: bind: ${failure.message}`));
     });
   }
 
-  #ready(node: Node): void {
-    const { listeners } = node;
+  protected announce(): Failure | undefined {
+    const { node } = this;
     this.#showLogo();
     warnOfBacklog(node);
-    if (listeners.tcpCount === 0 && !listeners.hasUnixSocket) {
-      this.log.write('warning', 'Configured to not listen anywhere, exiting.');
-      this.options.platform.host.exit(1);
-      return;
+    if (node.listeners.tcpCount === 0 && !node.listeners.hasUnixSocket) {
+      return fatal('Configured to not listen anywhere, exiting.');
     }
     const { platform, service } = this.options;
     if (service !== undefined) awaitStop(platform, this.log, service, () => this.end(node));
+    return undefined;
+  }
+
+  protected listenHttp(done: Done<undefined>): void {
+    const { node } = this;
     node.http = createHttp(node, this.monitored(node));
-    node.http.service.listen(() => this.begin(node));
+    node.http.service.listen(() => done(undefined));
   }
 
   /** Logs the crash report and exits. */

@@ -2,16 +2,16 @@
 import { modeOf } from '../engine/config/mode.ts';
 import { isMissing } from '../persistence/aof/directory.ts';
 import { lockCheckUs } from '../persistence/aof/log.ts';
+import { raftDirectoryName } from '../persistence/directory/names.ts';
 import { pathIn } from '../persistence/rdb-file.ts';
-import { Failure } from '../platform/failure.ts';
+import { type Done, Failure } from '../platform/failure.ts';
 import { type Lock, lockedCode } from '../platform/locks.ts';
 import type { InitialData } from '../raft/host.ts';
 import * as deferred from '../raft/raft.ts';
-import { hasDataFiles, restoreOrLoad } from '../services/backup/restore-on-start.ts';
+import { hasDataFiles } from '../services/backup/restore-on-start.ts';
 import * as deferredShard from '../shards/shard.ts';
 import type { Server } from './server.ts';
-
-const directoryName = 'raft';
+import { fatal } from './steps.ts';
 
 /** Returns why the configuration cannot be used, if it cannot. */
 export function raftConflict(config: Server['config']): string | undefined {
@@ -35,7 +35,7 @@ export function raftConflict(config: Server['config']): string | undefined {
 
 /** A server outside Raft mode would ignore a member's data. Returns the refusal if there is any. */
 export function raftDataRefusal({ disk, host }: Server['platform']): string | undefined {
-  const path = pathIn(host.currentDirectory(), `${directoryName}/state`);
+  const path = pathIn(host.currentDirectory(), `${raftDirectoryName}/state`);
   if (disk.statNow(path) instanceof Failure) return undefined;
   return (
     `The data in this directory belongs to a Raft group (${path}). Start the server with ` +
@@ -43,18 +43,17 @@ export function raftDataRefusal({ disk, host }: Server['platform']): string | un
   );
 }
 
-/** Sets `server.raft` and calls `opened`, or exits the process. */
-export function openRaft(server: Server, opened: () => void): void {
+/** Locks the directory and sets `server.raft`. */
+export function openRaft(server: Server, done: Done<undefined>): void {
   const { host, locks } = server.platform;
-  const directory = pathIn(host.currentDirectory(), directoryName);
-  const lock = pathIn(host.currentDirectory(), `.${directoryName}.lock`);
+  const directory = pathIn(host.currentDirectory(), raftDirectoryName);
+  const lock = pathIn(host.currentDirectory(), `.${raftDirectoryName}.lock`);
   locks.take(lock, `port ${server.ownPort}`, (taken) => {
     const isHeld = taken instanceof Failure && taken.code === lockedCode;
     const raft = isHeld ? taken : deferred.Raft.open(server, directory);
     if (raft instanceof Failure) {
       const why = isHeld ? `it is in use by ${raft.message}` : raft.message;
-      server.log.write('warning', `Can't open the Raft directory ${directory}: ${why}. Exiting.`);
-      host.exit(1);
+      done(fatal(`Can't open the Raft directory ${directory}: ${why}. Exiting.`));
       return;
     }
     warnOfWeakLock(server, directory, taken);
@@ -62,7 +61,7 @@ export function openRaft(server: Server, opened: () => void): void {
     if (server.engine.mode.movesSlots) server.shard = new deferredShard.Shard(server, raft);
     raft.sharding = server.shard;
     if (!(taken instanceof Failure)) server.keepsRaftDirectory = guard(server, taken, directory);
-    opened();
+    done(undefined);
   });
 }
 
@@ -98,7 +97,12 @@ function guard({ engine, log, platform }: Server, lock: Lock, directory: string)
   };
 }
 
-export function startRaft(server: Server, raft: deferred.Raft): void {
+/** Only the founder of a group calls `loadData`, when the group forms. */
+export function startRaft(
+  server: Server,
+  raft: deferred.Raft,
+  loadData: (mayRestore: boolean, loaded: () => void) => void,
+): void {
   const { aof, config, log } = server;
   const wantsAof = config.bool('appendonly');
   const exists = hasDataFiles(server);
@@ -129,8 +133,7 @@ export function startRaft(server: Server, raft: deferred.Raft): void {
       aof.applyConfig();
       done();
     };
-    if (joins) server.loadDataSet(loaded);
-    else restoreOrLoad(server, loaded);
+    loadData(!joins, loaded);
   };
   raft.start({ exists, load });
 }

@@ -20,7 +20,6 @@ import { DataDirectory } from '../persistence/directory/data-directory.ts';
 import { GroupCommit } from '../persistence/group-commit.ts';
 import { Loading } from '../persistence/loading.ts';
 import type { RdbReceiver, RdbWriterOptions } from '../persistence/rdb/rdb-writer.ts';
-import type { ArrivingFile } from '../persistence/rdb-load.ts';
 import { WriteRefusals } from '../persistence/refusals.ts';
 import { SnapshotJobs } from '../persistence/snapshot-jobs.ts';
 import { Replication } from '../replication/replication.ts';
@@ -39,7 +38,6 @@ import { OomScore } from './oom-score.ts';
 import { filesPerNode } from './open-files.ts';
 import { ServerAof } from './persistence/append-only.ts';
 import { DataFiles } from './persistence/data-files.ts';
-import { loadDataSet } from './persistence/data-loading.ts';
 import { PreviousData } from './persistence/previous-data.ts';
 import { rdbFormat } from './persistence/rdb-format.ts';
 import { Saving } from './persistence/saving.ts';
@@ -302,10 +300,6 @@ export class Server extends Runtime {
 
   get ownPort(): number {
     return ownPort(this.config);
-  }
-
-  loadDataSet(ready: () => void, arriving?: ArrivingFile): void {
-    loadDataSet(this, ready, arriving);
   }
 
   /** Must be called when a consumer joins or leaves the change feed. */

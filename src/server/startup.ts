@@ -6,7 +6,8 @@ import type { LoadedLines, LoadFailure } from '../engine/config/config-file.ts';
 import { modeOf } from '../engine/config/mode.ts';
 import type { Arena } from '../memory/arena.ts';
 import { removeLeftovers } from '../persistence/directory/leftovers.ts';
-import { restoreOrLoad } from '../services/backup/restore-on-start.ts';
+import { type Done, Failure } from '../platform/failure.ts';
+import { findBackup } from '../services/backup/restore-on-start.ts';
 import { serverSubject } from '../services/console/server-subject.ts';
 import { serverJournal } from '../services/journal/journals.ts';
 import { serviceLaunch } from '../services/windows-service/service.ts';
@@ -19,11 +20,14 @@ import { applyLocale, installHooks } from './hooks.ts';
 import type { NodeView } from './http.ts';
 import { infoSections } from './info/sections.ts';
 import { Launch, type LaunchOptions } from './launch.ts';
+import { loadOwnFiles } from './persistence/data-loading.ts';
+import { loadBackup } from './persistence/restored-files.ts';
 import { isAnswered } from './program.ts';
 import { openRaft, raftConflict, raftDataRefusal, startRaft } from './raft-mode.ts';
 import type { RuntimeOptions } from './runtime.ts';
 import { startSentinel } from './sentinel/startup.ts';
 import { Server } from './server.ts';
+import { alreadyLogged, always, fatal, type Step } from './steps.ts';
 import { startTicking } from './tick.ts';
 
 export interface StartOptions extends LaunchOptions {
@@ -58,6 +62,29 @@ class ServerLaunch extends Launch<Server> {
     this.#options = options;
   }
 
+  /** The whole start-up of a data server. */
+  protected steps(): readonly Step[] {
+    return [
+      (done) => done(this.configure()),
+      (done) => this.daemonize(done),
+      (done) => done(this.createNode()),
+      // A server that is refused must not replace the other's PID file or Unix socket.
+      (done) => this.#lockFiles(this.node, done),
+      always(() => this.createPidFile()),
+      (done) => done(this.#prepare(this.node)),
+      // From here on, clients can connect, but get no data.
+      (done) => this.listenTcp(done),
+      (done) => this.listenUnix(done),
+      (done) => done(this.announce()),
+      (done) => this.listenHttp(done),
+      (done) => this.#joinBus(this.node, done),
+      always(() => this.#initialize(this.node)),
+      always(() => this.#surveyDirectory(this.node)),
+      (done) => this.#obtainData(this.node, done),
+      always(() => this.#serveClients(this.node)),
+    ];
+  }
+
   protected families(server: () => Server): readonly (readonly CommandDefinition[])[] {
     return [...families, ...adminFamilies(server)];
   }
@@ -89,31 +116,23 @@ class ServerLaunch extends Launch<Server> {
     return new Server({ ...options, arena: this.#options.arena });
   }
 
-  protected override lockFiles(server: Server, locked: () => void): void {
-    if (modeOf(this.config).isRaft) {
-      openRaft(server, locked);
-      return;
-    }
-    if (!this.config.bool('appendonly')) {
-      locked();
-      return;
-    }
-    server.aof.log.lock.take((isOurs) => (isOurs ? locked() : server.platform.host.exit(1)));
+  #lockFiles(server: Server, done: Done<undefined>): void {
+    if (modeOf(this.config).isRaft) openRaft(server, done);
+    else if (!this.config.bool('appendonly')) done(undefined);
+    else server.aof.log.lock.take((isOurs) => done(isOurs ? undefined : alreadyLogged));
   }
 
-  protected prepare(server: Server): void {
+  #prepare(server: Server): Failure | undefined {
     installHooks(server);
     this.#options.prepared?.(server);
     if (applyLocale(server) !== undefined) {
-      this.log.write('warning', 'Failed to configure LOCALE for invalid locale name.');
-      this.options.platform.host.exit(1);
-      return;
+      return fatal('Failed to configure LOCALE for invalid locale name.');
     }
     server.shutdown.listenToSignals();
     // Clients that connect before the data is loaded must wait, or the AOF would miss their writes.
     server.loading.begin(0);
     server.clients.early.begin();
-    if (server.cluster?.load() === false) this.options.platform.host.exit(1);
+    return server.cluster?.load() === false ? alreadyLogged : undefined;
   }
 
   protected monitored(server: Server): NodeView {
@@ -145,34 +164,40 @@ class ServerLaunch extends Launch<Server> {
     server.event(() => server.shutdown.run(options, () => {}));
   }
 
-  protected begin(server: Server): void {
-    const { cluster } = server;
-    if (cluster === undefined) {
-      this.#load(server);
-      return;
-    }
-    joinBus(server, cluster, (isOpen) => {
-      if (isOpen) this.#load(server);
-      else this.options.platform.host.exit(1);
-    });
+  #joinBus(server: Server, done: Done<undefined>): void {
+    if (server.cluster === undefined) done(undefined);
+    else joinBus(server, server.cluster, (isOpen) => done(isOpen ? undefined : alreadyLogged));
   }
 
-  #load(server: Server): void {
+  #initialize(server: Server): void {
     this.log.write('notice', 'Server initialized');
     this.#warnOfLosses();
     startTicking(server);
-    const hasData = this.#options.beginsEmpty !== true || this.config.text('restore-from') !== '';
-    if (hasData) {
-      this.log.write('notice', `The data directory is ${this.config.directory()}`);
-      removeLeftovers(server.platform, server.engine.log);
-      server.dataFiles.ownRdb();
-    }
+  }
+
+  get #usesFiles(): boolean {
+    return this.#options.beginsEmpty !== true || this.config.text('restore-from') !== '';
+  }
+
+  #surveyDirectory(server: Server): void {
+    if (!this.#usesFiles) return;
+    this.log.write('notice', `The data directory is ${this.config.directory()}`);
+    removeLeftovers(server.platform, server.engine.log);
+    server.dataFiles.ownRdb();
+  }
+
+  /** A Raft member goes on at once, because it needs the other members to get its data. */
+  #obtainData(server: Server, done: Done<undefined>): void {
     const { raft } = server;
     if (raft !== undefined) {
-      server.event(() => startRaft(server, raft));
-      this.#serveClients(server);
-    } else if (!hasData) this.#serveClients(server);
-    else server.event(() => restoreOrLoad(server, () => this.#serveClients(server)));
+      const load = (mayRestore: boolean, loaded: () => void): void =>
+        (mayRestore ? restoreOrLoad : loadOwnFiles)(server, (failed) =>
+          failed === undefined ? loaded() : this.abort(failed),
+        );
+      server.event(() => startRaft(server, raft, load));
+      done(undefined);
+    } else if (this.#usesFiles) server.event(() => restoreOrLoad(server, done));
+    else done(undefined);
   }
 
   #serveClients(server: Server): void {
@@ -209,4 +234,12 @@ class ServerLaunch extends Launch<Server> {
   protected report(server: Server, thrown: string): readonly string[] {
     return crashReport(server, thrown);
   }
+}
+
+function restoreOrLoad(server: Server, done: Done<undefined>): void {
+  findBackup(server, (found) => {
+    if (found instanceof Failure) done(found);
+    else if (found === undefined) loadOwnFiles(server, done);
+    else loadBackup(server, found, done);
+  });
 }

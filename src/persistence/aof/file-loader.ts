@@ -26,7 +26,6 @@ import type { Loading } from '../loading.ts';
 import { newerFile } from '../rdb/newer.ts';
 import { RdbReader } from '../rdb/rdb-reader.ts';
 import { headerBytes, signatures } from '../rdb/types.ts';
-import { auxTaker } from '../rdb-notes.ts';
 import { isCommandPrefix, likelyCause } from './command-prefix.ts';
 import { fakeSession } from './fake-session.ts';
 import type { PrefixCrc } from './file-checksum.ts';
@@ -200,25 +199,11 @@ export class FileLoader {
   }
 
   #beginPreamble(): void {
-    const { config, engine, loading, log } = this.#host;
-    const { keyspace } = engine;
+    const { log } = this.#host;
     const what = this.#isOld ? 'RDB preamble from AOF file' : 'RDB base file on AOF loading';
     log('notice', `Reading ${what}...`);
     this.#crc = undefined;
-    this.#preamble = new RdbReader({
-      ...loadOptions(engine),
-      keyspace,
-      nowMs: keyspace.nowMs,
-      // Keep expired keys, because a later command in the AOF may depend on them.
-      dropsExpired: false,
-      checksSum: config.bool('rdbchecksum') && !engine.switches.skipsChecksums,
-      sanitizes: config.enumeration('sanitize-dump-payload') === 'yes',
-      replaces: false,
-      aux: auxTaker(log, loading, keyspace.nowMs),
-      library: loading.library,
-      notice: (line) => log('notice', line),
-      warning: (line) => log('warning', line),
-    });
+    this.#preamble = new RdbReader(loadOptions(this.#host));
   }
 
   #readPreamble(reader: RdbReader): void {

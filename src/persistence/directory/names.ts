@@ -16,6 +16,9 @@ const temporaryNames = {
   spill: 'temp-MARK-NUMBER.spill',
 } as const;
 
+/** The prefix of a restore's files. It has no mark, so the next attempt overwrites them. */
+export const restoreName = 'temp-restore';
+
 export type TemporaryKind = keyof typeof temporaryNames;
 
 export function temporaryName(kind: TemporaryKind, fileMark: string, number = 0): string {

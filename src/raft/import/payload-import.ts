@@ -55,8 +55,8 @@ export class PayloadImport {
   #hasReplaced = false;
   #isEnded = false;
 
-  constructor({ config, engine, log }: RaftHost, owner: PayloadOwner) {
-    const { keyspace } = engine;
+  constructor(host: RaftHost, owner: PayloadOwner) {
+    const { keyspace } = host.engine;
     const { arena, clockOfNewKeys, hasher, records, settings, tables, values } = keyspace;
     const databases =
       stagingOf.get(keyspace) ??
@@ -68,14 +68,9 @@ export class PayloadImport {
     this.#owner = owner;
     this.#staging = databases;
     this.#reader = new RdbReader({
-      ...loadOptions(engine, false),
+      ...loadOptions(host, false),
       command: () => "a Raft group cannot run the inline commands of Valkey's forkless sync",
       keyspace: { ...shared, auxiliary, databases },
-      nowMs: keyspace.nowMs,
-      dropsExpired: false,
-      checksSum: config.bool('rdbchecksum'),
-      sanitizes: config.enumeration('sanitize-dump-payload') !== 'no',
-      replaces: false,
       library: (code) => void this.#libraries.push(code),
       aux: (name, value) => {
         if (name === 'redis-ver') this.isFromNewerRedis = isNewerRedis(value);
@@ -84,8 +79,6 @@ export class PayloadImport {
         if (index >= databases.length) this.problem = `it selects database ${index}`;
         else if (index >= 0) this.database = index;
       },
-      notice: (line) => log.write('notice', line),
-      warning: (line) => log.write('warning', line),
     });
   }
 

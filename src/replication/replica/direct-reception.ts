@@ -11,13 +11,11 @@
  */
 
 import type { SavedAuxiliary } from '../../keyspace/auxiliary.ts';
-import { loadOptions } from '../../persistence/load-options.ts';
 import { type LoadTarget, RdbReader } from '../../persistence/rdb/rdb-reader.ts';
-import { auxTaker, ownPrefix } from '../../persistence/rdb-notes.ts';
 import { Functions } from '../../scripting/functions.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Memo } from '../lost-writes/divergence-state.ts';
-import type { LoadListener, Reception } from './reception.ts';
+import { type LoadListener, payloadOptions, type Reception } from './reception.ts';
 import { discardStaging, stagingFor } from './staging.ts';
 
 export interface DirectPlan {
@@ -75,29 +73,15 @@ export class DirectReception implements Reception {
   }
 
   #readerInto(keyspace: LoadTarget): RdbReader {
-    const { config, engine, loading, log } = this.#server;
-    const { nowMs } = engine.keyspace;
-    const takeAux = auxTaker(engine.log, loading, nowMs);
+    const { loading } = this.#server;
     const { functions } = this.#server.scripting;
     if (!this.#plan.swaps) functions.clear();
     return new RdbReader({
-      ...loadOptions(engine, !this.#plan.swaps),
+      ...payloadOptions(this.#server, this, !this.#plan.swaps),
       library: this.#plan.swaps
         ? (code) => functions.take(code, false, this.#functions)
         : loading.library,
       keyspace,
-      nowMs,
-      dropsExpired: false,
-      checksSum: config.bool('rdbchecksum'),
-      sanitizes: config.enumeration('sanitize-dump-payload') !== 'no',
-      replaces: false,
-      aux: (name, value) => {
-        if (name === 'repl-stream-db') this.database = Number.parseInt(value, 10);
-        if (name.startsWith(ownPrefix)) this.memos.push([name, value]);
-        else takeAux(name, value);
-      },
-      notice: (line) => log.write('notice', line),
-      warning: (line) => log.write('warning', line),
     });
   }
 
@@ -107,8 +91,7 @@ export class DirectReception implements Reception {
     const { loading } = this.#server;
     reader.feed(bytes, start, end);
     const progress = reader.step(Number.POSITIVE_INFINITY);
-    loading.loadedBytes = reader.position;
-    loading.keysLoaded = reader.keysLoaded;
+    loading.progress(reader);
     if (progress === 'failed') this.#fail(reader);
   }
 

@@ -6,15 +6,15 @@
  *   directly    parsed as it arrives (direct-reception.ts)
  */
 
-import { keyDelayUs } from '../../persistence/key-pace.ts';
+import { writeFully } from '../../persistence/directory/publish.ts';
 import { loadOptions } from '../../persistence/load-options.ts';
 import { RdbReader, type RdbReaderOptions } from '../../persistence/rdb/rdb-reader.ts';
 import { headerBytes } from '../../persistence/rdb/types.ts';
-import { pathIn } from '../../persistence/rdb-file.ts';
 import { RdbLoad } from '../../persistence/rdb-load.ts';
-import { auxTaker, ownPrefix } from '../../persistence/rdb-notes.ts';
+import { ownPrefix } from '../../persistence/rdb-notes.ts';
+import { loadInSlices } from '../../persistence/sliced-load.ts';
 import type { File } from '../../platform/disk.ts';
-import { Failure, failure } from '../../platform/failure.ts';
+import { Failure } from '../../platform/failure.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Memo } from '../lost-writes/divergence-state.ts';
 import { SyncFile } from '../sync-file.ts';
@@ -68,6 +68,21 @@ export interface LoadListener {
   done(isLoaded: boolean): void;
 }
 
+/** Returns the options that load a payload, and note its aux fields in `found`. */
+export function payloadOptions(
+  server: ReplicationHost,
+  found: { database: number; readonly memos: Memo[] },
+  isLive = true,
+): RdbReaderOptions {
+  const options = loadOptions(server, isLive);
+  const aux = (name: string, value: string): void => {
+    if (name === 'repl-stream-db') found.database = Number.parseInt(value, 10);
+    if (name.startsWith(ownPrefix)) found.memos.push([name, value]);
+    else options.aux?.(name, value);
+  };
+  return { ...options, aux };
+}
+
 export class FileReception implements Reception {
   readonly target = 'to disk';
   reason = '';
@@ -93,13 +108,13 @@ export class FileReception implements Reception {
     this.#server = server;
     this.#file = file;
     this.#path = path;
-    this.#head = new RdbReader(this.#readerOptions());
+    this.#head = new RdbReader({ ...loadOptions(server), notice() {}, warning() {} });
   }
 
   static begin(server: ReplicationHost): FileReception | Failure {
-    const { disk, host } = server.platform;
+    const { disk } = server.platform;
     const seconds = Math.floor(server.engine.keyspace.nowMs / 1000);
-    const path = pathIn(host.currentDirectory(), `temp-${seconds}.${host.fileMark}.rdb`);
+    const path = server.directory.temporaryPath('sync', seconds);
     const file = disk.openNow(path, 'write');
     return file instanceof Failure ? file : new FileReception(server, file, path);
   }
@@ -117,17 +132,12 @@ export class FileReception implements Reception {
     const { config, engine } = this.#server;
     const isEmpty = engine.keyspace.databases.every(({ size }) => size === 0);
     if (!isEmpty || config.integer('key-load-delay') !== 0) return;
-    this.#early = new EarlyLoad(engine.keyspace, this.#loadOptions());
+    this.#early = new EarlyLoad(engine.keyspace, payloadOptions(this.#server, this));
   }
 
   payload(bytes: Uint8Array, start: number, end: number): void {
     if (this.#headBytes < headerBytes) this.#readHead(bytes, start, end);
-    for (let at = start; at < end && this.#failure === undefined; ) {
-      const written = this.#file.writeNow(bytes, at, end);
-      if (written instanceof Failure) this.#failure = written;
-      else if (written === 0) this.#failure = failure('ENOSPC');
-      else at += written;
-    }
+    this.#failure ??= writeFully(this.#file, bytes.subarray(start, end));
     this.#unsyncedBytes += end - start;
     if (this.#unsyncedBytes >= unsyncedBytesMax && this.#afterSync === undefined) this.#sync();
     this.#early?.feed(bytes, start, end);
@@ -186,17 +196,14 @@ export class FileReception implements Reception {
    * state of the data.
    */
   #settle(isLoaded: boolean): void {
-    const { config, platform } = this.#server;
-    const { disk, host } = platform;
+    const { disk, path, rdbPath } = this.#server.directory;
     if (!isLoaded) {
       disk.unlinkNow(this.#path);
       this.#logFailure();
       return;
     }
-    const directory = host.currentDirectory();
-    const target = pathIn(directory, config.text('dbfilename'));
-    const unplaced = this.#server.dataFiles.installRdb(this.#path, target);
-    const failed = unplaced ?? disk.syncDirectoryNow(directory);
+    const unplaced = this.#server.dataFiles.installRdb(this.#path, rdbPath);
+    const failed = unplaced ?? disk.syncDirectoryNow(path);
     if (failed !== undefined) {
       this.#log(
         'warning',
@@ -219,14 +226,18 @@ export class FileReception implements Reception {
       return;
     }
     this.#early?.discard();
-    const load = RdbLoad.open(this.#server.platform.disk, this.#path, this.#loadOptions());
+    const load = RdbLoad.open(
+      this.#server.platform.disk,
+      this.#path,
+      payloadOptions(this.#server, this),
+    );
     if (load instanceof Failure) {
       this.#settle(false);
       talk.done(false);
       return;
     }
     this.#beginLoading(load.totalBytes);
-    this.#slice(load, talk, engine.monotonicUs() + keepAliveUs);
+    this.#loadSlices(load, talk);
   }
 
   #beginLoading(totalBytes: number): void {
@@ -249,60 +260,24 @@ export class FileReception implements Reception {
     }
   }
 
-  #loadOptions(): RdbReaderOptions {
-    const { engine, loading } = this.#server;
-    const takeAux = auxTaker(engine.log, loading, engine.keyspace.nowMs);
-    return {
-      ...this.#readerOptions(),
-      library: loading.library,
-      aux: (name, value) => {
-        if (name === 'repl-stream-db') this.database = Number.parseInt(value, 10);
-        if (name.startsWith(ownPrefix)) this.memos.push([name, value]);
-        else takeAux(name, value);
+  #loadSlices(load: RdbLoad, talk: LoadListener): void {
+    const { monotonicUs } = this.#server.engine;
+    let sentUs = monotonicUs();
+    loadInSlices(this.#server, load, {
+      continues: () => {
+        if (talk.isWanted() && monotonicUs() - sentUs >= keepAliveUs) {
+          talk.keepAlive();
+          sentUs = monotonicUs();
+        }
+        return talk.isWanted();
       },
-      notice: (line) => this.#log('notice', line),
-      warning: (line) => this.#log('warning', line),
-    };
-  }
-
-  #readerOptions(): RdbReaderOptions {
-    const { config, engine } = this.#server;
-    return {
-      ...loadOptions(engine),
-      keyspace: engine.keyspace,
-      nowMs: engine.keyspace.nowMs,
-      dropsExpired: false,
-      checksSum: config.bool('rdbchecksum'),
-      sanitizes: config.enumeration('sanitize-dump-payload') === 'yes',
-      replaces: false,
-    };
-  }
-
-  #slice(load: RdbLoad, talk: LoadListener, nextUs: number): void {
-    const { config, engine, loading, platform } = this.#server;
-    const { reader } = load;
-    const before = reader.keysLoaded;
-    const outcome = load.step(config.integer('loading-process-events-interval-bytes'));
-    loading.loadedBytes = reader.position;
-    loading.keysLoaded = reader.keysLoaded;
-    if (outcome !== 'more' || !talk.isWanted()) {
-      loading.end();
-      if (outcome === 'more') load.abandon();
-      if (outcome === 'failed') this.#logError(load.errorLines);
-      if (outcome !== 'done') this.#empty();
-      this.#settle(outcome === 'done');
-      talk.done(outcome === 'done');
-      return;
-    }
-    let next = nextUs;
-    if (engine.monotonicUs() >= nextUs) {
-      talk.keepAlive();
-      next = engine.monotonicUs() + keepAliveUs;
-    }
-    const delayUs = (reader.keysLoaded - before) * keyDelayUs(config.integer('key-load-delay'));
-    const goOn = (): void => this.#server.event(() => this.#slice(load, talk, next));
-    if (delayUs < 1000) platform.clock.soon(goOn);
-    else platform.clock.after(Math.floor(delayUs / 1000), goOn);
+      done: (outcome) => {
+        if (outcome === 'failed') this.#logError(load.errorLines);
+        if (outcome !== 'done') this.#empty();
+        this.#settle(outcome === 'done');
+        talk.done(outcome === 'done');
+      },
+    });
   }
 
   #logError(lines: readonly string[]): void {

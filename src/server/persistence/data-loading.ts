@@ -3,25 +3,21 @@
  *
  *   a valid file       the file is loaded
  *   no file            the data set is empty
- *   anything else      the process exits, because starting empty would hide a loss of data
+ *   anything else      a failure, because starting empty would hide a loss of data
  *
  * (1) At start-up, loading is split into short steps, called slices. Clients are served between
  *     slices, and commands that need data get a LOADING error.
  */
 
-import { keyDelayUs } from '../../persistence/key-pace.ts';
 import { loadOptions } from '../../persistence/load-options.ts';
-import { pathIn } from '../../persistence/rdb-file.ts';
 import { type ArrivingFile, RdbLoad } from '../../persistence/rdb-load.ts';
-import { auxTaker } from '../../persistence/rdb-notes.ts';
-import { Failure } from '../../platform/failure.ts';
+import { loadInSlices } from '../../persistence/sliced-load.ts';
+import { type Done, Failure, failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
+import { alreadyLogged, always, fatal, runSteps } from '../steps.ts';
 import { smallBytesMax } from './saving.ts';
 
-/** The loader adds up the `key-load-delay` of each key and sleeps once the sum reaches this. */
-const waitUsMin = 1000;
-/** The polling interval for a file that is still being downloaded. */
-const arrivalUs = 1000;
+const unloadable = 'Fatal error loading the DB, check server logs. Exiting.';
 
 export interface RdbLoadOptions {
   /** True at start-up, when the server resumes from the replication ID and offset in the file. */
@@ -37,35 +33,28 @@ function openRdb(
   server: Server,
   { arriving, replaces, starts }: RdbLoadOptions,
 ): RdbLoad | Failure | undefined {
-  const { config, engine, loading, log, platform } = server;
+  const { config, directory, loading, log } = server;
   const name = config.text('dbfilename');
-  const { nowMs } = engine.keyspace;
   if (!replaces) server.replication.divergence.become([]);
-  const takeAux = auxTaker(engine.log, loading, nowMs);
+  const common = loadOptions(server);
   const options = {
-    ...loadOptions(engine),
-    keyspace: engine.keyspace,
-    nowMs,
+    ...common,
     // A Raft member deletes a key only through the log.
     dropsExpired: config.replicaOf() === undefined && server.raft === undefined,
-    checksSum: config.bool('rdbchecksum') && !engine.switches.skipsChecksums,
-    sanitizes: config.enumeration('sanitize-dump-payload') === 'yes',
     replaces,
     library: (code: string) => loading.library(code, replaces),
     aux: (aux: string, value: string) => {
       server.replication.restart.origin.take(aux, value);
-      takeAux(aux, value);
+      common.aux?.(aux, value);
     },
     dropped: (database: number, key: Uint8Array, start: number, end: number) => {
       if (starts) server.replication.restart.expiredKeySkipped(database, key.slice(start, end));
     },
-    notice: (line: string) => log.write('notice', line),
-    warning: (line: string) => log.write('warning', line),
   };
-  const { disk, host } = platform;
+  const { disk, rdbPath } = directory;
   const opened =
     arriving === undefined
-      ? RdbLoad.open(disk, pathIn(host.currentDirectory(), name), options)
+      ? RdbLoad.open(disk, rdbPath, options)
       : RdbLoad.openArriving(disk, arriving, options);
   if (!(opened instanceof Failure)) loading.begin(opened.totalBytes);
   else if (opened.code === 'ENOENT') return undefined;
@@ -79,134 +68,61 @@ function openRdb(
 }
 
 /** Loads the RDB file synchronously. */
-export function loadRdbNow(server: Server, options: RdbLoadOptions): 'ok' | 'missing' | 'failed' {
-  const load = openRdb(server, options);
-  if (load === undefined) return 'missing';
-  if (load instanceof Failure) return 'failed';
+export function loadRdbNow(server: Server, options: RdbLoadOptions): Failure | undefined {
+  const load = openRdb(server, options) ?? failure('ENOENT');
+  if (load instanceof Failure) return load;
   const outcome = load.step(Number.POSITIVE_INFINITY);
-  finish(server, load);
-  if (outcome === 'done') return 'ok';
-  logLoadErrors(server, load);
-  return 'failed';
+  // As in Redis, the keys that were read stay, so indexes must cover them.
+  if (outcome !== 'done') server.engine.keyspace.observers.loaded();
+  server.loading.progress(load.reader);
+  server.loading.end();
+  return outcome === 'done' ? undefined : failureOf(server, load);
 }
 
-/** Loads in slices, then calls `done`. */
-export function loadRdb(
-  server: Server,
-  done: (outcome: 'ok' | 'missing' | 'failed') => void,
-  arriving?: ArrivingFile,
-): void {
-  const load = openRdb(server, { replaces: false, starts: true, arriving });
-  if (load === undefined) done('missing');
-  else if (load instanceof Failure) done('failed');
-  else new SlicedLoad(server, load, done).slice();
-}
-
-class SlicedLoad {
-  readonly #server: Server;
-  readonly #load: RdbLoad;
-  readonly #done: (outcome: 'ok' | 'failed') => void;
-  /** The `key-load-delay` accumulated since the last sleep. */
-  #waitUs = 0;
-
-  constructor(server: Server, load: RdbLoad, done: (outcome: 'ok' | 'failed') => void) {
-    this.#server = server;
-    this.#load = load;
-    this.#done = done;
-  }
-
-  slice(): void {
-    const { config } = this.#server;
-    const { reader } = this.#load;
-    const before = reader.keysLoaded;
-    const outcome = this.#load.step(config.integer('loading-process-events-interval-bytes'));
-    this.#progress();
-    if (outcome === 'waiting') this.#waitUs += arrivalUs;
-    else if (outcome !== 'more') {
-      finish(this.#server, this.#load);
-      if (outcome === 'failed') logLoadErrors(this.#server, this.#load);
-      this.#done(outcome === 'done' ? 'ok' : 'failed');
-      return;
-    }
-    const loaded = reader.keysLoaded - before;
-    this.#waitUs += loaded * keyDelayUs(config.integer('key-load-delay'));
-    this.#proceed();
-  }
-
-  #progress(): void {
-    const { loading } = this.#server;
-    const { reader } = this.#load;
-    loading.loadedBytes = reader.position;
-    loading.keysLoaded = reader.keysLoaded;
-    loading.keysExpired = reader.keysExpired;
-  }
-
-  #proceed(): void {
-    const { clock } = this.#server.platform;
-    const next = (): void => this.#server.event(() => this.slice());
-    if (this.#waitUs < waitUsMin) {
-      clock.soon(next);
-      return;
-    }
-    clock.after(Math.floor(this.#waitUs / 1000), next);
-    this.#waitUs = 0;
-  }
-}
-
-function finish({ loading }: Server, { reader }: RdbLoad): void {
-  loading.keysLoaded = reader.keysLoaded;
-  loading.keysExpired = reader.keysExpired;
-  loading.end();
-}
-
-/** Logs the load errors. Exits the process if the file is truncated or corrupt. */
-function logLoadErrors({ log, platform }: Server, load: RdbLoad): void {
+/** Logs why the load has failed. */
+function failureOf({ log }: Server, load: RdbLoad): Failure {
   for (const line of load.errorLines) log.write('warning', line);
   const kind = load.reader.error?.kind;
-  if (kind !== 'short' && kind !== 'corrupt') return;
-  log.write('warning', 'Terminating server after rdb file reading failure.');
-  platform.host.exit(1);
+  const isDamaged = kind === 'short' || kind === 'corrupt';
+  return fatal(isDamaged ? 'Terminating server after rdb file reading failure.' : unloadable);
 }
 
-/**
- * Loads the data at start-up: from the file that `DataFiles` chooses. Calls
- * `ready` on success and exits the process on failure.
- */
-export function loadDataSet(server: Server, ready: () => void, arriving?: ArrivingFile): void {
-  const { log } = server.aof;
-  if (!log.readManifest()) {
-    server.platform.host.exit(1);
+/** Loads the file that `DataFiles` chooses at start-up, and opens the AOF if it is enabled. */
+export function loadOwnFiles(server: Server, done: Done<undefined>, arriving?: ArrivingFile): void {
+  const { aof, config, dataFiles, raft } = server;
+  if (!aof.log.readManifest()) {
+    done(alreadyLogged);
     return;
   }
-  const loaded = (): void => {
-    log.deleteHistory();
-    server.dataFiles.loaded();
-    ready();
-  };
-  if (server.dataFiles.choose() === 'aof') loadLog(server, loaded);
-  else if (!server.config.bool('appendonly') || server.raft !== undefined) {
-    loadSnapshot(server, loaded, arriving);
-  } else loadSnapshot(server, () => createLog(server, loaded));
+  const isAof = dataFiles.choose() === 'aof';
+  const lacksAof = !isAof && config.bool('appendonly') && raft === undefined;
+  runSteps(
+    [
+      (next) => (isAof ? loadLog(server, next) : loadSnapshot(server, next, arriving)),
+      (next) => (lacksAof ? createLog(server, next) : next(undefined)),
+      always(() => aof.log.deleteHistory()),
+      always(() => dataFiles.loaded()),
+      () => done(undefined),
+    ],
+    done,
+  );
 }
 
 /** Writes the loaded data to a new AOF. Until that is complete, no write could be made durable. */
-function createLog(server: Server, created: () => void): void {
-  const { aof, engine, platform, snapshots } = server;
-  const fail = (): void => {
-    server.log.write('warning', "Can't create the AOF from the RDB file. Exiting.");
-    platform.host.exit(1);
-  };
+function createLog(server: Server, done: Done<undefined>): void {
+  const { aof, engine, snapshots } = server;
+  const end = (isCreated: boolean): void =>
+    done(isCreated ? undefined : fatal("Can't create the AOF from the RDB file. Exiting."));
   if (engine.keyspace.arena.usedBytes > smallBytesMax) aof.restart();
   if (aof.rewrite.isRunning) {
     // `loading.begin` would discard what was loaded.
     engine.isLoading = true;
-    snapshots.whenIdle(() => (aof.log.state === 'on' ? created() : fail()));
+    snapshots.whenIdle(() => end(aof.log.state === 'on'));
     return;
   }
   const { manifest } = aof.log;
   aof.rewrite.runNow();
-  if (aof.log.manifest !== manifest && aof.log.open()) created();
-  else fail();
+  end(aof.log.manifest !== manifest && aof.log.open());
 }
 
 /** `path` is undefined if there was no file. */
@@ -218,7 +134,7 @@ function logSource({ engine, log }: Server, path: string | undefined): void {
   );
 }
 
-function loadLog(server: Server, loaded: () => void): void {
+function loadLog(server: Server, done: Done<undefined>): void {
   const { log } = server.aof;
   const secondsPassed = stopwatch(server);
   log.load((found) => {
@@ -228,7 +144,7 @@ function loadLog(server: Server, loaded: () => void): void {
     }
     const isEnabled = server.config.bool('appendonly');
     if (found === undefined || (isEnabled && !log.open())) {
-      server.platform.host.exit(1);
+      done(alreadyLogged);
       return;
     }
     logSource(server, found.outcome === 'none' ? undefined : server.dataFiles.aofPath);
@@ -236,33 +152,30 @@ function loadLog(server: Server, loaded: () => void): void {
       server.replication.restart.aofLoaded(found.resumePoint);
       server.backups.recall();
     }
-    loaded();
+    done(undefined);
   });
 }
 
-function loadSnapshot(server: Server, loaded: () => void, arriving?: ArrivingFile): void {
-  const { log, platform } = server;
+function loadSnapshot(server: Server, done: Done<undefined>, arriving?: ArrivingFile): void {
   const secondsPassed = stopwatch(server);
-  loadRdb(
-    server,
-    (outcome) => {
-      if (outcome === 'failed') {
-        log.write('warning', 'Fatal error loading the DB, check server logs. Exiting.');
-        platform.host.exit(1);
+  const load = openRdb(server, { replaces: false, starts: true, arriving });
+  if (load === undefined) logSource(server, undefined);
+  if (load === undefined || load instanceof Failure) {
+    done(load && fatal(unloadable));
+    return;
+  }
+  loadInSlices(server, load, {
+    done(outcome) {
+      if (outcome !== 'done') {
+        done(failureOf(server, load));
         return;
       }
-      if (outcome === 'ok') {
-        server.replication.restart.rdbLoaded();
-        log.write('notice', `DB loaded from disk: ${secondsPassed()} seconds`, 'life');
-      }
-      logSource(
-        server,
-        outcome === 'ok' ? (arriving?.path ?? server.dataFiles.rdbPath) : undefined,
-      );
-      loaded();
+      server.replication.restart.rdbLoaded();
+      server.log.write('notice', `DB loaded from disk: ${secondsPassed()} seconds`, 'life');
+      logSource(server, arriving?.path ?? server.directory.rdbPath);
+      done(undefined);
     },
-    arriving,
-  );
+  });
 }
 
 function stopwatch({ engine }: Server): () => string {

@@ -11,6 +11,7 @@ import { transactionCommands } from '../../commands/transactions/transactions.ts
 import { type TestEngine, testEngine } from '../../engine/testing.ts';
 import { dumpFamily } from '../../persistence/dump-commands.ts';
 import { loadOptions } from '../../persistence/load-options.ts';
+import { Loading } from '../../persistence/loading.ts';
 import {
   dumpPayload,
   fixed,
@@ -38,7 +39,10 @@ function load(
 ): string {
   const bytes = typeof file === 'string' ? latin1Bytes(file) : file;
   const ends = Array.from({ length: bytes.length / 3 }, (_, i) => 3 * (i + 1));
-  const reader = testReader(into.keyspace, { ...loadOptions(into.engine), ...options });
+  const reader = testReader(into.keyspace, {
+    ...loadOptions({ engine: into.engine, loading: new Loading(into.engine) }),
+    ...options,
+  });
   return feedAll(reader, bytes, ends).error?.lines.join('\n') ?? '';
 }
 

@@ -15,6 +15,7 @@ import { setTitle } from '../hooks.ts';
 import type { NodeView } from '../http.ts';
 import { Launch, type LaunchOptions } from '../launch.ts';
 import type { RuntimeOptions } from '../runtime.ts';
+import { always, type Step } from '../steps.ts';
 import { sectionsOf, sentinelFamilies } from './families.ts';
 import { SentinelNode } from './node.ts';
 import { type Watch, watchOn } from './watch.ts';
@@ -41,6 +42,21 @@ class SentinelLaunch extends Launch<SentinelNode> {
     this.config.decide('port', portDefault);
     // Other Sentinels must be able to connect.
     this.config.decide('protected-mode', 'no');
+  }
+
+  protected steps(): readonly Step[] {
+    return [
+      (done) => done(this.configure()),
+      (done) => this.daemonize(done),
+      (done) => done(this.createNode()),
+      always(() => this.createPidFile()),
+      always(() => this.#prepare(this.node)),
+      (done) => this.listenTcp(done),
+      (done) => this.listenUnix(done),
+      (done) => done(this.announce()),
+      (done) => this.listenHttp(done),
+      always(() => this.#begin(this.node)),
+    ];
   }
 
   protected families(node: () => SentinelNode): readonly (readonly CommandDefinition[])[] {
@@ -86,7 +102,7 @@ class SentinelLaunch extends Launch<SentinelNode> {
     return new SentinelNode(options, this.#watch);
   }
 
-  protected prepare(node: SentinelNode): void {
+  #prepare(node: SentinelNode): void {
     setTitle(node);
     node.listenToSignals();
   }
@@ -106,7 +122,7 @@ class SentinelLaunch extends Launch<SentinelNode> {
     node.end();
   }
 
-  protected begin(node: SentinelNode): void {
+  #begin(node: SentinelNode): void {
     const { state } = this.#watch.sentinel;
     if (state.myId === '') state.myId = node.randomId();
     node.save();

@@ -7,7 +7,6 @@ import type { ChangeFeed } from '../../engine/feed.ts';
 import type { AppendOnlyLog } from '../../persistence/aof/log.ts';
 import type { Loading } from '../../persistence/loading.ts';
 import type { RdbWriterOptions } from '../../persistence/rdb/rdb-writer.ts';
-import type { ArrivingFile } from '../../persistence/rdb-load.ts';
 import type { SnapshotJobs } from '../../persistence/snapshot-jobs.ts';
 import type { Platform } from '../../platform/platform.ts';
 
@@ -133,9 +132,6 @@ export interface FoundSettings {
 
 /** A server that starts from a backup. */
 export interface RestoreHost extends ServiceHost {
-  readonly saving: { saveLast(done: (isSaved: boolean) => void): void };
-  /** `ownRdb` allows the next save to overwrite the RDB file. */
-  readonly dataFiles: { ownRdb(): void };
   readonly loading: Pick<Loading, 'begin'>;
   readonly scripting: { readonly functions: { clear(): void } };
   /** Undefined outside Raft mode. `restoring` returns an error message on failure. */
@@ -146,6 +142,4 @@ export interface RestoreHost extends ServiceHost {
         };
       }
     | undefined;
-  /** Loads the server's own files, or an RDB file that is still being downloaded. */
-  loadDataSet(ready: () => void, arriving?: ArrivingFile): void;
 }

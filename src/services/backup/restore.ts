@@ -19,6 +19,7 @@ import {
   withNewBase,
   withNewIncrement,
 } from '../../persistence/aof/manifest.ts';
+import { publish } from '../../persistence/directory/publish.ts';
 import type { Disk, File } from '../../platform/disk.ts';
 import { type Done, Failure, failure } from '../../platform/failure.ts';
 import type { RestorePlan } from './catalog.ts';
@@ -73,7 +74,7 @@ export class Restore {
   toFile(path: string, done: Done<undefined>, begun?: (temporary: string) => void): void {
     const temporary = `${path}.part`;
     const ended = (failed: Failure | undefined): void => {
-      if (failed === undefined) this.#disk.rename(temporary, path, done);
+      if (failed === undefined) publish(this.#disk, { from: temporary, to: path }, done);
       else this.#disk.unlink(temporary, () => done(failed));
     };
     this.#copySnapshot(temporary, ended, () => begun?.(temporary));

@@ -1,0 +1,108 @@
+/**
+ * Turns a backup into the server's own files at start-up, and loads it.
+ *
+ * (1) Existing data files are never replaced.
+ * (2) Restored files have temporary names until they are complete, so that a restart repeats an
+ *     interrupted restore. They are durable before clients are served.
+ * (3) A server that relies on its backup (`reliesOnBackup`) keeps no file.
+ */
+import { assert } from '../../base/assert.ts';
+import { isEmpty, loadedFiles, type Manifest } from '../../persistence/aof/manifest.ts';
+import { restoreName } from '../../persistence/directory/names.ts';
+import { publishNow } from '../../persistence/directory/publish.ts';
+import { type Done, Failure } from '../../platform/failure.ts';
+import { restoredLog } from '../../services/backup/restore.ts';
+import {
+  type FoundBackup,
+  type PlannedRestore,
+  refusalOf,
+  reliesOnBackup,
+} from '../../services/backup/restore-on-start.ts';
+import type { Server } from '../server.ts';
+import { fatal } from '../steps.ts';
+import { loadOwnFiles } from './data-loading.ts';
+
+export function loadBackup(server: Server, found: FoundBackup, done: Done<undefined>): void {
+  const hasAof = server.config.bool('appendonly');
+  assert(server.engine.isLoading, 'restore: no client is served yet');
+  if ('merged' in found) loadAndSave(server, found.merged, done);
+  else if (found.plan.changes.length === 0 && !hasAof) loadArriving(server, found, done);
+  else {
+    const parts = restoredLog(restoreName);
+    found.restore.toParts(parts, (result) =>
+      server.event(() => {
+        if (result instanceof Failure) done(refusalOf(result.message));
+        else if (!hasAof) loadAndSave(server, parts.manifest, done);
+        else if (publishAof(server)) loadOwnFiles(server, done);
+        else done(fatal("Can't move the restored files into the append-only dir. Exiting."));
+      }),
+    );
+  }
+}
+
+/** A snapshot without change files becomes the RDB file, and is loaded while it is downloaded. */
+function loadArriving(
+  server: Server,
+  { plan, restore }: PlannedRestore,
+  done: Done<undefined>,
+): void {
+  const { dataFiles, directory } = server;
+  const isKept = !reliesOnBackup(server);
+  const target = isKept ? directory.rdbPath : directory.pathOf(`${restoreName}.rdb`);
+  const arriving = { path: '', bytesMax: plan.snapshot.sizeBytes, isWhole: false };
+  // The download and the load can end in either order.
+  let pending = 2;
+  const ended: Done<undefined> = (failed) => {
+    if (pending === 0) return;
+    pending = failed === undefined ? pending - 1 : 0;
+    if (pending > 0) return;
+    if (isKept) dataFiles.ownRdb();
+    else directory.disk.unlinkNow(target);
+    done(failed);
+  };
+  restore.toFile(
+    target,
+    (failed) => {
+      arriving.isWhole = true;
+      server.event(() => ended(failed && refusalOf(failed.message)));
+    },
+    (path) => {
+      arriving.path = path;
+      server.event(() => loadOwnFiles(server, ended, arriving));
+    },
+  );
+}
+
+function publishAof({ aof: { log }, directory: { disk } }: Server): boolean {
+  const { directory } = log;
+  assert(isEmpty(log.manifest), 'restore: no AOF is replaced');
+  const from = restoredLog(restoreName);
+  const to = restoredLog(directory.logName);
+  return (
+    directory.make() &&
+    publishNow(disk, from.base, directory.pathOf(to.base)) === undefined &&
+    publishNow(disk, from.increment, directory.pathOf(to.increment)) === undefined &&
+    log.persist(to.manifest)
+  );
+}
+
+/** Without an AOF, the restored data is saved to the RDB file. */
+function loadAndSave(server: Server, manifest: Manifest, done: Done<undefined>): void {
+  const { aof, directory, engine, saving } = server;
+  aof.log.loadOther('.', manifest, ({ outcome }) => {
+    if (outcome !== 'ok') {
+      done(fatal("Can't load the restored data. Exiting."));
+      return;
+    }
+    for (const { name } of loadedFiles(manifest)) directory.disk.unlinkNow(name);
+    if (reliesOnBackup(server)) {
+      done(undefined);
+      return;
+    }
+    // The flag is set directly, because `loading.begin` would discard the data.
+    engine.isLoading = true;
+    saving.saveLast((isSaved) => {
+      done(isSaved ? undefined : fatal("Can't save the restored data. Exiting."));
+    });
+  });
+}
