@@ -122,6 +122,15 @@ const replication: Field[] = [
     'startup_data_seconds',
     'On a primary: seconds since it loaded its data, or -1 if it has synced with another primary since. Replicas use it to tell a restart from a failover',
   ],
+  [
+    'startup_data_source',
+    'What such a primary loaded: `none`, its `own` files, or `other` files, such as a restored snapshot',
+  ],
+  [
+    'startup_data_position',
+    'The replication ID and offset of the data that it loaded, and the offset of the last write in that data, as far as they are known',
+  ],
+  ['startup_data_changed', '`yes` if it has acknowledged a write since then, otherwise `no`'],
   ['slave_stalled', '1 if the replica has stopped at a command that it cannot apply'],
   [
     'slave_priority_configured',
@@ -181,6 +190,9 @@ export const textFields: readonly string[] = [
   'last_full_sync_reason',
   'former_replids',
   'master_rollback',
+  'startup_data_source',
+  'startup_data_position',
+  'startup_data_changed',
   'master_link_setback',
   'sync_writes_state',
 ];

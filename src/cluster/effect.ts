@@ -21,14 +21,14 @@ export type Effect =
   | { readonly do: 'send'; readonly link: BusLink; readonly bytes: Uint8Array }
   | { readonly do: 'lead' }
   /**
-   * Replicates from the given address. If `isSamePrimary` is true, only the primary's address has
-   * changed, so our data is still valid.
+   * Replicates from the given address. `move` means that only the primary's address has changed.
+   * `operator` also covers a change of shard, after which our data is not the primary's.
    */
   | {
       readonly do: 'follow';
       readonly host: string;
       readonly port: number;
-      readonly isSamePrimary: boolean;
+      readonly cause: 'operator' | 'failover' | 'move';
     }
   /**
    * This node has left its shard. The shard's writes have moved with their slots or have been saved

@@ -17,7 +17,8 @@
  *     not stand for election while a sibling that is ahead of it could still win. It waits long
  *     enough for that sibling to hold two elections.
  * (4) A primary that was rolled back is replaced although it is up. The vote request is marked as
- *     in a manual failover, so Redis and Valkey nodes grant it too.
+ *     in a manual failover, so Redis and Valkey nodes grant it too. (1) does not apply, because
+ *     the primary's data is older still.
  */
 import { marks } from './bus/packet.ts';
 import type { Cluster } from './cluster.ts';
@@ -163,6 +164,7 @@ export class Election {
     const { dataState, settings } = this.#cluster;
     const { nodeTimeoutMs, replicaValidityFactor, replicationPingMs } = settings;
     if (settings.neverFailsOver) return 'forbidden';
+    if (dataState.isPrimaryRolledBack) return undefined;
     if (!dataState.isSynced) return 'unsynced';
     if (dataState.isStalled && this.#yieldsToSibling()) return 'stalled';
     if (replicaValidityFactor === 0) return undefined;

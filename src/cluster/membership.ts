@@ -84,7 +84,7 @@ export class Membership {
     const shown = `${address.host}:${cluster.settings.hasTls ? address.tlsPort : address.port}`;
     cluster.log('notice', `Address updated for node ${node.shown}, now ${shown}`);
     cluster.changed();
-    if (cluster.myself.primary === node) cluster.roles.connect(true);
+    if (cluster.myself.primary === node) cluster.roles.connect('move');
   }
 
   /** Removes a node and bans it (CLUSTER FORGET). */

@@ -63,7 +63,7 @@ export class Roles {
   }
 
   /** Makes this node a replica of `primary`. This node must have no slots. */
-  replicateFrom(primary: ClusterNode): void {
+  replicateFrom(primary: ClusterNode, cause: 'operator' | 'failover' = 'operator'): void {
     const cluster = this.#cluster;
     const { dataState, manual, myself, slots } = cluster;
     // A former primary that has not synced yet may still hold writes that its own shard lacks.
@@ -83,7 +83,7 @@ export class Roles {
     cluster.election.reset();
     cluster.note('follows', myself, `primary=${primary.id}`);
     cluster.changedDurably();
-    this.connect();
+    this.connect(cause);
     if (leavesHistory) cluster.effect({ do: 'leaveHistory' });
   }
 
@@ -104,14 +104,15 @@ export class Roles {
   }
 
   /** Starts replicating from our primary's current address. */
-  connect(isSamePrimary = false): void {
+  connect(why: 'operator' | 'failover' | 'move' = 'failover'): void {
     const cluster = this.#cluster;
     const { primary } = cluster.myself;
     if (primary === undefined || primary.is(nodeFlags.noAddress)) return;
     const { host, port, tlsPort } = primary.address;
     if (host === '') return;
     const usesTls = cluster.settings.hasTls && tlsPort !== 0;
-    cluster.effect({ do: 'follow', host, port: usesTls ? tlsPort : port, isSamePrimary });
+    const cause = why === 'failover' && this.#isNewToShard ? 'operator' : why;
+    cluster.effect({ do: 'follow', host, port: usesTls ? tlsPort : port, cause });
   }
 
   /** Promotes this replica and takes its primary's slots. The caller has obtained a new epoch. */
@@ -198,7 +199,7 @@ export class Roles {
       // Save the lost slots' keys only if the claimer is in another shard. A claimer in our shard
       // has the shard's data, and tells us where our histories diverged when we replicate from it.
       if (claimer.shardId !== myself.shardId) this.#save(taken);
-      this.replicateFrom(claimer);
+      this.replicateFrom(claimer, 'failover');
     } else if (!this.leaveReplica() && lost.length > 0) {
       this.#save(taken);
       slotMigrations.imports.leave(lost);
@@ -236,7 +237,7 @@ export class Roles {
       'notice',
       `I'm a sub-replica! Reconfiguring myself as a replica of grandmaster ${above.shown}`,
     );
-    this.replicateFrom(above);
+    this.replicateFrom(above, 'failover');
     return true;
   }
 

@@ -31,6 +31,8 @@ export class Loading {
   memoryBytes = 0;
   /** True if the most recent RDB file was written by a server that is newer than Redis 8.8. */
   isFromNewerRedis = false;
+  /** The replication position of the loaded data, as in the aux field `starling-position`. */
+  position = '';
   /** Counters for the most recent RDB file. */
   keysLoaded = 0;
   keysExpired = 0;
@@ -76,6 +78,7 @@ export class Loading {
     this.keysLoaded = 0;
     this.keysExpired = 0;
     this.cuts = [];
+    this.position = '';
   }
 
   progress({ keysExpired, keysLoaded, position }: RdbReader): void {

@@ -16,6 +16,7 @@
 import { asciiLower } from '../base/ascii.ts';
 import { assert } from '../base/assert.ts';
 import { Backlog } from './backlog.ts';
+import type { LastWrite } from './restart/data-position.ts';
 
 export const idLength = 40;
 export const noId = '0'.repeat(idLength);
@@ -41,6 +42,8 @@ export class History {
   /** Replicas are sent no data past this offset. Raft mode sets it. */
   committedOffset = Number.POSITIVE_INFINITY;
   #offset = 0;
+  #writeOffset = 0;
+  #isWriteExact = true;
 
   constructor(id: string) {
     this.id = id;
@@ -48,6 +51,23 @@ export class History {
 
   get offset(): number {
     return this.backlog?.end ?? this.#offset;
+  }
+
+  get lastWrite(): LastWrite {
+    return { offset: this.#writeOffset, isExact: this.#isWriteExact };
+  }
+
+  /** Records that a write ends at the current offset. */
+  wrote(): void {
+    this.#writeOffset = this.offset;
+    this.#isWriteExact = true;
+  }
+
+  /** Sets the last write of a data set that was just loaded, from its record if it has one. */
+  recallLastWrite(recorded: LastWrite | undefined): void {
+    const isValid = recorded !== undefined && recorded.offset <= this.offset;
+    this.#writeOffset = isValid ? recorded.offset : this.offset;
+    this.#isWriteExact = isValid && recorded.isExact;
   }
 
   /** Starts a new stream with no previous ID. */

@@ -31,8 +31,7 @@ export interface ReplicationHost {
   readonly aof: HostAof;
   readonly saving: HostSaving;
   readonly directory: DataDirectory;
-  /** `installRdb` renames a snapshot of the current data to the server's RDB file. */
-  readonly dataFiles: { installRdb(temporary: string, path: string): Failure | undefined };
+  readonly dataFiles: HostDataFiles;
   readonly previousData: HostPreviousData;
   /** Undefined on a standalone server. */
   readonly cluster: HostCluster | undefined;
@@ -48,6 +47,8 @@ export interface ReplicationHost {
   randomId(): string;
   /** Must be called when a consumer joins or leaves the change feed. */
   feedChanged(): void;
+  /** Returns the reply to INFO replication. */
+  replicationInfo(): string;
   /** Returns the RDB writer's options for a diskless full sync. */
   payloadFormat(receiver: RdbReceiver): RdbWriterOptions;
 }
@@ -78,6 +79,14 @@ interface HostAof {
   suspend(): void;
   /** Starts the AOF again if it is enabled. */
   restart(): void;
+}
+
+interface HostDataFiles {
+  readonly rdbPath: string;
+  /** Renames a snapshot of the current data to the server's RDB file. */
+  installRdb(temporary: string, path: string): Failure | undefined;
+  /** Has the RDB file kept as a copy when it is replaced. */
+  disownRdb(): void;
 }
 
 interface HostSaving {

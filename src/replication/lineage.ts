@@ -11,6 +11,7 @@
 import { asciiLower } from '../base/ascii.ts';
 import { type History, noId } from './history.ts';
 import { readAncestors } from './lost-writes/ancestors.ts';
+import { type StartupReport, startupOf } from './startup-report.ts';
 
 /** A server's current and former replication IDs, with their offsets. */
 export interface Lineage {
@@ -28,8 +29,9 @@ export interface PrimaryReport {
   readonly lineage: Lineage;
   readonly isReplica?: boolean;
   readonly isSemiSync?: boolean;
-  /** The INFO field `startup_data_seconds`, which Redis and earlier releases lack. */
-  readonly startupDataSeconds?: number;
+  /** False if it has synced with another primary since its start. Redis does not report this. */
+  readonly isStartupData?: boolean;
+  readonly startup?: StartupReport | undefined;
 }
 
 /** Returns the offset up to which both histories agree, or undefined if they share no ID. */
@@ -41,6 +43,12 @@ export function sharedOffset(ours: Lineage, theirs: Lineage): number | undefined
     }
   }
   return shared;
+}
+
+/** Returns the offset up to which the history includes the stream `id`, if it does. */
+export function endOf(lineage: Lineage, id: string): number | undefined {
+  const whole = { id, offset: Number.POSITIVE_INFINITY, secondId: noId, secondOffset: -1 };
+  return sharedOffset(lineage, whole);
 }
 
 type Name = readonly [id: string, end: number];
@@ -56,10 +64,14 @@ export function lineageOf({ id, offset, secondId, secondOffset }: History): Line
   return { id, offset, secondId, secondOffset };
 }
 
-const bytesMax = 64 * 1024;
+const bytesMax = 64 * 1024 * 1024;
+/**
+ * INFO has a line for each database in use. Fields that begin after this many bytes are ignored.
+ */
+const keptBytesMax = 256 * 1024;
 const lineEndBytes = 2;
 
-/** Parses the reply to INFO replication, line by line. */
+/** Parses the reply to INFO, line by line. */
 export class LineageReader {
   readonly #fields = new Map<string, string>();
   /**
@@ -67,6 +79,7 @@ export class LineageReader {
    * read.
    */
   #leftBytes = -1;
+  #takenBytes = 0;
 
   /** Consumes a line without its terminator. Returns true if it was the last line of the reply. */
   take(line: string): boolean {
@@ -78,7 +91,9 @@ export class LineageReader {
     }
     this.#leftBytes -= line.length + lineEndBytes;
     const colon = line.indexOf(':');
-    if (colon > 0) this.#fields.set(line.slice(0, colon), line.slice(colon + 1));
+    this.#takenBytes += line.length;
+    if (colon > 0 && this.#takenBytes <= keptBytesMax)
+      this.#fields.set(line.slice(0, colon), line.slice(colon + 1));
     return this.#leftBytes <= 0;
   }
 
@@ -97,7 +112,8 @@ export class LineageReader {
       lineage,
       isReplica: fields.get('role') === 'slave',
       isSemiSync: fields.has('sync_writes_replicas'),
-      ...(Number.isSafeInteger(seconds) ? { startupDataSeconds: seconds } : {}),
+      ...(Number.isSafeInteger(seconds) ? { isStartupData: seconds >= 0 } : {}),
+      startup: startupOf(fields, lineage),
     };
   }
 

@@ -65,6 +65,7 @@ export class Replication {
   readonly divergence: DivergenceState;
   readonly restart: Restart;
   readonly startupData: StartupData;
+  readonly rollback: RollbackGuard;
   /** How often this server has found that its primary was rolled back. */
   primaryRollbacks = 0;
   dataSource: DataSource = 'local';
@@ -91,7 +92,7 @@ export class Replication {
     this.divergence = new DivergenceState(engine.keyspace.observers);
     this.restart = new Restart(server, this);
     this.startupData = new StartupData(server, this);
-    server.loading.memo = (name, text) => this.divergence.take([name, text]);
+    this.rollback = new RollbackGuard(server);
     engine.fed = (author) => {
       author.writtenOffset = this.offset;
       author.loggedAt = server.aof.log.writer.endAt;
@@ -139,10 +140,10 @@ export class Replication {
     const primary = this.#server.config.replicaOf();
     const { source } = this.restart;
     const resumed = { canResume: source !== undefined, startsWithFile: source === 'rdb' };
-    const rollback = new RollbackGuard(this.#server, resumed.canResume);
+    this.rollback.loaded();
     this.startupData.loaded();
     if (primary === undefined) this.restart.startedAsPrimary();
-    else this.#connectTo({ ...primary, ...resumed, rollback });
+    else this.#connectTo({ ...primary, ...resumed });
     // Semi-synchronous writes need the stream anyway. This way it includes the first write.
     if (this.syncWrites.state !== 'off') this.producer.ensureBacklog();
     // The loaded AOF may not be on disk yet. With this write pending, no ACK claims that it is.
@@ -150,16 +151,20 @@ export class Replication {
   }
 
   /**
-   * Makes this server a replica of `host:port`. `hasMoved` means that this is only a new address of
-   * its primary.
+   * Makes this server a replica of `host:port`. The cause is an operator's choice, a failover, or a
+   * new address of the same primary.
    */
-  replicateFrom(host: string, port: number, hasMoved = false): void {
+  replicateFrom(
+    host: string,
+    port: number,
+    cause: 'operator' | 'failover' | 'move' = 'operator',
+  ): void {
     // A primary that is being demoted is allowed to try a partial resync, because its new primary
     // might be its former replica.
     const canResume = this.link?.hasUsablePosition ?? true;
-    const kept = hasMoved ? this.link?.rollback : undefined;
-    const rollback = kept ?? new RollbackGuard(this.#server, false);
-    this.#connectTo({ host, port, canResume, rollback, startsWithFile: false });
+    this.#connectTo({ host, port, canResume, startsWithFile: false });
+    if (cause !== 'move') this.rollback.primaryChanged(cause);
+    if (cause === 'failover') this.startupData.wasReplaced = true;
   }
 
   #connectTo(options: LinkOptions): void {
@@ -196,7 +201,10 @@ export class Replication {
   /** Recomputes which commands the role allows. Call it after any relevant change. */
   updateGuard(): void {
     const { config, engine } = this.#server;
-    engine.role = sourceGuard(this.groupSource) ?? guardOf(config, this.#role, this.replicas);
+    engine.role =
+      sourceGuard(this.groupSource) ??
+      this.startupData.guard ??
+      guardOf(config, this.#role, this.replicas);
     engine.gates.sentinelRefusal = this.startupData.awaitsFailover ? rolledBack : undefined;
   }
 
@@ -211,6 +219,12 @@ export class Replication {
   /** False after the old data has been dropped, until the primary's data has been loaded. */
   get hasData(): boolean {
     return this.dataSource !== 'none';
+  }
+
+  get isEmpty(): boolean {
+    const { engine, scripting } = this.#server;
+    const hasKeys = engine.keyspace.databases.some(({ size }) => size > 0);
+    return !hasKeys && scripting.functions.codes.length === 0;
   }
 
   /** True if this server's data set is complete enough for the server to be promoted. */
@@ -441,6 +455,9 @@ export class Replication {
     this.logSynced();
     this.link?.poll();
     this.restart.updateResumePoint();
+    const hasReplica = this.#role.is === 'primary' && this.replicas.countAt(0) > 0;
+    if (hasReplica) this.startupData.followed();
+    if (hasReplica || this.link?.state === 'connected') this.rollback.inSync();
     const nowUs = this.#server.engine.monotonicUs();
     if (nowUs < this.#nextSecondUs) return;
     this.#nextSecondUs = nowUs + secondUs - 1;

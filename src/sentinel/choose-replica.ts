@@ -91,8 +91,12 @@ function withLostData(replicas: readonly Replica[]): readonly Replica[] {
   if (offering.length === 0) return replicas;
   const promoted = offering.filter(({ role }) => role === 'master');
   if (promoted.length > 0) return promoted;
+  // A replica that has not been linked since its start may be on a branch that a failover ended.
+  const linked = offering.filter(({ linkDownMs }) => linkDownMs >= 0);
   // A replica that has not reached the restarted primary yet may be the most advanced.
-  const ids = new Set(offering.map(({ replicationId }) => replicationId));
+  const ids = new Set(
+    (linked.length > 0 ? linked : offering).map(({ replicationId }) => replicationId),
+  );
   return replicas.filter(({ isSyncing, replicationId }) => !isSyncing && ids.has(replicationId));
 }
 
@@ -139,15 +143,13 @@ function isEligible(state: State, primary: Primary, replica: Replica): boolean {
   const { nowMs, periods } = state;
   const { infoMs, linkDownMs } = replica;
   const infoMsMax = primary.isDown ? periods.pingMs * pingPeriods : periods.infoMs * infoPeriods;
-  // A rolled-back primary has been of no use since its restart, however long it took to load.
-  const isKept = replica.rollback === 'failover' && primary.rebootedMs !== 0;
-  const rolledBackMs = isKept ? nowMs - primary.rebootedMs + roundingMs : 0;
-  const outageMs = Math.max(rolledBackMs, primaryDownMs(state, primary));
+  const linkDownMsMax = primaryDownMs(state, primary) + primary.downAfterMs * linkDownPeriods;
   return (
     isCandidate(state, replica) &&
     infoMs !== 0 &&
     nowMs - infoMs <= infoMsMax &&
-    linkDownMs <= outageMs + primary.downAfterMs * linkDownPeriods
+    // However old the replica's data is, that of a rolled-back primary is older.
+    (linkDownMs <= linkDownMsMax || replica.rollback === 'failover')
   );
 }
 

@@ -13,7 +13,7 @@ export function debugLoadLog(server: () => Server): Handler {
     session.carrier.setHeld(true);
     const finish = (isWhole: boolean): void => {
       if (isWhole) {
-        engine.stats.dirty = 0;
+        engine.stats.saved();
         log.write('notice', 'Append Only File loaded by DEBUG LOADAOF');
       }
       if (session.isClosed) return;

@@ -12,6 +12,7 @@ import type { Migration } from '../cluster/migrate.ts';
 import type { ClientView } from '../cluster/topology.ts';
 import { modeOf } from '../engine/config/mode.ts';
 import { ChangeFeed, timeMark } from '../engine/feed.ts';
+import { infoText } from '../engine/info/info.ts';
 import { expiryHzMin } from '../engine/keyspace-settings.ts';
 import type { Session } from '../engine/session.ts';
 import { MemoryWatch } from '../engine/stats/memory-stats.ts';
@@ -23,6 +24,7 @@ import type { RdbReceiver, RdbWriterOptions } from '../persistence/rdb/rdb-write
 import { WriteRefusals } from '../persistence/refusals.ts';
 import { SnapshotJobs } from '../persistence/snapshot-jobs.ts';
 import { Replication } from '../replication/replication.ts';
+import { positionMark } from '../replication/restart/data-position.ts';
 import { Backups } from '../services/backup/backups.ts';
 import { cutMark } from '../services/backup/names.ts';
 import { StallMonitor } from '../services/journal/stall-monitor.ts';
@@ -33,6 +35,7 @@ import { ownPort } from './clients/tls.ts';
 import { clientViewOf } from './cluster/client-view.ts';
 import { ClusterMode } from './cluster/cluster-mode.ts';
 import { migrationOf } from './cluster/migration.ts';
+import { replicationSection } from './info/replication.ts';
 import { MemoryReturn } from './memory-return.ts';
 import { OomScore } from './oom-score.ts';
 import { filesPerNode } from './open-files.ts';
@@ -140,11 +143,16 @@ export class Server extends Runtime {
     engine.onAnnotation = (text) => this.#readAnnotation(text);
   }
 
+  replicationInfo(): string {
+    return infoText([replicationSection(this)], []);
+  }
+
   /** Handles the argument of a PING in the stream or the AOF. Returns true to propagate it. */
   #readAnnotation(text: string): boolean {
     const { backups, replication } = this;
     if (text.startsWith(cutMark)) backups.cutAt(text.slice(cutMark.length));
     else if (text.startsWith(timeMark)) backups.time.applyMark(text.slice(timeMark.length));
+    else if (text.startsWith(positionMark)) this.loading.position = text.slice(positionMark.length);
     else {
       replication.divergence.readAnnotation(text);
       return true;

@@ -78,6 +78,7 @@ export class Stats {
   payloadsSanitized = 0;
   /** Changes to the data set since the last save. */
   dirty = 0;
+  #savedChanges = 0;
 
   constructor(commands: number) {
     this.commands = new CommandStats(commands);
@@ -96,6 +97,18 @@ export class Stats {
     this.inputPasses++;
     if (requests > 0) this.pipelines++;
     this.pipelinedRequests += requests;
+  }
+
+  /** Changes to the data set since start-up. */
+  get changes(): number {
+    return this.#savedChanges + this.dirty;
+  }
+
+  /** Records that the oldest `count` of the unsaved changes have been saved. */
+  saved(count: number = this.dirty): void {
+    const saved = Math.min(count, this.dirty);
+    this.dirty -= saved;
+    this.#savedChanges += saved;
   }
 
   /** CONFIG RESETSTAT. Keeps `dirty`, which is state and not a statistic. */

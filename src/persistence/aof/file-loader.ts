@@ -106,7 +106,7 @@ export class FileLoader {
   }
 
   /** What the loaded part of the file says about its replication position. */
-  get positions(): Pick<Replay, 'resumePoints' | 'streamPosition'> {
+  get positions(): Pick<Replay, 'offsets' | 'resumePoints' | 'streamPosition'> {
     return this.#replay;
   }
 

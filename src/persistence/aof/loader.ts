@@ -98,7 +98,7 @@ export class LogLoader {
         this.#finish();
         return;
       }
-      const { resumePoints, streamPosition } = loader.positions;
+      const { offsets, resumePoints, streamPosition } = loader.positions;
       this.#verify(file, loader, (isIntact) => {
         const counts = isIntact && isLast && file === this.#manifest.increments[0];
         if (counts) this.#resumePoint = resumePoints.point;
@@ -106,6 +106,10 @@ export class LogLoader {
           const { id, offset } = streamPosition;
           this.#host.loading.memo('starling-ancestor', `${id} ${offset}`);
         }
+        const { loading } = this.#host;
+        // The commands of a base are those of the position that it states.
+        if (file.role !== 'b')
+          loading.position = isIntact ? offsets.dataPosition(loading.position) : '';
         this.#load(index + 1);
       });
     });

@@ -26,6 +26,7 @@ import { producedMark, readProduced } from '../../values/stream/produced-text.ts
 import { typeOf, types } from '../../values/value.ts';
 import type { LogCut } from '../loading.ts';
 import { ResumePointReader, resumePrefix } from './resume-point.ts';
+import { StreamOffsets } from './stream-offsets.ts';
 
 export type ReplayError =
   | { readonly is: 'badFormat' }
@@ -39,7 +40,6 @@ const carriageReturn = 13;
 /** The maximum length of an annotation, including the line ending. */
 const annotationBytesMax = 127;
 /** See docs/formats/aof.md. */
-const offsetAnnotationPattern = /^#REPL:(\d{1,16})(?::-?\d+:([0-9a-f]{40}))?\r$/;
 const cutPattern = /^#CUT:([0-9a-f]{12}):(\d{12,14})\r$/;
 /** The maximum number of `#CUT` annotations (backup boundaries) to keep. The oldest are dropped. */
 const cutsMax = 500;
@@ -49,11 +49,7 @@ export class Replay {
   /** File offset after the last complete command or transaction. */
   goodUntil: number;
   error: ReplayError | undefined;
-  /**
-   * The replication ID and offset from the latest `#REPL` annotation. `at` is the file offset at
-   * which that annotation ends, plus the length of any resume points after it.
-   */
-  #annotation: { readonly id: string; readonly offset: number; at: number } | undefined;
+  readonly offsets = new StreamOffsets();
   readonly resumePoints = new ResumePointReader();
   readonly cuts: Omit<LogCut, 'path'>[] = [];
   /** Commands that were read. */
@@ -68,6 +64,8 @@ export class Replay {
   #transaction: Transaction | undefined;
   /** True once the AOF is known to lack stream entries; see `recordsMissingEntry`. */
   #lacksEntries = false;
+  /** True if the current command or transaction has run a write. */
+  #hasWritten = false;
 
   /** `position` is the file offset of the first command. */
   constructor(engine: Engine, session: Session, position: number) {
@@ -159,6 +157,8 @@ export class Replay {
     }
     if (this.error !== undefined) return at;
     this.#advance(after - at);
+    if (this.#hasWritten) this.offsets.writeEndAt = this.#position;
+    this.#hasWritten = false;
     return after;
   }
 
@@ -170,7 +170,7 @@ export class Replay {
   #note(annotation: string, at: number): void {
     if (annotation.startsWith(resumePrefix)) {
       this.resumePoints.read(annotation, this.#position);
-      if (this.#annotation !== undefined) this.#annotation.at += at - this.#position;
+      this.offsets.skip(at - this.#position);
       return;
     }
     const cut = cutPattern.exec(annotation);
@@ -179,18 +179,14 @@ export class Replay {
       if (this.cuts.length > cutsMax) this.cuts.shift();
       return;
     }
-    const found = offsetAnnotationPattern.exec(annotation);
-    const id = found?.[2] ?? this.#annotation?.id;
-    if (found !== null && id !== undefined) this.#annotation = { id, offset: Number(found[1]), at };
+    this.offsets.read(annotation, this.#position, at);
   }
 
   /**
    * The replication ID and offset that the loaded data corresponds to, if the file records them.
    */
   get streamPosition(): { readonly id: string; readonly offset: number } | undefined {
-    if (this.#annotation === undefined) return undefined;
-    const { at, id, offset } = this.#annotation;
-    return { id, offset: offset + this.goodUntil - at };
+    return this.offsets.positionAt(this.goodUntil);
   }
 
   #find(args: Args, known: Command | undefined): Command | undefined {
@@ -221,6 +217,7 @@ export class Replay {
     const engine = this.#engine;
     const { name } = command;
     this.resumePoints.point = undefined;
+    this.#hasWritten ||= command.isWrite;
     if (name === 'ping') this.#lacksEntries ||= recordsMissingEntry(engine, this.#session);
     const errorsBefore = engine.stats.unexpectedErrors;
     replay(engine, this.#session, command);

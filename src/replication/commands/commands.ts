@@ -75,6 +75,8 @@ export interface ReplicationMachine {
   preferences(session: Session): Preferences;
   /** Handles REPLCONF ACK. `syncedOffset` is the fsynced AOF offset, or -1 if not given. */
   acknowledged(session: Session, offset: number, syncedOffset: number): void;
+  /** The reply to REPLCONF INFO, from a replica that may not run INFO. */
+  info(): string;
   /** Handles REPLCONF ROLLBACK, from a replica that has more data than this server. */
   rollbackReported(state: RollbackState): void;
   /** Handles REPLCONF GETACK from our primary. */
@@ -267,6 +269,10 @@ function replconf(ctx: Context, machine: ReplicationMachine): void {
     }
     if (args.is(i, 'getack')) {
       machine.acknowledge(args.is(i + 1, semiSyncMark));
+      return;
+    }
+    if (args.is(i, 'info') && args.is(i + 1, 'replication')) {
+      reply.bulkText(machine.info());
       return;
     }
     if (args.is(i, 'set-cluster-node-id')) setNodeId(ctx, i + 1, machine);

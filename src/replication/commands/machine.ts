@@ -76,7 +76,7 @@ export class ServerReplication implements ReplicationMachine {
       link.fence(0);
       return false;
     }
-    replication.replicateFrom(host, port);
+    replication.replicateFrom(host, port, isSentinel(session) ? 'failover' : 'operator');
     const asker = engine.describe(session);
     log.write(
       'notice',
@@ -157,6 +157,10 @@ export class ServerReplication implements ReplicationMachine {
     waits.check();
     syncWrites.acknowledged();
     handover.advance();
+  }
+
+  info(): string {
+    return this.#server().replicationInfo();
   }
 
   rollbackReported(state: RollbackState): void {

@@ -33,6 +33,10 @@ export class Ancestors {
     this.#offsets.clear();
   }
 
+  get entries(): (readonly [id: string, offset: number])[] {
+    return [...this.#offsets];
+  }
+
   get lines(): string[] {
     return [...this.#offsets].map(([id, offset]) => `${id} ${offset}`);
   }

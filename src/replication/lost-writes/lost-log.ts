@@ -15,8 +15,7 @@
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Registry } from '../../engine/registry/registry.ts';
-import { noId } from '../history.ts';
-import { type Lineage, sharedOffset } from '../lineage.ts';
+import { endOf, type Lineage } from '../lineage.ts';
 import { Collector, type LostWrites, type StreamPosition } from './lost-writes.ts';
 import { RequestReader } from './request-reader.ts';
 
@@ -70,10 +69,7 @@ export function lostInLog(
   for (const unit of unitsOf(bytes, database)) {
     const { id, offset } = unit.position;
     endOffset = offset;
-    if (stream?.id !== id) {
-      const whole = { id, offset: Number.POSITIVE_INFINITY, secondId: noId, secondOffset: -1 };
-      stream = { id, sharedEnd: sharedOffset(whole, theirs) };
-    }
+    if (stream?.id !== id) stream = { id, sharedEnd: endOf(theirs, id) };
     const { sharedEnd } = stream;
     if (sharedEnd !== undefined && (fork === undefined || offset <= sharedEnd)) {
       fork = unit;

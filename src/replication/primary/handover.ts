@@ -86,7 +86,7 @@ export class Handover {
       return;
     }
     this.#log(step.log);
-    this.#replication.replicateFrom(step.target.host, step.target.port);
+    this.#replication.replicateFrom(step.target.host, step.target.port, 'failover');
   }
 
   /**

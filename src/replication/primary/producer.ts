@@ -35,6 +35,8 @@ export class StreamProducer {
   #getAckTo = -1;
   /** Seconds since start-up, counted from 1. */
   #seconds = 1;
+  /** The count of changes to the data set when the backlog was last extended. */
+  #changes = 0;
 
   constructor(server: ReplicationHost, replication: Replication) {
     this.#server = server;
@@ -70,6 +72,7 @@ export class StreamProducer {
     if (isWanted === this.#isSubscribed) return;
     this.split();
     this.#isSubscribed = isWanted;
+    this.#changes = this.#server.engine.stats.changes;
     feed.position = isWanted ? replication : undefined;
     if (isWanted) feed.add(this.stream);
     else feed.remove(this.stream);
@@ -84,6 +87,9 @@ export class StreamProducer {
     assert(history.backlog !== undefined, 'producer: changes are encoded only for a backlog');
     history.backlog.append(stream.bytes, 0, stream.length);
     stream.taken(stream.length);
+    const { changes } = this.#server.engine.stats;
+    if (changes !== this.#changes) history.wrote();
+    this.#changes = changes;
     ledger.landmarks.pass(history.offset, stream.database);
   }
 

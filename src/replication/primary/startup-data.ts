@@ -1,25 +1,32 @@
 /**
  * The primary's side of a rollback. A primary cannot tell that it has started with less than it
- * had. It reports how long it has served the data that it started with, and a replica that has more
+ * had. It reports what it loaded (`startup-report.ts`), and a replica that has more
  * sends REPLCONF ROLLBACK once a second (`replica/rollback-guard.ts`).
  *
  * (1) The primary then keeps its writes in the backlog, so that they reach the ledger if it is
  *     replaced.
- * (2) While a replica asks for a failover, the primary serves no other replica, and fails the
- *     PINGs of Sentinels. Redis replicas and Redis Sentinels know nothing of rollbacks.
+ * (2) While a replica asks for a failover, the primary refuses writes, serves no other replica, and
+ *     fails the PINGs of Sentinels. Redis replicas and Redis Sentinels know nothing of rollbacks.
  * (3) While a replica keeps its data, no semi-synchronous write is confirmed, because promoting
  *     that replica would lose the write. A replica that returns after the failover window stops
  *     nothing.
  */
-import type { LogTopic } from '../../engine/engine.ts';
+
+import type { LogTopic, RoleGuard } from '../../engine/engine.ts';
 import { BaseCommands } from '../../persistence/aof/base-commands.ts';
+import { surveyAof } from '../../persistence/file-survey.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';
+import { parseDataPosition } from '../restart/data-position.ts';
 import { failoverWindowSeconds, type RollbackState } from '../rollback.ts';
+import type { StartupReport } from '../startup-report.ts';
 
 const secondUs = 1_000_000;
 /** How long a replica's report is valid. */
 const requestUs = 3 * secondUs;
+/** How long after a promotion Redis Sentinels may take to demote a primary that they can reach. */
+const demotionUs = 30 * secondUs;
+const beingReplaced = 'This master has lost writes in a restart, and a replica is taking over.';
 /** How long after the last report the writes are retained. The demotion can come that late. */
 const retentionUs = 120 * secondUs;
 /** The most that the ledger examines. */
@@ -27,10 +34,15 @@ const retainedBytesMax = 64 * 1024 * 1024;
 const earlyBytesMax = 16 * 1024 * 1024;
 
 export class StartupData {
+  /** True if a failover has made this server a replica. */
+  wasReplaced = false;
   readonly #server: ReplicationHost;
   readonly #replication: Replication;
   /** Undefined once the server has synced with a primary. */
   #sinceUs: number | undefined;
+  #loaded: Pick<StartupReport, 'position' | 'source'> = { source: 'other', position: undefined };
+  /** The counts of writes at start-up, or when the writes so far were given up for a failover. */
+  #before = { changes: 0, acknowledged: 0 };
   #wasEmpty = false;
   #reportedUs: number | undefined;
   #failoverUntilUs = 0;
@@ -44,6 +56,62 @@ export class StartupData {
   loaded(): void {
     this.#sinceUs = this.#nowUs;
     this.#wasEmpty = this.#server.engine.keyspace.databases.every(({ size }) => size === 0);
+    const { origin } = this.#replication.restart;
+    const fromRedis = origin.isKnown ? `${origin.id}:${origin.offset}` : '';
+    const position = parseDataPosition(this.#server.loading.position || fromRedis);
+    this.#loaded = { position, source: this.#sourceOf(position !== undefined) };
+    this.#before = this.#writes;
+  }
+
+  #sourceOf(hasPosition: boolean): StartupReport['source'] {
+    const { aof, config } = this.#server;
+    const { isEmpty, restart } = this.#replication;
+    const { found } = restart.ownFiles;
+    if (found.rdb === 'none' && found.aof === 'none') {
+      const isAutomatic = config.bool('restore-if-empty') && config.text('restore-to') === '';
+      if (config.text('restore-from') !== '' && !isAutomatic) return 'other';
+      if (isEmpty && !hasPosition) return 'none';
+      return isAutomatic ? 'own' : 'other';
+    }
+    if (restart.hasLoadedRdb) return found.rdb === 'own' ? 'own' : 'other';
+    if (hasPosition) return found.aof === 'own' ? 'own' : 'other';
+    if (!isEmpty) return 'other';
+    const { directory, manifest, state } = aof.log;
+    return state === 'off' || surveyAof(directory, manifest)?.isUnused === true ? 'none' : 'other';
+  }
+
+  get #writes(): { changes: number; acknowledged: number } {
+    const { confirmed, unconfirmed } = this.#replication.syncWrites;
+    return { changes: this.#server.engine.stats.changes, acknowledged: confirmed + unconfirmed };
+  }
+
+  /** Undefined if the data has been superseded. */
+  get report(): StartupReport | undefined {
+    if (this.#sinceUs === undefined) return undefined;
+    const counted = this.#replication.syncWrites.state === 'off' ? 'changes' : 'acknowledged';
+    const hasNewWrites = this.#writes[counted] !== this.#before[counted];
+    return { ...this.#loaded, hasNewWrites, seconds: this.seconds };
+  }
+
+  /** Called before a full sync. If no operator chose it, it must not destroy a restored file. */
+  keepRestoredFile(): void {
+    const { hasLoadedRdb, ownFiles } = this.#replication.restart;
+    const isRestored = this.#sinceUs !== undefined && hasLoadedRdb && ownFiles.hasRestoredRdb;
+    if (isRestored && this.wasReplaced) this.#server.dataFiles.disownRdb();
+  }
+
+  /** Called while a replica is in sync, which shows that no failover has happened. */
+  followed(): void {
+    if (!this.awaitsFailover) this.#failoverUntilUs = 0;
+  }
+
+  /** Refuses writes from a request for a failover until the demotion is overdue; see (2). */
+  get guard(): RoleGuard | undefined {
+    const isCluster = this.#server.cluster !== undefined;
+    if (!this.#wasAskedWithin(isCluster ? 0 : demotionUs)) return undefined;
+    // After these errors, client libraries look for the new primary.
+    const writeRefusal = `${isCluster ? 'CLUSTERDOWN' : 'READONLY'} ${beingReplaced}`;
+    return { primary: undefined, readRefusal: undefined, writeRefusal };
   }
 
   /** Called when the server is in sync with a primary, or is given another history. */
@@ -60,8 +128,12 @@ export class StartupData {
 
   /** See (2). */
   get awaitsFailover(): boolean {
+    return this.#wasAskedWithin(0);
+  }
+
+  #wasAskedWithin(extraUs: number): boolean {
     if (this.#failoverUntilUs === 0 || this.#replication.isReplica) return false;
-    return this.#nowUs < this.#failoverUntilUs && this.seconds < failoverWindowSeconds;
+    return this.#nowUs < this.#failoverUntilUs + extraUs && this.seconds < failoverWindowSeconds;
   }
 
   /** See (3). */
@@ -93,7 +165,10 @@ export class StartupData {
     this.#reportedUs = this.#nowUs;
     this.#wasReportedEarly ||= this.seconds < failoverWindowSeconds;
     if (state === 'failover') this.#failoverUntilUs = this.#nowUs + requestUs;
-    if (this.awaitsFailover) replication.replicas.disconnectAll();
+    if (this.awaitsFailover) {
+      replication.replicas.disconnectAll();
+      this.#before = this.#writes;
+    }
     if (replication.history.backlog === undefined) {
       replication.producer.ensureBacklog();
       if (this.#wasEmpty) this.#recordEarlyWrites();
@@ -127,6 +202,7 @@ export class StartupData {
       return;
     }
     for (const piece of pieces) this.#replication.producer.inject(piece);
+    if (length > 0) this.#replication.history.wrote();
   }
 
   #warn(line: string, topic?: LogTopic): void {

@@ -55,7 +55,7 @@ test('with a history it authenticates, announces its address and requests the ne
   const { sends } = output(handshake, '-NOAUTH Authentication required.');
   assert.deepEqual(sends[0], ['AUTH', 'me', 'pw']);
   assert.deepEqual(sends[2], ['REPLCONF', 'ip-address', 'h']);
-  assert.deepEqual(sends[5], ['INFO', 'replication']);
+  assert.deepEqual(sends[5], ['INFO']);
   for (let i = 0; i < 5; i++) assert.deepEqual(handshake.line('+OK').sends, []);
   assert.deepEqual(handshake.line("-NOPERM can't run INFO").sends, [['PSYNC', id, '100']]);
   assert.deepEqual(handshake.line('+CONTINUE').outcome, { is: 'continue', id: '' });

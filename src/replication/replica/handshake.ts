@@ -112,6 +112,7 @@ export class Handshake {
   readonly #lineage = new LineageReader();
   /** True if the remaining requests were already sent in the pipeline. */
   #isAhead: boolean;
+  #wasInfoDenied = false;
 
   constructor(plan: HandshakePlan) {
     this.#plan = plan;
@@ -153,7 +154,7 @@ export class Handshake {
       case 'auth':
         return this.#authenticated(text);
       case 'lineage':
-        return this.#lineage.take(text) ? this.#reported() : nothing;
+        return this.#takeInfo(text);
       case 'rollback':
         // The refusal of a pipelined PSYNC precedes the reply.
         if (this.#isAhead && text.startsWith('-')) {
@@ -196,7 +197,7 @@ export class Handshake {
       sends.push(['REPLCONF', replconfLogNames.ownId, nodeIds.own]);
       sends.push(['REPLCONF', replconfLogNames.primaryId, nodeIds.primary]);
     }
-    if (this.#asksLineage) sends.push(['INFO', 'replication']);
+    if (this.#asksLineage) sends.push(['INFO']);
     return sends;
   }
 
@@ -226,6 +227,16 @@ export class Handshake {
     else if (this.#asksLineage) this.#waiting = 'lineage';
     else return this.#ask(logs);
     return { sends: [], logs };
+  }
+
+  /** The ACL rules that Redis recommends for replicas allow REPLCONF, but not INFO. */
+  #takeInfo(text: string): HandshakeStep {
+    const isDenied = text.startsWith('-NOPERM') || text.startsWith('-ERR unknown command');
+    if (isDenied && !this.#wasInfoDenied && !this.#isAhead) {
+      this.#wasInfoDenied = true;
+      return { sends: [['REPLCONF', 'info', 'replication']], logs: [] };
+    }
+    return this.#lineage.take(text) ? this.#reported() : nothing;
   }
 
   #reported(): HandshakeStep {

@@ -35,7 +35,6 @@ const declinedPauseSeconds = 10;
 
 export interface LinkOptions extends UpstreamOptions {
   readonly startsWithFile: boolean;
-  readonly rollback: RollbackGuard;
 }
 
 export class PrimaryLink extends UpstreamLink {
@@ -76,7 +75,7 @@ export class PrimaryLink extends UpstreamLink {
     super(server, options);
     this.#server = server;
     this.startedWithFile = options.startsWithFile;
-    this.rollback = options.rollback;
+    this.rollback = server.replication.rollback;
     this.#carrier = new LinkCarrier(() => this.lost(''));
     const nowMs = server.engine.keyspace.nowMs;
     const reply = new ReplyWriter(new ReplyBuffers());
@@ -85,7 +84,10 @@ export class PrimaryLink extends UpstreamLink {
     this.session.isPrimary = true;
     this.session.replyMode = 'off';
     this.stream = new PrimaryStream(server.engine, this.session, server.batch, {
-      applied: (bytes, start, end) => server.replication.applied(bytes, start, end),
+      applied: (bytes, start, end, hasWrite) => {
+        server.replication.applied(bytes, start, end);
+        if (hasWrite) server.replication.history.wrote();
+      },
       reportError: (line) => server.log.write('warning', line),
     });
   }
@@ -157,28 +159,23 @@ export class PrimaryLink extends UpstreamLink {
     this.#carrier.connection = connection;
     const { handover, history, ledger } = this.#server.replication;
     const handsOver = handover.failover.isHandingOver;
+    const identity = identityOf(this.#server);
+    // A user may lack the permission for INFO, and must then ask again before PSYNC.
+    const mayPipeline = !handsOver && !this.#avoidsPipelining && identity.user === '';
     return new Handshake({
-      ...identityOf(this.#server),
+      ...identity,
       known: this.canResume ? { id: history.id, offset: history.offset } : undefined,
       handsOver,
       asksLineage: ledger.asksLineage,
       declines: (report) => this.#declines(report),
       loadsFromSocket: loadsFromSocket(this.#server),
       makesBackups: this.#server.backups.isOn,
-      isPipelined: this.downSinceMs > 0 && this.canResume && !handsOver && !this.#avoidsPipelining,
+      isPipelined: this.downSinceMs > 0 && this.canResume && mayPipeline,
     });
   }
 
   #declines(report: PrimaryReport): RollbackState | undefined {
-    const { cluster, config } = this.#server;
-    const state = this.rollback.judge(report, `${this.host}:${this.port}`);
-    // A replica that cannot be promoted waits for the others, but does not hold up the primary.
-    const isBarred = cluster === undefined && config.integer('replica-priority') === 0;
-    return state !== undefined && isBarred ? 'refused' : state;
-  }
-
-  protected override setBack(reason: string): void {
-    if (reason.includes('-LOADING')) this.rollback.primaryIsLoading();
+    return this.rollback.judge(report, `${this.host}:${this.port}`);
   }
 
   protected override heard(count: number): void {
@@ -269,6 +266,7 @@ export class PrimaryLink extends UpstreamLink {
 
   #beginTransfer(point: SyncPoint): void {
     const { engine, replication } = this.#server;
+    replication.startupData.keepRestoredFile();
     const shortfall = this.rollback.shortfallOf(this.lineage ?? lineageAt(point));
     this.#lesserData = shortfall && `the ${shortfall} data of primary ${this.host}:${this.port}`;
     const unsaved = this.hasOwnData ? replication.ledger.prepare(this.lineage) : undefined;
@@ -424,7 +422,6 @@ export class PrimaryLink extends UpstreamLink {
     this.#receiver = undefined;
     replication.ledger.cancel();
     if (this.state === 'connected') {
-      if (this.hasOwnData) this.rollback.inSync();
       engine.sessionClosed(this.session);
       this.#carrier.isDestroyed = true;
     }

@@ -37,8 +37,8 @@ export interface StreamOwner {
   readonly needsAll?: boolean;
   /** Also run the commands that `rename-command` hides, in a stream that Raft members wrote. */
   readonly knowsOriginalNames?: boolean;
-  /** Receives complete, applied units in bytes[start, end). */
-  applied(bytes: Uint8Array, start: number, end: number): void;
+  /** Receives complete, applied units in bytes[start, end). If any is a write, the last one is. */
+  applied(bytes: Uint8Array, start: number, end: number, hasWrite: boolean): void;
   /** Receives a log message about invalid input. */
   reportError(line: string): void;
 }
@@ -83,6 +83,9 @@ export class PrimaryStream {
    */
   #unitAt = 0;
   #fedAt = 0;
+  /** During `#run`, the end of the latest unit with a write. */
+  #writeEndAt = 0;
+  #hasUnitWrite = false;
   isBroken = false;
   /** The command that stopped the stream, if any. */
   refusal: StreamRefusal | undefined;
@@ -124,6 +127,7 @@ export class PrimaryStream {
   forget(): void {
     if (this.#session.transaction !== undefined) this.#engine.discard(this.#session);
     this.#parser.forget();
+    this.#hasUnitWrite = false;
     this.#unitBytes = 0;
     this.#start = 0;
     this.#end = 0;
@@ -137,6 +141,7 @@ export class PrimaryStream {
   #run(bytes: Uint8Array, from: number, end: number): number {
     const batch = this.#batch;
     this.#fedAt = from;
+    this.#writeEndAt = from;
     this.#unitAt = from;
     // Skip the commands of an open transaction, which are already queued.
     let at = from + this.#unitBytes;
@@ -185,6 +190,8 @@ export class PrimaryStream {
   /** Advances past a command that ends at `at`. Outside a transaction, this completes the unit. */
   #passed(at: number): void {
     if (this.#session.transaction === undefined) {
+      if (this.#hasUnitWrite) this.#writeEndAt = at;
+      this.#hasUnitWrite = false;
       this.#unitAt = at;
       this.#unitBytes = 0;
     } else {
@@ -194,7 +201,9 @@ export class PrimaryStream {
 
   /** Passes the applied bytes to the owner. */
   #settle(bytes: Uint8Array): void {
-    if (this.#unitAt > this.#fedAt) this.#owner.applied(bytes, this.#fedAt, this.#unitAt);
+    const restAt = Math.max(this.#fedAt, this.#writeEndAt);
+    if (restAt > this.#fedAt) this.#owner.applied(bytes, this.#fedAt, restAt, true);
+    if (this.#unitAt > restAt) this.#owner.applied(bytes, restAt, this.#unitAt, false);
     this.#fedAt = this.#unitAt;
   }
 
@@ -210,6 +219,7 @@ export class PrimaryStream {
       this.#refuse({ text: command, command: undefined, isTorn: false });
       return;
     }
+    this.#hasUnitWrite ||= command.isWrite;
     const { transaction } = session;
     if (transaction !== undefined && command.name !== 'exec' && command.name !== 'discard') {
       transaction.add(command, engine.context.args, command.flags);

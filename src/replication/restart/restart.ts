@@ -11,8 +11,16 @@
 import type { ResumePoint } from '../../persistence/aof/resume-point.ts';
 import { noId } from '../history.ts';
 import type { ReplicationHost } from '../host.ts';
+import type { Memo } from '../lost-writes/divergence-state.ts';
 import type { Replication } from '../replication.ts';
+import {
+  formatDataPosition,
+  parseDataPosition,
+  positionField,
+  positionMark,
+} from './data-position.ts';
 import { Origin } from './origin.ts';
+import { OwnFiles } from './own-files.ts';
 import { TailFile } from './tail-file.ts';
 
 /**
@@ -25,6 +33,9 @@ export class Restart {
   /** The replication position recorded in the last loaded file. */
   readonly origin = new Origin();
   readonly tailFile: TailFile;
+  readonly ownFiles: OwnFiles;
+  /** True if start-up has loaded an RDB file, with or without a position. */
+  hasLoadedRdb = false;
   /** Where the restored position came from, or undefined if none was restored. */
   source: 'rdb' | 'aof' | undefined;
   readonly #server: ReplicationHost;
@@ -34,10 +45,50 @@ export class Restart {
     this.#server = server;
     this.#replication = replication;
     this.tailFile = new TailFile(server);
+    this.ownFiles = new OwnFiles(server);
+    server.loading.memo = (name, text) => {
+      if (name === positionField) server.loading.position = text;
+      else replication.divergence.take([name, text]);
+    };
+  }
+
+  /** Returns Starling's own aux fields for a snapshot that is taken now. */
+  auxFields(): Memo[] {
+    const position = this.#recordPosition();
+    const { memos } = this.#replication.divergence;
+    return position === undefined ? memos : [...memos, [positionField, position]];
+  }
+
+  /** Returns the same as PING arguments, for an AOF base that is made of commands. */
+  basePings(): string[] {
+    const position = this.#recordPosition();
+    const { pings } = this.#replication.divergence;
+    return position === undefined ? pings : [...pings, positionMark + position];
+  }
+
+  /** Adds the stream's former IDs to the ancestors, and returns the current position, if any. */
+  #recordPosition(): string | undefined {
+    const { divergence, history, isRaftMember, ledger, offset, producer } = this.#replication;
+    if (history.backlog === undefined || isRaftMember) return undefined;
+    producer.flush();
+    for (const [id, end] of ledger.names())
+      if (id !== history.id) divergence.ancestors.add(id, end);
+    // In the middle of a transaction, its writes so far are not in the backlog.
+    const lastWrite = offset === history.offset ? history.lastWrite : { offset, isExact: false };
+    return formatDataPosition({ id: history.id, offset, lastWrite });
+  }
+
+  /** Takes Starling's own aux fields from a full sync, whose position has been adopted. */
+  payloadLoaded(memos: readonly Memo[]): void {
+    const { divergence, history } = this.#replication;
+    divergence.become(memos);
+    const position = memos.find(([name]) => name === positionField)?.[1] ?? '';
+    history.recallLastWrite(parseDataPosition(position)?.lastWrite);
   }
 
   /** Restores the position of the loaded RDB file. */
   rdbLoaded(): void {
+    this.hasLoadedRdb = true;
     if (!this.origin.isKnown || this.source !== undefined) return;
     const { history, ledger } = this.#replication;
     this.#resume('rdb');
@@ -77,6 +128,7 @@ export class Restart {
   /** Called at shutdown, before the AOF is synced for the last time. */
   writeFinalResumePoint(): void {
     const { history, link, role } = this.#replication;
+    this.ownFiles.shuttingDown();
     const hasPosition = role.is === 'primary' || link?.hasUsablePosition === true;
     if (hasPosition && history.backlog !== undefined) this.#writeResumePoint();
   }
@@ -129,13 +181,14 @@ export class Restart {
     const { database, id, offset } = this.origin;
     const { backlogBytes, history, ledger, producer, replicas } = this.#replication;
     this.source = source;
+    if (this.#isPrimary) history.resume(id, offset, backlogBytes);
+    else history.adopt(id, offset, backlogBytes);
+    history.recallLastWrite(parseDataPosition(this.#server.loading.position)?.lastWrite);
     if (!this.#isPrimary) {
-      history.adopt(id, offset, backlogBytes);
       if (source === 'rdb') ledger.follows(database);
       else ledger.resumesFromAof(database);
       return;
     }
-    history.resume(id, offset, backlogBytes);
     ledger.begins();
     ledger.renamed(id, offset);
     replicas.noneSinceMs = this.#server.engine.keyspace.nowMs;

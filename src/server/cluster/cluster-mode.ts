@@ -268,9 +268,9 @@ export class ClusterMode implements ClusterService {
         replication.promote();
         return;
       case 'follow':
-        if (effect.isSamePrimary) this.dataState.primaryMoves();
+        if (effect.cause === 'move') this.dataState.primaryMoves();
         else this.dataState.primaryChanged();
-        replication.replicateFrom(effect.host, effect.port, effect.isSamePrimary);
+        replication.replicateFrom(effect.host, effect.port, effect.cause);
         return;
       case 'fence':
         replication.link?.fence(effect.forMs);

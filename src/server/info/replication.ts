@@ -2,6 +2,7 @@
 import type { InfoField, InfoSection } from '../../engine/info/info.ts';
 import { reasonNames } from '../../replication/journal.ts';
 import type { PrimaryLink } from '../../replication/replica/primary-link.ts';
+import { startupInfo } from '../../replication/startup-report.ts';
 import type { Server } from '../server.ts';
 
 const secondMs = 1000;
@@ -114,7 +115,7 @@ function historyFields({ config, replication }: Server): InfoField[] {
 }
 
 function startupFields({ replication: { role, startupData } }: Server): InfoField[] {
-  return role.is === 'primary' ? [['startup_data_seconds', startupData.seconds]] : [];
+  return role.is === 'primary' ? startupInfo(startupData.report) : [];
 }
 
 function syncFields({ config, replication: { link, syncWrites } }: Server): InfoField[] {

@@ -128,6 +128,11 @@ export class DataFiles {
     if (found !== undefined) this.#own.set(path, found.fingerprint);
   }
 
+  /** Has the RDB file kept as a copy when it is replaced. */
+  disownRdb(): void {
+    this.#own.delete(this.rdbPath);
+  }
+
   /** The relation of a snapshot that is taken now. */
   get relation(): AofRelation {
     const aof = this.#descendsFromAof ? this.#aof?.extent : undefined;
@@ -148,6 +153,7 @@ export class DataFiles {
       : platform.disk.renameNow(temporary, path);
     if (failed !== undefined) return failed;
     this.ownRdb(path);
+    if (path === this.rdbPath) this.#server.replication.restart.ownFiles.rdbWritten();
     if (relation !== undefined && path === this.rdbPath) this.#record(relation);
     return undefined;
   }

@@ -44,7 +44,7 @@ export function rdbFormat(
     ['ctime', String(Math.floor(nowMs / 1000))],
     ['used-mem', String(memory.usedBytes)],
     ...(use === 'base' ? [] : historyFields(server)),
-    ...server.replication.divergence.memos,
+    ...server.replication.restart.auxFields(),
     ['aof-base', use === 'base' ? '1' : '0'],
     ...(server.cluster?.slotImports ?? []).map((text): [string, string] => [slotImportField, text]),
   ];

@@ -162,7 +162,7 @@ export class Saving {
     }
     if (this.#running !== undefined) this.#running.isOutdated = true;
     this.#saved();
-    engine.stats.dirty = 0;
+    engine.stats.saved();
     return true;
   }
 
@@ -330,7 +330,7 @@ export class Saving {
     this.#running = undefined;
     const end: SaveEnd = running.isCancelled ? { is: 'cancelled' } : (failed ?? { is: 'saved' });
     if (end.is === 'saved' && !running.isOutdated) {
-      stats.dirty = Math.max(0, stats.dirty - running.dirtyBefore);
+      stats.saved(running.dirtyBefore);
     }
     this.latestSeconds = this.#nowSeconds - Math.floor(running.startedMs / 1000);
     running.ended(end);

@@ -97,3 +97,27 @@ for (const value of ['later', 'saved']) {
     assert.equal(cluster.ask(value === 'later' ? replica : old, 'GET', firstShardKey), value);
   });
 }
+
+test('an empty primary is replaced after an outage longer than the replica validity time', () => {
+  const cluster = clusterOf(1, 'empty', '--cluster-node-timeout', '1000');
+  const primaries = cluster.members.slice(0, 3);
+  for (const { machine } of primaries) machine.stop();
+  cluster.advance(30_000);
+  for (const primary of primaries) primary.boot();
+  cluster.until(() => isPrimary(cluster.members[3]), 10_000);
+  cluster.settle();
+  assert.equal(cluster.ask(cluster.members[3], 'GET', firstShardKey), 'later');
+});
+
+test('the data survives if the promoted replica restarts at once', () => {
+  const cluster = clusterOf(2, 'empty');
+  const shard = [0, 3, 6].map((index) => cluster.members[index]);
+  restartPrimary(cluster);
+  cluster.until(() => shard.slice(1).some(isPrimary));
+  const promoted = shard.slice(1).find(isPrimary);
+  promoted?.machine.stop();
+  promoted?.boot();
+  cluster.advance(10_000);
+  cluster.settle();
+  assert.equal(cluster.ask(shard.filter(isPrimary)[0], 'GET', firstShardKey), 'later');
+});

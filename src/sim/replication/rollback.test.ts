@@ -186,3 +186,46 @@ test('a full sync that loses nothing keeps no copy', () => {
   assert.deepEqual(state(), untroubled);
   assert.equal(shard.server(replica).previousData.latest, undefined);
 });
+
+test('messages that overflow the backlog are no lost writes', () => {
+  const durable = [['appendonly', 'yes'], ['appendfsync', 'always']] as const;
+  const pair = pairOf('empty', semiSync, ['repl-backlog-size', '16kb'], ...durable);
+  const { ask, primary, restart, state } = pair;
+  for (let i = 0; i < 30; i++) ask(primary, 'PUBLISH', 'news', 'x'.repeat(10_000));
+  restart();
+  assert.deepEqual(state(), untroubled);
+  assert.equal(ask(primary, 'SET', 'new', '1'), 'OK');
+});
+
+test('confirmed writes are kept although the empty primary saves and restarts again', () => {
+  const { ask, primary, restart, state } = pairOf('empty', semiSync);
+  restart();
+  ask(primary, 'SAVE');
+  restart();
+  assert.deepEqual(state(), kept);
+});
+
+for (const preamble of ['yes', 'no']) {
+  test(`an AOF that lacks its last write is a rollback (preamble ${preamble})`, () => {
+    const pair = pairOf('empty', semiSync, ['appendonly', 'yes'], ['aof-use-rdb-preamble', preamble]);
+    const { ask, primary, replica, restart, shard, state } = pair;
+    ask(primary, 'BGREWRITEAOF');
+    shard.advance(2000);
+    ask(primary, 'CONFIG', 'SET', 'appendonly', 'no');
+    ask(primary, 'SET', 'later', '2');
+    replica.stop();
+    restart();
+    restart();
+    shard.boot(replica, [`replicaof ${primary.address}`, String(serverPort)]);
+    shard.advance(3000);
+    assert.deepEqual(state(), kept);
+  });
+}
+
+test('a replica with only the permissions that Redis requires keeps confirmed writes', () => {
+  const user = ['user replica on >secret +psync +replconf', '+ping'] as const;
+  const login = [['masteruser', 'replica'], ['masterauth', 'secret']] as const;
+  const { restart, state } = pairOf('older', semiSync, user, ...login);
+  restart();
+  assert.deepEqual(state(), kept);
+});

@@ -1,6 +1,7 @@
 /** A primary restarts with less data before the Sentinels have marked it as down. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { latin1Bytes } from '../../base/bytes.ts';
 import { playSeed } from '../harness/topology.ts';
 import { serverPort } from '../simulation.ts';
 import { type DataMember, Group } from './group.ts';
@@ -51,7 +52,8 @@ for (const from of ['empty', 'older'] as const) {
       awaitSuccessor(group, old, 10_000);
       assert.equal(group.primary, best);
       assert.deepEqual(keysOf(group), [3, 3, 3]);
-      assert.match(old.ledger, /before-the-replicas.*after-the-replicas/s);
+      assert.match(old.ledger, /before-the-replicas/);
+      assert.doesNotMatch(old.ledger, /after-the-replicas/, 'the write was refused');
     });
   }
 }
@@ -120,4 +122,127 @@ test('two Sentinels with one ID each warn once, and no other does', () => {
 
 test('quick restarts under load lose no confirmed write', () => {
   assert.deepEqual(playSeed(sentinels, 1, 'rollbacks').violations, []);
+});
+
+function shutDown(group: Group, member: DataMember, how: 'SAVE' | 'NOSAVE'): void {
+  send(group, member, 'SHUTDOWN', how);
+  group.until(() => !member.machine.isRunning);
+}
+
+const dumpPath = ({ latest }: DataMember): string => latest?.dataFiles.rdbPath ?? '';
+
+/** Writes a file on the machine of a stopped server. */
+function put({ machine }: DataMember, path: string, bytes: Uint8Array | undefined): void {
+  assert.ok(bytes !== undefined);
+  machine.boot().disk.replaceTextNow(path, String.fromCharCode(...bytes));
+  machine.stop();
+}
+
+for (const persistence of ['save 3600 1', 'appendonly yes']) {
+  test(`a former primary does not displace its restarted successor (${persistence})`, () => {
+    const lines = [persistence, 'shutdown-timeout 0'];
+    const group = new Group(8, { shards: [2], downAfterMs: 5000, serverLines: () => lines });
+    group.settle();
+    const [old, next] = group.servers;
+    send(group, next, 'CLIENT', 'PAUSE', '1000', 'WRITE');
+    send(group, old, 'SET', 'unreplicated', 'x'.repeat(1000));
+    shutDown(group, old, 'SAVE');
+    group.until(() => next.isPrimary && group.isAgreed());
+    send(group, next, 'MSET', 'a', '1', 'b', '1', 'c', '1');
+    shutDown(group, next, 'SAVE');
+    const config = String.fromCharCode(...(old.machine.disk.contentOf('/etc/redis.conf') ?? []));
+    const follows = `replicaof ${next.machine.address} ${serverPort}\n`;
+    put(old, '/etc/redis.conf', latin1Bytes(config + follows));
+    old.boot();
+    group.advance(2000);
+    next.boot();
+    group.advance(10_000);
+    assert.equal(group.primary, next);
+    assert.deepEqual(keysOf(group), [3, 3]);
+    assert.match(old.ledger, /unreplicated/);
+  });
+}
+
+for (const how of ['SAVE', 'NOSAVE'] as const) {
+  test(`a snapshot that is put back after SHUTDOWN ${how} is restored on all servers`, () => {
+    const group = groupOf(9, 'older');
+    const { primary } = group;
+    const path = dumpPath(primary);
+    const snapshot = primary.machine.disk.contentOf(path)?.slice();
+    shutDown(group, primary, how);
+    put(primary, path, snapshot);
+    primary.boot();
+    group.advance(5000);
+    assert.equal(group.primary, primary);
+    assert.deepEqual(keysOf(group), [1, 1, 1]);
+  });
+}
+
+test('a restored snapshot is kept if the failover came first', () => {
+  const group = groupOf(10, 'older');
+  const old = group.primary;
+  const path = dumpPath(old);
+  const snapshot = old.machine.disk.contentOf(path)?.slice();
+  send(group, old, 'DEL', 'saved');
+  shutDown(group, old, 'SAVE');
+  put(old, path, snapshot);
+  awaitSuccessor(group, old, 60_000);
+  restart(group, old);
+  awaitSuccessor(group, old, 60_000);
+  assert.notDeepEqual(old.machine.disk.contentOf(path), snapshot);
+  assert.ok(old.machine.disk.keeps('\x05saved'));
+});
+
+for (const [awayMs, keys] of [
+  [3000, 2],
+  [12_000, 0],
+]) {
+  test(`${keys} keys remain if the Sentinels return ${awayMs} ms after an empty primary`, () => {
+    const group = groupOf(11, 'empty');
+    const old = group.primary;
+    for (const { machine } of [old, ...group.sentinels]) machine.stop();
+    group.advance(400_000);
+    old.boot();
+    group.advance(awayMs);
+    for (const sentinel of group.sentinels) sentinel.boot();
+    group.advance(20_000);
+    assert.deepEqual(keysOf(group), [keys, keys, keys]);
+  });
+}
+
+test('replicas that have restarted too wait for their Sentinels', () => {
+  const group = groupOf(12, 'empty', 'save 3600 1');
+  const [old, ...replicas] = group.servers;
+  for (const { machine } of [old, ...group.sentinels]) machine.stop();
+  for (const replica of replicas) shutDown(group, replica, 'SAVE');
+  for (const server of group.servers) server.boot();
+  group.advance(3000);
+  for (const sentinel of group.sentinels) sentinel.boot();
+  awaitSuccessor(group, old, 20_000);
+  assert.deepEqual(keysOf(group), [2, 2, 2]);
+});
+
+for (const afterMs of [0, 100, 300, 1200]) {
+  test(`the data survives if the promoted replica restarts after ${afterMs} ms`, () => {
+    const group = groupOf(13, 'empty');
+    const [old, ...replicas] = group.servers;
+    restart(group, old);
+    group.until(() => replicas.some(({ isPrimary }) => isPrimary));
+    group.advance(afterMs);
+    restart(group, replicas.find(({ isPrimary }) => isPrimary) as DataMember);
+    group.advance(70_000);
+    assert.deepEqual(keysOf(group), [2, 2, 2]);
+  });
+}
+
+test('a replica that returns after the primary has served for a while causes no failover', () => {
+  const group = groupOf(14, 'empty');
+  const [old, ...replicas] = group.servers;
+  for (const { machine } of replicas) machine.pause();
+  restart(group, old);
+  send(group, old, 'SET', 'new', '1');
+  group.advance(11_000);
+  for (const { machine } of replicas) machine.resume();
+  group.advance(8000);
+  assert.deepEqual(keysOf(group), [1, 1, 1]);
 });
