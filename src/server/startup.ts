@@ -184,6 +184,7 @@ class ServerLaunch extends Launch<Server> {
     this.log.write('notice', `The data directory is ${this.config.directory()}`);
     removeLeftovers(server.platform, server.engine.log);
     server.dataFiles.ownRdb();
+    server.replication.restart.ownFiles.survey();
   }
 
   /** A Raft member goes on at once, because it needs the other members to get its data. */
