@@ -8,7 +8,8 @@
  *     exist. A relative path starts at the host's current directory when the lock is taken.
  * (4) Taking a lock never waits for its holder.
  * (5) If the lock or a directory above it is deleted or moved, (1) no longer holds. The holder must
- *     ask `isHeld` before it writes.
+ *     ask `isHeld` before it writes. A lock does follow the process's working directory if that is
+ *     renamed, until something else takes the old name.
  */
 import type { Done, Failure } from './failure.ts';
 

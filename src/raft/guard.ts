@@ -8,7 +8,7 @@ import type { RaftHooks } from '../engine/gates/raft.ts';
 import type { Session } from '../engine/session.ts';
 import type { StatusHost } from './admin/status.ts';
 import { pageRefusal } from './clients/paging.ts';
-import { isEventChannel } from './discovery/events.ts';
+import { imitatesEvent } from './discovery/events.ts';
 import { replicaFields, replyRole, sentinelSections } from './discovery/sentinel-port.ts';
 import { hasFeature } from './features.ts';
 import { isSharedDirective } from './settings/shared-directives.ts';
@@ -93,7 +93,7 @@ function configRefusal(raft: StatusHost, session: Session, args: Args): string |
   return refused('a follower sets local directives only in a CONFIG SET of their own');
 }
 
-export function publishRefusal(args: Args): string | undefined {
-  if (!isEventChannel(args, 1)) return undefined;
+export function publishRefusal(args: Args, primaryName: string): string | undefined {
+  if (!imitatesEvent(args, primaryName)) return undefined;
   return refused('Sentinel-aware clients trust this channel, so only the group publishes to it');
 }

@@ -143,7 +143,7 @@ export class Raft implements LocalMember {
     this.#sightings = new ExpirySightings(engine.keyspace);
     engine.keyspace.sightings = this.#sightings;
     engine.gates.raft = raftHooks(this);
-    engine.pubsub.refusal = publishRefusal;
+    engine.pubsub.refusal = (args) => publishRefusal(args, engine.config.text('raft-group-name'));
     host.barrier.use(this.router, 'last');
     const { fed } = engine;
     engine.fed = (author) => {

@@ -1,6 +1,6 @@
 /**
- * Runs the samples with the real test runners and client libraries. In every run, Node's sockets
- * and DNS are made to fail (`no-network.cjs`), and the runner must exit by itself.
+ * Runs the samples with the real test runners and client libraries. In every run but one, Node's
+ * sockets and DNS are made to fail (`no-network.cjs`), and the runner must exit by itself.
  */
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, writeFileSync } from 'node:fs';
@@ -145,6 +145,11 @@ test('the clients are found from the root of a workspace that does not hoist the
 test('node:test: ES modules, mock timers, and startServer without a socket', () => {
   const directory = project('node', latest, ['node/clients.test.mjs']);
   assert.match(node(directory, '--test-reporter=tap', 'clients.test.mjs'), /# pass 13\n# fail 0/);
+});
+
+test("clients of a test's own real server keep using it beside the drop-in", () => {
+  const directory = project('real', latest, ['node/real-server.mjs']);
+  assert.equal(run(directory, process.execPath, 'real-server.mjs'), 'real real real null\n');
 });
 
 test('a script exits by itself, but not while a command waits for its timeout or a near expiry', () => {

@@ -88,6 +88,26 @@ test('a server whose directory is replaced leaves the new one alone', onUnix, as
   }
 });
 
+test('a server whose directory is only renamed keeps its lock and its AOF', onUnix, async (t) => {
+  const directory = join(scratchDirectory(t), 'data');
+  const moved = `${directory}.moved`;
+  mkdirSync(directory);
+  const { port, program } = await startServer(t, on, { directory });
+  const client = await Client.connect(t, port);
+  renameSync(directory, moved);
+  const second = new Program(t, [...on, '--port', String(await freePort())], { directory: moved });
+  assert.equal((await second.end()).code, 1);
+  await client.run('INCR', 'a');
+  await client.run('BGREWRITEAOF');
+  await until(() => program.output.includes('AOF rewrite finished successfully'));
+  await client.run('INCR', 'a');
+  program.signal('SIGTERM');
+  await program.end();
+  assert(!readdirSync(moved).some((name) => name.endsWith('.lock')));
+  const next = await startServer(t, on, { directory: moved });
+  assert.equal(await (await Client.connect(t, next.port)).run('INCR', 'a'), '3');
+});
+
 test('a Raft member that loses its directory exits, and leaves no socket', onUnix, async (t) => {
   const [directory, port] = [scratchDirectory(t), await freePort()];
   const args = ['--port', String(port), '--raft-members', `127.0.0.1:${port}`];

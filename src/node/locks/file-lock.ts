@@ -40,20 +40,21 @@ export function takeFileLock(path: string, holder: string): Held | Failure {
       failed = unmade === undefined || unmade.code === 'EEXIST' ? number : unmade;
     } else if (!isAt(number, file)) fs.closeSync(number);
     else {
-      const release = (): void => {
-        if (isAt(number, file)) remove(path, number);
+      const isHeld = (now: string): boolean => isAt(number, at(join(now, 'lock')));
+      const release = (now: string): void => {
+        if (isHeld(now)) remove(now, number);
         else fs.closeSync(number);
       };
       // A runtime or a file system may ignore the flag.
       const again = open();
       if (!(again instanceof Failure)) {
         fs.closeSync(again);
-        release();
+        release(path);
         return new Failure('ENOTSUP', 'Files cannot be locked');
       }
       attemptVoid(() => fs.rmSync(at(holderFile), { force: true }));
       attemptVoid(() => fs.writeFileSync(at(holderFile), `${holder}\n`, 'latin1'));
-      return { isHeld: () => isAt(number, file), release };
+      return { isHeld, release };
     }
   }
   return failed;

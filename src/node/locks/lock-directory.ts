@@ -3,10 +3,14 @@ import { type BigIntStats, chmodSync, chownSync, mkdirSync, readFileSync, statSy
 import { dirname } from 'node:path';
 import { isUnicode, unicodeText } from '../../base/byte-text.ts';
 import { Failure } from '../../platform/failure.ts';
-import { type Lock, lockedCode } from '../../platform/locks.ts';
+import { lockedCode } from '../../platform/locks.ts';
 import { attempt, attemptVoid } from '../failures.ts';
 
-export type Held = Pick<Lock, 'isHeld' | 'release'>;
+/** A lock that has been taken. `path` is where it is expected now. */
+export interface Held {
+  isHeld(path: string): boolean;
+  release(path: string): void;
+}
 
 /**
  * False if the path no longer leads to the file, which must still be open so that its inode is not

@@ -4,7 +4,7 @@
  * (`file-lock.ts`), and otherwise a listening Unix socket (`socket-lock.ts`). Process IDs and times
  * decide nothing.
  */
-import { statfsSync } from 'node:fs';
+import { existsSync, statfsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { byteText } from '../../base/byte-text.ts';
@@ -26,7 +26,7 @@ export function nodeLocks(directory: WorkingDirectory = processDirectory): Locks
   };
   return {
     take(path, detail, done) {
-      const steps = lockSteps(wholePath(path), detail);
+      const steps = lockSteps(wholePath(path), detail, directory);
       const step = (answer: boolean): void => {
         const next = steps.next(answer);
         if (next.done === true) done(next.value);
@@ -35,7 +35,7 @@ export function nodeLocks(directory: WorkingDirectory = processDirectory): Locks
       setImmediate(step, false);
     },
     takeNow(path, detail) {
-      const steps = lockSteps(wholePath(path), detail);
+      const steps = lockSteps(wholePath(path), detail, directory);
       let next = steps.next(false);
       while (next.done !== true) next = steps.next(isAbandonedNow(next.value));
       return next.value;
@@ -43,7 +43,11 @@ export function nodeLocks(directory: WorkingDirectory = processDirectory): Locks
   };
 }
 
-function* lockSteps(path: string, detail: string): Attempt<Lock | Failure> {
+function* lockSteps(
+  path: string,
+  detail: string,
+  directory: WorkingDirectory,
+): Attempt<Lock | Failure> {
   const holder = holderText(process.pid, byteText(hostname()), detail);
   let held: Held | Failure;
   try {
@@ -53,11 +57,14 @@ function* lockSteps(path: string, detail: string): Attempt<Lock | Failure> {
   }
   if (held instanceof Failure) return held;
   const { isHeld, release } = held;
+  // If another directory has taken the old name, a restart would miss all further writes.
+  const renamedPath = (): string =>
+    existsSync(at(directory.path)) ? path : directory.at(path).toString('latin1');
   const lock: Lock = {
     sharedFileSystem: sharedFileSystemOf(dirname(path)),
-    isHeld: () => taken.has(lock) && isHeld(),
+    isHeld: () => taken.has(lock) && (isHeld(path) || isHeld(renamedPath())),
     release() {
-      if (taken.delete(lock)) release();
+      if (taken.delete(lock)) release(renamedPath());
     },
   };
   taken.add(lock);

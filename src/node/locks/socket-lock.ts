@@ -91,8 +91,7 @@ function install(path: string, holder: string): Held | Failure | undefined {
     return found;
   });
   if (!(stats instanceof Failure)) {
-    const socket = at(join(path, id));
-    return { isHeld: () => isInPlace(socket, stats), release: () => remove(path) };
+    return { isHeld: (now) => isInPlace(at(join(now, id)), stats), release: remove };
   }
   remove(prepared);
   return stats.code === 'ENOTEMPTY' || stats.code === 'EEXIST' ? undefined : stats;

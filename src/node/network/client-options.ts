@@ -57,8 +57,13 @@ export const socketOpener = Symbol.for('starling.socketOpener');
 
 type Open = OpenSocket<never>;
 
+/** Leaves a socket to the network, and learns if it connects. */
+export interface RealRoute {
+  connected(): void;
+}
+
 let isWrapped = false;
-let route: ((options: object) => Open | undefined) | undefined;
+let route: ((options: object) => Open | RealRoute | undefined) | undefined;
 let openNext: Open | undefined;
 
 /** Returns the part of node-redis's `socket` option that selects `open`. */
@@ -93,9 +98,15 @@ function wrap(module: object, name: string): void {
   const apply = (real: () => unknown, self: unknown, args: unknown[]): unknown => {
     const [options] = args;
     if (typeof options !== 'object' || options === null) return Reflect.apply(real, self, args);
-    const open: Open | undefined =
+    const open: Open | RealRoute | undefined =
       Reflect.get(options, socketOpener) ?? openNext ?? route?.(options);
     openNext = undefined;
+    if (typeof open === 'object') {
+      const socket = Reflect.apply(real, self, args) as Partial<NodeJS.EventEmitter> | undefined;
+      // A test may have replaced `connect` with a mock.
+      socket?.once?.('connect', open.connected);
+      return socket;
+    }
     return open?.(options as never, afterPromiseJobs()) ?? Reflect.apply(real, self, args);
   };
   Reflect.set(module, name, new Proxy(Reflect.get(module, name), { apply }));

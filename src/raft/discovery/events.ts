@@ -28,13 +28,23 @@ const eventChannels = new Set([
   ...['+elected-leader', '+failover-end', '+failover-end-for-timeout'],
 ]);
 const eventBytesMax = 32;
+/** A longer message is not searched, and counts as an event. */
+const textBytesMax = 1024 * 1024;
 const [plus, minus] = latin1Bytes('+-');
 
-/** Returns true if the argument is the channel of one of Sentinel's events. */
-export function isEventChannel(args: Args, index: number): boolean {
-  const first = args.bytes[args.start(index)];
-  if ((first !== plus && first !== minus) || args.length(index) > eventBytesMax) return false;
-  return eventChannels.has(args.text(index));
+/**
+ * Returns true if a client library could take this PUBLISH for one of Sentinel's events. Libraries
+ * look for their primary's name or a kind of instance in the text, except that some ignore the text
+ * of `+switch-master`.
+ */
+export function imitatesEvent(args: Args, primaryName: string): boolean {
+  const first = args.bytes[args.start(1)];
+  if ((first !== plus && first !== minus) || args.length(1) > eventBytesMax) return false;
+  const channel = args.text(1);
+  if (!eventChannels.has(channel)) return false;
+  if (channel === '+switch-master' || args.length(2) > textBytesMax) return true;
+  const text = args.text(2);
+  return text.includes(primaryName) || /^(?:master|slave|replica|sentinel) /.test(text);
 }
 
 interface LateEvent {

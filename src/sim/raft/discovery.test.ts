@@ -168,6 +168,8 @@ test('no client or script can publish the events that redirect other clients', (
   }
   assert.equal(group.ask(member, 'PUBLISH', '+15550100', 'hello'), 1);
   assert.deepEqual(group.replies(client, 1), [['pmessage', '*', '+15550100', 'hello']]);
+  assert.match(String(group.ask(member, 'PUBLISH', '+sdown', 'master mymaster m1 6379')), /^-ERR/);
+  assert.equal(group.ask(member, 'PUBLISH', '+reboot', 'worker 7'), 1);
 });
 
 test('SENTINEL CKQUORUM says whether the leader could be replaced, and MYID names the member', () => {

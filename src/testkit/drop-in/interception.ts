@@ -9,9 +9,11 @@
  *     before the interception, or one on Bun, which does not call `init`. Only its socket changes.
  * (3) Jest's test files share Node's modules. An interception therefore applies only to objects of
  *     the realm that asked for it, and does not keep that realm alive.
+ * (4) A client that was already using a test's own real server reconnects to it, and not to an
+ *     empty one. A socket does not reveal its client, so (2) spares that server's address.
  */
 import { EventEmitter } from 'node:events';
-import { routeSockets } from '../../node/network/client-options.ts';
+import { type RealRoute, routeSockets } from '../../node/network/client-options.ts';
 import type { Address, Servers } from './servers.ts';
 
 /** The name of a drop-in module. `ioredis` includes iovalkey. */
@@ -51,6 +53,8 @@ let isWatching = false;
 export class Interception {
   readonly #servers: Servers;
   readonly #active = new Map<Library, Active>();
+  /** See (4). */
+  readonly #realServers = new Set<string>();
   #hasWarned = false;
 
   /** `inRealm` is any object of the test's realm. */
@@ -91,22 +95,25 @@ export class Interception {
   }
 
   /** See (2). */
-  static #route(address: Address): Servers['openSocket'] | undefined {
+  static #route(address: Address): Servers['openSocket'] | RealRoute | undefined {
     const realm = realms.get(rootOf(address));
     if (realm === undefined) return undefined;
     const callers = callersOf(Interception.#route);
     const [library] = connectingFiles.find(([, file]) => file.test(callers)) ?? [];
     if (library === undefined) return undefined;
+    const name = address.path ?? `${address.host ?? 'localhost'}:${address.port}`;
+    if (realm.#realServers.has(name)) return undefined;
     if (realm.covers(library)) return realm.#servers.openSocket;
-    realm.#warn(library, address);
+    if (realm.#servers.looksTemporary(address))
+      return { connected: () => realm.#realServers.add(name) };
+    realm.#warn(library, name);
     return undefined;
   }
 
   /** This is no error, because a file may use a drop-in client and a real server side by side. */
-  #warn(library: Library, address: Address): void {
-    if (this.#hasWarned || this.#servers.looksTemporary(address)) return;
+  #warn(library: Library, name: string): void {
+    if (this.#hasWarned) return;
     this.#hasWarned = true;
-    const name = address.path ?? `${address.host ?? 'localhost'}:${address.port}`;
     process.emitWarning(
       `A Redis client is connecting to the real server at ${name}. ` +
         `To connect it in memory, load Starling's intercept module as a set-up file, or call ` +

@@ -135,9 +135,8 @@ test("node-redis's other ways to create a client connect in memory or throw", as
   assert.equal(await duplicate.ping(), 'PONG');
   const url = 'redis://multi.invalid';
   const options = { databases: [{ options: { url } }] };
-  assert.throws(() => redis.createMultiDbClient(options), /call interceptClients/);
-  assert.throws(() => redis.createMultiDbCluster(options), /use startCluster/);
   const undo = redis.interceptClients();
+  assert.throws(() => redis.createMultiDbCluster(options), /use startCluster/);
   const { client } = redis.createMultiDbClient(options);
   await client.connect();
   await client.set('k', 'multi');
