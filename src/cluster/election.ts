@@ -35,6 +35,8 @@ const rankMs = 1000;
 const secondElectionMs = 5000;
 /** Time within which any node that grants a vote is expected to reply. */
 const answerMs = 500;
+/** A rolled-back primary refuses writes, and can be replaced for only a minute; see (4). */
+const rollbackRetryMs = 5000;
 /** Minimum interval between identical "unable to failover" log lines. */
 const warningIntervalMs = 10_000;
 const quietMs = 5000;
@@ -99,13 +101,23 @@ export class Election {
     return electionMs(this.#cluster);
   }
 
+  /**
+   * After an outage, the primaries return one by one. An early election would use up their votes.
+   */
+  get #canReplaceRolledBack(): boolean {
+    const { dataState, health, members } = this.#cluster;
+    if (!dataState.isPrimaryRolledBack) return false;
+    const voters = members.all.filter((node) => node.isVoter && node.inboundLink?.isOpen === true);
+    return voters.length >= health.quorum;
+  }
+
   /** Performs the next election step, if one is due. */
   check(): void {
     const cluster = this.#cluster;
     const { health, manual, myself, nowMs } = cluster;
     const { primary } = myself;
     const isManual = manual.mayStart;
-    const isWanted = primary?.hasFailed === true || cluster.dataState.isPrimaryRolledBack;
+    const isWanted = primary?.hasFailed === true || this.#canReplaceRolledBack;
     if (primary === undefined || primary.slots.size === 0 || !(isManual || isWanted)) {
       this.#reason = undefined;
       return;
@@ -136,10 +148,14 @@ export class Election {
    * in flight, because a node that has just voted would refuse our next request.
    */
   #isOver({ isManual, isOutdated, startMs, voters }: ElectionAttempt): boolean {
-    const { health, manual, nowMs } = this.#cluster;
+    const { dataState, health, manual, nowMs } = this.#cluster;
     if (isManual && !manual.mayStart) return nowMs - startMs > answerMs;
     const isRefused = isOutdated && voters.size < health.quorum;
-    return nowMs - startMs > (isRefused ? answerMs : 2 * this.#timeoutMs);
+    const retryMs = Math.min(
+      2 * this.#timeoutMs,
+      dataState.isPrimaryRolledBack ? rollbackRetryMs : Number.POSITIVE_INFINITY,
+    );
+    return nowMs - startMs > (isRefused ? answerMs : retryMs);
   }
 
   /** Called when we learn that the primary's config epoch is newer than we thought. */
@@ -225,6 +241,8 @@ export class Election {
     );
     // Announce our offset, so that siblings that are behind us delay their elections.
     cluster.gossip.announceTo(myself.primary?.replicas ?? []);
+    // If the primary was only just promoted, the voters may not know that we are its replica.
+    if (dataState.isPrimaryRolledBack) cluster.gossip.announce();
     if (isManual) cluster.wantsFailover();
   }
 

@@ -39,7 +39,7 @@ export function takeInfo(state: State, about: Primary | Replica, text: string): 
   if (report.role !== about.role) noteRole(state, about, report.role);
   if (state.isTilted) return;
   if (about.kind === 'primary') settleRivals(state, about);
-  else if (report.role === 'slave') actAsReplica(state, about);
+  else if (report.role === 'slave') actAsReplica(state, about, report);
   else if (!isRival(state, about, report)) actAsPrimary(state, about);
 }
 
@@ -199,7 +199,7 @@ function actAsPrimary(state: State, replica: Replica): void {
 }
 
 /** Corrects a replica that has the wrong primary, and tracks its reconfiguration in a failover. */
-function actAsReplica(state: State, replica: Replica): void {
+function actAsReplica(state: State, replica: Replica, { rollback }: Report): void {
   const { primary, primaryHost, primaryPort } = replica;
   if (!state.isAt(primary.address, primaryHost, primaryPort)) {
     const waitMs = primary.failoverTimeoutMs;
@@ -219,7 +219,8 @@ function actAsReplica(state: State, replica: Replica): void {
     replica.reconfiguration = 'inprog';
     state.event('notice', '+slave-reconf-inprog', replica);
   }
-  if (replica.reconfiguration === 'inprog' && replica.isLinkUp) {
+  // If the new primary has lost its data too, this failover must end so that another can begin.
+  if (replica.reconfiguration === 'inprog' && (replica.isLinkUp || rollback !== undefined)) {
     replica.reconfiguration = 'done';
     state.event('notice', '+slave-reconf-done', replica);
   }

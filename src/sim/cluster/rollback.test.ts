@@ -99,11 +99,14 @@ for (const value of ['later', 'saved']) {
 }
 
 test('an empty primary is replaced after an outage longer than the replica validity time', () => {
-  const cluster = clusterOf(1, 'empty', '--cluster-node-timeout', '1000');
+  const cluster = clusterOf(1, 'empty', '--cluster-replica-validity-factor', '1');
   const primaries = cluster.members.slice(0, 3);
   for (const { machine } of primaries) machine.stop();
-  cluster.advance(30_000);
-  for (const primary of primaries) primary.boot();
+  cluster.advance(50_000);
+  for (const primary of primaries) {
+    primary.boot();
+    cluster.advance(3000);
+  }
   cluster.until(() => isPrimary(cluster.members[3]), 10_000);
   cluster.settle();
   assert.equal(cluster.ask(cluster.members[3], 'GET', firstShardKey), 'later');

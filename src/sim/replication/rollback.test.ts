@@ -188,7 +188,10 @@ test('a full sync that loses nothing keeps no copy', () => {
 });
 
 test('messages that overflow the backlog are no lost writes', () => {
-  const durable = [['appendonly', 'yes'], ['appendfsync', 'always']] as const;
+  const durable = [
+    ['appendonly', 'yes'],
+    ['appendfsync', 'always'],
+  ] as const;
   const pair = pairOf('empty', semiSync, ['repl-backlog-size', '16kb'], ...durable);
   const { ask, primary, restart, state } = pair;
   for (let i = 0; i < 30; i++) ask(primary, 'PUBLISH', 'news', 'x'.repeat(10_000));
@@ -207,7 +210,12 @@ test('confirmed writes are kept although the empty primary saves and restarts ag
 
 for (const preamble of ['yes', 'no']) {
   test(`an AOF that lacks its last write is a rollback (preamble ${preamble})`, () => {
-    const pair = pairOf('empty', semiSync, ['appendonly', 'yes'], ['aof-use-rdb-preamble', preamble]);
+    const pair = pairOf(
+      'empty',
+      semiSync,
+      ['appendonly', 'yes'],
+      ['aof-use-rdb-preamble', preamble],
+    );
     const { ask, primary, replica, restart, shard, state } = pair;
     ask(primary, 'BGREWRITEAOF');
     shard.advance(2000);
@@ -224,7 +232,10 @@ for (const preamble of ['yes', 'no']) {
 
 test('a replica with only the permissions that Redis requires keeps confirmed writes', () => {
   const user = ['user replica on >secret +psync +replconf', '+ping'] as const;
-  const login = [['masteruser', 'replica'], ['masterauth', 'secret']] as const;
+  const login = [
+    ['masteruser', 'replica'],
+    ['masterauth', 'secret'],
+  ] as const;
   const { restart, state } = pairOf('older', semiSync, user, ...login);
   restart();
   assert.deepEqual(state(), kept);

@@ -17,7 +17,11 @@ function send(group: Group, { machine }: DataMember, ...words: string[]): void {
 
 /** The primary has two keys. With `older`, its RDB file has one. */
 function groupOf(seed: number, from: 'empty' | 'older', ...lines: string[]): Group {
-  const group = new Group(seed, { downAfterMs: 30_000, serverLines: () => lines });
+  const group = new Group(seed, {
+    downAfterMs: 30_000,
+    failoverTimeoutMs: 180_000,
+    serverLines: () => lines,
+  });
   group.settle();
   send(group, group.primary, 'SET', 'saved', '1');
   if (from === 'older') send(group, group.primary, 'SAVE');
@@ -134,6 +138,7 @@ const dumpPath = ({ latest }: DataMember): string => latest?.dataFiles.rdbPath ?
 /** Writes a file on the machine of a stopped server. */
 function put({ machine }: DataMember, path: string, bytes: Uint8Array | undefined): void {
   assert.ok(bytes !== undefined);
+  machine.world.advance(10);
   machine.boot().disk.replaceTextNow(path, String.fromCharCode(...bytes));
   machine.stop();
 }
@@ -195,7 +200,7 @@ test('a restored snapshot is kept if the failover came first', () => {
 
 for (const [awayMs, keys] of [
   [3000, 2],
-  [12_000, 0],
+  [15_000, 0],
 ]) {
   test(`${keys} keys remain if the Sentinels return ${awayMs} ms after an empty primary`, () => {
     const group = groupOf(11, 'empty');
