@@ -9,6 +9,7 @@
  */
 import { plantedMatrixBugs } from './planted-matrix-bugs.ts';
 import { plantedRaftBugs } from './planted-raft-bugs.ts';
+import { plantedRollbackBugs } from './planted-rollback-bugs.ts';
 import { plantedShardBugs } from './planted-shard-bugs.ts';
 
 export interface PlantedBug {
@@ -555,6 +556,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     profile: 'replication',
   },
   ...plantedRaftBugs,
+  ...plantedRollbackBugs,
   ...plantedShardBugs,
   ...plantedMatrixBugs,
 ];

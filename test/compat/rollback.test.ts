@@ -92,15 +92,20 @@ describe('a primary that restarts with less data', { concurrency: 2 }, () => {
   });
 
   for (const from of ['empty', 'older'] as const) {
-    test(`is replaced under Sentinel if it is an ${from} Redis`, async (t) => {
+    // Redis does not report whether an operator has put its file there.
+    const outcome = from === 'empty' ? 'replaced' : 'followed';
+    const check =
+      from === 'empty' ? isReplaced : (_old: Node, replica: Node) => hasKeys(replica, 1);
+
+    test(`is ${outcome} under Sentinel if it is an ${from} Redis`, async (t) => {
       const [primary, replica] = await Promise.all([nodeOf(t, redis), nodeOf(t, starling)]);
       await replicateFrom(replica, primary);
       await fill(primary, replica, from);
       await watch(t, ownSentinel, [`sentinel monitor ours 127.0.0.1 ${primary.port} 1`]);
-      await isReplaced(await restarted(t, primary), replica);
+      await check(await restarted(t, primary), replica);
     });
 
-    test(`is replaced in a cluster if it is an ${from} Redis`, async (t) => {
+    test(`is ${outcome} in a cluster if it is an ${from} Redis`, async (t) => {
       const busPorts = [`${await freePort()}`, `${await freePort()}`];
       const args = busPorts.map((port) => ['--cluster-enabled', 'yes', '--cluster-port', port]);
       const primary = await nodeOf(t, redis, args[0]);
@@ -114,7 +119,7 @@ describe('a primary that restarts with less data', { concurrency: 2 }, () => {
       await linked(replica);
       await until(async () => (await primary.peer.text('CLUSTER', 'NODES')).includes(' slave '));
       await fill(primary, replica, from);
-      await isReplaced(await restarted(t, primary, args[0]), replica);
+      await check(await restarted(t, primary, args[0]), replica);
     });
   }
 

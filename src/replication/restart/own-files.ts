@@ -1,7 +1,7 @@
 /**
  * Tells the data files that this server wrote from those that someone has put there, so that a
  * restore is not mistaken for an accident. A server that takes part in replication records a stamp
- * of each file; see docs/formats/rdb.md.
+ * of each file; see docs/formats/ledger.md.
  *
  * (1) A stamp includes the inode's change time, which no copy preserves.
  * (2) A file without a matching stamp is not the server's own. A lost or torn record therefore
