@@ -106,7 +106,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
     name: "a scan continues from another member's cursor",
     about: 'forwarding',
     file: 'structures/scan-cursor.ts',
-    text: 'return cursor !== 0 && Math.floor(cursor / positions) !== tagOf(hasher);',
+    text: 'return cursor >= truncatedLimit && cursor - (cursor % positions) !== tagOf(hasher);',
     by: 'return false;',
   },
   {

@@ -31,7 +31,13 @@ import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { keyAt, keyLength } from '../../structures/record.ts';
-import { isForeignCursor, taggedCursor } from '../../structures/scan-cursor.ts';
+import {
+  clientCursor,
+  isClampedCursor,
+  isForeignCursor,
+  tableCursor,
+  taggedCursor,
+} from '../../structures/scan-cursor.ts';
 import { typeNames, typeOf } from '../../values/value.ts';
 
 const countDefault = 10;
@@ -140,7 +146,7 @@ function typeNumber(args: Args, index: number): number {
 
 /**
  * Parses the cursor at argument `index`. Like strtoul(), it accepts a sign or an empty string, and
- * ignores anything after a NUL. It also accepts 64-bit values, of which only the low 32 bits are
+ * ignores anything after a NUL. It also accepts 64-bit values, of which only the low 29 bits are
  * used.
  */
 export function scanCursor({ args, engine, keyspace }: Context, index: number): number {
@@ -159,8 +165,12 @@ export function scanCursor({ args, engine, keyspace }: Context, index: number): 
     value = value * 10n + BigInt(digit);
     if (value > cursorMax) fail(replyErrors.invalidCursor);
   }
-  if (engine.mode.movesSessions && isForeignCursor(keyspace.hasher, Number(value))) return 0;
-  return Number(BigInt.asUintN(32, isNegative ? -value : value));
+  if (engine.mode.movesSessions) {
+    // The position is lost, so the scan would either end early or never end.
+    if (isClampedCursor(Number(value))) fail(replyErrors.invalidCursor);
+    if (isForeignCursor(keyspace.hasher, Number(value))) return 0;
+  }
+  return tableCursor(Number(BigInt.asUintN(32, isNegative ? -value : value)));
 }
 
 /**
@@ -168,8 +178,9 @@ export function scanCursor({ args, engine, keyspace }: Context, index: number): 
  * returned position to `closeArray`.
  */
 export function beginScanReply({ engine, keyspace, reply }: Context, next: number): number {
+  const cursor = clientCursor(next);
   reply.array(2);
-  reply.bulkInteger(engine.mode.movesSessions ? taggedCursor(keyspace.hasher, next) : next);
+  reply.bulkInteger(engine.mode.movesSessions ? taggedCursor(keyspace.hasher, cursor) : cursor);
   return reply.deferArray();
 }
 

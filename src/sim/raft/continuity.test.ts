@@ -32,16 +32,21 @@ function stall(group: Group, { machine }: RaftMember, meanwhile: () => void): vo
 }
 
 /** Returns all elements that a scan finds. `between` returns the client for each call. */
-function scanAll(group: Group, words: string[], between: (call: number) => GroupClient): string[] {
+function scanAll(
+  group: Group,
+  words: string[],
+  between: (call: number) => GroupClient,
+  keep = (cursor: string) => cursor,
+): string[] {
   const found = new Set<string>();
   let cursor = '0';
   for (let call = 0; call === 0 || cursor !== '0'; call++) {
     assert.ok(call < 200, 'the scan ends');
     const reply = group.ask(between(call), ...words, cursor, 'COUNT', 30);
     const [next, page] = reply as [string, string[]];
-    assert.ok(Number.isSafeInteger(Number(next)));
+    assert.match(next, /^\d{1,14}$/);
     for (const name of page) found.add(name);
-    cursor = next;
+    cursor = keep(next);
   }
   return names.filter((name) => found.has(name));
 }
@@ -63,6 +68,24 @@ test('no scan misses an element across a handover', () => {
     });
     assert.equal(found.length, names.length, words[0]);
   }
+});
+
+test('a scan is complete if its cursor passes through a Lua number or a 32-bit integer', () => {
+  const group = new Group(3);
+  const more = Array.from({ length: 2000 }, (_, i) => `more${i}`);
+  const client = prepare(group, group.followers[0], ['SADD', 'set', ...names, ...more]);
+  const conversions: ((cursor: string) => string)[] = [
+    (cursor) => String(group.ask(client, 'EVAL', 'return tostring(tonumber(ARGV[1]))', 0, cursor)),
+    (cursor) => String(Number(cursor) | 0),
+    (cursor) => String(Number(cursor) >>> 0),
+  ];
+  for (const keep of conversions) {
+    assert.deepEqual(
+      scanAll(group, ['SSCAN', 'set'], () => client, keep),
+      names,
+    );
+  }
+  assert.equal(group.ask(client, 'SCAN', 2 ** 32 - 1), '-ERR invalid cursor');
 });
 
 test('a READONLY scan that changes members with each call is complete', () => {
