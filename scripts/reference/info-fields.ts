@@ -109,6 +109,7 @@ const replication: Field[] = [
     'former_replids',
     'Earlier replication IDs of this data set, as `ID:OFFSET` pairs. A former primary that rejoins as a replica uses these IDs to find out which of its writes the new primary never received',
   ],
+  ['master_failover_error', 'Why the latest FAILOVER could not use its target, if that aborted it'],
   ['master_link_setback', 'On a replica: the error that has delayed or stopped replication'],
   [
     'master_link_retry_seconds',
@@ -193,6 +194,7 @@ export const textFields: readonly string[] = [
   'startup_data_source',
   'startup_data_position',
   'startup_data_changed',
+  'master_failover_error',
   'master_link_setback',
   'sync_writes_state',
 ];

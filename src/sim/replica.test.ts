@@ -182,19 +182,76 @@ test('a forced failover to a dead replica waits until it is aborted', () => {
   assert.equal(primary.client.ask('FAILOVER', 'ABORT'), '-ERR No failover in progress.');
 });
 
+function failoverErrorOf({ client }: Node): string {
+  return /master_failover_error:(.*)/.exec(client.ask('INFO', 'replication'))?.[1] ?? '';
+}
+
+for (const [mistake, masterauth, port, cause] of [
+  ['no masterauth', '', serverPort, /masterauth is not set/],
+  ['a wrong masterauth', 'wrong', serverPort, /WRONGPASS/],
+  ['a wrong announced port', 'secret', 7, /unreachable/],
+] as const) {
+  test(`with ${mistake}, FAILOVER names the cause and pauses no write`, () => {
+    const pair = new Pair();
+    const { primary, replica } = pair;
+    const { engine, replication } = primary.server;
+    replica.client.ask('CONFIG', 'SET', 'requirepass', 'secret', 'replica-announce-port', port);
+    primary.client.ask('CONFIG', 'SET', 'masterauth', masterauth);
+    primary.client.ask('CLIENT', 'KILL', 'TYPE', 'replica');
+    pair.advance(2);
+    const to = ['TO', replica.machine.address, port, 'TIMEOUT', 2000];
+    for (const words of [[], to]) {
+      assert.equal(primary.client.ask('FAILOVER', ...words), 'OK');
+      pair.until(() => {
+        assert.ok(!engine.pause.holds(engine.keyspace.nowMs) && !replication.isReplica);
+        return replication.handover.failover.isIdle;
+      });
+      assert.match(failoverErrorOf(primary), cause);
+    }
+    if (port !== serverPort) return;
+    assert.equal(primary.client.ask('FAILOVER', ...to, 'FORCE'), 'OK');
+    pair.advance(0.5);
+    assert.match(failoverErrorOf(primary), cause);
+    assert.equal(primary.client.ask('SET', 'k', 'v'), 'OK');
+  });
+}
+
+for (const fault of ['stop', 'pause'] as const) {
+  test(`the primary resumes its role if the target ${fault}s before it is asked`, () => {
+    const pair = new Pair();
+    const { primary, replica } = pair;
+    primary.client.ask('FAILOVER', 'TIMEOUT', 1000);
+    pair.until(() => primary.server.replication.isReplica);
+    replica.machine[fault]();
+    pair.advance(1.2);
+    assert.equal(primary.client.ask('SET', 'k', 'v'), 'OK');
+  });
+}
+
+test('the primary stays a replica if the target may have taken over', () => {
+  const pair = new Pair();
+  const { primary, replica } = pair;
+  primary.client.ask('FAILOVER', 'TIMEOUT', 1000);
+  pair.until(() => primary.server.replication.link?.hasSentPsync === true);
+  replica.machine.pause();
+  pair.advance(5);
+  assert.equal(stateOf(primary), 'failover-in-progress');
+});
+
 test('a write blocked by a failover is refused if it succeeds, and runs if it is aborted', () => {
   for (const isAborted of [true, false]) {
     const pair = new Pair();
     const { primary, replica } = pair;
     const writer = pair.connect(primary);
-    pair.world.wire.cut(primary.machine, replica.machine);
+    replica.client.ask('CLIENT', 'PAUSE', 60_000, 'WRITE');
     primary.client.ask('SET', 'k', 'v');
     assert.equal(primary.client.ask('FAILOVER'), 'OK');
+    pair.advance(1);
     writer.send(['SET', 'k', 'w']);
     pair.advance(3);
     assert.ok(!writer.hasReply);
     if (isAborted) primary.client.ask('FAILOVER', 'ABORT');
-    else pair.world.wire.heal(primary.machine, replica.machine);
+    else replica.client.ask('CLIENT', 'UNPAUSE');
     assert.match(writer.next(), isAborted ? /^OK$/ : /^-READONLY/);
     if (isAborted) continue;
     pair.until(() => primary.server.replication.link?.state === 'connected');

@@ -18,6 +18,7 @@ const plain: FailoverPlan = {
 function begun(plan: Partial<FailoverPlan>): Failover {
   const failover = new Failover();
   failover.begin({ ...plain, ...plan }, 1000);
+  assert.deepEqual(failover.advance([two], 100, 1000), { do: 'pause' });
   return failover;
 }
 

@@ -1,18 +1,28 @@
 /**
- * Performs FAILOVER on the primary. It pauses writes, waits for the target replica to catch up, and
- * then becomes a replica of the target. The target's reply to PSYNC decides whether this server
- * remains a replica or becomes the primary again.
+ * Performs FAILOVER on the primary. It checks the target replica, pauses writes, waits for the
+ * target to catch up, and then becomes a replica of the target. The target's reply to PSYNC decides
+ * whether this server remains a replica or becomes the primary again.
  */
 
 import type { ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';
 import { Failover, type FailoverPlan, isSame, nameOf } from './failover.ts';
+import { SuccessorCheck } from './successor-check.ts';
+
+/** A Sentinel can switch the servers itself, so it should soon learn that this one cannot. */
+const sentinelSilenceMsMax = 2000;
+const errorLengthMax = 300;
 
 export class Handover {
   readonly failover = new Failover();
+  /** Why the target of the latest FAILOVER could not be used, if that ended it. */
+  error: string | undefined;
   readonly #server: ReplicationHost;
   readonly #replication: Replication;
-  #isForSentinel = false;
+  /** The checks of the possible successors, by address. */
+  readonly #checks = new Map<string, SuccessorCheck>();
+  /** Why the latest connection to the target failed. */
+  #setback: string | undefined;
 
   constructor(server: ReplicationHost, replication: Replication) {
     this.#server = server;
@@ -29,6 +39,10 @@ export class Handover {
     return this.#isForSentinel && this.failover.isHandingOver;
   }
 
+  get #isForSentinel(): boolean {
+    return this.failover.plan?.isForSentinel === true;
+  }
+
   /** Starts the failover, or returns an error message. */
   begin(plan: FailoverPlan): string | undefined {
     const refusal = this.#refusalOf(plan);
@@ -37,9 +51,9 @@ export class Handover {
     this.#log(`FAILOVER requested to ${target === undefined ? 'any replica' : nameOf(target)}.`);
     const { engine } = this.#server;
     this.failover.begin(plan, engine.keyspace.nowMs);
-    this.#isForSentinel = plan.isForSentinel;
-    engine.beginPause('failover', 'write', Number.MAX_SAFE_INTEGER);
-    this.#replication.askForAcks();
+    this.error = undefined;
+    this.#setback = undefined;
+    this.advance();
     return undefined;
   }
 
@@ -73,20 +87,60 @@ export class Handover {
     return true;
   }
 
-  /** Advances the failover after an acknowledgement or a tick. */
+  #fail(reason: string): void {
+    this.error = reason.slice(0, errorLengthMax).replace(/[^ -~]/g, '?');
+    this.abort(this.error);
+  }
+
+  /** Advances the failover after a check, an acknowledgement or a tick. */
   advance(): void {
-    if (!this.failover.isWaiting) return;
-    const { producer, replicas } = this.#replication;
-    const online = [...replicas.all()].filter(({ isOnline }) => isOnline);
-    const { nowMs } = this.#server.engine.keyspace;
-    const step = this.failover.advance(online, producer.dataOffset, nowMs);
-    if (step === undefined) return;
-    if (step.do === 'abort') {
-      this.abort(step.reason);
+    const { failover } = this;
+    const { plan } = failover;
+    const { link, producer, replicas } = this.#replication;
+    if (plan === undefined || link?.hasSentPsync === true) return;
+    const { engine } = this.#server;
+    const { nowMs } = engine.keyspace;
+    const failure = failover.isHandingOver
+      ? failover.failureBeforeAsking(this.#setback, nowMs)
+      : this.#checkSuccessors(plan);
+    if (failure !== undefined) {
+      this.#fail(failure);
       return;
     }
-    this.#log(step.log);
-    this.#replication.replicateFrom(step.target.host, step.target.port, 'failover');
+    const successors = [...replicas.all()].filter(
+      (each) => each.isOnline && (plan.isForced || this.#checks.get(nameOf(each))?.hasPassed),
+    );
+    const step = failover.advance(successors, producer.dataOffset, nowMs);
+    if (step?.do === 'abort') this.abort(step.reason);
+    else if (step?.do === 'pause') {
+      engine.beginPause('failover', 'write', Number.MAX_SAFE_INTEGER);
+      this.#replication.askForAcks();
+    } else if (step?.do === 'follow') {
+      this.#log(step.log);
+      this.#replication.replicateFrom(step.target.host, step.target.port, 'failover');
+    }
+  }
+
+  /** Checks each replica that could take over. If all of them have failed, returns a reason. */
+  #checkSuccessors({ isForced, isForSentinel, target: named }: FailoverPlan): string | undefined {
+    if (isForced) return undefined;
+    const server = this.#server;
+    const silenceMsMax = isForSentinel
+      ? sentinelSilenceMsMax
+      : server.config.integer('repl-timeout') * 1000;
+    for (const target of this.#replication.replicas.all()) {
+      if (this.#checks.has(nameOf(target)) || !isSame(target, named ?? target)) continue;
+      const ended = (): void => this.advance();
+      this.#checks.set(nameOf(target), new SuccessorCheck(server, { target, silenceMsMax, ended }));
+    }
+    const checks = [...this.#checks.values()];
+    for (const check of checks) check.poll();
+    return checks.every(({ failure }) => failure !== undefined) ? checks[0]?.failure : undefined;
+  }
+
+  /** Called when a handshake with this server's primary has failed. */
+  setBack(reason: string): void {
+    this.#setback = reason;
   }
 
   /**
@@ -97,11 +151,13 @@ export class Handover {
   answered(answer: 'accepted' | 'refused' | 'leads'): void {
     if (!this.failover.isHandingOver) return;
     if (answer === 'accepted' || (answer === 'leads' && this.#isForSentinel)) this.#end();
-    else this.abort('Failover target rejected psync request');
+    else this.#fail('Failover target rejected psync request');
   }
 
   #end(): void {
     this.failover.end();
+    for (const check of this.#checks.values()) check.cancel();
+    this.#checks.clear();
     this.#server.engine.unpause('failover');
   }
 

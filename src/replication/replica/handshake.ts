@@ -170,9 +170,8 @@ export class Handshake {
   }
 
   #pinged(text: string): HandshakeStep {
-    if (!text.startsWith('+') && !authErrors.some((error) => text.startsWith(error))) {
-      return failed(`Error reply to PING from master: '${text}'`);
-    }
+    const failure = pingFailure(text, this.#plan.password);
+    if (failure !== undefined) return failed(failure);
     this.#waiting = this.#plan.password === '' ? 'port' : 'auth';
     return {
       sends: this.#isAhead ? [] : this.#introduction(),
@@ -294,6 +293,17 @@ export class Handshake {
       ? { sends: [], logs: [notSupported(text)], outcome: { is: 'refused', leads: isPrimary } }
       : oldProtocol(text);
   }
+}
+
+/** Returns why replication cannot continue after this reply line to PING, if it cannot. */
+export function pingFailure(text: string, password: string): string | undefined {
+  // The later requests are too long for a client that has not logged in. The primary would close
+  // the connection with a protocol error, which hides the cause.
+  if (password === '' && text.startsWith('-NOAUTH')) {
+    return `Unable to AUTH to MASTER: masterauth is not set (${text})`;
+  }
+  const isUsable = text.startsWith('+') || authErrors.some((error) => text.startsWith(error));
+  return isUsable ? undefined : `Error reply to PING from master: '${text}'`;
 }
 
 function fullResync(text: string): HandshakeStep {

@@ -178,6 +178,10 @@ export class PrimaryLink extends UpstreamLink {
     return this.rollback.judge(report, `${this.host}:${this.port}`);
   }
 
+  protected override setBack(reason: string): void {
+    this.#server.replication.handover.setBack(reason);
+  }
+
   protected override heard(count: number): void {
     this.session.lastInteractionMs = this.lastIoMs;
     this.session.bytesRead += count;

@@ -42,6 +42,8 @@ export interface UpstreamOptions {
 export abstract class UpstreamLink {
   readonly host: string;
   readonly port: number;
+  /** True once any attempt has sent PSYNC. */
+  hasSentPsync = false;
   protected readonly machine: LinkStateMachine;
   protected connection: Connection | undefined;
   protected abstract readonly stream: PrimaryStream;
@@ -173,6 +175,7 @@ export abstract class UpstreamLink {
     const isUseless = this.#needsOffsets && outcome?.is === 'full' && outcome.offset < 0;
     for (const [level, line] of logs) this.log(level, line);
     if (sends.length > 0 && !isUseless) this.send(encodeRequests(sends));
+    this.hasSentPsync ||= sends.some(([name]) => name === 'PSYNC');
     if (outcome === undefined) return;
     this.#handshake = undefined;
     if (isUseless || outcome.is === 'failed' || outcome.is === 'refused') {
@@ -207,7 +210,6 @@ export abstract class UpstreamLink {
   }
 
   protected lost(reason: string): void {
-    // A server that wants a password closes the connection after its NOAUTH errors.
     if (this.#handshake !== undefined)
       this.setBack(this.#firstError || 'the connection was closed');
     this.perform(this.machine.lost(reason));
