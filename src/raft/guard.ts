@@ -5,19 +5,21 @@
 import type { Args } from '../engine/args.ts';
 import type { Command } from '../engine/command.ts';
 import type { RaftHooks } from '../engine/gates/raft.ts';
-import type { Session } from '../engine/session.ts';
+import { isSentinel, type Session } from '../engine/session.ts';
+import { groupReplicaOfRefusal } from '../replication/group-source.ts';
 import type { StatusHost } from './admin/status.ts';
 import { pageRefusal } from './clients/paging.ts';
 import { imitatesEvent } from './discovery/events.ts';
 import { replicaFields, replyRole, sentinelSections } from './discovery/sentinel-port.ts';
 import { hasFeature } from './features.ts';
+import type { Import } from './import/import.ts';
 import { isSharedDirective } from './settings/shared-directives.ts';
 
 const unloggedDebugCommands = ['change-repl-id', 'loadaof', 'replicate'];
 
 const refused = (why: string): string => `ERR Not allowed in Raft mode: ${why}`;
 
-export function raftHooks(raft: StatusHost): RaftHooks {
+export function raftHooks(raft: StatusHost & { readonly import: Import }): RaftHooks {
   const { applier, consensus, host, leaderRole, log } = raft;
   const reaches = (index: number, offset: number): boolean => (log.offsetAt(index) ?? -1) >= offset;
   return {
@@ -25,11 +27,13 @@ export function raftHooks(raft: StatusHost): RaftHooks {
     intercept: (session, command) => raft.sharding?.leader?.changes.intercept(session, command),
     hasOlderReplicas: (session) =>
       !hasFeature(raft.version, 'newCommands') && session !== applier.session,
-    replyRole: (session, reply) => replyRole(raft, session, reply),
-    replicaFields: () => replicaFields(raft),
+    replyRole: (session, reply) =>
+      (!session.isSentinelClient && raft.import.replyRole(reply)) ||
+      replyRole(raft, session, reply),
+    replicaFields: () => raft.import.infoFields ?? replicaFields(raft),
     sentinelSections: () => sentinelSections(raft),
     isOnReplica(session) {
-      if (host.engine.cluster === undefined) return false;
+      if (host.engine.cluster === undefined) return raft.import.committed !== undefined;
       return (
         consensus.role !== 'leader' || leaderRole.leader?.remote.clientOf(session) !== undefined
       );
@@ -47,6 +51,9 @@ function refusal(raft: StatusHost, session: Session, command: Command): string |
   const { name } = command;
   const { args } = raft.host.engine.context;
   if (command.has('pages')) return pageRefusal(session, args, dataCopy(raft));
+  // A Sentinel that once saw the group as a replica would undo the takeover, and so erase its data.
+  // A refusal before the command is queued also discards the CLIENT KILL in the same transaction.
+  if (command.has('follows_source')) return isSentinel(session) ? groupReplicaOfRefusal : undefined;
   if (name === 'save') return refused('SAVE could store uncommitted writes. Use BGSAVE');
   if (name === 'bgrewriteaof') return refused('the Raft log replaces the AOF');
   if (name === 'script|debug') {

@@ -17,9 +17,12 @@ export interface RaftHooks {
   hasOlderReplicas(session: Session): boolean;
   /** Replies to ROLE and returns true, unless ROLE has its usual reply. */
   replyRole(session: Session, reply: ReplyWriter): boolean;
-  /** On a shard's follower, returns the fields of INFO that present it as a replica. */
+  /**
+   * On a shard's follower or in an importing group, returns the fields of INFO that present it as a
+   * replica.
+   */
   replicaFields(): readonly InfoField[] | undefined;
-  /** True if the client is connected to a shard's follower, wherever its commands run. */
+  /** True if the client is connected to such a member, wherever its commands run. */
   isOnReplica(session: Session): boolean;
   /** Returns the sections of INFO for a client of `raft-sentinel-port`. */
   sentinelSections(): readonly InfoSection[];
@@ -32,7 +35,8 @@ export interface RaftHooks {
 }
 
 export const raftGate: Gate = {
-  concerns: (command) => command.has('unlogged') || command.has('pages'),
+  concerns: (command) =>
+    command.has('unlogged') || command.has('pages') || command.has('follows_source'),
   stop: ({ gates }, session, command) => gates.raft?.refusal(session, command),
 };
 

@@ -24,6 +24,8 @@ const traits = [
   'waits',
   /** It may read or change one server's state outside the replication stream. */
   'unlogged',
+  /** It chooses the server to replicate from. */
+  'follows_source',
   /** It may change users, roles, functions or directives. */
   'settings',
   /** Sentinel-aware clients need it, and it reveals neither data nor other clients. */

@@ -9,12 +9,15 @@
  * (1) Every entry with changes from the source also holds the position after them.
  * (2) INFO reports, and the source is told, only a state that is committed.
  * (3) The group does not take over with a partial data set.
+ * (4) Every member reports the replica role, because tools promote only a server that does. The
+ *     source's Sentinels must neither promote the group nor send clients to it.
  */
 
 import { asciiLower } from '../../base/ascii.ts';
 import { assert } from '../../base/assert.ts';
 import type { InfoField } from '../../engine/info/info.ts';
 import type { GroupSource } from '../../replication/group-source.ts';
+import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import type { Applier } from '../applier.ts';
 import type { Router } from '../clients/router.ts';
 import type { Leader } from '../leadership/leader.ts';
@@ -142,17 +145,41 @@ export class Import implements GroupSource {
     this.#link = undefined;
   }
 
-  get infoFields(): InfoField[] {
-    const { committed, state } = this;
-    if (committed === undefined) return [];
+  // The reported role; see (2) and (4).
+
+  get #isUp(): boolean {
+    return (
+      this.committed?.isUp === true && this.state?.isUp === true && this.#raft.router.hasLeader
+    );
+  }
+
+  /** Replies to ROLE and returns true if the group has a source. */
+  replyRole(reply: ReplyWriter): boolean {
+    if (this.committed === undefined) return false;
+    const { host, isPartial, port, position } = this.committed;
+    const waiting = isPartial ? 'sync' : 'connect';
+    reply.array(5);
+    reply.bulkText('slave');
+    reply.bulkText(host);
+    reply.integer(port);
+    reply.bulkText(this.#isUp ? 'connected' : waiting);
+    reply.integer(this.#isUp ? (position?.offset ?? 0) : -1);
+    return true;
+  }
+
+  get infoFields(): InfoField[] | undefined {
+    const { committed } = this;
+    if (committed === undefined) return undefined;
     const { host, isPartial, port, position, failure } = committed;
-    const isUp = committed.isUp && state?.isUp === true && this.#raft.router.hasLeader;
     const fields: InfoField[] = [
       ['master_host', host],
       ['master_port', port],
-      ['master_link_status', isUp ? 'up' : 'down'],
+      ['master_link_status', this.#isUp ? 'up' : 'down'],
       ['master_sync_in_progress', isPartial ? 1 : 0],
       ['slave_repl_offset', position?.offset ?? 0],
+      ['slave_priority', 0],
+      ['slave_read_only', 1],
+      ['replica_announced', 0],
     ];
     if (failure !== undefined) fields.push(['master_link_setback', failure]);
     return fields;

@@ -5,7 +5,7 @@ import { type CommandDefinition, family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { isSentinel, type Session } from '../../engine/session.ts';
-import type { GroupSource } from '../group-source.ts';
+import { type GroupSource, groupReplicaOfRefusal } from '../group-source.ts';
 import { idLength } from '../history.ts';
 import type { FailoverPlan, FailoverTarget } from '../primary/failover.ts';
 import { type Preferences, readPreferences } from '../primary/preferences.ts';
@@ -189,10 +189,7 @@ function replicaOf(ctx: Context, machine: ReplicationMachine): void {
 /** REPLICAOF <host port | NO ONE | NO DATA>, on the leader of a Raft group. */
 function groupReplicaOf(ctx: Context, source: GroupSource | undefined): void {
   const { args, engine, keyspace, reply, session } = ctx;
-  // A Sentinel that once saw the group as a replica would undo the takeover, and so erase its data.
-  if (source === undefined || session.isReplica || isSentinel(session)) {
-    fail('ERR REPLICAOF not allowed in Raft mode for a Sentinel or a replica.');
-  }
+  if (source === undefined || session.isReplica) fail(groupReplicaOfRefusal);
   const request = `user request from '${engine.describe(session)}'`;
   const discards = args.is(2, 'data');
   if (args.is(1, 'no') && (discards || args.is(2, 'one'))) {

@@ -8,6 +8,7 @@ import type { CommandDoc, DocsOf } from '../../engine/command-doc.ts';
 const replicaOfRow = {
   arity: 3,
   flags: 'admin noscript stale no_async_loading',
+  traits: 'follows_source',
   group: 'server',
   categories: '',
   since: '5.0.0',

@@ -13,11 +13,11 @@ export function replicationSection(server: Server): InfoSection {
     title: 'Replication',
     shown: 'default',
     fields: () => {
-      const { groupSource, link } = server.replication;
+      const { link } = server.replication;
       const asReplica = link ? linkFields(server, link) : server.engine.gates.raft?.replicaFields();
       return [
         ['role', asReplica === undefined ? 'master' : 'slave'],
-        ...(asReplica ?? groupSource?.infoFields ?? []),
+        ...(asReplica ?? []),
         ...replicaFields(server),
         ...historyFields(server),
         ...startupFields(server),
@@ -102,6 +102,7 @@ function historyFields({ config, replication }: Server): InfoField[] {
   const { backlog } = history;
   return [
     ['master_failover_state', handover.failover.reportedState],
+    ...(handover.error === undefined ? [] : [['master_failover_error', handover.error] as const]),
     ['master_replid', history.id],
     ['master_replid2', history.secondId],
     ['master_repl_offset', offset],

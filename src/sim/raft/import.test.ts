@@ -23,7 +23,7 @@ function fieldOf(group: Group, member: RaftMember, name: string): string {
 }
 
 function isUp(group: Group, member: RaftMember = group.leader): boolean {
-  return member.raft?.import.infoFields.some(([, value]) => value === 'up') === true;
+  return member.raft?.import.infoFields?.some(([, value]) => value === 'up') === true;
 }
 
 function assertSame(group: Group, source: Outsider): void {
@@ -92,6 +92,39 @@ test('a group replicates all kinds of data, refuses writes, and takes over', () 
   assert.equal(group.ask(leader, 'FCALL', 'f', 0), 7);
   assert.deepEqual(group.ask(leader, 'FT.SEARCH', 'index', 'starling', 'NOCONTENT'), [1, 'doc:1']);
   assert.equal(fieldOf(group, leader, 'master_host'), undefined);
+});
+
+test('every member reports a replica that Sentinels may not use, until the takeover', () => {
+  const { group, source } = setUp(1);
+  const rolesOf = (member: RaftMember): string => {
+    const info = infoOf(group, member);
+    const fields = ['role', 'slave_priority', 'replica_announced'].map((name) => info[name]);
+    const [word] = group.ask(member, 'ROLE') as string[];
+    return [word, ...fields].join(' ').trim();
+  };
+  follow(group, source);
+  assertSame(group, source);
+  for (const member of group.members) assert.equal(rolesOf(member), 'slave slave 0 0');
+  group.ask(group.followers[0], 'SLAVEOF', 'NO', 'ONE');
+  group.settle();
+  for (const member of group.members) assert.equal(rolesOf(member), 'master master');
+});
+
+test("a Sentinel's attempt to reconfigure a member disconnects no client", () => {
+  const group = new Group(1);
+  for (const member of [group.leader, group.followers[0]]) {
+    const [client, sentinel] = [group.connect(member), group.connect(member)];
+    group.ask(client, 'SET', 'a', 1);
+    group.ask(sentinel, 'CLIENT', 'SETNAME', 'sentinel-1-cmd');
+    sentinel.send(
+      ['MULTI'],
+      ['SLAVEOF', 'old', 6379],
+      ['CLIENT', 'KILL', 'TYPE', 'normal'],
+      ['EXEC'],
+    );
+    assert.match(String(group.replies(sentinel, 4)[3]), /^-EXECABORT/);
+    assert.equal(group.ask(client, 'GET', 'a'), '1');
+  }
 });
 
 test('the leader keeps a copy of the data that another history replaces', () => {
