@@ -402,8 +402,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'a replica is promoted although its primary refuses to hand over now',
     about: 'two operators at once, invariant I53',
     file: 'sentinel/handover.ts',
-    text: "refusal !== '' && !refusedForNow.test(refusal)",
-    by: "refusal !== ''",
+    text: 'const { refusal } = primary;',
+    by: "const { refusal } = primary; if (refusal !== '') return { do: 'skipHandover', reason: refusal };",
     world: '--sentinels',
   },
   {

@@ -18,7 +18,7 @@ import { assert } from '../base/assert.ts';
 import { furthest } from './positions.ts';
 import type { State } from './state.ts';
 import type { Primary, Replica } from './watched.ts';
-import { groupHasKeys, isDisconnected } from './watched.ts';
+import { belongsToRaftGroup, groupHasKeys, isDisconnected } from './watched.ts';
 
 const pingPeriods = 5;
 const infoPeriods = 3;
@@ -129,6 +129,7 @@ function hasSwappedRoles({ primary, role }: Replica): boolean {
 /** Returns the replica's tier. See (1). */
 function tierOf(replica: Replica): number {
   const { isAttached, isStalled, primary, priority, role, withheldPriority } = replica;
+  if (belongsToRaftGroup(replica)) return tiers.never;
   if (priority !== 0 || hasSwappedRoles(replica)) return tiers.usual;
   if (withheldPriority === 0) return tiers.never;
   if (role === 'master') return tiers.promoted;

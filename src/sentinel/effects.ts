@@ -16,6 +16,8 @@ export type Question =
   | 'down'
   | 'vote'
   | 'handover'
+  | 'pause'
+  | 'users'
   | 'fence'
   | 'promotion'
   | 'none';
@@ -34,10 +36,18 @@ export type Effect =
        */
       readonly subscription?: readonly RequestWord[];
     }
-  | { readonly do: 'close'; readonly contact: Contact; readonly channel: Channel }
+  | {
+      readonly do: 'close';
+      readonly contact: Contact;
+      readonly channel: Channel;
+      /** The connection is healthy, so the commands that were sent on it must still arrive. */
+      readonly drains: boolean;
+    }
   | {
       readonly do: 'send';
       readonly about: AnyWatched;
+      /** The recipient. After a switch in the same event, `about` refers to another server. */
+      readonly contact: Contact;
       readonly question: Question;
       readonly words: readonly RequestWord[];
     }

@@ -17,7 +17,6 @@
  *     the same.
  */
 import { assert } from '../base/assert.ts';
-import { type Address, isSameAddress } from './address.ts';
 import { chooseReplica, isCandidate, isTooStale } from './choose-replica.ts';
 import {
   askPeers,
@@ -28,31 +27,36 @@ import {
   startElection,
 } from './election.ts';
 import { hasFenceExpired, isSemiSync, keepFence, waitsBehindFence } from './fence.ts';
+import { askUsers, warnIfUnfit } from './fitness.ts';
 import {
   beginHandover,
+  freshInfoMsMax,
   type HandoverStep,
   handoverRequest,
   seekHandover,
+  watchCatchUp,
   watchHandover,
 } from './handover.ts';
 import { askInfoNow } from './health.ts';
 import { sendHellosSoon } from './hello.ts';
 import { closeChannel, movePrimary } from './members.ts';
+import { dropClients, sendReplicaOf, sendTransaction } from './orders.ts';
 import { runReconfigScript } from './reconfig-script.ts';
 import type { State } from './state.ts';
 import { reportedPrimary, swappedPrimary } from './successor.ts';
 import type { FailoverState, Primary, Replica } from './watched.ts';
-import { isDisconnected } from './watched.ts';
+import { belongsToRaftGroup, isDisconnected } from './watched.ts';
+import { endPause, keepPaused } from './write-pause.ts';
 
 const crashCode = 99;
 /** Minimum time between the starts of two attempts, in multiples of `failover-timeout`. */
 const attemptPeriods = 2;
 /** How long a Sentinel that has no replica to promote waits for other Sentinels to act first. */
 const deferToPeersMs = 5000;
-/** How long to wait for fresh INFO replies before selecting a replica. */
-const freshInfoMsMax = 300;
 /** Interval at which the selected replica is polled to see whether it has become a primary. */
 const promotionInfoMs = 100;
+/** How long the primary stays paused while the selected replica does not confirm its promotion. */
+const promotionPauseMsMax = 5000;
 const beforePromotion: ReadonlySet<FailoverState> = new Set([
   'select_slave',
   'send_slaveof_noone',
@@ -130,6 +134,7 @@ export function startFailover(state: State, primary: Primary, isForced: boolean)
   primary.failoverStartMs = state.nowMs + state.environment.below(desyncMsMax);
   if (isForced) primary.failoverEpoch = state.currentEpoch;
   else startElection(state, primary);
+  if (isForced) askUsers(state, primary);
   askReplicas(state, primary);
   beginHandover(state, primary);
 }
@@ -169,6 +174,7 @@ export function advanceFailover(state: State, primary: Primary): void {
   if (primary.failover === 'wait_start') waitForStart(state, primary);
   if (abortIfSuperseded(state, primary) || abortIfFenceExpired(state, primary)) return;
   if (primary.fence !== undefined) keepFence(state, primary);
+  if (primary.pause !== undefined) keepPaused(state, primary);
   if (primary.failover === 'select_slave') selectReplica(state, primary);
   if (primary.failover === 'send_slaveof_noone') promote(state, primary);
   if (primary.failover === 'wait_promotion') waitForPromotion(state, primary);
@@ -272,10 +278,16 @@ function selectReplica(state: State, primary: Primary): void {
     abortWithoutReplica(state, primary);
     return;
   }
-  state.event('warning', '+selected-slave', replica);
-  primary.promoted = replica;
+  select(state, primary, replica);
   enter(state, primary, 'send_slaveof_noone');
   state.event('notice', '+failover-state-send-slaveof-noone', replica);
+}
+
+function select(state: State, primary: Primary, replica: Replica): void {
+  if (primary.promoted === replica) return;
+  primary.promoted = replica;
+  state.event('warning', '+selected-slave', replica);
+  if (primary.isForced) warnIfUnfit(state, replica);
 }
 
 function abortWithoutReplica(state: State, primary: Primary): void {
@@ -319,6 +331,12 @@ function waitsForReports(state: State, primary: Primary): boolean {
 function promote(state: State, primary: Primary): void {
   const { promoted } = primary;
   if (promoted === undefined) return;
+  if (primary.handover === 'paused')
+    perform(state, primary, watchCatchUp(state, primary, promoted));
+  else sendPromotion(state, primary, promoted);
+}
+
+function sendPromotion(state: State, primary: Primary, promoted: Replica): void {
   if (isDisconnected(promoted)) {
     abortIfTimedOut(state, primary, primary.failoverTimeoutMs);
     return;
@@ -328,13 +346,27 @@ function promote(state: State, primary: Primary): void {
   enter(state, primary, 'wait_promotion');
 }
 
-// Planned failovers (SENTINEL FAILOVER), in which the primary hands over its role itself.
+// Planned failovers (SENTINEL FAILOVER), in which the primary hands over its role.
 
 function perform(state: State, primary: Primary, step: HandoverStep): void {
   switch (step.do) {
     case 'wait':
       return;
+    case 'failed':
+      if (step.isStuck) state.ask(primary, 'none', 'FAILOVER', 'ABORT');
+      primary.refusal = step.reason;
+      primary.refusedMs = state.nowMs;
+      perform(state, primary, { do: 'reselect' });
+      return;
+    case 'pause':
+      pauseFor(state, primary, step.successor);
+      return;
+    case 'promote':
+      sendPromotion(state, primary, step.successor);
+      return;
     case 'reselect':
+      endPause(state, primary);
+      primary.handover = 'wanted';
       enter(state, primary, 'select_slave');
       return;
     case 'ask':
@@ -349,9 +381,7 @@ function perform(state: State, primary: Primary, step: HandoverStep): void {
       if (step.hangs) promotionSeen(state, primary, step.leader);
       return;
     case 'skipHandover':
-      if (step.reason !== '') {
-        state.event('warning', '+failover-without-handover', primary, ` ${step.reason}`);
-      }
+      state.event('warning', '+failover-without-handover', primary, ` ${step.reason}`);
       primary.handover = 'none';
       primary.promoted = undefined;
       askReplicas(state, primary);
@@ -365,21 +395,36 @@ function perform(state: State, primary: Primary, step: HandoverStep): void {
   }
 }
 
+function pauseFor(state: State, primary: Primary, successor: Replica): void {
+  const { refusal } = primary;
+  if (refusal !== '') state.event('warning', '+failover-command-failed', primary, ` ${refusal}`);
+  select(state, primary, successor);
+  primary.handover = 'paused';
+  keepPaused(state, primary);
+  askInfoNow(state, primary);
+  askInfoNow(state, successor);
+  enter(state, primary, 'send_slaveof_noone');
+  state.event('notice', '+failover-state-send-slaveof-noone', successor);
+}
+
 function askToHandOver(state: State, primary: Primary, successor: Replica): void {
   if (primary.promoted !== successor) {
-    state.event('warning', '+selected-slave', successor);
+    select(state, primary, successor);
     state.event('notice', '+failover-state-send-failover', successor);
   }
-  primary.promoted = successor;
   primary.handover = 'asked';
   state.ask(primary, 'handover', ...handoverRequest(state, primary, successor));
   enter(state, primary, 'wait_promotion');
 }
 
+function usesFailoverCommand({ handover }: Primary): boolean {
+  return handover !== 'none' && handover !== 'paused';
+}
+
 function waitForPromotion(state: State, primary: Primary): void {
   const { promoted } = primary;
   if (promoted === undefined) return;
-  if (primary.handover !== 'none') {
+  if (usesFailoverCommand(primary)) {
     perform(state, primary, watchHandover(state, primary));
     return;
   }
@@ -408,7 +453,7 @@ export function promotionSeen(state: State, primary: Primary, replica: Replica):
   if (state.failures.afterPromotion) crash(state);
   state.event('warning', '+failover-state-reconf-slaves', primary);
   runReconfigScript(state, primary, 'leader', primary.address, replica.address);
-  if (primary.handover !== 'none') {
+  if (usesFailoverCommand(primary)) {
     // Disconnect the clients, so that they ask a Sentinel for the new address and reconnect.
     dropClients(state, primary);
     dropClients(state, replica);
@@ -417,14 +462,8 @@ export function promotionSeen(state: State, primary: Primary, replica: Replica):
     // Demote it immediately, to limit the number of writes that it accepts and that are then lost.
     sendReplicaOf(state, primary, replica.address);
   }
+  endPause(state, primary);
   sendHellosSoon(state, primary);
-}
-
-export function dropClients(state: State, server: Primary | Replica): void {
-  if (isDisconnected(server)) return;
-  state.ask(server, 'none', 'CONFIG', 'REWRITE');
-  state.ask(server, 'none', 'CLIENT', 'KILL', 'TYPE', 'normal');
-  state.ask(server, 'none', 'CLIENT', 'KILL', 'TYPE', 'pubsub');
 }
 
 /** Points the other replicas at the new primary, `parallel-syncs` at a time. */
@@ -434,7 +473,9 @@ function reconfigure(state: State, primary: Primary): void {
   // With semi-synchronous writes, reconfigure all replicas at once. A replica that stayed with the
   // old primary would acknowledge that primary's writes.
   const parallelSyncs = isSemiSync(primary) ? primary.replicas.size : primary.parallelSyncs;
-  const replicas = [...primary.replicas.values()].filter((replica) => replica !== promoted);
+  const replicas = [...primary.replicas.values()].filter(
+    (replica) => replica !== promoted && !belongsToRaftGroup(replica),
+  );
   const isInProgress = ({ reconfiguration }: Replica): boolean =>
     reconfiguration === 'sent' || reconfiguration === 'inprog';
   for (const replica of replicas) skipIfUnresponsive(state, replica);
@@ -495,6 +536,8 @@ function switchPrimary(state: State, primary: Primary): void {
 }
 
 function abortIfTimedOut(state: State, primary: Primary, limitMs: number): void {
+  // A promotion that is refused or lost must not keep the writes paused.
+  if (state.nowMs - primary.failoverStateMs > promotionPauseMsMax) endPause(state, primary);
   // While the replicas are fenced, no write is acknowledged, so give up at once if the selected
   // replica is down.
   const isInVain = primary.fence !== undefined && primary.promoted?.isDown === true;
@@ -507,6 +550,7 @@ function abortIfTimedOut(state: State, primary: Primary, limitMs: number): void 
 function abortFailover(state: State, primary: Primary): void {
   const isPromoted = primary.failover === 'reconf_slaves' || primary.failover === 'update_config';
   assert(!isPromoted, 'sentinel: a failover is not aborted after the promotion');
+  endPause(state, primary);
   // Drop the connection. Otherwise, the pending reply to this FAILOVER command would be mistaken
   // for the reply to the next FAILOVER command.
   if (primary.handover === 'asked') closeChannel(state, primary.contact, 'commands');
@@ -522,32 +566,4 @@ function abortFailover(state: State, primary: Primary): void {
 function crash(state: State): void {
   state.log('warning', 'Sentinel CRASH because of SENTINEL simulate-failure');
   state.act({ do: 'exit', code: crashCode });
-}
-
-/**
- * Makes `server` a replica of `address`. Returns false if `address` is the server's own address or
- * the server is disconnected.
- */
-export function sendReplicaOf(state: State, server: Primary | Replica, address: Address): boolean {
-  if (isSameAddress(server.address, address) || isDisconnected(server)) return false;
-  sendTransaction(state, server, [state.shown(address), address.port], 'none');
-  return true;
-}
-
-/**
- * In one transaction, changes a server's primary, rewrites its configuration file and disconnects
- * its clients, so that they look up the primary again.
- */
-function sendTransaction(
-  state: State,
-  server: Primary | Replica,
-  to: readonly (string | number)[],
-  question: 'promotion' | 'none',
-): void {
-  state.ask(server, 'none', 'MULTI');
-  state.ask(server, 'none', 'SLAVEOF', ...to);
-  state.ask(server, 'none', 'CONFIG', 'REWRITE');
-  state.ask(server, 'none', 'CLIENT', 'KILL', 'TYPE', 'normal');
-  state.ask(server, 'none', 'CLIENT', 'KILL', 'TYPE', 'pubsub');
-  state.ask(server, question, 'EXEC');
 }

@@ -1,33 +1,43 @@
 /**
- * Decides the next step of a planned failover (SENTINEL FAILOVER) if the primary is a Starling
- * server. Such a primary can hand over its role with the FAILOVER command and lose no writes. The
+ * Decides the next step of a planned failover (SENTINEL FAILOVER), in which a live primary hands
+ * over its role and loses no writes. A Starling primary does so with the FAILOVER command. The
  * handover is `wanted` until we send FAILOVER, `asked` until the primary replies, and `promised`
- * once the primary has agreed:
+ * once the primary has agreed. Any other primary, and one whose FAILOVER cannot work, is `paused`
+ * while we switch the servers ourselves (write-pause.ts):
  *
  *   wanted ──▶ asked ──▶ promised ──▶ the replica is promoted
- *     ▲          │           │
- *     └─ refused ┘           └── the primary hangs ──▶ an ordinary failover
+ *    │ ▲         │           │                 ▲
+ *    │ └─ refused or failed ─┘                 │
+ *    └──▶ paused ──────────────────────────────┘
  *
- * (1) While the primary answers, no replica is promoted until the primary has agreed, unless the
- *     primary cannot run FAILOVER at all. If no replica is in sync within the time limit, the
- *     failover is aborted. The limit is `down-after-milliseconds`, bounded by `timeoutMs`.
+ * (1) While the primary answers, no replica is promoted until it has all writes, unless the primary
+ *     can use neither method. If no replica is in sync within the time limit, the failover is
+ *     aborted. The limit is `down-after-milliseconds`, bounded by `timeoutMs`.
  * (2) A hung primary delays the failover by at most `silenceMsMax`. Our request carries this
  *     deadline, expressed on the primary's own clock. If the primary reads the request after the
  *     deadline, it refuses to hand over.
  * (3) If another failover is already in progress on the primary, this Sentinel adopts the result of
  *     that failover.
  */
-import { chooseReplica } from './choose-replica.ts';
+import { chooseReplica, isCandidate } from './choose-replica.ts';
 import { askInfoNow } from './health.ts';
 import { readInfo } from './info-text.ts';
 import type { State } from './state.ts';
 import { reportedPrimary, swappedPrimary } from './successor.ts';
 import type { Primary, Replica } from './watched.ts';
+import { followsStream, hasCaughtUp } from './write-pause.ts';
 
 /** A primary that is silent for this long is considered hung. */
 const silenceMsMax = 750;
 /** Polling interval during a handover. */
 const askMs = 100;
+/** How long to wait for fresh INFO replies before selecting a replica. */
+export const freshInfoMsMax = 300;
+/**
+ * How long a primary may take to ask its responsive successor to take over. Releases up to 0.3.0
+ * retry forever if they cannot connect or log in.
+ */
+const takeOverMsMax = 3000;
 /** FAILOVER errors that may be transient. */
 const refusedForNow =
   /^(?:ERR FAILOVER (?:already|is not valid|requires connected|target|came too late)|LOADING|BUSY)/;
@@ -36,6 +46,12 @@ export type HandoverStep =
   | { readonly do: 'wait' }
   /** The primary has refused; try again. */
   | { readonly do: 'reselect' }
+  /** The primary has agreed, but cannot use its successor. */
+  | { readonly do: 'failed'; readonly reason: string; readonly isStuck: boolean }
+  /** Pause the primary until this replica has caught up. */
+  | { readonly do: 'pause'; readonly successor: Replica }
+  /** The replica has caught up with the paused primary. */
+  | { readonly do: 'promote'; readonly successor: Replica }
   /** Ask the primary to hand over to this replica. */
   | { readonly do: 'ask'; readonly successor: Replica }
   /**
@@ -43,7 +59,7 @@ export type HandoverStep =
    * result. `hangs` is true if `leader` is silent and has not confirmed its promotion.
    */
   | { readonly do: 'join'; readonly leader: Replica; readonly hangs: boolean }
-  /** Fall back to an ordinary failover. `reason` is empty if the primary is not Starling. */
+  /** Fall back to an ordinary failover. */
   | { readonly do: 'skipHandover'; readonly reason: string }
   | { readonly do: 'abort'; readonly reason: string };
 
@@ -61,9 +77,7 @@ function timeoutMs(state: State, primary: Primary): number {
 
 /** At the start of a failover, decides whether to attempt a handover. */
 export function beginHandover(state: State, primary: Primary): void {
-  // A newly promoted primary has sent no INFO yet, so assume that it may be Starling.
-  const mayBeAble = primary.isStarling || primary.infoMs === 0;
-  const isAble = primary.isForced && mayBeAble && !primary.isDown;
+  const isAble = primary.isForced && !primary.isDown;
   primary.handover = isAble ? 'wanted' : 'none';
   primary.refusal = '';
   if (!isAble) return;
@@ -78,11 +92,9 @@ export function seekHandover(state: State, primary: Primary): HandoverStep {
   if (silence !== undefined) return silence;
   askAgain(state, primary);
   const { refusal } = primary;
-  if (refusal !== '' && !refusedForNow.test(refusal))
-    return { do: 'skipHandover', reason: refusal };
   if (!hasAnswered(primary)) return wait;
-  if (!primary.isStarling) return { do: 'skipHandover', reason: '' };
-  const sinceMs = state.nowMs - primary.attemptSinceMs;
+  const hasFailed = refusal !== '' && !refusedForNow.test(refusal);
+  const sinceMs = state.nowMs - (hasFailed ? primary.refusedMs : primary.attemptSinceMs);
   const isLate = sinceMs > timeoutMs(state, primary);
   const report = readInfo(primary.info ?? '');
   if (report.isFailingOver) return isLate ? { do: 'abort', reason: 'other-failover' } : wait;
@@ -94,12 +106,44 @@ export function seekHandover(state: State, primary: Primary): HandoverStep {
     return isLate ? { do: 'skipHandover', reason: 'it is a replica itself' } : wait;
   }
   if (state.nowMs - primary.refusedMs < askMs) return wait;
-  const successor = chooseReplica(state, primary, isSynced);
-  if (successor?.isStarling === true) return { do: 'ask', successor };
+  if (awaitsReplicas(state, primary)) return wait;
+  const pauses = hasFailed || !primary.isStarling;
+  const suits = (one: Replica): boolean => (pauses ? followsStream(one) : isSynced(state, one));
+  const successor =
+    chooseReplica(state, primary, (_, one) => suits(one) && hasReported(one)) ??
+    chooseReplica(state, primary, (_, one) => suits(one));
   if (successor !== undefined) {
-    return { do: 'skipHandover', reason: `${successor.name} cannot take over from it` };
+    if (!pauses) return { do: 'ask', successor };
+    // Unlike a pause, the fence of an ordinary failover keeps confirmed writes even if we hang.
+    if (primary.standing !== undefined) return { do: 'skipHandover', reason: refusal };
+    if (hasReported(successor)) return { do: 'pause', successor };
+    if (!isLate) return wait;
   }
+  if (!primary.isStarling) return { do: 'skipHandover', reason: 'no replica is in sync' };
   return isLate ? { do: 'abort', reason: 'no-good-slave' } : wait;
+}
+
+function awaitsReplicas(state: State, { attemptSinceMs, replicas }: Primary): boolean {
+  if (state.nowMs - attemptSinceMs > freshInfoMsMax) return false;
+  return [...replicas.values()].some((one) => isCandidate(state, one) && !hasReported(one));
+}
+
+function hasReported({ infoMs, primary }: Replica): boolean {
+  return infoMs >= primary.attemptSinceMs;
+}
+
+/** Returns the next step while `successor` catches up with the paused primary. */
+export function watchCatchUp(state: State, primary: Primary, successor: Replica): HandoverStep {
+  const isLate = state.nowMs - primary.failoverStateMs > handoverMsMax(state, primary);
+  if (isLate || successor.isDown) return { do: 'abort', reason: 'slave-timeout' };
+  const silence = silenceOf(state, primary);
+  if (silence !== undefined) return silence;
+  if (primary.pause?.error) return { do: 'skipHandover', reason: primary.pause.error };
+  // In the next two cases, another Sentinel is ahead of us; see (3).
+  if (primary.role === 'slave') return { do: 'reselect' };
+  if (successor.role === 'master' || hasCaughtUp(successor)) return { do: 'promote', successor };
+  askAgain(state, primary);
+  return wait;
 }
 
 /** Returns the next step after the primary has been asked to hand over. */
@@ -111,7 +155,7 @@ export function watchHandover(state: State, primary: Primary): HandoverStep {
   if (primary.handover === 'wanted') return { do: 'reselect' };
   if (primary.handover !== 'promised' || promoted === undefined) return wait;
   const { failoverStateMs } = primary;
-  const heardMs = Math.max(promoted.infoMs, failoverStateMs);
+  const heardMs = Math.max(promoted.infoMs, failoverStateMs, state.resumedMs);
   const isSilent = promoted.infoMs < promoted.infoAskedMs && state.nowMs - heardMs > silenceMsMax;
   if (isSilent && isFresh(primary) && silentLeader(state, primary) === promoted) {
     return { do: 'join', leader: promoted, hangs: true };
@@ -119,7 +163,12 @@ export function watchHandover(state: State, primary: Primary): HandoverStep {
   const isLate = state.nowMs - failoverStateMs > 2 * handoverMsMax(state, primary);
   if (isSilent || isLate) return { do: 'abort', reason: 'slave-timeout' };
   if (!isFresh(primary)) return wait;
-  const { isFailingOver, role } = readInfo(primary.info ?? '');
+  const { failoverError, isFailingOver, role } = readInfo(primary.info ?? '');
+  if (failoverError !== undefined) return { do: 'failed', reason: failoverError, isStuck: false };
+  if (isFailingOver && role === 'slave' && promoted.infoMs - primary.roleSinceMs > takeOverMsMax) {
+    const reason = 'it cannot connect or log in to the replica; check its masterauth';
+    return { do: 'failed', reason, isStuck: true };
+  }
   const hasAborted = role === 'master' && !isFailingOver;
   return hasAborted ? { do: 'abort', reason: 'slave-timeout' } : wait;
 }
@@ -178,8 +227,8 @@ function silentLeader(state: State, primary: Primary): Replica | undefined {
   return state.nowMs - heardMs > silenceMsMax ? leader : undefined;
 }
 
-function silenceOf({ nowMs }: State, primary: Primary): HandoverStep | undefined {
-  const heardMs = Math.max(primary.attemptSinceMs, primary.promisedMs, primary.infoMs);
+function silenceOf({ nowMs, resumedMs }: State, primary: Primary): HandoverStep | undefined {
+  const heardMs = Math.max(primary.attemptSinceMs, primary.promisedMs, primary.infoMs, resumedMs);
   if (nowMs - heardMs <= silenceMsMax && !primary.isDown) return undefined;
   return { do: 'skipHandover', reason: `no answer within ${silenceMsMax} ms` };
 }

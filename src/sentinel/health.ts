@@ -10,7 +10,7 @@ import { closeChannel, removeIfDuplicate } from './members.ts';
 import type { State } from './state.ts';
 import { swappedPrimary } from './successor.ts';
 import type { AnyWatched, Channel, Primary, Replica } from './watched.ts';
-import { isDisconnected } from './watched.ts';
+import { belongsToRaftGroup, isDisconnected } from './watched.ts';
 
 /** No periodic requests are sent to an instance that has this many unanswered requests. */
 const pendingMax = 100;
@@ -92,22 +92,24 @@ export function sendPeriodicCommands(state: State, about: AnyWatched): void {
  * hello message would block during that pause, and would delay all our later requests.
  */
 function holdsWrites(about: AnyWatched): boolean {
-  return about.kind === 'primary' && about.handover !== 'none' && !about.hasSwitched;
+  if (about.kind !== 'primary' || about.hasSwitched) return false;
+  return about.handover !== 'none' || about.pause !== undefined;
 }
 
 function askInfo(state: State, about: Primary | Replica): void {
   const { nowMs, periods } = state;
   const { infoAskedMs, infoMs, primary } = about;
-  // Poll a primary without known replicas often, because a replica cannot be promoted until we have
-  // discovered it. Also poll a primary often if it reports the replica role, because it may be
-  // promoted again before it is marked as down.
+  const isNew = nowMs - about.contact.openedMs.commands < periods.infoMs;
+  // Poll a newly connected primary without known replicas often, because its replicas may be
+  // starting too, and cannot be promoted until we have discovered them. Also poll a primary often
+  // if it reports the replica role, because it may be promoted again before it is marked as down.
   const isWatchedClosely =
     about.kind === 'replica'
       ? primary.isObjectivelyDown ||
         primary.isFailingOver ||
         about.linkDownMs !== 0 ||
         mayReportRollback(state, about)
-      : about.replicas.size === 0 || about.role === 'slave';
+      : (isNew && about.replicas.size === 0) || about.role === 'slave';
   const periodMs = isWatchedClosely ? Math.min(fastInfoPeriodMs, periods.infoMs) : periods.infoMs;
   if (infoMs !== 0 && nowMs - infoMs <= periodMs) return;
   // Do not query an unresponsive server on every tick.
@@ -221,6 +223,8 @@ function isNoPrimary(state: State, primary: Primary): boolean {
   const { nowMs, periods } = state;
   const { downAfterMs, isRebooting, rebootDownAfterMs, rebootedMs, role, roleSinceMs } = primary;
   if (isRolledBack(state, primary)) return true;
+  // After a migration to Raft mode, promoting a replica would create a second primary.
+  if (belongsToRaftGroup(primary)) return false;
   if (role === 'slave' && nowMs - roleSinceMs > downAfterMs) {
     // Allow time for a hello message with the new configuration. The primary may have swapped roles
     // with one of its replicas. If another Sentinel caused that swap, that Sentinel sends a hello

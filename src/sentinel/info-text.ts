@@ -7,9 +7,14 @@ export interface Report {
   readonly replicas: readonly { readonly host: string; readonly port: number }[];
   readonly linkDownMs: number;
   readonly isStarling: boolean;
+  readonly isRaftMember: boolean;
   readonly hasKeys: boolean;
   /** A FAILOVER command is in progress on the server. */
   readonly isFailingOver: boolean;
+  /** Why the latest FAILOVER could not use its target. */
+  readonly failoverError: string | undefined;
+  /** The end of the server's own replication stream. */
+  readonly streamOffset: number | undefined;
   /** The server's wall-clock time, if reported. */
   readonly clockMs: number | undefined;
   /**
@@ -67,7 +72,7 @@ const formerIdsMax = 16;
 const idle = 'no-failover';
 /** Matches only the few lines that a Sentinel needs. An INFO reply has about 200 lines. */
 const wantedLines =
-  /(?:^|\r\n)((?:run_id|role|master_|slave|replica_|lost_writes_|starling_|server_|sync_w|second_|former_)[^:\r]*):([^\r]*)/g;
+  /(?:^|\r\n)((?:run_id|role|raft_enabled|master_|slave|replica_|lost_writes_|starling_|server_|sync_w|second_|former_)[^:\r]*):([^\r]*)/g;
 
 export function readInfo(text: string): Report {
   const fields = new Map<string, string>();
@@ -87,8 +92,11 @@ export function readInfo(text: string): Report {
     replicas,
     linkDownMs: 1000 * (integer(fields.get('master_link_down_since_seconds')) ?? 0),
     isStarling: fields.has('starling_version'),
+    isRaftMember: fields.get('raft_enabled') === '1',
     hasKeys: /\ndb\d+:keys=/.test(text),
     isFailingOver: (fields.get('master_failover_state') ?? idle) !== idle,
+    failoverError: fields.get('master_failover_error'),
+    streamOffset: integer(fields.get('master_repl_offset')),
     clockMs: clockUs === undefined ? undefined : clockUs / 1000,
     lostWrites: integer(fields.get('lost_writes_commands')) ?? 0,
     unsavedWrites: integer(fields.get('lost_writes_unsaved')) ?? 0,

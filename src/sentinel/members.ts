@@ -124,15 +124,21 @@ function forget(state: State, watched: AnyWatched): void {
   if (watched.contact.owners === 0) disconnect(state, watched.contact);
 }
 
+/** Closes both connections. The commands that were sent are still delivered. */
 export function disconnect(state: State, contact: Contact): void {
-  closeChannel(state, contact, 'commands');
+  closeChannel(state, contact, 'commands', true);
   closeChannel(state, contact, 'messages');
 }
 
-export function closeChannel(state: State, contact: Contact, channel: Channel): void {
+export function closeChannel(
+  state: State,
+  contact: Contact,
+  channel: Channel,
+  drains = false,
+): void {
   if (contact.openedMs[channel] === 0) return;
   lostChannel(contact, channel);
-  state.act({ do: 'close', contact, channel });
+  state.act({ do: 'close', contact, channel, drains });
 }
 
 /** Marks the connection as closed. */
@@ -166,6 +172,7 @@ export function resetPrimary(state: State, primary: Primary, keepsPeers: boolean
   primary.promoted = undefined;
   primary.isForced = false;
   primary.handover = 'none';
+  primary.pause = undefined;
   primary.lacksBeforeOption = false;
   primary.fence = undefined;
   primary.runId = '';

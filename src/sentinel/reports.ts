@@ -11,10 +11,11 @@
  */
 import { asciiLower } from '../base/ascii.ts';
 import { isHost, isPort } from './address.ts';
-import { dropClients, promotionSeen, sendReplicaOf } from './failover.ts';
+import { promotionSeen } from './failover.ts';
 import { askInfoNow } from './health.ts';
 import { type Report, readInfo } from './info-text.ts';
 import { addReplica } from './members.ts';
+import { dropClients, sendReplicaOf } from './orders.ts';
 import type { State } from './state.ts';
 import { groupHasKeys, type Primary, type Replica } from './watched.ts';
 
@@ -25,6 +26,7 @@ export function takeInfo(state: State, about: Primary | Replica, text: string): 
   const report = readInfo(text);
   about.info = text.slice(0, infoBytesMax);
   about.isStarling = report.isStarling;
+  about.replicationId = report.replicationId;
   about.standing = report.standing;
   about.linkDownMs = report.linkDownMs;
   about.hasKeys = report.hasKeys;
@@ -132,6 +134,7 @@ function noteLosses(
 
 function notePrimary(state: State, primary: Primary, report: Report): void {
   if (report.clockMs !== undefined) primary.clockAheadMs = report.clockMs - state.nowMs;
+  if (primary.pause?.error === '') primary.pause.offset = report.streamOffset;
   meetReplicas(state, primary, report);
   for (const replica of primary.replicas.values()) {
     const { address } = replica;
@@ -154,6 +157,7 @@ function meetReplicas(state: State, primary: Primary, { replicas }: Report): voi
 }
 
 function noteReplica(state: State, replica: Replica, report: Report): void {
+  replica.isRaftMember = report.isRaftMember;
   if (report.role !== 'slave') return;
   const host = report.primaryHost ?? replica.primaryHost;
   const port = report.primaryPort ?? replica.primaryPort;
@@ -163,7 +167,6 @@ function noteReplica(state: State, replica: Replica, report: Report): void {
   replica.primaryPort = port;
   replica.isLinkUp = report.isLinkUp ?? replica.isLinkUp;
   replica.isSyncing = report.isSyncing;
-  replica.replicationId = report.replicationId;
   replica.isStalled = report.isStalled;
   const rollback = state.isAt(replica.primary.address, host, port) ? report.rollback : undefined;
   if (rollback !== undefined && replica.rollback === undefined) {

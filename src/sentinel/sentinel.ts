@@ -16,6 +16,7 @@ import type { Reply } from '../resp/reply.ts';
 import type { Effect, Question } from './effects.ts';
 import { askPeers, takeDownAnswer, vote } from './election.ts';
 import { advanceFailover, seekVotes, startIfNeeded } from './failover.ts';
+import { takeUsers } from './fitness.ts';
 import { handoverLost, takeHandoverReply } from './handover.ts';
 import {
   askInfoNow,
@@ -31,6 +32,10 @@ import { takeInfo } from './reports.ts';
 import type { ScriptEnd } from './scripts.ts';
 import { type SentinelEnvironment, State } from './state.ts';
 import type { AnyWatched, Channel, Contact, Peer, Primary } from './watched.ts';
+import { takePauseReply } from './write-pause.ts';
+
+/** Ticks are at most 100 ms apart, so a gap of this length means that the process was stalled. */
+const stallMsMin = 250;
 
 /** `nowMs` is monotonic time and `wallMs` is wall-clock time. */
 export interface Moment {
@@ -59,6 +64,7 @@ export class Sentinel {
    */
   updateClock(moment: Moment): void {
     const { periods } = this.state;
+    if (moment.nowMs - this.state.nowMs > stallMsMin) this.state.resumedMs = moment.nowMs;
     this.state.nowMs = moment.nowMs;
     if (this.#last === undefined) {
       this.#last = moment;
@@ -147,6 +153,12 @@ export class Sentinel {
       case 'down':
       case 'vote':
         if (about.kind === 'sentinel') this.#answered(about, reply, question === 'vote');
+        return;
+      case 'pause':
+        takePauseReply(about.primary, reply);
+        return;
+      case 'users':
+        if (about.kind !== 'sentinel') takeUsers(about, reply);
         return;
       case 'fence':
         if (about.kind === 'replica') about.refusesFence = reply.is === 'error';

@@ -62,6 +62,8 @@ export class State {
   readonly scripts = new Scripts(this);
   readonly failures: SimulatedFailures = { afterElection: false, afterPromotion: false };
   nowMs = 0;
+  /** The end of this Sentinel's latest stall, such as a slow fsync, in which it read no replies. */
+  resumedMs = 0;
   /** 40 hexadecimal digits, preserved across restarts. */
   myId = '';
   currentEpoch = 0;
@@ -108,8 +110,15 @@ export class State {
   /** Sends a request to an instance, applying `rename-command`. */
   ask(about: AnyWatched, question: Question, ...words: readonly RequestWord[]): void {
     const [name, ...rest] = words;
-    about.contact.pending++;
-    this.act({ do: 'send', about, question, words: [commandOf(about, String(name)), ...rest] });
+    const { contact } = about;
+    contact.pending++;
+    this.act({
+      do: 'send',
+      about,
+      contact,
+      question,
+      words: [commandOf(about, String(name)), ...rest],
+    });
   }
 
   // Addresses.

@@ -101,6 +101,9 @@ abstract class DataServer extends Watched {
   hasKeys = false;
   /** Whether its INFO includes a Starling version. */
   isStarling = false;
+  /** Its ACL users, if it has listed them for the current planned failover. */
+  users: readonly string[] | undefined;
+  replicationId = '';
   isScriptKilled = false;
   /** Undefined before its first INFO. */
   losses: Losses | undefined;
@@ -111,6 +114,14 @@ abstract class DataServer extends Watched {
     this.role = role;
     this.roleSinceMs = options.nowMs;
   }
+}
+
+interface WritePause {
+  renewedMs: number;
+  /** The reply to CLIENT PAUSE: empty for OK, and undefined until it arrives. */
+  error?: string;
+  /** The primary's replication offset, as reported after that reply. */
+  offset?: number | undefined;
 }
 
 export type FailoverState =
@@ -165,9 +176,12 @@ export class Primary extends DataServer {
   promoted: Replica | undefined;
   /**
    * The state of the handover, or `none` if no handover is being attempted. In a handover, the
-   * primary passes its role to a replica with the FAILOVER command (handover.ts).
+   * primary passes its role to a replica with the FAILOVER command (handover.ts), or is `paused`
+   * until the replica has caught up (write-pause.ts).
    */
-  handover: 'none' | 'wanted' | 'asked' | 'promised' = 'none';
+  handover: 'none' | 'wanted' | 'asked' | 'promised' | 'paused' = 'none';
+  /** Set while this Sentinel keeps the primary's writes paused. */
+  pause: WritePause | undefined;
   /** Start of this Sentinel's latest failover. */
   attemptSinceMs = 0;
   promisedMs = 0;
@@ -230,7 +244,7 @@ export class Replica extends DataServer {
   primaryPort = 0;
   isLinkUp = false;
   isSyncing = false;
-  replicationId = '';
+  isRaftMember = false;
   /** The replica has stopped replicating at a command that it could not apply. */
   isStalled = false;
   /** What it last reported, as a replica, about a rollback of `primary`. */
@@ -291,6 +305,21 @@ export type AnyWatched = Primary | Replica | Peer;
 /** Whether the primary or any of its replicas had a key when it last reported. */
 export function groupHasKeys(primary: Primary): boolean {
   return primary.hasKeys || [...primary.replicas.values()].some(({ hasKeys }) => hasKeys);
+}
+
+/**
+ * Returns true if the server is a member of a Raft group that has imported the primary's data, or
+ * replicates from that group. Such a server is no longer ours to promote or reconfigure.
+ */
+export function belongsToRaftGroup({ primary, replicationId }: Primary | Replica): boolean {
+  return [...primary.replicas.values()].some(
+    (each) => each.isRaftMember && each.replicationId === replicationId,
+  );
+}
+
+/** Returns true if commands can be sent, which does not need the subscription connection. */
+export function takesCommands({ contact }: AnyWatched): boolean {
+  return contact.openedMs.commands !== 0;
 }
 
 /**

@@ -154,7 +154,7 @@ export class SentinelNode extends Runtime implements SentinelMachine {
         this.#links.open(effect);
         return;
       case 'close':
-        this.#links.close(effect.contact, effect.channel);
+        this.#links.close(effect);
         return;
       case 'send':
         this.#links.send(effect);

@@ -1,0 +1,63 @@
+/**
+ * Warns before a planned failover to a replica that would serve clients worse than the primary
+ * does. Configuration is not replicated, so the two can differ. The failover continues regardless.
+ */
+import { latin1 } from '../base/bytes.ts';
+import type { Reply } from '../resp/reply.ts';
+import type { State } from './state.ts';
+import { type Primary, type Replica, takesCommands } from './watched.ts';
+
+/** Call before requesting INFO, so that a server's users are known once it has replied to that. */
+export function askUsers(state: State, primary: Primary): void {
+  for (const server of [primary, ...primary.replicas.values()]) {
+    server.users = undefined;
+    if (takesCommands(server)) state.ask(server, 'users', 'ACL', 'USERS');
+  }
+}
+
+export function takeUsers(server: Primary | Replica, reply: Reply): void {
+  if (reply.is !== 'array') return;
+  server.users = reply.items.flatMap((item) =>
+    item.is === 'bulk' ? [latin1(item.bytes, 0, item.bytes.length)] : [],
+  );
+}
+
+export function warnIfUnfit(state: State, replica: Replica): void {
+  for (const problem of problemsOf(replica)) {
+    state.event('warning', '+unfit-slave', replica, ` ${problem}`);
+  }
+}
+
+function problemsOf(replica: Replica): string[] {
+  const { primary } = replica;
+  const problems: string[] = [];
+  // A missing field is NaN, which fails every comparison.
+  const ofReplica = (name: string): number => Number(fieldOf(replica, name));
+  const ofPrimary = (name: string): number => Number(fieldOf(primary, name));
+  const [limit, used] = [ofReplica('maxmemory'), ofReplica('used_memory')];
+  const primaryLimit = ofPrimary('maxmemory');
+  if (limit > 0 && limit < (primaryLimit === 0 ? used : primaryLimit)) {
+    problems.push(
+      `may evict keys or refuse writes: its maxmemory is ${limit} with ${used} bytes in use, ` +
+        `and the master's is ${primaryLimit}`,
+    );
+  }
+  const [clientsMax, clients] = [ofReplica('maxclients'), ofPrimary('connected_clients')];
+  if (clientsMax < clients) {
+    problems.push(`has maxclients ${clientsMax}, but the master has ${clients} clients`);
+  }
+  if (ofReplica('aof_enabled') < ofPrimary('aof_enabled')) {
+    problems.push('has appendonly disabled, unlike the master');
+  }
+  for (const name of ['rdb_last_bgsave_status', 'aof_last_write_status']) {
+    if (fieldOf(replica, name) === 'err') problems.push(`may refuse writes: its ${name} is err`);
+  }
+  const users = new Set(replica.users ?? primary.users);
+  const missing = primary.users?.filter((user) => !users.has(user)) ?? [];
+  if (missing.length > 0) problems.push(`lacks ACL users of the master: ${missing.join(', ')}`);
+  return problems;
+}
+
+function fieldOf({ info = '' }: Primary | Replica, name: string): string | undefined {
+  return new RegExp(`^${name}:(.*)`, 'm').exec(info)?.[1];
+}

@@ -1,0 +1,135 @@
+/** Planned failovers between servers whose configurations differ. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { textOf } from '../answer.ts';
+import { RequestClient } from '../cluster/request-client.ts';
+import { serverPort } from '../simulation.ts';
+import { Group, primaryName, sentinelPort } from './group.ts';
+
+const noFailover = 'rename-command FAILOVER ""';
+
+function pairWith(primary: readonly string[], replica: readonly string[] = [], seed = 1): Group {
+  const serverLines = (i: number): readonly string[] => (i === 0 ? primary : replica);
+  const group = new Group(seed, { shards: [2], downAfterMs: 30_000, serverLines });
+  group.settle();
+  return group;
+}
+
+function requestFailover(group: Group, sentinel = 0): void {
+  const { machine } = group.sentinels[sentinel];
+  group.order(machine, sentinelPort, ['SENTINEL', 'FAILOVER', primaryName]);
+}
+
+function logOf({ sentinels }: Group): string {
+  return sentinels[0].machine.lines.join('\n');
+}
+
+/** Adds keys to the first server until a write fails, and counts those that are acknowledged. */
+function startWriter({ servers, world }: Group): { acknowledged: number } {
+  const client = new RequestClient(world.addMachine('writer').boot());
+  const writer = { acknowledged: 0 };
+  const write = (): void =>
+    client.ask(servers[0].machine.address, ['SET', `k${writer.acknowledged}`, 'v'], (reply) => {
+      if (textOf(reply) !== 'OK') return;
+      writer.acknowledged++;
+      write();
+    });
+  write();
+  return writer;
+}
+
+function isPaused({ servers: [{ server }] }: Group): boolean {
+  return server?.engine.pause.holds(server.engine.keyspace.nowMs) === true;
+}
+
+test('without a handover, the old primary of a single replica is demoted at once', () => {
+  const group = pairWith(['user default on nopass ~* &* +@all -failover -client|pause']);
+  const [old, successor] = group.servers;
+  requestFailover(group);
+  group.until(() => successor.isPrimary);
+  group.until(() => !old.isPrimary, 50_000);
+  assert.match(logOf(group), /\+failover-without-handover .* NOPERM/);
+});
+
+test('after a handover to a single replica, both servers save their roles at once', () => {
+  const group = pairWith([]);
+  requestFailover(group);
+  group.until(() => logOf(group).includes('+switch-master'));
+  // Nothing can be repeated on a new connection.
+  for (const { machine } of group.sentinels) machine.pause();
+  group.advance(100);
+  for (const { machine } of group.servers) assert.match(machine.lines.join(), /CONFIG REWRITE/);
+});
+
+for (const [problem, primary, replica, cause] of [
+  ['has no FAILOVER', [noFailover], [], /unknown command/],
+  ['has a wrong masterauth', ['masterauth wrong'], [], /masterauth/],
+  ['may not PSYNC', [], ['user default on nopass ~* &* +@all -psync'], /rejected psync/],
+] as const) {
+  test(`a primary that ${problem} is replaced within a second and loses no write`, () => {
+    for (const operators of [1, 2]) {
+      const group = pairWith(primary, replica, operators);
+      const [old, successor] = group.servers;
+      const writer = startWriter(group);
+      group.advance(20);
+      for (let i = 0; i < operators; i++) requestFailover(group, i);
+      group.until(() => successor.isPrimary && !old.isPrimary && !isPaused(group), 1_000_000);
+      group.until(() => group.isAgreed());
+      const keys = successor.server?.engine.keyspace.databases[0].size ?? 0;
+      assert.ok(writer.acknowledged > 0 && keys >= writer.acknowledged);
+      if (operators === 1) assert.match(logOf(group), cause);
+    }
+  });
+}
+
+for (const isKilled of [false, true]) {
+  const fault = isKilled ? 'the Sentinel dies' : 'the replica never catches up';
+  test(`a paused primary accepts writes again if ${fault}`, () => {
+    const group = pairWith([noFailover]);
+    const [old, successor] = group.servers;
+    group.world.wire.cut(old.machine, successor.machine);
+    group.order(old.machine, serverPort, ['SET', 'k', 'v']);
+    requestFailover(group);
+    group.until(() => isPaused(group));
+    if (isKilled) group.sentinels[0].machine.stop();
+    group.until(() => !isPaused(group), isKilled ? 3_200_000 : 5_200_000);
+    assert.deepEqual([old.isPrimary, successor.isPrimary], [true, false]);
+    assert.equal(logOf(group).includes('-failover-abort-slave-timeout'), !isKilled);
+  });
+}
+
+test('a Sentinel does not mistake its own stall for a hung primary', () => {
+  const group = pairWith([noFailover]);
+  const [{ machine }] = group.sentinels;
+  requestFailover(group);
+  group.until(() => logOf(group).includes('+failover-state-send-failover'));
+  machine.pause();
+  group.advance(1000);
+  machine.resume();
+  group.until(() => group.servers[1].isPrimary && group.isAgreed());
+  assert.doesNotMatch(logOf(group), /without-handover/);
+});
+
+test('an unfit replica is promoted after a warning, and a fit one without', () => {
+  const lines = ['maxmemory 1gb', 'appendonly yes', 'user app on nopass'];
+  const [fit, unfit] = [lines, ['maxmemory 100mb']].map((replica) => {
+    const group = pairWith(lines, replica);
+    requestFailover(group);
+    group.until(() => group.servers[1].isPrimary && group.isAgreed());
+    return logOf(group);
+  });
+  assert.doesNotMatch(fit, /unfit/);
+  assert.match(unfit, /\+unfit-slave .*maxmemory.*appendonly.*ACL users.*: app.*send-failover/s);
+});
+
+test('a primary without replicas is asked for INFO every 10 seconds', () => {
+  const group = new Group(1, { shards: [1], sentinels: 1, quorum: 1 });
+  group.advance(15_000);
+  const watched = group.sentinels[0].node?.sentinel.state.primaries.get(primaryName);
+  const times = new Set<number | undefined>();
+  for (let i = 0; i < 60; i++) {
+    times.add(watched?.infoAskedMs);
+    group.advance(1000);
+  }
+  assert.ok(times.size === 6 || times.size === 7, `${times.size} requests`);
+});
