@@ -79,6 +79,8 @@ export const ownDirectives: Descriptions = {
     'How long a semi-synchronous write (see `repl-sync-replicas`) waits for the replicas, in milliseconds. 0 means no limit.',
   'repl-sync-on-timeout':
     'Selects what happens when a semi-synchronous write (see `repl-sync-replicas`) times out. With `error`, the primary replies with an `UNCONFIRMED` error. With `fallback`, the primary sends the normal reply and then replicates asynchronously until the replicas have caught up. In both cases the primary has applied the write.',
+  'replica-full-sync-buffer-limit':
+    'How much of the replication stream a replica keeps in memory until it has loaded a full sync. 0 means its hard `client-output-buffer-limit replica`, or 1 GiB if that is 0 too.',
   'repl-spill':
     'Whether a primary buffers the writes that arrive during a full sync on disk, instead of disconnecting the replica at its output buffer limit. With `auto`, it does so only if it already writes its data to disk.',
   'repl-spill-max-size': 'The most disk space that `repl-spill` uses, for all replicas together.',

@@ -77,11 +77,6 @@ export function nodeDisk(
     freeBytes(path, done) {
       fs.statfs(at(path), (error, stats) => done(error ? failureOf(error) : freeBytesOf(stats)));
     },
-    freeBytesNow: (path) =>
-      attempt(() => {
-        const { bavail, bsize } = fs.statfsSync(at(path));
-        return bavail * bsize;
-      }),
     readDirectory(path, done) {
       fs.readdir(at(path), 'latin1', (error, names) =>
         done(error ? failureOf(error) : names.sort()),

@@ -161,11 +161,15 @@ export class Backlog {
 
 /** Returns a copy of the backlog's bytes from offset `from` to the end. */
 export function bytesFrom(backlog: Backlog, from: number): Uint8Array {
-  const bytes = new Uint8Array(backlog.end - from);
-  for (let offset = from; offset < backlog.end; ) {
+  return copyFrom(backlog, from, new Uint8Array(backlog.end - from));
+}
+
+/** Fills `bytes` with the backlog's bytes from offset `from` on, and returns it. */
+export function copyFrom(backlog: Backlog, from: number, bytes: Uint8Array): Uint8Array {
+  for (let offset = from; offset < from + bytes.length; ) {
     const block = backlog.blockAt(offset);
-    const end = block.start + block.length;
-    bytes.set(block.bytes.subarray(offset - block.start, block.length), offset - from);
+    const end = Math.min(block.start + block.length, from + bytes.length);
+    bytes.set(block.bytes.subarray(offset - block.start, end - block.start), offset - from);
     offset = end;
   }
   return bytes;

@@ -65,7 +65,6 @@ const rows: Rows = {
   'log-timestamp-format': [],
   mptcp: [],
   'repl-mptcp': [],
-  'replica-full-sync-buffer-limit': [],
   'slot-migration-max-failover-repl-bytes': [],
   'ts-libmr-protocol': ['ts-num-threads'],
   unixsocketgroup: [],

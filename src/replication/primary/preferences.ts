@@ -8,6 +8,7 @@ import { backLengthOf } from '../../persistence/back-length.ts';
 import { type RdbVersion, rdbVersions } from '../../persistence/rdb/types.ts';
 import type { BackLengthForm } from '../../structures/listpack-boundary.ts';
 import { storedTypes } from '../../values/type-registry.ts';
+import { syncBufferCapability } from '../sync-frames.ts';
 
 /**
  * Says whether a replica has a capability. `maybe` means that the replica has not announced the
@@ -28,6 +29,8 @@ export class Preferences {
   takesMarkedEnd = false;
   /** `capa psync2`: accepts a new replication ID in +CONTINUE. */
   takesNewId = false;
+  /** `capa sync-buffer=N`: how much of the stream the replica takes during the transfer. */
+  syncBufferBytes = 0;
   /** `rdb-only`: wants the RDB payload but no stream. */
   wantsDataOnly = false;
   /** `rdb-filter-only`: wants a payload without keys. */
@@ -114,6 +117,7 @@ function isRdbCapability(args: Args, at: number): boolean {
 /** The capability that a replica announces if it makes backups. */
 export const backupCapability = 'backup';
 
+const capabilityBytesMax = 64;
 const addressBytesMax = 256;
 /** The first Valkey major version with its own RDB format and atomic slot migration. */
 const valkeyFormatSince = 9;
@@ -145,6 +149,7 @@ export function readPreferences(args: Args, index: number, preferences: Preferen
         // Every Starling release reads the long form.
         preferences.backLength = 'long';
       } else if (isRdbCapability(args, at)) preferences.capabilities.add(args.word(at));
+      else readSyncBuffer(args, at, preferences);
       return;
     case 'version':
       // Valkey sends this option. Every Valkey release loads RDB version 11.
@@ -185,6 +190,13 @@ export function readPreferences(args: Args, index: number, preferences: Preferen
 function isKnown(preferences: Preferences): void {
   preferences.rdbVersion = rdbVersions.redis72;
   preferences.listsCapabilities = true;
+}
+
+function readSyncBuffer(args: Args, at: number, preferences: Preferences): void {
+  const word = args.length(at) <= capabilityBytesMax ? args.text(at) : '';
+  if (!word.startsWith(syncBufferCapability)) return;
+  const bytes = Number(word.slice(syncBufferCapability.length));
+  if (Number.isSafeInteger(bytes) && bytes > 0) preferences.syncBufferBytes = bytes;
 }
 
 function readFlag(args: Args, at: number): boolean {

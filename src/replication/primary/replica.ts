@@ -11,19 +11,24 @@
  *     of its own, however slow it is. During a full sync, the older part may be on disk (spill.ts).
  * (2) In the `sent` state, a diskless payload is complete but the stream waits for the replica's
  *     ACK, because the replica recognizes the EOF mark only if nothing follows it.
+ * (3) A replica with a sync buffer gets its payload in frames (sync-frames.ts), so (2) is optional.
+ *     Once its stream has reached a quarter of the output buffer limit, it is *sent ahead*.
  */
 import { assert } from '../../base/assert.ts';
 import type { Stats } from '../../engine/stats/stats.ts';
-import { Failure } from '../../platform/failure.ts';
 import type { Connection } from '../../platform/network.ts';
-import type { Backlog } from '../backlog.ts';
+import { type Backlog, copyFrom } from '../backlog.ts';
 import type { History } from '../history.ts';
 import type { HostConnection } from '../host.ts';
 import type { SyncFailure } from '../journal.ts';
+import { type FrameKind, frameHeader, frameKinds } from '../sync-frames.ts';
 import type { Preferences } from './preferences.ts';
 import type { Spill } from './spill.ts';
 
+const copyBytesMin = 16 * 1024;
 const catchUpBufferBytes = 256 * 1024;
+/** A read of the spill takes a turn, and must outpace the writes of that turn. */
+const spillReadBytes = 4 * 1024 * 1024;
 
 export type ReplicaState = 'waiting' | 'transfer' | 'sent' | 'online';
 
@@ -89,7 +94,14 @@ export class Replica {
   failure: SyncFailure | undefined;
   /** True from the snapshot until the replica has loaded it and has been sent the whole stream. */
   #isSyncing = false;
+  #snapshotOffset = 0;
+  /** How much of the stream may be sent in frames. If 0, the payload has no frames either. */
+  #framedBytesMax = 0;
+  /** The piece of the payload that waits behind the stream. */
+  #piece: PayloadPiece | undefined;
   #catchUpBuffer: Uint8Array | undefined;
+  /** The stream at `offset`, from the spill. */
+  #fromSpill: Uint8Array | 'reading' | undefined;
   /** The start offset of the range of stream data that the connection is still sending. */
   #takenOffset = Number.POSITIVE_INFINITY;
   readonly #remoteHost: string;
@@ -172,12 +184,21 @@ export class Replica {
     return this.#isSyncing && files.has(this.offset) ? files.end : this.offset;
   }
 
+  /** See (3). */
+  get sendsAhead(): boolean {
+    if (this.#framedBytesMax === 0) return false;
+    return this.#history.offset - this.#snapshotOffset > this.#spill.keptBytes / 2;
+  }
+
   /** Starts a full sync from the snapshot at `offset`. */
   beginSync(offset: number): void {
     this.offset = offset;
     this.state = 'transfer';
     this.#isSyncing = this.holdsBacklog;
-    if (this.#isSyncing) this.#spill.add(this);
+    if (!this.#isSyncing) return;
+    this.#snapshotOffset = offset;
+    this.#framedBytesMax = this.preferences.syncBufferBytes;
+    this.#spill.add(this);
   }
 
   /** Disconnects the replica. `cause` is recorded if that ends a full sync. */
@@ -188,12 +209,13 @@ export class Replica {
   }
 
   overflowed(): void {
-    if (this.#isSyncing) this.failure = this.#spill.isFailing ? 'spillFailed' : 'outputLimit';
+    if (this.#isSyncing) this.failure = this.#spill.isWaiting ? 'spillFailed' : 'outputLimit';
   }
 
   send(link: Connection): boolean {
     if (this.state === 'transfer' && !this.#sendPayload(link)) return false;
-    return this.state !== 'online' || this.#sendStream(link);
+    const streams = this.state === 'online' || (this.state === 'sent' && this.sendsAhead);
+    return !streams || this.#sendStream(link);
   }
 
   #sendPayload(link: Connection): boolean {
@@ -201,15 +223,21 @@ export class Replica {
     this.awaitsCommit = this.offset > this.#history.committedOffset;
     if (payload === undefined || this.awaitsCommit) return true;
     for (;;) {
-      const piece = payload.next();
-      if (piece === undefined) return true;
+      // The next piece is taken first, because no frame may follow the last one.
+      const piece = this.#piece ?? payload.next();
       if (piece === 'end') {
         this.payload = undefined;
         this.state = payload.isMarked ? 'sent' : 'online';
         this.#payloadSent(this);
         return true;
       }
-      if (!this.#write(link, piece.bytes, piece.start, piece.end)) return false;
+      this.#piece = piece;
+      const aheadEnd = this.#snapshotOffset + this.#framedBytesMax;
+      if (this.sendsAhead && !this.#sendCopies(link, aheadEnd)) return false;
+      if (piece === undefined || this.connection.session.isClosing) return true;
+      this.#piece = undefined;
+      const bytes = piece.bytes.subarray(piece.start, piece.end);
+      if (!this.#writePart(link, frameKinds.payload, bytes)) return false;
     }
   }
 
@@ -228,22 +256,9 @@ export class Replica {
     return true;
   }
 
-  /**
-   * Sends the stream that accumulated during the full sync. It sends copies, because a block that
-   * waits in a stalled connection would keep all later blocks in memory.
-   */
+  /** Sends the stream that accumulated during the full sync. */
   #catchUp(link: Connection, backlog: Backlog): boolean {
-    const end = Math.min(backlog.end, this.#history.committedOffset);
-    while (this.offset < end) {
-      this.#catchUpBuffer ??= new Uint8Array(catchUpBufferBytes);
-      const count = this.#read(backlog, this.#catchUpBuffer, end);
-      if (count instanceof Failure) {
-        this.#spill.failed(count);
-        return false;
-      }
-      this.offset += count;
-      if (!this.#write(link, this.#catchUpBuffer, 0, count)) return false;
-    }
+    if (!this.#sendCopies(link, backlog.end)) return false;
     if (this.isLoaded && this.offset >= backlog.start) {
       this.#isSyncing = false;
       this.#catchUpBuffer = undefined;
@@ -252,15 +267,46 @@ export class Replica {
     return true;
   }
 
-  /** Copies the next bytes before offset `end` to `target`, and returns their number. */
-  #read(backlog: Backlog, target: Uint8Array, end: number): number | Failure {
-    const { offset } = this;
-    const bytesMax = Math.min(target.length, end - offset);
-    if (offset < backlog.start) return this.#spill.files.read(offset, target, bytesMax);
-    const { bytes, length, start } = backlog.blockAt(offset);
-    const part = bytes.subarray(offset - start, Math.min(length, offset - start + bytesMax));
-    target.set(part);
-    return part.length;
+  /**
+   * Sends the stream before offset `endMax`, as far as it is at hand. It sends copies, because a
+   * block that waits in a stalled connection would keep all later blocks in memory.
+   */
+  #sendCopies(link: Connection, endMax: number): boolean {
+    const { backlog, committedOffset, offset } = this.#history;
+    const end = Math.min(endMax, offset, committedOffset);
+    while (backlog !== undefined && this.offset < end && this.#fromSpill !== 'reading') {
+      const bytes = this.#fromSpill ?? this.#copy(backlog, end - this.offset);
+      if (bytes === undefined) break;
+      this.#fromSpill = undefined;
+      this.offset += bytes.length;
+      if (!this.#writePart(link, frameKinds.stream, bytes)) return false;
+    }
+    return true;
+  }
+
+  /** Returns the stream at `offset`, or starts to read it from the spill. */
+  #copy(backlog: Backlog, bytesMax: number): Uint8Array | undefined {
+    const isInMemory = this.offset >= backlog.start;
+    const size = isInMemory ? catchUpBufferBytes : spillReadBytes;
+    if (this.#catchUpBuffer === undefined || this.#catchUpBuffer.length < size)
+      this.#catchUpBuffer = new Uint8Array(size);
+    // What the connection has not sent yet counts toward the output buffer limit.
+    const length = Math.min(size, bytesMax, Math.max(copyBytesMin, this.#spill.keptBytes / 2));
+    const target = this.#catchUpBuffer.subarray(0, Math.floor(length));
+    if (isInMemory) return copyFrom(backlog, this.offset, target);
+    this.#fromSpill = 'reading';
+    this.#spill.read(this, target, (count) => {
+      this.#fromSpill = target.subarray(0, count);
+      this.connection.wake();
+    });
+    return undefined;
+  }
+
+  #writePart(link: Connection, kind: FrameKind, bytes: Uint8Array): boolean {
+    const isFramed = this.state === 'transfer' && this.#framedBytesMax > 0;
+    const header = isFramed ? frameHeader(kind, bytes.length) : undefined;
+    const isHeaderSent = header === undefined || this.#write(link, header, 0, header.length);
+    return this.#write(link, bytes, 0, bytes.length) && isHeaderSent;
   }
 
   #write(link: Connection, bytes: Uint8Array, start: number, end: number): boolean {

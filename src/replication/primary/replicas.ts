@@ -213,7 +213,8 @@ export class Replicas {
   sendStream(): void {
     this.spill.update();
     for (const replica of this.#all.values()) {
-      if (replica.state === 'online' || replica.awaitsCommit) replica.connection.flush();
+      if (replica.state === 'online' || replica.awaitsCommit || replica.sendsAhead)
+        replica.connection.flush();
     }
   }
 

@@ -4,36 +4,38 @@
  * (1) A segment is unlinked before its first byte is written, so the operating system frees it
  *     however the process ends. No name is used twice, because Windows keeps the name of an
  *     unlinked file until the file is closed.
- * (2) Writes are synchronous and never fsynced. They only reach the page cache, and if the disk
- *     falls behind, they slow the server down instead of queuing up in memory.
+ * (2) Only `freeNow` waits for the disk. Bytes join the range when their write has completed.
+ * (3) A segment may be dropped at any time. A write to it then ends without an effect or an error.
  */
 import { assert } from '../../base/assert.ts';
-import { pathIn } from '../../persistence/rdb-file.ts';
 import type { Disk, File } from '../../platform/disk.ts';
-import { Failure, failure } from '../../platform/failure.ts';
-import type { Host } from '../../platform/host.ts';
-
-interface SpillPlatform {
-  readonly disk: Disk;
-  readonly host: Pick<Host, 'currentDirectory' | 'fileMark'>;
-}
+import { type Done, Failure, failure } from '../../platform/failure.ts';
 
 interface Segment {
-  readonly reader: File;
   readonly start: number;
   end: number;
+  /** Like `end`, but includes the write in progress. */
+  writingEnd: number;
+  reader?: File;
+  /** Only the last segment has one. */
+  writer?: File | undefined;
+  /** The number of reads in progress. */
+  reads: number;
 }
 
+const ignore = (): void => {};
+
 export class SpillFiles {
-  /** The bytes that the last segment can still take. */
-  roomBytes = 0;
-  readonly #platform: SpillPlatform;
+  /** A segment of this size takes no more writes. */
+  segmentBytes = 0;
+  readonly #disk: Disk;
+  readonly #pathOf: (number: number) => string;
   readonly #segments: Segment[] = [];
-  #writer: File | undefined;
   #created = 0;
 
-  constructor(platform: SpillPlatform) {
-    this.#platform = platform;
+  constructor(disk: Disk, pathOf: (number: number) => string) {
+    this.#disk = disk;
+    this.#pathOf = pathOf;
   }
 
   /** The stream offsets of the range. Both are 0 if there is no segment. */
@@ -45,67 +47,103 @@ export class SpillFiles {
     return this.#segments.at(-1)?.end ?? 0;
   }
 
+  /** Includes the write in progress. */
   get sizeBytes(): number {
-    return this.end - this.start;
+    return (this.#segments.at(-1)?.writingEnd ?? 0) - this.start;
   }
 
   has(offset: number): boolean {
     return offset >= this.start && offset < this.end;
   }
 
-  /** Starts a segment for up to `sizeBytes` bytes of the stream from `offset` on. */
-  addSegment(offset: number, sizeBytes: number): Failure | undefined {
-    assert(this.#segments.length === 0 || offset === this.end, 'spill: the range has no gap');
-    const { disk, host } = this.#platform;
-    this.#closeWriter();
-    const path = pathIn(host.currentDirectory(), `temp-${host.fileMark}-${++this.#created}.spill`);
-    const writer = disk.openNow(path, 'write');
-    if (writer instanceof Failure) return writer;
-    const reader = disk.openNow(path, 'read');
-    const failed = reader instanceof Failure ? reader : disk.unlinkNow(path);
-    if (reader instanceof Failure || failed !== undefined) {
-      writer.closeNow();
-      if (!(reader instanceof Failure)) reader.closeNow();
-      disk.unlink(path, () => {});
-      return failed;
+  /** Adds the stream from `offset` on. After a failure, the caller must drop all segments. */
+  append(offset: number, bytes: Uint8Array, done: Done<undefined>): void {
+    const segment = this.#segmentFor(offset);
+    segment.writingEnd += bytes.length;
+    const written: Done<undefined> = (failed) => {
+      if (failed === undefined) segment.end = segment.writingEnd;
+      done(this.#segments.includes(segment) ? failed : undefined);
+    };
+    if (segment.writer !== undefined) {
+      segment.writer.write(bytes, 0, bytes.length, written);
+      return;
     }
-    this.#segments.push({ reader, start: offset, end: offset });
-    this.#writer = writer;
-    this.roomBytes = sizeBytes;
-    return undefined;
+    this.#create((files) => {
+      if (files instanceof Failure) written(files);
+      else if (this.#segments.includes(segment)) {
+        [segment.writer, segment.reader] = files;
+        segment.writer.write(bytes, 0, bytes.length, written);
+      } else {
+        for (const file of files) file.close(ignore);
+        done(undefined);
+      }
+    });
   }
 
-  /** After a failure, the caller must drop all segments. */
-  append(bytes: Uint8Array, start: number, end: number): Failure | undefined {
-    assert(this.#writer !== undefined && end - start <= this.roomBytes, 'spill: the bytes fit');
-    const written = this.#writer.writeNow(bytes, start, end);
-    if (written instanceof Failure) return written;
-    if (written < end - start) return failure('ENOSPC');
-    this.#segments[this.#segments.length - 1].end += written;
-    this.roomBytes -= written;
-    return undefined;
+  #segmentFor(offset: number): Segment {
+    const last = this.#segments.at(-1);
+    if (last !== undefined) {
+      assert(last.end === last.writingEnd, 'spill: one write at a time');
+      assert(last.end === offset, 'spill: the range has no gap');
+      if (last.end - last.start < this.segmentBytes) return last;
+      last.writer?.close(ignore);
+      last.writer = undefined;
+    }
+    const segment = { start: offset, end: offset, writingEnd: offset, reads: 0 };
+    this.#segments.push(segment);
+    return segment;
   }
 
-  /** Reads between 1 and `bytesMax` bytes at stream offset `offset`, and returns their number. */
-  read(offset: number, target: Uint8Array, bytesMax: number): number | Failure {
-    assert(this.has(offset), 'spill: the offset is within range');
-    const { end, reader, start } = this.#segments.find((it) => offset < it.end) as Segment;
-    const count = reader.readAtNow(offset - start, target, 0, Math.min(bytesMax, end - offset));
-    return count === 0 ? failure('EIO') : count;
+  #create(done: Done<readonly [writer: File, reader: File]>): void {
+    const disk = this.#disk;
+    const path = this.#pathOf(++this.#created);
+    const fail = (failed: Failure, ...files: File[]): void => {
+      for (const file of files) file.close(ignore);
+      disk.unlink(path, () => done(failed));
+    };
+    disk.open(path, 'write', (writer) => {
+      if (writer instanceof Failure) return fail(writer);
+      disk.open(path, 'read', (reader) => {
+        if (reader instanceof Failure) return fail(reader, writer);
+        disk.unlink(path, (failed) =>
+          failed === undefined ? done([writer, reader]) : fail(failed, writer, reader),
+        );
+      });
+    });
+  }
+
+  /** Reads at least one byte at stream offset `offset`. `done` gets their number. */
+  read(offset: number, target: Uint8Array, done: Done<number>): void {
+    const segment = this.#segments.find(({ end, start }) => offset >= start && offset < end);
+    assert(segment?.reader !== undefined, 'spill: the offset is within range');
+    const length = Math.min(target.length, segment.end - offset);
+    segment.reads++;
+    segment.reader.readAt(offset - segment.start, target, 0, length, (count) => {
+      segment.reads--;
+      // After `freeNow` has emptied a file, a late write lands at the wrong position.
+      done(count === 0 || !this.#segments.includes(segment) ? failure('EIO') : count);
+    });
   }
 
   /** Drops the segments that end at or before `neededFrom`. */
   trim(neededFrom: number): void {
     const segments = this.#segments;
-    // The close is asynchronous, because it frees the file's blocks.
-    while (segments.length > 0 && segments[0].end <= neededFrom)
-      segments.shift()?.reader.close(() => {});
-    if (segments.length === 0) this.#closeWriter();
+    while (segments.length > 0 && segments[0].writingEnd <= neededFrom) {
+      const { reader, writer } = segments.shift() as Segment;
+      reader?.close(ignore);
+      writer?.close(ignore);
+    }
   }
 
-  #closeWriter(): void {
-    this.#writer?.close(() => {});
-    this.#writer = undefined;
-    this.roomBytes = 0;
+  /**
+   * Drops all segments. Their space is free on return, except for an older one that is being read.
+   */
+  freeNow(): void {
+    for (const { reader, reads, writer } of this.#segments.splice(0)) {
+      writer?.truncateNow(0);
+      writer?.close(ignore);
+      if (reads === 0) reader?.closeNow();
+      else reader?.close(ignore);
+    }
   }
 }

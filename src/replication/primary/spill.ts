@@ -8,11 +8,14 @@
  * (1) While a replica's offset is in the files, the backlog keeps everything after their end.
  * (2) The files hold at most `repl-spill-max-size` bytes. At that size, the replica that is
  *     furthest behind is disconnected.
- * (3) Persistence has priority. A segment is created only if it leaves room for a save, and a
- *     failed write frees all segments. The stream then stays in memory, up to the usual limit.
+ * (3) The files grow only within the directory's budget, and are freed when a necessary file needs
+ *     the space or a call fails.
+ * (4) Clients never wait for the spill. While the disk is slow or has no room, the stream stays in
+ *     memory, up to the usual limit.
  */
-import { Failure } from '../../platform/failure.ts';
-import type { Backlog } from '../backlog.ts';
+import type { Holder } from '../../persistence/directory/budget.ts';
+import { type Done, Failure } from '../../platform/failure.ts';
+import { type Backlog, copyFrom } from '../backlog.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';
 import type { Replica } from './replica.ts';
@@ -21,11 +24,13 @@ import { SpillFiles } from './spill-files.ts';
 const segmentsWanted = 16;
 /** This much more than necessary is spilled, so that small turns share one write. */
 const batchBytesMax = 256 * 1024;
-/** How long spilling pauses after a segment could not be created, and after an I/O error. */
-const createRetrySeconds = 5;
+/** How much is requested from the budget at a time. No write is longer. */
+const grantBytesMax = 8 * 1024 * 1024;
+/** How long spilling pauses after the budget has refused, and after the files had to be freed. */
+const refusalRetrySeconds = 5;
 const errorRetrySeconds = 60;
 
-export class Spill {
+export class Spill implements Holder {
   readonly files: SpillFiles;
   readonly #server: ReplicationHost;
   readonly #replication: Replication;
@@ -33,16 +38,29 @@ export class Spill {
   readonly #syncing = new Set<Replica>();
   #pausedSeconds = 0;
   #isLogged = false;
+  /** True during a write, or a request to the budget. */
+  #isBusy = false;
+  #grantedBytes = 0;
+  /** Writes use a copy, because the backlog may reuse a block before a slow write ends. */
+  #batch: Uint8Array | undefined;
 
   constructor(server: ReplicationHost, replication: Replication) {
     this.#server = server;
     this.#replication = replication;
-    this.files = new SpillFiles(server.platform);
+    const { directory, platform } = server;
+    this.files = new SpillFiles(platform.disk, (number) =>
+      directory.temporaryPath('spill', number),
+    );
+    directory.budget.addHolder(this);
   }
 
-  /** True if a disk problem keeps the stream in memory. */
-  get isFailing(): boolean {
-    return this.#pausedSeconds > 0;
+  get sizeBytes(): number {
+    return this.files.sizeBytes;
+  }
+
+  /** True if a slow, full or failing disk keeps the stream in memory. */
+  get isWaiting(): boolean {
+    return this.#pausedSeconds > 0 || this.#isBusy;
   }
 
   add(replica: Replica): void {
@@ -52,6 +70,9 @@ export class Spill {
 
   remove(replica: Replica): void {
     if (this.#syncing.delete(replica)) this.#trim();
+    if (this.#syncing.size > 0) return;
+    this.#batch = undefined;
+    this.#grantedBytes = 0;
   }
 
   /** Must be called after the backlog has grown, before output buffer limits are checked. */
@@ -60,10 +81,10 @@ export class Spill {
     this.#trim();
     const { backlog } = this.#replication.history;
     if (backlog === undefined) return;
-    const keptBytes = this.#keptBytes;
+    const { keptBytes } = this;
     if (backlog.end - this.#nextOffset <= keptBytes || !this.#isEnabled) return;
     const until = backlog.end - Math.max(Math.floor(keptBytes / 2), keptBytes - batchBytesMax);
-    while (!this.isFailing && this.#nextOffset < until) this.#spillBlock(backlog, until);
+    while (!this.isWaiting && this.#nextOffset < until) this.#advance(backlog, until);
   }
 
   /** Called once a second. */
@@ -72,50 +93,86 @@ export class Spill {
     this.update();
   }
 
-  /** Frees the files after an I/O error, and disconnects the replicas that depend on them. */
-  failed(error: Failure): void {
-    this.#pause(error, errorRetrySeconds);
+  /**
+   * Reads the stream at the replica's offset. If that fails, the replica is disconnected instead.
+   */
+  read(replica: Replica, target: Uint8Array, done: (count: number) => void): void {
+    if (!this.files.has(replica.offset)) {
+      replica.abort('spillFailed');
+      return;
+    }
+    this.files.read(replica.offset, target, (count) =>
+      this.#server.event(() => {
+        if (!this.#syncing.has(replica)) return;
+        if (count instanceof Failure) this.#failed(count);
+        else done(count);
+      }),
+    );
+  }
+
+  release(): void {
+    this.files.freeNow();
+    this.#pause(new Failure('ENOSPC', 'other files need the space'), errorRetrySeconds);
+    // The caller may be the very save that a disconnection would cancel.
+    this.#server.platform.clock.soon(() => this.#server.event(() => this.#abortStranded()));
+  }
+
+  #failed(error: Failure): void {
     this.files.trim(Number.POSITIVE_INFINITY);
+    this.#pause(error, errorRetrySeconds);
+    this.#abortStranded();
+  }
+
+  /** Disconnects the replicas whose stream was only in the files. */
+  #abortStranded(): void {
     const start = this.#replication.history.backlog?.start ?? 0;
     for (const replica of this.#syncing) if (replica.offset < start) replica.abort('spillFailed');
   }
 
-  #spillBlock(backlog: Backlog, until: number): void {
+  /** Disconnects a replica, or starts a disk call. */
+  #advance(backlog: Backlog, until: number): void {
     const { files } = this;
-    const offset = this.#nextOffset;
-    const bytesMax = this.#server.config.integer('repl-spill-max-size');
-    const allowedBytes = bytesMax - files.sizeBytes;
-    if (allowedBytes <= 0) {
+    const { config, directory, log } = this.#server;
+    const bytesMax = config.integer('repl-spill-max-size');
+    files.segmentBytes = Math.ceil(bytesMax / segmentsWanted);
+    const grantBytes = Math.min(grantBytesMax, files.segmentBytes);
+    if (files.sizeBytes >= bytesMax) {
       const oldest = this.#oldestOffset;
       for (const replica of this.#syncing)
         if (replica.offset === oldest) replica.abort('spillLimit');
-    } else if (files.roomBytes === 0) {
-      this.#addSegment(offset, Math.ceil(bytesMax / segmentsWanted));
+    } else if (this.#grantedBytes === 0) {
+      const answered = this.#busyUntil((refusal) => {
+        if (refusal === undefined) this.#grantedBytes = grantBytes;
+        else this.#pause(refusal, refusalRetrySeconds);
+      });
+      directory.budget.request(grantBytes, answered);
     } else {
-      const { bytes, length, start } = backlog.blockAt(offset);
-      const end = Math.min(start + length, until, offset + Math.min(allowedBytes, files.roomBytes));
-      const error = files.append(bytes, offset - start, end - start);
-      if (error !== undefined) this.failed(error);
+      if (!this.#isLogged)
+        log.write('notice', 'Spilling the replication stream to disk until the full sync is done');
+      this.#isLogged = true;
+      const offset = this.#nextOffset;
+      const length = Math.min(until - offset, bytesMax - files.sizeBytes, this.#grantedBytes);
+      this.#grantedBytes -= length;
+      this.#batch ??= new Uint8Array(grantBytesMax);
+      const written = this.#busyUntil((error) => error && this.#failed(error));
+      files.append(offset, copyFrom(backlog, offset, this.#batch.subarray(0, length)), written);
     }
   }
 
-  #addSegment(offset: number, sizeBytes: number): void {
-    const { engine, log, platform } = this.#server;
-    const freeBytes = platform.disk.freeBytesNow?.(platform.host.currentDirectory());
-    const neededBytes = sizeBytes + engine.keyspace.arena.usedBytes;
-    const error =
-      typeof freeBytes === 'number' && freeBytes < neededBytes
-        ? new Failure('ENOSPC', `the disk has ${freeBytes} bytes free, of ${neededBytes} required`)
-        : this.files.addSegment(offset, sizeBytes);
-    if (error !== undefined) this.#pause(error, createRetrySeconds);
-    else if (!this.#isLogged) {
-      this.#isLogged = true;
-      log.write('notice', 'Spilling the replication stream to disk until the full sync is done');
-    }
+  #busyUntil(done: Done<undefined>): Done<undefined> {
+    this.#isBusy = true;
+    return (result) =>
+      this.#server.event(() => {
+        this.#isBusy = false;
+        done(result);
+        this.update();
+        this.#replication.trimBacklog();
+      });
   }
 
   #pause({ message }: Failure, seconds: number): void {
-    this.#pausedSeconds = seconds;
+    this.#pausedSeconds = Math.max(this.#pausedSeconds, seconds);
+    this.#grantedBytes = 0;
     this.#server.log.write('warning', `Can't spill the replication stream to disk: ${message}`);
   }
 
@@ -137,7 +194,7 @@ export class Spill {
   }
 
   /** How much of a replica's stream may stay in memory. A limit of 0 means no limit. */
-  get #keptBytes(): number {
+  get keptBytes(): number {
     const { hardBytes, softBytes } = this.#server.config.outputLimits().replica;
     const none = Number.POSITIVE_INFINITY;
     const hard = Math.max(hardBytes || none, this.#replication.backlogBytes);

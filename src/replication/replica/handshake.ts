@@ -27,6 +27,7 @@ import { idLength } from '../history.ts';
 import { type Lineage, LineageReader, type PrimaryReport } from '../lineage.ts';
 import { backupCapability, rdbCapabilities } from '../primary/preferences.ts';
 import type { RollbackState } from '../rollback.ts';
+import { syncBufferCapability } from '../sync-frames.ts';
 
 export interface HandshakePlan {
   readonly user: string;
@@ -48,6 +49,8 @@ export interface HandshakePlan {
   readonly makesBackups: boolean;
   /** The payload will not be stored, so we ask for one without compression and checksum. */
   readonly loadsFromSocket?: boolean;
+  /** How much of the stream we take during the transfer of a payload. */
+  readonly syncBufferBytes?: number;
   /** In cluster mode: our node ID and that of our primary. */
   readonly nodeIds?: { readonly own: string; readonly primary: string } | undefined;
   /** Pipeline the whole handshake. */
@@ -107,6 +110,8 @@ const laterErrors = ['-NOMASTERLINK', '-LOADING', '-MASTERDOWN'];
 const authErrors = ['-NOAUTH', '-NOPERM', '-ERR operation not permitted'];
 
 export class Handshake {
+  /** True if the primary has refused REPLCONF VERSION, which Starling and Valkey know. */
+  isRedis = false;
   readonly #plan: HandshakePlan;
   #waiting: Waiting = 'ping';
   readonly #lineage = new LineageReader();
@@ -181,7 +186,7 @@ export class Handshake {
 
   /** Returns the requests between PING and PSYNC. */
   #introduction(): string[][] {
-    const { address, nodeIds, password, port, user } = this.#plan;
+    const { address, nodeIds, password, port, syncBufferBytes, user } = this.#plan;
     const sends: string[][] = [];
     if (password !== '') sends.push(user === '' ? ['AUTH', password] : ['AUTH', user, password]);
     sends.push(['REPLCONF', 'listening-port', String(port)]);
@@ -190,6 +195,7 @@ export class Handshake {
       sends.push(['REPLCONF', 'rdb-no-compress', '1', 'rdb-no-checksum', '1']);
     const capabilities = ['eof', 'psync2', ...rdbCapabilities()];
     if (this.#plan.makesBackups) capabilities.push(backupCapability);
+    if (syncBufferBytes) capabilities.push(syncBufferCapability + syncBufferBytes);
     sends.push(['REPLCONF', ...capabilities.flatMap((name) => ['capa', name])]);
     sends.push(['REPLCONF', 'version', valkeyVersionRead]);
     if (nodeIds !== undefined) {
@@ -209,6 +215,7 @@ export class Handshake {
   /** Handles a REPLCONF reply. An unsupported option is not an error. */
   #handleReplconfReply(text: string, what: ReplconfStep): HandshakeStep {
     const logs: (readonly [LogLevel, string])[] = [];
+    if (what === 'version') this.isRedis = text.startsWith('-');
     if (text.startsWith('-WRONGNODE')) return failed(`Not synchronizing with this node: ${text}`);
     if (text.startsWith('-')) {
       logs.push([

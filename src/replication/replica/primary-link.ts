@@ -3,6 +3,8 @@
  *
  * (1) The current data set is kept until the new one has arrived completely. A partly loaded data
  *     set never carries a replication ID that others could resume from.
+ * (2) The stream is buffered until the payload is loaded, and then applied in slices. If the
+ *     connection is lost after the whole payload has arrived, both steps finish first.
  */
 import { Session } from '../../engine/session.ts';
 import type { Connection } from '../../platform/network.ts';
@@ -14,6 +16,7 @@ import type { ReplicationHost } from '../host.ts';
 import { explain, type Resync, reasonOf } from '../journal.ts';
 import type { Lineage, PrimaryReport } from '../lineage.ts';
 import type { RollbackState } from '../rollback.ts';
+import { FrameReader } from '../sync-frames.ts';
 import { Fence } from './fence.ts';
 import { Handshake, type HandshakeOutcome } from './handshake.ts';
 import { identityOf } from './identity.ts';
@@ -21,6 +24,7 @@ import { LinkCarrier } from './link-carrier.ts';
 import { loadsFromSocket, PayloadReceiver, type SyncPoint } from './payload-receiver.ts';
 import type { RollbackGuard } from './rollback-guard.ts';
 import { PrimaryStream } from './stream.ts';
+import { SyncBuffer } from './sync-buffer.ts';
 import type { Transfer } from './transfer.ts';
 import { UpstreamLink, type UpstreamOptions } from './upstream-link.ts';
 
@@ -54,6 +58,7 @@ export class PrimaryLink extends UpstreamLink {
   canReplay = false;
   readonly rollback: RollbackGuard;
   readonly session: Session;
+  readonly syncBuffer: SyncBuffer;
   protected readonly stream: PrimaryStream;
   readonly #server: ReplicationHost;
   readonly #carrier: LinkCarrier;
@@ -70,13 +75,19 @@ export class PrimaryLink extends UpstreamLink {
   #lesserData: string | undefined;
   readonly #fence = new Fence();
   #receiver: PayloadReceiver | undefined;
+  #frames: FrameReader | undefined;
+  #isPrimaryRedis = false;
+  #isSliceDue = false;
+  /** Why the connection was lost, while that is not acted on; see (2). */
+  #lossReason: string | undefined;
 
   constructor(server: ReplicationHost, options: LinkOptions) {
     super(server, options);
     this.#server = server;
     this.startedWithFile = options.startsWithFile;
     this.rollback = server.replication.rollback;
-    this.#carrier = new LinkCarrier(() => this.lost(''));
+    this.syncBuffer = new SyncBuffer(server);
+    this.#carrier = new LinkCarrier(() => super.lost(''));
     const nowMs = server.engine.keyspace.nowMs;
     const reply = new ReplyWriter(new ReplyBuffers());
     this.session = new Session(server.clients.nextId(), reply, this.#carrier, nowMs);
@@ -142,7 +153,8 @@ export class PrimaryLink extends UpstreamLink {
 
   /** The offset received so far, including bytes not yet applied. */
   get readOffset(): number {
-    return this.#server.replication.history.offset + this.stream.pendingBytes;
+    const buffered = this.isSyncing ? 0 : this.syncBuffer.length;
+    return this.#server.replication.history.offset + this.stream.pendingBytes + buffered;
   }
 
   get isSyncing(): boolean {
@@ -169,6 +181,7 @@ export class PrimaryLink extends UpstreamLink {
       asksLineage: ledger.asksLineage,
       declines: (report) => this.#declines(report),
       loadsFromSocket: loadsFromSocket(this.#server),
+      syncBufferBytes: this.syncBuffer.renewLimit(),
       makesBackups: this.#server.backups.isOn,
       isPipelined: this.downSinceMs > 0 && this.canResume && mayPipeline,
     });
@@ -194,6 +207,7 @@ export class PrimaryLink extends UpstreamLink {
   protected decided(outcome: HandshakeOutcome, handshake: Handshake): void {
     this.lineage = handshake.lineage;
     this.canReplay = handshake.canReplay;
+    this.#isPrimaryRedis = handshake.isRedis;
     this.#avoidsPipelining ||= handshake.refusedPipelining;
     if (outcome.is === 'failed') {
       this.abandon();
@@ -283,17 +297,40 @@ export class PrimaryLink extends UpstreamLink {
       failed: (reason) => this.#retry(reason),
       loading: () => {
         this.machine.state = 'loading';
-        this.connection?.pause();
+        if (this.#isPrimaryRedis) this.keepAlive();
       },
       keepAlive: () => this.keepAlive(),
       loaded: (database) => this.#loaded(database),
+    });
+    this.#frames = new FrameReader({
+      payload: (bytes, at, end) => this.#receiver?.take(bytes, at, end) ?? end,
+      stream: (bytes, at, end) => {
+        this.syncBuffer.add(bytes, at, end);
+        if (this.syncBuffer.isFull) this.#refuseFrames('more than the sync buffer holds');
+      },
+      broken: () => this.#refuseFrames('an unknown kind of frame'),
     });
     if (this.#receiver === undefined) this.abandon();
     else this.machine.state = 'transfer';
   }
 
+  #refuseFrames(what: string): void {
+    this.log('warning', `Bad protocol from MASTER: it sent ${what}`);
+    this.abandon();
+  }
+
+  /**
+   * After a diskless payload, Redis starts the stream only on an ACK. Starling would take that for
+   * the end of the load.
+   */
+  protected override keepAlive(): void {
+    const asks = this.#isPrimaryRedis && this.state === 'loading' && this.transfer?.isMarked;
+    if (asks) this.send(encodeRequest(['REPLCONF', 'ACK', 0]));
+    else super.keepAlive();
+  }
+
   protected takePayload(bytes: Uint8Array, at: number, end: number): number {
-    return this.#receiver?.take(bytes, at, end) ?? end;
+    return this.#frames?.take(bytes, at, end) ?? end;
   }
 
   #loaded(database: number): void {
@@ -302,8 +339,28 @@ export class PrimaryLink extends UpstreamLink {
     this.#server.aof.restart();
     this.#online();
     this.acknowledge();
-    this.takeStream(nothing, 0, 0);
-    this.connection?.resume();
+    this.#applyBuffered(0);
+  }
+
+  /** Applies more than `bytesMin` of the sync buffer, and schedules the rest; see (2). */
+  #applyBuffered(bytesMin: number): void {
+    const { connection, syncBuffer } = this;
+    this.machine.lastIoMs = this.nowMs;
+    for (let count = 0; count <= bytesMin && syncBuffer.length > 0 && !this.#isDeferred; ) {
+      const bytes = syncBuffer.shift();
+      count += bytes.length;
+      this.#apply(bytes, 0, bytes.length);
+    }
+    if (this.connection !== connection) return;
+    if (syncBuffer.length === 0 && this.#lossReason !== undefined) super.lost(this.#lossReason);
+    if (this.#isDeferred) return;
+    if (!syncBuffer.isFull) this.connection?.resume();
+    if (syncBuffer.length === 0 || this.#isSliceDue) return;
+    this.#isSliceDue = true;
+    this.#server.platform.clock.soon(() => {
+      this.#isSliceDue = false;
+      this.event(() => this.state === 'connected' && this.#applyBuffered(0));
+    });
   }
 
   /** Schedules another full sync, because the payload could not be stored or loaded. */
@@ -331,11 +388,17 @@ export class PrimaryLink extends UpstreamLink {
   }
 
   protected takeStream(bytes: Uint8Array, at: number, end: number): void {
-    const { engine, replication } = this.#server;
-    if (this.state !== 'connected') {
-      this.stream.hold(bytes, at, end);
+    if (this.state === 'connected' && this.syncBuffer.length === 0) {
+      this.#apply(bytes, at, end);
       return;
     }
+    this.syncBuffer.add(bytes, at, end);
+    if (this.syncBuffer.isFull) this.connection?.pause();
+    if (this.state === 'connected') this.#applyBuffered(end - at);
+  }
+
+  #apply(bytes: Uint8Array, at: number, end: number): void {
+    const { engine, replication } = this.#server;
     if (engine.pause.holds(engine.keyspace.nowMs)) {
       this.#isDeferred = true;
       this.stream.hold(bytes, at, end);
@@ -418,6 +481,12 @@ export class PrimaryLink extends UpstreamLink {
 
   // Disconnecting.
 
+  protected override lost(reason: string): void {
+    const isCatchingUp = this.state === 'connected' && this.syncBuffer.length > 0;
+    if (this.state === 'loading' || isCatchingUp) this.#lossReason = reason;
+    else super.lost(reason);
+  }
+
   /** Aborts the current connection attempt and releases its state. */
   protected abandon(): void {
     const { engine, replication } = this.#server;
@@ -430,6 +499,8 @@ export class PrimaryLink extends UpstreamLink {
       this.#carrier.isDestroyed = true;
     }
     this.stream.forget();
+    this.syncBuffer.clear();
+    this.#lossReason = undefined;
     this.#isDeferred = false;
     this.machine.disconnected(engine.keyspace.nowMs);
     replication.updateGuard();

@@ -114,9 +114,7 @@ function buffers(
     ['mem_not_counted_for_evict', aof.bufferBytes + forReplicas + clientMemory.exemptBytes],
     ['mem_replication_backlog', shared - forReplicas],
     ['mem_total_replication_buffers', shared],
-    // Always 0: the replication stream is sent after the RDB payload on the same connection, so a
-    // replica does not buffer the stream during the transfer.
-    ['mem_replica_full_sync_buffer', 0],
+    ['mem_replica_full_sync_buffer', replication.link?.syncBuffer.length ?? 0],
     ['mem_clients_slaves', forReplicas],
     ['mem_clients_normal', clients],
     // Replies are always copied: no output buffer refers to a value.

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1 } from '../../base/bytes.ts';
+import type { File } from '../../platform/disk.ts';
 import { Failure, failure } from '../../platform/failure.ts';
 import { bytesFrom } from '../../replication/backlog.ts';
 import { encodeRequest } from '../../resp/request-writer.ts';
@@ -12,6 +13,7 @@ import { SimServer, startOnMachine } from '../testing.ts';
 
 const limitBytes = 600_000;
 const valueBytes = 50_000;
+const buffers = (bytes: number) => ['--replica-full-sync-buffer-limit', `${bytes}`];
 const spills = ['--repl-spill', 'yes'];
 
 class Scene {
@@ -20,6 +22,8 @@ class Scene {
   /** The calls on spill files, and the kind of call that fails. */
   readonly calls: DiskCall[] = [];
   failing: DiskCall | undefined;
+  /** While this is set, writes to spill files wait in it. */
+  stalled: (() => void)[] | undefined;
   peakMemoryBytes = 0;
   peakDiskBytes = 0;
   #writes = 0;
@@ -37,11 +41,32 @@ class Scene {
         this.calls.push(call);
         return call === this.failing ? { failure: failure('EIO'), doneBytes: 10 } : undefined;
       });
-      const freeBytesNow = (): number => this.primary.machine.disk.freeBytes;
-      return { ...platform, disk: Object.assign(disk, { freeBytesNow }) };
+      const open = disk.open.bind(disk);
+      disk.open = (path, how, done) =>
+        open(path, how, (file) => {
+          if (path.endsWith('.spill') && !(file instanceof Failure)) this.#watch(file);
+          done(file);
+        });
+      return { ...platform, disk };
     });
     assert.ok(this.primary.isReady());
     this.primary.ask('SET', 'key', 'x'.repeat(1000));
+  }
+
+  #watch(file: File): void {
+    const write = file.write.bind(file);
+    let writtenBytes = 0;
+    file.write = (bytes, start, end, done) => {
+      writtenBytes += end - start;
+      write(bytes, start, end, (result) => this.stalled?.push(() => done(result)) ?? done(result));
+    };
+    // The simulated disk does not count unlinked files, so it would not notice the freed space.
+    file.truncateNow = () => {
+      this.primary.machine.disk.quotaBytes += writtenBytes;
+      return undefined;
+    };
+    file.writeNow = () => assert.fail('a synchronous write');
+    file.readAtNow = () => assert.fail('a synchronous read');
   }
 
   get server(): Server {
@@ -52,6 +77,8 @@ class Scene {
     const { primary, replicas } = this;
     const machine = primary.world.addMachine(`replica${replicas.length}`);
     const usual = ['--replicaof', primary.machine.address, '6379', '--repl-backlog-size', '16mb'];
+    // Unless a test gives the replica a buffer, the stream stays on the primary.
+    usual.push(...buffers(1));
     replicas.push({ machine, server: startOnMachine(primary, machine, [...usual, ...args]) });
     this.until(() => this.server.replication.replicas.count === replicas.length);
     return machine;
@@ -188,10 +215,79 @@ for (const fault of ['full', 'open', 'unlink', 'write', 'read'] as const) {
     scene.write(limitBytes);
     if (fault === 'full') scene.primary.machine.disk.quotaBytes = 0;
     else scene.failing = fault;
-    scene.write(1.1 * limitBytes);
+    scene.write(0.7 * limitBytes);
     assert.equal(scene.settle(), '2 spill_failed');
   });
 }
+
+test('a stalled disk delays no client, and costs a sync only at the output buffer limit', () => {
+  for (const [share, outcome] of [
+    [0.3, '1 first_sync'],
+    [1.1, '2 spill_failed'],
+  ] as const) {
+    const scene = new Scene(spills);
+    scene.addReplica();
+    scene.write(limitBytes);
+    const stalled: (() => void)[] = [];
+    scene.stalled = stalled;
+    scene.write(share * limitBytes);
+    assert.equal(stalled.length, 1);
+    scene.stalled = undefined;
+    stalled[0]();
+    assert.equal(scene.settle(), outcome);
+  }
+});
+
+const slowLoad = ['--key-load-delay', '3000000', '--loading-process-events-interval-bytes', '1024'];
+
+/** Returns a scene whose replica has begun a load of several seconds. */
+function loading(primaryArgs: readonly string[], bufferBytes: number): Scene {
+  const scene = new Scene([...primaryArgs, '--rdb-key-save-delay', '0', '--rdbcompression', 'no']);
+  for (const key of 'ab') scene.primary.ask('SET', key, 'x'.repeat(100_000));
+  scene.addReplica(...slowLoad, ...buffers(bufferBytes));
+  scene.until(() => scene.replicas[0].server.engine.isLoading);
+  return scene;
+}
+
+for (const diskless of ['yes', 'no']) {
+  const args = ['--repl-spill', 'no', '--repl-diskless-sync', diskless];
+
+  test(`a replica takes the stream during the transfer (diskless: ${diskless})`, () => {
+    for (const load of ['disabled', 'swapdb']) {
+      const scene = new Scene(args);
+      scene.addReplica('--repl-diskless-load', load, ...buffers(0));
+      scene.write(3 * limitBytes);
+      assert.equal(scene.settle(), '1 first_sync');
+    }
+  });
+
+  test(`a replica takes the stream while it loads (diskless: ${diskless})`, () => {
+    const scene = loading(args, 0);
+    scene.write(3 * limitBytes);
+    assert.match(scene.info('slave0') ?? '', /state=send_bulk,offset=0/);
+    assert.equal(scene.settle(), '1 first_sync');
+  });
+}
+
+test("beyond the replica's limit, the stream is spilled", () => {
+  const transferring = new Scene(spills);
+  transferring.addReplica(...buffers(limitBytes));
+  for (const scene of [transferring, loading(spills, limitBytes)]) {
+    scene.write(4 * limitBytes);
+    const buffered = scene.replicas[0].server.replication.link?.syncBuffer.length ?? 0;
+    assert.ok(buffered >= limitBytes && buffered < 1.2 * limitBytes && scene.peakDiskBytes > 0);
+    assert.equal(scene.settle(), '1 first_sync');
+  }
+});
+
+test('a replica that loses its link while it loads applies what it has, and resumes', () => {
+  const scene = loading([], 0);
+  scene.write(2 * limitBytes);
+  scene.primary.advance(200);
+  assert.equal(scene.primary.ask('CLIENT', 'KILL', 'TYPE', 'replica'), 1);
+  assert.equal(scene.settle(), '1 first_sync');
+  assert.equal(scene.info('sync_partial_ok'), '1');
+});
 
 test('a kill leaves no spill file', () => {
   const scene = new Scene(spills);
