@@ -41,6 +41,12 @@ groups:
         annotations:
           summary: "The primary of {{ $labels.instance }} restarted with less data: the replica's log says what was kept"
           runbook: docs/operations/replication.md#when-a-primary-restarts-with-less-data
+      - alert: KeptDataDropped
+        expr: increase(starling_kept_files_dropped[1h]) > 0 or (starling_kept_files_dropped > 0 and redis_uptime_in_seconds < 3600)
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} could not keep a copy of replaced data: its log says which"
+          runbook: docs/operations/persistence.md#disk-space
       - alert: LostWritesUnsaved
         expr: starling_lost_writes_unsaved > 0
         labels: { severity: critical }

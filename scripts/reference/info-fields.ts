@@ -91,7 +91,11 @@ const stats: Field[] = [
   ],
   [
     'lost_writes_unsaved',
-    'Lost writes that cannot be saved to the ledger, for example because the disk is full. The server keeps its data and refuses a full sync until these writes are saved',
+    'Lost writes that cannot be saved to the ledger, for example because of an I/O error. The server keeps its data and refuses a full sync until these writes are saved',
+  ],
+  [
+    'kept_files_dropped',
+    'Kept copies of data that were deleted from a full disk, or could not be written. `INFO kept` lists those that exist',
   ],
   [
     'primary_rollbacks',

@@ -62,6 +62,8 @@ export function nodeDisk(
       replacing.retry((tried) => rename(at(from), at(to), tried), done);
     },
     renameNow: (from, to) => replacing.retryNow(() => renameNow(at(from), at(to))),
+    linkNow: (from, to) => attemptVoid(() => fs.linkSync(at(from), at(to))),
+    chmodNow: (path, mode) => attemptVoid(() => fs.chmodSync(at(path), mode)),
     unlink(path, done) {
       replacing.retry((tried) => fs.unlink(at(path), answerVoid(tried)), done);
     },

@@ -8,6 +8,7 @@
  *     decides, and the other file counts as unique.
  * (3) An RDB file that someone has put back never yields to a disabled AOF.
  */
+import { assert } from '../base/assert.ts';
 
 /** How far an AOF has come: the sequence numbers of its base and its last file, and its size. */
 export type AofExtent = readonly [base: number, increment: number, bytes: number];
@@ -53,7 +54,10 @@ export interface FileChoice {
 }
 
 export function chooseFile(found: FoundFiles, appendOnly: boolean): FileChoice {
-  return appendOnly ? withAofEnabled(found) : withAofDisabled(found);
+  const choice = appendOnly ? withAofEnabled(found) : withAofDisabled(found);
+  const overrules = (choice.loads === 'aof') !== appendOnly;
+  assert(overrules === (choice.because !== undefined), 'file choice: an exception is explained');
+  return choice;
 }
 
 /**

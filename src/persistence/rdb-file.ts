@@ -8,14 +8,18 @@
  * (2) The temporary file is removed after a write error.
  * (3) In a job, the incremental syncs are asynchronous, so that encoding continues. The system
  *     reports a disk error to only one sync, so the file is not complete until all have returned.
+ * (4) While a job waits for room on a full disk, it holds the output of one step and encodes no
+ *     more.
  */
 
+import { assert } from '../base/assert.ts';
 import type { BulkItem } from '../keyspace/auxiliary.ts';
 import type { DatabaseRoots } from '../keyspace/key-walk.ts';
 import type { View } from '../memory/view.ts';
 import { Failure, failure } from '../platform/failure.ts';
 import type { JobDisk, JobFile } from '../platform/threads.ts';
 import { BaseCommands, type BaseCommandsOptions } from './aof/base-commands.ts';
+import { isOutOfSpace } from './directory/publish.ts';
 import type { ByteSink } from './rdb/byte-sink.ts';
 import { RdbWriter, type RdbWriterOptions } from './rdb/rdb-writer.ts';
 
@@ -43,12 +47,16 @@ interface WritingPlan extends RdbFilePlan {
   readonly bulk?: Iterator<BulkItem>;
   /** True if callbacks can run between the steps; see (3). */
   readonly isJob?: boolean;
+  /** Called when the disk is full. Writing then waits for `resume`; see (4). */
+  readonly askForRoom?: (() => void) | undefined;
 }
 
 /** A sink that writes to a file and discards all data after the first failure. */
 class FileSink implements ByteSink {
   failure: Failure | undefined;
   isSyncing = false;
+  /** Set while the sink waits for room. */
+  held: { readonly cause: Failure; readonly pieces: Uint8Array[] } | undefined;
   readonly #file: JobFile;
   readonly #plan: WritingPlan;
   #unsynced = 0;
@@ -60,14 +68,34 @@ class FileSink implements ByteSink {
 
   write(bytes: Uint8Array, start: number, end: number): void {
     for (let at = start; at < end && this.failure === undefined; ) {
-      const written = this.#file.writeNow(bytes, at, end);
-      if (written instanceof Failure) this.failure = written;
-      else if (written === 0) this.failure = failure('ENOSPC');
+      if (this.held !== undefined) {
+        this.held.pieces.push(new Uint8Array(bytes.subarray(at, end)));
+        return;
+      }
+      const written = this.#file.writeNow(bytes, at, end) || failure('ENOSPC');
+      if (written instanceof Failure) this.#stop(written);
       else at += written;
     }
     this.#unsynced += end - start;
     const isDue = this.#unsynced >= (this.isSyncing ? unsyncedBytesMax : syncedBytes);
     if (isDue && this.#plan.syncsOften && this.failure === undefined) this.#sync();
+  }
+
+  #stop(cause: Failure): void {
+    const { askForRoom } = this.#plan;
+    if (askForRoom === undefined || !isOutOfSpace(cause)) this.failure = cause;
+    else {
+      this.held = { cause, pieces: [] };
+      askForRoom();
+    }
+  }
+
+  resume(hasRoom: boolean): void {
+    const { held } = this;
+    assert(held !== undefined, 'RDB file: only a request for room is answered');
+    this.held = undefined;
+    if (!hasRoom) this.failure ??= held.cause;
+    for (const piece of held.pieces) this.write(piece, 0, piece.length);
   }
 
   #sync(): void {
@@ -120,9 +148,14 @@ export class RdbFile {
     return this.#writer?.keys ?? 0;
   }
 
-  /** True if `step` can do nothing until a sync returns. */
+  /** True if `step` can do nothing until a sync returns, or until `resume`. */
   get isWaiting(): boolean {
-    return this.#hasStopped && this.#sink?.isSyncing === true;
+    return this.#sink?.held !== undefined || (this.#hasStopped && this.#sink?.isSyncing === true);
+  }
+
+  /** Answers `askForRoom`. */
+  resume(hasRoom: boolean): void {
+    this.#sink?.resume(hasRoom);
   }
 
   /**
@@ -133,14 +166,19 @@ export class RdbFile {
     const sink = this.#sink;
     const writer = this.#writer;
     if (sink === undefined || writer === undefined) return true;
+    if (this.isWaiting) return false;
     this.#hasStopped ||= writer.step(units) || sink.failure !== undefined;
-    if (!this.#hasStopped || sink.isSyncing) return false;
+    if (!this.#hasStopped || this.isWaiting) return false;
     if (sink.failure !== undefined) this.#failed('rdbSaveRio', sink.failure);
     else this.#complete();
     return true;
   }
 
   #complete(): void {
+    assert(
+      !this.isWaiting,
+      'RDB file: it is complete only when all writes and syncs have returned',
+    );
     const unsynced = this.#file?.syncNow();
     if (unsynced !== undefined) {
       this.#failed('fsync', unsynced);

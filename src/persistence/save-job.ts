@@ -12,6 +12,8 @@ import { KeyPace } from './key-pace.ts';
 import { RdbFile, type RdbFilePlan } from './rdb-file.ts';
 
 const syncWaitUs = 500;
+/** The report of a job whose disk is full. The owner replies with true if it has made room. */
+export const roomRequest = 0;
 
 /** Maps an interface to a plain object type, which can be passed to a thread. */
 export type Plain<Type> = { readonly [Name in keyof Type]: Type[Name] };
@@ -25,6 +27,8 @@ export interface SaveJobData {
   readonly memory: SnapshotMemory;
   readonly auxiliary?: readonly FrozenAuxiliary[];
   readonly plan: ThreadPlan;
+  /** True if the owner answers `roomRequest`. */
+  readonly asksForRoom?: boolean;
   /** One int32 in which the job publishes the number of keys written. */
   readonly progress: SharedArrayBuffer;
   /** One int32 that holds `rdb-key-save-delay`; see key-pace.ts. */
@@ -35,10 +39,14 @@ export interface SaveJobData {
 export const saveJob: JobKind<SaveJobData> = {
   module: 'persistence/save-job',
   name: 'saveJob',
-  begin({ auxiliary, keyDelay, memory, plan, progress }, { disk, pause, report }): Job {
+  begin(
+    { asksForRoom, auxiliary, keyDelay, memory, plan, progress },
+    { disk, pause, report },
+  ): Job {
     const bulk = frozenBulk(auxiliary);
     const view = new SnapshotView(memory);
-    const file = new RdbFile(view, disk, { ...plan, bulk, isJob: true });
+    const askForRoom = asksForRoom === true ? (): void => report(roomRequest) : undefined;
+    const file = new RdbFile(view, disk, { ...plan, askForRoom, bulk, isJob: true });
     const counters = new Int32Array(progress);
     const pace = new KeyPace(keyDelay, pause);
     let isWritten = false;
@@ -54,7 +62,7 @@ export const saveJob: JobKind<SaveJobData> = {
         if (isWritten && file.error !== undefined) report(file.error);
         return isWritten && !pace.isSlow;
       },
-      receive() {},
+      receive: (hasRoom) => file.resume(hasRoom === true),
       release: () => view.release(),
     };
   },

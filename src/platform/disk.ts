@@ -29,6 +29,12 @@ export interface Disk {
   rename(from: string, to: string, done: Done<undefined>): void;
   renameNow(from: string, to: string): Failure | undefined;
 
+  /** Gives a file a second name, which must be unused. Not every file system can. */
+  linkNow(from: string, to: string): Failure | undefined;
+
+  /** Sets the Unix permissions. Absent if there are none. */
+  chmodNow?(path: string, mode: number): Failure | undefined;
+
   unlink(path: string, done: Done<undefined>): void;
   unlinkNow(path: string): Failure | undefined;
 

@@ -4,6 +4,7 @@ import type { RoutedConnection } from '../engine/clients/input-route.ts';
 import type { Command } from '../engine/command.ts';
 import type { Session } from '../engine/session.ts';
 import type { RdbWriterOptions } from '../persistence/rdb/rdb-writer.ts';
+import type { Done } from '../platform/failure.ts';
 import type { Connection } from '../platform/network.ts';
 import type { ReplicationHost } from '../replication/host.ts';
 import type { RequestLimits } from '../resp/request-parser.ts';
@@ -17,7 +18,7 @@ export interface RaftHost extends ReplicationHost {
   readonly clients: ReplicationHost['clients'] & HostClients;
   readonly previousData: ReplicationHost['previousData'] & {
     readonly isNeeded: boolean;
-    keepInBackground(successor: string, done: (error: string | undefined) => void): void;
+    write(successor: string, done: Done<undefined>): void;
   };
   readonly backups: ReplicationHost['backups'] & { interrupt(reason: string): void };
   readonly scripting: ReplicationHost['scripting'] & {

@@ -103,7 +103,7 @@ export class Raft implements LocalMember {
   static open(host: RaftHost, directory: string): Raft | Failure {
     let raft: Raft | undefined;
     const opened = openStorage({
-      disk: host.platform.disk,
+      disk: host.directory.disk,
       directory,
       newId: () => host.randomId().slice(0, 16),
       log: (level, text) => host.log.write(level, text),
@@ -200,6 +200,10 @@ export class Raft implements LocalMember {
 
   get whyUnavailable(): string {
     return whyUnavailable(this);
+  }
+
+  get isOutOfSpace(): boolean {
+    return this.snapshots.backpressure.isMajorityFull;
   }
 
   get whyUnready(): string | undefined {

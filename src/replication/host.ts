@@ -99,8 +99,8 @@ interface HostSaving {
 interface HostPreviousData {
   /** The path of the copy that the last call of `keep` wrote, if it wrote one. */
   readonly latest: string | undefined;
-  /** Saves the data before `successor` replaces it. Returns an error if it must not be dropped. */
-  keep(successor: string, keepAlive?: () => void): string | undefined;
+  /** Begins to save the data that `successor` replaces, if needed. The result cancels that. */
+  keep(successor: string, done: () => void): (() => void) | undefined;
 }
 
 interface HostCluster {

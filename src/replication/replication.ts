@@ -267,7 +267,7 @@ export class Replication {
    */
   discardHistory(): string | undefined {
     const { link } = this;
-    const unsaved = link?.hasOwnData === true ? (link.keepCopy() ?? this.ledger.keep()) : undefined;
+    const unsaved = link?.hasOwnData === true ? this.ledger.keep() : undefined;
     if (unsaved !== undefined) return unsaved;
     link?.disown();
     this.dataSource = 'none';
@@ -465,6 +465,7 @@ export class Replication {
     this.producer.pingIfDue();
     this.replicas.tick();
     this.syncWrites.tick();
+    this.ledger.tick();
     this.producer.freeUnusedBacklog();
     this.updateGuard();
   }

@@ -105,7 +105,8 @@ export function startRaft(
 ): void {
   const { aof, config, log } = server;
   const wantsAof = config.bool('appendonly');
-  const exists = hasDataFiles(server);
+  // If the files cannot be examined, loading them reports why.
+  const exists = hasDataFiles(server) !== false;
   if (wantsAof) log.write('notice', 'appendonly has no effect in Raft mode, which has its own log');
   config.decide('appendonly', 'no');
   // Save points would only repeat the work of the Raft snapshots. BGSAVE still works.

@@ -28,9 +28,13 @@ export class ServerCommands implements ServerMachine, ShutdownMachine {
 
   saveInBackground(mayWait: boolean): 'started' | 'scheduled' | 'saving' | 'rewriting' | 'failed' {
     const { saving, snapshots } = this.#server();
-    // If a backup or a Raft snapshot prevents the save, schedule the save instead of returning an
-    // error.
-    const waits = mayWait || snapshots.running === 'backup' || snapshots.running === 'raft';
+    // If a backup, a Raft snapshot or a kept copy prevents the save, schedule the save instead of
+    // returning an error.
+    const waits =
+      mayWait ||
+      snapshots.running === 'backup' ||
+      snapshots.running === 'raft' ||
+      snapshots.running === 'previous';
     const outcome = saving.saveInBackground();
     if (outcome !== 'rewriting' || !waits) return outcome;
     saving.isScheduled = true;

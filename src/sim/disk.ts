@@ -137,6 +137,14 @@ export class SimDisk {
     return undefined;
   }
 
+  link(from: string, to: string): Failure | undefined {
+    const found = this.#find(from);
+    if (!(found instanceof Inode)) return found === 'directory' ? failure('EPERM') : found;
+    if (this.#names.has(to)) return failure('EEXIST');
+    this.#change({ directory: directoryOf(to), apply: (names) => names.set(to, found) });
+    return undefined;
+  }
+
   unlink(path: string): Failure | undefined {
     const found = this.#find(path);
     if (found === 'directory') return failure('EISDIR');

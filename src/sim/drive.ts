@@ -69,6 +69,10 @@ export class SimDrive implements Disk {
     return this.#disk.rename(this.#path(from), this.#path(to));
   }
 
+  linkNow(from: string, to: string): Failure | undefined {
+    return this.#disk.link(this.#path(from), this.#path(to));
+  }
+
   unlink(path: string, done: Done<undefined>): void {
     this.#later<undefined>(() => this.unlinkNow(path), done);
   }

@@ -14,6 +14,7 @@ export type DiskCall =
   | 'truncate'
   | 'close'
   | 'rename'
+  | 'link'
   | 'unlink'
   | 'mkdir'
   | 'syncDirectory'
@@ -68,6 +69,10 @@ export class FaultyDisk implements Disk {
 
   renameNow(from: string, to: string): Failure | undefined {
     return this.#faultOf('rename', from)?.failure ?? this.#disk.renameNow(from, to);
+  }
+
+  linkNow(from: string, to: string): Failure | undefined {
+    return this.#faultOf('link', from)?.failure ?? this.#disk.linkNow(from, to);
   }
 
   unlink(path: string, done: Done<undefined>): void {

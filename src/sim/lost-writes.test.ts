@@ -242,12 +242,13 @@ test('a primary that lost nothing, and a replica that changes its primary, leave
   }
 });
 
-test('data is kept until its lost writes are saved, on a disk that fits only the payload', () => {
+test('with replica-on-rollback refuse, data is kept until its lost writes are on disk', () => {
   for (const load of ['disabled', 'on-empty-db', 'swapdb', 'flushdb']) {
     for (const restarts of [false, true]) {
       const settings = [
         ['repl-diskless-load', load],
         ['appendonly', restarts ? 'yes' : 'no'],
+        ['replica-on-rollback', 'refuse'],
       ] as const;
       const shard = new Shard(7, ['one', 'two'], settings);
       const [former, promoted] = shard.machines;
@@ -277,12 +278,34 @@ test('data is kept until its lost writes are saved, on a disk that fits only the
   }
 });
 
+test('by default, a ledger that does not fit waits in memory while the server follows', () => {
+  const shard = new Shard(7, ['one', 'two'], []);
+  const [former, promoted] = shard.machines;
+  shard.promote(promoted);
+  asked(shard, shard.connect(former), 'SET', 'key', 'v'.repeat(50_000));
+  former.disk.quotaBytes = former.disk.usedBytes + 20_000;
+  shard.replicateFrom(former, promoted);
+  shard.until('the former primary follows', () => shard.isLinked(former));
+  const { directory } = shard.server(former);
+  assert.equal(directory.kept().length, 0);
+  former.disk.quotaBytes = Number.POSITIVE_INFINITY;
+  shard.advance(2000);
+  assert.equal(directory.kept()[0].cause, 'lost-writes');
+});
+
 test('with any free disk space, each write is in the data set or in the ledger', () => {
   let refusals = 0;
   for (let seed = 1; seed <= seeds; seed++) {
     const random = new Prng(seed);
     const load = ['disabled', 'on-empty-db', 'swapdb'][random.below(3)];
-    const shard = new Shard(seed, ['one', 'two'], [['repl-diskless-load', load]]);
+    const shard = new Shard(
+      seed,
+      ['one', 'two'],
+      [
+        ['repl-diskless-load', load],
+        ['replica-on-rollback', 'refuse'],
+      ],
+    );
     const [former, promoted] = shard.machines;
     write(shard, former);
     shard.advance(100 + random.below(2000));

@@ -7,14 +7,15 @@
  * (2) Nothing that may hold data is deleted.
  */
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { unicodeText } from '../../base/byte-text.ts';
+import { byteText, unicodeText } from '../../base/byte-text.ts';
 import { redisVersion } from '../../engine/version.ts';
 import { attempt, attemptVoid } from '../../node/failures.ts';
 import { syncFlag } from '../../node/permissions.ts';
 import { lastIncrement } from '../../persistence/aof/manifest.ts';
 import { logFileOf } from '../../persistence/aof/unlisted-files.ts';
+import { damagedSuffix, ignoredSuffix } from '../../persistence/directory/names.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Server } from '../../server/server.ts';
 import type { ServerStart } from '../messages.ts';
@@ -156,17 +157,33 @@ export class DataFiles {
       `${this.#rdb} is not loaded, because the database has its data in ${this.#aofDirectory}. ` +
       'To load the file instead, move that directory away';
     if (isOlder || isAlien) throw new Error(`${advice}. To keep the data, move the file away`);
-    const kept = `${this.#rdb}.ignored`;
-    fs.rmSync(kept, { force: true });
-    if (attemptVoid(() => fs.linkSync(this.#rdb, kept)) !== undefined) copySynced(this.#rdb, kept);
+    const kept = this.#rdb + ignoredSuffix;
+    const failed = this.#keep(basename(kept), (temporary) => {
+      if (attemptVoid(() => fs.linkSync(this.#rdb, temporary))) copySynced(this.#rdb, temporary);
+    });
+    if (failed !== undefined) throw new Error(`Can't write ${kept}: ${failed.message}`);
     this.#warn(`${advice}. A copy is in ${kept}`);
+  }
+
+  /** Publishes the file that `write` creates as the kept file `name`. */
+  #keep(name: string, write: (temporary: string) => void): Failure | undefined {
+    const { directory } = this.#server;
+    const temporary = directory.temporaryPath('copy');
+    const failed =
+      attemptVoid(() => write(unicodeText(temporary))) ??
+      directory.keep(temporary, directory.pathOf(byteText(name)));
+    // Renaming a link to another link of the same file leaves both.
+    directory.disk.unlinkNow(temporary);
+    return failed;
   }
 
   /** Returns false if the hole is in data that was synced, which a power failure cannot explain. */
   #keepTail(name: string, at: number): boolean {
     if (this.#last?.increment === name && at < (this.#last.syncedBytes ?? 0)) return false;
-    const kept = join(this.#directory, `${name}.${at}.damaged`);
-    const failed = attemptVoid(() => copySynced(join(this.#aofDirectory, name), kept));
+    const kept = join(this.#directory, `${name}.${at}${damagedSuffix}`);
+    const failed = this.#keep(basename(kept), (to) =>
+      copySynced(join(this.#aofDirectory, name), to),
+    );
     if (failed !== undefined) return false;
     this.#warn(
       `${name} has a hole after offset ${at}, as a power failure leaves in unsynced writes. It is ` +

@@ -10,6 +10,7 @@ import type { Config } from '../../engine/config/config.ts';
 import type { EngineLog } from '../../engine/engine.ts';
 import type { Disk } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
+import { writeFully } from '../directory/publish.ts';
 import {
   emptyManifest,
   formatManifest,
@@ -33,6 +34,8 @@ export class AofDirectory {
   hasOldLog = false;
   /** True if `read` has rebuilt a missing manifest, which has not been written yet. */
   lacksManifest = false;
+  /** The last manifest that got its final name, even if `write` then failed to make it durable. */
+  renamed: Manifest | undefined;
   readonly #config: Config;
   readonly #log: EngineLog;
 
@@ -129,14 +132,12 @@ export class AofDirectory {
     if (file instanceof Failure) {
       return this.#refuse(`Can't open the AOF manifest file ${temporary}: ${file.message}`);
     }
-    const bytes = latin1Bytes(formatManifest(manifest));
-    const count = file.writeNow(bytes, 0, bytes.length);
+    const unwritten = writeFully(file, latin1Bytes(formatManifest(manifest)));
     const synced = file.syncNow();
     file.closeNow();
-    if (count instanceof Failure || count < bytes.length) {
-      const why = count instanceof Failure ? count.message : 'No space left on device';
+    if (unwritten !== undefined) {
       return this.#refuse(
-        `Error trying to write the temporary AOF manifest file ${temporary}: ${why}`,
+        `Error trying to write the temporary AOF manifest file ${temporary}: ${unwritten.message}`,
       );
     }
     if (synced !== undefined) {
@@ -150,6 +151,7 @@ export class AofDirectory {
       );
     }
     this.lacksManifest = false;
+    this.renamed = manifest;
     const failed = this.disk.syncDirectoryNow(this.path);
     if (failed === undefined) return true;
     return this.#refuse(`Fail to fsync AOF directory ${this.pathOf(name)}: ${failed.message}.`);

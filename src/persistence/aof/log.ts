@@ -13,6 +13,8 @@
  * (3) Once the lock or a file has been taken from the server, nothing more is written to the
  *     directory. This lasts until `release`.
  */
+
+import { assert } from '../../base/assert.ts';
 import { Crc64 } from '../../base/crc64.ts';
 import type { ChangeFeed } from '../../engine/feed.ts';
 import { FeedStream } from '../../engine/feed.ts';
@@ -174,6 +176,7 @@ export class AppendOnlyLog {
     this.watchFiles();
     this.identifyBase();
     log('notice', `${hasIncrement ? 'Opening' : 'Creating'} AOF incr file ${name} on server start`);
+    assert(this.manifest === manifest, 'AOF: a file is listed before it is written to');
     this.state = 'on';
     this.subscribe();
     return true;

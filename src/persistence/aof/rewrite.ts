@@ -12,6 +12,8 @@
  * (4) After three consecutive failures, automatic attempts back off for 1, 2, 4, … up to 60
  *     minutes. BGREWRITEAOF is not subject to this backoff.
  */
+
+import { assert } from '../../base/assert.ts';
 import { Failure } from '../../platform/failure.ts';
 import { temporaryName } from '../directory/names.ts';
 import type { AofHost, AppendOnlyLog } from './log.ts';
@@ -133,6 +135,7 @@ export class LogRewrite {
     }
     this.count++;
     this.#form = this.#host.config.bool('aof-use-rdb-preamble') ? 'rdb' : 'aof';
+    assert(log.stream.length === 0, 'rewrite: the snapshot begins with the incremental file');
     const failed = bases.begin(this.#temporaryPath, this.#form, (why) => this.#ended(why));
     if (failed !== undefined) {
       this.isLastGood = false;
@@ -277,7 +280,7 @@ export class LogRewrite {
     this.startedSeconds = never;
   }
 
-  /** Installs the snapshot as the base. Returns false and changes nothing on failure. */
+  /** Installs the snapshot as the base. Returns false on failure. */
   #adopt(): boolean {
     const log = this.#log;
     const { directory, state, writer } = log;
@@ -295,6 +298,11 @@ export class LogRewrite {
     manifest = withRewritten(manifest, state === 'off' ? 0 : 1);
     if (this.#host.keepsOldLog()) manifest = { ...manifest, history: old.history };
     if (!log.persist(manifest)) {
+      if (directory.renamed === manifest) {
+        // A restart may find either manifest, so the files of both stay.
+        log.manifest = manifest;
+        return false;
+      }
       this.#unlink(base);
       if (increment !== undefined) this.#unlink(increment);
       return false;
@@ -303,6 +311,7 @@ export class LogRewrite {
     log.baseBytes = writer.logBytes;
     if (state !== 'off') log.watchFiles();
     log.identifyBase();
+    assert(log.manifest === manifest, 'rewrite: the old files outlive their manifest');
     log.deleteHistory();
     this.#host.log('notice', 'Background AOF rewrite finished successfully', 'save');
     if (isStarting) log.state = 'on';

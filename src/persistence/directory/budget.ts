@@ -2,7 +2,7 @@
  * Optional files live in the space that necessary files do not need, and give it back in this
  * order:
  *
- *   holders (the spill, a copy in progress) ──▶ kept files (`evictionOrder`)
+ *   holders (the spill, a copy in progress) ──▶ the stream's tail ──▶ kept files
  *
  * (1) A kept file is deleted only after a write to its volume has failed, never because of an
  *     estimate.
@@ -13,6 +13,7 @@ import type { Engine } from '../../engine/engine.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { evictionOrder, type KeptFile } from './kept-copies.ts';
+import { damagedSuffix, streamTailName } from './names.ts';
 import { directoryOf } from './publish.ts';
 
 /** The writer of optional files that are still open. */
@@ -30,6 +31,7 @@ interface BudgetHost {
 
 interface KeptFiles {
   readonly path: string;
+  pathOf(name: string): string;
   kept(): KeptFile[];
   remove(file: KeptFile): Failure | undefined;
 }
@@ -81,11 +83,17 @@ export class Budget {
   /** Frees some space after a write to `path` has failed. Returns false if nothing can give way. */
   makeRoom(path: string, writer?: Holder): boolean {
     const { monotonicUs } = this.#host.engine;
+    // The copy of one damaged file must not displace the others.
+    if (path.endsWith(damagedSuffix)) return false;
     const mayHelp = (optional: string): boolean => this.#isSameVolume(optional, directoryOf(path));
     if (this.#marginBytes > 0 && mayHelp(this.#directory.path) && this.#releaseHolder(writer)) {
       return true;
     }
     if (monotonicUs() < this.#searchAtUs) return false;
+    // Once the server has started, that file only serves a second restart without writes.
+    const tail = this.#directory.pathOf(streamTailName);
+    const { disk } = this.#host.platform;
+    if (mayHelp(this.#directory.path) && disk.unlinkNow(tail) === undefined) return true;
     for (const file of evictionOrder(this.#directory.kept())) {
       if (!mayHelp(directoryOf(file.path)) || this.#directory.remove(file) !== undefined) continue;
       const what = `${file.path} (${file.cause}, ${file.sizeBytes} bytes)`;

@@ -9,6 +9,7 @@
  * (2) Every kept file has a name by which `kept` finds it. The directory is the only record, so an
  *     operator may move or delete such a file at any time.
  * (3) Older files are removed for their number only after the new one is durable.
+ * (4) A kept file is no more accessible than the RDB file, the AOF or Raft's directory.
  */
 import { assert } from '../../base/assert.ts';
 import type { Config } from '../../engine/config/config.ts';
@@ -29,8 +30,8 @@ import { findKept, type KeptFile, surplusCopies } from './kept-copies.ts';
 import {
   aofCopyName,
   type DataNames,
-  type KeptCause,
   parseKeptName,
+  raftDirectoryName,
   rdbCopyName,
   type TemporaryKind,
   temporaryName,
@@ -45,6 +46,7 @@ export interface DirectoryHost {
   event(work: () => void): void;
 }
 
+const [groupBits, otherBits] = [0o070, 0o007];
 const lostWritesFilesMax = 32;
 
 export class DataDirectory {
@@ -101,9 +103,8 @@ export class DataDirectory {
   // Kept files.
 
   /** Returns the kept files, oldest first. */
-  kept(cause?: KeptCause): KeptFile[] {
-    const all = findKept(this.disk, this.path, this.#names);
-    return all.filter((file) => cause === undefined || file.cause === cause);
+  kept(): KeptFile[] {
+    return findKept(this.disk, this.path, this.#names);
   }
 
   /** Publishes the synced file `from` as the kept file `path`. */
@@ -128,12 +129,15 @@ export class DataDirectory {
   replaceAndKeep(from: string, path: string): string | Failure | undefined {
     const { disk } = this.#host.platform;
     const copy = this.newCopyPath(path);
-    const unmoved = disk.renameNow(path, copy);
+    // With a link, a crash cannot leave the directory without an RDB file.
+    const isLinked = disk.linkNow(path, copy) === undefined;
+    const unmoved = isLinked ? undefined : disk.renameNow(path, copy);
     // Another server in the directory may have just moved the file.
     if (unmoved !== undefined)
       return unmoved.code === 'ENOENT' ? disk.renameNow(from, path) : unmoved;
     const failed = disk.renameNow(from, path);
-    if (failed !== undefined) disk.renameNow(copy, path);
+    if (failed !== undefined && isLinked) disk.unlinkNow(copy);
+    else if (failed !== undefined) disk.renameNow(copy, path);
     else if (disk.syncDirectoryNow(directoryOf(path)) === undefined) this.#admit(copy);
     return failed ?? copy;
   }
@@ -169,9 +173,24 @@ export class DataDirectory {
     return files.map((file) => this.disk.unlinkNow(file)).find((failed) => failed !== undefined);
   }
 
+  /** See (4). */
+  #restrict(path: string): void {
+    const { aofDirectory, rdb } = this.#names;
+    const own = this.disk.statNow(path);
+    if (own instanceof Failure) return;
+    let { mode } = own;
+    for (const name of [rdb, aofDirectory, raftDirectoryName]) {
+      const stat = this.disk.statNow(this.pathOf(name));
+      if (stat instanceof Failure) continue;
+      for (const bits of [groupBits, otherBits]) if ((stat.mode & bits) === 0) mode &= ~bits;
+    }
+    if (mode !== own.mode) this.disk.chmodNow?.(path, mode);
+  }
+
   /** Removes the files that the new kept file at `path` displaces; see (3). */
   #admit(path: string): void {
     const { config, engine } = this.#host;
+    this.#restrict(path);
     this.budget.keptFileAdded();
     const all = this.kept();
     const added = all.find((file) => file.path === path);

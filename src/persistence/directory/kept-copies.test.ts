@@ -1,7 +1,7 @@
 /** Which copies of earlier data sets are deleted. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type KeptCopy, surplusCopies } from './kept-copies.ts';
+import { evictionOrder, type KeptCopy, surplusCopies } from './kept-copies.ts';
 
 /** Adds copies of these sizes one by one, and returns the sizes that remain. */
 function remaining(sizes: readonly number[], copiesMax: number): number[] {
@@ -24,4 +24,27 @@ test('small copies never displace full ones', () => {
   assert.deepEqual(remaining([1000, 990, 980, 10, 11, 13], 3), [990, 980, 13]);
   assert.deepEqual(remaining([9000, 1000, 100, 10], 3), [9000, 1000, 10]);
   assert.deepEqual(remaining([1000, 10, 11, 1], 1), [1000, 1]);
+});
+
+test('on a full disk the newest file goes last, and the newest small ones stay', () => {
+  const files = (
+    [
+      ['lost-writes', 40_000],
+      ['replaced-data', 1e6],
+      ['replaced-aof', 1e6],
+      ['lost-writes', 40_000],
+      ['raft-divergence', 1e6],
+    ] as const
+  ).map(([cause, sizeBytes], i) => ({
+    cause,
+    sizeBytes,
+    name: `${i}`,
+    path: '',
+    time: '',
+    files: [],
+  }));
+  assert.deepEqual(
+    evictionOrder(files).map(({ name }) => name),
+    ['4', '1', '0', '2'],
+  );
 });

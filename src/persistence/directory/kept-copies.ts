@@ -28,8 +28,8 @@ export interface KeptFile extends KeptCopy {
   readonly files: readonly string[];
 }
 
-/** Deleting a smaller file would lose data without helping a full disk. */
-const evictedBytesMin = 64 * 1024;
+/** Small files stay up to this total, since deleting them would hardly help a full disk. */
+const sparedBytesMax = 64 * 1024;
 
 /** Returns the kept files, oldest first. */
 export function findKept(disk: Disk, directory: string, names: DataNames): KeptFile[] {
@@ -61,7 +61,12 @@ export function findKept(disk: Disk, directory: string, names: DataNames): KeptF
  * writes outlast copies, which are larger and mostly redundant. The newest file goes last.
  */
 export function evictionOrder(files: readonly KeptFile[]): KeptFile[] {
-  const large = files.filter(({ sizeBytes }) => sizeBytes >= evictedBytesMin);
+  const large: KeptFile[] = [];
+  let sparedBytes = 0;
+  for (const file of files.toReversed()) {
+    if (sparedBytes + file.sizeBytes <= sparedBytesMax) sparedBytes += file.sizeBytes;
+    else large.unshift(file);
+  }
   const newest = large.findLast(({ cause }) => cause !== 'raft-divergence');
   const rankOf = (file: KeptFile): number => {
     if (file.cause === 'raft-divergence') return 0;

@@ -49,6 +49,8 @@ export type KeptCause =
   | 'damaged'
   | 'raft-divergence';
 
+/** The end of the replication stream at the last shutdown. */
+export const streamTailName = 'replication-tail';
 export const raftDirectoryName = 'raft';
 export const divergenceName = 'divergence.rdb';
 export const damagedSuffix = '.damaged';

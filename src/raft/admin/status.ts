@@ -164,6 +164,7 @@ export function whyUnavailable(raft: StatusHost): string {
   if (awaited.length > 0) return `the new group is waiting for ${awaited.join(', ')}`;
   if (raft.leaderRole.elections.conflict !== undefined) return raft.leaderRole.elections.conflict;
   if (!hasMajority(raft)) return `the Raft group has no majority (${whyNoMajority(raft)})`;
+  if (raft.snapshots.backpressure.isMajorityFull) return 'the Raft group is out of disk space';
   if (consensus.leader !== undefined) return 'the Raft leader is not ready';
   const own =
     eligibility.obstacle === undefined ? '' : `; this member cannot lead: ${eligibility.obstacle}`;

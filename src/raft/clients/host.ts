@@ -11,4 +11,6 @@ export interface ClientsHost extends LocalMember {
   readonly settings: Pick<SharedSettings, 'changed' | 'own'>;
   readonly leader: Pick<Leader, 'currentTurn' | 'remote' | 'restored'> | undefined;
   readonly whyUnavailable: string;
+  /** True if full disks keep the group from electing a leader. */
+  readonly isOutOfSpace?: boolean;
 }

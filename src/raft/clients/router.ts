@@ -354,8 +354,9 @@ export class Router implements CommitPolicy {
     }
     if (this.hasLeader) return;
     if (consensus.nowMs - this.#detachedMs < timeoutMs) return;
+    const code = this.raft.isOutOfSpace === true ? 'MISCONF' : 'NOLEADER';
     const wasWaiting = this.refusal === undefined;
-    this.refusal = `NOLEADER The command was not run: ${this.raft.whyUnavailable}`;
+    this.refusal = `${code} The command was not run: ${this.raft.whyUnavailable}`;
     if (!wasWaiting) return;
     this.host.log.write('warning', `Refusing commands: ${this.raft.whyUnavailable}`);
     for (const route of [...this.#routes.values()]) if (!this.#inDoubt.has(route)) route.giveUp();

@@ -13,12 +13,12 @@
  *     no snapshot until a majority is known to have run the command.
  */
 import { isoText } from '../../base/calendar.ts';
+import { divergenceName } from '../../persistence/directory/names.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ComparisonHost } from './host.ts';
 
 const markFile = 'diverged';
 const reportFile = 'divergence.txt';
-const dataFile = 'divergence.rdb';
 /** A leader resigns if no member takes over within this many election timeouts. */
 const transferTimeouts = 5;
 const delayMsMin = 1000;
@@ -73,7 +73,7 @@ export class Repair {
     const failed = unmarked ?? disk.replaceTextNow(this.#pathOf(reportFile), text);
     if (failed !== undefined) this.#cannotKeep(failed.message);
     // The data of an earlier divergence would not match the report.
-    disk.unlink(this.#pathOf(dataFile), () => {});
+    disk.unlink(this.#pathOf(divergenceName), () => {});
     this.tick();
   }
 
@@ -97,14 +97,14 @@ export class Repair {
   #saveData(): void {
     const { applier, host, snapshots } = this.#raft;
     const store = this.#raft.storage.snapshots;
-    const path = this.#pathOf(dataFile);
+    const path = this.#pathOf(divergenceName);
     snapshots.write({ ...store.current!, index: applier.appliedIndex }, (result) => {
       if (this.#state === 'saving') this.#state = 'waiting';
       if (typeof result !== 'object') {
         this.#cannotKeep(result ?? 'the data set was replaced');
         return;
       }
-      const failed = host.platform.disk.renameNow(store.pathOf(result.name), path);
+      const failed = host.directory.keep(store.pathOf(result.name), path);
       if (failed === undefined) host.log.write('notice', `Saved the differing data as ${path}`);
       else this.#cannotKeep(failed.message);
     });

@@ -226,9 +226,13 @@ export class SourceLink extends UpstreamLink {
       return true;
     }
     if (snapshots.running !== undefined || !this.#mayWrite) return true;
-    previousData.keepInBackground(`the data of ${this.host}:${this.port}`, (error) => {
+    previousData.write(`the data of ${this.host}:${this.port}`, (error) => {
       if (error === undefined) this.#hasCopy = this.#import.state?.position === position;
-      else this.#copyError = error;
+      else {
+        this.#copyError =
+          `no copy of the current data set can be kept: ${error.message}. Free some disk space, ` +
+          'or set previous-data-copies to 0 to discard the data';
+      }
     });
     return true;
   }

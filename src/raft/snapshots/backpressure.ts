@@ -53,12 +53,21 @@ export class Backpressure {
   constructor(raft: SnapshotsHost, snapshots: Snapshots) {
     this.#raft = raft;
     this.#snapshots = snapshots;
-    this.#reserve = new Reserve(raft.host.platform.disk, raft.storage.snapshots.directory);
+    this.#reserve = new Reserve(raft.host.directory.disk, raft.storage.snapshots.directory);
   }
 
   of(id: MemberId): number {
     const { consensus, transport } = this.#raft;
     return id === consensus.id ? this.own : Math.min(transport.of(id)?.ping.pressure ?? free, full);
+  }
+
+  /** True if the members that have disk space are too few to elect a leader. */
+  get isMajorityFull(): boolean {
+    const { consensus, log, transport } = this.#raft;
+    const isUp = (id: MemberId): boolean => id === consensus.id || transport.isResponsive(id);
+    const suffice = (counts: (id: MemberId) => boolean): boolean =>
+      isQuorum(log.membership, (id) => (counts(id) ? 'sound' : undefined));
+    return suffice(isUp) && !suffice((id) => isUp(id) && this.of(id) !== full);
   }
 
   get limitBytes(): number {

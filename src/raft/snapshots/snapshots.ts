@@ -203,6 +203,7 @@ export class Snapshots {
           return;
         }
         this.#store.discard(name);
+        if (isLackOfSpace(String(report))) host.directory.budget.makeRoom(this.#store.pathOf(name));
         if (outcome.is === 'failed') done(outcome.why);
         else done(isCurrent ? String(report ?? 'the file has disappeared') : undefined);
       },

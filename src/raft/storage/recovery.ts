@@ -9,6 +9,8 @@
  *     longer use are kept under another name, because they may be the only copy.
  * (2) What is kept is fsynced, because it may be only in the page cache after a process crash.
  */
+
+import { damagedSuffix } from '../../persistence/directory/names.ts';
 import type { Disk } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { LogBase } from '../core/protocol.ts';
@@ -137,13 +139,14 @@ function setAside(
 ): void {
   const names = disk.readDirectoryNow(directory);
   for (const name of names instanceof Failure ? [] : names) {
-    if (name.endsWith('.damaged')) disk.unlinkNow(`${directory}/${name}`);
+    if (name.endsWith(damagedSuffix)) disk.unlinkNow(`${directory}/${name}`);
   }
   for (const segment of segments.toReversed()) {
     const { path } = segment;
-    if (!kept.includes(segment) && disk.renameNow(path, `${path}.damaged`) === undefined) continue;
+    if (!kept.includes(segment) && disk.renameNow(path, path + damagedSuffix) === undefined)
+      continue;
     const bytes = disk.readAllNow(path);
-    const copy = disk.openNow(`${path}.damaged`, 'write');
+    const copy = disk.openNow(path + damagedSuffix, 'write');
     if (copy instanceof Failure) return;
     if (!(bytes instanceof Failure)) copy.writeNow(bytes, 0, bytes.length);
     copy.closeNow();

@@ -8,6 +8,7 @@
  */
 
 import { Crc64 } from '../../base/crc64.ts';
+import { damagedSuffix } from '../../persistence/directory/names.ts';
 import type { Disk, File } from '../../platform/disk.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { LogBase, TermStart } from '../core/protocol.ts';
@@ -79,7 +80,7 @@ export class SnapshotStore {
     const names = this.#disk.readDirectoryNow(this.directory);
     if (names instanceof Failure) return names;
     for (const name of [...names.filter((one) => namePattern.test(one)), 'snapshot']) {
-      const failed = this.#disk.renameNow(this.pathOf(name), this.pathOf(`${name}.damaged`));
+      const failed = this.#disk.renameNow(this.pathOf(name), this.pathOf(name + damagedSuffix));
       if (failed !== undefined) return failed;
     }
     return this.#disk.syncDirectoryNow(this.directory);

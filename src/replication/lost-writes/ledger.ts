@@ -15,10 +15,11 @@
  *
  * (1) The file is on disk before the data is dropped, and before the incoming RDB payload can use
  *     up the disk space.
- * (2) Only the latest `filesMax` files are kept.
- * (3) If the directory is not writable, files are kept in memory (`unsaved-files.ts`).
+ * (2) If the directory is full or not writable, files are kept in memory (`unsaved-files.ts`).
  */
 
+import { lostWritesName, lostWritesPattern } from '../../persistence/directory/names.ts';
+import { isOutOfSpace } from '../../persistence/directory/publish.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { LedgerFile } from '../commands/replication-command.ts';
 import type { ReplicationHost } from '../host.ts';
@@ -38,14 +39,7 @@ import {
 import { SlotFiles } from './slot-files.ts';
 import { isUnwritable, UnsavedFiles } from './unsaved-files.ts';
 
-const filesMax = 32;
 const namesMax = 16;
-/**
- * The name of the temporary file that `prepare` writes. An existing file of this name is
- * overwritten.
- */
-const preparedName = 'temp-lost-writes.aof';
-const namePattern = /^lost-writes-(\d+)-(\d+)-(\d+)-(\d+)-(\d+)\.aof$/;
 
 type FileSpan = Pick<LostWrites, 'commands' | 'endOffset' | 'firstOffset' | 'divergedAt'>;
 
@@ -79,6 +73,7 @@ export class Ledger {
   readonly #lostSlots = new LostSlots();
   readonly #slotFiles: SlotFiles;
   #namedMs = 0;
+  #isAskingForRoom = false;
   readonly #server: ReplicationHost;
   readonly #replication: Replication;
 
@@ -198,15 +193,18 @@ export class Ledger {
     const lost = this.#fromLog(theirs) ?? this.#fromBacklog(theirs);
     this.#lost = lost;
     if (lost === undefined || lost.commands === 0) return undefined;
-    const { disk, host } = this.#server.platform;
+    const { disk, path } = this.#server.directory;
     const text = ledgerText(lost);
-    const failed = disk.replaceTextNow(this.#pathOf(preparedName), text);
+    const failed = disk.replaceTextNow(this.#preparedPath, text);
     if (failed === undefined) {
       this.unsavedCommands = 0;
       return undefined;
     }
-    if (isUnwritable(failed) && this.#unsavedFiles.hasRoomFor(text)) {
+    const waitsForSpace = this.#server.config.enumeration('replica-on-rollback') === 'refuse';
+    const usesMemory = isUnwritable(failed) || (isOutOfSpace(failed) && !waitsForSpace);
+    if (usesMemory && this.#unsavedFiles.hasRoomFor(text)) {
       this.#unsavedText = text;
+      this.unsavedCommands = 0;
       return undefined;
     }
     this.#lost = undefined;
@@ -214,15 +212,25 @@ export class Ledger {
     this.#stuck(commands, `bytes=${text.length} error=${failed.message}`);
     return (
       `${commands} commands that exist only on this server cannot be saved (${text.length} ` +
-      `bytes in ${host.currentDirectory()}): ${failed.message}`
+      `bytes in ${path}): ${failed.message}`
     );
+  }
+
+  /** True if the prepared file has every write that the full sync will discard. */
+  get hasAllWrites(): boolean {
+    const lost = this.#lost;
+    return lost !== undefined && lost.commands > 0 && lost.firstOffset <= lost.divergedAt;
+  }
+
+  get #preparedPath(): string {
+    return this.#server.directory.temporaryPath('lostWrites');
   }
 
   /** Discards the prepared file, because the data is not being replaced after all. */
   cancel(): void {
     this.#unsavedText = undefined;
     if (this.#lost !== undefined && this.#lost.commands > 0) {
-      this.#server.platform.disk.unlinkNow(this.#pathOf(preparedName));
+      this.#server.platform.disk.unlinkNow(this.#preparedPath);
     }
     this.#lost = undefined;
   }
@@ -308,22 +316,18 @@ export class Ledger {
       if (isMore) return;
       const detail = failed === undefined ? `file=${name}` : `error=${failed}`;
       cluster?.note('writes-lost', `keys=${keys} ${detail}`);
-      this.#prune();
     });
   }
 
   /** Gives the file its final name. */
   #moveIntoPlace(lost: LostWrites): string | undefined {
-    const { disk, host } = this.#server.platform;
     const { commands } = lost;
     const name = this.#nameOf(lost);
     if (this.#unsavedText !== undefined) {
       this.#keepInMemory(name, this.#unsavedText, commands);
       return undefined;
     }
-    const failed =
-      disk.renameNow(this.#pathOf(preparedName), this.#pathOf(name)) ??
-      disk.syncDirectoryNow(host.currentDirectory());
+    const failed = this.#server.directory.keep(this.#preparedPath, this.#pathOf(name));
     if (failed !== undefined) {
       this.#stuck(commands, `error=${failed.message}`);
       return `${commands} commands that exist only on this server cannot be saved: ${failed.message}`;
@@ -333,19 +337,13 @@ export class Ledger {
         this.#adviceFor(name),
     );
     this.#server.cluster?.note('writes-lost', `commands=${commands} file=${name}`);
-    this.#prune();
     return undefined;
   }
 
   /** Returns a unique file name, incrementing the timestamp if necessary. */
   #nameOf({ commands, endOffset, firstOffset, divergedAt }: FileSpan): string {
     this.#namedMs = Math.max(this.#server.engine.keyspace.nowMs, this.#namedMs + 1);
-    return `lost-writes-${this.#namedMs}-${divergedAt}-${firstOffset}-${endOffset}-${commands}.aof`;
-  }
-
-  #prune(): void {
-    const { disk } = this.#server.platform;
-    for (const old of this.files().slice(filesMax)) disk.unlinkNow(this.#pathOf(old.name));
+    return lostWritesName([this.#namedMs, divergedAt, firstOffset, endOffset, commands]);
   }
 
   #keepInMemory(name: string, text: string, commands: number): void {
@@ -353,18 +351,27 @@ export class Ledger {
     this.#unsavedText = undefined;
     this.#warn(
       `Lost writes: ${commands} commands that the new primary does not have are kept in ` +
-        `memory because ${this.#server.platform.host.currentDirectory()} is not writable. They ` +
-        `will be lost when this server exits. REPLICATION LEDGER ${name} shows them. Once the ` +
-        'directory is writable, run REPLICATION LEDGER to save them.',
+        `memory because ${this.#server.directory.path} is full or not writable. They ` +
+        `will be lost when this server exits. REPLICATION LEDGER ${name} shows them. They are ` +
+        'saved as soon as the directory accepts them.',
     );
     this.#server.cluster?.note('writes-lost', `commands=${commands} file=${name} in=memory`);
   }
 
+  /** Called once a second. A failed attempt fills the disk for a moment, so it asks first. */
+  tick(): void {
+    const { sizeBytes } = this.#unsavedFiles;
+    if (sizeBytes === 0 || this.#isAskingForRoom) return;
+    this.#isAskingForRoom = true;
+    this.#server.directory.budget.request(sizeBytes, (refusal) => {
+      this.#isAskingForRoom = false;
+      if (refusal === undefined) this.#server.event(() => this.#saveUnsavedFiles());
+    });
+  }
+
   /** Tries to write the files held in memory, in case the directory has become writable. */
   #saveUnsavedFiles(): void {
-    for (const name of this.#unsavedFiles.write(this.#server.platform.disk, (each) =>
-      this.#pathOf(each),
-    )) {
+    for (const name of this.#unsavedFiles.write(this.#server.directory)) {
       this.#warn(`Lost writes: ${name} has been saved. ${this.#adviceFor(name)}`);
     }
   }
@@ -407,7 +414,7 @@ export class Ledger {
 
   /** Returns a file's contents, or undefined if it does not exist. */
   read(name: string): string | undefined {
-    if (!namePattern.test(name)) return undefined;
+    if (!lostWritesPattern.test(name)) return undefined;
     const unsaved = this.#unsavedFiles.read(name);
     if (unsaved !== undefined) return unsaved;
     const text = this.#server.platform.disk.loadTextNow(this.#pathOf(name));
@@ -415,7 +422,7 @@ export class Ledger {
   }
 
   #pathOf(name: string): string {
-    return `${this.#server.platform.host.currentDirectory()}/${name}`;
+    return this.#server.directory.pathOf(name);
   }
 
   #warn(line: string): void {
@@ -424,7 +431,7 @@ export class Ledger {
 }
 
 function fileOf(name: string): LedgerFile | undefined {
-  const found = namePattern.exec(name);
+  const found = lostWritesPattern.exec(name);
   if (found === null) return undefined;
   const [atMs, divergedAt, firstOffset, endOffset, commands] = found.slice(1).map(Number);
   return { name, atMs, divergedAt, firstOffset, endOffset, commands };

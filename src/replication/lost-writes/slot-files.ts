@@ -10,8 +10,9 @@
  */
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import { BaseCommands } from '../../persistence/aof/base-commands.ts';
-import { RdbFile, type RdbFilePlan, renameToFinal } from '../../persistence/rdb-file.ts';
-import { Failure, failure } from '../../platform/failure.ts';
+import { writeFully } from '../../persistence/directory/publish.ts';
+import { RdbFile, type RdbFilePlan } from '../../persistence/rdb-file.ts';
+import { Failure } from '../../platform/failure.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { UnsavedFiles } from './unsaved-files.ts';
 
@@ -72,9 +73,8 @@ export class SlotFiles {
 
   /** Appends to the file of recently lost slots, or creates a new file. */
   #share(text: string, keys: number, saved: Saved): void {
-    const { engine, platform } = this.#server;
+    const { directory, engine } = this.#server;
     const { nowMs } = engine.keyspace;
-    const { disk } = platform;
     const latest = this.#latest;
     const isRecent = latest !== undefined && Math.abs(nowMs - latest.atMs) <= sharedMs;
     const shares = isRecent && latest.bytes + text.length <= sharedBytesMax;
@@ -82,8 +82,8 @@ export class SlotFiles {
     const name = this.#nameOf(all);
     const failed = shares
       ? (this.#append(latest.name, text) ??
-        disk.renameNow(this.#pathOf(latest.name), this.#pathOf(name)))
-      : disk.replaceTextNow(this.#pathOf(name), text);
+        directory.disk.renameNow(directory.pathOf(latest.name), directory.pathOf(name)))
+      : directory.keepText(name, text);
     if (failed === undefined) {
       const bytes = text.length + (shares ? latest.bytes : 0);
       this.#latest = { name, keys: all, bytes, atMs: nowMs };
@@ -98,31 +98,22 @@ export class SlotFiles {
   }
 
   #append(name: string, text: string): Failure | undefined {
-    const file = this.#server.platform.disk.openNow(this.#pathOf(name), 'append');
+    const file = this.#server.platform.disk.openNow(this.#server.directory.pathOf(name), 'append');
     if (file instanceof Failure) return file;
-    const bytes = latin1Bytes(text);
-    const written = file.writeNow(bytes, 0, bytes.length);
-    const unsynced = file.syncNow();
-    const unclosed = file.closeNow();
-    if (written instanceof Failure) return written;
-    return written < bytes.length ? failure('ENOSPC') : (unsynced ?? unclosed);
+    const failed = writeFully(file, latin1Bytes(text)) ?? file.syncNow();
+    return file.closeNow() ?? failed;
   }
 
   #write(databases: RdbFilePlan['databases'], keys: number, saved: Saved): void {
-    const { engine, platform } = this.#server;
-    const { disk, host } = platform;
+    const { directory, engine } = this.#server;
     const name = this.#nameOf(keys);
-    const directory = host.currentDirectory();
-    const temporary = `temp-lost-slots-${host.fileMark}.aof`;
-    const file = { directory, temporary, target: name, syncsOften: true };
-    const plan: RdbFilePlan = { ...file, databases, format };
-    const rdb = new RdbFile(engine.keyspace.arena, disk, plan);
+    const temporary = directory.temporaryName('lostSlots');
+    const file = { directory: directory.path, temporary, target: name, syncsOften: true };
+    const rdb = new RdbFile(engine.keyspace.arena, directory.disk, { ...file, databases, format });
     while (!rdb.step(keysAtOnceMax));
-    const failed = rdb.error ?? renameToFinal(disk, plan);
-    saved(name, failed ?? disk.syncDirectoryNow(directory)?.message, false);
-  }
-
-  #pathOf(name: string): string {
-    return `${this.#server.platform.host.currentDirectory()}/${name}`;
+    const path = directory.pathOf(temporary);
+    const failed = rdb.error ?? directory.keep(path, directory.pathOf(name))?.message;
+    if (failed !== undefined) directory.disk.unlinkNow(path);
+    saved(name, failed, false);
   }
 }

@@ -1,11 +1,12 @@
 /**
  * Lost writes are writes that a server discarded because its new primary did not have them. They
  * are saved in files (ledger-file.ts), and this module holds those files in memory while their
- * directory is not writable. Keeping the files only in memory is acceptable because the data set
- * cannot be saved to that directory either. The files are written to disk as soon as the directory
- * becomes writable.
+ * directory is full or not writable. Keeping the files only in memory is acceptable because the
+ * data set cannot be saved to that directory either. The files are written to disk as soon as the
+ * directory becomes writable.
  */
-import type { Disk } from '../../platform/disk.ts';
+
+import type { DataDirectory } from '../../persistence/directory/data-directory.ts';
 import type { Failure } from '../../platform/failure.ts';
 
 const bytesMax = 64 * 1024 * 1024;
@@ -27,11 +28,12 @@ export class UnsavedFiles {
     return [...this.#texts.keys()];
   }
 
+  get sizeBytes(): number {
+    return [...this.#texts.values()].reduce((sum, { length }) => sum + length, 0);
+  }
+
   hasRoomFor(text: string): boolean {
-    return (
-      [...this.#texts.values()].reduce((sum, { length }) => sum + length, 0) + text.length <=
-      bytesMax
-    );
+    return this.sizeBytes + text.length <= bytesMax;
   }
 
   add(name: string, text: string): void {
@@ -43,10 +45,10 @@ export class UnsavedFiles {
   }
 
   /** Retries writing the files. Returns the names of those written. */
-  write(disk: Disk, pathOf: (name: string) => string): string[] {
+  write(directory: DataDirectory): string[] {
     const written: string[] = [];
     for (const [name, text] of this.#texts) {
-      if (disk.replaceTextNow(pathOf(name), text) !== undefined) break;
+      if (directory.keepText(name, text) !== undefined) break;
       this.#texts.delete(name);
       written.push(name);
     }

@@ -13,7 +13,6 @@
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { noChecksumField } from '../../persistence/rdb/types.ts';
-import { pathIn } from '../../persistence/rdb-file.ts';
 import { rootsOf, type SnapshotOutcome } from '../../persistence/snapshot-jobs.ts';
 import { pieceMemory, pieceOf, streamJob } from '../../persistence/stream-job.ts';
 import type { File } from '../../platform/disk.ts';
@@ -45,10 +44,12 @@ class FilePayload implements Payload {
   readonly #file: File;
   readonly #sizeBytes: number;
   readonly #piece = new Uint8Array(filePieceBytes);
+  readonly #failed: (why: string) => void;
   #at = -1;
   #isClosed = false;
 
-  constructor(file: File, sizeBytes: number) {
+  constructor(file: File, sizeBytes: number, failed: (why: string) => void) {
+    this.#failed = failed;
     this.#file = file;
     this.#sizeBytes = sizeBytes;
   }
@@ -65,7 +66,9 @@ class FilePayload implements Payload {
     const read = end === 0 ? 0 : this.#file.readAtNow(this.#at, piece, 0, end);
     if (read instanceof Failure || read === 0) {
       this.close();
-      return 'end';
+      if (end === 0) return 'end';
+      this.#failed(read instanceof Failure ? read.message : 'premature EOF');
+      return undefined;
     }
     this.#at += read;
     return { bytes: piece, start: 0, end: read };
@@ -121,20 +124,23 @@ export class DiskSync implements FullSync {
 
   #written(isSaved: boolean): void {
     this.#isWritten = true;
-    const { config, log, platform } = this.#server;
-    const { disk, host } = platform;
-    const path = pathIn(host.currentDirectory(), config.text('dbfilename'));
+    const { directory, log, platform } = this.#server;
+    const { disk, rdbPath: path } = directory;
     let isWhole = isSaved;
     for (const replica of this.#replicas) {
       const stat = disk.statNow(path);
-      const file = isSaved ? disk.openNow(path, 'read') : undefined;
+      const file = isSaved && !(stat instanceof Failure) ? disk.openNow(path, 'read') : undefined;
       if (file === undefined || file instanceof Failure || stat instanceof Failure) {
         log.write('warning', "SYNC failed. Can't open/stat DB after BGSAVE");
         isWhole = false;
         replica.connection.close('now');
         continue;
       }
-      replica.payload = new FilePayload(file, stat.sizeBytes);
+      replica.payload = new FilePayload(file, stat.sizeBytes, (why) => {
+        log.write('warning', `Read error sending DB to replica: ${why}`);
+        // The connection is in the middle of a flush.
+        platform.clock.soon(() => this.#server.event(() => replica.connection.close('now')));
+      });
       replica.connection.wake();
     }
     this.#owner.made(this, isWhole);

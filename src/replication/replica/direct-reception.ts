@@ -46,6 +46,10 @@ export class DirectReception implements Reception {
     this.#plan = plan;
   }
 
+  get flushesFirst(): boolean {
+    return !this.#plan.swaps;
+  }
+
   begins(totalBytes: number): void {
     const { aof, config, engine, loading, log, replication, saving } = this.#server;
     if (this.#plan.swaps) {

@@ -23,8 +23,8 @@ export interface ReceiverOwner {
   broken(): void;
   /** The payload could not be stored or loaded. */
   failed(reason: string): void;
-  /** The whole payload has arrived, and loading begins. */
-  loading(): void;
+  /** The whole payload has arrived. The owner calls `load` when the old data may be dropped. */
+  loading(load: () => void): void;
   keepAlive(): void;
   /** The primary's data set is loaded. `database` is selected for the commands that follow. */
   loaded(database: number): void;
@@ -76,6 +76,11 @@ export class PayloadReceiver {
     });
   }
 
+  /** True if the old data is dropped as soon as the payload begins. */
+  get flushesFirst(): boolean {
+    return this.#reception.flushesFirst;
+  }
+
   /** Consumes the payload bytes in bytes[at, end). Returns the index of the first unused byte. */
   take(bytes: Uint8Array, at: number, end: number): number {
     const { transfer } = this;
@@ -88,7 +93,7 @@ export class PayloadReceiver {
       this.#server.log.write('warning', problem);
       this.#owner.failed(reason || problem);
     } else if (transfer.state === 'done') {
-      this.#load();
+      this.#owner.loading(() => this.#load());
     }
     return next;
   }
@@ -100,7 +105,6 @@ export class PayloadReceiver {
   }
 
   #load(): void {
-    this.#owner.loading();
     this.#reception.finish({
       replaces: () => {
         const unsaved = this.#server.replication.discardHistory();

@@ -28,6 +28,7 @@ import { SyncBuffer } from './sync-buffer.ts';
 import type { Transfer } from './transfer.ts';
 import { UpstreamLink, type UpstreamOptions } from './upstream-link.ts';
 
+const newline = 10;
 const nothing = new Uint8Array(0);
 /**
  * The most stream data to buffer while clients are paused. At this limit the link stops reading, so
@@ -71,8 +72,12 @@ export class PrimaryLink extends UpstreamLink {
   /** An ACK is due once the AOF is fsynced up to this offset. -1 means that no ACK is pending. */
   #owedOffset = -1;
   #pauseSeconds = 0;
-  /** Describes the data of the current full sync, if it lacks some of our writes. */
+  /** Describes the data of the current full sync, while it calls for a copy of ours. */
   #lesserData: string | undefined;
+  /** Set while the full sync waits for that copy. */
+  #cancelCopy: (() => void) | undefined;
+  /** What arrived before the connection was paused for the copy. */
+  readonly #heldPayload: Uint8Array[] = [];
   readonly #fence = new Fence();
   #receiver: PayloadReceiver | undefined;
   #frames: FrameReader | undefined;
@@ -130,12 +135,6 @@ export class PrimaryLink extends UpstreamLink {
    */
   get hasUsablePosition(): boolean {
     return this.canResume && !this.syncFailures.isFinal;
-  }
-
-  /** Saves the local data if the full sync would lose some of it. Returns an error message. */
-  keepCopy(): string | undefined {
-    if (this.#lesserData === undefined) return undefined;
-    return this.#server.previousData.keep(this.#lesserData, () => this.keepAlive());
   }
 
   /** Called when the local data is dropped for a full sync. */
@@ -292,12 +291,14 @@ export class PrimaryLink extends UpstreamLink {
       this.perform(this.machine.unsaved(unsaved, engine.keyspace.nowMs));
       return;
     }
+    if (shortfall === 'older' && replication.ledger.hasAllWrites) this.#lesserData = undefined;
     this.#receiver = PayloadReceiver.begin(this.#server, point, {
       broken: () => this.abandon(),
       failed: (reason) => this.#retry(reason),
-      loading: () => {
+      loading: (load) => {
         this.machine.state = 'loading';
         if (this.#isPrimaryRedis) this.keepAlive();
+        if (!this.#awaitsCopy(load)) load();
       },
       keepAlive: () => this.keepAlive(),
       loaded: (database) => this.#loaded(database),
@@ -330,7 +331,31 @@ export class PrimaryLink extends UpstreamLink {
   }
 
   protected takePayload(bytes: Uint8Array, at: number, end: number): number {
-    return this.#frames?.take(bytes, at, end) ?? end;
+    // Newlines keep the link alive until the payload begins.
+    if (this.#receiver?.flushesFirst === true && this.#lesserData !== undefined) {
+      if (bytes[at] === newline) return at + 1;
+      if (this.#awaitsCopy(() => this.#takeHeldPayload())) this.connection?.pause();
+    }
+    if (this.#cancelCopy === undefined) return this.#frames?.take(bytes, at, end) ?? end;
+    this.#heldPayload.push(new Uint8Array(bytes.subarray(at, end)));
+    return end;
+  }
+
+  #takeHeldPayload(): void {
+    for (const bytes of this.#heldPayload.splice(0)) this.take(bytes, bytes.length);
+    if (!this.syncBuffer.isFull) this.connection?.resume();
+  }
+
+  /** Returns true if the local data is saved first, because the full sync would lose some of it. */
+  #awaitsCopy(next: () => void): boolean {
+    const successor = this.#lesserData;
+    this.#lesserData = undefined;
+    if (successor === undefined || !this.hasOwnData) return false;
+    this.#cancelCopy = this.#server.previousData.keep(successor, () => {
+      this.#cancelCopy = undefined;
+      next();
+    });
+    return this.#cancelCopy !== undefined;
   }
 
   #loaded(database: number): void {
@@ -491,6 +516,9 @@ export class PrimaryLink extends UpstreamLink {
   protected abandon(): void {
     const { engine, replication } = this.#server;
     this.close();
+    this.#cancelCopy?.();
+    this.#cancelCopy = undefined;
+    this.#heldPayload.length = 0;
     this.#receiver?.drop();
     this.#receiver = undefined;
     replication.ledger.cancel();
@@ -518,6 +546,10 @@ export class PrimaryLink extends UpstreamLink {
 
   /** Called once a second. */
   tick(): void {
+    if (this.#cancelCopy !== undefined) {
+      this.machine.lastIoMs = this.nowMs;
+      this.keepAlive();
+    }
     if (this.#pauseSeconds > 0) this.#pauseSeconds--;
     else this.secondPassed();
     this.acknowledge();

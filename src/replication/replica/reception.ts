@@ -33,6 +33,8 @@ export interface Reception {
   readonly problem: string | undefined;
   /** The destination as named in the log. */
   readonly target: 'to disk' | 'to parser';
+  /** True if `begins` drops the old data. Otherwise `finish` does. */
+  readonly flushesFirst: boolean;
   /** Why the payload could not be used, or empty if no reason is known. */
   readonly reason: string;
   /**
@@ -85,6 +87,7 @@ export function payloadOptions(
 
 export class FileReception implements Reception {
   readonly target = 'to disk';
+  readonly flushesFirst = false;
   reason = '';
   #failure: Failure | undefined;
   database = -1;
@@ -112,7 +115,7 @@ export class FileReception implements Reception {
   }
 
   static begin(server: ReplicationHost): FileReception | Failure {
-    const { disk } = server.platform;
+    const { disk } = server.directory;
     const seconds = Math.floor(server.engine.keyspace.nowMs / 1000);
     const path = server.directory.temporaryPath('sync', seconds);
     const file = disk.openNow(path, 'write');
@@ -203,6 +206,7 @@ export class FileReception implements Reception {
       return;
     }
     const unplaced = this.#server.dataFiles.installRdb(this.#path, rdbPath);
+    if (unplaced !== undefined) disk.unlinkNow(this.#path);
     const failed = unplaced ?? disk.syncDirectoryNow(path);
     if (failed !== undefined) {
       this.#log(
@@ -232,6 +236,7 @@ export class FileReception implements Reception {
       payloadOptions(this.#server, this),
     );
     if (load instanceof Failure) {
+      this.#logError([`Can't open ${this.#path}: ${load.message}`]);
       this.#settle(false);
       talk.done(false);
       return;

@@ -139,10 +139,14 @@ export abstract class UpstreamLink {
   }
 
   #received(bytes: Uint8Array, end: number): void {
-    const attempt = this.#attempt;
     this.machine.lastIoMs = this.nowMs;
     this.#server.engine.stats.replicationBytesIn += end;
     this.heard(end);
+    this.take(bytes, end);
+  }
+
+  protected take(bytes: Uint8Array, end: number): void {
+    const attempt = this.#attempt;
     for (let at = 0; at < end && attempt === this.#attempt && this.connection !== undefined; ) {
       if (this.state === 'handshake') at = this.#takeLine(bytes, at, end);
       else if (this.state === 'transfer') at = this.takePayload(bytes, at, end);

@@ -9,12 +9,12 @@
  * (1) If the tail file exists, the RDB file is complete: the server accepted no write after saving
  *     the RDB file.
  */
+
+import { streamTailName } from '../../persistence/directory/names.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { StreamPosition } from '../lost-writes/lost-writes.ts';
 import { readTail, type StreamTail, tailText } from './stream-tail.ts';
-
-const fileName = 'replication-tail';
 
 export class TailFile {
   /** The offset at start-up, while a tail file that was found then still exists. */
@@ -60,6 +60,6 @@ export class TailFile {
   }
 
   get #path(): string {
-    return `${this.#server.platform.host.currentDirectory()}/${fileName}`;
+    return this.#server.directory.pathOf(streamTailName);
   }
 }

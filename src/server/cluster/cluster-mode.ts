@@ -70,7 +70,7 @@ export class ClusterMode implements ClusterService {
   constructor(server: Server) {
     const { config, platform } = server;
     this.#server = server;
-    this.#file = new NodesStore(platform.disk, config.text('cluster-config-file'));
+    this.#file = new NodesStore(server.directory.disk, config.text('cluster-config-file'));
     this.#baseMs = platform.clock.nowMs() - Math.floor(platform.clock.monotonicUs() / 1000);
     this.dataState = new ServerDataState(server);
     this.cluster = new Cluster({

@@ -29,6 +29,19 @@ export function infoSections(server: Server): InfoSection[] {
     ...commandSections(server.engine),
     threadsSection(server),
     {
+      names: ['kept'],
+      title: 'Kept',
+      // It reads the directory, so monitoring must not get it with `INFO all`.
+      shown: 'named',
+      fields: () =>
+        server.directory
+          .kept()
+          .map(({ cause, name, sizeBytes, time }, i) => [
+            `kept${i}`,
+            `cause=${cause},time=${time},bytes=${sizeBytes},name=${name.replace(/[\r\n]/g, '?')}`,
+          ]),
+    },
+    {
       names: ['cluster'],
       title: 'Cluster',
       shown: 'default',

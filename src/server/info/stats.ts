@@ -9,7 +9,7 @@ const kibibyte = 1024;
 /** The components that a data server has and a Sentinel does not. */
 type DataParts = Pick<
   Server,
-  'activeDefrag' | 'migration' | 'replication' | 'scripting' | 'snapshots'
+  'activeDefrag' | 'directory' | 'migration' | 'replication' | 'scripting' | 'snapshots'
 >;
 
 export function statsSection(server: Runtime, data?: DataParts): InfoSection {
@@ -58,7 +58,10 @@ function traffic({ engine: { stats }, metrics }: Runtime): InfoField[] {
   ];
 }
 
-function writes({ replication: { ledger, primaryRollbacks, syncWrites } }: DataParts): InfoField[] {
+function writes({
+  directory,
+  replication: { ledger, primaryRollbacks, syncWrites },
+}: DataParts): InfoField[] {
   return [
     ['sync_writes_confirmed', syncWrites.confirmed],
     ['sync_writes_failed', syncWrites.failed],
@@ -66,6 +69,7 @@ function writes({ replication: { ledger, primaryRollbacks, syncWrites } }: DataP
     ['lost_writes_commands', ledger.lostCommands],
     ['lost_writes_missing_bytes', ledger.missingBytes],
     ['lost_writes_unsaved', ledger.unsavedCommands],
+    ['kept_files_dropped', directory.budget.dropped],
     ['primary_rollbacks', primaryRollbacks],
   ];
 }

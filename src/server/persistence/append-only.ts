@@ -4,9 +4,10 @@
 import { AppendOnlyLog } from '../../persistence/aof/log.ts';
 import { LogRewrite, type RewriteHost } from '../../persistence/aof/rewrite.ts';
 import { type SwitchedLog, switchOff, switchOn } from '../../persistence/aof/switch.ts';
+import { writeFully } from '../../persistence/directory/publish.ts';
 import type { ByteSink } from '../../persistence/rdb/byte-sink.ts';
 import { RdbWriter } from '../../persistence/rdb/rdb-writer.ts';
-import { Failure, failure } from '../../platform/failure.ts';
+import { Failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
 import { SnapshotBases } from './bases.ts';
 import { rdbFormat } from './rdb-format.ts';
@@ -112,7 +113,8 @@ export class ServerAof {
 
 function rewriteHostOf(server: Server, problemChanged: () => void): RewriteHost {
   const { config, engine, loading, platform } = server;
-  const { clock, disk, host } = platform;
+  const { clock, host } = platform;
+  const { disk } = server.directory;
   const { feed } = server;
   const bases = new SnapshotBases(server);
   return {
@@ -161,14 +163,12 @@ function dropReplies({ engine }: Server): void {
 
 /** Writes the empty base file of a new AOF. */
 function writeEmptyBase(server: Server, path: string): Failure | undefined {
-  const file = server.platform.disk.openNow(path, 'write');
+  const file = server.directory.disk.openNow(path, 'write');
   if (file instanceof Failure) return file;
   let failed: Failure | undefined;
   const sink = {
     write(bytes: Uint8Array, start: number, end: number): void {
-      const count = file.writeNow(bytes, start, end);
-      if (count instanceof Failure) failed ??= count;
-      else if (count < end - start) failed ??= failure('ENOSPC');
+      failed ??= writeFully(file, bytes.subarray(start, end));
     },
   };
   if (server.config.bool('aof-use-rdb-preamble')) writeEmptyRdb(server, sink);

@@ -1,14 +1,12 @@
 /** Writes AOF base files. A background job saves a snapshot of the data set to the file. */
 import type { BaseCommandsOptions } from '../../persistence/aof/base-commands.ts';
 import type { BaseForm, BaseWriter } from '../../persistence/aof/rewrite.ts';
-import { RdbFile, type RdbFilePlan } from '../../persistence/rdb-file.ts';
-import { saveJob, threadPlan } from '../../persistence/save-job.ts';
-import { rootsOf, type SnapshotOutcome } from '../../persistence/snapshot-jobs.ts';
-import { type Failure, failure } from '../../platform/failure.ts';
+import type { RdbFilePlan } from '../../persistence/rdb-file.ts';
+import { rootsOf } from '../../persistence/snapshot-jobs.ts';
+import type { Failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
 import { rdbFormat } from './rdb-format.ts';
-
-const unitsAtOnce = 1000;
+import { cancelled, writeSnapshot, writeSnapshotNow } from './snapshot-files.ts';
 
 export class SnapshotBases implements BaseWriter {
   readonly #server: Server;
@@ -27,15 +25,13 @@ export class SnapshotBases implements BaseWriter {
     form: BaseForm,
     done: (failed: Failure | undefined) => void,
   ): Failure | undefined {
-    const plan = threadPlan(this.#plan(path, form));
-    return this.#server.snapshots.run('aof', {
-      kind: saveJob,
-      data: ({ freezeAuxiliary, keyDelay, memory, progress }) => {
-        const auxiliary = form === 'rdb' ? freezeAuxiliary() : [];
-        return { auxiliary, keyDelay, memory, progress, plan };
+    return writeSnapshot(
+      this.#server,
+      { purpose: 'aof', plan: this.#plan(path, form) },
+      (failed) => {
+        if (failed !== cancelled) done(this.#logged(failed));
       },
-      done: (outcome) => this.#ended(outcome, done),
-    });
+    );
   }
 
   cancel(): void {
@@ -44,25 +40,12 @@ export class SnapshotBases implements BaseWriter {
   }
 
   writeNow(path: string, form: BaseForm): Failure | undefined {
-    const { engine, log, platform } = this.#server;
-    const { arena, auxiliary } = engine.keyspace;
-    const bulk = form === 'rdb' ? { bulk: auxiliary.bulk() } : {};
-    const file = new RdbFile(arena, platform.disk, { ...this.#plan(path, form), ...bulk });
-    for (let isDone = false; !isDone; ) isDone = file.step(unitsAtOnce);
-    if (file.error === undefined) return undefined;
-    log.write('warning', file.error);
-    return failure('EIO');
+    return this.#logged(writeSnapshotNow(this.#server, this.#plan(path, form)));
   }
 
-  #ended(outcome: SnapshotOutcome, done: (failed: Failure | undefined) => void): void {
-    if (outcome.is === 'cancelled') return;
-    const line = outcome.is === 'failed' ? outcome.why : outcome.reports[0];
-    if (typeof line !== 'string') {
-      done(undefined);
-      return;
-    }
-    this.#server.log.write('warning', line);
-    done(failure('EIO'));
+  #logged(failed: Failure | undefined): Failure | undefined {
+    if (failed !== undefined) this.#server.log.write('warning', failed.message);
+    return failed;
   }
 
   #plan(path: string, form: BaseForm): RdbFilePlan {

@@ -21,7 +21,6 @@ import {
   parseRecord,
 } from '../../persistence/file-choice.ts';
 import { readPart, surveyAof, surveyRdb } from '../../persistence/file-survey.ts';
-import { pathIn } from '../../persistence/rdb-file.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
 
@@ -50,7 +49,7 @@ export class DataFiles {
   }
 
   get rdbPath(): string {
-    return this.#pathOf(this.#server.config.text('dbfilename'));
+    return this.#server.directory.rdbPath;
   }
 
   get aofPath(): string {
@@ -206,7 +205,11 @@ export class DataFiles {
     if (raft !== undefined) return;
     const text = formatRecord(record);
     if (isSynced) {
-      platform.disk.replaceTextNow(this.#recordPath, text);
+      const failed = platform.disk.replaceTextNow(this.#recordPath, text);
+      if (failed === undefined) return;
+      // The old record would choose the wrong file. Without one, `appendonly` decides.
+      platform.disk.unlinkNow(this.#recordPath);
+      this.#server.log.write('warning', `Can't write ${this.#recordPath}: ${failed.message}`);
       return;
     }
     const file = platform.disk.openNow(this.#recordPath, 'write');
@@ -220,6 +223,6 @@ export class DataFiles {
   }
 
   #pathOf(name: string): string {
-    return pathIn(this.#server.platform.host.currentDirectory(), name);
+    return this.#server.directory.pathOf(name);
   }
 }

@@ -2,67 +2,89 @@
  * Keeps a data set that is about to be replaced: the one in memory before a full sync, or a file
  * that the server has not loaded. The copies are named and limited by `persistence/directory/`.
  *
- * (1) The copy is on disk before the data is dropped. A replica writes it on the main thread.
- *     A Raft leader must keep sending heartbeats, so it waits for a background job.
- * (2) Older copies are deleted only after the new one is complete.
+ * (1) A job writes the copy while the caller keeps the data unchanged. It is on disk before the
+ *     data is dropped.
+ * (2) A copy never stops a replica. If it cannot be written, the sync goes ahead with a warning.
  */
+
+import { assert } from '../../base/assert.ts';
 import { isEmpty, loadedFiles, type Manifest } from '../../persistence/aof/manifest.ts';
-import { pathIn, RdbFile, type RdbFilePlan } from '../../persistence/rdb-file.ts';
-import { saveJob, threadPlan } from '../../persistence/save-job.ts';
+import { type RdbFilePlan, temporaryPath } from '../../persistence/rdb-file.ts';
 import { rootsOf } from '../../persistence/snapshot-jobs.ts';
-import { Failure } from '../../platform/failure.ts';
-import { isUnwritable } from '../../replication/lost-writes/unsaved-files.ts';
+import { type Done, Failure, failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
 import { rdbFormat } from './rdb-format.ts';
-
-const unitsAtOnce = 1000;
-const keepAliveUs = 1_000_000;
+import { writeSnapshot, writeSnapshotNow } from './snapshot-files.ts';
 
 export class PreviousData {
   /** The path of the copy that the last call of `keep` wrote, if it wrote one. */
   latest: string | undefined;
   readonly #server: Server;
+  /** The copy in progress. Its size is an estimate. */
+  readonly #holder = { sizeBytes: 0, release: (): void => this.#giveWay() };
 
   constructor(server: Server) {
     this.#server = server;
+    server.directory.budget.addHolder(this.#holder);
   }
 
   /**
-   * Saves the data in memory, if the server has persistence. `successor` describes what replaces
-   * the data. Returns an error message if the data must not be dropped.
+   * Saves a replica's data, if it has persistence, and then calls `done`. `successor` describes
+   * what replaces the data. Returns a function that cancels both, or undefined if there is nothing
+   * to save; `done` is then not called.
    */
-  keep(successor: string, keepAlive: () => void = () => {}): string | undefined {
-    const { config, log, platform } = this.#server;
+  keep(successor: string, done: () => void): (() => void) | undefined {
+    const server = this.#server;
+    const { config, directory, platform, saving, snapshots } = server;
     this.latest = undefined;
     const persists = config.bool('appendonly') || config.savePoints().length > 0;
     if (!persists || !this.isNeeded) return undefined;
-    const what = this.#describe(successor);
-    const plan = this.#plan();
-    const probe = platform.disk.openNow(pathIn(plan.directory, plan.temporary), 'write');
-    if (!(probe instanceof Failure)) probe.closeNow();
-    else if (isUnwritable(probe)) {
-      log.write('warning', `${what}. No copy can be kept: ${probe.message}`);
-      return undefined;
-    }
-    return this.#install(plan, what, this.#write(plan, keepAlive));
+    let isWanted = true;
+    const ended: Done<undefined> = (failed) => {
+      if (!isWanted) return;
+      const what = this.#describe(successor);
+      if (failed) directory.budget.reportLoss(`${what}. No copy can be kept: ${failed.message}`);
+      done();
+    };
+    const begin = (): void => {
+      if (!isWanted) return;
+      if (snapshots.running === undefined) this.write(successor, ended);
+      else snapshots.whenIdle(begin);
+    };
+    // The sync would cancel the save anyway.
+    saving.cancel();
+    platform.clock.soon(() => server.event(begin));
+    return () => {
+      isWanted = false;
+      if (snapshots.running === 'previous') snapshots.cancel();
+    };
   }
 
-  /** Like `keep`, for a Raft leader. No other snapshot job may be running. */
-  keepInBackground(successor: string, done: (error: string | undefined) => void): void {
+  /** Writes the copy. No other snapshot job may be running. */
+  write(successor: string, done: Done<undefined>): void {
+    const server = this.#server;
+    const holder = this.#holder;
+    assert(holder.sizeBytes === 0, 'previous data: one copy is written at a time');
     const what = this.#describe(successor);
     const plan = this.#plan();
-    const written = (error: string | undefined): void => done(this.#install(plan, what, error));
-    const unstarted = this.#server.snapshots.run('previous', {
-      kind: saveJob,
-      data: ({ freezeAuxiliary, keyDelay, memory, progress }) => {
-        return { auxiliary: freezeAuxiliary(), keyDelay, memory, progress, plan: threadPlan(plan) };
-      },
-      done: (outcome) => {
-        if (outcome.is === 'done') written(outcome.reports.find((one) => typeof one === 'string'));
-        else written(outcome.is === 'failed' ? outcome.why : 'the save was cancelled');
-      },
+    const unstarted = writeSnapshot(server, { purpose: 'previous', plan, holder }, (failed) => {
+      const hasGivenWay = holder.sizeBytes === 0;
+      holder.sizeBytes = 0;
+      done(hasGivenWay ? failure('ENOSPC') : (failed ?? this.#publish(plan, what)));
     });
-    if (unstarted !== undefined) written(unstarted.message);
+    if (unstarted === undefined) holder.sizeBytes = 1 + server.engine.keyspace.arena.usedBytes;
+    // A Raft leader must keep sending heartbeats, so it cannot do without a thread.
+    else if (server.raft !== undefined) done(unstarted);
+    else done(writeSnapshotNow(server, plan) ?? this.#publish(plan, what));
+  }
+
+  /** The job still has the file open, so only truncating it frees the space at once. */
+  #giveWay(): void {
+    const { directory, platform, snapshots } = this.#server;
+    this.#holder.sizeBytes = 0;
+    if (snapshots.running === 'previous') snapshots.cancel();
+    const file = platform.disk.openNow(directory.temporaryPath('copy'), 'write');
+    if (!(file instanceof Failure)) file.closeNow();
   }
 
   /** True if there is data to keep, and copies are enabled. */
@@ -79,27 +101,15 @@ export class PreviousData {
     return `The data set (${this.#keys} keys) is replaced by ${successor}`;
   }
 
-  /** Gives the temporary file its final name, or removes it and returns an error message. */
-  #install(
-    { directory, temporary }: RdbFilePlan,
-    what: string,
-    writeError: string | undefined,
-  ): string | undefined {
-    const { disk } = this.#server.platform;
-    const path = pathIn(directory, temporary);
-    const copy = this.#server.directory.newCopyPath();
-    const error = writeError ?? this.#server.directory.keep(path, copy)?.message;
-    if (error === undefined) {
+  #publish(plan: RdbFilePlan, what: string): Failure | undefined {
+    const { directory } = this.#server;
+    const copy = directory.newCopyPath();
+    const failed = directory.keep(temporaryPath(plan), copy);
+    if (failed === undefined) {
       this.#announce(copy, what);
       this.latest = copy;
-      return undefined;
-    }
-    disk.unlinkNow(path);
-    disk.unlinkNow(copy);
-    return (
-      `no copy of the current data set (${this.#keys} keys) can be kept: ${error}. Free some ` +
-      'disk space, or set previous-data-copies to 0 to discard the data'
-    );
+    } else directory.disk.unlinkNow(temporaryPath(plan));
+    return failed;
   }
 
   /** Renames `temporary` to `path`, and keeps the RDB file that is there. */
@@ -141,19 +151,6 @@ export class PreviousData {
       format: rdbFormat(this.#server, 'file'),
       syncsOften: config.bool('rdb-save-incremental-fsync'),
     };
-  }
-
-  #write(plan: RdbFilePlan, keepAlive: () => void): string | undefined {
-    const { engine, platform } = this.#server;
-    const { keyspace, monotonicUs } = engine;
-    const bulk = keyspace.auxiliary.bulk();
-    const file = new RdbFile(keyspace.arena, platform.disk, { ...plan, bulk });
-    for (let sentUs = monotonicUs(); !file.step(unitsAtOnce); ) {
-      if (monotonicUs() - sentUs < keepAliveUs) continue;
-      keepAlive();
-      sentUs = monotonicUs();
-    }
-    return file.error;
   }
 
   #announce(copy: string, what: string): void {

@@ -19,23 +19,19 @@ import { keyDelayUs } from '../../persistence/key-pace.ts';
 import type { RdbReceiver } from '../../persistence/rdb/rdb-writer.ts';
 import {
   directorySyncWarning,
-  pathIn,
-  RdbFile,
   type RdbFilePlan,
   renameToFinal,
   temporaryPath,
 } from '../../persistence/rdb-file.ts';
-import { saveJob, threadPlan } from '../../persistence/save-job.ts';
-import { rootsOf, type SnapshotOutcome } from '../../persistence/snapshot-jobs.ts';
+import { rootsOf } from '../../persistence/snapshot-jobs.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
 import type { AofRelation } from './data-files.ts';
 import { rdbFormat } from './rdb-format.ts';
+import { cancelled, writeSnapshot, writeSnapshotNow } from './snapshot-files.ts';
 
 /** The delay before retrying a failed save (CONFIG_BGSAVE_RETRY_DELAY). */
 const retrySeconds = 5;
-/** Units of work per step of a foreground save. A unit is one key or a part of a large value. */
-const unitsAtOnce = 1000;
 /**
  * Up to this size, saving the data set on the main thread takes less time than starting a thread.
  */
@@ -124,10 +120,10 @@ export class Saving {
 
   /** Logs a warning if save points are configured and the directory is not writable. */
   warnIfUnwritable(): void {
-    const { config, platform } = this.#server;
+    const { config, directory, platform } = this.#server;
     if (config.savePoints().length === 0) return;
-    const { disk, host } = platform;
-    const path = pathIn(host.currentDirectory(), `temp-${host.fileMark}.rdb`);
+    const { disk } = platform;
+    const path = directory.temporaryPath('save');
     const file = disk.openNow(path, 'write');
     if (file instanceof Failure) {
       const where = `${config.directory()}: ${file.message}`;
@@ -140,21 +136,12 @@ export class Saving {
 
   /** Saves synchronously. On failure, logs the error and returns false. */
   save(): boolean {
-    const { engine, platform } = this.#server;
-    const { disk, host } = platform;
-    const plan = this.#plan(`temp-${host.fileMark}.rdb`);
-    const { arena, auxiliary } = engine.keyspace;
-    const file = new RdbFile(arena, disk, { ...plan, bulk: auxiliary.bulk() });
-    const delayUs = this.#keyDelayUs;
-    for (let isDone = false; !isDone; ) {
-      const { keys } = file;
-      isDone = file.step(delayUs >= 1 ? 1 : unitsAtOnce);
-      host.stall(Math.round((file.keys - keys) * delayUs));
-    }
+    const { directory, engine } = this.#server;
+    const plan = this.#plan(directory.temporaryName('save'));
     const error =
-      file.error ??
+      writeSnapshotNow(this.#server, plan, this.#keyDelayUs)?.message ??
       this.#install(plan, this.#server.dataFiles.relation) ??
-      unsynced(disk.syncDirectoryNow(plan.directory));
+      unsynced(directory.disk.syncDirectoryNow(plan.directory));
     this.#failure = error;
     if (error !== undefined) {
       this.#log('warning', error);
@@ -173,8 +160,9 @@ export class Saving {
     if (snapshots.running !== undefined) return 'rewriting';
     this.saves++;
     this.#triedAtSeconds = this.#monotonicSeconds;
-    const { fileMark, pid } = platform.host;
-    const plan = this.#plan(`temp-${fileMark}-${++this.#jobs}.rdb`, receiver);
+    const { pid } = platform.host;
+    const temporary = this.#server.directory.temporaryName('backgroundSave', ++this.#jobs);
+    const plan = this.#plan(temporary, receiver);
     const failed = this.#start(plan, (end) => {
       this.#backgroundSaveEnded(end);
       done?.(end.is === 'saved');
@@ -195,16 +183,15 @@ export class Saving {
    * changes to the data until `done` is called.
    */
   saveLast(done: (isSaved: boolean) => void): void {
-    const { engine, platform } = this.#server;
+    const { directory, engine } = this.#server;
     if (engine.keyspace.arena.usedBytes <= smallBytesMax && this.#keyDelayUs === 0) {
       done(this.save());
       return;
     }
-    const { disk, host } = platform;
-    const temporary = `temp-${host.fileMark}.rdb`;
+    const temporary = directory.temporaryName('save');
     // Create the file now for programs that watch the directory, since a thread takes a while to
     // start. If the file cannot be created, the job will fail too and report the error.
-    const file = disk.openNow(pathIn(host.currentDirectory(), temporary), 'write');
+    const file = directory.disk.openNow(directory.pathOf(temporary), 'write');
     if (!(file instanceof Failure)) file.closeNow();
     const failed = this.#start(this.#plan(temporary), (end) => {
       this.#failure = end.is === 'failed' ? end.line : undefined;
@@ -265,7 +252,7 @@ export class Saving {
 
   /** Starts the job. Returns the failure if it could not be started. */
   #start(plan: RdbFilePlan, ended: (end: SaveEnd) => void): Failure | undefined {
-    const { engine, snapshots } = this.#server;
+    const { engine } = this.#server;
     assert(!this.isRunning, 'saving: only one job runs at a time');
     const running: BackgroundSave = {
       startedMs: engine.keyspace.nowMs,
@@ -277,43 +264,30 @@ export class Saving {
       isOutdated: false,
     };
     this.#running = running;
-    const failed = snapshots.run('rdb', {
-      kind: saveJob,
-      data: ({ freezeAuxiliary, keyDelay, memory, progress }) => ({
-        auxiliary: freezeAuxiliary(),
-        keyDelay,
-        memory,
-        progress,
-        plan: threadPlan(plan),
-      }),
-      done: (outcome) => {
-        const written = (isCommitted: boolean): void => {
-          running.isCancelled ||= !isCommitted;
-          this.#written(running, outcome);
-        };
-        // A Raft leader's data may hold changes that are not committed yet.
-        if (engine.gates.raft === undefined) written(true);
-        else engine.gates.raft.whenCommitted(written);
-      },
+    const failed = writeSnapshot(this.#server, { purpose: 'rdb', plan }, (unwritten) => {
+      const written = (isCommitted: boolean): void => {
+        running.isCancelled ||= !isCommitted || unwritten === cancelled;
+        this.#written(running, unwritten);
+      };
+      // A Raft leader's data may hold changes that are not committed yet.
+      if (engine.gates.raft === undefined) written(true);
+      else engine.gates.raft.whenCommitted(written);
     });
     if (failed !== undefined) this.#running = undefined;
     return failed;
   }
 
   /** Called when the job has ended. */
-  #written(running: BackgroundSave, outcome: SnapshotOutcome): void {
+  #written(running: BackgroundSave, unwritten: Failure | undefined): void {
     const { plan } = running;
-    if (running.isCancelled || running.isOutdated || outcome.is !== 'done') {
+    if (running.isCancelled || running.isOutdated) {
       this.#remove(plan);
-      this.#ended(
-        running,
-        outcome.is === 'failed' ? { is: 'failed', line: outcome.why } : undefined,
-      );
+      this.#ended(running, undefined);
       return;
     }
-    const [reported] = outcome.reports;
+    assert(running === this.#running, 'saving: only the newest snapshot is published');
     const { disk } = this.#server.platform;
-    const line = typeof reported === 'string' ? reported : this.#install(plan, running.relation);
+    const line = unwritten?.message ?? this.#install(plan, running.relation);
     if (line !== undefined) {
       this.#ended(running, { is: 'failed', line });
       return;

@@ -57,7 +57,11 @@ export function findBackup(server: RestoreHost, done: Found): void {
   if (config.text('restore-from') === '') {
     if (isIfEmpty) refuse(done, 'restore-if-empty requires restore-from');
     else done(undefined);
-  } else if (!hasDataFiles(server)) findSource(server, done);
+    return;
+  }
+  const hasFiles = hasDataFiles(server);
+  if (hasFiles instanceof Failure) refuse(done, `the data directory: ${hasFiles.message}`);
+  else if (!hasFiles) findSource(server, done);
   else if (isIfEmpty) {
     log.write('notice', 'The data directory is not empty, so the backup is not restored');
     if (reliesOnBackup(server)) {
@@ -293,12 +297,13 @@ function restoreData(server: RestoreHost, source: RestoreSource, done: Found): v
 }
 
 /** Returns true if the directory has an RDB file or an AOF. */
-export function hasDataFiles({ aof, config, platform }: RestoreHost): boolean {
+export function hasDataFiles({ aof, config, platform }: RestoreHost): boolean | Failure {
   const { disk, host } = platform;
   const dump = pathIn(host.currentDirectory(), config.text('dbfilename'));
   const manifest = aof.log.directory.read();
-  const hasLog = manifest === undefined || loadedFiles(manifest).length > 0;
+  if (manifest === undefined) return new Failure('EIO', 'its AOF cannot be read');
+  const hasLog = loadedFiles(manifest).length > 0;
   const stat = disk.statNow(dump);
-  const hasDump = !(stat instanceof Failure) || stat.code !== 'ENOENT';
-  return hasLog || aof.log.directory.hasOldLog || hasDump;
+  if (hasLog || aof.log.directory.hasOldLog || !(stat instanceof Failure)) return true;
+  return stat.code === 'ENOENT' ? false : stat;
 }

@@ -235,6 +235,7 @@ resyncs_total Resynchronizations, by reason
 lost_writes_commands Writes discarded in a failover; see REPLICATION LEDGER
 lost_writes_missing_bytes Bytes of discarded writes that are missing from the lost-writes file
 lost_writes_unsaved Discarded writes that could not be saved to the lost-writes file
+kept_files_dropped Kept copies of data that were deleted from a full disk, or could not be written
 primary_rollbacks Times that the primary restarted with less data than this replica had
 startup_data_seconds Time since the primary loaded its data, or -1 if it has been a replica since
 sync_writes_confirmed Semi-synchronous writes that enough replicas acknowledged

@@ -48,6 +48,8 @@ export function addMetrics(
   // Report 0 while the server replies BUSY to commands, as redis_exporter does.
   out.add('redis_up', 'gauge', engine.gates.busy === undefined ? 1 : 0);
   for (const { fields, names } of sections) {
+    // That section is a list of files, for which the server reads its directory.
+    if (names[0] === 'kept') continue;
     const read = readers[names[0]] ?? readField;
     for (const [name, value] of fields()) {
       const text = String(value);

@@ -42,11 +42,11 @@ class Node extends SimServer {
     );
   }
 
-  /** Starts to replicate from a new server that has one key. */
-  followStranger(): void {
+  /** Starts to replicate from a new server that has `keys` keys. */
+  followStranger(keys = 1): void {
     const machine = this.world.addMachine('stranger');
     startOnMachine(this, machine, ['--repl-diskless-sync-delay', '0'], (platform) => {
-      copyIn(dumpOf(1))(platform);
+      copyIn(dumpOf(keys))(platform);
       return platform;
     });
     assert.equal(this.ask('REPLICAOF', machine.address, 6379), 'OK');
@@ -203,21 +203,86 @@ test('the number of copies is bounded, and small ones do not displace the full o
   assert.deepEqual(node.keptKeys(), [1000, 3, 4]);
 });
 
-test('REPLICAOF on the wrong server keeps the data, and waits for room to do so', () => {
-  for (const load of ['disabled', 'swapdb', 'flushdb']) {
+for (const load of ['disabled', 'swapdb', 'flushdb']) {
+  test(`REPLICAOF on the wrong server keeps the data in the background (${load})`, () => {
     const node = nodeWith(1000, 'no');
-    const { disk } = node.machine;
-    node.ask('CONFIG', 'SET', 'repl-diskless-load', load);
-    disk.quotaBytes = 2000;
+    node.ask('CONFIG', 'SET', 'repl-diskless-load', load, 'repl-timeout', 15);
+    node.ask('CONFIG', 'SET', 'rdb-key-save-delay', 70_000);
     node.followStranger();
     node.advance(3000);
-    assert.equal(node.ask('DBSIZE'), 1000);
-    assert.match(node.log, /set previous-data-copies to 0/);
-    disk.quotaBytes = Number.POSITIVE_INFINITY;
-    node.advance(30_000);
+    assert.equal(node.server?.snapshots.running, 'previous');
+    assert.match(String(node.ask('DBSIZE')), load === 'swapdb' ? /LOADING/ : /^1000$/);
+    node.advance(75_000);
     assert.equal(node.ask('DBSIZE'), 1);
     assert.deepEqual(node.keptKeys(), [1000]);
-  }
+    assert.equal(node.log.match(/sync started/g)?.length, 1);
+    const line = /kept0:cause=replaced-data,time=\S+Z,bytes=\d+,name=dump\.rdb\.previous-\S+Z\r\n$/;
+    assert.match(String(node.ask('INFO', 'kept')), line);
+  });
+
+  test(`a promotion during the copy cancels it and the sync (${load})`, () => {
+    const node = nodeWith(1000, 'no');
+    node.ask('CONFIG', 'SET', 'repl-diskless-load', load, 'rdb-key-save-delay', 5000);
+    node.followStranger();
+    node.advance(2000);
+    // A swapdb replica is loading, and refuses the command.
+    const isPromoted = node.ask('REPLICAOF', 'NO', 'ONE') === 'OK';
+    assert.equal(isPromoted, load !== 'swapdb');
+    node.advance(10_000);
+    assert.equal(node.ask('DBSIZE'), isPromoted ? 1000 : 1);
+    assert.equal(node.names(/temp|previous/).length, isPromoted ? 0 : 1);
+  });
+
+  test(`a copy that does not fit is given up with a warning (${load})`, () => {
+    const node = nodeWith(1000, 'no');
+    node.ask('CONFIG', 'SET', 'repl-diskless-load', load);
+    node.machine.disk.quotaBytes = 2000;
+    node.followStranger();
+    node.advance(3000);
+    assert.equal(node.ask('DBSIZE'), 1);
+    assert.match(node.log, /WARNING: .*No copy can be kept: .*No space left/);
+    assert.match(String(node.ask('INFO', 'stats')), /kept_files_dropped:1/);
+    assert.deepEqual(node.names(/temp|previous/), []);
+  });
+}
+
+const writers: Readonly<Record<string, (node: Node) => unknown>> = {
+  SAVE: (node) => node.ask('SAVE'),
+  BGSAVE: (node) => node.ask('BGSAVE'),
+  'an AOF rewrite': (node) => node.ask('BGREWRITEAOF'),
+  'the AOF': (node) => node.ask('SET', 'k0', 'x'.repeat(150_000)),
+  'a full sync': (node) => {
+    node.ask('CONFIG', 'SET', 'previous-data-copies', 0, 'appendonly', 'no');
+    node.followStranger(12_000);
+  },
+};
+
+for (const [name, write] of Object.entries(writers)) {
+  test(`on a full disk, only as many kept files as needed give way to ${name}`, () => {
+    const node = nodeWith(12_000, 'yes');
+    node.ask('CONFIG', 'SET', 'appendfsync', 'always');
+    const copies = [1, 2, 3].map((day) => `dump.rdb.previous-2020010${day}T000000.000Z`);
+    const others = ['lost-writes-1-0-0-9-1.aof', 'other.rdb.previous-20200101T000000.000Z'];
+    for (const file of [...copies, ...others]) {
+      putFile(node.platform as Platform, `/${file}`, new Uint8Array(100_000));
+    }
+    node.machine.disk.quotaBytes = node.machine.disk.usedBytes + 1000;
+    write(node);
+    node.advance(3000);
+    assert.deepEqual(node.names(/previous|lost/), [copies[2], ...others]);
+    assert.doesNotMatch(node.log, /error/i);
+    assert.match(String(node.ask('INFO', 'stats')), /kept_files_dropped:2/);
+    assert.equal(node.restart(node.names(/^dump.rdb$/).length > 0 ? 'no' : 'yes'), 12_000);
+  });
+}
+
+test('DEBUG RELOAD of a truncated file replies with an error', () => {
+  const node = new Node(1);
+  node.start(['--enable-debug-command', 'yes']);
+  assert(node.isReady());
+  copyIn(dumpOf(100).slice(0, -100))(node.platform as Platform);
+  assert.match(String(node.ask('DEBUG', 'RELOAD', 'NOSAVE')), /^-ERR Error trying to load/);
+  assert.equal(node.ask('SET', 'k', 1), 'OK');
 });
 
 test('a server without persistence writes no copy', () => {
@@ -231,7 +296,7 @@ test('a server without persistence writes no copy', () => {
 
 test('a replica that stops between its sync and its AOF rewrite loads the synced data', () => {
   const node = nodeWith(10, 'yes');
-  node.ask('CONFIG', 'SET', 'rdb-key-save-delay', 10_000_000);
+  node.ask('CONFIG', 'SET', 'rdb-key-save-delay', 1_000_000);
   node.followStranger();
   assert(node.world.runUntil(() => node.server?.aof.log.state === 'starting', 60_000_000));
   node.machine.crash();

@@ -125,6 +125,20 @@ for (const [name, logSize] of [
   });
 }
 
+test('a group whose disks have no room even for an election answers MISCONF', () => {
+  const group = new Group(4, { args });
+  group.advance(200);
+  for (const { machine } of group.members) machine.disk.quotaBytes = 0;
+  group.ask(group.leader, 'SET', 'k', 1);
+  group.advance(30_000);
+  for (const member of group.members) {
+    assert.match(String(group.ask(member, 'SET', 'k', 1)), /^-MISCONF .*out of disk space/);
+  }
+  for (const { machine } of group.members) machine.disk.quotaBytes = 10 * megabyte;
+  group.advance(10_000);
+  awaitWrites(group);
+});
+
 test('writes resume when the disks have grown', () => {
   const group = new Group(4, { args });
   group.advance(200);

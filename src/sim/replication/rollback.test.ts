@@ -30,9 +30,10 @@ function pairOf(from: 'empty' | 'older', ...settings: Settings) {
   return { ask, primary, replica, restart, shard, state };
 }
 
-/** Returns the contents of the previous data set that the server has kept. */
+/** Returns the contents of the first copy or ledger that the server has kept. */
 function copyOn(shard: Shard, machine: Machine): string {
-  const bytes = machine.disk.contentOf(shard.server(machine).previousData.latest ?? '');
+  const [{ path }] = shard.server(machine).directory.kept();
+  const bytes = machine.disk.contentOf(path);
   return String.fromCharCode(...(bytes ?? []));
 }
 
@@ -50,6 +51,7 @@ for (const from of ['empty', 'older'] as const) {
       assert.deepEqual(state(), followed);
       assert.equal(replica.lines.filter((line) => line.includes('Primary rolled back')).length, 1);
       assert.match(copyOn(shard, replica), /later/);
+      assert.equal(shard.server(replica).directory.kept().length, 1);
     });
   }
 

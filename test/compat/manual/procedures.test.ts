@@ -141,7 +141,7 @@ async function commonFaults(site: Machines, disks: readonly number[]): Promise<v
   await site.follow('runbooks/memory.md');
   // Otherwise a small snapshot would replace the Raft log, and make room.
   await site.run([1], fill('filler', '2M'));
-  await site.run(disks, `head -c 100M /dev/zero > ${data}/dump.rdb.previous-1 || true`);
+  await site.run(disks, `head -c 100M /dev/zero > ${data}/export-1 || true`);
   await site.until([1], `${fill('k', '32K')} 2>&1 | grep MISCONF`);
   await site.follow('runbooks/full-disk.md');
   await site.until([1], 'starling-cli -e SET k 1');
