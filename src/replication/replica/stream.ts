@@ -127,12 +127,12 @@ export class PrimaryStream {
   forget(): void {
     if (this.#session.transaction !== undefined) this.#engine.discard(this.#session);
     this.#parser.forget();
-    this.#hasUnitWrite = false;
     this.#unitBytes = 0;
     this.#start = 0;
     this.#end = 0;
     this.isBroken = false;
     this.refusal = undefined;
+    this.#hasUnitWrite = false;
   }
 
   /**
