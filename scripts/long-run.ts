@@ -23,6 +23,7 @@ import { parseArgs } from 'node:util';
 import { cluster } from '../src/sim/cluster/stage.ts';
 import type { Topology } from '../src/sim/harness/topology.ts';
 import { maintenance } from '../src/sim/maintenance/stage.ts';
+import { operations } from '../src/sim/operations/stage.ts';
 import { raftGroup } from '../src/sim/raft/stage.ts';
 import { replication } from '../src/sim/replication/stage.ts';
 import { sentinels } from '../src/sim/sentinel/stage.ts';
@@ -42,6 +43,7 @@ const worlds: readonly WorldKind[] = [
   { name: 'sentinels', option: '--sentinels', topology: sentinels },
   { name: 'clusters', option: '--cluster', topology: cluster },
   { name: 'maintenance', option: '--maintenance', topology: maintenance },
+  { name: 'operations', option: '--operations', topology: operations },
   { name: 'raft', option: '--raft', topology: raftGroup },
   { name: 'shards', option: '--shards', topology: shards },
   { name: 'replication', option: '--replication', topology: replication },

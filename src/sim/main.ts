@@ -6,6 +6,7 @@ import { cluster } from './cluster/stage.ts';
 import type { Outcome } from './harness/stage.ts';
 import { playSeed, shrink, type Topology } from './harness/topology.ts';
 import { maintenance } from './maintenance/stage.ts';
+import { operations } from './operations/stage.ts';
 import { raftGroup } from './raft/stage.ts';
 import { replication } from './replication/stage.ts';
 import { sentinels } from './sentinel/stage.ts';
@@ -21,6 +22,7 @@ const topologies = Object.entries<Topology>({
   '--shards': shards,
   '--single': single,
   '--maintenance': maintenance,
+  '--operations': operations,
 });
 const usage = `npm run sim -- [seed] [option]...
 

@@ -1,0 +1,54 @@
+/**
+ * Runs a seed in its own network, mount and PID namespaces. Sequences therefore share no ports, and
+ * leave no process or mount behind.
+ */
+import { execFile, spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { drawSequence } from '../../../src/sim/operations/sequence.ts';
+import { redisLatest } from '../redis-latest.ts';
+import type { Result } from './comparison.ts';
+import type { Paths } from './processes.ts';
+
+const isolated = ['--map-root-user', '--net', '--pid', '--mount-proc', '--kill-child'];
+const worker = fileURLToPath(new URL('worker.js', import.meta.url));
+
+/** Returns why the comparison cannot run here, or false if it can. */
+export function whyImpossible(): string | false {
+  const variables = ['STARLING_REDIS_LATEST', 'STARLING_RELEASED', 'STARLING_RELEASED_0_2'];
+  const missing = variables.find((name) => !process.env[name]);
+  if (missing !== undefined) return `${missing} is not set`;
+  const { status } = spawnSync('unshare', [...isolated, 'ip', 'link']);
+  return status !== 0 && 'Linux namespaces and the ip command are required';
+}
+
+/** `server` is the path of a `starling-server.js`. An unexpected verdict keeps the logs. */
+export async function runSeed(
+  seed: number,
+  server: string,
+  expected: Result['verdict'] = 'passed',
+): Promise<Result & { readonly report: string }> {
+  const directory = mkdtempSync(join(tmpdir(), `operations-${seed}-`));
+  const paths: Paths = {
+    directory,
+    redis: redisLatest,
+    current: server,
+    '0.2': process.env.STARLING_RELEASED_0_2 ?? '',
+    '0.3': process.env.STARLING_RELEASED ?? '',
+  };
+  const node = [process.execPath, '--no-concurrent-recompilation'];
+  const words = [...isolated, ...node, worker, `${seed}`, JSON.stringify(paths)];
+  const result: Result = JSON.parse((await promisify(execFile)('unshare', words)).stdout);
+  const { problem, steps, verdict } = result;
+  if (verdict === expected) rmSync(directory, { recursive: true });
+  const report = [
+    `seed ${seed} ${verdict} at step ${steps.length}: ${problem}`,
+    JSON.stringify(drawSequence(seed).settings),
+    steps.join(', '),
+    `logs: ${directory}`,
+  ];
+  return { ...result, report: report.join('\n  ') };
+}
