@@ -310,6 +310,23 @@ test('a subscriber that does not read is disconnected, and does not stall the ot
   assert.equal(infoOf(group, follower).connected_clients, '2');
 });
 
+test('the writes behind unread replies run when their client disconnects', () => {
+  const group = new Group(11, { args: ['--maxmemory', '8mb'] });
+  group.ask(group.leader, 'SET', 'large', 'x'.repeat(megabyte / 4));
+  for (const member of [group.leader, group.followers[0]]) {
+    const client = group.connect(member);
+    group.ask(client, 'DEL', 'last');
+    client.connection?.pause();
+    for (let i = 0; i < 100; i++) client.send(['GET', 'large']);
+    client.send(['INCR', 'last']);
+    group.advance(100);
+    assert.equal(group.ask(group.leader, 'EXISTS', 'last'), 0);
+    client.connection?.destroy();
+    group.advance(1000);
+    assert.equal(group.ask(group.leader, 'INCR', 'last'), 2);
+  }
+});
+
 test('every member presents itself as a writable primary', () => {
   const group = new Group(12);
   for (const member of group.members) {

@@ -238,6 +238,19 @@ test('a stalled disk delays no client, and costs a sync only at the output buffe
   }
 });
 
+test('the spill gives its space to the AOF when the disk is full', () => {
+  const aof = ['--appendonly', 'yes', '--appendfsync', 'always'];
+  const scene = new Scene(aof);
+  const { disk } = scene.primary.machine;
+  disk.quotaBytes = 100 * limitBytes;
+  scene.addReplica();
+  scene.write(2 * limitBytes);
+  scene.primary.advance(100);
+  disk.quotaBytes -= disk.freeBytes;
+  scene.write(limitBytes / 2);
+  assert.equal(scene.settle(), '2 spill_failed');
+});
+
 const slowLoad = ['--key-load-delay', '3000000', '--loading-process-events-interval-bytes', '1024'];
 
 /** Returns a scene whose replica has begun a load of several seconds. */
