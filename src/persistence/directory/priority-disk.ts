@@ -41,9 +41,9 @@ export function withPriority(disk: Disk, makeRoom: (path: string) => boolean): D
 
 /** Returns an object that has `methods`, and passes all other calls to `target`. */
 function overriding<Target extends object>(target: Target, methods: Partial<Target>): Target {
-  const get = (_: Target, name: string | symbol): unknown => {
+  const get = (_: object, name: string | symbol): unknown => {
     const member: unknown = Reflect.get(target, name);
     return typeof member === 'function' ? member.bind(target) : member;
   };
-  return Object.setPrototypeOf(methods, new Proxy(target, { get }));
+  return Object.setPrototypeOf(methods, new Proxy({}, { get }));
 }
