@@ -24,14 +24,19 @@ const bootstrap = [
   "load('node:vm').runInThisContext(code,{filename:'starling-thread'})(load)",
 ].join(';');
 
+/** Runs the program that is the argument of a process. */
+const processBootstrap =
+  "vm.runInThisContext(zlib.brotliDecompressSync(Buffer.from(process.argv[1],'base64'))+'')(require)";
+
 /** `compiled` is the directory of the compiled sources. */
 export async function threadPrograms(compiled: string, options: BuildOptions): Promise<Plugin> {
   const packed = (entry: string, plugins: Plugin[] = []): Promise<string> =>
     pack({ ...options, entryPoints: [join(compiled, 'node', entry)], plugins });
-  const [worker, io, beacon] = await Promise.all([
+  const [worker, io, beacon, helper] = await Promise.all([
     packed('worker.js', withJobs(compiled)),
     packed('io-threads/thread-main.js'),
     packed('beacon/beacon-thread.js'),
+    packed('mount/helper-main.js'),
   ]);
   // The code cache would hold a second copy of a literal at the top level.
   return replacement(`
@@ -40,6 +45,7 @@ export async function threadPrograms(compiled: string, options: BuildOptions): P
       ...options,
       workerData: { ...options.workerData, program },
     });
+    export const mountHelperArguments = () => ['-e', "${processBootstrap}", '${helper}'];
     export const startWorker = (options) => start(options, '${worker}');
     export const startIoThread = (options) => start(options, '${io}');
     export const startBeacon = (options) => start(options, '${beacon}');`);

@@ -5,6 +5,7 @@
  */
 import { realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { hasHelperOption, helperOption } from '../node/mount/messages.ts';
 import { assetOf, isStandaloneExecutable } from '../node/standalone-executable.ts';
 import { choose, type ProgramName, usage } from '../programs/joint-program.ts';
 
@@ -23,7 +24,10 @@ const programs: Readonly<Record<ProgramName, () => Promise<unknown>>> = {
 const [runtime, own, ...words] = process.argv;
 const choice = choose([own, ...words]);
 const license = choice === undefined && words[0] === '--license' ? assetOf('LICENSE') : undefined;
-if (license !== undefined) {
+if (isStandaloneExecutable()) Reflect.set(globalThis, hasHelperOption, true);
+if (words[0] === helperOption) {
+  void import('../node/mount/helper-main.ts');
+} else if (license !== undefined) {
   process.stdout.write(license);
 } else if (choice === undefined) {
   const isAsked = words.length === 0 || words[0] === '--help' || words[0] === '-h';

@@ -4,6 +4,7 @@
  * A bundle has no separate files for that code. `scripts/bundle-threads.ts` therefore replaces this
  * module with versions that have the same exports and embed the code.
  */
+import { fileURLToPath } from 'node:url';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
 
 /** Starts a thread that runs `worker.ts`. */
@@ -19,6 +20,11 @@ export function startIoThread(options: WorkerOptions): Worker {
 /** Starts a thread that runs `beacon/beacon-thread.ts`. */
 export function startBeacon(options: WorkerOptions): Worker {
   return new Worker(new URL('./beacon/beacon-thread.js', import.meta.url), options);
+}
+
+/** Returns the arguments with which Node runs `mount/helper-main.ts`. */
+export function mountHelperArguments(): string[] {
+  return [fileURLToPath(new URL('./mount/helper-main.js', import.meta.url))];
 }
 
 /** Imports the module that a `JobKind` names. */

@@ -1,4 +1,5 @@
 /** Assembles the real platform for Node.js. */
+
 import { stat } from 'node:fs';
 import type { Platform } from '../platform/platform.ts';
 import { nodeEncryption } from './age.ts';
@@ -11,6 +12,7 @@ import { nodeHost } from './host.ts';
 import { nodeHttp } from './http/server.ts';
 import { nodeLocks } from './locks/locks.ts';
 import { nodeLog } from './log.ts';
+import { NodeMount } from './mount/mount.ts';
 import { installNativeCopy } from './native-copy.ts';
 import { nodeNetwork } from './network/network.ts';
 import { findSocketInternals, type SocketInternals } from './network/socket-internals.ts';
@@ -47,6 +49,7 @@ export function nodePlatform(
   const turn = new Turn();
   const clock = nodeClock(turn, keepsProcess);
   const beacon = new NodeBeacon();
+  const disk = nodeDisk(directory, onWindows ? heldFiles(clock) : noHeldFiles);
   let tls: Tls | undefined;
   const secured = (settings: Tls): void => {
     tls = settings;
@@ -56,7 +59,8 @@ export function nodePlatform(
     clock,
     network: nodeNetwork(internals, { directory, keepsProcess, turn, secured }),
     http: nodeHttp({ keepsProcess, tls: () => tls }),
-    disk: nodeDisk(directory, onWindows ? heldFiles(clock) : noHeldFiles),
+    disk,
+    mount: new NodeMount(disk),
     locks: nodeLocks(directory),
     random: nodeRandom(),
     threads: nodeThreads({ keepsProcess }),

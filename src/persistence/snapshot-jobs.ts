@@ -11,6 +11,7 @@
  *     databases are freed only after it ends.
  * (3) Anything that a job reads after cancellation is invalid, so the code that started the job
  *     discards the output.
+ * (4) An optional job, such as a backup, is cancelled when other work asks with `makeWay`.
  */
 import { assert } from '../base/assert.ts';
 import { systemMemory, threadBytes } from '../base/system-memory.ts';
@@ -59,6 +60,7 @@ interface Running {
   readonly keys: number;
   readonly progress: Int32Array;
   readonly reports: ThreadData[];
+  readonly yieldsTo: ((purpose: SnapshotPurpose) => boolean) | undefined;
   job: RunningJob | undefined;
   isCancelled: boolean;
 }
@@ -87,6 +89,18 @@ export class SnapshotJobs {
     return this.#running?.purpose;
   }
 
+  /** True if a job is running that other work must simply wait for; see (4). */
+  get isOccupied(): boolean {
+    return this.#running !== undefined && this.#running.yieldsTo === undefined;
+  }
+
+  /** Returns true if a job can start now. Otherwise asks the running job to give way; see (4). */
+  makeWay(purpose: SnapshotPurpose): boolean {
+    const running = this.#running;
+    if (running?.isCancelled === false && running.yieldsTo?.(purpose) === true) this.cancel();
+    return running === undefined;
+  }
+
   /** The number of keys in the running job's snapshot. */
   get keys(): number {
     return this.#running?.keys ?? 0;
@@ -113,6 +127,7 @@ export class SnapshotJobs {
       kind,
       reported,
       threads = this.#host.threads,
+      yieldsTo,
     }: {
       readonly kind: JobKind<Data>;
       readonly data: (snapshot: Snapshot) => Data;
@@ -120,6 +135,8 @@ export class SnapshotJobs {
       /** Receives the job's messages as they arrive. If set, `done` does not get the messages. */
       readonly reported?: (message: ThreadData) => void;
       readonly threads?: Threads;
+      /** See (4). If it returns true, the job is cancelled. */
+      readonly yieldsTo?: Running['yieldsTo'];
     },
   ): Failure | undefined {
     assert(this.#running === undefined, 'snapshot: only one job runs at a time');
@@ -133,6 +150,7 @@ export class SnapshotJobs {
       keys: keyspace.databases.reduce((sum, { size }) => sum + size, 0),
       progress: new Int32Array(progress),
       reports: [],
+      yieldsTo,
       job: undefined,
       isCancelled: false,
     };

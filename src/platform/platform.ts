@@ -7,6 +7,7 @@
  * call that started the operation. There are no promises, so no other code can run between checking
  * a condition and acting on it.
  */
+
 import type { Beacon } from './beacon.ts';
 import type { Clock } from './clock.ts';
 import type { Disk } from './disk.ts';
@@ -15,6 +16,7 @@ import type { Host } from './host.ts';
 import type { Http } from './http.ts';
 import type { Locks } from './locks.ts';
 import type { Log } from './log.ts';
+import type { Mount } from './mount.ts';
 import type { Network } from './network.ts';
 import type { PackageFiles } from './package-files.ts';
 import type { Random } from './random.ts';
@@ -26,6 +28,8 @@ export interface Platform {
   readonly clock: Clock;
   readonly network: Network;
   readonly disk: Disk;
+  /** Reaches backup directories. If it is absent, `disk` does. */
+  readonly mount?: Mount | undefined;
   readonly locks: Locks;
   readonly random: Random;
   readonly threads: Threads;

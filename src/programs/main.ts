@@ -94,7 +94,8 @@ export function runSentinel(): void {
 export async function runBackup(): Promise<void> {
   disableInspectorSignal();
   process.exitCode = await deferredBackup.main(
-    nodePlatform(),
+    // The tool has no clients to protect from a hung mount.
+    { ...nodePlatform(), mount: undefined },
     programArguments(),
     startLocalServer,
   );

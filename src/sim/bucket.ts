@@ -10,7 +10,6 @@ import { sha256Hex } from '../base/sha256.ts';
 import type { Clock } from '../platform/clock.ts';
 import { type Done, failure } from '../platform/failure.ts';
 import type { Web, WebAnswer, WebRequest } from '../platform/web.ts';
-import { escaped } from '../services/backup/s3/signature.ts';
 
 const noBody = new Uint8Array(0);
 const skewMsMax = 900_000;
@@ -36,6 +35,10 @@ export class SimBucket {
   isArchive = false;
   /** If true, every request fails with ECONNREFUSED. */
   isUnreachable = false;
+  /** Added to the latency of each request. If it is infinite, requests are never answered. */
+  delayMs = 0;
+  /** The number of names in all listings so far. */
+  listedKeys = 0;
   readonly #random: Prng;
   #uploadCount = 0;
 
@@ -56,10 +59,11 @@ export class SimBucket {
           clock.after(1, () => done(failure('ECONNREFUSED')));
           return;
         }
+        if (this.delayMs === Number.POSITIVE_INFINITY) return;
         const random = this.#random;
         const isLost = random.chance(this.faults);
         const isRefused = random.chance(this.faults);
-        clock.after(random.below(200), () => {
+        clock.after(this.delayMs + random.below(200), () => {
           const answer = isRefused ? busy(random) : this.#answer(request, clock.nowMs());
           clock.after(random.below(200), () => respond(isLost ? undefined : answer, done));
         });
@@ -109,8 +113,8 @@ export class SimBucket {
   #list(query: ReadonlyMap<string, string>): WebAnswer {
     const after = query.get('continuation-token') ?? query.get('start-after') ?? '';
     const prefix = query.get('prefix') ?? '';
-    const isListed = (key: string): boolean => key > after && key.startsWith(prefix);
-    const keys = [...this.files.keys()].sort().filter((key) => isListed(escaped(key)));
+    const [from, start] = [after, prefix].map(decodeURIComponent);
+    const keys = [...this.files.keys()].filter((key) => key > from && key.startsWith(start)).sort();
     const page = keys.slice(0, this.keysOnPage);
     if (query.has('delimiter')) {
       const names = new Set(keys.map((key) => key.slice(0, key.indexOf('/', prefix.length) + 1)));
@@ -119,6 +123,7 @@ export class SimBucket {
       );
       return listing(common.join(''));
     }
+    this.listedKeys += page.length;
     const contents = page.map((key) => {
       const size = this.files.get(key)?.length;
       return `<Contents><Key>${key}</Key><Size>${size}</Size></Contents>`;

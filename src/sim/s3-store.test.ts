@@ -1,4 +1,5 @@
 /** The S3 store against a simulated bucket that misbehaves, and its sources of credentials. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
@@ -6,6 +7,7 @@ import { isoText } from '../base/calendar.ts';
 import { type Done, Failure } from '../platform/failure.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { WebAnswer, WebRequest } from '../platform/web.ts';
+import { listAll } from '../services/backup/listing.ts';
 import type { BackupStore } from '../services/backup/store.ts';
 import { openStore } from '../services/backup/stores.ts';
 import { SimBucket } from './bucket.ts';
@@ -70,7 +72,7 @@ class Fixture {
   }
 
   list(): string {
-    return this.run((store, done) => store.list('one', done));
+    return this.run((store, done) => listAll({ store, directory: 'one' }, done));
   }
 
   upload(sizeBytes: number): string {

@@ -1,6 +1,8 @@
 /** Tests how `starling-backup` finds the recovery point that a user means. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { startCluster } from 'starling';
 import { shippedProgram } from '../../scripts/bundle.ts';
@@ -51,6 +53,35 @@ describe('recovery points', { concurrency: 4 }, () => {
     run.signal('SIGKILL');
     const stopped = await restore('--only', 'k', '--before', 'DEL');
     assert.match(stopped, /the change log ends at 20\S+, so a later DEL would not be found/);
+  });
+
+  test('--since undoes a bulk deletion from its first command', async (t) => {
+    const { client, restore, send } = await backedUp(t, 1);
+    const keys = Array.from({ length: 200 }, (_, i) => `order:${i}`);
+    await send('SET other 1', 'DEL other', `MSET ${keys.join(' paid ')} paid`);
+    await send(...keys.map((key) => `UNLINK ${key}`));
+    const output = await restore('--match', 'order:*', '--before', 'DEL', '--since', '1 hour ago');
+    assert.match(output, /^0 .*just before UNLINK order:0\n.*200 created/s);
+    assert.equal(await client.run('DBSIZE'), '200');
+  });
+
+  test('--into takes RDB files, and writes nothing if one is damaged', async (t) => {
+    const directory = scratchDirectory(t);
+    const { port } = await startServer(t, ['--dir', directory]);
+    const client = await Client.connect(t, port);
+    const [one, two, cut] = ['one', 'two', 'cut'].map((name) => join(directory, `${name}.rdb`));
+    for (const path of [one, two]) {
+      await client.run('SET', path, 'value', 'PXAT', '99999999999999');
+      await client.run('SAVE');
+      copyFileSync(join(directory, 'dump.rdb'), path);
+      await client.run('DEL', path);
+    }
+    writeFileSync(cut, readFileSync(two).subarray(0, -12));
+    const into = ['--into', `127.0.0.1:${port}`];
+    assert.match(await tool('restore', one, cut, ...into), /^1 .*cut.rdb cannot be loaded/s);
+    assert.equal(await client.run('DBSIZE'), '0');
+    assert.match(await tool('restore', one, two, ...into), /^0 .*1 key .*1 key /s);
+    assert.equal(await client.run('PEXPIRETIME', two), '99999999999999');
   });
 
   test('a change is found by the command that was typed, or by its ID', async (t) => {

@@ -69,7 +69,9 @@ function awaitBackup(server: Server, limitMs: number, done: (why?: string) => vo
     if (backups.isCurrent) return true;
     const isLate = engine.monotonicUs() > deadlineUs;
     outcome =
-      backups.snapshotter.error ?? (isLate ? 'the upload did not finish in time' : undefined);
+      backups.snapshotter.error ??
+      backups.health?.silenceError ??
+      (isLate ? 'the upload did not finish in time' : undefined);
     return outcome !== undefined;
   };
   poll(server, isOver, () => done(outcome));

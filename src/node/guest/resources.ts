@@ -6,10 +6,12 @@
  *     operation.
  * (2) Its locks are released only when its jobs and disk operations have ended.
  */
+
 import type { Clock } from '../../platform/clock.ts';
 import type { Disk, File } from '../../platform/disk.ts';
 import { type Done, Failure, failure } from '../../platform/failure.ts';
 import type { Lock, Locks } from '../../platform/locks.ts';
+import type { Mount } from '../../platform/mount.ts';
 import type { Connection, Listening, Network } from '../../platform/network.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Threads } from '../../platform/threads.ts';
@@ -42,6 +44,7 @@ export class Resources {
       ...real,
       clock: this.#clock(real.clock),
       disk: this.#disk(real.disk),
+      mount: real.mount && this.#mount(real.mount),
       locks: this.#guardedLocks(real.locks),
       network: this.#network(real.network),
       threads: this.#threads(real.threads),
@@ -155,6 +158,19 @@ export class Resources {
       openNow: (path, how) => opened(real.openNow(path, how)),
     };
     return this.#guarded(disk, Object.keys(disk));
+  }
+
+  /** Its calls are not awaited, because they may never complete. */
+  #mount(real: Mount): Mount {
+    this.add(() => real.reset?.());
+    return {
+      call: (name, request, { done, progressed }) => {
+        const ended: typeof done = (result) => (this.#isOver ? undefined : done(result));
+        if (!this.#isOver) real.call(name, request, { done: ended, progressed });
+      },
+      keep: (isKept) => real.keep?.(isKept && !this.#isOver),
+      reset: (done) => real.reset?.(done && this.#awaited<void>(done)),
+    };
   }
 
   #guardedLocks(real: Locks): Locks {

@@ -32,6 +32,8 @@ export type BaseForm = 'rdb' | 'aof';
 export interface BaseWriter {
   /** True while any snapshot is being written. */
   readonly isBusy: boolean;
+  /** Asks an optional snapshot to end. */
+  makeWay(): void;
   /**
    * Starts writing the current data set to a file. `done` is called once, asynchronously, unless
    * the write is cancelled.
@@ -110,6 +112,7 @@ export class LogRewrite {
 
   /** Starts a scheduled or automatic rewrite if one is due. */
   tick(): void {
+    if (this.isScheduled || this.#log.writer.isDoubtful) this.#host.bases.makeWay();
     if (this.#host.bases.isBusy || this.#isStuck) return;
     if (this.isScheduled || this.#log.writer.isDoubtful) {
       if (!this.#isLimited()) this.begin();

@@ -7,6 +7,9 @@ const temporaryNames = {
   save: 'temp-MARK.rdb',
   backgroundSave: 'temp-MARK-NUMBER.rdb',
   copy: 'temp-previous-MARK.rdb',
+  backup: 'temp-backup-MARK.rdb',
+  /** That file while it is encrypted or downloaded. */
+  backupPart: 'temp-backup-MARK.rdb.part',
   reload: 'temp-reload-MARK.rdb',
   rewrite: 'temp-rewriteaof-bg-MARK.aof',
   /** Only Redis writes this one. */

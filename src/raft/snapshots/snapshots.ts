@@ -97,7 +97,7 @@ export class Snapshots {
       host.snapshots.cancel();
     }
     if (this.isTaking || consensus.nowMs < this.#retryAtMs || applier.state !== 'ready') return;
-    if (host.snapshots.running !== undefined || host.engine.gates.busy !== undefined) return;
+    if (host.snapshots.isOccupied || host.engine.gates.busy !== undefined) return;
     // A new snapshot would make the transfer of the current one start again.
     const dueBytes = transfers.isSending ? backpressure.allowedBytes : this.thresholdBytes;
     const isDue =
@@ -106,8 +106,8 @@ export class Snapshots {
       applier.appliedIndex >= consensus.commitIndex &&
       applier.appliedIndex > (this.#store.current?.index ?? 0);
     const isRetry = this.problem !== '' && backpressure.isOutOfSpace && !transfers.isReceiving;
-    if (isDue || isRetry || (this.isWanted && applier.appliedIndex >= this.#wantedIndex))
-      this.#take();
+    const isAsked = this.isWanted && applier.appliedIndex >= this.#wantedIndex;
+    if ((isDue || isRetry || isAsked) && host.snapshots.makeWay('raft')) this.#take();
   }
 
   /** How much of the room between the threshold and the limit the log has used. */

@@ -129,7 +129,8 @@ export class FullSyncScheduler implements SyncOwner {
 
   /** Starts a full sync for the waiting replicas once `repl-diskless-sync-delay` has passed. */
   #startDue(): void {
-    const { config } = this.#server;
+    const { config, snapshots } = this.#server;
+    if (this.#waiting.length > 0) snapshots.makeWay('replicas');
     if (this.#isBusy) return;
     const isPostponed = this.#isPostponed;
     this.#isYielding = false;

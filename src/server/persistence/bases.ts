@@ -20,6 +20,10 @@ export class SnapshotBases implements BaseWriter {
     return saving.isRunning || snapshots.running !== undefined;
   }
 
+  makeWay(): void {
+    this.#server.snapshots.makeWay('aof');
+  }
+
   begin(
     path: string,
     form: BaseForm,

@@ -157,7 +157,7 @@ export class Saving {
   saveInBackground(done?: (isSaved: boolean) => void, receiver?: RdbReceiver): SaveStart {
     const { engine, platform, snapshots } = this.#server;
     if (this.isRunning) return 'saving';
-    if (snapshots.running !== undefined) return 'rewriting';
+    if (!snapshots.makeWay('rdb')) return 'rewriting';
     this.saves++;
     this.#triedAtSeconds = this.#monotonicSeconds;
     const { pid } = platform.host;
@@ -224,7 +224,7 @@ export class Saving {
   /** Starts a save if a save point is reached or BGSAVE SCHEDULE is pending. */
   tick(): void {
     const { engine, snapshots } = this.#server;
-    if (engine.isLoading || this.isRunning || snapshots.running !== undefined) return;
+    if (engine.isLoading || this.isRunning || snapshots.isOccupied) return;
     this.#checkSavePoints();
     if (this.isScheduled && this.#mayTry && this.saveInBackground() === 'started') {
       this.isScheduled = false;
@@ -238,6 +238,7 @@ export class Saving {
     const passed = this.#monotonicSeconds - this.#savedAtSeconds;
     for (const { changes, seconds } of config.savePoints()) {
       if (dirty < changes || passed <= seconds) continue;
+      if (!this.#server.snapshots.makeWay('rdb')) return;
       this.#log('notice', `${changes} changes in ${seconds} seconds. Saving...`, 'save');
       this.saveInBackground();
       return;

@@ -24,7 +24,7 @@ import { ListingSchedule } from './listing-schedule.ts';
 import { isMark } from './names.ts';
 import { findLogEnd } from './resumption.ts';
 import { Snapshotter } from './snapshotter.ts';
-import { accessOf, openStore } from './stores.ts';
+import { accessOf, isDirectory, openStore } from './stores.ts';
 import { StreamTime } from './stream-time.ts';
 import { noStream, sharedDirectory, Target } from './target.ts';
 
@@ -44,6 +44,11 @@ const destinationDirectives = [
 const freshUsMax = 2_000_000;
 /** The maximum time that shutdown waits for unsent changes. */
 const finishMsMax = 10_000;
+/** Shutdown does not wait for a destination that has been silent for this long. */
+const finishSilentMsMax = 5000;
+const finishPollMs = 500;
+/** After this long without a tick between other snapshots, a backup starts right after one. */
+const blockedUsMax = 60_000_000;
 
 export class Backups implements BackupActivity {
   /** Undefined while backups are off. */
@@ -65,6 +70,7 @@ export class Backups implements BackupActivity {
   #claim: GroupClaim | undefined;
   #isListing = false;
   #awaitsIdle = false;
+  #unblockedUs = 0;
   /** The server's `dirty` counter at the previous tick. */
   #dirty = 0;
 
@@ -150,9 +156,10 @@ export class Backups implements BackupActivity {
    * True if, right after a tick, the backup lacks nothing but the changes that `finish` uploads.
    */
   get isCurrent(): boolean {
-    const { isRunning, requestStatus, schedule } = this.snapshotter;
+    const { isPruning, isRunning, requestStatus, schedule } = this.snapshotter;
     if (!this.#actsAlone) return true;
-    if (this.#isBusy || isRunning || this.#target?.listedUs === undefined) return false;
+    if (this.#isBusy || isRunning || isPruning || this.#target?.listedUs === undefined)
+      return false;
     if (schedule === undefined) return true;
     const isContinuous = this.#server.config.integer('backup-changes-every') > 0;
     return requestStatus !== 'pending' && (!isContinuous || this.#sender?.hasBase === true);
@@ -207,6 +214,7 @@ export class Backups implements BackupActivity {
         openStore(platform, to, accessOf(config)),
         config.text('backup-name'),
       );
+    platform.mount?.keep?.(isDirectory(to));
     this.#target = to === '' ? undefined : open();
     this.health = this.#target && new BackupHealth(this.#server, this, this.#target);
     this.snapshotter.destinationChanged();
@@ -240,7 +248,7 @@ export class Backups implements BackupActivity {
     this.time.tick(hasChanged);
     replication.stream.isStamped = everySeconds > 0;
     this.#listings.noteRoles(this.#backupReplicas);
-    if (everySeconds > 0) this.#continuity.tick(target, everySeconds, hasChanged);
+    if (everySeconds > 0) this.#continuity.tick(target, hasChanged, this.#sender?.queuedMs);
     else this.#continuity.end();
     if (config.enumeration('backup-by') === 'replica' && this.#hasBackupReplica) {
       if (this.#sender === undefined) {
@@ -300,6 +308,7 @@ export class Backups implements BackupActivity {
     const group = this.#server.raft?.settings.backup;
     const origin = group?.origin;
     if (group === undefined || origin === undefined) return true;
+    target.foundedMs = origin.foundedMs;
     this.#claim ??= new GroupClaim(this.#server, target, origin.tag);
     // RAFT RECOVER starts another history. Joined to the former one, it would hide the lost writes.
     if (this.#claim.tag !== origin.tag) this.#continuity.uploadBuffer(target);
@@ -331,7 +340,7 @@ export class Backups implements BackupActivity {
   }
 
   get #isBusy(): boolean {
-    return this.#isListing || this.snapshotter.isFinishing;
+    return this.#isListing || this.snapshotter.isVerifying;
   }
 
   /**
@@ -395,8 +404,12 @@ export class Backups implements BackupActivity {
     const { nowMs } = engine.keyspace;
     // A replica that has just started may still be empty, and must not back up that state.
     if (replication.isReplica && replication.link?.state !== 'connected') return;
+    const isBlocked = snapshots.running !== undefined;
+    if (!isBlocked) this.#unblockedUs = engine.monotonicUs();
     const isExporting = shard !== undefined && snapshots.running === 'slots';
-    if (saving.isRunning || (snapshots.running !== undefined && !isExporting)) return;
+    const isStarved =
+      snapshots.running === 'raft' && engine.monotonicUs() - this.#unblockedUs > blockedUsMax;
+    if (saving.isRunning || (isBlocked && !isExporting && !isStarved)) return;
     // Writes are paused, for example before a shutdown.
     if (engine.pause.holds(nowMs)) return;
     if (isContinuous && this.#isListDue(target)) {
@@ -426,11 +439,11 @@ export class Backups implements BackupActivity {
     const hasMoved = !isContinuous && shard?.backup.isOutdated === true && !shard.backup.isMoving;
     if (!this.snapshotter.isDue(target, this.time.snapshotMs, needsStream || hasMoved)) return;
     if (engine.monotonicUs() - (target.listedUs ?? 0) > freshUsMax) this.#list(target);
-    else if (isExporting) this.#tickWhenIdle();
+    else if (isBlocked) this.#tickWhenIdle();
     else this.#startSnapshot(target, isContinuous);
   }
 
-  /** A shard copies one batch of slots after another, and a tick would rarely fall between two. */
+  /** If one snapshot follows another, a tick would rarely fall between two. */
   #tickWhenIdle(): void {
     const server = this.#server;
     if (this.#awaitsIdle) return;
@@ -449,14 +462,17 @@ export class Backups implements BackupActivity {
   /** Lists the stored files of this server and of others that share its directory. */
   #list(target: Target): void {
     this.#isListing = true;
+    this.snapshotter.isStopping = false;
     const wantedMs = this.#continuity.fromMs ?? Number.POSITIVE_INFINITY;
-    target.list(wantedMs - skewMsMax, (failed) =>
+    const listed = (failed: Failure | undefined): void =>
       this.#server.event(() => {
         this.#isListing = false;
-        if (failed === undefined || target !== this.#target) return;
+        if (failed === undefined || target !== this.#target || this.snapshotter.isStopping) return;
         if (this.snapshotter.request === 'waiting') this.snapshotter.request = 'err';
         this.snapshotter.fail(failed.message);
-      }),
+      });
+    this.snapshotter.staging.measure(() =>
+      target.list(wantedMs - skewMsMax, this.#sender?.id, listed),
     );
   }
 
@@ -472,6 +488,7 @@ export class Backups implements BackupActivity {
       atMs: time.snapshotMs,
       stream: this.#sender?.id ?? noStream,
       number: this.#sender?.cut() ?? 0,
+      isBase: this.#sender?.hasBase === false,
     });
   }
 
@@ -521,14 +538,19 @@ export class Backups implements BackupActivity {
       isOver = true;
       if (this.#actsAlone) this.unsent = this.#sender?.whyIncomplete;
       limit.cancel();
-      this.#server.event(done);
+      this.#server.event(() => this.#stop(done));
     };
-    const limit = platform.clock.after(finishMsMax, end);
     const target = this.#target;
+    const poll = (waitedMs: number): void => {
+      if (waitedMs >= finishMsMax || (target?.store.silentMs ?? 0) >= finishSilentMsMax) end();
+      else limit = platform.clock.after(finishPollMs, () => poll(waitedMs + finishPollMs));
+    };
+    let limit = platform.clock.after(finishPollMs, () => poll(finishPollMs));
     const isContinuous = this.#server.config.integer('backup-changes-every') > 0;
     const uploadsBuffer = (): boolean =>
       target !== undefined && isContinuous && this.#continuity.finish(target, end);
     const sent = (): void => {
+      if (isOver) return;
       let isMore = false;
       this.#server.event(() => {
         isMore = uploadsBuffer();
@@ -540,6 +562,17 @@ export class Backups implements BackupActivity {
       if (this.#sender?.hasBase === true && this.#sender.finish(end)) return;
     } else if (this.#sender?.finish(sent) === true || uploadsBuffer()) return;
     limit.cancel();
-    done();
+    this.#stop(done);
+  }
+
+  /** Leaves neither a local copy nor a helper process behind. */
+  #stop(done: () => void): void {
+    const { config, platform } = this.#server;
+    const { snapshotter } = this;
+    snapshotter.isStopping = true;
+    snapshotter.staging.release();
+    const usesMount = [config.text('backup-to'), config.text('restore-from')].some(isDirectory);
+    if (!usesMount || platform.mount?.reset === undefined) done();
+    else platform.mount.reset(() => this.#server.event(done));
   }
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { backupFiles, planRestore, recoveryPointMs, spansOf } from './catalog.ts';
 import { changesName, parseName, snapshotName } from './names.ts';
-import { filesToPrune } from './retention.ts';
+import { filesToPrune } from './pruning/testing.ts';
 import { ChangesScan, encodeChanges, isIntact } from './segment.ts';
 import { secondOf, targetSecond } from './target-time.ts';
 

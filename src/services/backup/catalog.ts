@@ -21,7 +21,7 @@ import type { StoredFile } from './store.ts';
  * A stream ID counts as reused if one of its files has a lower number than the previous file, yet
  * has a timestamp more than this many milliseconds later.
  */
-const streamIdReuseMs = 60_000;
+export const streamIdReuseMs = 60_000;
 
 /** A snapshot with the changes that follow it without a gap. */
 export interface Span {
@@ -70,8 +70,17 @@ function separateReusedIds(files: BackupFile[]): BackupFile[] {
   });
 }
 
+/** A restore asks for the spans of one listing many times, and it may have a million files. */
+const knownSpans = new WeakMap<readonly BackupFile[], readonly Span[]>();
+
 /** Returns one span per snapshot, in time order. */
-export function spansOf(files: readonly BackupFile[]): Span[] {
+export function spansOf(files: readonly BackupFile[]): readonly Span[] {
+  const spans = knownSpans.get(files) ?? findSpans(files);
+  knownSpans.set(files, spans);
+  return spans;
+}
+
+function findSpans(files: readonly BackupFile[]): Span[] {
   const changes = files.filter((file) => file.is === 'changes');
   const known = new Map(changes.map((file) => [`${file.stream} ${file.number}`, file]));
   const followers = followersOf(changes, known);

@@ -187,8 +187,9 @@ export class ChangeBuffer {
     const due = this.#parts.filter(
       (part, i) => (part.atMs < dueMs || i <= restarted) && this.#isCommitted(part),
     );
-    const runs = missingRuns(due, changes);
-    this.#drop(runs.length > 0 ? due.indexOf(runs[0][0]) : due.length - 1);
+    const runs = missingRuns(this.#parts, changes, due.length);
+    const lastStored = due.findLastIndex(({ mark }) => stored.has(mark));
+    this.#drop(runs.length > 0 ? due.indexOf(runs[0][0]) : lastStored);
     return runs;
   }
 }
@@ -226,44 +227,59 @@ export function sharedParts(
 }
 
 /**
- * Returns the runs of parts that are not stored. Each run starts with the stored part that precedes
- * the missing ones.
+ * Returns the runs of parts, among the first `count`, that a restore cannot reach. Each run starts
+ * with the stored part that precedes the missing ones.
  */
 export function missingRuns(
   parts: readonly BufferedPart[],
   changes: readonly ChangesFile[],
+  count = parts.length,
 ): readonly BufferedRun[] {
-  const joined = joinedMarks(changes);
+  const steps = storedSteps(parts, changes);
+  const reached = new Set([0]);
   const runs: BufferedPart[][] = [];
   let run: BufferedPart[] | undefined;
-  for (let i = 1; i < parts.length; i++) {
-    if (joined.has(parts[i].mark)) run = undefined;
-    else if (run !== undefined) run.push(parts[i]);
-    else {
-      run = [parts[i - 1], parts[i]];
+  let furthest = 0;
+  for (let i = 1; i < count; i++) {
+    for (const end of reached.has(i - 1) ? steps[i - 1] : []) {
+      reached.add(end);
+      furthest = Math.max(furthest, end);
+    }
+    if (furthest >= i) {
+      run = undefined;
+      continue;
+    }
+    reached.add(i);
+    if (run === undefined) {
+      run = [parts[i - 1]];
       runs.push(run);
     }
+    run.push(parts[i]);
   }
   return runs;
 }
 
 /**
- * Returns the marks that end a fully stored part. The first mark in a stream of files does not
- * count, because the stream may have started in the middle of the part that this mark ends.
+ * For the mark of each part, returns the later parts at whose marks some stream arrives next. A
+ * stream skips marks if it has merged its uploads. Its first mark ends no step, because the stream
+ * may have started in the middle of a part.
  */
-function joinedMarks(changes: readonly ChangesFile[]): ReadonlySet<string> {
-  const joined = new Set<string>();
-  const begun = new Set<string>();
+function storedSteps(parts: readonly BufferedPart[], changes: readonly ChangesFile[]): number[][] {
+  const indexes = new Map(parts.map(({ mark }, i) => [mark, i]));
+  const steps = parts.map((): number[] => []);
+  const starts = new Map<string, number>();
   const numbers = new Map<string, number>();
   for (const { mark, number, stream } of changes) {
     // The first part after a gap in the file numbers may be incomplete too.
-    if (numbers.get(stream) !== number - 1) begun.delete(stream);
+    if (numbers.get(stream) !== number - 1) starts.delete(stream);
     numbers.set(stream, number);
     if (mark === '') continue;
-    if (begun.has(stream)) joined.add(mark);
-    begun.add(stream);
+    const [start, end] = [starts.get(stream), indexes.get(mark)];
+    if (start !== undefined && end !== undefined) steps[start].push(end);
+    // An unknown mark that leads to a known one is older than all parts.
+    starts.set(stream, end ?? start ?? 0);
   }
-  return joined;
+  return steps;
 }
 
 /**

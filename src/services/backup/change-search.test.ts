@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { latin1Bytes } from '../../base/bytes.ts';
 import { Failure } from '../../platform/failure.ts';
 import { encodeRequest } from '../../resp/request-writer.ts';
 import { backupFiles } from './catalog.ts';
@@ -35,4 +36,48 @@ test('a command is found after a snapshot whose own change log ended before it',
     for (const { plan } of found) times.push(plan.snapshot.atMs, plan.changes.at(-1)?.atMs);
   });
   assert.deepEqual(times, [10_000, 22_000]);
+});
+
+test('a change that three servers have uploaded is found once', () => {
+  const contents = new Map<string, Uint8Array>();
+  const streams = [
+    ['a', 0, 5],
+    ['b', 3, 6],
+    ['c', 3, 9],
+  ] as const;
+  for (const [i, [digit, from, to]] of streams.entries()) {
+    const stream = digit.repeat(8);
+    contents.set(
+      snapshotName({ atMs: from * 1000 + i + 1, stream, number: 1, keys: 1 }),
+      new Uint8Array(0),
+    );
+    for (let second = from; second < to; second++) {
+      const mark = String(second).repeat(12);
+      const name = changesName({
+        atMs: (second + 1) * 1000,
+        stream,
+        number: second - from + 1,
+        mark,
+      });
+      contents.set(
+        name,
+        encodeChanges([latin1Bytes(`#TS:${second}\r\n`), encodeRequest(['DEL', second])], name),
+      );
+    }
+  }
+  const files = backupFiles(
+    [...contents].map(([name, { length }]) => ({ name, sizeBytes: length })),
+  );
+  const readAt: BackupStore['readAt'] = (_directory, name, _range, done) =>
+    done(contents.get(name) as Uint8Array);
+  const keysFound = (count: number, sinceSecond?: number): string => {
+    let keys = '';
+    const search = { newMatcher: () => changeAt, count, sinceSecond };
+    findChanges({ store: { readAt }, directory: 'one', files }, search, (found) => {
+      assert(!(found instanceof Failure));
+      keys = found.map(({ words }) => words[1]).join('');
+    });
+    return keys;
+  };
+  assert.deepEqual([keysFound(20), keysFound(2), keysFound(3, 2)], ['012345678', '78', '234']);
 });

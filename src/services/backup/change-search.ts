@@ -1,18 +1,20 @@
 /**
- * Searches the change log for the most recent changes of some kind, and plans a restore to just
- * before each of them. The log is searched one span at a time, newest first. A span is a snapshot
- * with the change files that follow it without a gap.
+ * Searches the change log for changes of some kind, and plans a restore to just before each of
+ * them. The log is searched one section at a time. A section has the files between two snapshots.
  *
  * (1) The ID of a change consists of its file's stream ID and number, and the offset of its unit in
  *     that file. Files never change, so an ID stays valid while more changes are uploaded.
+ * (2) Around a handover, several servers upload the same changes. The search follows one chain of
+ *     files for as long as it lasts, so it sees each change once.
  */
 
+import { assert } from '../../base/assert.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import { type RestorePlan, type Span, spansOf } from './catalog.ts';
 import type { ChangesFile } from './names.ts';
 import { ChangesScan, type LoggedCommand } from './segment.ts';
 import type { BackupSource } from './source.ts';
-import { readWholeFile } from './whole-file.ts';
+import { readFiles } from './transfer/read-ahead.ts';
 
 const wordsMax = 8;
 const wordBytesMax = 64;
@@ -35,8 +37,8 @@ export interface FoundChange extends Change {
 }
 
 /**
- * Receives the commands of a span in order, and returns the change that a command reveals, if any.
- * That is usually `changeAt(file, command)`, but can be an earlier command of the span.
+ * Receives the commands of a section in order, and returns the change that a command reveals, if
+ * any. That is usually `changeAt(file, command)`, but can be an earlier command of the section.
  */
 export type Matcher = (file: ChangesFile, command: LoggedCommand) => Change | undefined;
 
@@ -46,31 +48,41 @@ export interface ChangeSearch {
   readonly count: number;
   /** Changes after this second are ignored. */
   readonly toSecond?: number | undefined;
+  /** If set, the first changes from this second on are wanted instead of the most recent. */
+  readonly sinceSecond?: number | undefined;
 }
 
-/** Finds the most recent matching changes, and returns them oldest first. */
+interface Section {
+  readonly changes: ChangesFile[];
+  /** Later changes belong to another chain. */
+  readonly toSecond: number;
+}
+
+/** Returns the matching changes, oldest first. */
 export function findChanges(
   source: BackupSource,
-  { count, newMatcher, toSecond }: ChangeSearch,
+  search: ChangeSearch,
   done: Done<readonly FoundChange[]>,
 ): void {
-  const endMs = toSecond === undefined ? Number.POSITIVE_INFINITY : (toSecond + 1) * 1000;
-  const spans = furthest(spansOf(source.files).filter(({ snapshot }) => snapshot.atMs < endMs));
-  const searched = new Set<ChangesFile>();
-  const searchSpan = (at: number, later: readonly FoundChange[]): void => {
-    if (at < 0 || later.length === count) {
-      done(later);
+  const { count, sinceSecond, toSecond = Number.POSITIVE_INFINITY } = search;
+  const spans = spansOf(source.files).filter(
+    ({ snapshot }) => snapshot.atMs < (toSecond + 1) * 1000,
+  );
+  const sections = sectionsOf(spans, (sinceSecond ?? 0) * 1000);
+  const isForward = sinceSecond !== undefined;
+  const next = (found: readonly Change[]): void => {
+    const section = isForward ? sections.shift() : sections.pop();
+    if (section === undefined || found.length === count) {
+      done(found.map((one) => withPlan(spans, one)));
       return;
     }
-    const changes = changesUntil(spans[at], spans[at + 1]).filter((file) => !searched.has(file));
-    for (const file of changes) searched.add(file);
-    const search = { newMatcher, toSecond, count: count - later.length };
-    scanFiles(source, { ...search, changes }, (found) => {
-      if (found instanceof Failure) done(found);
-      else searchSpan(at - 1, [...found.map((one) => withPlan(spans[at], one)), ...later]);
+    const limits = { count: count - found.length, toSecond: Math.min(toSecond, section.toSecond) };
+    scanFiles(source, { ...search, ...section, ...limits }, (more) => {
+      if (more instanceof Failure) done(more);
+      else next(isForward ? [...found, ...more] : [...more, ...found]);
     });
   };
-  searchSpan(spans.length - 1, []);
+  next([]);
 }
 
 /** Finds the change with this ID; see (1). Returns no change if it cannot be restored. */
@@ -90,7 +102,7 @@ export function findChangeById(
   const matcher: Matcher = (_, command) =>
     command.unitAt === unitAt && !isFraming(command) ? changeAt(file, command) : undefined;
   scanFiles(source, { changes: [file], count: 1, newMatcher: () => matcher }, (found) =>
-    done(found instanceof Failure ? found : found.map((one) => withPlan(span, one))),
+    done(found instanceof Failure ? found : found.map((one) => withPlan([span], one))),
   );
 }
 
@@ -120,31 +132,47 @@ export function changeAt(file: ChangesFile, command: LoggedCommand): Change {
   return { file, unitAt, second, database, words: count > wordsMax ? [...words, '...'] : words };
 }
 
-function withPlan({ changes, snapshot }: Span, change: Change): FoundChange {
-  const replayed = changes.slice(0, changes.indexOf(change.file) + 1);
-  const plan = { snapshot, changes: replayed, toSecond: undefined, stopAt: change.unitAt };
-  return { ...change, plan };
+/** The plan is made on demand, because it can have as many files as the whole backup. */
+function withPlan(spans: readonly Span[], change: Change): FoundChange {
+  let plan: RestorePlan | undefined;
+  return {
+    ...change,
+    get plan() {
+      plan ??= planBefore(spans, change);
+      return plan;
+    },
+  };
+}
+
+function planBefore(spans: readonly Span[], { file, unitAt }: Change): RestorePlan {
+  const span = spans.findLast(({ changes }) => changes.includes(file));
+  assert(span !== undefined, 'change search: a searched file belongs to a span');
+  const changes = span.changes.slice(0, span.changes.indexOf(file) + 1);
+  return { snapshot: span.snapshot, changes, toSecond: undefined, stopAt: unitAt };
 }
 
 function scanFiles(
-  { directory, store }: BackupSource,
+  source: BackupSource,
   search: ChangeSearch & { readonly changes: readonly ChangesFile[] },
   done: Done<readonly Change[]>,
 ): void {
-  const { changes, count, toSecond } = search;
+  const { changes, count, sinceSecond, toSecond } = search;
   const matcher = search.newMatcher();
+  const reader = readFiles(source, changes);
   let found: Change[] = [];
   let index = 0;
+  const hasEnough = (): boolean => sinceSecond !== undefined && found.length === count;
   const scan = new ChangesScan(toSecond, (command) => {
-    const change = matcher(changes[index], command);
-    if (change !== undefined && found.push(change) > 2 * count) found = found.slice(-count);
+    const change = hasEnough() ? undefined : matcher(changes[index], command);
+    if (change === undefined || change.second < (sinceSecond ?? 0)) return;
+    if (found.push(change) > 2 * count) found = found.slice(-count);
   });
   const next = (): void => {
-    if (index === changes.length || scan.isOver) {
+    if (index === changes.length || scan.isOver || hasEnough()) {
       done(found.slice(-count));
       return;
     }
-    readWholeFile(store, directory, changes[index], (bytes) => {
+    reader.next((bytes) => {
       const fault = bytes instanceof Failure ? bytes : scan.addFile(changes[index], bytes);
       index++;
       if (fault === undefined) next();
@@ -154,22 +182,30 @@ function scanFiles(
   next();
 }
 
-/** Leaves out a span if another span starts before it and also ends after it. */
-function furthest(spans: readonly Span[]): readonly Span[] {
+/** Returns the sections that have files from `sinceMs` on, in order; see (2). */
+function sectionsOf(spans: readonly Span[], sinceMs: number): Section[] {
   let untilMs = Number.NEGATIVE_INFINITY;
-  return spans.filter((span) => {
-    const isFurther = span.untilMs >= untilMs;
-    untilMs = Math.max(untilMs, span.untilMs);
+  const chains = spans.filter((span) => {
+    const isFurther = span.changes.length > 0 && span.untilMs > untilMs;
+    if (isFurther) untilMs = span.untilMs;
     return isFurther;
   });
-}
-
-/**
- * Returns a span's change files up to the next snapshot. Later changes were already searched as
- * part of the next span.
- */
-function changesUntil({ changes }: Span, next: Span | undefined): Span['changes'] {
-  if (next === undefined) return changes;
-  const end = changes.findIndex(({ atMs }) => atMs >= next.snapshot.atMs);
-  return end < 0 ? changes : changes.slice(0, end + 1);
+  const sections: Section[] = [];
+  for (const [i, { changes }] of chains.entries()) {
+    const endMs = chains.at(i + 1)?.snapshot.atMs ?? Number.POSITIVE_INFINITY;
+    const taken = chains.at(i + 1)?.changes[0];
+    let sectionEndMs = Number.NEGATIVE_INFINITY;
+    for (const file of changes) {
+      if (file === taken) break;
+      if (file.atMs < sinceMs) continue;
+      if (file.atMs > sectionEndMs) {
+        const following = spans.find(({ snapshot }) => snapshot.atMs >= file.atMs);
+        sectionEndMs = following?.snapshot.atMs ?? Number.POSITIVE_INFINITY;
+        sections.push({ changes: [], toSecond: Math.floor(endMs / 1000) });
+      }
+      sections[sections.length - 1].changes.push(file);
+      if (file.atMs >= endMs) break;
+    }
+  }
+  return sections;
 }

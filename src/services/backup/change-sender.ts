@@ -1,11 +1,11 @@
 /**
  * Uploads the changes since the last snapshot to the backup store. The changes come from the feed
- * that also supplies the AOF and the replicas. They are split into segments, and each segment is
- * stored as one change file. The files of one `ChangeSender` are called a stream.
+ * that also supplies the AOF and the replicas. They are split into segments, which are
+ * stored as change files. The files of one `ChangeSender` are called a stream.
  *
  *   feed ──▶ buffer ──▶ every few seconds: a segment ──▶ queue ──▶ store
  *
- * (1) Segments are numbered consecutively and uploaded in order, one at a time. A failed upload is
+ * (1) Files are numbered consecutively and uploaded in order, one at a time. A failed upload is
  *     retried.
  * (2) Memory is bounded: if too much data is waiting, the stream is abandoned and a new stream
  *     starts with a new snapshot.
@@ -19,29 +19,16 @@ import { FeedStream } from '../../engine/feed.ts';
 import { pieceBytes, skewMsMax } from './change-buffer.ts';
 import { idleUs } from './continuity.ts';
 import { appliesStream, type BackupHost, isCommitted } from './host.ts';
-import { changesName } from './names.ts';
-import { encodeChanges, intervalLine } from './segment.ts';
 import type { BackupStore } from './store.ts';
 import type { StreamTime } from './stream-time.ts';
+import { SegmentQueue, segmentBytes } from './transfer/segment-queue.ts';
 
-/** A segment is closed at this size, so that computing its checksum does not stall clients. */
-const segmentBytes = 4 * 1024 * 1024;
 const unsentBytesMax = 256 * 1024 * 1024;
 /** Changes can be lost until they are uploaded, so the backoff stays short. */
 const backoffMsMax = 30_000;
 /** A segment that should end at a mark is closed without one after this many upload intervals. */
 const lateMarkFactor = 2;
 const logPeriodUs = 300_000_000;
-
-interface Segment {
-  readonly name: string;
-  readonly atMs: number;
-  readonly bytes: Uint8Array;
-  /** The size of the segment's changes; 0 if the segment only records that nothing changed. */
-  readonly changedBytes: number;
-  /** The replication offset that must be committed before the upload. */
-  offset: number;
-}
 
 export interface ChangeSenderOptions {
   readonly server: BackupHost;
@@ -73,9 +60,7 @@ export class ChangeSender {
   /** The open segment's data that has been moved out of `#stream`. */
   #pieces: Uint8Array[] = [];
   #pieceBytes = 0;
-  readonly #queue: Segment[] = [];
-  #queuedBytes = 0;
-  #number = 1;
+  readonly #queue: SegmentQueue;
   #isSending = false;
   #atMs: number;
   /** The time of the latest change. */
@@ -92,6 +77,7 @@ export class ChangeSender {
     const { engine, feed } = server;
     this.#options = options;
     this.id = options.id;
+    this.#queue = new SegmentQueue(this.id, (offset) => isCommitted(server, offset));
     // The stream reads its clock whenever a change is added.
     const readClock = (): number => {
       const { nowMs } = time;
@@ -116,19 +102,24 @@ export class ChangeSender {
   resume(last: { atMs: number; number: number }, changes: readonly Uint8Array[]): void {
     this.hasBase = true;
     this.sentMs = last.atMs;
-    this.#number = last.number + 1;
+    this.#queue.number = last.number + 1;
     this.#pieces = [...changes];
     this.#pieceBytes = changes.reduce((sum, { length }) => sum + length, 0);
   }
 
   /** Why the closed segments are not all in the store, or undefined if they are. */
   get whyIncomplete(): string | undefined {
-    if (this.#queue.length === 0) return undefined;
+    if (this.#queue.isEmpty) return undefined;
     return this.error ?? 'the upload did not finish in time';
   }
 
+  /** The time from which changes are waiting for their upload; undefined if none are. */
+  get queuedMs(): number | undefined {
+    return this.hasBase && !this.#queue.isEmpty ? this.sentMs : undefined;
+  }
+
   get unsentBytes(): number {
-    return this.#openBytes + this.#queuedBytes;
+    return this.#openBytes + this.#queue.changedBytes;
   }
 
   /** The size of the open segment. */
@@ -142,10 +133,11 @@ export class ChangeSender {
     this.#pieceBytes += piece.length;
   }
 
-  /** Closes the open segment. Returns the number of the segment that gets the next change. */
+  /** Closes the open segment. Returns the number of the file that gets the next change. */
   cut(): number {
     if (this.#openBytes > 0) this.#closeSegment();
-    return this.#number;
+    this.#queue.flush();
+    return this.#queue.number;
   }
 
   tick(everyUs: number): void {
@@ -184,34 +176,37 @@ export class ChangeSender {
     this.#cutUs = engine.monotonicUs();
     this.#moveToPieces();
     const changedBytes = this.#pieceBytes;
-    const name = changesName({ atMs: this.#atMs, stream: this.id, number: this.#number++, mark });
     // A primary writes the marks itself, so it never has to wait for a late one.
     let seconds = server.config.integer('backup-changes-every');
     if (this.#isMarked && replication.isReplica) seconds *= lateMarkFactor;
-    const interval = intervalLine(seconds);
-    const bytes = encodeChanges([interval, ...this.#pieces], name);
+    const { offset } = replication;
+    this.#queue.add({
+      atMs: this.#atMs,
+      mark,
+      pieces: this.#pieces,
+      changedBytes,
+      nextSeconds: seconds,
+      offset,
+    });
     this.#pieces = [];
     this.#pieceBytes = 0;
     this.#stream.forgetDatabase();
-    this.#queue.push({ name, atMs: this.#atMs, bytes, changedBytes, offset: replication.offset });
-    this.#queuedBytes += changedBytes;
   }
 
   #send(): void {
     const { awaitsBase, directory, server, store } = this.#options;
-    const [segment] = this.#queue;
-    if (awaitsBase && !this.hasBase) return;
-    if (segment === undefined || this.#isSending || !isCommitted(server, segment.offset)) return;
+    if (this.#isSending || (awaitsBase && !this.hasBase)) return;
     const { monotonicUs } = server.engine;
     const backoffMs = Math.min(backoffMsMax, backoffAfter(this.#failures));
     if (this.#failures > 0 && monotonicUs() - this.#failedUs < backoffMs * 1000) return;
+    const file = this.#queue.next();
+    if (file === undefined) return;
     this.#isSending = true;
-    store.put(directory, segment.name, segment.bytes, (failed) => {
+    store.put(directory, file.name, file.bytes, (failed) => {
       this.#isSending = false;
       if (failed === undefined) {
         this.#queue.shift();
-        this.#queuedBytes -= segment.changedBytes;
-        this.sentMs = segment.atMs;
+        this.sentMs = file.atMs;
         if (this.error !== undefined) server.log.write('notice', 'Backup of changes resumed');
         this.#failures = 0;
         this.error = undefined;
@@ -248,7 +243,8 @@ export class ChangeSender {
    */
   endComplete(): void {
     this.pause();
-    if (!this.finish(() => this.#options.server.event(() => this.end()))) this.end();
+    this.#stopCollecting();
+    this.finish(() => this.#queue.clear());
   }
 
   /**
@@ -259,28 +255,17 @@ export class ChangeSender {
     // An empty segment records the idle time since the last one, unless a last mark will do so.
     const isWorthwhile = this.#openBytes > 0 || (this.hasBase && !this.#isMarked);
     if (isWorthwhile && !this.isPaused) this.#closeSegment();
-    this.#dropUncommitted();
-    if (this.#queue.length === 0) return false;
+    // The other members upload the dropped changes from their buffers, if those are committed.
+    if (this.#queue.dropUncommitted()) this.isPaused = true;
+    if (this.#queue.isEmpty) return false;
     this.#failures = 0;
     this.#whenEmpty = done;
     this.#send();
     return true;
   }
 
-  /** The other members upload the dropped changes from their buffers, if those are committed. */
-  #dropUncommitted(): void {
-    const queue = this.#queue;
-    const first = queue.findIndex(({ offset }) => !isCommitted(this.#options.server, offset));
-    for (const { changedBytes } of first < 0 ? [] : queue.splice(first)) {
-      this.#queuedBytes -= changedBytes;
-      this.isPaused = true;
-    }
-    // A rollback lowers the committed offset for a while.
-    for (const segment of queue) segment.offset = 0;
-  }
-
   #reportEmpty(): void {
-    if (this.#isSending || (this.#queue.length > 0 && this.#failures === 0)) return;
+    if (this.#isSending || (!this.#queue.isEmpty && this.#failures === 0)) return;
     const done = this.#whenEmpty;
     this.#whenEmpty = undefined;
     done?.();
@@ -288,8 +273,12 @@ export class ChangeSender {
 
   /** Stops collecting changes and drops those not yet uploaded. */
   end(): void {
+    this.#stopCollecting();
+    this.#queue.clear();
+  }
+
+  #stopCollecting(): void {
     this.#options.server.feed.remove(this.#stream);
     this.#options.server.feedChanged();
-    this.#queue.length = 0;
   }
 }

@@ -5,7 +5,7 @@ import { dayMs } from '../../base/calendar.ts';
 import { backupFiles } from './catalog.ts';
 import { collapseWarning } from './collapse.ts';
 import { type BackupFile, changesName, snapshotName } from './names.ts';
-import { filesToPrune } from './retention.ts';
+import { filesToPrune } from './pruning/testing.ts';
 import { planFor } from './source.ts';
 
 const snapshot = (second: number, stream: string, keys: number, number = 1): string =>

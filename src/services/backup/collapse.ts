@@ -11,10 +11,13 @@ const collapseFactor = 10;
 /** The change file of an idle server is smaller than this. */
 const idleBytesMax = 512;
 
-interface Collapse {
-  /** The last snapshot before the collapse, and the changes that are known to precede it. */
-  readonly good: Span;
+/** Two consecutive snapshots. */
+export interface SnapshotPair {
+  readonly before: SnapshotFile;
   readonly after: SnapshotFile;
+}
+
+interface Collapse extends SnapshotPair {
   /** The time of the first snapshot that has regained half of the keys. */
   readonly recoveredMs: number;
 }
@@ -25,9 +28,12 @@ export function collapseWarning(
   { snapshot }: Pick<RestorePlan, 'snapshot'>,
   option: string,
 ): string | undefined {
-  const collapse = lastingCollapse(collapsesIn(files), snapshot);
+  const hadWrites = (pair: SnapshotPair): boolean =>
+    goodSpan(files, pair).changes.some(({ sizeBytes }) => sizeBytes > idleBytesMax);
+  const collapse = lastingCollapse(collapsesIn(files, hadWrites), snapshot);
   if (collapse === undefined) return undefined;
-  const { after, good } = collapse;
+  const { after } = collapse;
+  const good = goodSpan(files, collapse);
   const { atMs, keys } = good.snapshot;
   const endSecond = Math.min(lastSecond(good) ?? 0, Math.floor(after.atMs / 1000) - 1);
   const point = secondText(Math.max(Math.floor(atMs / 1000), endSecond));
@@ -45,42 +51,74 @@ export function collapseWarning(
   );
 }
 
+/** Returns the last snapshot before a collapse, and the changes that are known to precede it. */
+function goodSpan(files: readonly BackupFile[], pair: SnapshotPair): Span {
+  const { after, before: snapshot } = pair;
+  const span = spansOf(files).find((one) => one.snapshot === snapshot);
+  // A change log that leads to the next snapshot contains the deletions.
+  if (span !== undefined && isRestart(pair) && span.untilMs <= after.atMs) return span;
+  return { snapshot, changes: [], untilMs: snapshot.atMs };
+}
+
+function isRestart({ after, before }: SnapshotPair): boolean {
+  return hasChangeLog(before) && before.stream !== after.stream;
+}
+
 /**
- * Returns the files that retention spares: those of the collapse from which the data set has not
- * recovered, and those of the latest collapse after `sinceMs`.
+ * Returns the collapses whose files retention spares: that from which the data set has not
+ * recovered, and the latest after `sinceMs`. `files` need not include change files. `hadWrites` is
+ * asked only about `emptyRestarts`.
  */
-export function lastGoodFiles(files: readonly BackupFile[], sinceMs: number): Set<BackupFile> {
-  const collapses = collapsesIn(files);
+export function sparedCollapses(
+  files: readonly BackupFile[],
+  sinceMs: number,
+  hadWrites: (pair: SnapshotPair) => boolean,
+): SnapshotPair[] {
+  const collapses = collapsesIn(files, hadWrites);
   const newest = files.findLast((file) => file.is === 'snapshot');
-  const spared = [
+  return [
     newest && lastingCollapse(collapses, newest),
     collapses.findLast(({ after }) => after.atMs > sinceMs),
   ].filter((collapse) => collapse !== undefined);
-  // Without the snapshot after it, the collapse might not be recognized again.
-  return new Set(spared.flatMap(({ after, good }) => [good.snapshot, ...good.changes, after]));
+}
+
+/** Returns the pairs of empty snapshots that are a collapse if there were writes in between. */
+export function emptyRestarts(files: readonly BackupFile[]): SnapshotPair[] {
+  return collapsesIn(files, () => true).filter(({ before }) => before.keys === 0);
+}
+
+/** Returns true for a change file that a restore of the last good point may read. */
+export function leadsToLastGood(file: BackupFile, pair: SnapshotPair): boolean {
+  const { after, before } = pair;
+  if (file.is !== 'changes' || !isRestart(pair) || file.atMs > after.atMs) return false;
+  if (file.stream === before.stream) return file.number >= before.number;
+  return file.stream !== after.stream && file.atMs >= before.atMs;
+}
+
+export function isWriteBefore(file: BackupFile, pair: SnapshotPair): boolean {
+  return file.sizeBytes > idleBytesMax && leadsToLastGood(file, pair);
 }
 
 /** Returns the largest collapse from which the snapshot `last` has not recovered. */
 function lastingCollapse(collapses: readonly Collapse[], last: SnapshotFile): Collapse | undefined {
   return collapses
     .filter(({ after, recoveredMs }) => after.atMs <= last.atMs && last.atMs < recoveredMs)
-    .sort((one, other) => one.good.snapshot.keys - other.good.snapshot.keys)
+    .sort((one, other) => one.before.keys - other.before.keys)
     .at(-1);
 }
 
-function collapsesIn(files: readonly BackupFile[]): Collapse[] {
-  const spans = spansOf(files);
-  return spans.slice(1).flatMap(({ snapshot: after }, i) => {
-    const { snapshot, untilMs } = spans[i];
-    if (after.keys * collapseFactor > snapshot.keys) return [];
-    // A change log that leads to the next snapshot contains the deletions.
-    const isContinuous =
-      hasChangeLog(snapshot) && (snapshot.stream === after.stream || untilMs > after.atMs);
-    const good = isContinuous ? { snapshot, changes: [], untilMs: snapshot.atMs } : spans[i];
+function collapsesIn(
+  files: readonly BackupFile[],
+  hadWrites: (pair: SnapshotPair) => boolean,
+): Collapse[] {
+  const snapshots = files.filter((file) => file.is === 'snapshot');
+  return snapshots.slice(1).flatMap((after, i) => {
+    const before = snapshots[i];
+    const pair = { before, after };
+    if (after.keys * collapseFactor > before.keys) return [];
     // The data of a new server may be in its change log only.
-    const hadData = snapshot.keys > 0 || good.changes.some((one) => one.sizeBytes > idleBytesMax);
-    const recovered = spans.find((span, j) => j > i && 2 * span.snapshot.keys > snapshot.keys);
-    const recoveredMs = recovered?.snapshot.atMs ?? Number.POSITIVE_INFINITY;
-    return hadData ? { good, after, recoveredMs } : [];
+    if (before.keys === 0 && !(isRestart(pair) && hadWrites(pair))) return [];
+    const recovered = snapshots.find(({ keys }, j) => j > i && 2 * keys > before.keys);
+    return { ...pair, recoveredMs: recovered?.atMs ?? Number.POSITIVE_INFINITY };
   });
 }

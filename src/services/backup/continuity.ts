@@ -22,6 +22,7 @@ import {
   skewMsMax,
 } from './change-buffer.ts';
 import type { BackupHost } from './host.ts';
+import { listSome } from './listing.ts';
 import { cutMark, markDigits, stamp } from './names.ts';
 import type { StoredFile } from './store.ts';
 import type { StreamTime } from './stream-time.ts';
@@ -61,14 +62,18 @@ export class Continuity {
     return this.#buffer.bufferedBytes;
   }
 
-  /** Called on every tick while the change log is enabled. */
-  tick(target: Target, everySeconds: number, hasChanged: boolean): void {
+  /**
+   * Called on every tick while the change log is enabled. This server's own stream is still going
+   * to upload the changes from `queuedMs` on.
+   */
+  tick(target: Target, hasChanged: boolean, queuedMs = Number.POSITIVE_INFINITY): void {
+    const everySeconds = this.#server.config.integer('backup-changes-every');
     this.#buffer.tick();
     this.markIfDue(everySeconds, hasChanged);
     const { listedChanges } = target;
     if (listedChanges === undefined || this.#isFilling) return;
     target.listedChanges = undefined;
-    const dueMs = this.#server.engine.keyspace.nowMs - overdueAfterMs(everySeconds);
+    const dueMs = Math.min(queuedMs, target.listedMs - overdueAfterMs(everySeconds));
     const runs = this.#buffer.missing(listedChanges, dueMs);
     this.wasMissing = runs.length > 0;
     if (!this.wasMissing) return;
@@ -145,7 +150,7 @@ export class Continuity {
       if (runs.length > 0) this.#fill(target, runs, done);
       else done();
     };
-    target.store.list(target.directory, listed, after);
+    listSome(target, { after }, listed);
     return true;
   }
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Disk } from '../../platform/disk.ts';
+import type { Clock } from '../../platform/clock.ts';
+import type { Disk, FileStat } from '../../platform/disk.ts';
+import { DiskMount } from '../../platform/disk-mount.ts';
 import { DirectoryStore } from './directory-store.ts';
 
 test('tidying spares the records that a server writes during its first listing', () => {
@@ -9,8 +11,11 @@ test('tidying spares the records that a server writes during its first listing',
   const removed: string[] = [];
   const disk = {
     readDirectory: (_path, done) => done([...names, 'b.rdb']),
-    unlinkNow: (path) => void removed.push(path),
+    stat: (_path, done) => done({ kind: 'file', sizeBytes: 1 } as FileStat),
+    unlink: (path, done) => done(void removed.push(path)),
   } satisfies Partial<Disk>;
-  new DirectoryStore(disk as unknown as Disk, '/to').tidy('one', () => {});
-  assert.deepEqual(removed, ['/to/one/a.rdb.part', '/to/one/a.aof.age.part']);
+  const mount = new DiskMount(disk as unknown as Disk);
+  const clock = { monotonicUs: () => 0, after: () => ({ cancel() {} }) } as unknown as Clock;
+  new DirectoryStore({ mount, clock, root: '/to', syncsOften: () => true }).tidy('one', () => {});
+  assert.deepEqual(removed, ['/to/one/a.aof.age.part', '/to/one/a.rdb.part']);
 });

@@ -6,120 +6,194 @@
  * A file has the suffix `.part` until it is complete and fsynced.
  */
 
-import type { Disk } from '../../platform/disk.ts';
+import type { Clock } from '../../platform/clock.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
-import type { BackupStore, StoredFile } from './store.ts';
+import type { FilePart, Mount } from '../../platform/mount.ts';
+import { forEachParallel } from '../../platform/parallel.ts';
+import { changesUpTo } from './listing.ts';
+import type { BackupStore, Scan, StoredFile, Upload } from './store.ts';
+import { isUnanswered } from './transfer/silence.ts';
+import { TimedMount } from './transfer/timed-mount.ts';
 
 const partial = '.part';
 /** A shard's slots, its cluster and a group's settings may be written during the first listing. */
 const partialRecord = /\.(slots|shard|settings)(\.age)?\.part$/;
+/** Each batch of a listing costs a pass over the whole directory. */
+const batchFiles = 10_000;
+const readerBatchFiles = 500_000;
+/** Files are copied and synced in steps of this size. */
+const stepBytes = 4 * 1024 * 1024;
+
+export interface DirectoryOptions {
+  readonly mount: Mount;
+  readonly clock: Clock;
+  /** An absolute path. */
+  readonly root: string;
+  readonly syncsOften: () => boolean;
+}
+
+/** A file that is being written. */
+interface Output {
+  readonly path: string;
+  isOpen: boolean;
+  unsyncedBytes: number;
+}
 
 export class DirectoryStore implements BackupStore {
-  readonly #disk: Disk;
+  readonly #options: DirectoryOptions;
+  readonly #mount: TimedMount;
   readonly #root: string;
 
-  /** `root` must be an absolute path. */
-  constructor(disk: Disk, root: string) {
-    this.#disk = disk;
-    this.#root = root.replace(/\/+$/, '');
+  constructor(options: DirectoryOptions) {
+    this.#options = options;
+    this.#mount = new TimedMount(options.mount, options.clock);
+    this.#root = options.root.replace(/\/+$/, '');
+  }
+
+  get silentMs(): number {
+    return this.#mount.silence.ms;
   }
 
   directories(done: Done<readonly string[]>): void {
-    this.#disk.readDirectory(this.#root === '' ? '/' : this.#root, (names) => {
-      if (names instanceof Failure) done(names);
-      else done(names.filter((name) => this.#isDirectory(`${this.#root}/${name}`)));
-    });
+    this.#mount.call('directories', { path: this.#root || '/' }, done);
   }
 
-  #isDirectory(path: string): boolean {
-    const stat = this.#disk.statNow(path);
-    return !(stat instanceof Failure) && stat.kind === 'directory';
-  }
-
-  list(directory: string, done: Done<readonly StoredFile[]>, after = ''): void {
-    this.#names(directory, (all) => {
-      if (all instanceof Failure) {
-        done(all);
+  scan(directory: string, scan: Scan, done: Done<undefined>): void {
+    const { after, before, except, isForReading, visit } = scan;
+    const countMax = isForReading ? readerBatchFiles : batchFiles;
+    const request = {
+      path: `${this.#root}/${directory}`,
+      range: { after, before, except },
+      countMax,
+    };
+    this.#mount.call('list', request, (batch) => {
+      if (batch instanceof Failure) {
+        done(batch.code === 'ENOENT' ? undefined : batch);
         return;
       }
-      const names = all.filter((name) => name > after);
-      const files: StoredFile[] = [];
-      const next = (at: number): void => {
-        if (at === names.length) {
-          done(files);
-          return;
-        }
-        this.#disk.stat(this.#path(directory, names[at]), (stat) => {
-          const isFile = !(stat instanceof Failure) && stat.kind === 'file';
-          if (isFile) files.push({ name: names[at], sizeBytes: stat.sizeBytes });
-          next(at + 1);
-        });
+      const { last, pages } = batch;
+      const run = (page: string, next: Done<undefined>): void => {
+        const decode = (): void => visit(JSON.parse(page), next);
+        if (page === pages[0]) decode();
+        else this.#options.clock.soon(decode);
       };
-      next(0);
-    });
-  }
-
-  #names(directory: string, done: Done<readonly string[]>): void {
-    this.#disk.readDirectory(`${this.#root}/${directory}`, (names) => {
-      const isAbsent = names instanceof Failure && names.code === 'ENOENT';
-      done(isAbsent ? [] : names);
+      forEachParallel(pages, { atOnce: 1, run }, (failed) => {
+        if (failed !== undefined || last === undefined) done(failed);
+        else this.scan(directory, { ...scan, after: last }, done);
+      });
     });
   }
 
   tidy(directory: string, done: Done<undefined>): void {
-    this.#names(directory, (names) => {
-      if (names instanceof Failure) {
-        done(names);
-        return;
-      }
-      for (const name of names) {
-        if (partialRecord.test(name)) continue;
-        if (name.endsWith(partial)) this.#disk.unlinkNow(this.#path(directory, name));
-      }
-      done(undefined);
-    });
+    const run = (file: StoredFile, next: Done<undefined>): void =>
+      this.remove(directory, file, () => next(undefined));
+    const visit: Scan['visit'] = (files, next) => {
+      const left = files.filter(({ name }) => name.endsWith(partial) && !partialRecord.test(name));
+      forEachParallel(left, { atOnce: 1, run }, next);
+    };
+    this.scan(directory, { after: '', except: changesUpTo(), visit }, done);
   }
 
   put(directory: string, name: string, bytes: Uint8Array, done: Done<undefined>): void {
-    const path = this.#path(directory, name + partial);
-    const failed = this.#make(directory);
-    if (failed !== undefined) {
-      // The `stat` only makes the callback asynchronous.
-      this.#disk.stat(this.#root, () => done(failed));
-      return;
-    }
-    this.#disk.open(path, 'write', (file) => {
-      if (file instanceof Failure) {
-        done(file);
-        return;
-      }
-      file.write(bytes, 0, bytes.length, (unwritten) =>
-        file.sync((unsynced) =>
-          file.close((unclosed) => {
-            const wrong = unwritten ?? unsynced ?? unclosed;
-            if (wrong === undefined) this.putFile(directory, name, path, done);
-            else this.#disk.unlink(path, () => done(wrong));
-          }),
-        ),
-      );
-    });
-  }
-
-  stagingDirectory(directory: string): string {
-    this.#make(directory);
-    return `${this.#root}/${directory}`;
+    const upload = this.upload(directory, name);
+    upload.write(bytes, (failed) => upload.end(failed, done));
   }
 
   putFile(directory: string, name: string, path: string, done: Done<undefined>): void {
-    const disk = this.#disk;
-    disk.rename(path, this.#path(directory, name), (failed) => {
-      if (failed === undefined) disk.syncDirectory(`${this.#root}/${directory}`, done);
-      else disk.unlink(path, () => done(failed));
+    const output = outputAt(this.#path(directory, name + partial));
+    this.#copy(path, output, (failed) => this.#publish(output, failed, done));
+  }
+
+  upload(directory: string, name: string): Upload {
+    const output = outputAt(this.#path(directory, name + partial));
+    return {
+      write: (bytes, done) =>
+        this.#append(output, bytes, (count) => done(count instanceof Failure ? count : undefined)),
+      end: (failed, done) => this.#publish(output, failed, done),
+    };
+  }
+
+  getFile(directory: string, name: string, path: string, done: Done<undefined>): void {
+    const output = outputAt(path);
+    this.#copy(this.#path(directory, name), output, (failed) => this.#close(output, failed, done));
+  }
+
+  #copy(path: string, output: Output, done: Done<undefined>): void {
+    const step = (at: number): void =>
+      this.#append(output, { path, at, bytesMax: stepBytes }, (count) => {
+        if (count instanceof Failure) done(count);
+        else if (count < stepBytes) done(undefined);
+        else step(at + count);
+      });
+    step(0);
+  }
+
+  #append(output: Output, data: Uint8Array | FilePart, done: Done<number>): void {
+    const { path } = output;
+    if (!output.isOpen) {
+      this.#create(path, (failed) => {
+        if (failed !== undefined) {
+          done(failed);
+          return;
+        }
+        output.isOpen = true;
+        this.#append(output, data, done);
+      });
+      return;
+    }
+    const transitBytes = 'path' in data ? data.bytesMax : data.length;
+    const syncs = output.unsyncedBytes >= stepBytes && this.#options.syncsOften();
+    this.#mount.call('append', { path, data, syncs, transitBytes }, (count) => {
+      if (!(count instanceof Failure))
+        output.unsyncedBytes = syncs ? 0 : output.unsyncedBytes + count;
+      done(count);
     });
   }
 
-  pathOf(directory: string, name: string): string {
-    return this.#path(directory, name);
+  /**
+   * Creates the server's directory but never the root directory, so that nothing is written if the
+   * backup disk is not mounted.
+   */
+  #create(path: string, done: Done<undefined>): void {
+    this.#mount.call('create', { path }, (failed) => {
+      if (!isMissing(failed) || !path.startsWith(`${this.#root}/`)) {
+        done(failed);
+        return;
+      }
+      this.#mount.call('mkdir', { path: path.slice(0, path.lastIndexOf('/')) }, (unmade) => {
+        if (unmade === undefined || unmade.code === 'EEXIST')
+          this.#mount.call('create', { path }, done);
+        else if (!isMissing(unmade)) done(unmade);
+        else done(new Failure('ENOENT', `The backup directory ${this.#root} does not exist`));
+      });
+    });
+  }
+
+  #close(output: Output, failed: Failure | undefined, done: Done<undefined>): void {
+    const { path, unsyncedBytes: transitBytes } = output;
+    const end = this.#discardingOnFailure(output, done);
+    if (failed === undefined) this.#mount.call('close', { path, transitBytes }, end);
+    else end(failed);
+  }
+
+  #publish(output: Output, failed: Failure | undefined, done: Done<undefined>): void {
+    const { path } = output;
+    this.#close(output, failed, (unclosed) => {
+      if (unclosed !== undefined) {
+        done(unclosed);
+        return;
+      }
+      const to = path.slice(0, -partial.length);
+      this.#mount.call('rename', { path, to }, this.#discardingOnFailure(output, done));
+    });
+  }
+
+  /** If the mount has been reset, the file is left to a retry or to pruning. */
+  #discardingOnFailure({ isOpen, path }: Output, done: Done<undefined>): Done<undefined> {
+    return (failed) => {
+      if (failed === undefined || !isOpen || isUnanswered(failed)) done(failed);
+      else this.#mount.call('remove', { path }, () => done(failed));
+    };
   }
 
   readAt(
@@ -128,36 +202,25 @@ export class DirectoryStore implements BackupStore {
     { at, bytesMax }: { readonly at: number; readonly bytesMax: number },
     done: Done<Uint8Array>,
   ): void {
-    this.#disk.open(this.#path(directory, name), 'read', (file) => {
-      if (file instanceof Failure) {
-        done(file);
-        return;
-      }
-      const bytes = new Uint8Array(bytesMax);
-      file.readAt(at, bytes, 0, bytesMax, (count) =>
-        file.close(() => done(count instanceof Failure ? count : bytes.subarray(0, count))),
-      );
-    });
+    const path = this.#path(directory, name);
+    this.#mount.call('read', { path, at, bytesMax, transitBytes: bytesMax }, done);
   }
 
-  remove(directory: string, name: string, done: Done<undefined>): void {
-    this.#disk.unlink(this.#path(directory, name), done);
+  remove(directory: string, { name }: StoredFile, done: Done<undefined>): void {
+    this.#mount.call('remove', { path: this.#path(directory, name) }, (failed) =>
+      done(isMissing(failed) ? undefined : failed),
+    );
   }
 
   #path(directory: string, name: string): string {
     return `${this.#root}/${directory}/${name}`;
   }
+}
 
-  /**
-   * Creates the server's directory but never the root directory, so that nothing is written if the
-   * backup disk is not mounted.
-   */
-  #make(directory: string): Failure | undefined {
-    if (!this.#isDirectory(this.#root)) {
-      return new Failure('ENOENT', `The backup directory ${this.#root} does not exist`);
-    }
-    const made = this.#disk.mkdirNow(`${this.#root}/${directory}`);
-    if (made === undefined) return this.#disk.syncDirectoryNow(this.#root || '/');
-    return made.code === 'EEXIST' ? undefined : made;
-  }
+function outputAt(path: string): Output {
+  return { path, isOpen: false, unsyncedBytes: 0 };
+}
+
+function isMissing(failed: Failure | undefined): boolean {
+  return failed?.code === 'ENOENT' || failed?.code === 'ENOTDIR';
 }

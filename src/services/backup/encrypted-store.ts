@@ -17,7 +17,8 @@ import {
   encryptedPieceBytes,
 } from '../../platform/encryption.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
-import type { BackupStore, StoredFile } from './store.ts';
+import { damagedFile } from './file-faults.ts';
+import type { BackupStore, Scan, StoredFile, Upload } from './store.ts';
 
 const ending = '.age';
 /** The number of bytes read and encrypted in one step. Clients are blocked during a step. */
@@ -36,37 +37,50 @@ export interface EncryptedStoreOptions {
 }
 
 export class EncryptedStore implements BackupStore {
+  readonly upload: BackupStore['upload'];
+  readonly getFile: BackupStore['getFile'];
   readonly #options: EncryptedStoreOptions;
   readonly #inner: BackupStore;
-  /** Sizes of the encrypted files that were listed. */
+  /** Sizes of the encrypted files that were listed for reading. */
   readonly #encryptedSizes = new Map<string, number>();
   #opened: { readonly path: string; readonly decryptor: Decryptor } | undefined;
 
   constructor(options: EncryptedStoreOptions) {
     this.#options = options;
-    this.#inner = options.store;
+    const { store } = options;
+    const upload = store.upload?.bind(store);
+    this.#inner = store;
+    this.getFile = store.getFile?.bind(store);
+    this.upload =
+      upload &&
+      ((directory, name) => {
+        const encryptor = this.#encryptor();
+        if (encryptor === undefined) return upload(directory, name);
+        if (!(encryptor instanceof Failure))
+          return encrypting(encryptor, upload(directory, name + ending));
+        const refuse = (_: unknown, done: Done<undefined>): void => this.#refuse(encryptor, done);
+        return { write: refuse, end: refuse };
+      });
+  }
+
+  get silentMs(): number {
+    return this.#inner.silentMs;
   }
 
   directories(done: Done<readonly string[]>): void {
     this.#inner.directories(done);
   }
 
-  list(directory: string, done: Done<readonly StoredFile[]>, after = ''): void {
-    const listed: Done<readonly StoredFile[]> = (files) => {
-      if (files instanceof Failure) {
-        done(files);
-        return;
-      }
-      if (after === '') this.#encryptedSizes.clear();
-      const shown = files.map(({ name, sizeBytes }) => {
-        if (!name.endsWith(ending)) return { name, sizeBytes };
-        const plain = name.slice(0, -ending.length);
-        this.#encryptedSizes.set(`${directory}/${plain}`, sizeBytes);
-        return { name: plain, sizeBytes };
-      });
-      done(shown);
+  scan(directory: string, scan: Scan, done: Done<undefined>): void {
+    const shown = (file: StoredFile): StoredFile => {
+      if (!file.name.endsWith(ending)) return file;
+      const { sizeBytes } = file;
+      const name = file.name.slice(0, -ending.length);
+      if (scan.isForReading) this.#encryptedSizes.set(`${directory}/${name}`, sizeBytes);
+      return { name, sizeBytes, isEncrypted: true };
     };
-    this.#inner.list(directory, listed, after);
+    const visit: Scan['visit'] = (files, next) => scan.visit(files.map(shown), next);
+    this.#inner.scan(directory, { ...scan, visit }, done);
   }
 
   tidy(directory: string, done: Done<undefined>): void {
@@ -94,16 +108,6 @@ export class EncryptedStore implements BackupStore {
     this.#options.disk.stat('.', () => done(why));
   }
 
-  stagingDirectory(directory: string): string | undefined {
-    return this.#inner.stagingDirectory(directory);
-  }
-
-  pathOf(directory: string, name: string): string | undefined {
-    return this.#encryptedSizes.has(`${directory}/${name}`)
-      ? undefined
-      : this.#inner.pathOf(directory, name);
-  }
-
   putFile(directory: string, name: string, path: string, done: Done<undefined>): void {
     const { disk } = this.#options;
     const encryptor = this.#encryptor();
@@ -111,35 +115,47 @@ export class EncryptedStore implements BackupStore {
       this.#inner.putFile(directory, name, path, done);
       return;
     }
+    if (encryptor instanceof Failure) {
+      this.#refuse(encryptor, done);
+      return;
+    }
+    const direct = this.#inner.upload?.(directory, name + ending);
+    if (direct !== undefined) {
+      this.#copy(path, encrypting(encryptor, direct), done);
+      return;
+    }
     const target = `${path}.part`;
-    const end = (failed: Failure | undefined): void =>
-      disk.unlink(path, () => {
-        if (failed === undefined) this.#inner.putFile(directory, name + ending, target, done);
-        else disk.unlink(target, () => done(failed));
-      });
-    if (encryptor instanceof Failure) end(encryptor);
-    else this.#encryptFile(encryptor, path, target, end);
-  }
-
-  #encryptFile(encryptor: Encryptor, from: string, to: string, done: Done<undefined>): void {
-    const { disk } = this.#options;
-    const stat = disk.statNow(from);
-    disk.open(from, 'read', (source) => {
-      if (source instanceof Failure || stat instanceof Failure) {
-        done(source instanceof Failure ? source : (stat as Failure));
+    const end: Done<undefined> = (failed) => disk.unlink(target, () => done(failed));
+    disk.open(target, 'write', (file) => {
+      if (file instanceof Failure) {
+        done(file);
         return;
       }
-      disk.open(to, 'write', (target) => {
-        if (target instanceof Failure) {
-          source.close(() => done(target));
-          return;
-        }
-        encryptInto(encryptor, { source, target, sizeBytes: stat.sizeBytes }, (failed) =>
-          target.sync((unsynced) =>
-            target.close((unclosed) => source.close(() => done(failed ?? unsynced ?? unclosed))),
-          ),
-        );
+      this.#copy(path, encrypting(encryptor, uploadTo(file)), (failed) => {
+        if (failed !== undefined) end(failed);
+        else disk.unlink(path, () => this.#inner.putFile(directory, name + ending, target, end));
       });
+    });
+  }
+
+  #copy(path: string, upload: Upload, done: Done<undefined>): void {
+    this.#options.disk.open(path, 'read', (file) => {
+      if (file instanceof Failure) {
+        upload.end(file, done);
+        return;
+      }
+      const slice = new Uint8Array(sliceBytes);
+      const end: Done<undefined> = (failed) => file.close(() => upload.end(failed, done));
+      const next = (at: number): void =>
+        file.readAt(at, slice, 0, sliceBytes, (count) => {
+          if (count instanceof Failure) end(count);
+          else if (count === 0) end(undefined);
+          else
+            upload.write(slice.subarray(0, count), (failed) =>
+              failed ? end(failed) : next(at + count),
+            );
+        });
+      next(0);
     });
   }
 
@@ -155,40 +171,26 @@ export class EncryptedStore implements BackupStore {
       this.#inner.readAt(directory, name, range, done);
       return;
     }
-    this.#open(directory, name, (decryptor) => {
-      if (decryptor instanceof Failure) {
-        done(decryptor);
-        return;
-      }
-      const number = range.at / encryptedPieceBytes;
-      const step = encryptedPieceBytes + authTagBytes;
+    const number = range.at / encryptedPieceBytes;
+    const step = encryptedPieceBytes + authTagBytes;
+    const bytesMax = Math.ceil(range.bytesMax / encryptedPieceBytes) * step;
+    const read = (decryptor: Decryptor, start?: Uint8Array): void => {
       const at = decryptor.headBytes + number * step;
-      const bytesMax = Math.ceil(range.bytesMax / encryptedPieceBytes) * step;
-      if (at >= sizeBytes) {
-        done(new Uint8Array(0));
-        return;
-      }
-      this.#inner.readAt(directory, name + ending, { at, bytesMax }, (ciphertext) => {
+      const decrypt: Done<Uint8Array> = (ciphertext) => {
         if (ciphertext instanceof Failure) {
           done(ciphertext);
           return;
         }
-        const text = decryptor.open(ciphertext, number, at + ciphertext.length >= sizeBytes);
-        const broken = new Failure('EBROKEN', `The backup file ${name} is damaged`);
-        done(text === undefined ? broken : text);
-      });
-    });
-  }
-
-  /**
-   * Returns a file's decryptor through `done`. Only the last decryptor is cached, because files are
-   * read one after another.
-   */
-  #open(directory: string, name: string, done: Done<Decryptor>): void {
-    const path = `${directory}/${name}`;
-    const { identities, encryption } = this.#options;
+        const isLast = at + ciphertext.length >= sizeBytes;
+        done(decryptor.open(ciphertext, number, isLast) ?? damagedFile(name));
+      };
+      if (at >= sizeBytes) done(new Uint8Array(0));
+      else if (start !== undefined) decrypt(start.subarray(at, at + bytesMax));
+      else this.#inner.readAt(directory, name + ending, { at, bytesMax }, decrypt);
+    };
+    const { encryption, identities } = this.#options;
     if (this.#opened?.path === path) {
-      done(this.#opened.decryptor);
+      read(this.#opened.decryptor);
       return;
     }
     if (identities.length === 0) {
@@ -197,48 +199,57 @@ export class EncryptedStore implements BackupStore {
       this.#refuse(new Failure('EACCES', `The backup is encrypted. ${advice}`), done);
       return;
     }
-    this.#inner.readAt(directory, name + ending, { at: 0, bytesMax: headBytesMax }, (head) => {
-      const decryptor = head instanceof Failure ? head : encryption.decrypt(identities, head);
-      if (!(decryptor instanceof Failure)) this.#opened = { path, decryptor };
-      done(decryptor);
-    });
-  }
-
-  remove(directory: string, name: string, done: Done<undefined>): void {
-    const isEncrypted = this.#encryptedSizes.has(`${directory}/${name}`);
-    this.#inner.remove(directory, isEncrypted ? name + ending : name, done);
-  }
-}
-
-interface EncryptedCopy {
-  readonly source: File;
-  readonly target: File;
-  readonly sizeBytes: number;
-}
-
-function encryptInto(
-  encryptor: Encryptor,
-  { sizeBytes, source, target }: EncryptedCopy,
-  done: Done<undefined>,
-): void {
-  const slice = new Uint8Array(sliceBytes);
-  const next = (at: number): void => {
-    source.readAt(at, slice, 0, sliceBytes, (count) => {
-      if (count instanceof Failure) {
-        done(count);
+    // The first piece is read together with the header, which saves a round trip for each file.
+    const startBytes = headBytesMax + (number === 0 ? Math.min(bytesMax, sizeBytes) : 0);
+    this.#inner.readAt(directory, name + ending, { at: 0, bytesMax: startBytes }, (start) => {
+      if (start instanceof Failure) {
+        done(start);
         return;
       }
-      const end = at + count;
-      const isLast = end >= sizeBytes || count < sliceBytes;
-      const ciphertext = encryptor.next(slice.subarray(0, count), isLast);
-      target.write(ciphertext, 0, ciphertext.length, (failed) => {
-        if (failed !== undefined || isLast) done(failed);
-        else next(end);
-      });
+      const decryptor = encryption.decrypt(identities, start.subarray(0, headBytesMax));
+      if (decryptor instanceof Failure) {
+        done(decryptor);
+        return;
+      }
+      this.#opened = { path, decryptor };
+      read(decryptor, number === 0 ? start : undefined);
     });
+  }
+
+  remove(directory: string, file: StoredFile, done: Done<undefined>): void {
+    this.#inner.remove(
+      directory,
+      { ...file, name: file.name + (file.isEncrypted ? ending : '') },
+      done,
+    );
+  }
+}
+
+/** Holds back the end of the plaintext, because the last piece is encrypted differently. */
+function encrypting(encryptor: Encryptor, upload: Upload): Upload {
+  let head = [encryptor.head];
+  let rest: Uint8Array = new Uint8Array(0);
+  const write = (pieces: readonly Uint8Array[], done: Done<undefined>): void => {
+    upload.write(joinBytes([...head, ...pieces]), done);
+    head = [];
   };
-  target.write(encryptor.head, 0, encryptor.head.length, (failed) => {
-    if (failed === undefined) next(0);
-    else done(failed);
-  });
+  return {
+    write(bytes, done) {
+      const text = joinBytes([rest, bytes]);
+      const end = encryptedPieceBytes * Math.trunc((text.length - 1) / encryptedPieceBytes);
+      rest = text.slice(end);
+      write(end > 0 ? [encryptor.next(text.subarray(0, end), false)] : [], done);
+    },
+    end(failed, done) {
+      if (failed !== undefined) upload.end(failed, done);
+      else write([encryptor.next(rest, true)], (unwritten) => upload.end(unwritten, done));
+    },
+  };
+}
+
+function uploadTo(file: File): Upload {
+  return {
+    write: (bytes, done) => file.write(bytes, 0, bytes.length, done),
+    end: (failed, done) => file.close((unclosed) => done(failed ?? unclosed)),
+  };
 }

@@ -9,6 +9,7 @@
  * (3) Only committed settings are stored, and they precede the first snapshot. So does the file
  *     that names a shard's cluster.
  */
+
 import { Failure } from '../../platform/failure.ts';
 import { backupFiles } from './catalog.ts';
 import {
@@ -19,6 +20,7 @@ import {
   settingsName,
 } from './group-files.ts';
 import type { BackedUpGroup, BackupHost, GroupOrigin } from './host.ts';
+import { changesUpTo, hasSnapshot, listBack, listSome } from './listing.ts';
 import { stamp } from './names.ts';
 import type { StoredFile } from './store.ts';
 import type { Target } from './target.ts';
@@ -83,7 +85,6 @@ export class GroupClaim {
 
   #list(origin: GroupOrigin): void {
     const { engine, log } = this.#server;
-    const { directory, store } = this.#target;
     const { nowMs } = engine.keyspace;
     // The other group's files may have been moved away since a refusal.
     const isWhole = this.verdict !== 'allowed';
@@ -102,7 +103,12 @@ export class GroupClaim {
       log.write('warning', `Backup refused: ${this.error}`);
     };
     this.#isBusy = true;
-    store.list(directory, listed, isWhole ? '' : stamp(this.#listedMs - overlapMs));
+    const except = changesUpTo();
+    // With these files, the older ones cannot change the verdict.
+    const isEnough = (stored: readonly StoredFile[]): boolean =>
+      hasSnapshot(stored) && settingsFiles(stored).length > 0;
+    if (isWhole) listBack(this.#target, { fromMs: nowMs, except, isEnough }, listed);
+    else listSome(this.#target, { after: stamp(this.#listedMs - overlapMs), except }, listed);
   }
 
   #learn(stored: readonly StoredFile[], isWhole: boolean): void {

@@ -70,6 +70,7 @@ const surveyMs = 60_000;
  */
 const changesSlackMs = 180_000;
 const snapshotSlackMs = 900_000;
+const silentMsMax = 60_000;
 const lateIntervals = 3;
 const noPrimary = 'the replica has no link to its primary';
 
@@ -138,7 +139,10 @@ export class BackupHealth {
       this.#activity.claimError === undefined &&
       health !== 'unknown' &&
       (safeMs === undefined || ageMs > surveyMs);
-    if (isStale && (this.#everyMs > 0 || this.#isSnapshotDue)) this.#target.survey(surveyMs);
+    // Only a request can show that a silent destination is back.
+    const isSilent = this.silenceError !== undefined;
+    if (isSilent || (isStale && (this.#everyMs > 0 || this.#isSnapshotDue)))
+      this.#target.survey(surveyMs);
     const isLost = this.#hasLostPrimary;
     if (this.#begins('link', isLost)) this.#warn(`Backups are not advancing: ${noPrimary}`);
     if (this.#begins('skipped', isLost && this.#isSnapshotDue)) {
@@ -166,6 +170,13 @@ export class BackupHealth {
     this.#server.log.write('warning', line, topic);
   }
 
+  /** Set while the destination hangs, which a request may take minutes to report. */
+  get silenceError(): string | undefined {
+    const { silentMs } = this.#target.store;
+    if (silentMs < silentMsMax) return undefined;
+    return `the destination has not responded for ${Math.floor(silentMs / 1000)} seconds`;
+  }
+
   report(): HealthReport {
     const { claimError, role, sender, snapshotter } = this.#activity;
     const safeMs = this.#updateSafeTime();
@@ -174,9 +185,10 @@ export class BackupHealth {
     const ageLimitMs = this.#ageLimitMs();
     const isStale = ageMs > ageLimitMs;
     const isLost = this.#hasLostPrimary;
-    const changesError = isLost ? noPrimary : sender?.error;
+    const changesError = isLost ? noPrimary : (sender?.error ?? this.silenceError);
     // A failed attempt no longer matters once another server has taken over.
-    const ownError = claimError ?? (role === 'active' ? snapshotter.error : undefined);
+    const ownError =
+      claimError ?? (role === 'active' ? (snapshotter.error ?? this.silenceError) : undefined);
     const error = changesError ?? ownError ?? (isStale ? this.#staleText(safeMs) : '');
     const isBehind = isLost || isStale || (sender?.unsentBytes ?? 0) > 0;
     const streams = sender?.hasBase === true ? 'ok' : 'waiting';

@@ -5,6 +5,7 @@ import type { Config } from '../../engine/config/config.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { ChangeFeed } from '../../engine/feed.ts';
 import type { AppendOnlyLog } from '../../persistence/aof/log.ts';
+import type { Budget } from '../../persistence/directory/budget.ts';
 import type { Loading } from '../../persistence/loading.ts';
 import type { RdbWriterOptions } from '../../persistence/rdb/rdb-writer.ts';
 import type { SnapshotJobs } from '../../persistence/snapshot-jobs.ts';
@@ -29,6 +30,8 @@ interface ServiceHost {
 export interface BackupHost extends ServiceHost {
   /** `isRunning` is true while the server is writing its own RDB file. */
   readonly saving: { readonly isRunning: boolean };
+
+  readonly directory: { readonly budget: Pick<Budget, 'addHolder' | 'request'> };
 
   readonly feed: ChangeFeed;
   /** Must be called after a consumer of changes (a `FeedStream`) is added to `feed` or removed. */

@@ -104,6 +104,12 @@ export function stamp(ms: number): string {
   return isoText(ms).replaceAll(':', '-');
 }
 
+/** Returns the time with which a name starts, if it does. */
+export function timeOfName(name: string): number | undefined {
+  const found = /^(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3})Z/.exec(name);
+  return found === null ? undefined : momentOf(found.slice(1).join(':'));
+}
+
 /** Returns undefined if the name is not that of a backup file. */
 export function parseName(name: string, sizeBytes: number): BackupFile | undefined {
   const found = pattern.exec(name);

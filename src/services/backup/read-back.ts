@@ -3,7 +3,6 @@
  * found while the server can still take another snapshot.
  */
 
-import { pathIn } from '../../persistence/rdb-file.ts';
 import { trialLoadJob } from '../../persistence/trial-load-job.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import { backupFiles } from './catalog.ts';
@@ -21,26 +20,25 @@ export interface StoredSnapshot {
 /** The Failure code for a file whose contents differ from what was written. */
 export const damaged = 'EBROKEN';
 
-/** `done` receives undefined if the snapshot is valid. */
-export function readBack(server: BackupHost, stored: StoredSnapshot, done: Done<undefined>): void {
-  const { directory, name, sizeBytes, store } = stored;
-  const path = store.pathOf(directory, name);
-  if (path !== undefined) {
-    load(server, path, done);
+/** A server downloads less at once than a restore, to leave memory and bandwidth to clients. */
+const aheadBytes = 8 * 1024 * 1024;
+
+/** Downloads the snapshot to `path`. `done` receives undefined if it is valid. */
+export function readBack(
+  server: BackupHost,
+  stored: StoredSnapshot & { readonly path: string },
+  done: Done<undefined>,
+): void {
+  const { directory, name, path, store } = stored;
+  const copied: Done<undefined> = (failed) => (failed ? done(failed) : load(server, path, done));
+  if (store.getFile !== undefined) {
+    store.getFile(directory, name, path, copied);
     return;
   }
-  const { disk, host } = server.platform;
-  const copy = pathIn(host.currentDirectory(), `temp-backup-${directory}.trial`);
-  const [snapshot] = backupFiles([{ name, sizeBytes }]);
+  const [snapshot] = backupFiles([stored]);
   if (snapshot?.is !== 'snapshot') return;
   const plan = { snapshot, changes: [], toSecond: undefined };
-  new Restore(disk, { store, directory, plan }).toFile(copy, (failed) => {
-    if (failed !== undefined) {
-      done(failed);
-      return;
-    }
-    load(server, copy, (wrong) => disk.unlink(copy, () => done(wrong)));
-  });
+  new Restore(server.platform.disk, { store, directory, plan, aheadBytes }).toFile(path, copied);
 }
 
 function load({ engine, platform }: BackupHost, path: string, done: Done<undefined>): void {

@@ -35,6 +35,7 @@ import {
 } from './source.ts';
 import { accessOf, identitiesIn, openStore } from './stores.ts';
 import { targetSecond } from './target-time.ts';
+import { withLoggedProgress } from './transfer/progress.ts';
 import { readWholeFile } from './whole-file.ts';
 
 export interface PlannedRestore {
@@ -292,7 +293,7 @@ function restoreSettings(
 }
 
 function restoreData(server: RestoreHost, source: RestoreSource, done: Found): void {
-  const restore = new Restore(server.platform.disk, source);
+  const restore = new Restore(server.platform.disk, withLoggedProgress(server, source));
   server.event(() => done({ restore, plan: source.plan }));
 }
 

@@ -27,9 +27,9 @@ import type { BackupFile } from './names.ts';
 import { ChangesScan } from './segment.ts';
 import { SnapshotCheck } from './snapshot-check.ts';
 import type { BackupStore } from './store.ts';
-import { readWholeFile } from './whole-file.ts';
+import { ReadAhead, readFiles } from './transfer/read-ahead.ts';
 
-const pieceBytes = 8 * 1024 * 1024;
+const pieceBytes = 2 * 1024 * 1024;
 
 export interface RestoreSource {
   readonly store: Pick<BackupStore, 'readAt'>;
@@ -38,6 +38,8 @@ export interface RestoreSource {
   /** All files in that directory, if they are known. */
   readonly files?: readonly BackupFile[];
   readonly plan: RestorePlan;
+  /** Limits how much of the snapshot is downloaded at once. */
+  readonly aheadBytes?: number;
 }
 
 export interface RestoredLog {
@@ -116,13 +118,14 @@ export class Restore {
 
   #copySnapshot(path: string, done: Done<undefined>, begun = (): void => {}): void {
     this.#write(path, done, (file, end) => {
-      new SnapshotCopy(this.#source, file, { begun, end }).run();
+      copySnapshot(this.#source, file, { begun, end });
     });
   }
 
   /** Concatenates the change files and truncates the result at the recovery point. */
   #copyChanges(path: string, done: Done<number>): void {
-    const { directory, plan, store } = this.#source;
+    const { plan } = this.#source;
+    const reader = readFiles(this.#source, plan.changes);
     const scan = new ChangesScan(plan.toSecond);
     let bytesKept = 0;
     let lastFileAt = 0;
@@ -135,7 +138,7 @@ export class Restore {
           file.truncate(bytesKept, end);
           return;
         }
-        readWholeFile(store, directory, one, (bytes) => {
+        reader.next((bytes) => {
           if (bytes instanceof Failure) {
             end(bytes);
             return;
@@ -173,60 +176,36 @@ interface CopyEvents {
   readonly end: Done<undefined>;
 }
 
-/** Copies a snapshot in pieces, reading each piece while the previous piece is being written. */
-class SnapshotCopy {
-  readonly #source: RestoreSource;
-  readonly #file: File;
-  readonly #events: CopyEvents;
-  readonly #check: SnapshotCheck;
-  /** The piece that has been read and is waiting to be written. */
-  #next: Uint8Array | Failure | undefined;
-  #isWriting = false;
-  #at = 0;
-
-  constructor(source: RestoreSource, file: File, events: CopyEvents) {
-    this.#source = source;
-    this.#file = file;
-    this.#events = events;
-    this.#check = new SnapshotCheck(source.plan.snapshot, source.files ?? []);
-  }
-
-  run(): void {
-    const { directory, plan, store } = this.#source;
-    store.readAt(directory, plan.snapshot.name, { at: this.#at, bytesMax: pieceBytes }, (bytes) => {
-      this.#next = bytes;
-      if (!this.#isWriting) this.#writeNext();
+function copySnapshot(source: RestoreSource, file: File, { begun, end }: CopyEvents): void {
+  const { aheadBytes, directory, files = [], plan, store } = source;
+  const { name, sizeBytes } = plan.snapshot;
+  const check = new SnapshotCheck(plan.snapshot, files);
+  const length = Math.floor(sizeBytes / pieceBytes) + 1;
+  const reader = new ReadAhead(
+    Array.from({ length }, (_, i) => ({ at: i * pieceBytes, sizeBytes: pieceBytes })),
+    ({ at }, done) => store.readAt(directory, name, { at, bytesMax: pieceBytes }, done),
+    aheadBytes,
+  );
+  const copy = (index: number): void =>
+    reader.next((bytes) => {
+      if (bytes instanceof Failure) {
+        end(bytes);
+        return;
+      }
+      // The contents of an encrypted file are shorter than the size in the listing.
+      const isLast = bytes.length < pieceBytes || index === length - 1;
+      const fault = check.add(bytes, isLast);
+      if (fault !== undefined) {
+        end(fault);
+        return;
+      }
+      append(file, bytes, end, () => {
+        if (index === 0) begun();
+        if (isLast) end(undefined);
+        else copy(index + 1);
+      });
     });
-  }
-
-  #writeNext(): void {
-    const bytes = this.#next;
-    this.#next = undefined;
-    if (bytes === undefined) return;
-    const { begun, end } = this.#events;
-    if (bytes instanceof Failure) {
-      end(bytes);
-      return;
-    }
-    const isFirst = this.#at === 0;
-    this.#at += bytes.length;
-    // A short read marks the end of the file. The size in the store's directory listing cannot be
-    // used, because an encrypted file is longer than its decrypted contents.
-    const isLast = bytes.length < pieceBytes;
-    const fault = this.#check.add(bytes, isLast);
-    if (fault !== undefined) {
-      end(fault);
-      return;
-    }
-    this.#isWriting = true;
-    append(this.#file, bytes, end, () => {
-      this.#isWriting = false;
-      if (isFirst) begun();
-      if (isLast) end(undefined);
-      else this.#writeNext();
-    });
-    if (!isLast) this.run();
-  }
+  copy(0);
 }
 
 function append(file: File, bytes: Uint8Array, end: Done<undefined>, next: () => void): void {

@@ -3,9 +3,11 @@
  * uploading a new snapshot. It can if the newest file ends at a mark that is also in its AOF: the
  * changes after that mark are then exactly those that the backup lacks.
  */
+
 import { Failure } from '../../platform/failure.ts';
 import { backupFiles, latestSpan, spansOf } from './catalog.ts';
-import { type ChangesFile, stamp } from './names.ts';
+import { hasSnapshot, listBack } from './listing.ts';
+import type { ChangesFile } from './names.ts';
 import type { StoredFile } from './store.ts';
 import type { Target } from './target.ts';
 
@@ -15,20 +17,14 @@ export interface LogEnd {
   readonly stored: readonly StoredFile[];
 }
 
-/** With the default schedule, a listing this far back reaches a snapshot. */
-const recentMs = 70 * 60_000;
+/** A log with more than twice as many recent files is not continued, but begins again. */
+const edgeFiles = 10_000;
 
 /** `markMs` is the time of the oldest mark that the server knows. */
 export function findLogEnd(target: Target, markMs: number, done: (end?: LogEnd) => void): void {
-  const list = (after: string): void => {
-    const listed = (stored: readonly StoredFile[] | Failure): void => {
-      if (stored instanceof Failure) done();
-      else if (after !== '' && !backupFiles(stored).some(({ is }) => is === 'snapshot')) list('');
-      else done(logEnd(stored));
-    };
-    target.store.list(target.directory, listed, after);
-  };
-  list(stamp(Math.max(0, markMs - recentMs)));
+  listBack(target, { fromMs: markMs, edgeFiles, isEnough: hasSnapshot }, (stored) =>
+    done(stored instanceof Failure ? undefined : logEnd(stored)),
+  );
 }
 
 function logEnd(stored: readonly StoredFile[]): LogEnd | undefined {

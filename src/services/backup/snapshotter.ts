@@ -6,21 +6,32 @@
  *
  * (1) The stored files determine whether a snapshot is due, so the schedule survives restarts.
  * (2) A snapshot for a destination that has been replaced in the meantime has no effect.
- * (3) A Raft leader uploads a snapshot only when its changes are committed.
+ * (3) A snapshot gives way to saves, syncs and Raft snapshots, but only `yieldsMax` times in a row,
+ *     and not if a new change log depends on it. A streamed one can take any time, so it always
+ *     gives way to a Raft snapshot, without which writes would stop.
  */
 
 import { backoffAfter, isDue, parseSchedule, type Schedule } from '../../base/cron.ts';
-import { pathIn, type RdbFilePlan } from '../../persistence/rdb-file.ts';
-import { saveJob, threadPlan } from '../../persistence/save-job.ts';
-import { rootsOf, type SnapshotOutcome } from '../../persistence/snapshot-jobs.ts';
-import { Failure } from '../../platform/failure.ts';
+import type { RdbWriterOptions } from '../../persistence/rdb/rdb-writer.ts';
+import { type Done, Failure } from '../../platform/failure.ts';
 import { ownershipField } from './cluster/ownership.ts';
 import type { BackupHost } from './host.ts';
 import { snapshotName } from './names.ts';
-import { prune } from './prune.ts';
+import { retentionOf } from './pruning/retention.ts';
 import { snapshotIdField } from './snapshot-check.ts';
 import type { Target } from './target.ts';
+import {
+  cancelled,
+  type SnapshotUpload,
+  stageSnapshot,
+  streamSnapshot,
+} from './transfer/snapshot-upload.ts';
+import { Staging } from './transfer/staging.ts';
 import { Verification } from './verification.ts';
+
+const yieldsMax = 2;
+/** The time that the other work gets to start its snapshot. */
+const yieldedUs = 2_000_000;
 
 /** The position of a snapshot in the change log. */
 export interface LogPosition {
@@ -28,11 +39,12 @@ export interface LogPosition {
   readonly stream: string;
   /** The number of the first change file that the snapshot does not include. */
   readonly number: number;
+  /** True if the stream has no snapshot yet. */
+  readonly isBase: boolean;
 }
 
 interface RunningSnapshot extends LogPosition {
   readonly target: Target;
-  readonly path: string;
   readonly startedUs: number;
   readonly keys: number;
   readonly recipients: string;
@@ -52,26 +64,33 @@ export class Snapshotter {
   /** Why the latest attempt failed; undefined if it succeeded. */
   error: string | undefined;
   isPruneOk = true;
-  /** True while a stored snapshot is verified, and while old files are pruned. */
-  isFinishing = false;
+  isVerifying = false;
+  isPruning = false;
+  /** True while a shutdown interrupts the work in progress, which is then no failure. */
+  isStopping = false;
   /** The duration and size of the last successful snapshot. */
   latestSeconds = -1;
   latestBytes = 0;
   /** The state of the latest BGBACKUP. */
   request: 'none' | 'waiting' | 'running' | 'ok' | 'err' = 'none';
   readonly verification: Verification;
+  readonly staging: Staging;
   readonly #server: BackupHost;
   readonly #listener: SnapshotListener;
   #running: RunningSnapshot | undefined;
   #failures = 0;
   #failedUs = 0;
+  /** See (3). */
+  #yields = 0;
+  #resumesUs = 0;
   /** The public encryption keys in effect when the last successful snapshot started. */
   #latestRecipients: string;
 
   constructor(server: BackupHost, listener: SnapshotListener) {
     this.#server = server;
     this.#listener = listener;
-    this.verification = new Verification(server);
+    this.staging = new Staging(server);
+    this.verification = new Verification(server, this.staging);
     this.#latestRecipients = this.#recipients;
     const { config } = server;
     config.watch(['backup-schedule'], () => {
@@ -116,6 +135,7 @@ export class Snapshotter {
    */
   isDue(target: Target, nowMs: number, isNeeded: boolean): boolean {
     const { engine, platform } = this.#server;
+    if (engine.monotonicUs() < this.#resumesUs) return false;
     // A clock that was set back must not delay the next backup by the same amount.
     if (target.lastMs !== undefined && target.lastMs > nowMs) target.lastMs = nowMs;
     // When the encryption keys change, change files are encrypted to the new keys at once. A user
@@ -135,38 +155,19 @@ export class Snapshotter {
   }
 
   start(target: Target, position: LogPosition): void {
-    const { engine, log, platform, snapshots } = this.#server;
+    const { engine, log } = this.#server;
+    this.isStopping = false;
     if (this.request === 'waiting') this.request = 'running';
-    const staging =
-      target.store.stagingDirectory(target.directory) ?? platform.host.currentDirectory();
-    // The temporary file has a fixed name, so that crashes leave at most one such file behind.
-    const { temporaryName } = target;
     const running: RunningSnapshot = {
       ...position,
       target,
-      path: pathIn(staging, temporaryName),
       startedUs: engine.monotonicUs(),
       keys: engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0),
       recipients: this.#recipients,
       ownership: this.#server.shard?.backup.ownership,
     };
     target.uploadSlots(running.stream);
-    const plan = this.#filePlan(staging, temporaryName, running.atMs);
-    const failed = snapshots.run('backup', {
-      kind: saveJob,
-      data: ({ freezeAuxiliary, keyDelay, memory, progress }) => ({
-        auxiliary: freezeAuxiliary(),
-        keyDelay,
-        memory,
-        progress,
-        plan: threadPlan(plan),
-      }),
-      done: (outcome) => {
-        const { raft } = engine.gates;
-        if (raft === undefined || outcome.is !== 'done') this.#written(running, outcome);
-        else raft.whenCommitted((is) => this.#written(running, is ? outcome : { is: 'cancelled' }));
-      },
-    });
+    const failed = this.#upload(running);
     if (failed === undefined) {
       this.#running = running;
       log.write('notice', 'Backup started', 'save');
@@ -175,20 +176,48 @@ export class Snapshotter {
     }
   }
 
-  #filePlan(directory: string, temporary: string, atMs: number): RdbFilePlan {
-    const { config, engine, shard } = this.#server;
+  #upload(running: RunningSnapshot): Failure | undefined {
+    const server = this.#server;
+    const { staging } = this;
+    const { directory, store } = running.target;
+    const name = snapshotName(running);
+    const streamed = staging.isAvailable ? undefined : store.upload?.(directory, name);
+    const mayYield = !running.isBase && this.#yields < yieldsMax;
+    const upload: SnapshotUpload = {
+      format: this.#format(running.atMs),
+      // The Raft log grows until this job ends.
+      isUrgent: !mayYield && server.engine.mode.isRaft,
+      yieldsTo: (purpose) => {
+        if (!mayYield && (streamed === undefined || purpose !== 'raft')) return false;
+        this.#yields++;
+        this.#resumesUs = server.engine.monotonicUs() + yieldedUs;
+        server.log.write('notice', 'Backup postponed: another snapshot is needed first', 'save');
+        return true;
+      },
+      isObsolete: () => this.#isObsolete(running),
+      done: (result) => server.event(() => this.#uploaded(running, result)),
+    };
+    if (streamed !== undefined) {
+      const why = 'The data directory cannot hold a copy of the snapshot';
+      server.log.write('notice', `${why}, so the backup is streamed and not verified`, 'save');
+      return streamSnapshot(server, streamed, upload);
+    }
+    const putFile = (path: string, done: Done<undefined>): void =>
+      store.putFile(directory, name, path, done);
+    return stageSnapshot(
+      server,
+      { staging, putFile, canStream: store.upload !== undefined },
+      upload,
+    );
+  }
+
+  #format(atMs: number): RdbWriterOptions {
+    const { shard } = this.#server;
     const format = this.#server.snapshotFormat();
     const aux = [snapshotIdField({ atMs })];
     const ownership = shard?.backup.ownership;
     if (ownership !== undefined) aux.push([ownershipField, ownership]);
-    return {
-      directory,
-      temporary,
-      target: temporary,
-      databases: rootsOf(engine.keyspace),
-      format: { ...format, aux: [...aux, ...format.aux] },
-      syncsOften: config.bool('rdb-save-incremental-fsync'),
-    };
+    return { ...format, aux: [...aux, ...format.aux] };
   }
 
   /** See (2). */
@@ -196,46 +225,29 @@ export class Snapshotter {
     return target !== this.#listener.target();
   }
 
-  #written(running: RunningSnapshot, outcome: SnapshotOutcome): void {
-    const { disk } = this.#server.platform;
-    const { path, target } = running;
-    const error = outcome.is === 'done' ? outcome.reports[0] : outcome.is;
-    if (error !== undefined || this.#isObsolete(running)) {
-      disk.unlinkNow(path);
-      this.#running = undefined;
-      if (this.#isObsolete(running)) return;
-      if (outcome.is === 'cancelled') {
-        if (this.request === 'running') this.request = 'waiting';
-        this.#listener.notStored();
-        return;
-      }
-      this.fail(outcome.is === 'failed' ? outcome.why : String(error));
-      return;
-    }
-    const stat = disk.statNow(path);
-    const sizeBytes = stat instanceof Failure ? 0 : stat.sizeBytes;
-    target.store.putFile(target.directory, snapshotName(running), path, (failed) =>
-      this.#server.event(() => this.#uploaded(running, sizeBytes, failed)),
-    );
-  }
-
-  #uploaded(running: RunningSnapshot, sizeBytes: number, failed: Failure | undefined): void {
+  #uploaded(running: RunningSnapshot, result: number | Failure): void {
     this.#running = undefined;
     if (this.#isObsolete(running)) return;
-    if (failed !== undefined) {
-      this.fail(failed.message);
-      return;
-    }
-    if (!this.verification.isWanted(running.recipients !== '' || this.#recipients !== '')) {
+    if (result === cancelled || (this.isStopping && result instanceof Failure)) {
+      if (this.request === 'running') this.request = 'waiting';
+      this.#listener.notStored();
+    } else if (result instanceof Failure) this.fail(result.message);
+    else this.#verify(running, result);
+  }
+
+  #verify(running: RunningSnapshot, sizeBytes: number): void {
+    const { directory, store } = running.target;
+    const isEncrypted = running.recipients !== '' || this.#recipients !== '';
+    const lacksRoom = store.upload !== undefined && !this.staging.isAvailable;
+    if (!this.verification.isWanted(!isEncrypted && !lacksRoom)) {
       this.#succeed(running, sizeBytes);
       return;
     }
-    const { directory, store } = running.target;
     const name = snapshotName(running);
-    this.isFinishing = true;
+    this.isVerifying = true;
     this.verification.run({ store, directory, name, sizeBytes }, running.atMs, (fault) =>
       this.#server.event(() => {
-        this.isFinishing = false;
+        this.isVerifying = false;
         if (this.#isObsolete(running)) return;
         if (fault === undefined) this.#succeed(running, sizeBytes);
         else this.fail(fault.message);
@@ -247,6 +259,7 @@ export class Snapshotter {
     const { engine, log, shard } = this.#server;
     if (shard && shard.backup.ownership === running.ownership) shard.backup.isOutdated = false;
     this.#listener.stored(running.stream);
+    this.#yields = 0;
     this.#failures = 0;
     this.error = undefined;
     if (this.request === 'running') this.request = 'ok';
@@ -256,7 +269,7 @@ export class Snapshotter {
     this.latestBytes = sizeBytes;
     this.latestSeconds = Math.floor((engine.monotonicUs() - running.startedUs) / 1_000_000);
     log.write('notice', `Backup done: ${running.keys} keys, ${sizeBytes} bytes`, 'save');
-    this.#prune(running.target);
+    if (!this.isPruning) this.#prune(running);
   }
 
   /** Records a failed attempt. A failure of the listing that precedes a snapshot counts as one. */
@@ -269,10 +282,14 @@ export class Snapshotter {
     this.#server.log.write('warning', `Backup failed: ${why}`, 'saveFailure');
   }
 
-  #prune(target: Target): void {
-    this.isFinishing = true;
-    prune(this.#server, target, (failed) => {
-      this.isFinishing = false;
+  #prune(running: RunningSnapshot): void {
+    const { config, engine } = this.#server;
+    const { nowMs } = engine.keyspace;
+    const pass = { retention: retentionOf(config), nowMs, latest: snapshotName(running) };
+    this.isPruning = true;
+    running.target.pruner.run(pass, (failed) => {
+      this.isPruning = false;
+      if (this.isStopping) return;
       this.isPruneOk = failed === undefined;
       if (failed === undefined) return;
       this.#server.log.write('warning', `Old backups could not be removed: ${failed.message}`);

@@ -13,6 +13,7 @@ import {
 } from './catalog.ts';
 import { chainsAfter, describeChain } from './gaps.ts';
 import { clustersIn, type SettingsFile, settingsFiles } from './group-files.ts';
+import { listAll } from './listing.ts';
 import type { BackupFile } from './names.ts';
 import type { BackupStore } from './store.ts';
 import { isTop, openStore, type StoreAccess } from './stores.ts';
@@ -69,11 +70,9 @@ export function findSources(
   );
   const cut = path.lastIndexOf('/');
   const found: BackupSource[] = [];
-  // Each directory gets its own store. A store learns from a listing which files are encrypted, and
-  // it forgets this when it lists another directory.
   const read = (parent: string, directory: string, next: () => void): void => {
     const store = openStore(platform, parent, access);
-    store.list(directory, (stored) => {
+    listAll({ store, directory }, (stored) => {
       if (stored instanceof Failure && !isMissing(stored)) {
         done(stored);
         return;

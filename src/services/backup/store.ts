@@ -3,35 +3,50 @@
  *
  * (1) Files appear atomically and never change.
  * (2) Callbacks are always called asynchronously.
+ * (3) No method blocks or reveals a path, so a destination that hangs stops nothing but backups.
  */
-import type { Done } from '../../platform/failure.ts';
+import type { Done, Failure } from '../../platform/failure.ts';
+import type { NameRange } from '../../platform/mount.ts';
 
 export interface StoredFile {
   /** The name without the directory. */
   readonly name: string;
   readonly sizeBytes: number;
+  readonly isEncrypted?: boolean;
+}
+
+export interface Scan extends NameRange {
+  /** Receives a few files, sorted by name. It calls `next` to continue, or to fail the scan. */
+  readonly visit: (files: readonly StoredFile[], next: (failed?: Failure) => void) => void;
+  /** If more than 1, this many parts of the range may be listed at once, in any order. */
+  readonly atOnce?: number;
+  /** True if the files may be read afterwards. The store may then use memory for each of them. */
+  readonly isForReading?: boolean;
+}
+
+/** A file that is stored piece by piece, with one call at a time. */
+export interface Upload {
+  write(bytes: Uint8Array, done: Done<undefined>): void;
+  /** Publishes the file, or discards it if `failed` is set. */
+  end(failed: Failure | undefined, done: Done<undefined>): void;
 }
 
 export interface BackupStore {
+  /** How long the destination has left all requests unanswered. */
+  readonly silentMs: number;
   /** Lists the directories of the servers that have backups here. */
   directories(done: Done<readonly string[]>): void;
-  /**
-   * Lists a directory's files. A missing directory counts as empty. If `after` is given, the store
-   * is allowed to omit names that are less than or equal to it.
-   */
-  list(directory: string, done: Done<readonly StoredFile[]>, after?: string): void;
+  /** Lists some of a directory's files. A missing directory counts as empty. */
+  scan(directory: string, scan: Scan, done: Done<undefined>): void;
   /** Removes the remains of interrupted uploads. Must not run during an upload to the directory. */
   tidy(directory: string, done: Done<undefined>): void;
   put(directory: string, name: string, bytes: Uint8Array, done: Done<undefined>): void;
-  /**
-   * Returns the best local directory in which to write a file before passing it to `putFile`, or
-   * undefined if any directory will do.
-   */
-  stagingDirectory(directory: string): string | undefined;
-  /** Moves a local file into the store. The local file is removed even on failure. */
+  /** Copies a local file into the store. The store may remove it to save space. */
   putFile(directory: string, name: string, path: string, done: Done<undefined>): void;
-  /** Returns a local path at which the file can be read directly, if there is one. */
-  pathOf(directory: string, name: string): string | undefined;
+  /** Absent if the store must know a file's size in advance. */
+  readonly upload?: ((directory: string, name: string) => Upload) | undefined;
+  /** Copies an unencrypted file to a local path. Absent if that is no cheaper than `readAt`. */
+  readonly getFile?: BackupStore['putFile'] | undefined;
   /** Reads `bytesMax` bytes from offset `at`, or fewer at the end of the file. */
   readAt(
     directory: string,
@@ -39,5 +54,5 @@ export interface BackupStore {
     range: { readonly at: number; readonly bytesMax: number },
     done: Done<Uint8Array>,
   ): void;
-  remove(directory: string, name: string, done: Done<undefined>): void;
+  remove(directory: string, file: StoredFile, done: Done<undefined>): void;
 }

@@ -4,6 +4,7 @@ import { splitOnWhitespace } from '../../base/ascii.ts';
 import { fileLines } from '../../base/byte-text.ts';
 import { absolutePath } from '../../base/paths.ts';
 import type { Config } from '../../engine/config/config.ts';
+import { DiskMount } from '../../platform/disk-mount.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { DirectoryStore } from './directory-store.ts';
@@ -22,17 +23,25 @@ export interface StoreAccess {
   readonly recipients?: () => readonly string[];
   /** The secret keys for decrypting files. */
   readonly identities?: readonly string[];
+  /** Returns true if a large file in a directory is synced while it is written. */
+  readonly syncsOften?: () => boolean;
 }
 
 export function openStore(
   platform: Platform,
   destination: string,
-  { directive = () => '', identities = [], recipients = () => [] }: StoreAccess,
+  {
+    directive = () => '',
+    identities = [],
+    recipients = () => [],
+    syncsOften = () => true,
+  }: StoreAccess,
 ): BackupStore {
-  const { disk, host, encryption } = platform;
+  const { clock, disk, host, encryption, mount = new DiskMount(disk) } = platform;
+  const root = absolutePath(host.currentDirectory(), destination);
   const store = destination.startsWith(scheme)
     ? new S3Store(platform, s3Settings(platform, directive), destination.slice(scheme.length))
-    : new DirectoryStore(disk, absolutePath(host.currentDirectory(), destination));
+    : new DirectoryStore({ mount, clock, root, syncsOften });
   if (encryption === undefined) return store;
   return new EncryptedStore({ store, disk, encryption, recipients, identities });
 }
@@ -42,6 +51,7 @@ export function accessOf(config: Config): StoreAccess {
   return {
     directive: (name) => config.textOf(`backup-s3-${name}`),
     recipients: () => splitOnWhitespace(config.text('backup-recipients')),
+    syncsOften: () => config.bool('rdb-save-incremental-fsync'),
   };
 }
 
@@ -57,4 +67,8 @@ export function identitiesIn({ disk }: Platform, path: string): readonly string[
 /** Returns true if the destination is the root of an S3 bucket. */
 export function isTop(destination: string): boolean {
   return destination.startsWith(scheme) && !destination.slice(scheme.length).includes('/');
+}
+
+export function isDirectory(destination: string): boolean {
+  return destination !== '' && !destination.startsWith(scheme);
 }

@@ -21,7 +21,9 @@ import { backupFiles } from './catalog.ts';
 import { skewMsMax } from './change-buffer.ts';
 import { defaultName, hostAndPort } from './default-name.ts';
 import type { BackupHost } from './host.ts';
-import { type BackupFile, type ChangesFile, handoverName, slotsName, stamp } from './names.ts';
+import { changesUpTo, hasSnapshot, listBack, listSome, nameFrom } from './listing.ts';
+import { type BackupFile, type ChangesFile, handoverName, slotsName } from './names.ts';
+import { Pruner } from './pruning/pruner.ts';
 import { nameLine } from './segment.ts';
 import type { BackupStore, StoredFile } from './store.ts';
 
@@ -49,8 +51,13 @@ const noUploader = { name: '', stream: '', atMs: Number.NEGATIVE_INFINITY };
 export class Target {
   readonly store: BackupStore;
   readonly directory: string;
+  readonly pruner: Pruner;
+  /** When the Raft group was founded. Earlier uploads are those of the group that it replaces. */
+  foundedMs = 0;
   /** The monotonic time of the last listing, or undefined before the first. */
   listedUs: number | undefined;
+  /** When the last successful listing began. It may lack the files that were stored since. */
+  listedMs = 0;
   /** The start time of the latest snapshot. */
   lastMs: number | undefined;
   /** The time of the newest data that is known to be restorable from here. */
@@ -65,8 +72,6 @@ export class Target {
   readonly #server: BackupHost;
   /** The prefix of this server's stream IDs. */
   readonly #streamPrefix: string;
-  /** The temporary file name of a snapshot that is being written. It is unique to this server. */
-  readonly temporaryName: string;
   #surveyedUs: number;
   #isSurveying = false;
   /**
@@ -82,7 +87,6 @@ export class Target {
   #unsentMs: number | undefined;
   /** The time of the latest local change. */
   #changedMs = Number.NEGATIVE_INFINITY;
-  #listedMs = 0;
   /** The streams whose servers ask for a successor. */
   readonly #handedOver = new Set<string>();
   readonly #withSnapshot = new Set<string>();
@@ -96,15 +100,13 @@ export class Target {
     this.#server = server;
     this.store = store;
     this.isShareable = name !== '' || config.bool('cluster-enabled') || server.engine.mode.isRaft;
-    const address = hostAndPort(server);
-    const own = this.isShareable ? address : defaultName(server);
+    const own = this.isShareable ? hostAndPort(server) : defaultName(server);
     this.directory = sharedDirectory(server, name) || own;
-    const digitsOf = (text: string): string => {
-      const identity = latin1Bytes(`${text} ${cluster?.cluster.myself.id ?? ''}`);
-      return crc16(identity, 0, identity.length).toString(16).padStart(serverDigits, '0');
-    };
-    this.#streamPrefix = digitsOf(own);
-    this.temporaryName = `temp-backup-${this.directory}-${digitsOf(address)}.part`;
+    const identity = latin1Bytes(`${own} ${cluster?.cluster.myself.id ?? ''}`);
+    this.#streamPrefix = crc16(identity, 0, identity.length)
+      .toString(16)
+      .padStart(serverDigits, '0');
+    this.pruner = new Pruner(this);
     this.#surveyedUs = engine.monotonicUs();
   }
 
@@ -122,22 +124,21 @@ export class Target {
    * Lists the directory. After the first call, it lists only new files and files since `wantedMs`.
    * If such a later listing fails, the earlier results stay in effect.
    */
-  list(wantedMs: number, done: Done<undefined>): void {
+  list(wantedMs: number, ownStream: string | undefined, done: Done<undefined>): void {
     const { engine } = this.#server;
     const isFirst = this.listedUs === undefined;
     // If uploading of changes is enabled, the server always starts with a new snapshot, so it does
     // not need the full listing.
     const isImmediate = isFirst && this.#server.config.integer('backup-changes-every') > 0;
-    const knownMs = isImmediate ? engine.keyspace.nowMs : (this.lastMs ?? 0);
-    const fromMs = Math.min(knownMs, wantedMs, engine.keyspace.nowMs - silentMsMax);
-    const after = (isFirst && !isImmediate) || fromMs <= 0 ? '' : stamp(fromMs);
+    const beganMs = engine.keyspace.nowMs;
+    const recentMs = Math.min(wantedMs, beganMs - silentMsMax);
     const listed: Done<readonly StoredFile[]> = (stored) => {
       if (stored instanceof Failure) {
         if (!isFirst) this.listedUs = engine.monotonicUs();
         done(isFirst ? stored : undefined);
         return;
       }
-      this.learn(stored);
+      this.learn(stored, beganMs);
       // Remove the remains of interrupted uploads, unless another server might be uploading. A
       // failure is ignored, because not every store can list incomplete uploads and no backup
       // depends on the cleanup.
@@ -145,16 +146,30 @@ export class Target {
         this.store.tidy(this.directory, () => done(undefined));
       else done(undefined);
     };
-    this.store.list(this.directory, listed, after);
+    // The server that makes the backups knows its snapshots, unless it waits for a successor's.
+    const isActive = ownStream !== undefined && !this.#handedOver.has(ownStream);
+    if (isImmediate || isActive) listSome(this, { after: nameFrom(recentMs) }, listed);
+    else this.#listSince(recentMs, listed);
   }
 
-  learn(stored: readonly StoredFile[]): void {
+  /**
+   * Lists all files since `recentMs`, and what shows how far the backup reaches. A snapshot is
+   * dated by its start, so a new one can appear anywhere after the latest that is known.
+   */
+  #listSince(recentMs: number, done: Done<readonly StoredFile[]>): void {
+    const except = changesUpTo(Math.min(recentMs, this.safeMs ?? 0));
+    if (this.lastMs === undefined)
+      listBack(this, { fromMs: recentMs, except, isEnough: hasSnapshot }, done);
+    else listSome(this, { after: nameFrom(Math.min(this.lastMs, recentMs)), except }, done);
+  }
+
+  learn(stored: readonly StoredFile[], beganMs = this.#server.engine.keyspace.nowMs): void {
     const files = backupFiles(stored);
     this.#noteSafe(files);
     this.listedChanges = files.filter((file) => file.is === 'changes');
     const { engine } = this.#server;
     this.listedUs = engine.monotonicUs();
-    this.#listedMs = engine.keyspace.nowMs;
+    this.listedMs = beganMs;
     this.lastMs = files.findLast(({ is }) => is === 'snapshot')?.atMs ?? this.lastMs;
     for (const { is, stream } of files) {
       if (is === 'handover') remember(this.#handedOver, stream);
@@ -165,7 +180,7 @@ export class Target {
       stream !== noStream &&
       !stream.startsWith(this.#streamPrefix) &&
       !this.#handedOver.has(stream);
-    const other = files.findLast(({ stream }) => isOther(stream));
+    const other = files.findLast(({ atMs, stream }) => atMs >= this.foundedMs && isOther(stream));
     if (other?.name === this.#otherUploader.name) return;
     if (other === undefined && !this.#handedOver.has(this.#otherUploader.stream)) return;
     this.#hasOtherAdvanced = other !== undefined && other.stream === this.#otherUploader.stream;
@@ -196,7 +211,7 @@ export class Target {
       this.#noteSafe(files);
       this.lastMs = files.findLast(({ is }) => is === 'snapshot')?.atMs ?? this.lastMs;
     };
-    this.store.list(this.directory, listed, this.safeMs === undefined ? '' : stamp(this.safeMs));
+    this.#listSince(this.#server.engine.keyspace.nowMs, listed);
   }
 
   /**
@@ -233,9 +248,9 @@ export class Target {
    */
   isInDoubt(nowMs: number, stream: string | undefined): boolean {
     const isHandedOver = stream !== undefined && this.#handedOver.has(stream);
-    if (isHandedOver && nowMs - this.#listedMs > successorMs) return true;
+    if (isHandedOver && nowMs - this.listedMs > successorMs) return true;
     const dueMs = this.#dueMs;
-    return nowMs > dueMs && this.#listedMs <= dueMs;
+    return nowMs > dueMs && this.listedMs <= dueMs;
   }
 
   /**
@@ -252,7 +267,7 @@ export class Target {
    */
   isCovered(nowMs: number, stream?: string): boolean {
     const { atMs, stream: other } = this.#otherUploader;
-    if (atMs <= nowMs - silentMsMax || this.#listedMs > this.#dueMs) return false;
+    if (atMs <= nowMs - silentMsMax || this.listedMs > this.#dueMs) return false;
     if (stream === undefined) return true;
     if (!this.#hasOtherAdvanced) return false;
     return this.#handedOver.has(stream) ? this.#withSnapshot.has(other) : other < stream;

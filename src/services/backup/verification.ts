@@ -9,6 +9,7 @@
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { BackupHost } from './host.ts';
 import { damaged, readBack, type StoredSnapshot } from './read-back.ts';
+import type { Staging } from './transfer/staging.ts';
 
 /** Objects of these S3 storage classes have to be restored before they can be read. */
 const archiveClasses: readonly string[] = ['GLACIER', 'DEEP_ARCHIVE', 'ARCHIVE'];
@@ -23,37 +24,40 @@ export class Verification {
   /** When the latest verified snapshot was started; 0 if none has been verified. */
   verifiedMs = 0;
   readonly #server: BackupHost;
+  readonly #staging: Staging;
   #snapshots = 0;
 
-  constructor(server: BackupHost) {
+  constructor(server: BackupHost, staging: Staging) {
+    this.#staging = staging;
     this.#server = server;
   }
 
   /**
    * Returns true if the snapshot should be verified. Must be called once for each stored snapshot.
-   * Encrypted snapshots are never verified, because the server has no key to read them.
+   * It is not readable if it is encrypted, or if there is no room for a local copy.
    */
-  isWanted(isEncrypted: boolean): boolean {
+  isWanted(isReadable: boolean): boolean {
     const { config } = this.#server;
     const every = config.integer('backup-verify-every');
     const isArchived =
       config.text('backup-to').startsWith('s3://') &&
       archiveClasses.includes(config.text('backup-s3-storage-class'));
-    if (every > 0 && !isEncrypted && !isArchived) return this.#snapshots++ % every === 0;
+    if (every > 0 && isReadable && !isArchived) return this.#snapshots++ % every === 0;
     this.status = 'skipped';
     return false;
   }
 
   /** `done` receives a Failure only for a missing or damaged snapshot; see (1). */
   run(snapshot: StoredSnapshot, startedMs: number, done: Done<undefined>): void {
-    readBack(this.#server, snapshot, (wrong) => {
+    const staging = this.#staging;
+    const judge: Done<undefined> = (wrong) => {
       this.status = wrong === undefined ? 'ok' : 'err';
       if (wrong === undefined) {
         this.verifiedMs = startedMs;
         done(undefined);
         return;
       }
-      if (!lostCodes.includes(wrong.code)) {
+      if (staging.isReleased || !lostCodes.includes(wrong.code)) {
         const line = `The backup was stored but could not be verified: ${wrong.message}`;
         this.#server.log.write('warning', line);
         done(undefined);
@@ -62,8 +66,10 @@ export class Verification {
       const fail = (): void =>
         done(new Failure(wrong.code, `it can't be read back: ${wrong.message}`));
       // Remove the damaged file, or a restore would choose it.
-      if (wrong.code === damaged) snapshot.store.remove(snapshot.directory, snapshot.name, fail);
+      if (wrong.code === damaged) snapshot.store.remove(snapshot.directory, snapshot, fail);
       else fail();
-    });
+    };
+    const path = staging.begin();
+    readBack(this.#server, { ...snapshot, path }, (wrong) => staging.end(() => judge(wrong)));
   }
 }

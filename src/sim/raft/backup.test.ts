@@ -406,3 +406,51 @@ test('a recovered group takes the backup over, and leaves the lost writes restor
   for (const { machine } of others) assert.match(machine.lines.join(), /Backup refused/);
   assert.equal(infoOf(group, survivor).backup_health, 'ok');
 });
+
+test('a restored group continues the backup within seconds', () => {
+  const bucket = new SimBucket(1);
+  const named = [...backingUp, '--backup-name', 'one'];
+  const lost = groupOn(bucket, 1, named);
+  lost.advance(85_000);
+  new Writer(lost).run(4);
+  const group = groupOn(bucket, 2, [...named, '--restore-from', 's3://bucket/one']);
+  group.advance(10_000);
+  assert.equal(infoOf(group, group.leader).backup_changes_status, 'ok');
+});
+
+test('merged uploads to a slow destination cover every second across a failover', () => {
+  const bucket = new SimBucket(1);
+  bucket.keysOnPage = 1000;
+  const group = groupOn(bucket, 1, [...backingUp, '--backup-changes-every', '1']);
+  const writer = new Writer(group);
+  group.advance(4000);
+  bucket.delayMs = 2000;
+  writer.run(20);
+  group.leader.machine.crash();
+  writer.run(40);
+  group.advance(100_000);
+  bucket.delayMs = 0;
+  writer.verify(bucket, new Prng(1));
+});
+
+test('a group takes snapshots and fails over while its destination never answers', () => {
+  const bucket = new SimBucket(1);
+  const group = groupOn(bucket, 1, backingUp);
+  group.advance(4000);
+  const { leader } = group;
+  const { backups, snapshots } = leader.server as Server;
+  group.ask(leader, 'SET', 'key', 'value');
+  snapshots.setKeyDelay(5_000_000);
+  group.ask(leader, 'BGBACKUP');
+  group.until('the backup runs', () => snapshots.running === 'backup');
+  leader.raft?.snapshots.want(leader.raft.applier.appliedIndex);
+  group.advance(500);
+  assert.equal(snapshots.running, 'raft');
+  snapshots.setKeyDelay(0);
+  group.until('the backup runs again', () => snapshots.running === 'backup');
+  bucket.delayMs = Number.POSITIVE_INFINITY;
+  new Writer(group).run(3);
+  assert.deepEqual([backups.snapshotter.isRunning, snapshots.running], [true, undefined]);
+  leader.machine.crash();
+  new Writer(group).run(3);
+});

@@ -8,10 +8,12 @@
  *     It acknowledges its real offset only if the primary might otherwise block: during a shutdown,
  *     and in a Valkey or Starling cluster.
  */
+
 import { randomBytes } from 'node:crypto';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { rangesOfSlots, slotRangesText } from '../../cluster/slot-migration/slot-ranges.ts';
 import { Failure } from '../../platform/failure.ts';
+import { listSome } from '../../services/backup/listing.ts';
 import { slotsName, stamp } from '../../services/backup/names.ts';
 import { nameLine } from '../../services/backup/segment.ts';
 import { accessOf, openStore } from '../../services/backup/stores.ts';
@@ -97,7 +99,9 @@ export class BackupReplica {
     if (recipients.length > 0) required(platform.encryption?.encrypt(recipients));
     const store = openStore(platform, options.destination, access);
     const after = stamp(platform.clock.nowMs());
-    const listed = await outcome((done) => store.list(this.plan.name, done, after));
+    const listed = await outcome((done) =>
+      listSome({ store, directory: this.plan.name }, { after }, done),
+    );
     if (listed instanceof Failure) {
       throw refusal(`Cannot use the destination ${options.destination}: ${listed.message}`);
     }

@@ -1,5 +1,6 @@
 /**
- * Finds the change that `restore --before` names, by its ID or as the last occurrence of a command.
+ * Finds the change that `restore --before` names, by its ID or as an occurrence of a command: the
+ * last, or the first since some time.
  *
  * (1) The log does not show which command a client sent. The user is warned whenever the match may
  *     stand for another command, or a later change may stand for the named one.
@@ -28,10 +29,11 @@ import { outcome, required } from './outcome.ts';
 import { dropsIndex, runsOtherCommands } from './replicated-forms.ts';
 import { commandText } from './report.ts';
 
+const lookBackSeconds = 60;
 const advice = 'starling-backup changes lists the changes of a key, with IDs for --before.';
 
 export async function findBefore(
-  { options, report }: Context,
+  { options, report, sinceSecond }: Context,
   source: BackupSource,
   toSecond: number | undefined,
 ): Promise<FoundChange | undefined> {
@@ -40,22 +42,41 @@ export async function findBefore(
   if (isChangeId(before)) {
     return required(await outcome<Found>((done) => findChangeById(source, before, done))).at(0);
   }
-  const last = async (newMatcher: () => Matcher): Promise<FoundChange | undefined> => {
-    const [watched, search] = [report.searching(source), { newMatcher, count: 1, toSecond }];
+  const find = async (
+    newMatcher: () => Matcher,
+    period = { sinceSecond, toSecond },
+  ): Promise<FoundChange | undefined> => {
+    const [watched, search] = [report.searching(source), { newMatcher, count: 1, ...period }];
     return required(await outcome<Found>((done) => findChanges(watched, search, done))).at(0);
   };
   const matchers = commandMatchers(before, options);
-  const usual = await last(matchers.usual);
-  const exceptional = matchers.exceptional && (await last(matchers.exceptional));
+  const usual = await find(matchers.usual);
+  const exceptional = matchers.exceptional && (await find(matchers.exceptional));
   const found = usual ?? exceptional;
+  if (sinceSecond !== undefined) {
+    const earlier = await find(matchers.usual, {
+      sinceSecond: sinceSecond - lookBackSeconds,
+      toSecond: sinceSecond - 1,
+    });
+    if (earlier !== undefined) {
+      const hint = 'If it belongs to the incident, give an earlier time.';
+      report.warn(`${source.directory}: ${describe(earlier)} is just before --since. ${hint}`);
+    }
+  }
   if (found === undefined) return undefined;
   const [typed, logged] = [nameOf(before), asciiLower(found.words[0])];
   if (typed !== logged && !dropsIndex(typed)) {
     report.warn(`${source.directory}: taking ${describe(found)} for ${before}. ${advice}`);
   }
-  if (exceptional !== undefined && isLater(exceptional, found)) {
-    const later = `the later ${describe(exceptional)} could also stand for ${before}`;
-    report.warn(`${source.directory}: ${later}. If so, use --before ${changeId(exceptional)}.`);
+  const isLast = sinceSecond === undefined;
+  if (
+    exceptional !== undefined &&
+    exceptional !== found &&
+    isLater(exceptional, found) === isLast
+  ) {
+    const order = isLast ? 'later' : 'earlier';
+    const other = `the ${order} ${describe(exceptional)} could also stand for ${before}`;
+    report.warn(`${source.directory}: ${other}. If so, use --before ${changeId(exceptional)}.`);
   }
   return found;
 }
@@ -64,7 +85,8 @@ export function notFound({ options }: Context, sources: readonly BackupSource[])
   const { before } = options;
   const hasSelection = KeySelection.of(options) !== undefined;
   const isCluster = sources.length > 1;
-  const command = `${before} command${hasSelection ? ' for the selected keys' : ''}`;
+  const since = options.since === '' ? '' : ` since ${options.since}`;
+  const command = `${before} command${hasSelection ? ' for the selected keys' : ''}${since}`;
   const what = isChangeId(before)
     ? `restorable change with the ID ${before}`
     : `${isCluster ? 'matching ' : ''}${command}`;

@@ -9,9 +9,14 @@ import { commandText } from './report.ts';
 import { awaitTarget } from './uploads.ts';
 
 export async function changes(context: Context): Promise<number> {
-  const { options, report } = context;
+  const { options, report, sinceSecond } = context;
   const { second: toSecond, sources } = await awaitTarget(context, true);
-  const search = { newMatcher: changeMatcher(options), count: options.limit, toSecond };
+  const search = {
+    newMatcher: changeMatcher(options),
+    count: options.limit,
+    sinceSecond,
+    toSecond,
+  };
   const backups: object[] = [];
   for (const source of sources) {
     const { directory, files } = source;

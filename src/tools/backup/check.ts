@@ -8,11 +8,11 @@ import type { ChangesFile, SnapshotFile } from '../../services/backup/names.ts';
 import { Restore } from '../../services/backup/restore.ts';
 import { ChangesScan } from '../../services/backup/segment.ts';
 import type { BackupSource } from '../../services/backup/source.ts';
+import { readFiles } from '../../services/backup/transfer/read-ahead.ts';
 import { readWholeFile } from '../../services/backup/whole-file.ts';
-import { RdbCheck } from '../check-rdb/check.ts';
-import { Input } from '../file-input.ts';
 import { type Context, openSources, withScratch } from './context.ts';
 import { outcome } from './outcome.ts';
+import { rdbProblem } from './rdb-files.ts';
 import { namesOneBackup } from './recovery.ts';
 import { counted, totalSize } from './report.ts';
 import { isShard, isUnusedShard, planShards, readShard, type Shard } from './shards.ts';
@@ -67,9 +67,16 @@ async function checkBackup(
   const known = new Map<string, string | undefined>();
   for (const { changes, snapshot } of spans) {
     let problem = await snapshotProblem(context, source, { snapshot, scratch });
+    const reader = readFiles(
+      source,
+      changes.filter(({ name }) => !known.has(name)),
+    );
     for (const file of changes) {
       if (problem !== undefined) break;
-      if (!known.has(file.name)) known.set(file.name, await changesProblem(source, file));
+      if (!known.has(file.name)) {
+        const bytes = await outcome<Uint8Array>((done) => reader.next(done));
+        known.set(file.name, changesProblem(file, bytes));
+      }
       problem = known.get(file.name);
     }
     found({ backup, status: problem === undefined ? 'good' : 'bad', file: snapshot.name, problem });
@@ -87,7 +94,6 @@ async function checkBackup(
   }
 }
 
-/** Parses the snapshot as a server would, one value at a time. */
 async function snapshotProblem(
   { platform }: Context,
   source: BackupSource,
@@ -97,20 +103,10 @@ async function snapshotProblem(
   const plan = { snapshot, changes: [], toSecond: undefined };
   const restore = new Restore(platform.disk, { ...source, plan });
   const failed = await outcome<undefined>((done) => restore.toFile(path, done));
-  if (failed !== undefined) return failed.message;
-  const file = new Input(path, 'r');
-  const lines: string[] = [];
-  const keep = (line: string): void => void lines.push(line);
-  const result = new RdbCheck(file, { print: keep, warn: keep, nowMs: Date.now() }).run();
-  file.close();
-  return result === 'good' ? undefined : lines.join('\n');
+  return failed?.message ?? rdbProblem(path);
 }
 
-async function changesProblem(
-  { directory, store }: BackupSource,
-  file: ChangesFile,
-): Promise<string | undefined> {
-  const bytes = await outcome<Uint8Array>((done) => readWholeFile(store, directory, file, done));
+function changesProblem(file: ChangesFile, bytes: Uint8Array | Failure): string | undefined {
   if (bytes instanceof Failure) return `${file.name}: ${bytes.message}`;
   return new ChangesScan(undefined).addFile(file, bytes)?.message;
 }

@@ -17,6 +17,8 @@ export interface Context {
   readonly platform: Platform;
   readonly options: Options;
   readonly report: Report;
+  /** The value of `--since`, which may be relative to the start of the tool. */
+  readonly sinceSecond?: number | undefined;
   readonly startServer: StartServer;
 }
 

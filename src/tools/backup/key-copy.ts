@@ -7,13 +7,23 @@
 import { isUnicode } from '../../base/byte-text.ts';
 import type { Context } from './context.ts';
 import { KeySelection, slotOf } from './key-selection.ts';
-import type { LiveTarget } from './live-target.ts';
+import type { LiveKey, LiveTarget } from './live-target.ts';
 import { refusal } from './outcome.ts';
-import { describePoint, type Part } from './recovery.ts';
 import { counted, quoted } from './report.ts';
 import type { Entry, ExpiryRule, StagingServer } from './staging-server.ts';
 
 type Action = 'create' | 'replace' | 'unchanged' | 'conflict' | 'expired' | 'failed';
+
+/** The data of one server or shard. */
+export interface CopiedPart {
+  readonly name: string;
+  /** Describes the recovery point. */
+  readonly point: string;
+  /** Keys that had expired by this time are never restored. */
+  readonly pointMs: number;
+  /** The slots whose keys are restored; absent outside a cluster. */
+  readonly slots?: ReadonlySet<number> | undefined;
+}
 
 interface Write {
   readonly entry: Entry;
@@ -58,9 +68,9 @@ export class KeyCopy {
     return this.#selection === undefined;
   }
 
-  async copyPart(part: Part, staging: StagingServer): Promise<void> {
+  async copyPart(part: CopiedPart, staging: StagingServer): Promise<void> {
     const { options, report } = this.#context;
-    const { directory } = part.source;
+    const { name: directory, point } = part;
     const counts = [...staging.keyCounts].filter(
       ([index]) => index === (options.database ?? index),
     );
@@ -68,7 +78,7 @@ export class KeyCopy {
       // Select each database, to fail before the first write if the target lacks one of them.
       for (const [database] of counts) await this.#target.select(database);
       if (!options.isDryRun) await this.#define(staging);
-    } else report.line(`${directory}: as of ${describePoint(part)}`);
+    } else report.line(`${directory}: as of ${point}`);
     const createdBefore = this.#counts.create;
     let foreign = 0;
     for (const [database, total] of counts) {
@@ -88,7 +98,7 @@ export class KeyCopy {
       report.warn(`${directory}: skipped ${counted(foreign, 'key')} in slots that it did not own`);
     }
     const created = counted(this.#counts.create - createdBefore, 'key');
-    if (this.isWhole) report.line(`${directory}: ${created} as of ${describePoint(part)}`);
+    if (this.isWhole) report.line(`${directory}: ${created} as of ${point}`);
   }
 
   /**
@@ -114,7 +124,7 @@ export class KeyCopy {
   async #copyKeys(
     keys: readonly string[],
     staging: StagingServer,
-    { pointMs }: Part,
+    { pointMs }: CopiedPart,
   ): Promise<void> {
     if (keys.length === 0) return;
     await this.#target.select(this.#database);
@@ -124,15 +134,17 @@ export class KeyCopy {
       if (expiryMs > nowMs) return expiryMs;
       return options.keepsExpired && expiryMs >= pointMs ? 0 : undefined;
     };
+    const liveKeys = this.isWhole ? undefined : this.#target.readEach(keys);
     let batch: Write[] = [];
     let batchBytes = 0;
     for (const key of keys) {
+      const live = (await liveKeys?.next())?.value;
       const expiryMs = staging.expiryOf(key);
       // The key had expired by the recovery point, but the server had not yet removed it.
       if (expiryMs > 0 && expiryMs < pointMs) continue;
       this.#missing.delete(key);
       const entry = await staging.read(key, rule);
-      const action = entry === undefined ? 'expired' : await this.#decide(entry, staging);
+      const action = entry === undefined ? 'expired' : await this.#decide(entry, live, staging);
       if (entry === undefined || (action !== 'create' && action !== 'replace')) {
         this.#record(key, action);
         continue;
@@ -147,8 +159,7 @@ export class KeyCopy {
     await this.#write(batch);
   }
 
-  async #decide(entry: Entry, staging: StagingServer): Promise<Action> {
-    const live = this.isWhole ? undefined : await this.#target.read(entry.key);
+  async #decide(entry: Entry, live: LiveKey | undefined, staging: StagingServer): Promise<Action> {
     if (live === undefined) return 'create';
     if (await staging.isSame(entry, live)) return 'unchanged';
     return this.#context.options.replaces ? 'replace' : 'conflict';

@@ -32,6 +32,12 @@ const retryMs = 100;
 /** The time for which a node may refuse requests before the restore fails; see (1). */
 const outageMsMax = 60_000;
 
+export type LiveKey = Pick<Entry, 'payload' | 'expiryMs'>;
+
+/** Live keys are read in pipelined batches of about this size. */
+const readBytes = 8 * 1024 * 1024;
+const readsMax = 256;
+
 export class LiveTarget implements TargetLimits {
   databases = defaultDatabases;
   rdbVersion: RdbVersion = rdbVersions.redis72;
@@ -40,6 +46,7 @@ export class LiveTarget implements TargetLimits {
   /** The node that owns each slot, indexed by slot. */
   readonly #owners: Node[] = [];
   #database = 0;
+  #readsAtOnce = 4;
 
   static async open(options: Options): Promise<LiveTarget> {
     const deployment = await Deployment.open([options.into], options);
@@ -113,8 +120,23 @@ export class LiveTarget implements TargetLimits {
     return errorOf(await replyTo(this.#owners[0], words));
   }
 
-  /** Returns the key's DUMP payload and expiry time, or undefined if the key does not exist. */
-  async read(key: string): Promise<Pick<Entry, 'payload' | 'expiryMs'> | undefined> {
+  /** Yields each key's DUMP payload and expiry time, or undefined if the key does not exist. */
+  async *readEach(keys: readonly string[]): AsyncGenerator<LiveKey | undefined, undefined> {
+    for (let at = 0; at < keys.length; ) {
+      const some = keys.slice(at, at + this.#readsAtOnce);
+      const found = await Promise.all(some.map((key) => this.#read(key)));
+      const largestBytes = Math.max(1, ...found.map((one) => one?.payload.length ?? 0));
+      this.#readsAtOnce = Math.min(
+        readsMax,
+        2 * this.#readsAtOnce,
+        Math.ceil(readBytes / largestBytes),
+      );
+      at += some.length;
+      yield* found;
+    }
+  }
+
+  async #read(key: string): Promise<LiveKey | undefined> {
     const node = this.#owners[slotOf(key)];
     const [value, expiry] = await Promise.all([
       ask(node, 'DUMP', key),

@@ -2,8 +2,10 @@
  * `starling-backup`: makes, lists, checks and restores backups. `usage.ts` describes the command
  * line.
  */
+
 import { Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { targetSecond } from '../../services/backup/target-time.ts';
 import { Exit, print, printError } from '../cli/output.ts';
 import { versionLine } from '../cli/usage.ts';
 import { UsageError } from '../cli/usage-error.ts';
@@ -13,6 +15,7 @@ import type { StartServer } from './context.ts';
 import { list } from './list.ts';
 import { now } from './now.ts';
 import { parseOptions } from './options.ts';
+import { refusal, required } from './outcome.ts';
 import { Report } from './report.ts';
 import { restore } from './restore.ts';
 import { run } from './run.ts';
@@ -40,7 +43,10 @@ export async function main(
   try {
     const options = parseOptions(args);
     const command = { changes, check, list, now, restore, run }[options.command];
-    return await command({ platform, options, report, startServer });
+    const sinceSecond = required(targetSecond(platform.clock, options.since));
+    if (options.since !== '' && sinceSecond === undefined)
+      throw refusal('--since needs a time in the past');
+    return await command({ platform, options, report, sinceSecond, startServer });
   } catch (error) {
     if (error instanceof Exit) return error.code;
     if (error instanceof Failure || error instanceof UsageError) {

@@ -1,4 +1,5 @@
 /** Parses the command line of `starling-backup`. All values hold one character per byte. */
+import { isChangeId } from '../../services/backup/change-search.ts';
 import { defaultTlsOptions, type TlsOptions, tlsRows } from '../cli/tls-options.ts';
 import { optionHint } from '../option-hint.ts';
 import { refusal } from './outcome.ts';
@@ -10,6 +11,8 @@ type Command = (typeof commands)[number];
 export interface Options {
   readonly command: Command;
   readonly destination: string;
+  /** With `--into`, all operands: one destination, or RDB files. */
+  readonly sources: readonly string[];
   /** The directory to restore to. */
   readonly directory: string;
   readonly from: readonly string[];
@@ -18,6 +21,7 @@ export interface Options {
   readonly directives: Readonly<Record<string, string>>;
   readonly to: string;
   readonly before: string;
+  readonly since: string;
   readonly identity: string;
   readonly into: string;
   readonly keys: readonly string[];
@@ -60,9 +64,9 @@ const optionsOf: Readonly<Record<Command, readonly string[]>> = {
   run: ['--from', '--to', '--name', '--user', '--sentinel'],
   now: ['--user', '--sentinel', '--json'],
   list: readOptions,
-  changes: ['--only', '--match', '--db', '--to', '--limit', '--identity', '--json'],
+  changes: ['--only', '--match', '--db', '--to', '--since', '--limit', '--identity', '--json'],
   check: readOptions,
-  restore: [...readOptions, ...intoOptions, '--sentinel'],
+  restore: [...readOptions, ...intoOptions, '--since', '--sentinel'],
 };
 const defaultLimit = '20';
 const directivePattern =
@@ -89,12 +93,14 @@ export function parseOptions([first, ...args]: readonly string[]): Options {
   return {
     command,
     destination: command === 'run' ? last('--to') : operands[0],
+    sources: values.has('--into') ? operands : operands.slice(0, 1),
     directory: operands[1] ?? '',
     from: command === 'now' ? operands : (values.get('--from') ?? []),
     name: last('--name'),
     directives: Object.fromEntries(directives.map((name) => [name.slice(2), last(name)])),
     to: last('--to'),
     before: last('--before'),
+    since: last('--since'),
     identity: last('--identity'),
     into: last('--into'),
     keys: values.get('--only') ?? [],
@@ -153,7 +159,9 @@ function checkOperands(
 ): void {
   const isInto = values.has('--into');
   const count = { run: 0, now: 1, list: 1, changes: 1, check: 1, restore: isInto ? 1 : 2 }[command];
-  if (operands.length > count) throw misuse(`Unexpected argument '${operands[count]}'`);
+  const takesFiles = command === 'restore' && isInto;
+  if (operands.length > count && !takesFiles)
+    throw misuse(`Unexpected argument '${operands[count]}'`);
   if (command === 'run') {
     if (!values.has('--from') || !values.has('--to')) throw misuse('run requires --from and --to');
     return;
@@ -162,6 +170,10 @@ function checkOperands(
     throw misuse(`${command} requires ${command === 'now' ? 'a URL' : 'a destination'}`);
   }
   if (command === 'changes') return;
+  const before = values.get('--before')?.at(-1);
+  if (values.has('--since') && (before === undefined || isChangeId(before))) {
+    throw misuse('--since requires --before COMMAND');
+  }
   const intoOption = intoOptions.find((name) => values.has(name));
   if (intoOption !== undefined && !isInto) throw misuse(`${intoOption} requires --into`);
   if (operands.length < count) throw misuse('restore requires a directory or --into');

@@ -38,7 +38,7 @@ export interface Part {
   readonly source: BackupSource;
   readonly plan: RestorePlan;
   /** The value of `--before`, and the change that it was found to name. */
-  readonly before?: { readonly typed: string; readonly change: Change };
+  readonly before?: { readonly typed: string; readonly change: Change; readonly isFirst: boolean };
   readonly pointMs: number;
   /** The slots whose keys are restored; absent outside a cluster. */
   readonly slots?: ReadonlySet<number>;
@@ -116,13 +116,14 @@ function acceptGap({ options, report }: Context, directory: string, failure: Fai
 }
 
 function partBefore({ options }: Context, source: BackupSource, change: FoundChange): Part {
-  const before = { typed: options.before, change };
+  const before = { typed: options.before, change, isFirst: options.since !== '' };
   return { source, plan: change.plan, before, pointMs: change.second * 1000 };
 }
 
 /**
  * Checks that the change log is complete from `fromMs` on. A gap, or changes that have not been
  * uploaded, could hide a more recent occurrence of the `--before` command than the one found.
+ * With `--since`, it is the time before `fromMs` that must be complete.
  */
 function checkSearched(
   context: Context,
@@ -130,10 +131,13 @@ function checkSearched(
   { fromMs, toSecond }: { readonly fromMs: number; readonly toSecond: number | undefined },
 ): void {
   if (!isSearch(context)) return;
-  const { options, report } = context;
-  const gap = gapAfter(files, fromMs, toSecond);
+  const { options, report, sinceSecond } = context;
+  const gap =
+    sinceSecond === undefined
+      ? gapAfter(files, fromMs, toSecond)
+      : gapAfter(files, sinceSecond * 1000, fromMs / 1000 - 1);
   if (gap !== undefined) acceptGap(context, directory, gap);
-  if (gap !== undefined || reach === 'complete') return;
+  if (gap !== undefined || reach === 'complete' || sinceSecond !== undefined) return;
   const end = logEndText(files);
   const missed = `the change log ends at ${end}, so a later ${options.before} would not be found`;
   if (reach === 'silent' || options.allowsGaps) report.warn(`${directory}: ${missed}.`);
@@ -225,7 +229,7 @@ async function planRaftCluster(
 /**
  * Searches all shards for the last occurrence of the `--before` command. Returns the match of each
  * shard that ran the command within `incidentSeconds` of that occurrence. Throws if no shard ran
- * the command.
+ * the command. With `--since`, each shard's first match counts.
  */
 async function searchAll(
   context: Context,
@@ -238,6 +242,7 @@ async function searchAll(
     if (change !== undefined) found.push([source, change]);
   }
   if (found.length === 0) throw notFound(context, sources);
+  if (context.sinceSecond !== undefined) return new Map(found);
   const last = Math.max(...found.map(([, change]) => change.second));
   return new Map(found.filter(([, change]) => change.second >= last - incidentSeconds));
 }
@@ -245,7 +250,7 @@ async function searchAll(
 /** Describes the recovery point, for example `2026-12-21T14:02:59Z, just before FLUSHALL`. */
 export function describePoint({ before, pointMs }: Part): string {
   if (before === undefined) return pointText(pointMs);
-  const { change, typed } = before;
-  const what = isChangeId(typed) ? commandText(change.words) : typed;
+  const { change, isFirst, typed } = before;
+  const what = isFirst || isChangeId(typed) ? commandText(change.words) : typed;
   return `${pointText(pointMs)}, just before ${what}`;
 }

@@ -1,22 +1,23 @@
 /**
  * The tool's output. Results go to standard output, as text or as one JSON document. Warnings go to
- * standard error, and so does a progress line if standard error is a terminal.
+ * standard error, and so does the progress: as one line on a terminal, and otherwise as a new line
+ * from time to time.
  */
 import { unicodeText } from '../../base/byte-text.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
-import { Failure } from '../../platform/failure.ts';
 import type { BackupSource } from '../../services/backup/source.ts';
-import type { BackupStore } from '../../services/backup/store.ts';
+import { withProgress } from '../../services/backup/transfer/progress.ts';
 import { formatStandard } from '../cli/format.ts';
 import { print, printError } from '../cli/output.ts';
 
 const redrawMs = 200;
+const linePeriodMs = 30_000;
 const clearLine = '\r\x1b[K';
 
 export class Report {
   readonly isJson: boolean;
   readonly #warnings: string[] = [];
-  #drawnMs = 0;
+  #drawnMs = Date.now();
   #hasProgress = false;
 
   constructor(isJson: boolean) {
@@ -51,7 +52,13 @@ export class Report {
 
   progress(text: string): void {
     const nowMs = Date.now();
-    if (!process.stderr.isTTY || (this.#hasProgress && nowMs - this.#drawnMs < redrawMs)) return;
+    if (!process.stderr.isTTY) {
+      if (this.isJson || nowMs - this.#drawnMs < linePeriodMs) return;
+      this.#drawnMs = nowMs;
+      printError(text);
+      return;
+    }
+    if (this.#hasProgress && nowMs - this.#drawnMs < redrawMs) return;
     this.#drawnMs = nowMs;
     this.#hasProgress = true;
     const width = (process.stderr.columns || 80) - 1;
@@ -71,16 +78,10 @@ export class Report {
 
   /** Wraps the source so that its reads show progress towards `totalBytes`. */
   watching(source: BackupSource, label: string, totalBytes: number): BackupSource {
-    let readBytes = 0;
-    const readAt: BackupStore['readAt'] = (directory, name, range, done) => {
-      const percent = Math.min(100, Math.floor((100 * readBytes) / Math.max(1, totalBytes)));
-      this.progress(`${label} ${directory}: ${percent}% of ${sizeText(totalBytes)}`);
-      source.store.readAt(directory, name, range, (bytes) => {
-        if (!(bytes instanceof Failure)) readBytes += bytes.length;
-        done(bytes);
-      });
-    };
-    return { ...source, store: { readAt } };
+    const store = withProgress(source.store, totalBytes, (percent) =>
+      this.progress(`${label} ${source.directory}: ${percent}% of ${sizeText(totalBytes)}`),
+    );
+    return { ...source, store };
   }
 }
 

@@ -1,4 +1,5 @@
 /** `starling-backup restore`: to a directory, or into a running server or cluster. */
+
 import { rmSync } from 'node:fs';
 import { unicodeText } from '../../base/byte-text.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -7,14 +8,27 @@ import { collapseWarning } from '../../services/backup/collapse.ts';
 import { Restore } from '../../services/backup/restore.ts';
 import { pointText } from '../../services/backup/source.ts';
 import { type Context, withScratch } from './context.ts';
-import { KeyCopy } from './key-copy.ts';
+import { type CopiedPart, KeyCopy } from './key-copy.ts';
 import { LiveTarget } from './live-target.ts';
 import { outcome, refusal, required } from './outcome.ts';
+import { rdbFilesOf, stageRdbFile } from './rdb-files.ts';
 import { describePoint, type Part, planRecovery } from './recovery.ts';
 import { totalSize } from './report.ts';
 import { StagingServer } from './staging-server.ts';
 
+interface StagedPart extends CopiedPart {
+  readonly summary: object;
+  /** Writes the verified data as an append-only directory inside `directory`. */
+  stage(directory: string): Promise<void> | void;
+}
+
 export async function restore(context: Context): Promise<number> {
+  const files = rdbFilesOf(context);
+  if (files.length > 0)
+    return intoServer(
+      context,
+      files.map((path) => filePart(context, path)),
+    );
   const parts = await planRecovery(context);
   if (parts.some(({ source }) => source.settings?.length)) {
     context.report.warn(
@@ -26,7 +40,29 @@ export async function restore(context: Context): Promise<number> {
     const warning = collapseWarning(source.files, plan, '--to');
     if (warning !== undefined) context.report.warn(`${source.directory}: ${warning}`);
   }
-  return context.options.into === '' ? toDirectory(context, parts[0]) : intoServer(context, parts);
+  if (context.options.into === '') return toDirectory(context, parts[0]);
+  return intoServer(
+    context,
+    parts.map((part) => backupPart(context, part)),
+  );
+}
+
+function backupPart(context: Context, part: Part): StagedPart {
+  const { pointMs, slots, source } = part;
+  const stage = (directory: string): Promise<void> => writeLog(context, part, directory);
+  return {
+    name: source.directory,
+    point: describePoint(part),
+    pointMs,
+    slots,
+    summary: summary(part),
+    stage,
+  };
+}
+
+function filePart(context: Context, path: string): StagedPart {
+  const stage = (directory: string): void => stageRdbFile(context, path, directory);
+  return { name: path, point: 'the export', pointMs: 0, summary: { file: path }, stage };
 }
 
 async function toDirectory(context: Context, part: Part): Promise<number> {
@@ -64,7 +100,7 @@ async function writeLog(context: Context, part: Part, directory: string): Promis
   throw result;
 }
 
-async function intoServer(context: Context, parts: readonly Part[]): Promise<number> {
+async function intoServer(context: Context, parts: readonly StagedPart[]): Promise<number> {
   const target = await LiveTarget.open(context.options);
   try {
     const copy = new KeyCopy(context, target);
@@ -73,10 +109,10 @@ async function intoServer(context: Context, parts: readonly Part[]): Promise<num
       // All files are read first, so that a damaged one cannot leave a cluster half restored.
       for (const [i, part] of parts.entries()) {
         required(context.platform.disk.mkdirNow(`${scratch}/${i}`));
-        await writeLog(context, part, `${scratch}/${i}`);
+        await part.stage(`${scratch}/${i}`);
       }
       for (const [i, part] of parts.entries()) {
-        context.report.progress(`Loading ${part.source.directory}`);
+        context.report.progress(`Loading ${part.name}`);
         const staging = await StagingServer.start(context, `${scratch}/${i}`, target);
         try {
           await copy.copyPart(part, staging);
@@ -85,7 +121,7 @@ async function intoServer(context: Context, parts: readonly Part[]): Promise<num
         }
       }
     });
-    return copy.finish({ restored: parts.map(summary) });
+    return copy.finish({ restored: parts.map((part) => part.summary) });
   } finally {
     target.close();
   }

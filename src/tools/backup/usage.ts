@@ -7,6 +7,7 @@ export const usage = `Usage: starling-backup run --from URL --to DESTINATION [OP
        starling-backup check DESTINATION [OPTIONS]
        starling-backup restore DESTINATION DIRECTORY [OPTIONS]
        starling-backup restore DESTINATION --into URL [OPTIONS]
+       starling-backup restore RDB-FILE... --into URL [OPTIONS]
 
 Backup and point-in-time recovery for Starling, Redis and Valkey.
 
@@ -38,6 +39,7 @@ check: read every snapshot and change file, and look for gaps
 
 changes: show the most recent changes, each with an ID for restore --before
   --only, --match, --db, --to   Select keys and a time, as for restore.
+  --since TIME          Show the first changes from this time on instead.
   --limit COUNT         The number of changes to show (default: 20).
 
 restore: write a backup to an empty DIRECTORY, or copy it into a running server or cluster
@@ -46,6 +48,8 @@ restore: write a backup to an empty DIRECTORY, or copy it into a running server 
                         or now, which waits for the next upload.
   --before COMMAND      Stop just before the last COMMAND, such as FLUSHALL. With --only or
                         --match, consider only commands that name a selected key.
+  --since TIME          With --before COMMAND, stop before the first one from this time on.
+                        This undoes a bulk deletion.
   --before ID           Stop just before the change with this ID.
   --into URL            Copy into this server. It must be empty unless keys are selected.
   --only KEY            Restore this key. Repeatable.

@@ -15,7 +15,7 @@ import { damagedFile } from '../file-faults.ts';
 import type { ChangesFile, SnapshotFile } from '../names.ts';
 import { ChangesScan } from '../segment.ts';
 import type { BackupSource } from '../source.ts';
-import { readWholeFile } from '../whole-file.ts';
+import { readFiles } from '../transfer/read-ahead.ts';
 
 /** It is the second aux field of a snapshot. */
 export const ownershipField = 'backup-shard';
@@ -47,12 +47,18 @@ export class OwnershipReader {
   read(plan: RestorePlan, done: Done<OwnershipRecord | undefined>): void {
     const { changes, snapshot, stopAt, toSecond = Number.POSITIVE_INFINITY } = plan;
     const files = [snapshot, ...changes];
+    const reader = readFiles(
+      this.#source,
+      changes.filter(({ name }) => !this.#known.has(name)),
+    );
     let latest: OwnershipRecord | undefined;
     const next = (from: number): void => {
       for (let i = from; i < files.length; i++) {
         const known = this.#known.get(files[i].name);
         if (known === undefined) {
-          this.#learn(files[i], (failed) => (failed === undefined ? next(i) : done(failed)));
+          this.#learn(files[i], reader, (failed) =>
+            failed === undefined ? next(i) : done(failed),
+          );
           return;
         }
         const end = (i === files.length - 1 ? stopAt : undefined) ?? Number.POSITIVE_INFINITY;
@@ -65,14 +71,18 @@ export class OwnershipReader {
     next(0);
   }
 
-  #learn(file: SnapshotFile | ChangesFile, done: Done<undefined>): void {
+  #learn(
+    file: SnapshotFile | ChangesFile,
+    reader: ReturnType<typeof readFiles>,
+    done: Done<undefined>,
+  ): void {
     const { directory, store } = this.#source;
     const arrived: Done<Uint8Array> = (bytes) => {
       const found = bytes instanceof Failure ? bytes : this.#recordsIn(file, bytes);
       if (!(found instanceof Failure)) this.#known.set(file.name, found);
       done(found instanceof Failure ? found : undefined);
     };
-    if (file.is === 'changes') readWholeFile(store, directory, file, arrived);
+    if (file.is === 'changes') reader.next(arrived);
     else store.readAt(directory, file.name, { at: 0, bytesMax: recordBytesMax }, arrived);
   }
 

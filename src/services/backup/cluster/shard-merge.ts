@@ -6,11 +6,13 @@
  *
  * (1) Only the first file has the functions and the index definitions, which all shards share.
  */
+
 import { emptyManifest, type Manifest } from '../../../persistence/aof/manifest.ts';
 import { saveJob, threadPlan } from '../../../persistence/save-job.ts';
 import { type Done, Failure } from '../../../platform/failure.ts';
 import type { RestoreHost } from '../host.ts';
 import { Restore, restoredLog } from '../restore.ts';
+import { withLoggedProgress } from '../transfer/progress.ts';
 import type { ShardRestore } from './shard-plan.ts';
 
 /** Writes the files to load into the data directory. The keyspace must know its keys' slots. */
@@ -42,7 +44,7 @@ export function mergeShards(
 function load(server: RestoreHost, { plan, source }: ShardRestore, done: Done<undefined>): void {
   const { disk } = server.platform;
   const parts = restoredLog('temp-restore-shard');
-  new Restore(disk, { ...source, plan }).toParts(parts, (result) =>
+  new Restore(disk, withLoggedProgress(server, { ...source, plan })).toParts(parts, (result) =>
     server.event(() => {
       if (result instanceof Failure) {
         done(result);

@@ -13,6 +13,7 @@ import { momentOf } from '../../../base/calendar.ts';
 import { type Done, Failure } from '../../../platform/failure.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import type { WebAnswer, WebRequest } from '../../../platform/web.ts';
+import { Silence } from '../transfer/silence.ts';
 import { bucketAddress } from './addresses.ts';
 import { CredentialChain } from './credentials.ts';
 import {
@@ -55,6 +56,7 @@ const hashedAtOnceBytesMax = 1024 * 1024;
 const errorBytesMax = 65_536;
 
 export class S3Client {
+  readonly silence: Silence;
   readonly #platform: Platform;
   readonly #settings: S3Settings;
   readonly #bucket: string;
@@ -69,6 +71,7 @@ export class S3Client {
     this.#platform = platform;
     this.#settings = settings;
     this.#bucket = bucket;
+    this.silence = new Silence(platform.clock);
     this.#transport = transport;
     this.#credentials = new CredentialChain({ platform, settings, transport });
     this.#region = settings.region;
@@ -118,11 +121,12 @@ export class S3Client {
       headers,
       body,
     };
-    this.#transport.send(request, (response) => {
+    const received = this.silence.awaiting<WebAnswer>((response) => {
       if (!(response instanceof Failure)) this.#received(call, response, region);
       else if (response.code === misconfigured) call.done(response);
       else this.#retry(call, response);
     });
+    this.#transport.send(request, received);
   }
 
   #received(call: Call, response: WebAnswer, signedRegion: string): void {

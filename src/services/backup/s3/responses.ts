@@ -31,6 +31,7 @@ export function elements(xml: string, name: string): string[] {
 /** Returns the decoded text of the first element with this name, or an empty string. */
 export function element(xml: string, name: string): string {
   const [text = ''] = elements(xml, name);
+  if (!text.includes('&')) return text;
   return text.replace(/&(?:#(\d+)|#x([0-9a-fA-F]+)|([a-z]+));/g, (whole, decimal, hex, word) => {
     if (decimal !== undefined) return String.fromCharCode(Number(decimal));
     if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16));

@@ -13,9 +13,10 @@ import { latin1Bytes } from '../../../base/bytes.ts';
 import type { File } from '../../../platform/disk.ts';
 import { type Done, Failure, failure } from '../../../platform/failure.ts';
 import type { Platform } from '../../../platform/platform.ts';
-import type { BackupStore, StoredFile } from '../store.ts';
+import type { BackupStore, Scan, StoredFile } from '../store.ts';
 import { S3Client } from './client.ts';
 import { element, elements, partBytesOf, textOf } from './responses.ts';
+import { listPage, scanBucket } from './scan.ts';
 import type { S3Settings } from './settings.ts';
 
 interface Upload {
@@ -59,20 +60,13 @@ export class S3Store implements BackupStore {
     });
   }
 
-  list(directory: string, done: Done<readonly StoredFile[]>, after = ''): void {
-    const prefix = this.#key(directory, '');
-    const start = after === '' ? {} : { 'start-after': prefix + after };
-    this.#pages({ prefix, ...start }, 'Contents', (found) => {
-      if (found instanceof Failure) {
-        done(found);
-        return;
-      }
-      const files = found.map((xml) => ({
-        name: element(xml, 'Key').slice(prefix.length),
-        sizeBytes: Number(element(xml, 'Size')),
-      }));
-      done(files);
-    });
+  get silentMs(): number {
+    return this.#client.silence.ms;
+  }
+
+  scan(directory: string, scan: Scan, done: Done<undefined>): void {
+    const nowMs = this.#platform.clock.nowMs();
+    scanBucket({ client: this.#client, prefix: this.#key(directory, ''), nowMs }, scan, done);
   }
 
   /** Collects the elements with this name from all pages of a listing. */
@@ -82,25 +76,17 @@ export class S3Store implements BackupStore {
     done: Done<readonly string[]>,
   ): void {
     const found: string[] = [];
-    const next = (token: string): void => {
-      const more: Record<string, string> = token === '' ? {} : { 'continuation-token': token };
-      const all = { 'list-type': '2', ...query, ...more };
-      const request = { method: 'GET', key: '', query: all, result: 'ListBucketResult' } as const;
-      this.#client.send(request, (answer) => {
-        if (answer instanceof Failure) {
-          done(answer);
+    const next = (pageQuery: typeof query): void =>
+      listPage(this.#client, pageQuery, (page) => {
+        if (page instanceof Failure) {
+          done(page);
           return;
         }
-        const xml = textOf(answer);
-        found.push(...elements(xml, name));
-        const following = element(xml, 'NextContinuationToken');
-        const isMore = element(xml, 'IsTruncated') === 'true' && following !== token;
-        if (isMore && following !== '') next(following);
-        else if (element(xml, 'IsTruncated') !== 'true') done(found);
-        else done(new Failure('EPROTO', 'S3 truncated a listing without a new continuation token'));
+        found.push(...elements(page.xml, name));
+        if (page.following === undefined) done(found);
+        else next(page.following);
       });
-    };
-    next('');
+    next(query);
   }
 
   tidy(directory: string, done: Done<undefined>): void {
@@ -164,17 +150,12 @@ export class S3Store implements BackupStore {
     check(1);
   }
 
-  stagingDirectory(): undefined {
-    return undefined;
-  }
-
   putFile(directory: string, name: string, path: string, done: Done<undefined>): void {
     const { disk } = this.#platform;
-    const end = (failed: Failure | undefined): void => disk.unlink(path, () => done(failed));
     const stat = disk.statNow(path);
     disk.open(path, 'read', (file) => {
       if (file instanceof Failure || stat instanceof Failure) {
-        end(file instanceof Failure ? file : failure('EIO'));
+        done(file instanceof Failure ? file : failure('EIO'));
         return;
       }
       const { sizeBytes } = stat;
@@ -184,8 +165,8 @@ export class S3Store implements BackupStore {
         file.close(() => {
           // NoSuchUpload may mean that the upload was completed, but the response was lost and the
           // retry found no upload in progress. So check whether the object exists.
-          if (failed !== undefined && failed.code !== 'NoSuchUpload') end(failed);
-          else this.#confirm(key, sizeBytes, end);
+          if (failed !== undefined && failed.code !== 'NoSuchUpload') done(failed);
+          else this.#confirm(key, sizeBytes, done);
         });
       if (sizeBytes > partBytes) {
         this.#begin({ key, file, sizeBytes, partBytes }, closed);
@@ -271,8 +252,6 @@ export class S3Store implements BackupStore {
     return headers;
   }
 
-  pathOf(): undefined {}
-
   readAt(
     directory: string,
     name: string,
@@ -292,7 +271,7 @@ export class S3Store implements BackupStore {
     });
   }
 
-  remove(directory: string, name: string, done: Done<undefined>): void {
+  remove(directory: string, { name }: StoredFile, done: Done<undefined>): void {
     this.#client.send({ method: 'DELETE', key: this.#key(directory, name) }, (answer) =>
       done(answer instanceof Failure ? answer : undefined),
     );

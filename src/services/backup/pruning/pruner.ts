@@ -1,0 +1,145 @@
+/**
+ * Applies the retention policy to a destination. The work of a pass depends on what has been added
+ * and what has expired since the previous one, and not on the length of the history.
+ *
+ *   update the outline ──▶ remove expired change files, page by page ──▶ remove other files
+ *
+ * (1) The outline is the listing without its change files. It is read whole at the first pass, and
+ *     whenever another server or an operator may have changed its older part.
+ */
+
+import { dayMs } from '../../../base/calendar.ts';
+import { type Done, Failure } from '../../../platform/failure.ts';
+import { forEachParallel } from '../../../platform/parallel.ts';
+import { emptyRestarts, isWriteBefore, type SnapshotPair } from '../collapse.ts';
+import { outdatedSettings, settingsFiles } from '../group-files.ts';
+import { type BackupDirectory, changesUpTo, listSome, nameFrom } from '../listing.ts';
+import { type BackupFile, parseName, stamp, timeOfName } from '../names.ts';
+import type { Scan, StoredFile } from '../store.ts';
+import { planPruning, type Retention } from './retention.ts';
+
+export interface PruningPass {
+  readonly retention: Retention;
+  readonly nowMs: number;
+  /** The snapshot that this server has just stored. */
+  readonly latest: string;
+}
+
+const removalsAtOnce = 4;
+/** Each update of the outline goes this far back, for files that arrived late. */
+const overlapMs = 120_000;
+
+export class Pruner {
+  readonly #where: BackupDirectory;
+  #outline: readonly StoredFile[] = [];
+  /** When the outline was last read whole; undefined if it must be. */
+  #readMs: number | undefined;
+  #updatedMs = 0;
+  /** Whether writes preceded each of the `emptyRestarts`, by the name of its first snapshot. */
+  #hadWrites = new Map<string, boolean>();
+
+  constructor(where: BackupDirectory) {
+    this.#where = where;
+  }
+
+  /** Stops at the first file that cannot be removed. Only one pass may run at a time. */
+  run(pass: PruningPass, done: Done<undefined>): void {
+    this.#update(pass, (unlisted) => {
+      if (unlisted !== undefined) {
+        done(unlisted);
+        return;
+      }
+      // A snapshot that has been added during the pass may yet fail its verification.
+      const untilMs = Math.max(pass.nowMs, timeOfName(pass.latest) ?? 0);
+      const files = parsed(this.#outline).filter(({ atMs }) => atMs <= untilMs);
+      this.#inspect(files, (failed) => (failed ? done(failed) : this.#prune(files, pass, done)));
+    });
+  }
+
+  /** See (1). */
+  #update(pass: PruningPass, done: Done<undefined>): void {
+    const { latest, nowMs } = pass;
+    const isWhole = this.#readMs === undefined || Math.abs(nowMs - this.#readMs) > dayMs;
+    const latestMs = timeOfName(latest) ?? nowMs;
+    const after = isWhole ? '' : nameFrom(Math.min(this.#updatedMs, latestMs) - overlapMs);
+    listSome(this.#where, { after, except: changesUpTo() }, (files) => {
+      if (files instanceof Failure) {
+        done(files);
+        return;
+      }
+      const known = new Set([latest, ...this.#outline.map(({ name }) => name)]);
+      if (!isWhole && files.some(({ name }) => name.endsWith('.rdb') && !known.has(name))) {
+        this.#readMs = undefined;
+        this.#update(pass, done);
+        return;
+      }
+      this.#outline = [...this.#outline.filter(({ name }) => name <= after), ...files];
+      this.#updatedMs = latestMs;
+      if (isWhole) this.#readMs = nowMs;
+      done(undefined);
+    });
+  }
+
+  #inspect(files: readonly BackupFile[], done: Done<undefined>): void {
+    const { directory, store } = this.#where;
+    const pairs = emptyRestarts(files);
+    const names = new Set(pairs.map(({ before }) => before.name));
+    this.#hadWrites = new Map([...this.#hadWrites].filter(([name]) => names.has(name)));
+    const run = (pair: SnapshotPair, next: Done<undefined>): void => {
+      let isFound = false;
+      const visit: Scan['visit'] = (page, more) => {
+        isFound ||= parsed(page).some((file) => isWriteBefore(file, pair));
+        more();
+      };
+      const scan = { after: stamp(pair.before.atMs), before: pair.after.name, visit };
+      store.scan(directory, scan, (failed) => {
+        if (failed === undefined) this.#hadWrites.set(pair.before.name, isFound);
+        next(failed);
+      });
+    };
+    const unknown = pairs.filter(({ before }) => !this.#hadWrites.has(before.name));
+    forEachParallel(unknown, { atOnce: 1, run }, done);
+  }
+
+  #prune(
+    files: readonly BackupFile[],
+    { nowMs, retention }: PruningPass,
+    done: Done<undefined>,
+  ): void {
+    const { directory, store } = this.#where;
+    const hadWrites = ({ name }: BackupFile): boolean => this.#hadWrites.get(name) === true;
+    const { changes, oldestMs, others } = planPruning(files, { retention, nowMs, hadWrites });
+    const settings = outdatedSettings(settingsFiles(this.#outline), oldestMs);
+    const names = new Set([...others, ...settings].map(({ name }) => name));
+    const isOutdated = ({ name }: StoredFile): boolean =>
+      names.has(name) || (name.endsWith('.part') && (timeOfName(name) ?? nowMs) < nowMs - dayMs);
+    const visit: Scan['visit'] = (page, next) => this.#remove(changes.add(parsed(page)), next);
+    store.scan(directory, { after: '', before: stamp(changes.untilMs), visit }, (failed) => {
+      if (failed !== undefined) {
+        done(failed);
+        return;
+      }
+      this.#remove([...changes.end(), ...this.#outline.filter(isOutdated)], (unremoved) => {
+        // Those that remain after a failure are found again when the outline is next read whole.
+        if (unremoved !== undefined) this.#readMs = undefined;
+        this.#outline = this.#outline.filter((file) => !isOutdated(file));
+        done(unremoved);
+      });
+    });
+  }
+
+  #remove(files: readonly StoredFile[], done: Done<undefined>): void {
+    const { directory, store } = this.#where;
+    const run = (file: StoredFile, next: Done<undefined>): void =>
+      store.remove(directory, file, next);
+    forEachParallel(files, { atOnce: removalsAtOnce, run }, done);
+  }
+}
+
+/** The results keep `isEncrypted`, which their removal needs. */
+function parsed(stored: readonly StoredFile[]): BackupFile[] {
+  return stored.flatMap((one) => {
+    const file = parseName(one.name, one.sizeBytes);
+    return file === undefined ? [] : Object.assign(file, one);
+  });
+}

@@ -1,0 +1,85 @@
+/**
+ * The room in the data directory for the local copy of a snapshot. The copy is an optional file: it
+ * is given up when the AOF or the Raft log needs the space.
+ */
+
+import { temporaryName } from '../../../persistence/directory/names.ts';
+import { pathIn } from '../../../persistence/rdb-file.ts';
+import { Failure } from '../../../platform/failure.ts';
+import type { BackupHost } from '../host.ts';
+
+/** After a failure to write the copy, the directory counts as full for this long. */
+const avoidedUs = 86_400_000_000;
+
+export class Staging {
+  /** An estimate while the copy exists, and otherwise 0. */
+  sizeBytes = 0;
+  /** True if the latest copy was given up. */
+  isReleased = false;
+  readonly name: string;
+  readonly #server: BackupHost;
+  #path = '';
+  #hasRoom = true;
+  #avoidedUntilUs = 0;
+  #isHolder = false;
+
+  constructor(server: BackupHost) {
+    this.#server = server;
+    this.name = temporaryName('backup', server.platform.host.fileMark);
+  }
+
+  get isAvailable(): boolean {
+    return this.#hasRoom && this.#server.engine.monotonicUs() >= this.#avoidedUntilUs;
+  }
+
+  /** Updates `isAvailable`. It must precede a snapshot. */
+  measure(done: () => void): void {
+    const { directory, engine, platform } = this.#server;
+    const { disk, host } = platform;
+    const end = (hasRoom: boolean): void => {
+      this.#hasRoom = hasRoom;
+      done();
+    };
+    directory.budget.request(engine.keyspace.arena.usedBytes, (refused) => {
+      if (refused !== undefined || this.#isHolder) {
+        end(refused === undefined);
+        return;
+      }
+      // The directory of a server without persistence may be read-only.
+      const path = pathIn(host.currentDirectory(), this.name);
+      disk.open(path, 'write', (file) => {
+        if (file instanceof Failure) end(false);
+        else file.close(() => disk.unlink(path, () => end(true)));
+      });
+    });
+  }
+
+  /** Returns the path for a new copy. */
+  begin(): string {
+    const { directory, engine, platform } = this.#server;
+    if (!this.#isHolder) directory.budget.addHolder(this);
+    this.#isHolder = true;
+    this.isReleased = false;
+    this.sizeBytes = Math.max(1, engine.keyspace.arena.usedBytes);
+    this.#path = pathIn(platform.host.currentDirectory(), this.name);
+    return this.#path;
+  }
+
+  end(done: () => void): void {
+    this.sizeBytes = 0;
+    this.#server.platform.disk.unlink(this.#path, done);
+  }
+
+  avoid(): void {
+    this.#avoidedUntilUs = this.#server.engine.monotonicUs() + avoidedUs;
+  }
+
+  release(): void {
+    const { platform, snapshots } = this.#server;
+    if (this.sizeBytes === 0) return;
+    this.sizeBytes = 0;
+    this.isReleased = true;
+    if (snapshots.running === 'backup') snapshots.cancel();
+    platform.disk.unlinkNow(this.#path);
+  }
+}

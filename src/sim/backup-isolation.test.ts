@@ -1,0 +1,203 @@
+/** Destinations that hang, stay slow or hold a long history affect nothing but backups. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { failure } from '../platform/failure.ts';
+import type { Platform } from '../platform/platform.ts';
+import { changesName, snapshotName } from '../services/backup/names.ts';
+import { SimBucket } from './bucket.ts';
+import { FaultyDisk } from './faulty-disk.ts';
+import { SimMount } from './mount.ts';
+import { digestOf, SimServer, startOnMachine } from './testing.ts';
+
+const common = [
+  ...['--backup-s3-endpoint', 'http://127.0.0.1:1', '--backup-s3-access-key', 'k'],
+  ...['--backup-s3-secret-key', 's', '--enable-debug-command', 'yes'],
+  ...['--repl-diskless-sync-delay', '0'],
+];
+const never = Number.POSITIVE_INFINITY;
+
+class Site extends SimServer {
+  readonly bucket = new SimBucket(1);
+  readonly mount = new SimMount('/backups');
+  readonly #to: string;
+
+  constructor(to: string, prepare = (platform: Platform) => platform) {
+    super(1);
+    this.#to = to;
+    this.bucket.keysOnPage = 1000;
+    const args = ['--backup-to', to, '--backup-name', 'one', '--backup-changes-every', '1'];
+    this.start([...common, ...args], (platform) => prepare(this.#attach(platform)));
+    assert(this.isReady());
+  }
+
+  #attach(platform: Platform): Platform {
+    return { ...this.mount.attach(platform), web: this.bucket.web(platform.clock) };
+  }
+
+  delay(ms: number): void {
+    this.bucket.delayMs = ms;
+    this.mount.delayMs = ms;
+  }
+
+  info(field: string): string {
+    return new RegExp(`^${field}:(.*)\r`, 'm').exec(String(this.ask('INFO')))?.[1] ?? '';
+  }
+
+  write(seconds: number): void {
+    for (let i = 0; i < seconds; i++) {
+      assert.equal(typeof this.ask('INCR', 'count'), 'number');
+      this.advance(1000);
+    }
+  }
+
+  awaitSnapshot(purpose: string, limitMs = 30_000): void {
+    assert(
+      this.world.runUntil(() => this.server?.snapshots.running === purpose, limitMs * 1000),
+      purpose,
+    );
+  }
+
+  /** Restores the backup in an empty directory, and returns how many milliseconds that took. */
+  assertRestores(): number {
+    const digest = digestOf(this);
+    const startMs = this.world.wallMs;
+    this.machine.stop();
+    this.start(
+      [...common, '--dir', '/restored', '--restore-from', `${this.#to}/one`],
+      (platform) => {
+        platform.disk.mkdirNow('/restored');
+        return this.#attach(platform);
+      },
+    );
+    assert(this.isReady(), this.machine.lines.at(-1));
+    assert.equal(digestOf(this), digest);
+    return this.world.wallMs - startMs;
+  }
+}
+
+for (const [to, slowMs] of [
+  ['/backups', 500],
+  ['s3://bucket', 2000],
+] as const) {
+  test(`while ${to} never answers, the server writes, saves, reports it and shuts down`, () => {
+    const site = new Site(to);
+    site.write(5);
+    site.ask('BGBACKUP');
+    site.awaitSnapshot('backup');
+    site.delay(never);
+    site.write(2);
+    assert.equal(site.ask('BGSAVE'), 'Background saving started');
+    site.write(65);
+    assert.equal(site.info('backup_changes_status'), 'err');
+    assert.match(site.info('backup_error'), /not respond/);
+    site.send(['SHUTDOWN', 'SAVE']);
+    site.advance(1000);
+    assert(!site.machine.isRunning);
+    assert.doesNotMatch(String(site.machine.disk.readDirectory('/')), /temp-/);
+  });
+
+  test(`uploads to ${to} keep up although each takes two seconds`, () => {
+    const site = new Site(to);
+    site.write(5);
+    site.delay(slowMs);
+    site.write(130);
+    assert(Number(site.info('backup_changes_unsent_ms')) < 7000);
+    assert.doesNotMatch(site.machine.lines.join('\n'), /no server had sent|restarted/);
+    site.advance(7000);
+    site.assertRestores();
+  });
+}
+
+test('the change log continues without a gap when a hung directory is back', () => {
+  const site = new Site('/backups');
+  site.write(3);
+  site.delay(never);
+  site.write(40);
+  site.delay(0);
+  site.advance(90_000);
+  assert.equal(site.info('backup_health'), 'ok');
+  site.assertRestores();
+});
+
+test('a directory that is slower than the first timeout still gets its changes', () => {
+  const site = new Site('/backups');
+  site.write(3);
+  site.delay(35_000);
+  site.write(1);
+  site.advance(400_000);
+  site.delay(0);
+  site.assertRestores();
+});
+
+test('a backup gives way to a save and a full sync, and then completes', () => {
+  const site = new Site('/backups');
+  site.write(3);
+  site.ask('CONFIG', 'SET', 'rdb-key-save-delay', 5_000_000);
+  site.ask('BGBACKUP');
+  site.awaitSnapshot('backup');
+  site.ask('BGSAVE');
+  site.awaitSnapshot('rdb', 500);
+  site.awaitSnapshot('backup');
+  startOnMachine(site, site.world.addMachine('replica'), [
+    '--replicaof',
+    site.machine.address,
+    '6379',
+  ]);
+  site.awaitSnapshot('replicas', 3500);
+  site.awaitSnapshot('backup');
+  site.ask('BGSAVE');
+  site.advance(6000);
+  assert.equal(site.info('backup_request_status'), 'ok');
+});
+
+test('a server whose directory is read-only streams its snapshots', () => {
+  const denied = { failure: failure('EACCES'), doneBytes: 0 };
+  const site = new Site('/backups', (platform) => ({
+    ...platform,
+    disk: new FaultyDisk(platform.disk, (_call, path) =>
+      path.includes('temp-') ? denied : undefined,
+    ),
+  }));
+  site.ask('CONFIG', 'SET', 'rdbcompression', 'no');
+  site.ask('SETRANGE', 'long', 1_000_000, 'x');
+  site.delay(100);
+  site.write(5);
+  site.ask('BGBACKUP');
+  site.advance(5000);
+  assert.equal(site.info('backup_request_status'), 'ok');
+  assert.match(site.machine.lines.join('\n'), /is streamed/);
+  site.assertRestores();
+});
+
+test('a restore does not wait for each change file, and logs its progress', () => {
+  const site = new Site('s3://bucket');
+  site.write(300);
+  site.advance(3000);
+  site.delay(1000);
+  assert(site.assertRestores() < (site.bucket.files.size * 1000) / 15);
+  assert.match(site.machine.lines.join('\n'), /Restoring one: \d+% of/);
+});
+
+test('after the first backup, the history is not listed again', () => {
+  const site = new Site('s3://bucket');
+  const { bucket } = site;
+  const stream = 'aaaaaaaa';
+  const startMs = Math.floor(site.world.wallMs) - 3 * 86_400_000;
+  for (let number = 1; number <= 20_000; number++) {
+    const atMs = startMs + number * 10_000;
+    bucket.files.set(`one/${changesName({ atMs, stream, number })}`, new Uint8Array(0));
+    if (number % 360 !== 1) continue;
+    bucket.files.set(
+      `one/${snapshotName({ atMs: atMs - 1, stream, number, keys: 0 })}`,
+      new Uint8Array(0),
+    );
+  }
+  site.advance(30_000);
+  const snapshots = [...bucket.files.keys()].filter((name) => name.endsWith('.rdb'));
+  assert(snapshots.length >= 24 && snapshots.length < 30 && bucket.files.size > 20_000);
+  bucket.listedKeys = 0;
+  site.ask('BGBACKUP');
+  site.write(70);
+  assert.equal(site.info('backup_request_status'), 'ok');
+  assert(bucket.listedKeys < 1500, `${bucket.listedKeys} names were listed`);
+});

@@ -1,0 +1,33 @@
+/** A simulated network file system for backups, which can be slow or stop responding. */
+import { assert } from '../base/assert.ts';
+import { DiskMount } from '../platform/disk-mount.ts';
+import type { Mount } from '../platform/mount.ts';
+import type { Platform } from '../platform/platform.ts';
+import { FaultyDisk } from './faulty-disk.ts';
+
+export class SimMount {
+  /** Added to each call. If it is infinite, calls never complete. */
+  delayMs = 0;
+  readonly #root: string;
+
+  constructor(root: string) {
+    this.#root = root;
+  }
+
+  /** Returns a platform on which any access to the directory, except through `mount`, is a bug. */
+  attach(platform: Platform): Platform {
+    const { clock, disk } = platform;
+    const files = new DiskMount(disk);
+    const mount: Mount = {
+      call: (name, request, listener) => {
+        if (this.delayMs === Number.POSITIVE_INFINITY) return;
+        clock.after(this.delayMs, () => files.call(name, request, listener));
+      },
+    };
+    disk.mkdirNow(this.#root);
+    const guarded = new FaultyDisk(disk, (_call, path): undefined => {
+      assert(!path.startsWith(this.#root), 'sim mount: the server uses only Mount for it');
+    });
+    return { ...platform, disk: guarded, mount };
+  }
+}
