@@ -1,6 +1,7 @@
 /** A simulated network file system for backups, which can be slow or stop responding. */
 import { assert } from '../base/assert.ts';
 import { DiskMount } from '../platform/disk-mount.ts';
+import { type Failure, failure } from '../platform/failure.ts';
 import type { Mount } from '../platform/mount.ts';
 import type { Platform } from '../platform/platform.ts';
 import { FaultyDisk } from './faulty-disk.ts';
@@ -18,10 +19,19 @@ export class SimMount {
   attach(platform: Platform): Platform {
     const { clock, disk } = platform;
     const files = new DiskMount(disk);
+    const delayed = new Set<{ readonly done: (failed: Failure) => void }>();
     const mount: Mount = {
       call: (name, request, listener) => {
+        delayed.add(listener);
         if (this.delayMs === Number.POSITIVE_INFINITY) return;
-        clock.after(this.delayMs, () => files.call(name, request, listener));
+        clock.after(this.delayMs, () => {
+          if (delayed.delete(listener)) files.call(name, request, listener);
+        });
+      },
+      reset(done) {
+        for (const listener of delayed) clock.soon(() => listener.done(failure('ECANCELED')));
+        delayed.clear();
+        if (done !== undefined) clock.soon(done);
       },
     };
     disk.mkdirNow(this.#root);

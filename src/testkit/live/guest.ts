@@ -94,6 +94,8 @@ export class Guest {
     const tracked = this.#resources.track({
       ...real,
       beacon: undefined,
+      // A test that moves the clock would make the calls to a helper process time out.
+      mount: options.keepsProcess ? real.mount : undefined,
       clock: this.#clock(real.clock),
       network: this.#network(real.network),
       threads: this.#counted(real.threads),

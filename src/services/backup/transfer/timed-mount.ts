@@ -4,7 +4,7 @@
  * (1) The timeout grows with the bytes in transit, and doubles whenever it expires. A destination
  *     that is merely slow therefore gets its backups in the end.
  * (2) A timeout resets the mount, so stuck calls do not accumulate, and a file system that has been
- *     mounted again is found.
+ *     mounted again is found. A mount that cannot be reset has no timeout.
  */
 import type { Clock } from '../../../platform/clock.ts';
 import { type Done, Failure } from '../../../platform/failure.ts';
@@ -53,9 +53,10 @@ export class TimedMount {
       answered(result);
     };
     const expire = (): void => {
+      if (this.#mount.reset === undefined) return;
       this.#timeoutMs = Math.min(timeoutMsMax, 2 * baseMs);
       this.#expiredUs = clock.monotonicUs();
-      this.#mount.reset?.();
+      this.#mount.reset();
       const seconds = Math.floor(limitMs / 1000);
       end(new Failure('ETIMEDOUT', `The backup directory did not respond for ${seconds} seconds`));
     };
