@@ -24,6 +24,7 @@ export class TimedMount {
   #timeoutMs = timeoutMsMin;
   #expiredUs = 0;
   #transitBytes = 0;
+  #latestTimeout: Failure | undefined;
 
   constructor(mount: Mount, clock: Clock) {
     this.#mount = mount;
@@ -44,13 +45,16 @@ export class TimedMount {
     const baseMs = this.#timeoutMs;
     const limitMs = baseMs + Math.floor(this.#transitBytes / slowBytesPerMs);
     const answered = this.silence.awaiting(done);
+    const earlierTimeout = this.#latestTimeout;
     let isOver = false;
     const end: typeof done = (result) => {
       if (isOver) return;
       isOver = true;
       timer.cancel();
       this.#transitBytes -= transitBytes;
-      answered(result);
+      // The reset after another call's timeout fails this call too.
+      const timeout = this.#latestTimeout === earlierTimeout ? undefined : this.#latestTimeout;
+      answered(result instanceof Failure ? (timeout ?? result) : result);
     };
     const expire = (): void => {
       if (this.#mount.reset === undefined) return;
@@ -58,7 +62,9 @@ export class TimedMount {
       this.#expiredUs = clock.monotonicUs();
       this.#mount.reset();
       const seconds = Math.floor(limitMs / 1000);
-      end(new Failure('ETIMEDOUT', `The backup directory did not respond for ${seconds} seconds`));
+      const why = `The backup directory did not respond for ${seconds} seconds`;
+      this.#latestTimeout = new Failure('ETIMEDOUT', why);
+      end(this.#latestTimeout);
     };
     let timer = clock.after(limitMs, expire);
     const progressed = (): void => {
