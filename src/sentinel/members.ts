@@ -18,6 +18,8 @@ export const memberErrors = {
  */
 const replicasMax = 1024;
 const peersMax = 1024;
+/** A replica must have been down for this long before a new one can displace it. */
+const abandonedMs = 3_600_000;
 
 export interface PrimaryPlan {
   readonly name: string;
@@ -52,12 +54,25 @@ export function removePrimary(state: State, primary: Primary): void {
 
 export function addReplica(state: State, primary: Primary, address: Address): Replica | undefined {
   const name = replicaName(state, address);
-  if (primary.replicas.has(name) || primary.replicas.size >= replicasMax) return undefined;
+  if (primary.replicas.has(name) || !makeRoomForReplica(state, primary)) return undefined;
   const { nowMs } = state;
   const replica = new Replica({ name, address, nowMs, downAfterMs: primary.downAfterMs }, primary);
   primary.replicas.set(name, replica);
   state.isChanged = true;
   return replica;
+}
+
+/** Replicas that change their address, as containers do, would otherwise fill the list for good. */
+function makeRoomForReplica(state: State, { replicas }: Primary): boolean {
+  if (replicas.size < replicasMax) return true;
+  let oldest: [name: string, Replica] | undefined;
+  for (const [name, each] of replicas) {
+    const limitMs = oldest?.[1].downSinceMs ?? state.nowMs - abandonedMs;
+    if (each.isDown && each.downSinceMs < limitMs) oldest = [name, each];
+  }
+  if (oldest === undefined) return false;
+  forget(state, oldest[1]);
+  return replicas.delete(oldest[0]);
 }
 
 /** Returns a name such as `10.0.0.1:6379` or `[::1]:6379`. */

@@ -13,6 +13,7 @@
 
 import { assert } from '../../base/assert.ts';
 import { type MemberId, memberOf, votersOf } from '../core/membership.ts';
+import { RecentMap } from '../membership/recent-map.ts';
 import type { MessageOf } from '../transport/messages.ts';
 import type { Comparison } from './comparison.ts';
 import { wholeElements } from './element-sum.ts';
@@ -77,7 +78,7 @@ export class Rounds {
   readonly #sums: SubjectSums;
   readonly #owner: Comparison;
   /** The index of the last round whose deadline each member has missed; see (4). */
-  readonly #missed = new Map<MemberId, number>();
+  readonly #missed = new RecentMap<MemberId, number>();
   #disputed: readonly Subject[] = [];
   #pass: Pass | undefined;
   #round: Round | undefined;

@@ -10,6 +10,7 @@ import type { File } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
 import { recordCopy } from '../comparison/provenance.ts';
 import type { MemberId } from '../core/membership.ts';
+import { RecentMap } from '../membership/recent-map.ts';
 import {
   decodeSnapshot,
   encodeSnapshot,
@@ -40,7 +41,7 @@ export class SnapshotTransfers {
   readonly #raft: SnapshotsHost;
   readonly #snapshots: Snapshots;
   readonly #sending = new Map<MemberId, Transfer>();
-  readonly #retryAtMs = new Map<MemberId, number>();
+  readonly #retryAtMs = new RecentMap<MemberId, number>();
   /** The members whose data is broken, and for which a new snapshot was requested. */
   readonly #repairs = new Set<MemberId>();
   #receiving: Transfer | undefined;

@@ -15,6 +15,7 @@
  */
 
 import { newKey } from '../../raft/membership/group-key.ts';
+import { RecentMap } from '../../raft/membership/recent-map.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { ShardId } from '../map/shard-map.ts';
 import type { KeyRotation, ShardState } from '../map/shard-state.ts';
@@ -35,9 +36,9 @@ export function rotationOf(state: ShardState): KeyRotation {
 export class ClusterKey {
   readonly #leader: ShardLeader;
   /** The newest key that each shard is known to have. */
-  readonly #known = new Map<ShardId, string>();
+  readonly #known = new RecentMap<ShardId, string>();
   /** The key that each shard is known to have as its only one; see (4). */
-  readonly #settled = new Map<ShardId, string>();
+  readonly #settled = new RecentMap<ShardId, string>();
   readonly #offers = new Map<ShardId, ShardLink>();
   #removal: { readonly id: ShardId; dueMs: number; isAnnounced: boolean } | undefined;
 

@@ -13,6 +13,7 @@
  * (5) A shard stops serving when it is told that other members answer for it.
  */
 
+import { RecentMap } from '../../raft/membership/recent-map.ts';
 import { listedAddresses } from '../../raft/transport/address.ts';
 import type { Identity } from '../../raft/transport/messages.ts';
 import { parseWelcome } from '../joining.ts';
@@ -47,9 +48,9 @@ export class ShardIdentity {
   readonly #seed: ShardLink;
   readonly #rejoins = new Set<ShardLink>();
   /** The outcome of the latest exchange with each shard. */
-  readonly #hasAnswered = new Map<ShardId, boolean>();
+  readonly #hasAnswered = new RecentMap<ShardId, boolean>();
   /** Why each shard has turned this one away in the latest exchange, if it has. */
-  readonly #rejections = new Map<ShardId, Rejection>();
+  readonly #rejections = new RecentMap<ShardId, Rejection>();
   #isAccepted: boolean;
   /** True once a shard that serves has answered. */
   #isVouchedFor = false;

@@ -9,7 +9,9 @@
  *     shards, and then makes the latest that exists the next version. Each of them has merged its
  *     map before answering, and so neither makes a change nor takes one from a removed shard later.
  */
+
 import { assert } from '../../base/assert.ts';
+import { RecentMap } from '../../raft/membership/recent-map.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { codeOf, problemOf, textOf } from '../links/shard-link.ts';
@@ -30,7 +32,7 @@ export class SettingsSync {
   readonly #leader: ShardLeader;
   readonly #asked = new Set<ShardId>();
   /** For each shard, the latest version according to the map that it has answered; see (3). */
-  readonly #heard = new Map<ShardId, number>();
+  readonly #heard = new RecentMap<ShardId, number>();
   #failure = '';
   #dueMs = 0;
   #turn = 0;
