@@ -57,7 +57,9 @@ test('with a history it authenticates, announces its address and requests the ne
   assert.deepEqual(sends[2], ['REPLCONF', 'ip-address', 'h']);
   assert.deepEqual(sends[5], ['INFO']);
   for (let i = 0; i < 5; i++) assert.deepEqual(handshake.line('+OK').sends, []);
-  assert.deepEqual(handshake.line("-NOPERM can't run INFO").sends, [['PSYNC', id, '100']]);
+  const denied = handshake.line("-NOPERM can't run INFO");
+  assert.deepEqual(denied.sends, [['REPLCONF', 'info', 'replication']]);
+  assert.deepEqual(handshake.line('-ERR Unrecognized option').sends, [['PSYNC', id, '100']]);
   assert.deepEqual(handshake.line('+CONTINUE').outcome, { is: 'continue', id: '' });
 });
 
