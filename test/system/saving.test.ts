@@ -1,11 +1,13 @@
 /** Tests saving and loading RDB files with real processes, and rejecting corrupt files. */
 import assert from 'node:assert/strict';
 import {
+  chmodSync,
   existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
   rmdirSync,
+  statSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs';
@@ -162,4 +164,16 @@ test('while a file is loaded only some commands are answered', async (t) => {
   await program.line('Ready to accept connections');
   assert.equal(await early.run('DBSIZE'), '20000');
   assert.equal(await info(early, 'loading'), '0');
+});
+
+test('a kept file is as private as the AOF, and INFO lists it', async (t) => {
+  const directory = scratchDirectory(t);
+  const { port } = await startServer(t, ['--appendonly', 'yes'], { directory });
+  const client = await Client.connect(t, port);
+  chmodSync(join(directory, 'appendonlydir'), 0o700);
+  writeFileSync(join(directory, 'dump.rdb'), 'foreign');
+  assert.equal(await client.run('SAVE'), 'OK');
+  const name = /bytes=7,name=(\S+)/.exec(await client.run('INFO', 'kept'))?.[1] ?? '';
+  assert.equal(readFileSync(join(directory, name), 'latin1'), 'foreign');
+  if (process.platform !== 'win32') assert.equal(statSync(join(directory, name)).mode & 0o77, 0);
 });

@@ -184,7 +184,8 @@ for (const fault of ['full disk', 'failed fsync']) {
     const { followers, leader } = group;
     for (const member of followers) set(member, true);
     assert.equal(group.ask(leader, 'INCR', 'n'), undefined);
-    assert.match(String(group.ask(leader, 'INCR', 'n')), /^-NOLEADER/);
+    const refusal = fault === 'full disk' ? /^-MISCONF/ : /^-NOLEADER/;
+    assert.match(String(group.ask(leader, 'INCR', 'n')), refusal);
     for (const member of followers) set(member, false);
     group.settle();
     assert.equal(group.ask(leader, 'SET', 'k', 1), 'OK');
