@@ -115,6 +115,13 @@ export interface TlsSettings {
   readonly dhParametersFile: string;
   /** How long a client may resume its session. 0 disables resumption. */
   readonly sessionSeconds: number;
+  /**
+   * True if a working certificate must not be replaced by a defective one: one that has expired, is
+   * not valid yet or does not match its key.
+   */
+  readonly keepsWorking?: boolean;
+  /** Called for a defective certificate that is put to use. */
+  readonly warn?: (text: string) => void;
   /** True if `Connection.certificate` will be used. Defaults to false. */
   readonly namesClients?: boolean;
 }

@@ -4,7 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, readFileSync } from 'node:fs';
+import { generateKeyPairSync } from 'node:crypto';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { connect, type TLSSocket } from 'node:tls';
@@ -153,9 +154,29 @@ test('tls-auto-reload-interval loads changed files once they are valid together'
   await ioredis(t, port).call('CONFIG', 'SET', 'tls-auto-reload-interval', '1');
   await program.line('Failed to');
   assert.equal(await ping(port, own), '+PONG\r\n');
+  const { privateKey } = generateKeyPairSync('ed25519');
+  writeFileSync(join(directory, 'key'), privateKey.export({ type: 'pkcs8', format: 'pem' }));
+  await program.line('does not match its private key');
+  install('expired', 'crt');
   install('stranger', 'key');
+  await program.line('expired on Jan');
+  install('future', 'crt');
+  await program.line('is not valid before Jan');
+  assert.equal(await ping(port, own), '+PONG\r\n');
+  install('stranger', 'crt');
   await program.line('TLS materials reloaded successfully');
   assert.equal(await ping(port, { ...own, ca: clientOptions('stranger').cert }), '+PONG\r\n');
+});
+
+test('an expired certificate is accepted at start-up, and does not prevent reloads', async (t) => {
+  const { program } = await startTls(
+    t,
+    ...['--tls-client-cert-file', certificate('expired.crt')],
+    ...['--tls-client-key-file', certificate('stranger.key')],
+    ...['--tls-auto-reload-interval', '1'],
+  );
+  assert.match(program.output, /WARNING: The certificate .*expired\.crt expired on/);
+  await program.line('TLS materials reloaded successfully');
 });
 
 test('I/O threads serve clients over TLS, under old settings and new ones', async (t) => {

@@ -222,7 +222,7 @@ class NodeNetwork implements Network {
   }
 
   secure(settings: TlsSettings): string | undefined {
-    const read = deferredTls.readTls(settings, this.#directory);
+    const read = deferredTls.readTls(settings, this.#directory, this.#tls);
     if (typeof read === 'string') return read;
     this.#tls = read;
     this.#secured?.(read);

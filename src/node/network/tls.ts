@@ -30,6 +30,7 @@ import type { TlsIdentity, TlsSettings } from '../../platform/network.ts';
 import { attempt } from '../failures.ts';
 import type { WorkingDirectory } from '../working-directory.ts';
 import { connectDefaults } from './addresses.ts';
+import { certificateDefect, type KeyPair } from './certificate-defect.ts';
 import { clientChecks } from './tls-client.ts';
 
 /** The time limit for a client's handshake. */
@@ -60,15 +61,17 @@ export class Tls {
   readonly clientOptions: SecureContextOptions;
   readonly namesClients: boolean;
   readonly #client: SecureContext;
+  readonly #identities: readonly (readonly [TlsIdentity, KeyPair])[];
 
   constructor(settings: TlsSettings, directory: WorkingDirectory) {
     const reader = new SettingsReader(settings, directory);
     this.namesClients = settings.namesClients === true;
     const common = reader.common();
+    const own = reader.identity(settings.own);
     this.serverParts = {
       options: {
         ...common,
-        ...reader.identity(settings.own),
+        ...own,
         ...reader.serverOnly(),
         // All threads share these keys, so one thread can resume a TLS session that another began.
         ticketKeys: randomBytes(ticketKeysBytes),
@@ -77,9 +80,18 @@ export class Tls {
     };
     const { client } = settings;
     const hasOwn = client.certificateFile !== '' && client.keyFile !== '';
-    const identity = reader.identity(hasOwn ? client : settings.own);
+    const identity = hasOwn ? reader.identity(client) : own;
+    this.#identities = [[settings.own, own], ...(hasOwn ? [[client, identity] as const] : [])];
     this.clientOptions = { ...common, ...identity };
     this.#client = createSecureContext(this.clientOptions);
+  }
+
+  /** Returns what is wrong now with the server's certificate, and with a separate client one. */
+  defects(): (string | undefined)[] {
+    return this.#identities.map(([{ certificateFile }, pair]) => {
+      const defect = certificateDefect(pair);
+      return defect && `The certificate ${certificateFile} ${defect}.`;
+    });
   }
 
   /**
@@ -150,9 +162,20 @@ export function reasonOf(error: Error): string {
 class SettingsError extends Error {}
 
 /** Returns the validated settings, or an error message for the log. */
-export function readTls(settings: TlsSettings, directory: WorkingDirectory): Tls | string {
+export function readTls(
+  settings: TlsSettings,
+  directory: WorkingDirectory,
+  current?: Tls,
+): Tls | string {
   try {
-    return new Tls(settings, directory);
+    const tls = new Tls(settings, directory);
+    for (const [i, defect] of tls.defects().entries()) {
+      if (defect === undefined) continue;
+      // A certificate that is defective already must not hold up the renewal of the other files.
+      if (settings.keepsWorking === true && current?.defects()[i] === undefined) return defect;
+      settings.warn?.(`WARNING: ${defect} New TLS connections may fail.`);
+    }
+    return tls;
   } catch (error) {
     return error instanceof SettingsError
       ? error.message
@@ -244,7 +267,7 @@ class SettingsReader {
       });
   }
 
-  identity({ certificateFile, keyFile, keyPassword }: TlsIdentity): SecureContextOptions {
+  identity({ certificateFile, keyFile, keyPassword }: TlsIdentity): KeyPair {
     const failedCertificate = `Failed to load certificate: ${certificateFile}: `;
     const cert = this.#read(certificateFile, failedCertificate);
     this.#load({ cert }, failedCertificate);

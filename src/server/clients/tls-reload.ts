@@ -28,7 +28,7 @@ export function reloadTlsPeriodically(runtime: Runtime): void {
   const reload = (): void => {
     const state = stateOfFiles(runtime);
     if (state === loaded) return;
-    if (applyTlsConfig(runtime) !== undefined) return;
+    if (applyTlsConfig(runtime, true) !== undefined) return;
     loaded = state;
     log.write('notice', 'TLS materials reloaded successfully');
   };

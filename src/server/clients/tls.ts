@@ -35,12 +35,22 @@ export const tlsNames: readonly DirectiveName[] = [
   'tls-session-cache-timeout',
 ];
 
-/** Applies the settings if TLS is in use. Returns the error for CONFIG SET, if any. */
-export function applyTlsConfig({ config, log, platform }: Runtime): string | undefined {
+/**
+ * Applies the settings if TLS is in use. Returns the error for CONFIG SET, if any. Unless
+ * `keepsWorking` is set, a defective certificate is accepted as in Redis, but with a warning.
+ */
+export function applyTlsConfig(
+  { config, log, platform }: Runtime,
+  keepsWorking = false,
+): string | undefined {
   if (!isTlsUsed(config)) return undefined;
-  const wrong = missing(config) ?? platform.network.secure(settingsOf(config));
+  const warn = (text: string): void => log.write('warning', text);
+  const wrong =
+    missing(config) ?? platform.network.secure({ ...settingsOf(config), keepsWorking, warn });
   if (wrong === undefined) return undefined;
-  log.write('warning', wrong);
+  warn(
+    keepsWorking ? `Failed to reload the TLS files; keeping the previous ones. ${wrong}` : wrong,
+  );
   return 'Unable to update TLS configuration. Check server logs.';
 }
 
