@@ -159,9 +159,9 @@ export class ActiveExpiry {
 
   /** Deletes expired fields. Returns true if it ran out of time before finishing. */
   #expireFieldsTimedOut(db: Database, isOver: () => boolean): boolean {
-    const { fieldExpiry, nowMs } = this.#host;
+    const { expiryLeadMs, fieldExpiry, nowMs } = this.#host;
     for (let steps = 1; ; steps++) {
-      const ref = db.nextTimedHash(nowMs);
+      const ref = db.nextTimedHash(nowMs + expiryLeadMs);
       if (ref === 0) return false;
       const before = fieldExpiry.expired;
       fieldExpiry.deleteOldest(db, ref, fieldsPerStep);

@@ -23,6 +23,7 @@ interface FieldExpiryHost {
   readonly values: Values;
   readonly listener: KeyspaceListener | undefined;
   readonly nowMs: number;
+  readonly expiryLeadMs: number;
   readonly expiryMode: ExpiryMode;
   mayExpire(ref: number): boolean;
 }
@@ -49,9 +50,9 @@ export class FieldExpiry {
    * Returns true if the hash has expired fields and this server is responsible for deleting them.
    */
   isDue(ref: number): boolean {
-    const { arena, expiryMode, nowMs } = this.#host;
+    const { arena, expiryLeadMs, expiryMode, nowMs } = this.#host;
     if (!hasTimes(arena, ref) || expiryMode !== 'delete') return false;
-    return indexedAt(arena, ref) < nowMs && this.#host.mayExpire(ref);
+    return indexedAt(arena, ref) < nowMs + expiryLeadMs && this.#host.mayExpire(ref);
   }
 
   /** Deletes the named fields that have expired. Returns false if the hash was deleted too. */
@@ -72,7 +73,8 @@ export class FieldExpiry {
   /** Deletes up to `most` expired fields. Returns false if the hash was deleted too. */
   deleteOldest(db: Database, ref: number, most: number): boolean {
     const names = new ByteList();
-    this.#timesOf(ref).deleteOldest(ref, this.#host.nowMs, most, names);
+    const { expiryLeadMs, nowMs } = this.#host;
+    this.#timesOf(ref).deleteOldest(ref, nowMs + expiryLeadMs, most, names);
     return this.#deleted(db, ref, names);
   }
 

@@ -76,7 +76,7 @@ export class Keyspace {
   isSlotHeld: ((slot: number) => boolean) | undefined;
   /** The time that the running command sees, in Unix milliseconds. */
   nowMs = 0;
-  /** 1 makes keys expire at their deadline, as test mocks do. Redis waits a millisecond longer. */
+  /** 1 makes keys and fields expire at their deadline, as mocks do. Redis waits 1 ms longer. */
   expiryLeadMs = 0;
   /** The current LRU clock, which is stored in a key when it is accessed. */
   clock = 0;
@@ -285,7 +285,7 @@ export class Keyspace {
 
   /** Hash fields that expire before this time are hidden. The time is 0 while expiry is off. */
   get hidesBefore(): number {
-    return this.expiryMode === 'off' ? 0 : this.nowMs;
+    return this.expiryMode === 'off' ? 0 : this.nowMs + this.expiryLeadMs;
   }
 
   /** Returns the key's record, or 0, without updating the access clock or the statistics. */

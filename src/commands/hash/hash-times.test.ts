@@ -28,6 +28,19 @@ function cycle({ engine: { time }, keyspace, nowMs }: TestEngine): void {
   keyspace.activeExpiry.slowCycle(() => 0);
 }
 
+test('under a fake clock, a field expires at its deadline, as a key does', () => {
+  for (const expire of [cycle, ({ run }: TestEngine) => run('HGET', 'h', 'a')]) {
+    const tested = engineWithHash();
+    tested.keyspace.expiryLeadMs = 1;
+    tested.nowMs += 99;
+    assert.equal(tested.run('HGET', 'h', 'a'), '1');
+    tested.nowMs++;
+    assert.deepEqual(tested.run('HKEYS', 'h'), ['b', 'c']);
+    expire(tested);
+    assert.equal(tested.keyspace.fieldExpiry.expired, 1);
+  }
+});
+
 test('an expired field is deleted, and its hash with the last one', () => {
   const tested = engineWithHash();
   const { run } = tested;

@@ -344,8 +344,7 @@ function awaitedExpiryMs(server: Server): number {
     const isSearched = db.expiringSize > 0 && db.expiringSize <= searchedKeysMax;
     if (isSearched) ms = Math.min(ms, db.earliestExpiryMs());
     const hashRef = db.nextTimedHash(ms);
-    // A field is always valid during the millisecond of its expiry.
-    if (hashRef !== 0) ms = indexedAt(arena, hashRef) + 1;
+    if (hashRef !== 0) ms = indexedAt(arena, hashRef);
   }
   return ms;
 }

@@ -84,7 +84,7 @@ describe.each([
   test('under fake timers', async () => {
     vi.useFakeTimers();
     const client = await cached(500);
-    await vi.advanceTimersByTimeAsync(501);
+    await vi.advanceTimersByTimeAsync(500);
     expect(await client.hGet('h', 'f')).toBeNull();
   });
 
