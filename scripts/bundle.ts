@@ -34,7 +34,6 @@ import {
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { gzipSync } from 'node:zlib';
 import { type BuildOptions, type BuildResult, build, type OutputFile, type Plugin } from 'esbuild';
 import { makeCache } from './bundle-cache.ts';
 import { consoleChangedMs, consoleScriptOf } from './bundle-console.ts';
@@ -184,7 +183,7 @@ type Built = BuildResult<{ readonly write: false; readonly metafile: true }>;
 function mainScript(plugins: Plugin[]): Promise<Built> {
   return build({
     ...shipped,
-    sourcemap: 'external',
+    sourcemap: true,
     // Each line costs a segment in the source map.
     lineLimit: 500,
     format: 'cjs',
@@ -304,8 +303,8 @@ type Output = Pick<OutputFile, 'path' | 'contents'>;
 function outputsOf({ outputFiles }: BuildResult<{ readonly write: false }>): Output[] {
   return outputFiles.map(({ path, text }) => {
     const script = outputFiles.find((other) => `${other.path}.map` === path);
-    if (script === undefined) return { path, contents: Buffer.from(inLatin1(text)) };
-    return { path: `${path}.gz`, contents: gzipSync(mapOfLines(text, script.text)) };
+    const reduced = script === undefined ? inLatin1(text) : mapOfLines(text, script.text);
+    return { path, contents: Buffer.from(reduced) };
   });
 }
 

@@ -39,19 +39,13 @@ const mapped = new Set<Module>();
 
 /**
  * Registers the script's source map. Node loads source maps only for modules, so this function
- * compiles an empty stub module that contains the map. The package has it compressed.
+ * compiles an empty stub module that refers to the map.
  */
 function nameMap(scriptPath: string): void {
-  const path = `${scriptPath}.map.gz`;
-  if (!process.sourceMapsEnabled || !existsSync(path)) return;
-  const map: Buffer = Module.createRequire(scriptPath)('node:zlib').gunzipSync(readFileSync(path));
   const stub = new Module(scriptPath) as Module & {
     _compile?: (text: string, path: string) => void;
   };
-  stub._compile?.(
-    `//# sourceMappingURL=data:application/json;base64,${map.toString('base64')}`,
-    scriptPath,
-  );
+  stub._compile?.(`//# sourceMappingURL=${basename(scriptPath)}.map`, scriptPath);
   mapped.add(stub);
 }
 

@@ -90,6 +90,19 @@ test('fake timers expire a key exactly at its deadline', async () => {
   expect([await redis.time(), await redis.pttl('k')].flat().map(Number)).toEqual([0, 0, 10_000]);
 });
 
+test('fake timers expire a hash field exactly at its deadline', async () => {
+  await redis.call('HSETEX', 'h', 'PX', 60_000, 'FIELDS', 1, 'f', 'v');
+  jest.advanceTimersByTime(59_999);
+  expect(await redis.hget('h', 'f')).toBe('v');
+  jest.advanceTimersByTime(1);
+  expect([await redis.dbsize(), await redis.hget('h', 'f')]).toEqual([0, null]);
+});
+
+test("stack traces name the lines of Starling's sources", async () => {
+  const { stack } = await require('starling').startServer({ port: -1 }).catch((error) => error);
+  expect(stack).toMatch(/src.testkit.index\.ts:\d+/);
+});
+
 test('fake timers end a blocking command and cause expiry events', async () => {
   const ended = jest.fn();
   redis.blpop('list', 3600).then(ended);
