@@ -38,9 +38,9 @@ if (words[0] === helperOption) {
 } else {
   // The name that the program sees in argv. A server uses it to re-execute itself.
   const file = `starling-${choice.name}`;
-  const name = isStandaloneExecutable()
-    ? (choice.calledAs ?? file)
-    : join(dirname(realpathSync(own)), `${file}.js`);
+  const name =
+    choice.calledAs ??
+    (isStandaloneExecutable() ? file : join(dirname(realpathSync(own)), `${file}.js`));
   process.argv.splice(0, process.argv.length, runtime, name, ...choice.args);
   void programs[choice.name]();
 }

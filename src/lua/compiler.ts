@@ -4,6 +4,7 @@
  */
 import { bindingsOf, type ScriptEnvironment } from './bindings.ts';
 import { chunkName, nameLengthMax } from './chunk-name.ts';
+import { loadCode } from './code-loader.ts';
 import { LuaError } from './error.ts';
 import { writeMain } from './function-writer.ts';
 import type { Heap } from './heap.ts';
@@ -83,7 +84,8 @@ export function compile(text: string, name: string, compiler: Compiler): Compile
   const names = Object.keys(linkage);
   const values: unknown[] = Object.values(linkage);
   try {
-    const build = new Function('K', 'H', 'D', 'pass', ...names, code);
+    const build = loadCode(code, ['K', 'H', 'D', 'pass', ...names]);
+    if (build === undefined) throw new LuaError('this process may not generate code', 0);
     const [run, suspends] = build(writer.constants, writer.hashes, trace, pass, ...values);
     return { run, suspends };
   } catch (error) {

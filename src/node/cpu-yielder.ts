@@ -17,7 +17,8 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism, setPriority } from 'node:os';
 import { Failure } from '../platform/failure.ts';
-import { attempt, attemptVoid } from './failures.ts';
+import { attempt } from './failures.ts';
+import { optionalCall } from './limits/call-filter.ts';
 
 const niceness = 10;
 /** With more CPUs than this, the client, the server and the background thread each have a CPU. */
@@ -77,8 +78,7 @@ export class CpuYielder {
 export function lowerThreadPriority(): void {
   // On other systems this would affect the whole process.
   if (process.platform !== 'linux') return;
-  // If the system does not permit the change, the error is ignored.
-  attemptVoid(() => setPriority(0, niceness));
+  optionalCall(() => setPriority(0, niceness));
 }
 
 /**

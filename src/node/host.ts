@@ -27,8 +27,9 @@ import { collation } from './collation.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { garbageCollector } from './garbage-collector.ts';
 import { forgetHeapStatistics, heapStatistics, oldGenerationBytesMax } from './heap-statistics.ts';
+import { textOf } from './limits/kernel-text.ts';
+import { memoryQuota, quota } from './limits/quota.ts';
 import { releaseLocks } from './locks/locks.ts';
-import { memoryQuota, quota } from './quota.ts';
 import { isStandaloneExecutable } from './standalone-executable.ts';
 import { monotonicMs, setImmediate, setTimeout } from './timers.ts';
 import {
@@ -96,12 +97,16 @@ export function nodeHost(directory: WorkingDirectory = processDirectory): Host {
   };
 }
 
-/**
- * On Linux, Node.js also makes the first 15 bytes of the title the name of the process. `pidof`,
- * `pgrep` and `killall` expect the name of the program there.
- */
 function setTitle(title: string): void {
   process.title = unicodeText(title);
+  nameProcess();
+}
+
+/**
+ * On Linux, Node.js names the process after itself, or after the first 15 bytes of the title.
+ * `pidof`, `pgrep` and `killall` expect the name under which the program was started.
+ */
+export function nameProcess(): void {
   if (process.platform !== 'linux') return;
   const name = (process.argv[1] ?? process.execPath).replace(/^.*\/|\.[cm]?js$/g, '');
   attemptVoid(() => writeFileSync('/proc/self/comm', name));
@@ -205,14 +210,6 @@ function daemonizer(directory: string): Host['daemonize'] {
     child.stdin.on('error', () => {});
     child.unref();
   };
-}
-
-function textOf(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch {
-    return undefined;
-  }
 }
 
 let collect: (() => void) | undefined;
@@ -336,7 +333,7 @@ const memoryLimits = recent(() => {
   };
 }, limitsMs);
 
-const memoryProbe: MemoryProbe = {
+export const memoryProbe: MemoryProbe = {
   freeBytes() {
     const limits = memoryLimits();
     const bytesOf = (path: string, name: string): number =>

@@ -1,6 +1,8 @@
 /** Assembles the real platform for Node.js. */
 
 import { stat } from 'node:fs';
+import { compileFunction } from 'node:vm';
+import { useFallbackLoader } from '../lua/code-loader.ts';
 import type { Platform } from '../platform/platform.ts';
 import { nodeEncryption } from './age.ts';
 import { NodeBeacon } from './beacon/beacon.ts';
@@ -44,6 +46,7 @@ export function nodePlatform(
     // the process. That should happen before there is data to lose.
     attemptVoid(() => stat('.', () => {}));
     installNativeCopy();
+    useFallbackLoader(compileFunction);
     internals = findSocketInternals();
   }
   const turn = new Turn();

@@ -9,7 +9,8 @@ import { tuneCompilers } from '../node/compiler.ts';
 import { disableInspectorSignal } from '../node/debugger.ts';
 import { adviseHugePages, trimCHeap } from '../node/direct/system.ts';
 import { exposeGarbageCollector } from '../node/garbage-collector.ts';
-import { programArguments } from '../node/host.ts';
+import { memoryProbe, nameProcess, programArguments } from '../node/host.ts';
+import { fitLowLimits } from '../node/limits/low-limits.ts';
 import { nodePlatform } from '../node/platform.ts';
 import { nodeThreads } from '../node/threads.ts';
 import type { LaunchOptions } from '../server/launch.ts';
@@ -63,9 +64,15 @@ export {
 /** Longer than the 60 seconds between the saves of a busy server with the default save points. */
 const idleThreadMs = 120_000;
 
+function prepareServerProcess(): void {
+  disableInspectorSignal();
+  nameProcess();
+  fitLowLimits(memoryProbe.freeBytes());
+}
+
 /** Runs a server on the real platform (Node.js), as opposed to the simulated one. */
 export function runServer(): void {
-  disableInspectorSignal();
+  prepareServerProcess();
   tuneCompilers();
   exposeGarbageCollector();
   trimCHeap();
@@ -80,7 +87,7 @@ export function runServer(): void {
 
 /** Runs a Sentinel on the real platform. */
 export function runSentinel(): void {
-  disableInspectorSignal();
+  prepareServerProcess();
   const platform = nodePlatform();
   const options: LaunchOptions = {
     platform,

@@ -47,6 +47,8 @@ export interface ProgramOptions {
   readonly input?: string;
   /** A server program to run instead of the bundled one. */
   readonly peer?: string | undefined;
+  /** A command that confines the server, whose command line is appended to it. */
+  readonly launcher?: readonly string[];
   /** The limit on open files (`ulimit -n`). */
   readonly filesMax?: number;
   /** Additional environment variables. */
@@ -77,6 +79,7 @@ export class Program {
     this.#mustBeDirect = expectsDirectSockets && peer === undefined && options.usesLibuv !== true;
     const limit = ['/bin/sh', '-c', `ulimit -n ${filesMax} && exec "$0" "$@"`];
     const command = [
+      ...(options.launcher ?? []),
       ...(filesMax === undefined ? [] : limit),
       ...(peer === undefined ? [process.execPath, serverPath] : [peer]),
     ];

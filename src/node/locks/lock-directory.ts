@@ -5,6 +5,7 @@ import { isUnicode, unicodeText } from '../../base/byte-text.ts';
 import { Failure } from '../../platform/failure.ts';
 import { lockedCode } from '../../platform/locks.ts';
 import { attempt, attemptVoid } from '../failures.ts';
+import { optionalCall } from '../limits/call-filter.ts';
 
 /** A lock that has been taken. `path` is where it is expected now. */
 export interface Held {
@@ -38,8 +39,8 @@ export function at(path: string): string | Buffer {
 export function makeLockDirectory(path: string): void {
   mkdirSync(at(path));
   const { gid, mode, uid } = statSync(at(dirname(path)));
-  attemptVoid(() => chownSync(at(path), -1, gid));
-  attemptVoid(() => chownSync(at(path), uid, -1));
+  optionalCall(() => chownSync(at(path), -1, gid));
+  optionalCall(() => chownSync(at(path), uid, -1));
   attemptVoid(() => chmodSync(at(path), mode & 0o7777));
 }
 

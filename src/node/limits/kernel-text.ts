@@ -1,0 +1,12 @@
+/** Reads the files in /proc and /sys, which other systems lack and a sandbox may hide. */
+import { readFileSync } from 'node:fs';
+
+export type TextOf = (path: string) => string | undefined;
+
+export function textOf(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'latin1');
+  } catch {
+    return undefined;
+  }
+}
