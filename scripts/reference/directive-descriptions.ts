@@ -109,6 +109,8 @@ export const ownDirectives: Descriptions = {
     'Whether Raft members use TLS with each other: `yes`, `no`, `optional` during a change, or `auto` if `raft-members` lists the TLS port. See [TLS](../operations/raft.md#tls).',
   'raft-log-size':
     'A member takes a snapshot when its log has grown by this size, or by the size of its last snapshot if that is larger.',
+  'cluster-bus-port-protected-mode':
+    'With `yes`, a cluster node refuses to start unless its cluster bus requires certificates, which takes `tls-cluster yes` and `tls-auth-clients yes`. Redis 8.12 defaults to `yes`. A cluster of Raft groups has no bus, and ignores this directive.',
   'cluster-announce-views':
     'Lets this node announce different addresses to clients in different networks. Each entry is `NETWORK/BITS=HOST[:PORT]`; separate entries with spaces. Use this directive behind NAT or Docker port mappings; see [Cluster](../operations/cluster.md).',
   'huge-pages':

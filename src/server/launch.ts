@@ -28,7 +28,7 @@ import { LogLines } from './log-lines.ts';
 import { logo } from './logo.ts';
 import { fitOpenFiles } from './open-files.ts';
 import type { Runtime, RuntimeOptions } from './runtime.ts';
-import { readConfiguration } from './startup-config.ts';
+import { checkOption, readConfiguration } from './startup-config.ts';
 import { alreadyLogged, fatal, runSteps, type Step } from './steps.ts';
 import { type Supervisor, superviseBy } from './supervised.ts';
 import { warnOfBacklog, warnOfMaxmemory, warnOfSystem } from './system-checks.ts';
@@ -91,7 +91,25 @@ export abstract class Launch<Node extends Runtime> {
   }
 
   run(): void {
-    runSteps(this.steps(), (failure) => this.abort(failure));
+    if (this.options.args.includes(checkOption)) this.#checkOnly();
+    else runSteps(this.steps(), (failure) => this.abort(failure));
+  }
+
+  /** Writes no file and opens no port, so it is safe while a server runs with the same files. */
+  #checkOnly(): void {
+    const { host, log } = this.options.platform;
+    const failure = this.configure() ?? this.#checkUsersAndTls();
+    if (failure === undefined) {
+      log.write('The configuration is valid.');
+      host.exit(0);
+    } else this.abort(failure);
+  }
+
+  #checkUsersAndTls(): Failure | undefined {
+    const node = this.#newNode();
+    this.log.level = 'warning';
+    const hasUsers = loadUsers(node, this.#users);
+    return applyTlsConfig(node) === undefined && hasUsers ? undefined : alreadyLogged;
   }
 
   /** The only exit of a start-up that has failed. */
@@ -192,17 +210,17 @@ export abstract class Launch<Node extends Runtime> {
     this.log.role = this.config.isSentinel ? 'X' : 'M';
     // Must precede the creation of the node, which reads `maxclients`.
     if (!fitOpenFiles(this.config, this.log, platform.host)) return alreadyLogged;
-    const node = this.create({
-      platform,
-      registry: this.#registry,
-      config: this.config,
-      log: this.log,
-    });
-    this.#node = node;
+    const node = this.#newNode();
     warnOfMaxmemory(node);
     node.configFile = this.#configFile;
     node.supervisor = this.#supervisor;
     return loadUsers(node, this.#users) ? undefined : alreadyLogged;
+  }
+
+  #newNode(): Node {
+    const { config, log, options } = this;
+    this.#node = this.create({ platform: options.platform, registry: this.#registry, config, log });
+    return this.#node;
   }
 
   protected createPidFile(): void {

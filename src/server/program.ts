@@ -16,6 +16,7 @@ const usage = `Usage: starling-server [/path/to/redis.conf] [options] [-]
        starling-server -v or --version
        starling-server -h or --help
        starling-server --check-system
+       starling-server /path/to/redis.conf [options] --check-config
        starling-server /path/to/sentinel.conf --sentinel
 
 Any configuration directive can be given as an option, prefixed with two dashes. Options override

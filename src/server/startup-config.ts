@@ -32,6 +32,9 @@ interface Commands {
   readonly isForeignCommand: (name: string) => boolean;
 }
 
+/** The option that checks the configuration without starting. It may stand anywhere. */
+export const checkOption = '--check-config';
+
 export function readConfiguration(
   { args, platform }: ConfigurationOptions,
   config: Config,
@@ -44,7 +47,11 @@ export function readConfiguration(
   if (host.environment('STARLING_PROTECTED_MODE_DEFAULT') === 'no') {
     config.changeDefault('protected-mode', false);
   }
-  const { configFile: written, options, readsStandardInput } = readCommandLine(args);
+  const {
+    configFile: written,
+    options,
+    readsStandardInput,
+  } = readCommandLine(args.filter((arg) => arg !== checkOption));
   // Resolve the path before the `dir` directive changes the working directory.
   const configFile = absolutePath(host.currentDirectory(), written);
   const read = readsStandardInput ? host.readInputNow() : '';
@@ -63,7 +70,8 @@ export function readConfiguration(
         const names = disk.readDirectoryNow(path);
         return names instanceof Failure ? [] : names;
       },
-      tryLogFile: (path) => log.toFile(path)?.message,
+      tryLogFile: (path) =>
+        args.includes(checkOption) ? missingDirectory(disk, path) : log.toFile(path)?.message,
       hasBackslashes: isWindowsPath(host.currentDirectory()),
       isCommand: (name) => isCommand(registry, name),
       isForeignCommand,
@@ -71,6 +79,12 @@ export function readConfiguration(
     },
   );
   return { lines, configFile, input };
+}
+
+/** A check does not open the log: one that it created as root would be closed to the server. */
+function missingDirectory(disk: Disk, file: string): string | undefined {
+  const found = disk.statNow(file.replace(/[^\\/]*$/, '.'));
+  return found instanceof Failure ? found.message : undefined;
 }
 
 /**

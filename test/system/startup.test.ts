@@ -44,6 +44,35 @@ test('an invalid directive stops start-up with its line and exit code 1', async 
   assert.ok(missing.output.includes(`Fatal error, can't open config file '${path}': No such file`));
 });
 
+test('--check-config checks a file, its users and its certificates, and writes nothing', async (t) => {
+  const directory = scratchDirectory(t);
+  const { port } = await startServer(t, []);
+  const check = async (lines: string, ...args: string[]): Promise<string> => {
+    const text = `port ${port}\nlogfile log\npidfile pid\ndaemonize yes\n${lines}\n`;
+    writeFileSync(join(directory, 'a.conf'), text);
+    const program = new Program(t, ['a.conf', '--check-config', ...args], { directory });
+    const { code } = await program.end();
+    assert.deepEqual(readdirSync(directory), ['a.conf']);
+    assert.equal(readFileSync(join(directory, 'a.conf'), 'latin1'), text);
+    return `${code} ${program.output}${program.complaints}`;
+  };
+  const valid = /^0 .*The configuration is valid/s;
+  assert.match(await check('appendonly yes\ncluster-enabled yes\nbackup-to backups'), valid);
+  assert.match(await check(`raft-members 127.0.0.1:${port}`), valid);
+  assert.match(await check(`sentinel monitor a 127.0.0.1 ${port} 1`, '--sentinel'), valid);
+  assert.match(await check('sentinel a\nsentinel b', '--sentinel'), /^1 .*line 5.*line 6/s);
+  assert.match(await check('aclfile none\ntls-port 1'), /^1 .*ACL errors.*No tls-cert-file/s);
+  assert.match(await check('logfile none/log'), /^1 .*Can't open the log file/s);
+});
+
+test('CONFIG SET cannot declare a cluster bus without TLS protected', async (t) => {
+  const name = 'cluster-bus-port-protected-mode';
+  const cluster = ['--cluster-enabled', 'yes', '--cluster-port', `${await freePort()}`];
+  const { port } = await startServer(t, [...cluster, `--${name}`, 'no']);
+  const client = await Client.connect(t, port);
+  assert.match(await client.run('CONFIG', 'SET', name, 'yes'), /^-ERR .* needs 'tls-cluster yes'/);
+});
+
 test('unsupported settings are not silently ignored', async (t) => {
   const directory = scratchDirectory(t);
   const cases = {

@@ -296,3 +296,25 @@ test('a wrongly quoted Windows path gets the correct form as a hint', () => {
   assert(!complaint('databases "C:\\redis"\n').includes(hint));
   assert(!complaint('databases "C:\\\\redis"\n', world).includes(hint));
 });
+
+test('all bad lines are reported, up to a limit', () => {
+  const wrong = 'wrong number of arguments';
+  assert.equal(
+    complaint('port\nhz 20\ninclude a\ninclude b\ntimeout', { files: { a: 'hz' } }),
+    fatal(1, 'port', wrong) +
+      fatal(1, 'hz', wrong) +
+      "\nFatal error, can't open config file 'b': No such file or directory\n" +
+      fatal(5, 'timeout', wrong),
+  );
+  assert.equal(complaint('port\n'.repeat(1000)).match(/>>>/g)?.length, 50);
+  assert.equal(complaint('include main.conf\n'.repeat(2)).match(/>>>/g)?.length, 1);
+});
+
+test('a protected cluster bus must require certificates', () => {
+  const cluster = 'cluster-enabled yes\ncluster-bus-port-protected-mode';
+  good(`${cluster} no`);
+  good('cluster-bus-port-protected-mode yes');
+  good(`${cluster} yes\ninclude a\ntls-cluster yes`, { files: { a: '' } });
+  assert.match(complaint(`${cluster} yes`), /needs 'tls-cluster yes'/);
+  assert.match(complaint(`${cluster} yes\ntls-cluster yes\ntls-auth-clients no`), /needs/);
+});

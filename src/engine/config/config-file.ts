@@ -9,12 +9,13 @@
  *   include path     reads another file at this point, or all files that match a wildcard
  *   rename-command, user, loadmodule, sentinel, MODULE.NAME   collected for the caller
  *
- * Nothing is thrown. A bad line stops loading, and the failure contains the text that Redis prints
- * to standard error (or logs, if a file cannot be opened), with passwords redacted. The process
- * must then exit with code 1.
+ * Nothing is thrown. For each bad line, the failure contains the text that Redis prints to standard
+ * error (or logs, if a file cannot be opened), with passwords redacted. The process must then exit
+ * with code 1.
  */
 
 import { asciiLower } from '../../base/ascii.ts';
+import { unprotectedBus } from './bus-protection.ts';
 import type { Config, Entry } from './config.ts';
 import { likelyDirective, obsoleteDirectives, portDirectives } from './likely-directive.ts';
 import { modeOf } from './mode.ts';
@@ -95,10 +96,7 @@ export function isLoadFailure(result: LoadResult): result is LoadFailure {
   return 'stderr' in result || 'log' in result;
 }
 
-/**
- * Loads a configuration into `config`. After a failure, `config` has the settings that preceded the
- * bad line.
- */
+/** Loads a configuration into `config`. After a failure, it has the settings of the good lines. */
 export function loadConfig(config: Config, texts: StartupTexts, options: LoadOptions): LoadResult {
   const loader = new Loader(config, options);
   let text = '';
@@ -111,8 +109,21 @@ export function loadConfig(config: Config, texts: StartupTexts, options: LoadOpt
     config.log('notice', 'Reading config from stdin');
     text += texts.standardInput;
   }
-  return loader.load(`${text}\n${texts.options}`, 0) ?? loader.lines;
+  loader.load(`${text}\n${texts.options}`, 0);
+  return joinFailures(loader.failures) ?? loader.lines;
 }
+
+/** Returns one failure that reports all of these, or undefined if there are none. */
+export function joinFailures(failures: readonly LoadFailure[]): LoadFailure | undefined {
+  if (failures.length <= 1) return failures.at(0);
+  return {
+    stderr: failures.map((one) => ('log' in one ? `\n${one.log}\n` : one.stderr)).join(''),
+    reason: failures.map((one) => ('log' in one ? one.log : one.reason)).join('; '),
+  };
+}
+
+/** A file with more errors is probably not a configuration file. */
+const failuresMax = 50;
 
 /** Includes may nest; this limit stops a file that includes itself. */
 const includeDepthMax = 100;
@@ -121,7 +132,7 @@ const badDirective = 'Bad directive or wrong number of arguments';
 
 /**
  * Undefined if the line is valid, or an error message if it is not. For an `include` line, the
- * outcome can also be the failure to load the included file.
+ * outcome can also be the failure to open the included file.
  */
 type LineOutcome = undefined | string | LoadFailure;
 
@@ -142,6 +153,8 @@ class Loader {
     moduleSettings: new Map(),
     sentinel: [],
   };
+  readonly failures: LoadFailure[] = [];
+  #isTooDeep = false;
   readonly #config: Config;
   readonly #options: LoadOptions;
   /** Lower-case names affected by `rename-command`, and whether each still names a command. */
@@ -173,17 +186,21 @@ class Loader {
     return { text };
   }
 
-  load(text: string, depth: number): LoadFailure | undefined {
+  load(text: string, depth: number): void {
+    const { failures } = this;
     this.#origin = 'file';
     for (const [i, raw] of text.split('\n').entries()) {
+      if (this.#isTooDeep || failures.length >= failuresMax) return;
       const line = trimLine(raw);
       const wrong = this.#line(line, i + 1, depth);
-      if (typeof wrong === 'string') return this.#badLine(line, i + 1, wrong);
-      if (wrong !== undefined) return wrong;
+      if (wrong === undefined) continue;
+      failures.push(typeof wrong === 'string' ? this.#badLine(line, i + 1, wrong) : wrong);
     }
-    const wrong = this.#checkAll();
     this.#origin = 'command';
-    return wrong === undefined ? undefined : { stderr: this.#fatal(wrong), reason: wrong };
+    // Without the bad lines, the settings are not the intended ones.
+    if (failures.length > 0) return;
+    const wrong = this.#checkAll() ?? (depth === 0 ? unprotectedBus(this.#config) : undefined);
+    if (wrong !== undefined) failures.push({ stderr: this.#fatal(wrong), reason: wrong });
   }
 
   #badLine(line: string, number: number, wrong: string): LoadFailure {
@@ -260,9 +277,12 @@ class Loader {
   }
 
   #include(path: string, depth: number): LineOutcome {
-    if (depth === includeDepthMax) return 'Too many levels of include';
+    this.#isTooDeep = depth === includeDepthMax;
+    if (this.#isTooDeep) return 'Too many levels of include';
     const file = this.fileText(path);
-    return 'log' in file ? file : this.load(file.text, depth + 1);
+    if ('log' in file) return file;
+    this.load(file.text, depth + 1);
+    return undefined;
   }
 
   #rename(from: string, to: string): string | undefined {

@@ -366,6 +366,7 @@ const newest = `
 backup-sealed-ttl 0
 backupdirname backupdir
 bitmap-default-roaring no
+cluster-bus-port-protected-mode no
 cluster-replica-priority 0
 forkless-infrastructure-enabled no
 forkless-policy require-fork

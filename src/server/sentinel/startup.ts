@@ -3,7 +3,12 @@
  */
 import { asciiLower } from '../../base/ascii.ts';
 import type { CommandDefinition } from '../../engine/command.ts';
-import type { LoadedLines, LoadFailure, SentinelLine } from '../../engine/config/config-file.ts';
+import {
+  joinFailures,
+  type LoadedLines,
+  type LoadFailure,
+  type SentinelLine,
+} from '../../engine/config/config-file.ts';
 import { shownLine } from '../../engine/config/shown-line.ts';
 import { redisVersion } from '../../engine/version.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -77,10 +82,11 @@ class SentinelLaunch extends Launch<SentinelNode> {
     const ordered = [0, 1, 2].flatMap((order) =>
       sentinel.filter(({ args }) => readingOrder(args) === order),
     );
-    for (const line of ordered) {
+    const failures = ordered.flatMap((line) => {
       const wrong = readLine(state, line.args);
-      if (wrong !== undefined) return { stderr: fatalText(line, wrong), reason: wrong };
-    }
+      return wrong === undefined ? [] : [{ stderr: fatalText(line, wrong), reason: wrong }];
+    });
+    if (failures.length > 0) return joinFailures(failures);
     const unwritable = this.#checkFile();
     return unwritable === undefined ? undefined : { log: unwritable };
   }

@@ -4,6 +4,7 @@ import { checkHostname, checkNodeName, checkViews } from './checks.ts';
 
 export const clusterDirectives = {
   'cluster-enabled': { kind: 'bool', default: false, flags: ['immutable'] },
+  'cluster-bus-port-protected-mode': { kind: 'bool', default: false, flags: ['hidden'] },
   'cluster-config-file': { kind: 'text', default: 'nodes.conf', flags: ['immutable'] },
   'cluster-databases': { kind: 'integer', default: 1, min: 1, flags: ['hidden', 'immutable'] },
   'cluster-node-timeout': { kind: 'integer', default: 15000, max: int64Max },
