@@ -29,8 +29,15 @@ groups:
         annotations:
           summary: "{{ $value }} slots have no working primary, according to {{ $labels.instance }}"
           runbook: docs/operations/cluster.md#recovering-a-cluster-that-is-down
+      # A former primary counts its lost writes as soon as it returns, often before it is scraped.
+      # increase() misses that count after a long absence, at a new address, or if it equals the
+      # count before the restart.
       - alert: WritesLost
-        expr: increase(starling_lost_writes_commands[1h]) > 0
+        expr: >-
+          increase(starling_lost_writes_commands[1h]) > 0
+          or (starling_lost_writes_commands > 0 and redis_uptime_in_seconds < 3600)
+          or (starling_lost_writes_commands > 0
+          unless starling_lost_writes_commands == last_over_time(starling_lost_writes_commands[1d] offset 1h))
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} had to give up {{ $value }} writes in a failover: REPLICATION LEDGER has them"
@@ -130,6 +137,13 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot write its append-only file"
+          runbook: docs/runbooks/full-disk.md
+      - alert: AofRewriteFailed
+        expr: redis_aof_last_bgrewrite_status == 0 and redis_aof_enabled == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot rewrite its append-only file, which keeps growing"
           runbook: docs/runbooks/full-disk.md
       - alert: BackupStale
         expr: starling_backup_safe_age_seconds > starling_backup_safe_age_limit_seconds

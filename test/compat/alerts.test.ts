@@ -39,7 +39,7 @@ const healthy: Series = {
   redis_up: 1,
   redis_cluster_state: 1,
   redis_cluster_slots_fail: 0,
-  starling_lost_writes_commands: 3,
+  starling_lost_writes_commands: 0,
   starling_lost_writes_unsaved: 0,
   starling_kept_files_dropped: 0,
   starling_primary_rollbacks: 3,
@@ -96,6 +96,20 @@ const cases: readonly (readonly [string | undefined, number, Series])[] = [
   ['ClusterDown', 2, { redis_cluster_state: 0 }],
   ['ClusterSlotsFail', 2, { redis_cluster_slots_fail: 5 }],
   ['WritesLost', 2, { starling_lost_writes_commands: rising(1) }],
+  // The former primary returns at a new address, after 90 minutes, and with its earlier count.
+  ['WritesLost', 12, { starling_lost_writes_commands: '_x10 3x5' }],
+  ['WritesLost', 95, { starling_lost_writes_commands: '0 0 _x90 3x5' }],
+  [
+    'WritesLost',
+    70,
+    {
+      starling_lost_writes_commands: 3,
+      starling_primary_rollbacks: 0,
+      redis_uptime_in_seconds: 60,
+    },
+  ],
+  // An old loss does not fire again after a gap in the scrapes.
+  [undefined, 95, { starling_lost_writes_commands: '3 3 _x90 3x5' }],
   ['PrimaryRolledBack', 2, { starling_primary_rollbacks: rising(1) }],
   ['PrimaryRolledBack', 2, { redis_uptime_in_seconds: 60 }],
   ['KeptDataDropped', 2, { starling_kept_files_dropped: rising(1) }],
@@ -113,6 +127,8 @@ const cases: readonly (readonly [string | undefined, number, Series])[] = [
   ['HeldUp', 6, { starling_held_up_seconds_total: rising(2) }],
   ['SaveFailed', 1, { redis_rdb_last_bgsave_status: 0 }],
   ['LogNotWritten', 1, { redis_aof_last_write_status: 0 }],
+  ['AofRewriteFailed', 6, { redis_aof_last_bgrewrite_status: 0, redis_aof_enabled: 1 }],
+  [undefined, 6, { redis_aof_last_bgrewrite_status: 0, redis_aof_enabled: 0 }],
   ['BackupStale', 10, { starling_backup_safe_age_seconds: rising(60) }],
   [undefined, 8, { starling_backup_safe_age_seconds: rising(60) }],
   ['BackupMissing', 31, { starling_backup_safe_time: 0 }],
