@@ -26,6 +26,16 @@ const fill = (key: string, size: string): string =>
   `head -c ${size} /dev/urandom | starling-cli -e -c -x SET ${key}`;
 
 const scenarios: Record<string, (site: Machines) => Promise<void>> = {
+  async 'no check of a runbook passes on a stopped server'(site) {
+    await site.add(1);
+    const pages = readdirSync(new URL('runbooks', docs));
+    const all = pages.flatMap((name) => instructionsOf(`runbooks/${name}`));
+    for (const { shown, text } of all.filter(({ section }) => section === 'Check')) {
+      const output = await site.run([1], `{ ${text}; } 2>/dev/null || true`);
+      assert.doesNotMatch(output, patternOf(shown), text);
+    }
+  },
+
   async 'Sentinel fails over, and recovers from the loss of its quorum'(site) {
     await site.add(3);
     await site.follow('deployment/sentinel.md');
