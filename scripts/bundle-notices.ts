@@ -8,6 +8,19 @@ import { bundledLibraries } from './layers.ts';
 
 export const noticesFile = 'THIRD-PARTY-NOTICES.txt';
 
+/** Covers `src/base/portable-math/logarithms.ts`. The license requires this wording. */
+const fdlibmNotice = `fdlibm (SunPro)
+
+Starling's logarithms and exponentials use the constants and the order of operations of fdlibm.
+
+Copyright (C) 1993, 2004 by Sun Microsystems, Inc. All rights reserved.
+
+Developed at SunPro, a Sun Microsystems, Inc. business.
+Permission to use, copy, modify, and distribute this
+software is freely granted, provided that this notice
+is preserved.
+`;
+
 /** Returns the text of all license notices. */
 export function thirdPartyNotices(root: string): string {
   const installed = (name: string, below = root): string => join(below, 'node_modules', name);
@@ -24,7 +37,8 @@ export function thirdPartyNotices(root: string): string {
     }
   }
   const heading = 'Starling includes the following third-party software.\n';
-  return [heading, ...[...directories].map(noticeOf).sort()].join(`\n${'-'.repeat(80)}\n\n`);
+  const notices = [fdlibmNotice, ...[...directories].map(noticeOf)];
+  return [heading, ...notices.sort()].join(`\n${'-'.repeat(80)}\n\n`);
 }
 
 /**

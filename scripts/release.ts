@@ -14,9 +14,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { starlingVersion } from '../src/engine/version.ts';
+import { systems } from './executables.ts';
+import { checkNodePins } from './node-updates.ts';
 import { checkPackageName, npm, packAs } from './release-package.ts';
 
-const usage = 'usage: npm run release -- --name NAME [--platform PLATFORM]...';
+const usage = 'usage: npm run release -- --name NAME [--platform PLATFORM]... [--allow-old-node]';
 const checksumsFile = 'SHA256SUMS';
 
 function git(directory: string, ...args: readonly string[]): string {
@@ -49,13 +51,23 @@ export function checksumsOf(directory: string): string {
 }
 
 function main(): void {
-  const { name, platform: platforms = [] } = parseArgs({
-    options: { name: { type: 'string' }, platform: { type: 'string', multiple: true } },
+  const {
+    name,
+    platform: platforms = [],
+    'allow-old-node': allowsOldNode,
+  } = parseArgs({
+    options: {
+      name: { type: 'string' },
+      platform: { type: 'string', multiple: true },
+      'allow-old-node': { type: 'boolean' },
+    },
   }).values;
   if (name === undefined) throw new Error(`--name is required\n${usage}`);
   checkPackageName(name);
   const root = fileURLToPath(new URL('../..', import.meta.url));
   checkReleasable(root);
+  const pins = systems.filter((each) => platforms.length === 0 || platforms.includes(each.name));
+  for (const warning of allowsOldNode ? [] : checkNodePins(pins)) console.warn(warning);
 
   const commit = git(root, 'rev-parse', 'HEAD');
   const clone = mkdtempSync(join(tmpdir(), 'starling-release-'));

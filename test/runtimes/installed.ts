@@ -34,7 +34,7 @@ const nodeVersions = {
   20: '20.20.2',
   22: '22.24.0',
   24: '24.23.0',
-  26: '26.10.0',
+  26: '26.15.1',
 };
 const bunVersion = '1.5.0';
 const denoVersion = '2.9.10';
