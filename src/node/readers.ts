@@ -7,6 +7,7 @@ import * as fs from 'node:fs';
 import type { Failure } from '../platform/failure.ts';
 import { attempt, attemptVoid } from './failures.ts';
 import { NodeFile } from './file.ts';
+import { areOptionalCallsSafe } from './limits/call-filter.ts';
 import { uniqueId } from './unique-id.ts';
 
 export class Readers {
@@ -20,7 +21,8 @@ export class Readers {
 
   /** Call this after a rename to `path`. Returns true if it failed, but is worth repeating now. */
   vacate(path: Buffer, failed: Failure | undefined): boolean {
-    if (failed?.code !== 'EPERM') return false;
+    // On Linux, `copyFile` calls `fchown`.
+    if (failed?.code !== 'EPERM' || !areOptionalCallsSafe()) return false;
     const copy = Buffer.concat([path, Buffer.from(`.${uniqueId()}.tmp`)]);
     const hasMoved = attempt(() => {
       const stats = statOpened(path);

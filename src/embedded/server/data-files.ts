@@ -203,18 +203,19 @@ function readPart(path: string, at: number, length: number): Buffer {
   }
 }
 
+/** `fs.copyFile` would call `fchown`, for which a system call filter may kill the process. */
 function copySynced(from: string, to: string): void {
-  fs.copyFileSync(from, to, fs.constants.COPYFILE_FICLONE);
-  fs.chmodSync(to, fs.statSync(to).mode | 0o200);
-  const number = fs.openSync(to, fs.constants.O_RDWR | syncFlag);
+  const { mode, size } = fs.statSync(from);
+  const { O_CREAT, O_TRUNC, O_WRONLY } = fs.constants;
+  const number = fs.openSync(to, O_WRONLY | O_CREAT | O_TRUNC | syncFlag, (mode & 0o777) | 0o200);
   try {
-    if (syncFlag === 0) fs.fsyncSync(number);
-    else {
-      // Without fsync, only writing the bytes again makes them durable.
-      for (let at = 0; at < fs.fstatSync(number).size; at += pieceBytes) {
-        fs.writeFileSync(number, readPart(from, at, pieceBytes));
-      }
+    for (let at = 0; at < size; at += pieceBytes) {
+      fs.writeFileSync(number, readPart(from, at, pieceBytes));
     }
+    if (syncFlag === 0) fs.fsyncSync(number);
+  } catch (error) {
+    attemptVoid(() => fs.unlinkSync(to));
+    throw error;
   } finally {
     fs.closeSync(number);
   }

@@ -11,8 +11,12 @@ let mayKill: boolean | undefined;
  * Makes a call from systemd's `@privileged` or `@resources` if that is safe. Errors are ignored.
  */
 export function optionalCall(call: () => void): void {
+  if (areOptionalCallsSafe()) attemptVoid(call);
+}
+
+export function areOptionalCallsSafe(): boolean {
   mayKill ??= process.platform === 'linux' && filterMayKill(textOf, process.env);
-  if (!mayKill) attemptVoid(call);
+  return !mayKill;
 }
 
 /** The filter of a container runtime returns errors. systemd, which sets INVOCATION_ID, kills. */

@@ -8,8 +8,8 @@ import { textOf } from './kernel-text.ts';
 import { spareTasks } from './quota.ts';
 
 const poolThreadsDefault = 4;
-/** The threads for snapshots, heartbeats and I/O. */
-const ownThreads = 8;
+/** The threads for snapshots, heartbeats and I/O, and those of the backups' helper process. */
+const ownThreads = 28;
 const mebibyte = 1024 * 1024;
 /** The address space for starting an empty server and saving it. */
 const spareBytesMin = 768 * mebibyte;

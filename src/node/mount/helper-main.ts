@@ -6,6 +6,7 @@ import { nodeClock } from '../clock.ts';
 import { nodeDisk } from '../disk.ts';
 import { attemptVoid } from '../failures.ts';
 import { heldFiles, noHeldFiles } from '../held-files.ts';
+import { optionalCall } from '../limits/call-filter.ts';
 import { onWindows, processDirectory } from '../working-directory.ts';
 import type { FromHelper, ToHelper } from './messages.ts';
 import { readNames } from './read-names.ts';
@@ -35,5 +36,5 @@ process.on('message', ({ id, name, request }: ToHelper) =>
   }),
 );
 if (!onWindows) process.title = 'starling-io';
-attemptVoid(() => setPriority(constants.priority.PRIORITY_BELOW_NORMAL));
+optionalCall(() => setPriority(constants.priority.PRIORITY_BELOW_NORMAL));
 send({ says: 'ready' });
