@@ -1,4 +1,4 @@
-/** Tests the console's HTTP API as the page uses it. See src/services/console/README.md. */
+/** Tests the console's HTTP API as the page uses it. See docs/reference/console-api.md. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';

@@ -1,5 +1,6 @@
 /**
- * Replies in the server's JSON encoding (services/console/README.md), and functions that read them.
+ * Replies in the server's JSON encoding (docs/reference/console-api.md), and functions that read
+ * them.
  *
  * (1) User data stays a byte string, with one character per byte, until `text.ts` displays it.
  * (2) These functions never throw. They treat an unexpected reply as empty, because it may come

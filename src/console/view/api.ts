@@ -1,5 +1,5 @@
 /**
- * The browser's client for the server's console API (services/console/README.md). All of the
+ * The browser's client for the server's console API (docs/reference/console-api.md). All of the
  * console's HTTP requests are sent from this file.
  *
  * (1) Every failure is an `ApiError` with a readable message.

@@ -1,6 +1,6 @@
 /**
  * The HTTP API of the web console. The console's page, which runs in the browser, calls this API as
- * specified in services/console/README.md.
+ * specified in docs/reference/console-api.md.
  *
  * (1) Only the page's files and the login are available without a session.
  * (2) Cross-site requests are blocked: the cookie is SameSite, a POST must be JSON from the same

@@ -40,8 +40,16 @@ const scenarios: Record<string, (site: Machines) => Promise<void>> = {
     await site.add(3);
     await site.follow('deployment/sentinel.md');
     await site.run([2, 3], `systemctl stop starling@sentinel; ${crash}`);
-    await site.follow('runbooks/sentinel-quorum.md');
+    await site.follow('runbooks/sentinel-quorum.md', ...usualCase);
     await site.run(site.all, 'starling-cli GET drill | grep passed');
+    await site.run(site.all, 'systemctl stop starling@sentinel');
+    await site.run([2, 3], crash);
+    await site.run(
+      [1],
+      'starling-cli -e REPLICAOF 10.0.0.2 6379; systemctl start starling@sentinel',
+    );
+    await site.follow('runbooks/sentinel-quorum.md', 'Promoting a replica by hand');
+    await site.run([1], 'starling-cli INFO | grep ^role:master');
   },
 
   async 'a primary and its replicas recover from resyncs, lost data and a lack of space'(site) {
