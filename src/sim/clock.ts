@@ -13,8 +13,8 @@ export function simClock(simProcess: SimProcess): Clock {
   const { machine } = simProcess;
   const { world } = machine;
   return {
-    nowMs: () => world.wallMs + machine.clockSkewMs,
-    monotonicUs: () => Math.floor(world.nowUs),
+    nowMs: () => world.wallMs + Math.floor(simProcess.blockedUs / 1000) + machine.clockSkewMs,
+    monotonicUs: () => Math.floor(world.nowUs + simProcess.blockedUs),
     utcOffsetMs: () => 0,
     after(delayMs, run) {
       assert(

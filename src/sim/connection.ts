@@ -27,6 +27,8 @@ const noHandler: ConnectionHandler = { received() {}, drained() {}, closed() {} 
 /** The byte that overwrites a buffer once the program is no longer allowed to read it; see (3). */
 const spoiled = 0xdb;
 
+const burstBytes = 16 * 1024;
+
 /** A range of the caller's buffer that has not been fully sent. */
 interface Pending {
   readonly bytes: Uint8Array;
@@ -43,7 +45,7 @@ export class SimConnection implements Connection {
   readonly #simProcess: SimProcess;
   readonly #random: Prng;
   /** Receive window: how many bytes may be in flight to this end or waiting here. */
-  readonly #windowBytes: number;
+  #windowBytes: number;
   #peer: SimConnection | undefined;
   #isOpen = true;
   #isClosed = false;
@@ -86,6 +88,9 @@ export class SimConnection implements Connection {
   joinWith(peer: SimConnection): void {
     this.#peer = peer;
     peer.#peer = this;
+    const { machine } = this.#simProcess;
+    const windowBytes = machine.world.wire.windowBytes(machine, peer.#simProcess.machine);
+    if (windowBytes !== undefined) for (const end of [this, peer]) end.#windowBytes = windowBytes;
   }
 
   /**
@@ -152,7 +157,7 @@ export class SimConnection implements Connection {
       if (first.start === first.end) this.#pending.shift();
       this.#pendingBytes -= length;
       this.#inFlightBytes += length;
-      if (length > 0) this.#send(0, () => peer.#arrived(piece));
+      if (length > 0) this.#send(0, () => peer.#arrived(piece), length);
       if (length < wanted) this.#break();
     }
     if (this.#sending === 'finishing' && this.#isOpen && this.#pending.length === 0) {
@@ -177,18 +182,22 @@ export class SimConnection implements Connection {
 
   #pieceLength(length: number, windowBytes: number): number {
     const room = Math.min(length, windowBytes - this.#inFlightBytes);
+    // Random cuts would shrink the pieces of a long transfer, and multiply its events.
+    if (this.#simProcess.machine.world.conditions !== undefined)
+      return Math.min(length, burstBytes);
     const style = this.#random.below(8);
     if (style === 0) return 1;
     return style < 3 ? 1 + this.#random.below(room) : room;
   }
 
   /** Runs `run` at the peer, after everything that this end has already sent. */
-  #send(leastUs: number, run: () => void): void {
+  #send(leastUs: number, run: () => void, bytes = 0): void {
     const peer = this.#peer as SimConnection;
     const [from, to] = [this.#simProcess.machine, peer.#simProcess.machine];
     const { world } = from;
     const travelUs = leastUs > 0 ? leastUs : world.wire.delayUs(from, to);
-    this.#lastArrivalUs = Math.max(this.#lastArrivalUs, world.nowUs + travelUs);
+    const sentUs = world.wire.transmit(from, to, bytes) + this.#simProcess.blockedUs;
+    this.#lastArrivalUs = Math.max(this.#lastArrivalUs, sentUs + travelUs);
     this.#flight.push(run);
     // Each arrival delivers the oldest item in flight, which preserves the order even after a
     // partition.

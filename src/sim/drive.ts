@@ -92,10 +92,16 @@ export class SimDrive implements Disk {
   }
 
   syncDirectory(path: string, done: Done<undefined>): void {
-    this.#later<undefined>(() => this.syncDirectoryNow(path), done);
+    const us = slowSyncUs(this.#simProcess, this.#random) || 1 + this.#random.below(callUsMax);
+    this.#simProcess.after(us, () => done(this.#syncDirectory(path)));
   }
 
   syncDirectoryNow(path: string): Failure | undefined {
+    this.#simProcess.block(slowSyncUs(this.#simProcess, this.#random));
+    return this.#syncDirectory(path);
+  }
+
+  #syncDirectory(path: string): Failure | undefined {
     this.#note('sync folder', path, 0);
     return this.#disk.syncDirectory(this.#path(path));
   }
@@ -143,6 +149,12 @@ export class SimDrive implements Disk {
       this.syncDirectoryNow(full.slice(0, full.lastIndexOf('/')) || '/')
     );
   }
+}
+
+/** Draws the duration of an fsync under the world's conditions. Returns 0 if it has none. */
+function slowSyncUs({ machine }: SimProcess, random: Prng): number {
+  const syncMs = machine.world.conditions?.syncMs;
+  return syncMs === undefined ? 0 : 750 * syncMs + random.below(250 * syncMs);
 }
 
 class SimFile implements File {
@@ -212,8 +224,10 @@ class SimFile implements File {
       },
       () => {},
     );
+    const slowUs = slowSyncUs(this.#simProcess, this.#random);
+    this.#lastUs += slowUs;
     this.#later(
-      syncUsMax,
+      slowUs === 0 ? syncUsMax : 1,
       () => {
         this.#noteSync();
         this.#inode.synced(mark);
@@ -224,6 +238,7 @@ class SimFile implements File {
   }
 
   syncNow(): undefined {
+    this.#simProcess.block(slowSyncUs(this.#simProcess, this.#random));
     this.#noteSync();
     this.#inode.synced(this.#inode.changesMade);
   }

@@ -25,6 +25,7 @@ export class SimProcess {
   #isOver = false;
   /** Events deferred while the program is paused; undefined while it runs. */
   #held: (() => void)[] | undefined;
+  #blockedUntilUs = 0;
   readonly #exitListeners = new Set<() => void>();
 
   constructor(machine: Machine) {
@@ -36,7 +37,24 @@ export class SimProcess {
   }
 
   get isPaused(): boolean {
-    return this.#held !== undefined;
+    return this.#held !== undefined || this.blockedUs > 0;
+  }
+
+  /** How far the program is ahead of the world, because its latest event made blocking calls. */
+  get blockedUs(): number {
+    return Math.max(0, this.#blockedUntilUs - this.machine.world.nowUs);
+  }
+
+  /** Accounts for a blocking call. The program's later output and events wait until it is over. */
+  block(us: number): void {
+    this.#blockedUntilUs = this.machine.world.nowUs + this.blockedUs + us;
+  }
+
+  /** Called after an event of another thread. Returns for how long that thread is blocked. */
+  takeBlockedUs(): number {
+    const { blockedUs } = this;
+    this.#blockedUntilUs = 0;
+    return blockedUs;
   }
 
   /**
@@ -49,7 +67,9 @@ export class SimProcess {
 
   #happen(run: () => void): void {
     if (this.#isOver) return;
-    if (this.#held === undefined) {
+    if (this.blockedUs > 0) {
+      this.after(this.blockedUs, run);
+    } else if (this.#held === undefined) {
       this.machine.world.acting = this.machine;
       run();
     } else {
@@ -95,6 +115,8 @@ export class Machine {
   clockSkewMs = 0;
   /** Extra latency of all traffic that this machine receives from other machines. */
   lateMs = 0;
+  /** Exempts this machine's links from the world's conditions, as for a client beside a server. */
+  isNearby = false;
   /** All lines that programs on this machine have logged. */
   readonly lines: string[] = [];
   readonly #random: Prng;

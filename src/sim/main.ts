@@ -3,6 +3,7 @@
  * column per member. Exits with status 1 if an invariant is violated.
  */
 import { cluster } from './cluster/stage.ts';
+import { lastingConditions } from './conditions/topology.ts';
 import type { Outcome } from './harness/stage.ts';
 import { playSeed, shrink, type Topology } from './harness/topology.ts';
 import { maintenance } from './maintenance/stage.ts';
@@ -21,6 +22,7 @@ const topologies = Object.entries<Topology>({
   '--raft': raftGroup,
   '--shards': shards,
   '--single': single,
+  '--conditions': lastingConditions,
   '--maintenance': maintenance,
   '--operations': operations,
 });
@@ -69,7 +71,7 @@ function playOne(topology: Topology, seed: number, profile: string | undefined):
   const { steps, ...settings } = scenario;
   for (const part of [settings, ...steps]) console.log(JSON.stringify(part));
   const stage = topology.stage(scenario);
-  const width = Math.floor(traceWidth / stage.members.length);
+  const width = stage.members.length === 0 ? 0 : Math.floor(traceWidth / stage.members.length);
   const outcome = stage.play((atUs, machine, text) => {
     const column = machine ? `${' '.repeat((machine.number - 1) * width)}${machine.name} ` : '';
     console.log(

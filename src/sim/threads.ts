@@ -94,9 +94,12 @@ class SlicedJob implements RunningJob {
       } catch (error) {
         thrown = new Failure('EJOB', error instanceof Error ? error.message : String(error));
       }
+      const blockedUs = this.#simProcess.takeBlockedUs();
+      this.#pausedUs += blockedUs;
       for (const report of this.#reports.splice(0)) this.#owner.reported(report);
-      if (thrown !== undefined || isDone) this.#finish(thrown);
-      else this.#slice(() => this.#step());
+      if (thrown === undefined && !isDone) this.#slice(() => this.#step());
+      else if (blockedUs === 0) this.#finish(thrown);
+      else this.#simProcess.after(blockedUs, () => this.#finish(thrown));
     });
   }
 

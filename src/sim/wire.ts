@@ -9,7 +9,8 @@
  * (3) A partition (`cut`) blocks one route, so it is one-way.
  */
 import type { Prng } from '../base/prng.ts';
-import { type Done, type Failure, failure } from '../platform/failure.ts';
+import { type Done, Failure, failure } from '../platform/failure.ts';
+import { NameCache } from '../platform/name-cache.ts';
 import type {
   Address,
   Connecting,
@@ -19,7 +20,11 @@ import type {
   ListenAt,
   Listening,
   Network,
+  TcpEndpoint,
 } from '../platform/network.ts';
+import { simClock } from './clock.ts';
+import { bytesPerMs, type Conditions } from './conditions/conditions.ts';
+import { simResolver } from './conditions/resolver.ts';
 import { SimConnection } from './connection.ts';
 import type { SimEvent } from './event-queue.ts';
 import { SimIoThreads } from './io-threads.ts';
@@ -36,6 +41,8 @@ const connectTimeoutUs = 127_000_000;
 const repeatFirstUs = 1_000_000;
 const inFlightBytes = 65_536;
 const loopBytesMax = 64;
+/** How much data one connection can queue at a link's bottleneck. */
+const queueMs = 50;
 
 interface Listener {
   readonly simProcess: SimProcess;
@@ -59,6 +66,8 @@ export class Wire {
    * still get through.
    */
   readonly #snips = new Map<number, number>();
+  /** Until when each route's bandwidth is taken. */
+  readonly #busyUntilUs = new Map<number, number>();
   /** Lets an observer see every write before it is sent. */
   tap: ((from: Machine, to: Machine, bytes: Uint8Array) => void) | undefined;
   /** The connections with writes deferred by the current `batchWrites` call, if one is running. */
@@ -77,6 +86,9 @@ export class Wire {
 
   networkOf(simProcess: SimProcess): Network {
     let ioThreads: SimIoThreads | undefined;
+    const { conditions } = this.#world;
+    const resolver = conditions && simResolver(simProcess, conditions, this.#random.fork());
+    const names = resolver && new NameCache(simClock(simProcess), resolver);
     const serve = (at: ListenAt, accepted: (connection: Connection) => void) =>
       'host' in at && at.forClients === true
         ? (connection: Connection) => accepted(ioThreads?.serve(connection) ?? connection)
@@ -91,8 +103,15 @@ export class Wire {
       get threads() {
         return ioThreads?.threads ?? [];
       },
-      connect: (to, handler, done) => this.#connect(simProcess, to, handler, done),
-      resolve: (name, done) => this.#resolve(simProcess, name, done),
+      connect: (to, handler, done) => {
+        if (names === undefined || 'path' in to || /^[\d.]+$/.test(to.host))
+          return this.#connect(simProcess, to, handler, done);
+        return this.#connectByName({ simProcess, names, to }, handler, done);
+      },
+      resolve: (name, done) => {
+        if (names === undefined) this.#resolve(simProcess, name, done);
+        else names.lookUp(name, (found) => done(found instanceof Failure ? found : found[0]));
+      },
       // Nothing is encrypted. Simulated TLS only checks that both ends use TLS, or that neither
       // does.
       secure: () => undefined,
@@ -213,7 +232,30 @@ export class Wire {
     if (from === to) return 5 + this.#random.below(40);
     // Occasionally a packet is much later than the others.
     const lateUs = this.#random.chance(0.01) ? this.#random.below(20_000) : 0;
-    return 100 + this.#random.below(400) + lateUs + to.lateMs * 1000;
+    const distanceUs = 500 * (this.#conditionsOf(from, to)?.roundTripMs ?? 0);
+    return 100 + this.#random.below(400) + lateUs + to.lateMs * 1000 + distanceUs;
+  }
+
+  /** Takes the route's bandwidth for some bytes. Returns when the last of them leaves. */
+  transmit(from: Machine, to: Machine, bytes: number): number {
+    const { nowUs } = this.#world;
+    const conditions = this.#conditionsOf(from, to);
+    if (conditions === undefined) return nowUs;
+    const way = wayOf(from, to);
+    const startUs = Math.max(nowUs, this.#busyUntilUs.get(way) ?? 0);
+    const endUs = startUs + Math.ceil((1000 * bytes) / bytesPerMs(conditions));
+    this.#busyUntilUs.set(way, endUs);
+    return endUs;
+  }
+
+  /** The window that fills the route, if it has a bandwidth. Acknowledgements take no time. */
+  windowBytes(from: Machine, to: Machine): number | undefined {
+    const conditions = this.#conditionsOf(from, to);
+    return conditions && bytesPerMs(conditions) * (conditions.roundTripMs / 2 + queueMs);
+  }
+
+  #conditionsOf(from: Machine, to: Machine): Conditions | undefined {
+    return from === to || from.isNearby || to.isNearby ? undefined : this.#world.conditions;
   }
 
   #listen(
@@ -249,6 +291,34 @@ export class Wire {
       if (!isOwn) return failure('EADDRNOTAVAIL');
     }
     return this.#listeners.has(place) ? failure('EADDRINUSE') : undefined;
+  }
+
+  #connectByName(
+    { names, simProcess, to }: { names: NameCache; simProcess: SimProcess; to: TcpEndpoint },
+    handler: ConnectionHandler,
+    done: Done<Connection>,
+  ): Connecting {
+    let attempt: Connecting | undefined;
+    let outcome: Connection | Failure | undefined;
+    const answer: Done<Connection> = (result) => {
+      outcome = result;
+      done(result);
+    };
+    const cancel = (): void => {
+      attempt?.cancel();
+      if (attempt !== undefined || outcome !== undefined) return;
+      outcome = failure('ECANCELED');
+      simProcess.after(0, () => done(failure('ECANCELED')));
+    };
+    const found: Done<readonly string[]> = (result) => {
+      if (outcome !== undefined) return;
+      if (result instanceof Failure) answer(result);
+      else attempt = this.#connect(simProcess, { ...to, host: result[0] }, handler, answer);
+    };
+    names.lookUp(to.host, found, () =>
+      outcome instanceof SimConnection ? outcome.destroy() : cancel(),
+    );
+    return { cancel };
   }
 
   #connect(

@@ -11,6 +11,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { Prng } from '../base/prng.ts';
+import type { Conditions } from './conditions/conditions.ts';
 import { EffectHash } from './effect-hash.ts';
 import { EventQueue, type SimEvent } from './event-queue.ts';
 import { Machine } from './machine.ts';
@@ -22,6 +23,8 @@ const beginMs = 1_704_067_200_000;
 export class World {
   readonly seed: number;
   readonly wire: Wire;
+  /** Without them, links have no bandwidth limit, and lookups and blocking calls take no time. */
+  readonly conditions: Conditions | undefined;
   /** Duration of one event loop iteration, which is the delay before a `Clock.soon` callback. */
   turnUs = 1;
   /** The machine whose program ran in the latest event, if any. */
@@ -36,7 +39,8 @@ export class World {
   #nowUs = 0;
   readonly #machines: Machine[] = [];
 
-  constructor(seed: number) {
+  constructor(seed: number, conditions?: Conditions) {
+    this.conditions = conditions;
     this.seed = seed;
     this.#random = new Prng(seed);
     this.wire = new Wire(this);
