@@ -9,6 +9,7 @@ import { type Done, Failure, failure } from '../platform/failure.ts';
 import type { Web, WebAnswer, WebRequest } from '../platform/web.ts';
 import { builtin } from './builtin.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
+import { connectDefaults } from './network/addresses.ts';
 
 const answerBytesMax = 64 * 1024 * 1024;
 /** The timeout when no data moves in either direction. */
@@ -79,7 +80,7 @@ function open(url: URL, options: RequestOptions, end: (failure: Failure) => void
   const client = builtin(url.protocol === 'https:' ? 'node:https' : 'node:http');
   // Without `servername`, Node would check the certificate against the Host header. That header
   // names the wrong host when the connection goes to a proxy.
-  const sent = client.request(url, { ...options, servername: sniOf(url), timeout: silenceMsMax });
+  const sent = client.request(url, { ...connectDefaults(), ...options, servername: sniOf(url), timeout: silenceMsMax });
   sent.on('timeout', () =>
     sent.destroy(Object.assign(new Error('timeout'), { code: 'ETIMEDOUT' })),
   );

@@ -3,7 +3,6 @@
  * are available (`socket-internals.ts`, `handle-connection.ts`), and otherwise `net.Socket`
  * (`socket-connection.ts`).
  */
-import { lookup } from 'node:dns';
 import { existsSync, unlinkSync } from 'node:fs';
 import {
   createServer,
@@ -42,7 +41,7 @@ import {
   socketPath,
   type WorkingDirectory,
 } from '../working-directory.ts';
-import { connectDefaults } from './addresses.ts';
+import { connectDefaults, names } from './addresses.ts';
 import { HandleConnection } from './handle-connection.ts';
 import { SocketConnection } from './socket-connection.ts';
 import {
@@ -76,6 +75,15 @@ export function nodeNetwork(
   options: NetworkOptions = {},
 ): Network {
   return new NodeNetwork(internals, options);
+}
+
+/** The events of one attempt to connect. */
+interface Attempt {
+  announce(connection: Connection): void;
+  failed(why: Failure): void;
+  reached(): void;
+  /** The host name no longer has the address that was used. */
+  outdated(): void;
 }
 
 const queueMin = 4096;
@@ -216,9 +224,7 @@ class NodeNetwork implements Network {
   }
 
   resolve(name: string, done: Done<string>): void {
-    lookup(unicodeText(name), (error, address) =>
-      done(error === null ? address : failureOf(error)),
-    );
+    names.lookUp(unicodeText(name), (found) => done(found instanceof Failure ? found : found[0]));
   }
 
   secure(settings: TlsSettings): string | undefined {
@@ -327,6 +333,7 @@ class NodeNetwork implements Network {
     const internals = this.#internals;
     let isWaiting = true;
     let isReached = false;
+    let opened: Connection | undefined;
     const reached = (): void => {
       isReached = true;
     };
@@ -335,41 +342,37 @@ class NodeNetwork implements Network {
       isWaiting = false;
     };
     const announce = (connection: Connection): void => {
+      opened = connection;
       connection.handler = handler;
       answer(connection);
     };
+    const cancel = (): void => {
+      if (!isWaiting) return;
+      giveUp();
+      this.#turn.soon(() => answer(failure('ECANCELED')));
+    };
+    const outdated = (): void => (opened === undefined ? cancel() : opened.destroy());
+    const attempt = { announce, failed: answer, outdated, reached };
     const giveUp =
       'isTls' in to && to.isTls === true
-        ? this.#connectTls(to, { announce, failed: answer, reached })
+        ? this.#connectTls(to, attempt)
         : internals !== undefined && 'host' in to && isIP(to.host) !== 0
           ? internals.connect(to, (result) => {
               if (typeof result === 'number') answer(failureOfNumber(result));
               else this.#start(result, internals, '', announce);
             })
-          : this.#connectSocket(to, announce, (error) => answer(failureOf(error)));
+          : this.#connectSocket(to, attempt);
     return {
       get isReached() {
         return isReached;
       },
-      cancel: () => {
-        if (!isWaiting) return;
-        giveUp();
-        this.#turn.soon(() => answer(failure('ECANCELED')));
-      },
+      cancel,
     };
   }
 
   #connectTls(
     to: Exclude<ConnectTo, { path: string }>,
-    {
-      announce,
-      failed,
-      reached,
-    }: {
-      readonly announce: (connection: Connection) => void;
-      readonly failed: (why: Failure) => void;
-      readonly reached: () => void;
-    },
+    { announce, failed, outdated, reached }: Attempt,
   ): () => void {
     const tls = this.#tls;
     if (tls === undefined) {
@@ -377,10 +380,11 @@ class NodeNetwork implements Network {
       return () => {};
     }
     const fail = (error: Error): void => failed(tlsFailure(error));
-    const socket = tls.connect(to, () => {
+    const secured = (): void => {
       socket.off('error', fail);
       this.#startTls(socket, announce);
-    });
+    };
+    const socket = tls.connect(to, secured, outdated);
     socket.once('error', fail).once('connect', reached);
     return () => void socket.destroy();
   }
@@ -388,12 +392,11 @@ class NodeNetwork implements Network {
   /** Connects with a `net.Socket`, which resolves host names. Returns a cancel function. */
   #connectSocket(
     to: ConnectTo,
-    announce: (connection: Connection) => void,
-    failed: (error: Error | Failure) => void,
+    { announce, failed, outdated }: Attempt,
   ): () => void {
     const path = 'path' in to ? to.path : '';
     const socket = new Socket();
-    socket.once('error', failed);
+    socket.once('error', (error) => failed(failureOf(error)));
     socket.once('connect', () => {
       const internals = this.#internals;
       const handle = internals === undefined ? undefined : detachHandle(socket);
@@ -404,8 +407,8 @@ class NodeNetwork implements Network {
       this.#startSocket(socket, path, announce);
     });
     const options = connectOptions(to, this.#directory);
-    if (options instanceof Failure) this.#turn.soon(() => failed(options));
-    else socket.connect(options);
+    if (options instanceof Failure) this.#turn.soon(() => failed(failureOf(options)));
+    else socket.connect({ ...options, ...connectDefaults(outdated) });
     return () => void socket.destroy();
   }
 }
@@ -422,7 +425,7 @@ function connectOptions(to: ConnectTo, directory: WorkingDirectory): SocketConne
     return path instanceof Failure ? path : { path };
   }
   const from = to.from === undefined ? {} : { localAddress: to.from };
-  return { host: to.host, port: to.port, ...connectDefaults, ...from };
+  return { host: to.host, port: to.port, ...from };
 }
 
 /**

@@ -100,13 +100,14 @@ export class Tls {
   connect(
     to: { readonly host: string; readonly port: number; readonly from?: string },
     done: () => void,
+    outdated: () => void,
   ): TLSSocket {
     const { from, host, port } = to;
     return connect(
       {
         host,
         port,
-        ...connectDefaults,
+        ...connectDefaults(outdated),
         ...(from === undefined ? {} : { localAddress: from }),
         secureContext: this.#client,
         ...clientChecks,

@@ -1,6 +1,6 @@
 /**
- * A DNS cache. Lookups are asynchronous, so `resolve` returns the last known address and starts a
- * refresh in the background.
+ * The addresses of names, for the Sentinel state machine, which cannot wait. `resolve` returns the
+ * last known address, even of a name that no longer exists, and starts a refresh in the background.
  */
 import type { Done } from '../../platform/failure.ts';
 import { Failure } from '../../platform/failure.ts';
