@@ -52,7 +52,10 @@ export interface LinkOptions {
   readonly greeting?: readonly Words[];
   /** The connection timeout. By default the system's timeout applies. */
   readonly connectMsMax?: number;
-  /** How long the oldest pending request can wait for its reply. By default there is no limit. */
+  /**
+   * How long the oldest pending request can go without progress, in sending it or in receiving a
+   * reply. By default there is no limit.
+   */
   readonly replyMsMax?: number;
   readonly replyBytesMax?: number;
   /** The backoff for reconnecting. By default the link does not reconnect. */
@@ -67,6 +70,8 @@ export interface LinkOptions {
 interface Pending {
   readonly replied: Replied;
   readonly sentUs: number;
+  /** The size of all requests up to and including this one. */
+  readonly endBytes: number;
   /** The buffer of a large request, for reuse. */
   readonly large: Uint8Array | undefined;
 }
@@ -94,6 +99,9 @@ export class Link {
   /** The number of bytes of the current reply that have been received. */
   #replyBytes = 0;
   #pending: Pending[] = [];
+  #requestBytes = 0;
+  /** When a request or a reply last advanced. */
+  #progressUs = 0;
   /** Requests that are waiting for the connection. */
   #unsent: Uint8Array[] = [];
   /** The current batch of requests, or undefined outside `batchWrites`. */
@@ -199,7 +207,9 @@ export class Link {
       this.#spare = undefined;
       return large.subarray(0, length);
     }, words);
-    this.#pending.push({ replied, sentUs: this.#options.platform.clock.monotonicUs(), large });
+    const sentUs = this.#options.platform.clock.monotonicUs();
+    this.#requestBytes += bytes.length;
+    this.#pending.push({ replied, sentUs, endBytes: this.#requestBytes, large });
     if (this.#connection === undefined) this.#unsent.push(bytes);
     else if (this.#gathered === undefined) this.#connection.write(bytes, 0, bytes.length);
     else this.#gather(this.#gathered, bytes);
@@ -243,6 +253,7 @@ export class Link {
   #received(bytes: Uint8Array, end: number): void {
     const attempt = this.#attempt;
     const { replyBytesMax = replyBytesDefault } = this.#options;
+    if (!this.#isSubscriber) this.#progressUs = this.#options.platform.clock.monotonicUs();
     let at = 0;
     while (at < end && attempt === this.#attempt) {
       const reply = this.#parser.next(bytes, at, end);
@@ -285,15 +296,25 @@ export class Link {
     if (replyMsMax === undefined || this.#limit !== undefined || !this.isOpen) return;
     const [oldest] = this.#pending;
     if (oldest === undefined) return;
-    const passedMs = Math.floor((platform.clock.monotonicUs() - oldest.sentUs) / 1000);
+    const sinceUs = Math.max(oldest.sentUs, this.#progressUs);
+    const passedMs = Math.floor((platform.clock.monotonicUs() - sinceUs) / 1000);
+    const sentBytes = this.#sentBytes;
     this.#limit = platform.clock.after(Math.max(0, replyMsMax - passedMs), () => {
       this.#limit = undefined;
       const [waiting] = this.#pending;
       if (waiting === undefined) return;
-      const waitedUs = platform.clock.monotonicUs() - waiting.sentUs;
+      const nowUs = platform.clock.monotonicUs();
+      const hasAdvanced = Math.min(this.#sentBytes, waiting.endBytes) > sentBytes;
+      if (waiting.large !== undefined && hasAdvanced) this.#progressUs = nowUs;
+      const waitedUs = nowUs - Math.max(waiting.sentUs, this.#progressUs);
       if (waitedUs < replyMsMax * 1000) this.#watch();
       else this.#during(this.#attempt, () => this.#lost('timed out waiting for a reply'));
     });
+  }
+
+  /** How much of all requests the system has accepted. */
+  get #sentBytes(): number {
+    return this.#requestBytes - (this.#connection?.pendingBytes ?? 0);
   }
 
   #limitTo(ms: number, reason: string): void {

@@ -80,7 +80,12 @@ function open(url: URL, options: RequestOptions, end: (failure: Failure) => void
   const client = builtin(url.protocol === 'https:' ? 'node:https' : 'node:http');
   // Without `servername`, Node would check the certificate against the Host header. That header
   // names the wrong host when the connection goes to a proxy.
-  const sent = client.request(url, { ...connectDefaults(), ...options, servername: sniOf(url), timeout: silenceMsMax });
+  const sent = client.request(url, {
+    ...connectDefaults(),
+    ...options,
+    servername: sniOf(url),
+    timeout: silenceMsMax,
+  });
   sent.on('timeout', () =>
     sent.destroy(Object.assign(new Error('timeout'), { code: 'ETIMEDOUT' })),
   );

@@ -90,7 +90,9 @@ export class SimConnection implements Connection {
     peer.#peer = this;
     const { machine } = this.#simProcess;
     const windowBytes = machine.world.wire.windowBytes(machine, peer.#simProcess.machine);
-    if (windowBytes !== undefined) for (const end of [this, peer]) end.#windowBytes = windowBytes;
+    if (windowBytes === undefined) return;
+    this.#windowBytes = windowBytes;
+    peer.#windowBytes = windowBytes;
   }
 
   /**

@@ -390,10 +390,7 @@ class NodeNetwork implements Network {
   }
 
   /** Connects with a `net.Socket`, which resolves host names. Returns a cancel function. */
-  #connectSocket(
-    to: ConnectTo,
-    { announce, failed, outdated }: Attempt,
-  ): () => void {
+  #connectSocket(to: ConnectTo, { announce, failed, outdated }: Attempt): () => void {
     const path = 'path' in to ? to.path : '';
     const socket = new Socket();
     socket.once('error', (error) => failed(failureOf(error)));

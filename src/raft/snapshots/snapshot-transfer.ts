@@ -1,11 +1,13 @@
 /**
  * Sends the leader's snapshot to a member that the log cannot help. The file travels in pieces,
- * each after the previous one was stored, so heartbeats and other members' entries are not held up.
+ * within a `SendWindow`, so the member's other messages are not held up for long.
  *
  * (1) The member acknowledges the snapshot only when it is on its disk. It loads it afterwards.
+ * (2) Every piece gets one reply.
  */
 
 import { assert } from '../../base/assert.ts';
+import { pieceBytes, SendWindow } from '../../link/send-window.ts';
 import type { File } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
 import { recordCopy } from '../comparison/provenance.ts';
@@ -22,7 +24,6 @@ import type { MessageOf } from '../transport/messages.ts';
 import type { SnapshotsHost } from './host.ts';
 import type { Snapshots } from './snapshots.ts';
 
-const pieceBytes = 1024 * 1024;
 /** The receiver fsyncs as it goes, so that no single fsync stalls the log's. */
 const unsyncedBytesMax = 8 * 1024 * 1024;
 const retryMs = 1000;
@@ -35,13 +36,17 @@ interface Transfer {
   position: number;
 }
 
+interface Sending extends Transfer {
+  readonly window: SendWindow;
+}
+
 export class SnapshotTransfers {
   /** The number of snapshots that this member has received. */
   received = 0;
   readonly #raft: SnapshotsHost;
   readonly #snapshots: Snapshots;
-  readonly #sending = new Map<MemberId, Transfer>();
   readonly #retryAtMs = new RecentMap<MemberId, number>();
+  readonly #sending = new Map<MemberId, Sending>();
   /** The members whose data is broken, and for which a new snapshot was requested. */
   readonly #repairs = new Set<MemberId>();
   #receiving: Transfer | undefined;
@@ -98,14 +103,20 @@ export class SnapshotTransfers {
       this.#snapshots.want(log.firstIndex - 1);
       return;
     }
-    const transfer = { channel, snapshot, file, position: 0 };
+    const transfer = {
+      channel,
+      snapshot,
+      file,
+      position: 0,
+      window: new SendWindow(host.platform.clock),
+    };
     const { bytes, index } = snapshot;
     host.log.write(
       'notice',
       `Sending the Raft snapshot at entry ${index} (${bytes} bytes) to ${this.#raft.nameOf(to)}`,
     );
     this.#sending.set(to, transfer);
-    this.#sendPiece(to, transfer);
+    this.#fill(to, transfer);
   }
 
   /** A leader whose data differs from the majority's must not spread it. */
@@ -117,11 +128,19 @@ export class SnapshotTransfers {
     return this.#raft.consensus.nowMs < (this.#retryAtMs.get(id) ?? 0);
   }
 
-  #sendPiece(to: MemberId, transfer: Transfer): void {
+  #fill(to: MemberId, transfer: Sending): void {
+    const { snapshot, window } = transfer;
+    while (window.hasRoom && transfer.position < snapshot.bytes) this.#sendPiece(to, transfer);
+    if (window.isEmpty) this.#endSending(to);
+  }
+
+  #sendPiece(to: MemberId, transfer: Sending): void {
     const { consensus } = this.#raft;
     const { channel, file, position, snapshot } = transfer;
     assert(!this.#isSuspect, 'raft: a member whose data differs sends no snapshot');
     const bytes = new Uint8Array(Math.min(pieceBytes, snapshot.bytes - position));
+    transfer.position += bytes.length;
+    transfer.window.sent(bytes.length);
     file.readAt(position, bytes, 0, bytes.length, (count) => {
       if (this.#sending.get(to) !== transfer) return;
       if (count !== bytes.length) {
@@ -130,7 +149,6 @@ export class SnapshotTransfers {
         return;
       }
       const description = position === 0 ? encodeSnapshot(snapshot) : noBytes;
-      transfer.position += count;
       channel.send({ type: 'installSnapshot', term: consensus.term, description, position, bytes });
     });
   }
@@ -138,8 +156,8 @@ export class SnapshotTransfers {
   stored(from: MemberId, { isStored }: MessageOf<'installSnapshotReply'>): void {
     const transfer = this.#sending.get(from);
     if (transfer === undefined) return;
-    const hasMore = transfer.position < transfer.snapshot.bytes;
-    if (isStored && hasMore && !this.#isSuspect) this.#sendPiece(from, transfer);
+    transfer.window.acknowledged();
+    if (isStored && !this.#isSuspect) this.#fill(from, transfer);
     else this.#endSending(from);
   }
 
@@ -164,14 +182,15 @@ export class SnapshotTransfers {
     const bytes = new Uint8Array(message.bytes);
     transfer.position += bytes.length;
     const isLast = transfer.position >= snapshot.bytes;
+    const isDue = isLast || transfer.position % unsyncedBytesMax === 0;
     const written = (failed: Failure | undefined): void => {
-      if (this.#receiving !== transfer) return;
-      if (failed !== undefined) this.#failed(channel, failed.message);
+      if (this.#receiving !== transfer)
+        channel.send({ type: 'installSnapshotReply', isStored: false });
+      else if (failed !== undefined) this.#failed(channel, failed.message);
       else if (isLast) this.#raft.event(() => this.#install(transfer));
       else channel.send({ type: 'installSnapshotReply', isStored: true });
     };
     file.write(bytes, 0, bytes.length, (failed) => {
-      const isDue = isLast || transfer.position % unsyncedBytesMax === 0;
       if (failed === undefined && isDue && this.#receiving === transfer) file.sync(written);
       else written(failed);
     });

@@ -152,11 +152,11 @@ export class ShardIdentity {
 
   /** See (4) and (5). */
   #review(): void {
-    const { gossip, nowMs, server, shard } = this.#leader;
+    const { gossip, nowMs, shard } = this.#leader;
     const { others } = gossip;
     const rejections = others.map((id) => this.#rejections.get(id));
     const hasAsked = others.length > 0 && others.every((id) => this.#hasAnswered.has(id));
-    const answerMs = startTimeoutsMax * server.config.integer('raft-election-timeout');
+    const answerMs = startTimeoutsMax * shard.raft.consensus.electionTimeoutMs;
     const isOverdue = nowMs - this.#sinceMs >= (others.length > 0 ? answerMs : foundingMs);
     if (shard.phase === 'removed') this.#isAccepted = true;
     else if (rejections.includes('members')) this.#isAccepted = this.#isVouchedFor = false;

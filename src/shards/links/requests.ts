@@ -58,7 +58,7 @@ export const requests = {
     if (ranges.some(([first], i) => i > 0 && first <= ranges[i - 1][1])) fail(replyErrors.syntax);
     mergeArgument(ctx, leader, peer);
     leader.imports.begin(ctx.session, peer, ranges);
-    ctx.reply.ok();
+    ctx.reply.simple(`OK ${leader.imports.windowBytes}`);
   }),
 
   data: fromShard((ctx, { imports }) => imports.data(ctx)),

@@ -156,16 +156,18 @@ export class ShardLink {
     this.#address = address;
     this.#hasAnswered = false;
     this.#tried.add(address);
-    this.#leader.after(raft.transport.timeoutMs, () => {
-      if (!this.#isReady) failed('timed out');
-    });
     link.open();
     this.handshake = newHandshake(this.#leader.shard, this.#options.isGuest ? 'guest' : 'dialer');
     this.#shakeHands(link, ['SHARDLINK', 'CHALLENGE'], failed);
   }
 
   #shakeHands(link: Link, words: Words, failed: (why: string) => void): void {
+    let isAnswered = false;
+    this.#leader.after(this.#leader.raft.transport.timeoutMs, () => {
+      if (!isAnswered) failed('timed out');
+    });
     link.send(words, (reply) => {
+      isAnswered = true;
       if (reply === undefined || this.#link !== link) return;
       this.#hasAnswered = true;
       if (reply.is !== 'bulk') {

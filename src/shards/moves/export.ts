@@ -18,6 +18,7 @@ import {
   type SlotRanges,
   slotRangesText,
 } from '../../cluster/slot-migration/slot-ranges.ts';
+import { pieceBytes, type SendWindow } from '../../link/send-window.ts';
 import { slicedThreads } from '../../persistence/sliced-threads.ts';
 import { codeOf, problemOf, ShardLink } from '../links/shard-link.ts';
 import { givesAll, type ShardId } from '../map/shard-map.ts';
@@ -27,22 +28,24 @@ import { DefinitionsCopy } from './definitions-copy.ts';
 import { HandoverSource, type SourceEvent } from './handover.ts';
 import { notItsTurn } from './imports.ts';
 
-const pieceBytes = 256 * 1024;
-/** This keeps the target's input below the smallest `client-query-buffer-limit`. */
-const unansweredMax = 3;
 const changedBytesMax = 256 * 1024 * 1024;
 /** See (1). Under heavy writes the remainder stays larger, so each round allows this much more. */
 const remainderBytes = 32 * 1024;
+/** A round that takes a multiple of this time counts as several. */
+const roundMs = 25;
 /** A target may pause writes for a long time, for example to take a snapshot. */
 const replyMsMax = 60_000;
 /** A change of `cluster-move-rate` takes effect within this time. */
 const throttleMsMax = 100;
 const askPeriodMs = 100;
 
+export type Batch = Pick<Export, 'slots' | 'target' | 'window'>;
+
 export class Export {
   readonly target: ShardId;
   readonly slots: readonly number[];
   readonly ranges: SlotRanges;
+  readonly window: SendWindow;
   sentBytes = 0;
   /** True if the target has had no memory for a piece. */
   isTooLarge = false;
@@ -56,14 +59,14 @@ export class Export {
   /** A piece of the snapshot must be released once it is sent. */
   readonly #queue: { readonly bytes: Uint8Array; readonly isOfSnapshot: boolean }[] = [];
   #pieces = 0;
-  #unanswered = 0;
   #rounds = 0;
   /** When the latest piece was sent, and by how much the move was then ahead of its rate. */
   #sentMs = 0;
   #aheadBytes = 0;
   #frozenMs = 0;
 
-  constructor(leader: ShardLeader, target: ShardId, slots: readonly number[]) {
+  constructor(leader: ShardLeader, { slots, target, window }: Batch) {
+    this.window = window;
     this.#leader = leader;
     this.target = target;
     this.slots = slots;
@@ -93,7 +96,11 @@ export class Export {
       if (reply.is === 'error' && reply.text === notItsTurn)
         leader.after(askPeriodMs, () => this.#ask());
       else if (reply.is !== 'simple') this.end(problemOf(reply));
-      else this.#step({ is: 'accepted', hasKeys: this.#hasKeys });
+      else {
+        // An earlier release names no limit. The smallest window fits any query buffer.
+        this.window.limitBytes = Number(reply.text.split(' ')[1]) || 0;
+        this.#step({ is: 'accepted', hasKeys: this.#hasKeys });
+      }
     });
   }
 
@@ -133,13 +140,13 @@ export class Export {
   }
 
   tick(): void {
-    const { map, shard } = this.#leader;
+    const { map } = this.#leader;
     const isFrozen = this.phase === 'frozen' || this.phase === 'taking';
     const isWanted = !map.plan.isPaused && givesAll(map.plan.goals, this.ranges, this.target);
     this.#link.followLeader();
     if (this.#copy.changedBytes > changedBytesMax) this.end('its keys change too quickly');
     else if (this.#delaysSnapshot) this.end('the target does not answer');
-    else if (isFrozen && this.pausedMs > shard.raft.transport.timeoutMs) this.end('timed out');
+    else if (isFrozen && this.pausedMs > this.#timeoutMs) this.end('timed out');
     else if (isFrozen || isWanted) this.#advance();
     else {
       this.isCancelled = true;
@@ -147,19 +154,23 @@ export class Export {
     }
   }
 
+  get #timeoutMs(): number {
+    return this.#leader.raft.transport.timeoutMs + 4 * this.window.roundTripMs;
+  }
+
   /** See (2). */
   get #delaysSnapshot(): boolean {
-    const { transport, snapshots } = this.#leader.raft;
-    if (this.phase !== 'copying' || this.#unanswered < unansweredMax) return false;
-    const isStalled = this.#leader.nowMs - this.#sentMs > transport.timeoutMs;
+    const { snapshots } = this.#leader.raft;
+    if (this.phase !== 'copying' || this.window.hasRoom) return false;
+    const isStalled = this.#leader.nowMs - this.#sentMs > this.#timeoutMs;
     return isStalled && (snapshots.isWanted || snapshots.backlogBytes >= snapshots.thresholdBytes);
   }
 
   #advance(): void {
-    if (this.phase === 'catching-up' && this.#queue.length + this.#unanswered === 0) {
+    if (this.phase === 'catching-up' && this.#queue.length === 0 && this.window.isEmpty) {
       this.#catchUp();
     }
-    while (this.phase !== 'ended' && this.#queue.length > 0 && this.#unanswered < unansweredMax) {
+    while (this.phase !== 'ended' && this.#queue.length > 0 && this.window.hasRoom) {
       if (this.#queue[0].isOfSnapshot && this.#isThrottled()) return;
       this.#sendPiece();
     }
@@ -187,9 +198,9 @@ export class Export {
     this.#aheadBytes = this.#waitMs * this.#bytesPerMs + bytes.length;
     this.#sentMs = this.#leader.nowMs;
     this.sentBytes += bytes.length;
-    this.#unanswered++;
+    this.window.sent(bytes.length);
     this.#link.ask(['SHARDLINK', 'DATA', this.#pieces++, bytes], (reply) => {
-      this.#unanswered--;
+      this.window.acknowledged();
       this.isTooLarge ||= codeOf(reply) === 'OOM';
       if (reply.is === 'simple') this.#advance();
       else this.end(problemOf(reply));
@@ -214,8 +225,9 @@ export class Export {
     for (let at = 0; at < changes.length; at += pieceBytes) {
       this.#queue.push({ bytes: changes.subarray(at, at + pieceBytes), isOfSnapshot: false });
     }
-    if (changes.length > Math.min(++this.#rounds * remainderBytes, unansweredMax * pieceBytes))
-      return;
+    this.#rounds += Math.max(1, this.window.roundTripMs / roundMs);
+    // The remainder must fit in the window, or TAKE could overtake it.
+    if (changes.length > Math.min(this.#rounds * remainderBytes, this.window.bytes)) return;
     this.#step({ is: 'caughtUp' });
   }
 

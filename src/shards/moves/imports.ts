@@ -14,6 +14,7 @@ import { SlotSet } from '../../cluster/slot-set.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';
 import type { Session } from '../../engine/session.ts';
+import { windowBytesMax } from '../../link/send-window.ts';
 import { block } from '../../raft/admin/subcommands.ts';
 import { SlotIntake } from '../../replication/slot-intake.ts';
 import type { ShardId } from '../map/shard-map.ts';
@@ -54,6 +55,13 @@ export class Imports {
 
   get count(): number {
     return this.#imports.size;
+  }
+
+  /** How many bytes a source may send ahead. They wait in its connection's query buffer. */
+  get windowBytes(): number {
+    const { config, memoryLimit } = this.#leader.server.engine;
+    const spareBytes = (reservedShare * memoryLimit.limitBytes) / pieceGrowth || windowBytesMax;
+    return Math.floor(Math.min(config.integer('client-query-buffer-limit') / 2, spareBytes));
   }
 
   has(slot: number): boolean {

@@ -6,15 +6,18 @@
  *     arena, so the batch's snapshot would copy the whole data set. They wait until the moves have
  *     ended or fail, unless memory is short.
  * (2) A batch that does not fit is halved. A slot that does not fit alone waits behind all others.
+ * (3) A batch costs about ten round trips besides its data. If those are slow, only its bytes limit
+ *     it, so that the link is not idle for most of the time.
  */
 
 import { compactRangesText } from '../../cluster/slot-migration/slot-ranges.ts';
 import { backOffMs } from '../../link/back-off.ts';
+import { SendWindow } from '../../link/send-window.ts';
 import { LinkedSlots } from '../linked-slots.ts';
 import { claimOfEachSlot, misplacedSlots, type ShardMap } from '../map/shard-map.ts';
 import type { Frozen } from '../map/shard-state.ts';
 import type { ShardLeader } from '../shard-leader.ts';
-import { Export } from './export.ts';
+import { type Batch, Export } from './export.ts';
 import { HandoverSource } from './handover.ts';
 
 /** A batch limits the slots that wait for a failed target, and the work that is lost. */
@@ -22,6 +25,9 @@ const batchSlotsMax = 1024;
 const batchBytesMax = 64 * 1024 * 1024;
 /** A batch keeps the group from taking its own snapshot, so a slow move has smaller ones. */
 const batchSecondsMax = 2;
+/** See (3). */
+const slowRoundTripMs = 50;
+const batchWindowsMax = 32;
 const backoff = { firstMs: 50, maxMs: 5000 };
 /** Fewer failures in a row are normal, for example while the target deletes leftover keys. */
 const reportedFailures = 3;
@@ -37,6 +43,8 @@ export class Moves {
   #slotsMax = batchSlotsMax;
   readonly #deferred = new Set<number>();
   #linked = new LinkedSlots();
+  /** The previous batch, if it has moved. The next one continues with its window. */
+  #moved: Batch | undefined;
   #failures = 0;
   #dueMs = 0;
   /** The map in which there was nothing to move. */
@@ -73,6 +81,7 @@ export class Moves {
     if (misplaced.length === 0) {
       this.#linked = new LinkedSlots();
       this.#idleMap = map;
+      this.#moved = undefined;
       this.#deferred.clear();
       this.#isAdvancing = false;
       this.#failures = 0;
@@ -95,19 +104,27 @@ export class Moves {
     if (wanted.every((slot) => this.#deferred.has(slot))) {
       for (const slot of wanted) this.#deferred.delete(slot);
     }
-    const slots = this.#batchOf(wanted.filter((slot) => !this.#deferred.has(slot)));
-    this.export = new Export(this.#leader, target, slots);
+    const window =
+      this.#moved?.target === target ? this.#moved.window : new SendWindow(server.platform.clock);
+    const slots = this.#batchOf(
+      wanted.filter((slot) => !this.#deferred.has(slot)),
+      window,
+    );
+    this.export = new Export(this.#leader, { slots, target, window });
   }
 
   /** Takes the highest slots, so that the remaining ones stay in one range. */
-  #batchOf(slots: readonly number[]): number[] {
+  #batchOf(slots: readonly number[], window: SendWindow): number[] {
     const { config, engine } = this.#leader.server;
     const [database] = engine.keyspace.databases;
     const keyBytes = engine.keyspace.arena.usedBytes / Math.max(1, database.size);
     const rate = config.integer('cluster-move-rate') || Number.POSITIVE_INFINITY;
     let bytesLeft = Math.min(batchBytesMax, batchSecondsMax * rate);
     let count = 0;
-    while (count < Math.min(slots.length, this.#slotsMax) && bytesLeft > 0) {
+    const isDistant = window.roundTripMs >= slowRoundTripMs && this.#slotsMax === batchSlotsMax;
+    const slotsMax = isDistant ? slots.length : Math.min(slots.length, this.#slotsMax);
+    if (isDistant) bytesLeft = Math.min(bytesLeft, batchWindowsMax * window.bytes);
+    while (count < slotsMax && bytesLeft > 0) {
       bytesLeft -= keyBytes * database.sizeOfSlot(slots[slots.length - ++count]);
     }
     return slots.slice(-count);
@@ -115,12 +132,13 @@ export class Moves {
 
   /** Called by the export. If it has frozen its slots and failed, the outcome is still unknown. */
   ended(
-    { isCancelled, isTooLarge, pausedMs, sentBytes, slots, target }: Export,
+    { isCancelled, isTooLarge, pausedMs, sentBytes, slots, target, window }: Export,
     problem: string | undefined,
   ): void {
     const leader = this.#leader;
     const what = `slots ${compactRangesText(slots)} to shard ${target}`;
     this.export = undefined;
+    this.#moved = problem === undefined ? { slots, target, window } : undefined;
     this.#isAdvancing = problem === undefined;
     leader.shard.moveTotals.bytes += sentBytes;
     if (leader.hasEnded) return;

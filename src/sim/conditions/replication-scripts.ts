@@ -4,7 +4,6 @@ import { keySlot } from '../../base/crc16.ts';
 import { startSentinel } from '../../server/sentinel/startup.ts';
 import { ServerMember } from '../harness/member.ts';
 import { serverPort } from '../simulation.ts';
-import { putFile } from '../testing.ts';
 import { type ConditionsStage, megabyte, type Script } from './stage.ts';
 
 const bytes = 3 * megabyte;
@@ -81,11 +80,11 @@ function startServer(stage: ConditionsStage, name: string, args: readonly string
 
 function startMonitor(stage: ConditionsStage, name: string, primary: ServerMember): void {
   const machine = stage.world.addMachine(name);
-  const file = '/etc/sentinel.conf';
-  const text = `bind 0.0.0.0\nsentinel monitor mymaster ${primary.machine.address} ${serverPort} 2\n`;
+  const file = '/sentinel.conf';
+  const text = `bind 0.0.0.0\nsentinel monitor main ${primary.machine.address} ${serverPort} 2\n`;
   const boot = (): void => {
     const platform = machine.boot();
-    putFile(platform, file, latin1Bytes(text));
+    platform.disk.replaceTextNow(file, text);
     startSentinel({ platform, args: [file], reportError: (line) => platform.log.write(line) });
   };
   stage.start({ machine, boot });

@@ -28,11 +28,13 @@ import type { Server } from '../../server.ts';
 const waitingBytesMax = 512 * 1024 * 1024;
 const connectMsMax = 5000;
 /**
- * The target has caught up if a mark returns within this time. Under load, round trips take longer,
- * so the threshold grows by `moreUs` with each mark that returns too late.
+ * The target has caught up if a mark takes at most this much longer than on the idle connection.
+ * Under load, round trips take longer, so the threshold grows with each mark: by `moreUs`, or by
+ * `moreShare` of an idle round trip if that is more.
  */
 const caughtUpRoundTripUs = 2000;
 const moreUs = 100;
+const moreShare = 1 / 8;
 
 /** Receives the events of an export and passes them to the cluster state machine. */
 export interface ExportListener {
@@ -74,6 +76,8 @@ export class ExportEnd {
   #sendsMarksBack = false;
   #marks = 0;
   #markedUs = 0;
+  /** The round trip of the first mark, which precedes all data. */
+  #idleUs = 0;
 
   constructor(server: Server, job: SlotJob, listener: ExportListener) {
     this.#server = server;
@@ -260,10 +264,12 @@ export class ExportEnd {
   }
 
   #marked(): void {
+    const roundTripUs = this.#server.platform.clock.monotonicUs() - this.#markedUs;
+    if (!this.#sendsMarksBack) this.#idleUs = roundTripUs;
     this.#sendsMarksBack = true;
     if (!this.#isAwaited) return;
-    const roundTripUs = this.#server.platform.clock.monotonicUs() - this.#markedUs;
-    if (roundTripUs <= caughtUpRoundTripUs + moreUs * this.#marks++) this.#caughtUp();
+    const growthUs = ++this.#marks * Math.max(moreUs, moreShare * this.#idleUs);
+    if (roundTripUs <= this.#idleUs + caughtUpRoundTripUs + growthUs) this.#caughtUp();
     else this.#mark();
   }
 

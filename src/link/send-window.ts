@@ -1,0 +1,53 @@
+/**
+ * Flow control for a bulk transfer whose pieces are acknowledged in order. The window grows while
+ * acknowledgements return about as quickly as they ever have, and shrinks once pieces queue up. It
+ * therefore fills a long link, but keeps the queue before a slow link or a busy receiver short.
+ *
+ * (1) The bytes in flight exceed the window by less than one piece.
+ */
+import type { Clock } from '../platform/clock.ts';
+
+export const pieceBytes = 256 * 1024;
+export const windowBytesMin = 3 * pieceBytes;
+export const windowBytesMax = 16 * 1024 * 1024;
+
+export class SendWindow {
+  /** The most that the receiver accepts. */
+  limitBytes = windowBytesMax;
+  /** The shortest time in which a piece was acknowledged, or 0 if none has been. */
+  roundTripMs = 0;
+  readonly #clock: Clock;
+  readonly #inFlight: { readonly bytes: number; readonly sentUs: number }[] = [];
+  #inFlightBytes = 0;
+  #bytes = windowBytesMin;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get bytes(): number {
+    return Math.max(windowBytesMin, Math.min(this.#bytes, this.limitBytes, windowBytesMax));
+  }
+
+  get hasRoom(): boolean {
+    return this.#inFlightBytes < this.bytes;
+  }
+
+  get isEmpty(): boolean {
+    return this.#inFlight.length === 0;
+  }
+
+  sent(bytes: number): void {
+    this.#inFlight.push({ bytes, sentUs: this.#clock.monotonicUs() });
+    this.#inFlightBytes += bytes;
+  }
+
+  acknowledged(): void {
+    const piece = this.#inFlight.shift();
+    if (piece === undefined) return;
+    const tookMs = (this.#clock.monotonicUs() - piece.sentUs) / 1000;
+    this.#inFlightBytes -= piece.bytes;
+    this.roundTripMs = Math.min(this.roundTripMs || tookMs, tookMs);
+    this.#bytes = this.bytes + (tookMs < 2 * this.roundTripMs ? piece.bytes : -piece.bytes / 4);
+  }
+}
