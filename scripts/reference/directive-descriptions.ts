@@ -96,7 +96,7 @@ export const ownDirectives: Descriptions = {
   'raft-sentinel-port':
     'A port on which a Raft member acts only as a Sentinel, or 0 for none. See [Sentinel-aware clients](../operations/raft-clients.md#sentinel-aware-clients).',
   'raft-election-timeout':
-    'How long a follower waits for a heartbeat before it starts an election, in milliseconds. The actual wait is up to half as long again.',
+    'How long a follower waits for a heartbeat before it starts an election, in milliseconds. The actual wait is up to half as long again, and grows automatically on slow links and disks.',
   'raft-wait-timeout':
     'How long a command waits for a leader before it fails with `NOLEADER`, in milliseconds.',
   'raft-upgrade-delay':

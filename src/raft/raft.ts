@@ -7,8 +7,6 @@
  *             ──▶ `afterFlush`: entries are sent, and written and fsynced at the same time
  *
  * (1) The term and the vote are on disk before any message that depends on them is sent.
- * (2) Time in which this process was stalled does not count toward timeouts, because the messages
- *     that arrived meanwhile have not been read yet.
  */
 
 import { Prng } from '../base/prng.ts';
@@ -51,13 +49,13 @@ import type { LogReader } from './storage/log.ts';
 import { readSettings } from './storage/record.ts';
 import type { MemberState } from './storage/state-file.ts';
 import { openStorage, type Storage } from './storage/storage.ts';
+import { Ticker } from './ticker.ts';
 import type { Channel } from './transport/channel.ts';
 import type { Message, MessageOf } from './transport/messages.ts';
 import { NewConnections } from './transport/new-connection.ts';
 import { type Announcement, Transport } from './transport/transport.ts';
 
-const tickMs = 20;
-/** Housekeeping runs on every fifth tick. */
+/** The period of housekeeping. */
 const slowTickMs = 100;
 const segmentsPerLog = 4;
 
@@ -91,11 +89,11 @@ export class Raft implements LocalMember {
   readonly orders: Orders = new Orders(this);
   readonly discovery: Discovery = new Discovery(this);
   readonly journal: RaftJournal = new RaftJournal(this);
+  readonly ticker: Ticker = new Ticker(this, (elapsedMs) => this.#tick(elapsedMs));
   sharding: Sharding | undefined;
   readonly #reads: ReadReports;
   readonly #sightings: ExpirySightings;
   #isInEvent = false;
-  #tickedUs = 0;
   #slowTickMs = 0;
   #isSnapshotDue = false;
 
@@ -109,7 +107,11 @@ export class Raft implements LocalMember {
       log: (level, text) => host.log.write(level, text),
       segmentBytes: () => host.config.integer('raft-log-size') / segmentsPerLog,
       commitIndex: () => raft?.consensus.commitIndex ?? 0,
-      written: () => raft?.event(() => raft?.perform(raft.consensus.synced())),
+      monotonicUs: () => host.engine.monotonicUs(),
+      written(tookMs) {
+        raft?.transport.latencies.synced(tookMs);
+        raft?.event(() => raft?.perform(raft.consensus.synced()));
+      },
     });
     if (opened instanceof Failure) return opened;
     raft = new Raft(host, opened);
@@ -171,8 +173,7 @@ export class Raft implements LocalMember {
     }
     if (this.storage.snapshots.current === undefined) host.loading.end();
     else this.applier.load();
-    this.#tickedUs = host.engine.monotonicUs();
-    host.platform.clock.after(0, this.#tick);
+    this.ticker.start();
   }
 
   /** Takes a new connection, and passes it to `asClient` unless it is from a member. */
@@ -327,6 +328,7 @@ export class Raft implements LocalMember {
   };
 
   perform(effects: readonly Effect[]): void {
+    let isSaved = false;
     for (const effect of effects) {
       if (effect.do === 'send') {
         const { message, to } = effect;
@@ -334,8 +336,10 @@ export class Raft implements LocalMember {
           message.type === 'requestVoteReply' || message.type === 'appendEntriesReply';
         const channel = isReply ? this.transport.inbound(to) : this.transport.outbound(to);
         if (this.storage.unsaved === undefined) channel?.send(message);
-      } else if (effect.do === 'save') this.saveState();
-      else if (effect.do === 'sendSnapshot') this.snapshots.transfers.send(effect.to);
+      } else if (effect.do === 'save') {
+        // The core has made all changes already, so one save covers a new term and its vote.
+        if (!isSaved) isSaved = this.saveState();
+      } else if (effect.do === 'sendSnapshot') this.snapshots.transfers.send(effect.to);
       else if (effect.do === 'truncated') this.applier.truncated(effect.index);
       else if (effect.do === 'refused') this.leaderRole.elections.refused(effect.from, effect.why);
       else this.#roleChanged(effect);
@@ -351,7 +355,11 @@ export class Raft implements LocalMember {
   }
 
   saveState(change?: Partial<MemberState>): boolean {
-    return this.storage.save(this.consensus.hardState, change);
+    const { engine } = this.host;
+    const startUs = engine.monotonicUs();
+    const isSaved = this.storage.save(this.consensus.hardState, change);
+    this.transport.latencies.saved((engine.monotonicUs() - startUs) / 1000);
+    return isSaved;
   }
 
   failLeader(reason: string): void {
@@ -400,15 +408,26 @@ export class Raft implements LocalMember {
     this.leader?.release();
     this.transport.peers.flush();
     log.files.flush();
+    this.ticker.afterFlush();
   };
 
   // The tick.
 
-  readonly #tick = (): void => {
-    const { consensus, host } = this;
-    const nowUs = host.engine.monotonicUs();
-    const elapsedMs = Math.min((nowUs - this.#tickedUs) / 1000, 3 * tickMs);
-    this.#tickedUs = nowUs;
+  get activity(): number | undefined {
+    const { consensus, host, leaderRole, log, router } = this;
+    const isSettled =
+      consensus.leader !== undefined &&
+      consensus.mayLead &&
+      router.hasLeader &&
+      !leaderRole.eligibility.isLeaving &&
+      !leaderRole.transfer.isRunning &&
+      !this.hasChanges;
+    if (!isSettled) return undefined;
+    return consensus.term + log.appendedBytes + host.engine.stats.commandsRun + router.forwarded;
+  }
+
+  #tick(elapsedMs: number): void {
+    const { consensus } = this;
     this.event(() => {
       this.transport.peers.tick(elapsedMs);
       this.comparison.tick();
@@ -424,8 +443,7 @@ export class Raft implements LocalMember {
       this.router.tick();
       if (consensus.nowMs - this.#slowTickMs >= slowTickMs) this.#slowTick();
     });
-    host.platform.clock.after(tickMs, this.#tick);
-  };
+  }
 
   #slowTick(): void {
     const { applier, consensus, log, state } = this;

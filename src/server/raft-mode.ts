@@ -13,6 +13,9 @@ import * as deferredShard from '../shards/shard.ts';
 import type { Server } from './server.ts';
 import { fatal } from './steps.ts';
 
+/** An idle member stores no entry and casts no vote. */
+const idleLockCheckUs = 1_000_000;
+
 /** Returns why the configuration cannot be used, if it cannot. */
 export function raftConflict(config: Server['config']): string | undefined {
   const { isRaft, movesSlots } = modeOf(config);
@@ -82,11 +85,15 @@ function warnOfWeakLock({ log }: Server, directory: string, taken: Lock | Failur
  * A member without its directory could neither keep its votes nor its log, so it exits. The other
  * members have the data.
  */
-function guard({ engine, log, platform }: Server, lock: Lock, directory: string): () => boolean {
+function guard(
+  { engine, log, platform, raft }: Server,
+  lock: Lock,
+  directory: string,
+): () => boolean {
   let checkedUs = 0;
   return () => {
     const nowUs = engine.monotonicUs();
-    if (nowUs - checkedUs < lockCheckUs) return true;
+    if (nowUs - checkedUs < (raft?.ticker.isIdle ? idleLockCheckUs : lockCheckUs)) return true;
     if (lock.isHeld() && !isMissing(platform.disk.statNow(directory))) {
       checkedUs = nowUs;
       return true;

@@ -26,7 +26,7 @@ export class NodeBeacon implements Beacon {
     this.#worker ??= this.#start(failed);
     if (plan.periodMs !== this.#plan?.periodMs) {
       clearInterval(this.#timer);
-      this.#timer = setInterval(() => Atomics.add(this.#turns, 0, 1), plan.periodMs / 2).unref();
+      this.#timer = setInterval(() => Atomics.add(this.#turns, 0, 1), plan.periodMs).unref();
     }
     this.#plan = plan;
     this.#post();

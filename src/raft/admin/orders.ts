@@ -12,7 +12,9 @@ import type { MessageOf } from '../transport/messages.ts';
 import type { StatusHost } from './status.ts';
 import { type BlockedCommand, block } from './subcommands.ts';
 
-const timeoutMs = 10_000;
+const timeoutSecondsMin = 10;
+/** On slow disks or links, an order gets the time for this many exchanges. */
+const exchangesMax = 15;
 const repeatMs = 200;
 const hints: Readonly<Record<string, string>> = {
   rekey: 'all members and shards must be up, and run this release',
@@ -52,7 +54,7 @@ export class Orders {
       const { kind, subject } = order;
       if (!order.isWaiting()) this.#pending.delete(order);
       else if (this.#isDone(order)) this.#finish(order, undefined);
-      else if (consensus.nowMs - order.sinceMs > timeoutMs)
+      else if (consensus.nowMs - order.sinceMs > 1000 * this.#timeoutSeconds)
         this.#finish(order, this.#lateText(order));
       else if (kind === 'upgrade') continue;
       else if (consensus.leader !== undefined && consensus.nowMs - order.sentMs >= repeatMs) {
@@ -62,6 +64,11 @@ export class Orders {
         if (refusal !== undefined) this.#finish(order, refusal);
       }
     }
+  }
+
+  get #timeoutSeconds(): number {
+    const neededMs = exchangesMax * this.#raft.consensus.exchangeMs;
+    return Math.max(timeoutSecondsMin, Math.ceil(neededMs / 1000));
   }
 
   #isDone({ kind, subject }: Order): boolean {
@@ -84,7 +91,7 @@ export class Orders {
     const { peers } = this.#raft.transport;
     const problem = kind === 'add' ? peers.problemAt(subject) : (hints[kind] ?? '');
     const why = consensus.leader === undefined ? this.#raft.whyUnavailable : problem;
-    const text = `not done within ${timeoutMs / 1000} seconds${why === '' ? '' : ` (${why})`}`;
+    const text = `not done within ${this.#timeoutSeconds} seconds${why === '' ? '' : ` (${why})`}`;
     return `${text}. It may still take effect; see RAFT STATUS`;
   }
 

@@ -3,7 +3,8 @@
  * next subjects of a pass, and asks the other members for theirs at the same log index.
  *
  * (1) The request is sent before any later entry, so a member has not passed that index yet.
- * (2) Rounds take at most 1% of the time, except during RAFT COMPARE.
+ * (2) Rounds take at most 1% of the time, except during RAFT COMPARE. They take far less while
+ *     nothing has been written since a pass that found all members equal.
  * (3) Subjects that differ are part of every round until all their parties agree on them.
  * (4) A member that has missed a round's deadline is not asked again until it has stored that
  *     round's entry. Otherwise, one with a full disk would delay every round until its deadline.
@@ -37,6 +38,8 @@ const thoroughRoundCost = 4 * roundCost;
 const roundRestMs = 100;
 const passRestMs = 1000;
 const restPerWork = 100;
+const idleRestPerWork = 2000;
+const idleRestMsMax = 5000;
 const disputedMax = 16;
 
 /** The result of RAFT COMPARE. `problem` is empty if all members are the same. */
@@ -87,6 +90,7 @@ export class Rounds {
   #isContested = false;
   #confirmedIndex = 0;
   #restUntilMs: number;
+  #idleRestUntilMs = 0;
   readonly #waiters: ((outcome: Outcome) => void)[] = [];
 
   constructor(raft: ComparisonHost, sums: SubjectSums, owner: Comparison) {
@@ -108,14 +112,20 @@ export class Rounds {
 
   /** Must be called between turns, when the data set is exactly what the log describes. */
   advance(): void {
-    const { nowMs } = this.#raft.consensus;
     if (this.#round !== undefined) this.#endIfDue(this.#round);
     if (this.#round !== undefined) return;
     const isThorough = (this.#pass?.waiters.length ?? 0) > 0;
     if (this.#waiters.length > 0 && !isThorough) this.#pass = this.#newPass();
-    else if (!isThorough && nowMs < this.#restUntilMs) return;
+    else if (!isThorough && this.#isResting) return;
     this.#pass ??= this.#newPass();
     this.#begin(this.#pass);
+  }
+
+  /** See (2). */
+  get #isResting(): boolean {
+    const { consensus, log } = this.#raft;
+    const isIdle = this.#confirmedIndex === log.lastIndex && !this.isUnresolved;
+    return consensus.nowMs < Math.max(this.#restUntilMs, isIdle ? this.#idleRestUntilMs : 0);
   }
 
   #newPass(): Pass {
@@ -162,7 +172,9 @@ export class Rounds {
     const confirmedIndex = this.#confirmedIndex;
     for (const one of asked)
       transport.outbound(one)?.send({ type: 'compare', ...request, confirmedIndex });
-    const restMs = (restPerWork * (engine.monotonicUs() - startUs)) / 1000;
+    const workMs = (engine.monotonicUs() - startUs) / 1000;
+    const restMs = restPerWork * workMs;
+    this.#idleRestUntilMs = nowMs + Math.min(idleRestPerWork * workMs, idleRestMsMax);
     this.#restUntilMs = nowMs + Math.max(restMs, current.next ? roundRestMs : passRestMs);
     this.#round = {
       number,

@@ -83,6 +83,14 @@ const handedOver = because('the leader handed over', 'handover');
 const heartbeatsPerTimeout = 10;
 /** After a leader's connection closes, the voters campaign in turn, this far apart. */
 const staggerMs = 30;
+/** Each vote that yields no leader doubles the time for the next, at most this often. */
+const doublingsMax = 3;
+
+/** The measured times of the slowest link and the slowest disk. */
+export interface Latency {
+  readonly roundTripMs: number;
+  readonly syncMs: number;
+}
 
 export class Consensus {
   readonly id: MemberId;
@@ -90,6 +98,7 @@ export class Consensus {
   mayLead = true;
   /** For how long this member leaves an election to those that are preferred. */
   campaignDelayMs = 0;
+  latency: Latency = { roundTripMs: 0, syncMs: 0 };
   readonly #state: CoreState;
   readonly #random: Prng;
   #role: Role = follower(undefined, 0);
@@ -98,6 +107,8 @@ export class Consensus {
   #conflictIndex = 0;
   #campaignAtMs = 0;
   #repliedMs = 0;
+  /** The votes that this member has cast since it last knew a leader. */
+  #votesCast = 0;
   /** Why the next election is held. */
   #reason = because('the member started', 'startup');
 
@@ -137,8 +148,17 @@ export class Consensus {
     return this.#state.nowMs;
   }
 
+  /** The time from a request to a reply that depends on the disk. A save takes two fsyncs. */
+  get exchangeMs(): number {
+    return this.latency.roundTripMs + 2 * this.latency.syncMs;
+  }
+
+  /**
+   * The configured timeout, or the time for a save and a beacon's TLS connection if that is more.
+   */
   get electionTimeoutMs(): number {
-    return this.#electionTimeoutMs;
+    const { roundTripMs, syncMs } = this.latency;
+    return Math.max(this.#electionTimeoutMs, Math.ceil(4 * roundTripMs + 3 * syncMs));
   }
 
   set electionTimeoutMs(ms: number) {
@@ -224,10 +244,9 @@ export class Consensus {
     const role = this.#role;
     if (role.is === 'follower' && role.leader === from && role.heardMs < this.nowMs) {
       this.#heard(role);
-      this.#reply(role);
+      if (this.nowMs - this.#repliedMs > 3 * this.heartbeatMs) this.#reply(role);
     }
-    const progress = this.#leadership?.peers.get(from);
-    if (progress !== undefined) progress.activeMs = this.nowMs;
+    this.#leadership?.receiving(from);
     return this.#take();
   }
 
@@ -364,7 +383,9 @@ export class Consensus {
       );
       this.#campaignAtMs = dueMs;
     }
-    if (this.#isEligible && this.nowMs >= dueMs + this.campaignDelayMs)
+    // This member's own save may just have shown that the disks have become slow.
+    const votingMs = this.#role.is === 'candidate' && !this.#role.isPreVote ? this.exchangeMs : 0;
+    if (this.#isEligible && this.nowMs >= dueMs + votingMs + this.campaignDelayMs)
       this.#becomeCandidate('preVote');
   }
 
@@ -387,11 +408,12 @@ export class Consensus {
     if (isGranted && !isPreVote) {
       hardState.votedFor = from;
       this.#effects.push({ do: 'save' });
-      this.#waitFor(1, 1.5);
+      this.#awaitOutcome(1, 1.5);
     } else if (isGranted) {
       // Leave the election to that member for a while, to avoid a split vote.
       if (role.is === 'candidate' && role.isPreVote) this.#role = follower(undefined, this.nowMs);
-      this.#campaignAtMs = Math.max(this.#campaignAtMs, this.nowMs + this.electionTimeoutMs / 4);
+      const waitMs = this.electionTimeoutMs / 4 + this.exchangeMs;
+      this.#campaignAtMs = Math.max(this.#campaignAtMs, this.nowMs + waitMs);
     }
     const term = isGranted ? vote.term : hardState.term;
     this.#send(from, {
@@ -403,10 +425,11 @@ export class Consensus {
     });
   }
 
-  /** Of two members that ask for pre-votes at the same moment, the lower ID goes first. */
+  /** Of two members whose requests for pre-votes cross, the lower ID goes first. */
   #precedes(other: MemberId): boolean {
     const role = this.#role;
-    return role.is === 'candidate' && this.nowMs - role.sinceMs < staggerMs && this.id < other;
+    const crossingMs = staggerMs + this.latency.roundTripMs;
+    return role.is === 'candidate' && this.nowMs - role.sinceMs < crossingMs && this.id < other;
   }
 
   #onRequestVoteReply(
@@ -581,8 +604,9 @@ export class Consensus {
     this.#role = role;
     if (isPreVote) {
       this.#waitFor(0.1, 0.25);
+      this.#campaignAtMs += this.latency.roundTripMs;
     } else {
-      this.#waitFor(0.5, 1);
+      this.#awaitOutcome(0.5, 1);
       hardState.term = term;
       hardState.votedFor = id;
       this.#effects.push({ do: 'save' });
@@ -607,6 +631,7 @@ export class Consensus {
   #announce(reason: Why): void {
     const { hardState, leader } = this;
     const role = this.#role;
+    if (leader !== undefined) this.#votesCast = 0;
     this.#effects.push({
       do: 'roleChanged',
       role: role.is,
@@ -622,6 +647,12 @@ export class Consensus {
     if (this.#state.hardState.integrity === 'sound') return [];
     this.#state.hardState.integrity = 'sound';
     return [{ do: 'save' }];
+  }
+
+  /** Backs off, because an election may take longer than any member has measured. */
+  #awaitOutcome(least: number, most: number): void {
+    const factor = 2 ** Math.min(this.#votesCast++, doublingsMax);
+    this.#waitFor(factor * least, factor * most);
   }
 
   /** Schedules the next campaign at a random time in a range of election timeouts. */

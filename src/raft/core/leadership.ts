@@ -23,6 +23,8 @@ import type { AppendEntriesReply, Effect, Entry, HardState, Log } from './protoc
 const messageBytesMax = 1024 * 1024;
 const unacknowledgedBytesMax = 8 * 1024 * 1024;
 
+const overdueHeartbeats = 10;
+
 export interface Progress {
   mode: 'probing' | 'streaming' | 'snapshot';
   nextIndex: number;
@@ -40,6 +42,8 @@ export interface Progress {
   heardMs: number | undefined;
   /** When the member last replied in this term, or when the term began. */
   activeMs: number;
+  /** When the member last stored an entry, or was waiting for its link and not for its disk. */
+  advancedMs: number;
   sentMs: number;
   sentRound: number;
   sentCommitIndex: number;
@@ -65,10 +69,10 @@ export interface LeadershipView
       Leadership,
       | 'announceCommit'
       | 'beginReadIndex'
-      | 'committedMs'
       | 'confirmedRound'
       | 'firstIndex'
       | 'isEstablished'
+      | 'isStalledFor'
       | 'reconnected'
       | 'withhold'
     >
@@ -83,7 +87,7 @@ export class Leadership {
   /** A quorum has acknowledged all rounds up to this one. */
   confirmedRound = 0;
   /** When the commit index last advanced or had nothing to wait for. */
-  committedMs: number;
+  #committedMs: number;
   readonly #state: CoreState;
   #round = 0;
   #roundBeganMs = 0;
@@ -91,7 +95,7 @@ export class Leadership {
 
   constructor(state: CoreState) {
     this.#state = state;
-    this.committedMs = state.nowMs;
+    this.#committedMs = state.nowMs;
     this.firstIndex = state.log.lastIndex + 1;
     this.trackMembers();
     state.log.appendControl(state.hardState.term);
@@ -140,6 +144,7 @@ export class Leadership {
       verifyingIndex: 0,
       heardMs: undefined,
       activeMs: nowMs,
+      advancedMs: Number.NEGATIVE_INFINITY,
       sentMs: Number.NEGATIVE_INFINITY,
       sentRound: 0,
       sentCommitIndex: 0,
@@ -167,6 +172,27 @@ export class Leadership {
   hasQuorumWithin(ms: number): boolean {
     const { nowMs } = this.#state;
     return this.#isQuorum(true, ({ activeMs }) => nowMs - activeMs <= ms);
+  }
+
+  /** Returns true if for `ms` nothing was committed, and no quorum came closer to a commit. */
+  isStalledFor(ms: number): boolean {
+    const { commitIndex, log, nowMs } = this.#state;
+    if (nowMs - this.#committedMs <= ms) return false;
+    const index = Math.max(commitIndex + 1, this.firstIndex);
+    return !this.#isQuorum(
+      log.durableIndex >= index,
+      ({ advancedMs, durableIndex }) => durableIndex >= index || nowMs - advancedMs <= ms,
+    );
+  }
+
+  /** The member is alive. If its replies are overdue, they are queued behind other work. */
+  receiving(from: MemberId): void {
+    const { heartbeatMs, nowMs } = this.#state;
+    const progress = this.peers.get(from);
+    if (progress === undefined) return;
+    progress.activeMs = nowMs;
+    if (nowMs - (progress.heardMs ?? nowMs) > overdueHeartbeats * heartbeatMs)
+      progress.advancedMs = nowMs;
   }
 
   acknowledged(from: MemberId, message: AppendEntriesReply): void {
@@ -200,6 +226,8 @@ export class Leadership {
 
   #accepted(progress: Progress, { durableIndex, matchIndex }: AppendEntriesReply): void {
     const { inFlight } = progress;
+    const awaitsLink = durableIndex === matchIndex && inFlight.length > 0;
+    if (awaitsLink || durableIndex > progress.durableIndex) progress.advancedMs = this.#state.nowMs;
     progress.durableIndex = Math.max(progress.durableIndex, Math.min(durableIndex, matchIndex));
     while (inFlight.length > 0 && inFlight[0].index <= progress.durableIndex) {
       progress.inFlightBytes -= inFlight[0].bytes;
@@ -218,7 +246,7 @@ export class Leadership {
     this.#commit(state.log.durableIndex);
     for (const { durableIndex } of this.peers.values()) this.#commit(durableIndex);
     if (state.commitIndex > before || before === state.log.lastIndex) {
-      this.committedMs = state.nowMs;
+      this.#committedMs = state.nowMs;
     }
     const wanted = this.#round;
     if (this.confirmedRound < wanted && this.#isQuorum(true, ({ round }) => round >= wanted)) {

@@ -101,7 +101,7 @@ export class Eligibility {
     const timeoutMs = host.config.integer('raft-wait-timeout');
     if (
       this.#leaderRole.leader !== undefined &&
-      nowMs - (leadership?.committedMs ?? 0) > timeoutMs
+      leadership?.isStalledFor(Math.max(timeoutMs, 2 * consensus.exchangeMs))
     ) {
       this.#raft.perform(
         consensus.resign(because('a majority has stopped storing entries', 'lost_majority')),
@@ -133,8 +133,7 @@ export class Eligibility {
       host.log.write('warning', 'Ending a slow script, because this member has become the leader');
       host.scripting.runner.abort();
     }
-    const stored = [...leadership.peers.values()].map(({ durableIndex }) => durableIndex);
-    const position = leadership.isEstablished ? applier.appliedIndex : stored;
+    const position = leadership.isEstablished ? applier.appliedIndex : 'replicating';
     const progress = `${consensus.term} ${position}`;
     const awaitsOthers =
       log.membership.awaited.length > 0 || (transfers.isSending && !leadership.isEstablished);
@@ -142,6 +141,7 @@ export class Eligibility {
       this.#start = { progress, sinceMs: nowMs };
     const timeouts = leadership.isEstablished ? applyTimeouts : stalledTimeouts;
     if (nowMs - this.#start.sinceMs <= timeouts * electionTimeoutMs) return;
+    if (!leadership.isEstablished && !leadership.isStalledFor(timeouts * electionTimeoutMs)) return;
     this.#abstainsUntilMs = nowMs + abstainTimeouts * electionTimeoutMs;
     this.#raft.perform(consensus.resign(because(notServing)));
   }

@@ -23,7 +23,7 @@ import { dataEntry, payloadBytesMax } from '../storage/record.ts';
 import type { LeaderHost } from './host.ts';
 import type { LeaderRole } from './leader-role.ts';
 
-/** The longest wait for members' sessions; see (1). */
+/** The longest wait for members' sessions, besides two round trips; see (1). */
 const gatheringMsMax = 200;
 
 interface HeldTurn extends Turn {
@@ -84,7 +84,8 @@ export class Leader {
       const isUp = heardMs !== undefined || this.#raft.transport.isResponsive(id);
       return isUp && this.remote.gateways.get(id)?.isResumed !== true;
     });
-    if (isAwaited && consensus.nowMs - this.#sinceMs < gatheringMsMax) return;
+    const waitMs = gatheringMsMax + 2 * consensus.latency.roundTripMs;
+    if (isAwaited && consensus.nowMs - this.#sinceMs < waitMs) return;
     this.isServing = true;
     this.#raft.discovery.events.announce(this.#leaderRole.elections.previousAddress);
     this.#flushCaches();

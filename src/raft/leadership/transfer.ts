@@ -13,7 +13,10 @@ import type { LeaderHost } from './host.ts';
 import type { Leader } from './leader.ts';
 import type { LeaderRole } from './leader-role.ts';
 
-/** Commands are paused only when the successor is at most this many entries behind. */
+/**
+ * Commands are paused only when the successor lacks at most this many entries, besides those that
+ * are on their way.
+ */
 const lagEntriesMax = 256;
 const catchUpMsMax = 3000;
 /** How long to wait for the members other than the successor to receive their last replies. */
@@ -25,6 +28,8 @@ interface Attempt {
   readonly reason: string;
   deadlineMs: number;
   isPaused: boolean;
+  /** The last entry at a recent time. Later ones cannot have been acknowledged yet. */
+  recent: { readonly index: number; readonly atMs: number };
   /** The round that follows the last replies, and when it began. */
   final: { readonly round: number; readonly sinceMs: number } | undefined;
 }
@@ -45,7 +50,7 @@ export class LeadershipTransfer {
 
   /** Starts a transfer unless one is running. Returns an error message if it is impossible. */
   begin(reason: string, wanted?: MemberId): string | undefined {
-    const { consensus } = this.#raft;
+    const { consensus, log } = this.#raft;
     const { leader, preference } = this.#leaderRole;
     const isMoot = this.#attempt !== undefined || wanted === consensus.id;
     if (leader === undefined || isMoot) return undefined;
@@ -57,8 +62,17 @@ export class LeadershipTransfer {
       const who = wanted === undefined ? 'no other member is' : 'that member is not';
       return `${who} a voter that is up and ready to lead`;
     }
-    const deadlineMs = consensus.nowMs + catchUpMsMax;
-    this.#attempt = { leader, successor, reason, deadlineMs, isPaused: false, final: undefined };
+    const deadlineMs = consensus.nowMs + catchUpMsMax + 2 * consensus.exchangeMs;
+    const recent = { index: log.lastIndex, atMs: consensus.nowMs };
+    this.#attempt = {
+      leader,
+      successor,
+      reason,
+      deadlineMs,
+      isPaused: false,
+      recent,
+      final: undefined,
+    };
     return undefined;
   }
 
@@ -82,10 +96,13 @@ export class LeadershipTransfer {
     }
     const { peers } = leader.leadership;
     const lag = log.lastIndex - (peers.get(successor)?.durableIndex ?? 0);
-    if (lag > lagEntriesMax || host.engine.gates.busy !== undefined) return;
+    if (nowMs - attempt.recent.atMs > 2 * consensus.exchangeMs)
+      attempt.recent = { index: log.lastIndex, atMs: nowMs };
+    const travelling = log.lastIndex - attempt.recent.index;
+    if (lag - travelling > lagEntriesMax || host.engine.gates.busy !== undefined) return;
     if (!attempt.isPaused) {
       attempt.isPaused = true;
-      attempt.deadlineMs = nowMs + consensus.electionTimeoutMs;
+      attempt.deadlineMs = nowMs + consensus.electionTimeoutMs + consensus.exchangeMs;
       host.engine.beginPause('failover', 'all', Number.MAX_SAFE_INTEGER);
     }
     if (lag > 0 || !leader.isSettled) return;
@@ -98,7 +115,7 @@ export class LeadershipTransfer {
     const isAwaited = [...peers].some(
       ([id, one]) => one.round < round && transport.isResponsive(id),
     );
-    if (isAwaited && nowMs - sinceMs < stragglersMs) return;
+    if (isAwaited && nowMs - sinceMs < stragglersMs + consensus.latency.roundTripMs) return;
     assert(consensus.commitIndex === log.lastIndex, 'raft: a transfer leaves nothing uncommitted');
     const reason = `handing over to ${this.#raft.nameOf(successor)}: ${attempt.reason}`;
     this.#raft.perform(consensus.resign(because(reason, 'handover'), successor));

@@ -34,7 +34,7 @@ import { Zones } from './zones.ts';
 
 const invitationMs = 5000;
 const removedMax = 32;
-/** A learner has caught up if it has what was committed this long ago. */
+/** A learner has caught up if it has what was committed this long ago, plus one exchange. */
 const lagMs = 100;
 
 export class Members {
@@ -106,7 +106,7 @@ export class Members {
       if (untilMs <= nowMs) this.#invitations.delete(address);
     }
     if (leadership === undefined) return;
-    if (nowMs - this.#recent.atMs >= lagMs) {
+    if (nowMs - this.#recent.atMs >= lagMs + consensus.exchangeMs) {
       this.#recent = { commitIndex, atMs: nowMs, earlierIndex: this.#recent.commitIndex };
     }
     const { awaited, members } = log.membership;

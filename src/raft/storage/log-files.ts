@@ -27,7 +27,8 @@ export interface LogFilesHost {
   segmentBytes(): number;
   commitIndex(): number;
   /** Called, outside any event, when a write has become durable or has failed. */
-  written(): void;
+  written(tookMs: number): void;
+  monotonicUs(): number;
 }
 
 export class LogFiles {
@@ -176,9 +177,10 @@ export class LogFiles {
     }
     this.isWriting = true;
     this.writes++;
+    const startUs = this.#host.monotonicUs();
     this.#sync((result) => {
       ended(result);
-      this.#host.written();
+      this.#host.written((this.#host.monotonicUs() - startUs) / 1000);
     });
   }
 

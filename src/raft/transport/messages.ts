@@ -72,6 +72,13 @@ const schemas = {
     sentinelPort: 'number?',
     /** `Sharding.announced`. */
     endpoints: 'text?',
+    /** The sender's monotonic clock; see latencies.ts. */
+    sentMs: 'number?',
+    /** The latest `sentMs` from the receiver, plus the time since it arrived. */
+    echoMs: 'number?',
+    syncMs: 'number?',
+    /** The sender's term if it leads or follows the receiver, and otherwise 0. */
+    ledTerm: 'number?',
   },
   ...coreSchemas,
   // Snapshots (snapshot-transfer.ts) and shared settings.

@@ -7,6 +7,8 @@
  *     that before it is asked for a vote.
  * (2) A running member loses no entries, so it believes that only in the first ping from each other
  *     member. False claims could otherwise take the votes of a majority, again and again.
+ * (3) Bulk data between a leader and a follower uses only one of their two channels. The pings on
+ *     the other one prevent elections meanwhile. They confirm no read and commit no entry.
  */
 
 import { latin1Bytes } from '../../base/bytes.ts';
@@ -26,11 +28,14 @@ import type { Channel } from './channel.ts';
 import { Copies } from './copies.ts';
 import { Dialer } from './dialer.ts';
 import type { Credentials } from './handshake.ts';
+import { Latencies } from './latencies.ts';
 import type { Message, MessageOf } from './messages.ts';
 import { Peers } from './peers.ts';
 
 const passwordsMax = 8;
 const pingsPerTimeout = 5;
+/** Slightly less than two, so that every tick of an idle member sends a ping. */
+const heartbeatsPerPing = 1.9;
 /** A member whose event loop is busy for this many election timeouts counts as failed. */
 const busyTimeoutsMax = 50;
 /** A larger difference between two members' clocks is reported. */
@@ -63,6 +68,7 @@ export class Transport {
   readonly dialer: Dialer;
   readonly copies: Copies;
   readonly peers: Peers;
+  readonly latencies = new Latencies(() => this.#raft.host.engine.monotonicUs());
   readonly #raft: TransportHost;
   readonly #contacts = new Map<MemberId, Contact>();
   /** See (1). */
@@ -137,10 +143,11 @@ export class Transport {
     this.copies.tick();
     const { consensus, log, state } = this.#raft;
     const announced = [consensus.mayLead, consensus.integrity, state.version, pressure].join();
-    const isDue = consensus.nowMs - this.#pingedMs >= consensus.electionTimeoutMs / pingsPerTimeout;
+    const isDue = consensus.nowMs - this.#pingedMs >= heartbeatsPerPing * consensus.heartbeatMs;
     if (!isDue && announced === this.#announced) return;
     this.#announced = announced;
     this.#pingedMs = consensus.nowMs;
+    this.#measure();
     for (const channel of this.peers.channels) this.#ping(channel);
     for (const id of this.#contacts.keys()) {
       if (memberOf(log.membership, id) !== undefined || this.inbound(id) !== undefined) continue;
@@ -149,9 +156,16 @@ export class Transport {
     }
   }
 
+  /** Tells the core how slow the links and the disks are. */
+  #measure(): void {
+    const pairs = [...this.peers.outbound].map(([id, out]) => [out, this.inbound(id) ?? out]);
+    this.#raft.consensus.latency = this.latencies.slowest(pairs);
+  }
+
   #ping(channel: Channel): void {
-    const { consensus, host, log } = this.#raft;
+    const { consensus, host, log, storage } = this.#raft;
     const { id } = channel;
+    const isLed = consensus.leader === id || consensus.leadership?.peers.has(id) === true;
     const acknowledged = consensus.leadership?.peers.get(id)?.durableIndex ?? 0;
     this.#saw(id, Math.min(acknowledged, consensus.commitIndex));
     channel.send({
@@ -168,6 +182,8 @@ export class Transport {
       sentinelPort: hasFeature(this.#raft.state.version, 'sentinelPort')
         ? host.config.integer('raft-sentinel-port')
         : 0,
+      ledTerm: isLed && storage.unsaved === undefined ? consensus.term : 0,
+      ...this.latencies.timingFor(channel),
       ...this.#raft.announcement(channel),
     });
   }
@@ -187,6 +203,10 @@ export class Transport {
       Math.abs(skewMs) > skewMsMax ? (previous?.skewedPings ?? 0) + Number(isNew) : 0;
     this.#contacts.set(id, { ping, skewMs, skewedPings, atMs: consensus.nowMs });
     this.#saw(id, ping.ownIndex);
+    this.latencies.pinged(channel, ping, consensus.nowMs);
+    // See (3). Without the other channel, no heartbeat is on its way.
+    if (ping.ledTerm === consensus.term && this.inbound(id) && this.outbound(id))
+      this.#raft.perform(consensus.receiving(id));
     if (isNew && skewedPings === 20 * pingsPerTimeout) {
       const how = `${Math.abs(skewMs)} ms ${skewMs > 0 ? 'ahead of' : 'behind'}`;
       host.log.write(
