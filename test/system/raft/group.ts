@@ -53,6 +53,11 @@ export class Daemon implements Endpoint {
     return addressOf(this);
   }
 
+  /** The process ID, or 0 if it is not running. */
+  get pid(): number {
+    return this.#child?.pid ?? 0;
+  }
+
   start(): void {
     const [program, ...args] = this.#command;
     const child = spawn(program, args, { cwd: this.directory });
