@@ -187,6 +187,8 @@ for (const fault of ['full disk', 'failed fsync']) {
     const refusal = fault === 'full disk' ? /^-MISCONF/ : /^-NOLEADER/;
     assert.match(String(group.ask(leader, 'INCR', 'n')), refusal);
     for (const member of followers) set(member, false);
+    // A member looks for free space twice a second.
+    group.advance(1000);
     group.settle();
     assert.equal(group.ask(leader, 'SET', 'k', 1), 'OK');
   });

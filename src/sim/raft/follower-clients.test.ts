@@ -10,7 +10,9 @@ import { consoleHost } from '../../server/http.ts';
 import type { Server } from '../../server/server.ts';
 import { createRestApi } from '../../services/rest/api.ts';
 import type { Answer } from '../answer.ts';
+import { goodConditions } from '../conditions/conditions.ts';
 import { serverPort } from '../simulation.ts';
+import { World } from '../world.ts';
 import type { GroupClient } from './client.ts';
 import { Group } from './group.ts';
 import type { RaftMember } from './member.ts';
@@ -346,7 +348,8 @@ test('every member presents itself as a writable primary', () => {
 });
 
 test('a member whose greeting is delayed is not taken for a client', () => {
-  const group = new Group(13);
+  // With conditions, the simulator sends the greeting in one packet, as a real network does.
+  const group = new Group(new World(13, goodConditions));
   const [follower] = group.followers;
   const socket = new Socket(group, follower);
   group.advance(600);
