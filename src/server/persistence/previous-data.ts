@@ -48,12 +48,14 @@ export class PreviousData {
     };
     const begin = (): void => {
       if (!isWanted) return;
-      if (snapshots.running === undefined) this.write(successor, ended);
-      else snapshots.whenIdle(begin);
+      if (snapshots.makeWay('previous')) this.write(successor, ended);
+      else snapshots.whenIdle(beginSoon);
     };
+    // Others that wait for the same job expect that none is running.
+    const beginSoon = (): void => platform.clock.soon(() => server.event(begin));
     // The sync would cancel the save anyway.
     saving.cancel();
-    platform.clock.soon(() => server.event(begin));
+    beginSoon();
     return () => {
       isWanted = false;
       if (snapshots.running === 'previous') snapshots.cancel();

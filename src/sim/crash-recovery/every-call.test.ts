@@ -33,7 +33,6 @@ class Trial extends SimServer {
     // In the simulator, a dead process finishes its event.
     const refused = { failure: failure('EIO'), doneBytes: 0 };
     if (!machine.isRunning) return refused;
-    if (path.startsWith('/backups')) return undefined;
     if (plan === undefined || this.calls.push({ call, path }) !== plan.at + 1) return undefined;
     if (plan.fault === 'ENOSPC') return { failure: failure('ENOSPC'), doneBytes: 0 };
     if (plan.fault === 'kill') machine.stop();
