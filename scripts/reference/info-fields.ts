@@ -21,6 +21,19 @@ const server: Field[] = [
   ['node_version', 'The version of the JavaScript runtime'],
 ];
 
+const config: Field[] = [
+  ['config_memory_limit', "The container's memory limit, or else the machine's memory, in bytes"],
+  [
+    'config_load_status',
+    '`err` if the configuration file or the ACL file is now missing, invalid or not a regular file. The next two fields are present only if it is `ok`',
+  ],
+  [
+    'config_unsaved_directives',
+    'The names of the directives that a restart would change, separated by commas',
+  ],
+  ['config_unsaved_users', '1 if a restart would change the ACL users or roles'],
+];
+
 const backups: Field[] = [
   [
     'backup_health',
@@ -171,6 +184,12 @@ export const ownFields: readonly Section[] = [
     introduction: 'Except for `former_replids`, a field is present only while it applies.',
     fields: replication,
   },
+  {
+    title: 'INFO config',
+    introduction:
+      'This section compares the running server with its command line and the current contents of its files, for [`starling doctor`](../operations/doctor.md). It reads those files, so it appears only if you ask for it by name, and it has no metrics.',
+    fields: config,
+  },
   { title: 'INFO raft', introduction: '', fields: raftFields },
   {
     title: 'INFO raft of a shard',
@@ -181,11 +200,12 @@ export const ownFields: readonly Section[] = [
 ];
 
 /**
- * Fields whose value is neither a number nor an `ok`/`err` status. They have no metric of the same
- * name.
+ * Fields that have no metric of the same name: those of INFO config, and those whose value is
+ * neither a number nor an `ok`/`err` status.
  */
 export const textFields: readonly string[] = [
   ...raftTextFields,
+  ...config.map(([name]) => name),
   'shard_id',
   'starling_version',
   'node_version',

@@ -28,7 +28,7 @@ import { LogLines } from './log-lines.ts';
 import { logo } from './logo.ts';
 import { fitOpenFiles } from './open-files.ts';
 import type { Runtime, RuntimeOptions } from './runtime.ts';
-import { checkOption, readConfiguration } from './startup-config.ts';
+import { checkOption, readConfiguration, type StartConfiguration } from './startup-config.ts';
 import { alreadyLogged, fatal, runSteps, type Step } from './steps.ts';
 import { type Supervisor, superviseBy } from './supervised.ts';
 import { warnOfBacklog, warnOfMaxmemory, warnOfSystem } from './system-checks.ts';
@@ -54,6 +54,7 @@ export abstract class Launch<Node extends Runtime> {
   protected readonly config: Config;
   readonly #registry: Registry;
   #configFile = '';
+  #reread: StartConfiguration['reread'] | undefined;
   #users: Pick<LoadedLines, 'roles' | 'users'> = { roles: [], users: [] };
   #supervisor: Supervisor = 'no';
   #isBackground = false;
@@ -165,6 +166,7 @@ export abstract class Launch<Node extends Runtime> {
       isForeignCommand: (name) => this.isForeignCommand(name),
     });
     this.#configFile = read.configFile;
+    this.#reread = read.reread;
     const { lines } = read;
     if (!isLoadFailure(lines)) this.#users = lines;
     const wrong = isLoadFailure(lines) ? lines : this.check(lines);
@@ -213,6 +215,7 @@ export abstract class Launch<Node extends Runtime> {
     const node = this.#newNode();
     warnOfMaxmemory(node);
     node.configFile = this.#configFile;
+    node.rereadConfiguration = this.#reread;
     node.supervisor = this.#supervisor;
     return loadUsers(node, this.#users) ? undefined : alreadyLogged;
   }

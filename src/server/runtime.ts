@@ -41,6 +41,7 @@ import { Listeners, type ListenPlan } from './clients/listeners.ts';
 import { TurnRequests } from './clients/turn-requests.ts';
 import type { NodeHttp } from './http.ts';
 import type { LogLines } from './log-lines.ts';
+import type { StartConfiguration } from './startup-config.ts';
 import type { Supervisor } from './supervised.ts';
 
 /** The turn ends early when a connection has more output than this. */
@@ -82,6 +83,7 @@ export abstract class Runtime {
   readonly runId: string;
   /** An absolute path, or empty if there is no configuration file. */
   configFile = '';
+  rereadConfiguration: StartConfiguration['reread'] | undefined;
   /** An absolute path, or empty if no PID file is written. */
   pidFile = '';
   /** The process supervisor, such as systemd. */

@@ -6,8 +6,13 @@ import { absolutePath, isWindowsPath } from '../base/paths.ts';
 import { ruleErrors } from '../engine/acl/rule-errors.ts';
 import { Users } from '../engine/acl/users.ts';
 import { readCommandLine } from '../engine/config/command-line.ts';
-import type { Config } from '../engine/config/config.ts';
-import { type LoadResult, loadConfig } from '../engine/config/config-file.ts';
+import { Config } from '../engine/config/config.ts';
+import {
+  type FileText,
+  type LoadOptions,
+  type LoadResult,
+  loadConfig,
+} from '../engine/config/config-file.ts';
 import type { Registry } from '../engine/registry/registry.ts';
 import { redisVersion } from '../engine/version.ts';
 import type { Disk } from '../platform/disk.ts';
@@ -20,6 +25,8 @@ export interface StartConfiguration {
   readonly configFile: string;
   /** What was read from standard input. */
   readonly input: string;
+  /** Loads the same sources into a new `Config`, as a restart would. It has no side effects. */
+  readonly reread: () => { readonly config: Config; readonly lines: LoadResult };
 }
 
 export interface ConfigurationOptions {
@@ -41,44 +48,77 @@ export function readConfiguration(
   { isForeignCommand, registry }: Commands,
 ): StartConfiguration {
   const { disk, host, log } = platform;
-  // The container image sets this variable. It changes only the default, so any configuration can
-  // override it. If the image passed a command-line argument instead, a configuration file could
-  // not override that argument.
-  if (host.environment('STARLING_PROTECTED_MODE_DEFAULT') === 'no') {
-    config.changeDefault('protected-mode', false);
-  }
   const {
     configFile: written,
     options,
     readsStandardInput,
   } = readCommandLine(args.filter((arg) => arg !== checkOption));
   // Resolve the path before the `dir` directive changes the working directory.
-  const configFile = absolutePath(host.currentDirectory(), written);
+  const startDirectory = host.currentDirectory();
+  const configFile = absolutePath(startDirectory, written);
   const read = readsStandardInput ? host.readInputNow() : '';
   const input = read instanceof Failure ? '' : fileLines(read);
   const standardInput = readsStandardInput ? input : undefined;
-  const lines = loadConfig(
-    config,
-    { configFile, standardInput, options },
-    {
-      version: redisVersion,
-      readFile: (path) => {
-        const text = disk.loadTextNow(path);
-        return text instanceof Failure ? { failure: text.message } : { text: fileLines(text) };
+  const load = (into: Config, files: Files): LoadResult => {
+    // The container image sets this variable. It changes only the default, so any configuration can
+    // override it. If the image passed a command-line argument instead, a configuration file could
+    // not override that argument.
+    if (host.environment('STARLING_PROTECTED_MODE_DEFAULT') === 'no') {
+      into.changeDefault('protected-mode', false);
+    }
+    return loadConfig(
+      into,
+      { configFile, standardInput, options },
+      {
+        ...files,
+        version: redisVersion,
+        hasBackslashes: isWindowsPath(startDirectory),
+        isCommand: (name) => isCommand(registry, name),
+        isForeignCommand,
+        checkUser: userCheck(registry),
       },
-      listDirectory: (path) => {
-        const names = disk.readDirectoryNow(path);
-        return names instanceof Failure ? [] : names;
-      },
-      tryLogFile: (path) =>
-        args.includes(checkOption) ? missingDirectory(disk, path) : log.toFile(path)?.message,
-      hasBackslashes: isWindowsPath(host.currentDirectory()),
-      isCommand: (name) => isCommand(registry, name),
-      isForeignCommand,
-      checkUser: userCheck(registry),
-    },
-  );
-  return { lines, configFile, input };
+    );
+  };
+  const reread: StartConfiguration['reread'] = () => {
+    const resolved = (path: string): string => absolutePath(next.directory(), path);
+    const next: Config = new Config({
+      directory: startDirectory,
+      memoryLimitBytes: host.memoryLimitBytes,
+      changeDirectory: (path) => ({ path: resolved(path) }),
+      log: () => {},
+    });
+    const lines = load(next, {
+      readFile: (path) => rereadFile(disk, resolved(path)),
+      listDirectory: (path) => namesIn(disk, resolved(path)),
+    });
+    return { config: next, lines };
+  };
+  const lines = load(config, {
+    readFile: (path) => readFile(disk, path),
+    listDirectory: (path) => namesIn(disk, path),
+    tryLogFile: (path) =>
+      args.includes(checkOption) ? missingDirectory(disk, path) : log.toFile(path)?.message,
+  });
+  return { lines, configFile, input, reread };
+}
+
+type Files = Pick<LoadOptions, 'readFile' | 'listDirectory' | 'tryLogFile'>;
+
+function readFile(disk: Disk, path: string): FileText {
+  const text = disk.loadTextNow(path);
+  return text instanceof Failure ? { failure: text.message } : { text: fileLines(text) };
+}
+
+/** Reads a file on a running server, which a pipe or a device could block. */
+export function rereadFile(disk: Disk, path: string): FileText {
+  const stat = disk.statNow(path);
+  if (stat instanceof Failure) return { failure: stat.message };
+  return stat.kind === 'file' ? readFile(disk, path) : { failure: 'Not a regular file' };
+}
+
+function namesIn(disk: Disk, path: string): readonly string[] {
+  const names = disk.readDirectoryNow(path);
+  return names instanceof Failure ? [] : names;
 }
 
 /** A check does not open the log: one that it created as root would be closed to the server. */

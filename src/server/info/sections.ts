@@ -8,6 +8,7 @@ import * as deferredShardStatus from '../../shards/admin/status.ts';
 import { registeredTypes } from '../../types/registry.ts';
 import type { Server } from '../server.ts';
 import { clientsSection } from './clients.ts';
+import { configSection } from './config.ts';
 import { memorySection } from './memory.ts';
 import { persistenceSection } from './persistence.ts';
 import { cpuSection, serverSection } from './process.ts';
@@ -59,6 +60,7 @@ export function infoSections(server: Server): InfoSection[] {
     keyspaceSection(server.engine.keyspace),
     keysizesSection(server.engine.keyspace),
     ...registeredTypes.flatMap((type) => type.infoSections?.(server.engine) ?? []),
+    configSection(server),
     debugSection(server),
   ];
 }

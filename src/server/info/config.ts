@@ -1,0 +1,96 @@
+/**
+ * The Config section of INFO: how the running server differs from one that would start now, with
+ * the same command line and the current files.
+ *
+ * (1) It has no values and no error messages, because both can contain passwords.
+ */
+import { Users } from '../../engine/acl/users.ts';
+import type { Config } from '../../engine/config/config.ts';
+import { isLoadFailure, type LoadedLines } from '../../engine/config/config-file.ts';
+import type { InfoField, InfoSection } from '../../engine/info/info.ts';
+import { isSharedDirective } from '../../raft/settings/shared-directives.ts';
+import { loadModule } from '../../types/module.ts';
+import { registeredTypes } from '../../types/registry.ts';
+import type { Runtime } from '../runtime.ts';
+import { rereadFile } from '../startup-config.ts';
+
+export function configSection(server: Runtime): InfoSection {
+  return {
+    names: ['config'],
+    title: 'Config',
+    shown: 'named',
+    fields: () => [
+      ['config_memory_limit', server.platform.host.memoryLimitBytes],
+      ...differences(server),
+    ],
+  };
+}
+
+function differences(server: Runtime): InfoField[] {
+  const read = server.rereadConfiguration?.();
+  if (read === undefined) return [];
+  const { config, lines } = read;
+  const modules = registeredTypes.flatMap(({ module }) => module ?? []);
+  const isValid =
+    !isLoadFailure(lines) &&
+    lines.modules.every((line) => loadModule(line, modules, config) === undefined);
+  const users = isValid ? configuredUsers(server, config, lines) : undefined;
+  if (users === undefined) return [['config_load_status', 'err']];
+  const names = config
+    .slots()
+    .map(({ name }) => name)
+    .filter((name) => settingOf(config, name) !== settingOf(server.config, name))
+    .filter((name) => comesFromConfiguration(server, name));
+  // A Raft group has its users in its log.
+  const usersDiffer =
+    server.raft === undefined && rulesOf(users) !== rulesOf(server.engine.acl.users);
+  return [
+    ['config_load_status', 'ok'],
+    ['config_unsaved_directives', names.join(',')],
+    ['config_unsaved_users', Number(usersDiffer)],
+  ];
+}
+
+/** After CONFIG REWRITE, a save point is in both the file and the command line. */
+function settingOf(config: Config, name: string): string {
+  const text = config.textOf(name);
+  return name === 'save' ? [...new Set(text.match(/\d+ \d+/g))].sort().join() : text;
+}
+
+/** False for values that start-up adjusts, takes from elsewhere, or uses only once. */
+function comesFromConfiguration({ config, engine, raft }: Runtime, name: string): boolean {
+  if (name === 'dir' || name === 'maxclients') return config.changes.has(name);
+  if (name === 'replicaof') return raft === undefined && !engine.isClusterMode;
+  if (name.startsWith('restore-')) return false;
+  if (raft === undefined) return true;
+  const isIgnored = ['appendonly', 'save', 'raft-members'].includes(name);
+  return !isIgnored && !isSharedDirective(config, name, raft.version);
+}
+
+/** Returns undefined if the users cannot be loaded. */
+function configuredUsers(
+  { engine, platform }: Runtime,
+  config: Config,
+  lines: LoadedLines,
+): Users | undefined {
+  const hasAllChannels = config.enumeration('acl-pubsub-default') === 'allchannels';
+  const users = new Users(engine.registry, { hasAllChannels });
+  users.setDefaultPassword(config.text('requirepass'));
+  const path = config.text('aclfile');
+  if (path === '') {
+    const isValid =
+      lines.roles.every((line) => users.roles.declare(line) === undefined) &&
+      lines.users.every((line) => users.load(line) === undefined);
+    return isValid ? users : undefined;
+  }
+  const file = rereadFile(platform.disk, path);
+  if ('failure' in file || lines.users.length + lines.roles.length > 0) return undefined;
+  const read = users.read(file.text, path);
+  if (typeof read === 'string') return undefined;
+  users.replaceAll(read);
+  return users;
+}
+
+function rulesOf({ text }: Users): string {
+  return text.replaceAll(' sanitize-payload', '');
+}
