@@ -1,5 +1,4 @@
 /** SHA-256 (FIPS 180-4) for passwords and signatures, which are short and rarely hashed. */
-import { latin1Bytes } from './bytes.ts';
 
 /** The first 32 bits of the fractional parts of the cube roots of the first 64 primes. */
 const constants = Int32Array.from([
@@ -37,6 +36,11 @@ export function sha256Hex(text: Uint8Array): string {
   return Array.from(state, (word) => (word >>> 0).toString(16).padStart(8, '0')).join('');
 }
 
+/** Like `latin1Bytes`, which needs Node's Buffer. The console uses this file in a browser. */
+export function messageBytes(text: string): Uint8Array {
+  return Uint8Array.from(text, (character) => character.charCodeAt(0));
+}
+
 /** HMAC (RFC 2104) of a Latin-1 text, as 64 lower-case hexadecimal digits. */
 export function hmacSha256Hex(key: Uint8Array, text: string): string {
   const inner = new Uint8Array(blockBytes + text.length);
@@ -46,7 +50,7 @@ export function hmacSha256Hex(key: Uint8Array, text: string): string {
     inner[i] = (short[i] ?? 0) ^ 0x36;
     outer[i] = (short[i] ?? 0) ^ 0x5c;
   }
-  inner.set(latin1Bytes(text), blockBytes);
+  inner.set(messageBytes(text), blockBytes);
   outer.set(digestBytes(sha256Hex(inner)), blockBytes);
   return sha256Hex(outer);
 }

@@ -17,6 +17,8 @@ const programs: Readonly<Record<ProgramName, () => Promise<unknown>>> = {
   'check-aof': () => import('./starling-check-aof.ts'),
   'check-rdb': () => import('./starling-check-rdb.ts'),
   backup: () => import('./starling-backup.ts'),
+  doctor: () => import('./starling-doctor.ts'),
+  compare: () => import('./starling-compare.ts'),
   cluster: () => import('./starling-cluster.ts'),
   lab: () => import('./starling-lab.ts'),
 };

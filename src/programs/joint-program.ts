@@ -7,7 +7,7 @@
 
 export const programNames = [
   ...(['server', 'sentinel', 'cli', 'benchmark', 'check-aof', 'check-rdb'] as const),
-  ...(['backup', 'cluster', 'lab'] as const),
+  ...(['backup', 'doctor', 'compare', 'cluster', 'lab'] as const),
 ];
 export type ProgramName = (typeof programNames)[number];
 
@@ -45,6 +45,8 @@ export const usage = `Usage: starling PROGRAM [ARGUMENTS]
   check-aof   checks and repairs an append-only file
   check-rdb   checks an RDB file
   backup      creates and restores backups
+  doctor      reports what a failure or restart would do to a deployment
+  compare     compares the data of two deployments
   cluster     runs a local cluster for development
   lab         runs a local topology with interactive fault injection
 

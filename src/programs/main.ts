@@ -39,6 +39,8 @@ import { main as labMain } from '../testkit/program/lab-program.ts';
 import * as deferredBackup from '../tools/backup/main.ts';
 import * as deferredCheckAof from '../tools/check-aof/main.ts';
 import * as deferredCheckRdb from '../tools/check-rdb/main.ts';
+import * as deferredCompare from '../tools/compare/main.ts';
+import * as deferredDoctor from '../tools/doctor/main.ts';
 import { startLocalServer } from './backup-servers.ts';
 import { main } from './cluster-program.ts';
 
@@ -113,6 +115,12 @@ export function runCheck(kind: 'aof' | 'rdb'): void {
   disableInspectorSignal();
   const check = kind === 'aof' ? deferredCheckAof.main : deferredCheckRdb.main;
   process.exitCode = check(byteText(process.argv[1]), programArguments());
+}
+
+export async function runInspection(kind: 'doctor' | 'compare'): Promise<void> {
+  disableInspectorSignal();
+  const inspect = kind === 'doctor' ? deferredDoctor.main : deferredCompare.main;
+  process.exitCode = await inspect(programArguments());
 }
 
 export async function runCluster(): Promise<void> {

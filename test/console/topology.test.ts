@@ -41,6 +41,20 @@ test('failovers and slot migrations show a plan before they run', {
   await page.getByText(/migration of 461 slots .* is complete/).waitFor();
 });
 
+test("the topology view shows the doctor's findings", { skip }, async (t) => {
+  const { startReplicas } = (await import(packaged)) as typeof Api;
+  const servers = await startReplicas({ replicas: 1 });
+  t.after(() => servers.close());
+  const client = await Client.connect(t, servers.primary.port);
+  const httpPort = String(await freePort());
+  await client.run('CONFIG', 'SET', 'http-port', httpPort, 'http-console', 'yes');
+  await client.run('ACL', 'SETUSER', 'app', 'on', '>secret');
+  const page = await openConsole(t, `http://127.0.0.1:${httpPort}/`, '#/topology');
+  await page.getByRole('button', { name: 'Run doctor' }).click();
+  await page.getByText('these users could not log in: app.').waitFor();
+  await page.getByText('Outage until you promote a replica.').waitFor();
+});
+
 test('a node is added to the cluster as the replica of a primary', { skip }, async (t) => {
   const { startCluster } = (await import(packaged)) as typeof Api;
   const cluster = await startCluster({ primaries: 3, replicas: 0 });

@@ -34,9 +34,7 @@ const rowsOfInterest = 30;
 
 export function findingsOf(observed: Observed): Finding[] {
   const found = [
-    data(observed.info),
-    link(observed.info),
-    memberFindings(observed.info),
+    healthFindings(observed.info),
     backupFindings(observed.info),
     observed.topology?.kind === 'cluster' ? shardBackupFindings(observed.topology) : [],
     observed.topology === undefined ? [] : topologyFindings(observed.topology),
@@ -44,6 +42,11 @@ export function findingsOf(observed: Observed): Finding[] {
     speed(observed),
   ].flat();
   return found.sort((a, b) => Number(b.level === 'bad') - Number(a.level === 'bad'));
+}
+
+/** The failures that one node's INFO shows. */
+export function healthFindings(info: Info): Finding[] {
+  return [...data(info), ...link(info), ...memberFindings(info)];
 }
 
 function data(info: Info): Finding[] {

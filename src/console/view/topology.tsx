@@ -20,6 +20,7 @@ import {
 import { bytes, count, counted } from '../model/units.ts';
 import { readTopology } from './api.ts';
 import type { ViewProps } from './app.tsx';
+import { Doctor } from './doctor.tsx';
 import { linkTo, useLoaded } from './hooks.ts';
 import { useMay } from './may.ts';
 import { type Migration, MigrationStatus } from './migration.tsx';
@@ -43,11 +44,13 @@ export function TopologyView({ session }: ViewProps): VNode {
   const [filter, setFilter] = useState('');
   const [openId, setOpenId] = useState<string>();
   const [isAdding, setAdding] = useState(false);
+  const [checks, setChecks] = useState(0);
   const [started, setStarted] = useState<string | Migration>();
   const failure = loaded.error ? <Failure text={loaded.error} again={loaded.again} /> : undefined;
   if (topology === undefined) return failure ?? <Loading what="nodes" />;
   const { group, kind, missing, moves, nodes } = topology;
   const open = nodes.find((node) => node.id === openId);
+  const here = nodes.find((node) => node.isHere);
   const managed = managedAs(topology);
   return (
     <>
@@ -63,12 +66,16 @@ export function TopologyView({ session }: ViewProps): VNode {
             onInput={(event) => setFilter(event.currentTarget.value)}
           />
         )}
+        <button type="button" onClick={() => setChecks(checks + 1)}>
+          Run doctor
+        </button>
         {managed !== 'sentinel' && (managed === 'server' || may(addCalls[managed])) && (
           <button type="button" onClick={() => setAdding(true)}>
             Add node…
           </button>
         )}
       </div>
+      {checks > 0 && here && <Doctor key={checks} address={here.address} />}
       {group && <GroupState group={group} />}
       <Silent missing={missing} />
       {started && <Started what={started} />}

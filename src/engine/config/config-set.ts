@@ -124,7 +124,7 @@ function store(
 }
 
 /** The value of a multi-argument directive is split at every space. */
-function argumentsOf(entry: Entry, value: string): string[] {
+export function argumentsOf(entry: Entry, value: string): string[] {
   if (entry.slot.row.flags?.includes('multi') !== true) return [value];
   return value === '' ? [] : value.split(' ');
 }

@@ -96,6 +96,11 @@ export class Connection {
     });
   }
 
+  /** For reading the peer's address and certificate. */
+  get socket(): Socket {
+    return this.#socket;
+  }
+
   get lost(): ConnectionLost | undefined {
     return this.#queue.length === 0 ? this.#lost : undefined;
   }

@@ -50,7 +50,9 @@ const remoteAddress = /s3:\/\/|\b(?!127\.0\.0\.1\b)\d+\.\d+\.\d+\.\d+\b|:\/\/(?!
 const notReady = /Connection refused|LOADING/;
 const inBackground = / &$/m;
 
-const programs: Record<string, string> = {};
+const programs: Record<string, string> = {
+  starling: `"${process.execPath}" "${await shippedProgram('starling')}"`,
+};
 for (const name of ['server', 'sentinel', 'cli', 'backup', 'cluster', 'check-rdb', 'check-aof']) {
   const script = await shippedProgram(`starling-${name}`);
   programs[`starling-${name}`] = `"${process.execPath}" "${script}"`;

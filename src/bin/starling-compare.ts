@@ -1,0 +1,4 @@
+/** `starling compare`; see `src/tools/compare/main.ts`. */
+import { runInspection } from '../programs/main.ts';
+
+void runInspection('compare');

@@ -1,0 +1,4 @@
+/** `starling doctor`; see `src/tools/doctor/main.ts`. */
+import { runInspection } from '../programs/main.ts';
+
+void runInspection('doctor');

@@ -1,0 +1,166 @@
+/** The rules about the present state of nodes and machines, including the Overview's findings. */
+import { backupFindings } from '../backup-findings.ts';
+import { type Finding, healthFindings } from '../findings.ts';
+import { downFindings } from '../topology-findings.ts';
+import { bytes, span } from '../units.ts';
+import {
+  addressOf,
+  type Fields,
+  isRaftMember,
+  machineOf,
+  type Node,
+  replicaRows,
+  upstreamOf,
+} from './node.ts';
+import type { Risk, Rule } from './report.ts';
+import { storageOf } from './restart-rules.ts';
+import { isFlaggedDown } from './shards.ts';
+import type { Survey } from './survey.ts';
+
+const certificateWarningMs = 30 * 86_400_000;
+/** Short-lived certificates are usually renewed when a third of their lifetime is left. */
+const certificateWarningShare = 1 / 4;
+
+export function nodeRisks(survey: Survey): Risk[] {
+  const addresses = [...announcementRisks(survey), ...partitionRisks(survey)];
+  const explained = new Set(addresses.flatMap(({ nodes }) => nodes));
+  const own = survey.nodes.flatMap((node) => {
+    const { address, error, info, state } = node;
+    const adopt = (rule: Rule, findings: readonly Finding[], fix: string): Risk[] =>
+      findings.map(({ level, text }) => ({ rule, level, nodes: [address], text, fix }));
+    if (state === 'silent' && !explained.has(address)) {
+      const fix =
+        'Start it, or remove it from the deployment. If it is running, check the network ' +
+        `and the address that it announces. (${error})`;
+      return adopt('health', downFindings([{ address, state: 'suspected' }]), fix);
+    }
+    return [
+      ...adopt('health', healthFindings(info), 'If this persists, read the log of that node.'),
+      ...adopt(
+        'backups',
+        backupFindings(info),
+        'Check the destination in backup-to, and then run BGBACKUP.',
+      ),
+      ...certificateRisks(node),
+    ];
+  });
+  return [...addresses, ...own, ...roleRisks(survey), ...saveMemoryRisks(survey.nodes)];
+}
+
+/** Finds connected replicas that are not at the address which they announce. */
+function announcementRisks({ at, nodes }: Survey): Risk[] {
+  const primaries = nodes.filter((node) => !isRaftMember(node) && node.cluster === undefined);
+  return primaries.flatMap((primary) => {
+    // A replica that has died stays in the list until `repl-timeout`, but its lag grows.
+    const rows = replicaRows(primary).filter(
+      (row) => row.get('state') === 'online' && Number(row.get('lag')) <= 1,
+    );
+    return rows.map(addressOf).flatMap((address, i, all): Risk[] => {
+      const node = at.get(address);
+      if (node === undefined || node.state === 'refused' || isRaftMember(node)) return [];
+      if (node !== primary && upstreamOf(node) !== undefined && all.indexOf(address) === i)
+        return [];
+      const found =
+        node.state === 'silent'
+          ? `which does not respond (${node.error})`
+          : 'which belongs to another server';
+      const text =
+        `A replica of ${primary.address} announces this address, ` +
+        `${found}. A failover to it would fail.`;
+      const fix =
+        'Set replica-announce-ip and replica-announce-port to an address that clients and all nodes can reach.';
+      return [{ rule: 'address', level: 'bad', nodes: [address], text, fix }];
+    });
+  });
+}
+
+/** Finds running nodes that other nodes consider down. */
+function partitionRisks({ at, nodes }: Survey): Risk[] {
+  const running = (addresses: readonly string[], text: string, fix: string): Risk[] =>
+    addresses
+      .filter((address) => at.get(address)?.state === 'read')
+      .map((address) => ({ rule: 'address', level: 'bad', nodes: [address], text, fix }));
+  return nodes.flatMap(({ address, cluster = [], watches = [] }) => [
+    ...running(
+      watches
+        .flatMap((one) => [one.primary, ...one.replicas, ...one.sentinels])
+        .filter(isFlaggedDown)
+        .map(addressOf),
+      `It is running, but the Sentinel ${address} considers it down.`,
+      "Check the firewall, and that Sentinel's auth-user, auth-pass and sentinel-pass.",
+    ),
+    ...running(
+      cluster.filter((one) => one.isUnreachable).map((one) => one.address),
+      'It is running, but other nodes cannot reach it on the cluster bus.',
+      'Check the firewall between the nodes, cluster-announce-ip and cluster-announce-bus-port.',
+    ),
+  ]);
+}
+
+/** Finds servers whose role is not the one that a Sentinel gives to clients. */
+function roleRisks({ at, nodes }: Survey): Risk[] {
+  const having = (role: string, rows: readonly Fields[], text: string): Risk[] => {
+    const fix = 'If no failover is running, check that the Sentinels reach it and each other.';
+    return rows
+      .map(addressOf)
+      .filter((address) => at.get(address)?.info.text('role') === role)
+      .map((address) => ({ rule: 'health', level: 'bad', nodes: [address], text, fix }));
+  };
+  return nodes
+    .flatMap(({ watches = [] }) => watches)
+    .flatMap(({ primary, replicas }) => [
+      ...having('slave', [primary], 'It is a replica, but a Sentinel names it as the primary.'),
+      ...having('master', replicas, 'It is a primary, but a Sentinel lists it as a replica.'),
+    ]);
+}
+
+function certificateRisks({ address, peer }: Node): Risk[] {
+  const due = (peer?.certificates ?? []).filter(
+    ({ leftMs, lifetimeMs }) =>
+      leftMs < Math.min(certificateWarningMs, lifetimeMs * certificateWarningShare),
+  );
+  if (due.length === 0) return [];
+  const leftMs = Math.min(...due.map((one) => one.leftMs));
+  const when = leftMs > 0 ? `expires in ${span(leftMs / 1000)}` : 'has expired';
+  const text =
+    `A certificate in its TLS chain ${when}. Clients and replicas ` +
+    'cannot reconnect after that.';
+  const fix = 'Renew the certificate, and load it with CONFIG SET tls-cert-file or a restart.';
+  return [{ rule: 'certificate', level: leftMs > 0 ? 'warn' : 'bad', nodes: [address], text, fix }];
+}
+
+/** At worst, a snapshot copies every page. A machine's servers are assumed to save in turn. */
+function saveMemoryRisks(nodes: readonly Node[]): Risk[] {
+  const resident = new Map<string, number>();
+  for (const node of nodes) {
+    const machine = machineOf(node);
+    resident.set(
+      machine,
+      (resident.get(machine) ?? 0) + (node.info.number('used_memory_rss') || 0),
+    );
+  }
+  return nodes.flatMap((node): Risk[] => {
+    const { address, info } = node;
+    const isAlone = info.number('connected_slaves') === 0 && upstreamOf(node) === undefined;
+    if (storageOf(node) === 'none' && isAlone && info.text('backup_health') === '') return [];
+    const total = info.number('total_system_memory');
+    const left = Math.min(
+      total - (resident.get(machineOf(node)) ?? 0),
+      (info.number('config_memory_limit') || total) - info.number('used_memory_rss'),
+    );
+    const used = info.number('used_memory');
+    if (!(total > 0 && used > left)) return [];
+    const text =
+      `Under writes, a save or a full sync can copy up to ${bytes(used)}, but only ` +
+      `${bytes(Math.max(0, left))} of memory is left. The system might kill the server.`;
+    return [
+      {
+        rule: 'save-memory',
+        level: 'warn',
+        nodes: [address],
+        text,
+        fix: 'Add memory, or lower maxmemory.',
+      },
+    ];
+  });
+}

@@ -1,0 +1,188 @@
+/**
+ * What the doctor reads from one server or Sentinel.
+ *
+ * (1) Only commands that change nothing are sent, and Redis and Valkey have all of them.
+ * (2) `config` and `users` contain secrets. No finding may quote a value that can be one.
+ */
+import { Info } from '../info.ts';
+import { bytesOf, errorOf, isTruncated, listOf, numberOf, pairsOf, type Reply } from '../reply.ts';
+import { type AclUser, readUsers } from '../users.ts';
+
+/** How the doctor reaches the nodes: from the command line, or through the console's server. */
+export interface Transport {
+  /** Returns one reply per command. Throws an Error if the address does not respond. */
+  ask(address: string, commands: readonly (readonly string[])[]): Promise<Reply[]>;
+  pause(ms: number): Promise<void>;
+  /** Returns the messages that are published on a channel within `ms`. */
+  listen?(address: string, channel: string, ms: number): Promise<string[]>;
+  /** Describes the connection that `ask` has used. */
+  peer?(address: string): Peer | undefined;
+}
+
+export interface Peer {
+  readonly ip: string;
+  /** The server's certificate and its issuers. Empty without TLS. */
+  readonly certificates: readonly { readonly lifetimeMs: number; readonly leftMs: number }[];
+}
+
+export type Fields = ReadonlyMap<string, string>;
+
+/** One Sentinel's view of a primary, in the fields of SENTINEL MASTERS, REPLICAS and SENTINELS. */
+export interface Watch {
+  readonly primary: Fields;
+  readonly replicas: readonly Fields[];
+  readonly sentinels: readonly Fields[];
+}
+
+export interface ClusterEntry {
+  readonly address: string;
+  /** True if the reporting node cannot reach this one on the cluster bus. */
+  readonly isUnreachable: boolean;
+  readonly primary: string | undefined;
+  readonly hasSlots: boolean;
+}
+
+/** An enabled user. */
+export interface User extends AclUser {
+  /** The SHA-256 hashes of the passwords. */
+  readonly hashes: readonly string[];
+}
+
+/** An optional field is undefined if it does not apply, or if the node refused the command. */
+export interface Node {
+  address: string;
+  /** A node that has `refused` is running, but did not accept the login or INFO. */
+  readonly state: 'read' | 'refused' | 'silent';
+  /** Why the node was not read. */
+  readonly error: string;
+  readonly info: Info;
+  readonly peer?: Peer | undefined;
+  readonly config?: Fields | undefined;
+  readonly users?: readonly User[] | undefined;
+  readonly cluster?: readonly ClusterEntry[] | undefined;
+  readonly watches?: readonly Watch[] | undefined;
+  /** The number of Sentinels that are connected to this server. */
+  readonly sentinelCount?: number | undefined;
+  /** The growth of the replication stream. */
+  bytesPerSecond?: number;
+}
+
+export const helloChannel = '__sentinel__:hello';
+
+export const isSentinel = ({ info }: Node): boolean => info.text('sentinel_masters') !== '';
+export const isRaftMember = ({ info }: Node): boolean => info.text('raft_enabled') === '1';
+export const isStarling = ({ info }: Node): boolean => info.text('starling_version') !== '';
+export const addressOf = (row: Fields): string => `${row.get('ip')}:${row.get('port')}`;
+export const setting = ({ config }: Node, name: string): string => config?.get(name) ?? '';
+
+/** Nodes with the same IP address count as one machine. */
+export function machineOf({ address, peer }: Node): string {
+  const host = peer?.ip ?? address.slice(0, address.lastIndexOf(':'));
+  return /^(?:localhost|::1|127\.[\d.]+)$/.test(host) ? '127.0.0.1' : host;
+}
+
+/** The replicas in a server's INFO. Backup tools announce port 0, and are left out. */
+export function replicaRows({ info }: Node): Fields[] {
+  return [...info.rows('slave').values()].filter((row) => Number(row.get('port')) > 0);
+}
+
+export function upstreamOf({ info }: Node): string | undefined {
+  if (info.text('role') !== 'slave') return undefined;
+  return `${info.text('master_host')}:${info.text('master_port')}`;
+}
+
+type Ask = (...commands: readonly (readonly string[])[]) => Promise<(Reply | undefined)[]>;
+
+export async function readNode(transport: Transport, address: string): Promise<Node> {
+  const ask: Ask = async (...commands) =>
+    (await transport.ask(address, commands)).map((reply) =>
+      errorOf(reply) === undefined && !isTruncated(reply) ? reply : undefined,
+    );
+  try {
+    const [reply] = await transport.ask(address, [['INFO']]);
+    const error = errorOf(reply) ?? '';
+    const state = error === '' ? 'read' : 'refused';
+    const info = new Info(bytesOf(reply));
+    const node: Node = { address, state, error, info, peer: transport.peer?.(address) };
+    if (state === 'refused') return node;
+    if (isSentinel(node)) return { ...node, watches: await readWatches(ask) };
+    return { ...node, ...(await readServer(ask, node, reply)) };
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    return { address, state: 'silent', error: error.message, info: new Info('') };
+  }
+}
+
+/** Directives that the rules need and that `CONFIG GET *` may leave out. */
+const hiddenDirectives = ['repl-sync-replicas', 'repl-sync-on-timeout', 'tls-auth-clients-user'];
+
+async function readServer(ask: Ask, node: Node, info: Reply): Promise<Partial<Node>> {
+  // A Raft member would forward some commands to its leader, and wait if there is none.
+  const isRaft = isRaftMember(node);
+  const [config, ...sections] = await ask(
+    ['CONFIG', 'GET', '*', ...(isStarling(node) ? hiddenDirectives : [])],
+    ['INFO', 'config'],
+  );
+  const [users, subscribers, calls] = isRaft
+    ? []
+    : await ask(['ACL', 'LIST'], ['PUBSUB', 'NUMSUB', helloChannel], ['INFO', 'commandstats']);
+  const isCluster = node.info.text('cluster_enabled') === '1';
+  const [nodes, state] = isCluster ? await ask(['CLUSTER', 'NODES'], ['CLUSTER', 'INFO']) : [];
+  return {
+    info: new Info([info, ...sections, calls, state].map(bytesOf).join('\n')),
+    config: config ? textFields(config) : undefined,
+    users: users ? enabledUsers(users) : undefined,
+    cluster: nodes ? clusterEntries(bytesOf(nodes), node) : undefined,
+    sentinelCount:
+      isRaft || isCluster ? 0 : subscribers ? numberOf(listOf(subscribers)[1]) : undefined,
+  };
+}
+
+async function readWatches(ask: Ask): Promise<Watch[] | undefined> {
+  const [primaries] = await ask(['SENTINEL', 'MASTERS']);
+  if (primaries === undefined) return undefined;
+  const watches: Watch[] = [];
+  for (const primary of listOf(primaries).map(textFields)) {
+    const name = primary.get('name') ?? '';
+    const replies = await ask(['SENTINEL', 'REPLICAS', name], ['SENTINEL', 'SENTINELS', name]);
+    if (replies.includes(undefined)) return undefined;
+    const [replicas, sentinels] = replies.map((reply) => listOf(reply).map(textFields));
+    watches.push({ primary, replicas: replicas.filter((r) => r.get('port') !== '0'), sentinels });
+  }
+  return watches;
+}
+
+function enabledUsers(reply: Reply): User[] {
+  const lines = listOf(reply)
+    .map(bytesOf)
+    .filter((line) => /^user [^ ]+ on /.test(line));
+  return readUsers(lines).map((user, i) => ({
+    ...user,
+    hashes: lines[i].match(/(?<= #)[0-9a-f]{64}/g) ?? [],
+  }));
+}
+
+function textFields(reply: Reply): Fields {
+  return new Map(pairsOf(reply).map(([name, value]) => [bytesOf(name), bytesOf(value)]));
+}
+
+/** A node whose own pings arrive is never flagged, even if those sent to it get no reply. */
+const pingMsMax = 5000;
+
+function clusterEntries(text: string, { address: own, info }: Node): ClusterEntry[] {
+  const isLate = (sentMs: number): boolean =>
+    sentMs > 0 && info.number('server_time_usec') / 1000 - sentMs > pingMsMax;
+  const lines = text
+    .split('\n')
+    .map((line) => line.split(' '))
+    .filter((words) => words.length >= 8 && !/handshake|noaddr/.test(words[2]));
+  // A node does not know its own address until another node has contacted it.
+  const endpoint = (word: string): string => (/^:\d+@/.test(word) ? own : word.split('@')[0]);
+  const addresses = new Map(lines.map(([id, word]) => [id, endpoint(word)]));
+  return lines.map((words) => ({
+    address: endpoint(words[1]),
+    isUnreachable: /\bfail\b/.test(words[2]) || isLate(Number(words[4])),
+    primary: addresses.get(words[3]),
+    hasSlots: /^\d/.test(words[8] ?? ''),
+  }));
+}

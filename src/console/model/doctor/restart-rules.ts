@@ -1,0 +1,126 @@
+/** The rules about what a server has after a restart: its data and its configuration. */
+import { listed } from '../topology-findings.ts';
+import { counted, span } from '../units.ts';
+import { isRaftMember, isSentinel, isStarling, type Node, setting, upstreamOf } from './node.ts';
+import type { Risk } from './report.ts';
+import type { Shard } from './shards.ts';
+
+const saveAgeSecondsMax = 86_400;
+
+/** Where a restart gets the data from. Undefined if that is not known. */
+export function storageOf(node: Node): 'Raft log' | 'AOF' | 'RDB file' | 'none' | undefined {
+  if (isRaftMember(node)) return 'Raft log';
+  if (node.info.text('aof_enabled') === '1') return 'AOF';
+  if (node.config === undefined) return undefined;
+  return setting(node, 'save') === '' ? 'none' : 'RDB file';
+}
+
+export function restartOutcome(node: Node): string {
+  if (isSentinel(node)) return 'It resumes monitoring from its configuration file.';
+  if (node.info.text('config_load_status') === 'err') return 'It does not start.';
+  const storage = storageOf(node);
+  if (storage === 'Raft log') return 'It loads its Raft log and catches up.';
+  if (upstreamOf(node) !== undefined) return 'It syncs with its primary again.';
+  if (storage === undefined) return 'Not checked.';
+  if (storage === 'none') return 'It loses its data.';
+  if (storage === 'AOF') return 'It loads its AOF.';
+  const changes = counted(node.info.number('rdb_changes_since_last_save'), 'change');
+  return `It loads its RDB file, which lacks ${changes} after a crash.`;
+}
+
+export function persistenceRisks({ candidates, primary, replicas }: Shard): Risk[] {
+  const fix = 'Set appendonly yes, with CONFIG SET first and then in the configuration.';
+  const risk = ({ address }: Node, level: Risk['level'], text: string): Risk => ({
+    rule: 'persistence',
+    level,
+    nodes: [address],
+    text,
+    fix,
+  });
+  const storage = storageOf(primary);
+  if (storage === 'none') {
+    const text = 'This primary has no persistence, so it would restart empty or from an old file.';
+    if (replicas.length === 0) return [risk(primary, 'warn', text)];
+    return [risk(primary, 'bad', `${text} Replicas that then sync with it lose their data too.`)];
+  }
+  const found = candidates
+    .filter((node) => storageOf(node) === 'none')
+    .map((node) => risk(node, 'warn', 'Its promotion would leave a primary without persistence.'));
+  const { info } = primary;
+  const age = info.number('server_time_usec') / 1e6 - info.number('rdb_last_save_time');
+  if (
+    storage === 'RDB file' &&
+    age > saveAgeSecondsMax &&
+    info.number('rdb_changes_since_last_save') > 0
+  ) {
+    found.push(
+      risk(primary, 'warn', `A crash would lose the writes since the last save, ${span(age)} ago.`),
+    );
+  }
+  return found;
+}
+
+/** `isManaged` is true if Sentinel or the cluster corrects the server's role after a restart. */
+export function configRisks(node: Node, isManaged: boolean): Risk[] {
+  const { address, info } = node;
+  const risk = (level: Risk['level'], text: string, fix: string): Risk[] => [
+    { rule: 'unsaved-config', level, nodes: [address], text, fix },
+  ];
+  if (info.text('config_load_status') === 'err') {
+    const text =
+      'It would not start, because its configuration file or ACL file is missing or invalid.';
+    return risk('bad', text, 'Correct the file, or restore it.');
+  }
+  const save = setting(node, 'aclfile') === '' ? 'CONFIG REWRITE' : 'CONFIG REWRITE and ACL SAVE';
+  const fix =
+    info.text('config_file') === ''
+      ? 'Put the current settings into its command line or a configuration file.'
+      : `To keep the current settings, run ${save}. Command-line options override the file.`;
+  if (!comparesConfig(node)) {
+    const unsaved = runtimeChanges(node, isManaged).filter(({ maybeSaved }) => !maybeSaved);
+    if (unsaved.length === 0) return [];
+    const commands = listed(unsaved.map(({ command }) => command));
+    return risk(
+      'warn',
+      `A restart would undo ${commands}, unless you have edited the configuration too.`,
+      fix,
+    );
+  }
+  const names = info
+    .text('config_unsaved_directives')
+    .split(',')
+    .filter((name) => name !== '' && !(isManaged && name === 'replicaof'));
+  if (info.text('config_unsaved_users') === '1') names.unshift('the ACL users');
+  return names.length === 0
+    ? []
+    : risk('warn', `A restart would change ${listed(names, 10)}.`, fix);
+}
+
+/** True if settings were changed and saved, and the server does not report in which order. */
+export function isConfigUnknown(node: Node): boolean {
+  if (comparesConfig(node)) return false;
+  return isRaftMember(node) || runtimeChanges(node, true).some(({ maybeSaved }) => maybeSaved);
+}
+
+function comparesConfig(node: Node): boolean {
+  return isStarling(node) && node.info.text('config_load_status') !== '';
+}
+
+/** Without INFO config, the command statistics are the only evidence. */
+function runtimeChanges(
+  node: Node,
+  isManaged: boolean,
+): { command: string; maybeSaved: boolean }[] {
+  const stats = node.info.rows('cmdstat_');
+  const hasRun = (command: string): boolean => {
+    const row = stats.get(command.toLowerCase().replace(' ', '|'));
+    return Number(row?.get('calls')) > Number(row?.get('failed_calls') ?? 0);
+  };
+  const roleChanges = isManaged ? [] : ['REPLICAOF', 'SLAVEOF', 'FAILOVER'];
+  return ['CONFIG SET', 'ACL SETUSER', 'ACL DELUSER', ...roleChanges]
+    .filter(hasRun)
+    .map((command) => {
+      const usesAclFile = command.startsWith('ACL') && setting(node, 'aclfile') !== '';
+      return { command, maybeSaved: hasRun(usesAclFile ? 'ACL SAVE' : 'CONFIG REWRITE') };
+    });
+}

@@ -1,0 +1,114 @@
+/**
+ * Finds a whole deployment from one address, by reading every address that a node reports.
+ *
+ * (1) A node that has several addresses appears once, under one that another node has reported.
+ */
+import { Info } from '../info.ts';
+import { bytesOf } from '../reply.ts';
+import {
+  addressOf,
+  helloChannel,
+  isRaftMember,
+  isSentinel,
+  type Node,
+  readNode,
+  replicaRows,
+  type Transport,
+  upstreamOf,
+} from './node.ts';
+
+export interface Survey {
+  readonly nodes: readonly Node[];
+  /** The nodes that are Sentinels, including those that could not be read. */
+  readonly sentinels: readonly Node[];
+  /** Every address that was read. */
+  readonly at: ReadonlyMap<string, Node>;
+  /** False if there are more than `addressesMax` addresses. */
+  readonly isComplete: boolean;
+}
+
+export const addressesMax = 2000;
+const readsAtOnce = 16;
+/** A Sentinel announces itself to each server every 2 seconds. */
+const helloMs = 3000;
+const sampleMs = 1000;
+
+/** Throws if the first address cannot be read. */
+export async function survey(transport: Transport, first: string): Promise<Survey> {
+  const seed = await readNode(transport, first);
+  if (seed.state !== 'read') throw new Error(`Cannot read ${first}: ${seed.error}`);
+  const at = new Map([[first, seed]]);
+  const byRun = new Map([[runOf(seed), seed]]);
+  const reported = new Set(neighborsOf(seed));
+  const read = async (address: string): Promise<void> => {
+    const node = await readNode(transport, address);
+    const same = byRun.get(runOf(node)) ?? node;
+    byRun.set(runOf(node), same);
+    at.set(address, same);
+    if (!reported.has(same.address)) Object.assign(same, { address, peer: node.peer });
+    for (const neighbor of neighborsOf(node)) reported.add(neighbor);
+  };
+  const unread = (): string[] => [...reported].filter((address) => !at.has(address));
+  const readAll = async (): Promise<void> => {
+    while (unread().length > 0 && at.size < addressesMax) {
+      await Promise.all(unread().slice(0, readsAtOnce).map(read));
+    }
+  };
+  await readAll();
+  const announced = isSentinel(seed) ? [] : await announcedSentinels(transport, [...at.values()]);
+  for (const address of announced) reported.add(address);
+  await readAll();
+  // The Sentinel port of a Raft member is not a node of its own.
+  const members = new Set(
+    [...at.values()].filter(isRaftMember).map(({ info }) => info.text('run_id')),
+  );
+  const nodes = [...byRun.values()]
+    .filter((node) => !(isSentinel(node) && members.has(node.info.text('run_id'))))
+    .sort((a, b) => rankOf(a) - rankOf(b) || (a.address < b.address ? -1 : 1));
+  await measureWrites(transport, nodes);
+  const peers = nodes.flatMap(({ watches = [] }) => watches.flatMap((watch) => watch.sentinels));
+  const named = new Set([...announced, ...peers.map(addressOf)]);
+  const sentinels = nodes.filter((node) => isSentinel(node) || named.has(node.address));
+  return { nodes, sentinels, at, isComplete: unread().length === 0 };
+}
+
+/** Servers do not know the addresses of their Sentinels, but relay their announcements. */
+async function announcedSentinels(transport: Transport, nodes: readonly Node[]): Promise<string[]> {
+  const watched = nodes.find(({ sentinelCount = 0 }) => sentinelCount > 0);
+  const hellos = watched && (await transport.listen?.(watched.address, helloChannel, helloMs));
+  return (hellos ?? []).flatMap((hello) => {
+    const found = /^([\w.:-]+),(\d+),[0-9a-f]{40},/.exec(hello);
+    return found === null ? [] : `${found[1]}:${found[2]}`;
+  });
+}
+
+/** Primaries come first, then replicas, then Sentinels. */
+function rankOf(node: Node): number {
+  return isSentinel(node) ? 2 : Number(upstreamOf(node) !== undefined);
+}
+
+function runOf(node: Node): string {
+  return `${node.info.text('run_id') || node.address} ${isSentinel(node)}`;
+}
+
+function neighborsOf(node: Node): string[] {
+  const { cluster, info, watches = [] } = node;
+  const members = [...info.rows('raft_member').values()].map((row) => row.get('address') ?? '');
+  if (cluster !== undefined || isRaftMember(node)) {
+    return [...members, ...(cluster ?? []).map(({ address }) => address)];
+  }
+  const watched = watches.flatMap((one) => [one.primary, ...one.replicas, ...one.sentinels]);
+  return [[...watched, ...replicaRows(node)].map(addressOf), upstreamOf(node) ?? []].flat();
+}
+
+async function measureWrites(transport: Transport, nodes: readonly Node[]): Promise<void> {
+  const sources = nodes.filter((node) => !isRaftMember(node) && replicaRows(node).length > 0);
+  if (sources.length > 0) await transport.pause(sampleMs);
+  for (const node of sources) {
+    const [reply] = await transport.ask(node.address, [['INFO']]).catch(() => []);
+    const later = new Info(bytesOf(reply));
+    const growth = (name: string): number => later.number(name) - node.info.number(name);
+    const seconds = growth('server_time_usec') / 1e6 || growth('uptime_in_seconds');
+    if (seconds > 0) node.bytesPerSecond = growth('master_repl_offset') / seconds;
+  }
+}

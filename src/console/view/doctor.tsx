@@ -1,0 +1,66 @@
+/** Runs the checks of `starling doctor` through the console's server, and shows the report. */
+import type { VNode } from 'preact';
+import { diagnose } from '../model/doctor/diagnosis.ts';
+import type { Transport } from '../model/doctor/node.ts';
+import { eventTitles } from '../model/doctor/report.ts';
+import { survey } from '../model/doctor/survey.ts';
+import { errorOf } from '../model/reply.ts';
+import { listed } from '../model/topology-findings.ts';
+import { ApiError, run } from './api.ts';
+import { useLoaded } from './hooks.ts';
+import { Failure, Loading } from './parts.tsx';
+
+const transport: Transport = {
+  async ask(node, commands) {
+    const replies = await run(commands, { node }).catch((error: unknown) => {
+      // The server contacts only the nodes that it knows itself.
+      if (!(error instanceof ApiError) || error.status !== 404) throw error;
+      return commands.map(() => ({ error: 'The console cannot reach it. Use starling doctor.' }));
+    });
+    const lost = replies.map(errorOf).find((error) => error?.startsWith('ERR No reply from'));
+    if (lost !== undefined) throw new Error(lost);
+    return replies;
+  },
+  pause: (ms) => new Promise((done) => setTimeout(done, ms)),
+};
+
+export function Doctor({ address }: { address: string }): VNode {
+  const { again, error, value } = useLoaded(
+    async () => diagnose(await survey(transport, address)),
+    [address],
+  );
+  if (error !== undefined) return <Failure text={error} again={again} />;
+  if (value === undefined) return <Loading what="the settings of all nodes" />;
+  const { findings, notChecked, predictions, summary } = value;
+  return (
+    <section class="stack" aria-label="Failover check">
+      <p class="fine">
+        {summary} {findings.length === 0 && 'No problems found.'}
+      </p>
+      <ul class="findings">
+        {findings.map(({ fix, level, nodes, rule, text }) => (
+          <li key={text + fix} class={level}>
+            <b>{listed(nodes)}</b> ({rule}): {text} {fix}
+          </li>
+        ))}
+        {notChecked.map(({ nodes, reason, rules }) => (
+          <li key={reason} class="quiet">
+            Not checked on {listed(nodes)} ({rules.join(', ') || 'all rules'}): {reason}
+          </li>
+        ))}
+      </ul>
+      {Object.entries(eventTitles).map(([event, title]) => (
+        <div key={event}>
+          <b>{title}</b>
+          {predictions
+            .filter((one) => one.event === event)
+            .map(({ subjects, text }) => (
+              <p key={text}>
+                <span class="quiet">{listed(subjects, 8)}:</span> {text}
+              </p>
+            ))}
+        </div>
+      ))}
+    </section>
+  );
+}

@@ -1,0 +1,125 @@
+/** `starling compare`: its options, progress and output. */
+import { grouped } from '../../console/model/units.ts';
+import { exactVariable } from '../cli/exact-words.ts';
+import { UsageError } from '../cli/usage-error.ts';
+import { type CommandLine, inspect, type Result } from '../inspection/command-line.ts';
+import { Comparison, type KeyReport } from './comparison.ts';
+import { pause, Side } from './side.ts';
+
+const description = `\
+Compares the keys, values and TTLs of two Starling, Redis or Valkey deployments, with read
+commands only. All databases are compared, unless a URL ends with one, such as /3.
+STARLING_SECOND_AUTH can hold a different password for the second URL.`;
+
+const rows = [
+  { names: ['--match'], value: 'pattern', help: 'Compare only the keys that match.' },
+  { names: ['--node'], help: 'Read only these two nodes of a cluster or Raft group.' },
+  { names: ['--sentinel'], value: 'name', help: 'The primary, if a Sentinel monitors several.' },
+  { names: ['--rate'], value: 'n', help: 'Commands per second on each side (default: 50000).' },
+  { names: ['--bandwidth'], value: 'n', help: 'MB per second from each side (default: 20).' },
+  { names: ['--settle'], value: 'ms', help: 'How long a difference must last (default: 2000).' },
+  { names: ['--ttl-tolerance'], value: 'ms', help: 'Allowed difference of TTLs (default: 1000).' },
+  { names: ['--limit'], value: 'n', help: 'Stop at this many differences (default: 1000).' },
+];
+
+const progressMs = 5000;
+const keysShownMax = 20;
+
+const reasons: Readonly<Record<KeyReport['reason'], string>> = {
+  'only-first': 'only in the first',
+  'only-second': 'only in the second',
+  type: 'the types differ',
+  value: 'the values differ',
+  ttl: 'the TTLs differ',
+  changing: 'it keeps changing',
+  lagging: 'the replica has not caught up',
+  opaque: 'DUMP differs, and no other command returns the whole value',
+  unreadable: 'it cannot be read',
+};
+
+export function main(args: readonly string[]): Promise<number> {
+  const passwords = [undefined, exactVariable('STARLING_SECOND_AUTH')];
+  return inspect({ name: 'compare', description, passwords, rows, run }, args);
+}
+
+async function run({ options, targets }: CommandLine): Promise<Result> {
+  const integer = (name: string, usual: number, min = 1): number => {
+    const text = options.get(name)?.at(-1) ?? String(usual);
+    if (/^\d{1,9}$/.test(text) && Number(text) >= min) return Number(text);
+    throw new UsageError(`${name} needs an integer from ${min} to 999999999.`);
+  };
+  const sideOptions = {
+    commandsPerSecond: integer('--rate', 50_000),
+    bytesPerSecond: integer('--bandwidth', 20) * 2 ** 20,
+    isSingleNode: options.has('--node'),
+    sentinelName: options.get('--sentinel')?.at(-1),
+  };
+  const sides = targets.map((target) => new Side(target, sideOptions));
+  const comparison = new Comparison(sides, {
+    pattern: options.get('--match')?.at(-1) ?? '*',
+    ttlToleranceMs: integer('--ttl-tolerance', 1000, 0),
+    settleMs: integer('--settle', 2000, 0),
+    limit: integer('--limit', 1000),
+    pause,
+  });
+  const timer = setInterval(() => process.stderr.write(progressOf(comparison)), progressMs);
+  try {
+    for (const side of sides) await side.open();
+    await refuseSameData(sides, sideOptions.isSingleNode);
+    await comparison.run();
+    return resultOf(comparison);
+  } finally {
+    clearInterval(timer);
+    for (const side of sides) side.close();
+  }
+}
+
+/** A comparison of a deployment with itself would pass, and prove nothing. */
+async function refuseSameData(sides: readonly Side[], isSingleNode: boolean): Promise<void> {
+  const identities = new Set<string>();
+  for (const side of sides) {
+    const [info] = await side.infos();
+    const id =
+      (!isSingleNode && info.text('raft_group_id')) || info.text('run_id') || side.target.address;
+    identities.add(`${id} ${side.target.database ?? 0}`);
+  }
+  if (identities.size > 1) return;
+  throw new UsageError(
+    'Both URLs lead to the same data. To compare two nodes of a cluster or Raft group, add --node.',
+  );
+}
+
+function progressOf({ differences, expected, scanned: [first, second] }: Comparison): string {
+  return (
+    `Scanned ${grouped(first + second)} of about ${grouped(expected)} keys on both ` +
+    `sides; ${grouped(differences.length)} different so far.\n`
+  );
+}
+
+function resultOf(comparison: Comparison): Result {
+  const { differences, hasMoved, isStopped, scanned, undecided, undecidedCount } = comparison;
+  const notes = [
+    ...(isStopped ? ['The comparison stopped at --limit, so more keys may differ.'] : []),
+    ...(hasMoved ? ['Slots or primaries moved, so keys may have been missed. Compare again.'] : []),
+  ];
+  const isComplete = undecidedCount === 0 && notes.length === 0;
+  const status = differences.length > 0 ? 'failed' : isComplete ? 'passed' : 'incomplete';
+  const lines = [
+    ...keyLines('DIFFERENT', differences),
+    ...keyLines('UNDECIDED', undecided),
+    ...notes,
+    `Keys scanned: ${grouped(scanned[0])} in the first, ${grouped(scanned[1])} in the second.`,
+    status === 'passed'
+      ? 'No differences found.'
+      : `${grouped(differences.length)} different, ${grouped(undecidedCount)} undecided.`,
+  ];
+  return { status, lines, json: { scanned, differences, undecided, undecidedCount, notes } };
+}
+
+function keyLines(label: string, reports: readonly KeyReport[]): string[] {
+  const lines = reports.slice(0, keysShownMax).map(({ database, error, key, reason, types }) => {
+    const detail = error ?? [...new Set(types)].filter((type) => type !== 'none').join(', ');
+    return `${label} db${database} "${key}": ${reasons[reason]} (${detail})`;
+  });
+  return reports.length > keysShownMax ? [...lines, 'Use --json to list more keys.'] : lines;
+}

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readNode, type Transport } from '../../console/model/doctor/node.ts';
+import type { Reply } from '../../console/model/reply.ts';
+import { checkMigration } from './migration.ts';
+
+/** A Redis server with a module that Starling lacks. No such module is available to the tests. */
+const replies: Readonly<Record<string, Reply>> = {
+  INFO: 'role:master\nprocess_supervised:systemd\ndb0:keys=2',
+  'INFO commandstats': 'cmdstat_graph.QUERY:calls=1\ncmdstat_JSON.SET:calls=1',
+  'INFO modules': 'module:name=graph,ver=1\nmodule:name=ReJSON,ver=1',
+  'CONFIG GET *': ['maxmemory-policy', 'newest', 'hz', '10', 'graph-token', 'secret'],
+  'SCAN 0 COUNT 1000': ['0', ['a', 'b']],
+  'TYPE a': 'graphdata',
+  'TYPE b': 'ReJSON-RL',
+};
+
+async function check(refused = '') {
+  const transport: Transport = {
+    ask: async (_, commands) =>
+      commands.map((words) =>
+        words[0] === refused ? { error: 'NOPERM' } : (replies[words.join(' ')] ?? ''),
+      ),
+    async pause() {},
+  };
+  return checkMigration(transport, [await readNode(transport, 'old:6379')]);
+}
+
+test('settings, commands, modules and types that Starling lacks are named', async () => {
+  const { findings, notes } = await check();
+  assert.deepEqual(
+    [...findings.map(({ text }) => text), ...notes].map((text) => text.split(': ')[1]),
+    ['maxmemory-policy, supervised.', 'GRAPH.QUERY.', 'graph.', 'graphdata.', 'graph-token.'],
+  );
+});
+
+test('a refused command is reported as not checked', async () => {
+  for (const command of ['SCAN', 'TYPE', 'CONFIG']) {
+    assert.match((await check(command)).notChecked[0].reason, new RegExp(command));
+  }
+});

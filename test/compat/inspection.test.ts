@@ -1,0 +1,146 @@
+/** `starling doctor` and `starling compare` on real Redis and Valkey servers. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { diagnose } from '../../src/console/model/doctor/diagnosis.ts';
+import { survey } from '../../src/console/model/doctor/survey.ts';
+import { defaultTlsOptions } from '../../src/tools/cli/tls-options.ts';
+import { socketTransport } from '../../src/tools/doctor/transport.ts';
+import { compare, equal, runStarling, urlOf } from '../system/inspection/program.ts';
+import { freePort } from '../system/ports.ts';
+import { scratchDirectory } from '../system/program.ts';
+import { until } from '../until.ts';
+import { changes, everyType } from './every-type.ts';
+import { linked, type Node, nodeOf } from './nodes.ts';
+import { Peer, starling } from './peer.ts';
+import { redisLatest, skipWithoutLatest } from './redis-latest.ts';
+import { skipWithoutValkey, valkey } from './valkey.ts';
+
+const peers = [
+  ['Redis 8.8', redisLatest, skipWithoutLatest],
+  ['Valkey', valkey, skipWithoutValkey],
+  ['the installed Redis', 'redis-server', false],
+] as const;
+
+async function replicaOf(
+  t: TestContext,
+  primary: Node,
+  kind: string,
+  args: string[] = [],
+): Promise<Node> {
+  const replica = await nodeOf(t, kind, ['--replicaof', '127.0.0.1', `${primary.port}`, ...args]);
+  await linked(replica);
+  return replica;
+}
+
+async function sentinelOf(t: TestContext, { kind, port: primaryPort }: Node): Promise<Node> {
+  const [directory, port] = [scratchDirectory(t), await freePort()];
+  const lines = [
+    `port ${port}`,
+    'bind 127.0.0.1',
+    'unixsocket socket',
+    `sentinel monitor ours 127.0.0.1 ${primaryPort} 2`,
+  ];
+  writeFileSync(join(directory, 'sentinel.conf'), lines.join('\n'));
+  const child = spawn(kind, ['sentinel.conf', '--sentinel'], { cwd: directory });
+  t.after(() => child.kill('SIGKILL'));
+  const peer = await Peer.of(kind, child, directory);
+  await until(async () => (await peer.text('INFO')).includes('slaves=1'));
+  return { kind, port, peer };
+}
+
+for (const [name, kind, skip] of peers) {
+  test(`the doctor passes a sound server of ${name}, and finds mistakes`, { skip }, async (t) => {
+    const primary = await nodeOf(t, kind, ['--appendonly', 'yes']);
+    await primary.peer.text('SET', 'k', 'v');
+    const sound = await runStarling('doctor', urlOf(primary));
+    assert.match(sound.out, /would work on Starling\.\n(?:.*\n)?No problems found\.\n$/);
+    assert.equal(sound.code, 0);
+    await replicaOf(t, primary, kind, ['--maxmemory', '50mb']);
+    const sentinel = await sentinelOf(t, primary);
+    await primary.peer.text('ACL', 'SETUSER', 'app', 'on', '>secret');
+    await primary.peer.text('CONFIG', 'SET', 'masterauth', 'secret');
+    const { code, out } = await runStarling(
+      'doctor',
+      urlOf(sentinel),
+      '--json',
+      '--ignore',
+      'placement',
+    );
+    const { findings, notChecked, summary } = JSON.parse(out);
+    assert.deepEqual(
+      [code, notChecked, summary],
+      [1, [], 'Found 2 servers and 1 Sentinel on 1 machine.'],
+    );
+    assert.equal(
+      findings
+        .map(({ rule }: { rule: string }) => rule)
+        .sort()
+        .join(' '),
+      'maxmemory persistence quorum replication-login settings unsaved-config users',
+    );
+    assert.doesNotMatch(out, /secret|[0-9a-f]{64}/);
+  });
+
+  test(`${name} equals its Starling replica with other encodings, until it changes`, {
+    skip,
+  }, async (t) => {
+    const primary = await nodeOf(t, kind);
+    // Commands that the server lacks fail, and create nothing.
+    await primary.peer.run(
+      ...everyType('a', () => true),
+      ...everyType('b', () => true),
+      ...changes('b', () => true),
+    );
+    const limits = [
+      'hash-max-listpack-entries',
+      'zset-max-listpack-entries',
+      'set-max-intset-entries',
+    ];
+    const replica = await replicaOf(
+      t,
+      primary,
+      starling,
+      limits.flatMap((limit) => [`--${limit}`, '0']),
+    );
+    await replica.peer.text('REPLICAOF', 'NO', 'ONE');
+    await replica.peer.run(
+      ['PFCOUNT', 'a:hyperloglog:dense'],
+      ['PFDEBUG', 'TODENSE', 'a:hyperloglog:sparse'],
+    );
+    assert.deepEqual(await compare(urlOf(primary), urlOf(replica)), equal);
+    await primary.peer.text('HSET', 'a:hash:large', 'f600', 'other');
+    assert.deepEqual((await compare(urlOf(replica), urlOf(primary))).different, [
+      'a:hash:large value',
+    ]);
+  });
+}
+
+test('the doctor reports a certificate shortly before it expires', async (t) => {
+  const [caFile, certificate, key] = ['authority.crt', 'server.crt', 'server.key'].map((name) =>
+    fileURLToPath(new URL(`../../../test/certificates/${name}`, import.meta.url)),
+  );
+  const port = await freePort();
+  await nodeOf(t, starling, [
+    '--tls-port',
+    `${port}`,
+    '--tls-cert-file',
+    certificate,
+    '--tls-key-file',
+    key,
+    '--tls-auth-clients',
+    'no',
+  ]);
+  const tls = { ...defaultTlsOptions(), isOn: true, caFile };
+  const transport = socketTransport({ user: undefined, password: undefined, tls });
+  const findings = async () =>
+    diagnose(await survey(transport, `127.0.0.1:${port}`), ['persistence']).findings;
+  assert.deepEqual(await findings(), []);
+  const endMs = Date.parse(new X509Certificate(readFileSync(certificate)).validTo);
+  t.mock.method(Date, 'now', () => endMs - 9.5 * 86_400_000);
+  assert.match((await findings())[0].text, /expires in 9 d/);
+});

@@ -1,0 +1,248 @@
+/** `starling compare` on servers of the test kit. `test/compat` runs it on Redis and Valkey. */
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { startCluster, startRaft, startReplicas, startSentinel, startServer } from 'starling';
+import { extent } from '../../../src/base/extent.conformance.ts';
+import { errorOf, type Reply } from '../../../src/console/model/reply.ts';
+import { Comparison } from '../../../src/tools/compare/comparison.ts';
+import { Side } from '../../../src/tools/compare/side.ts';
+import { Client } from '../../../src/tools/inspection/client.ts';
+import { registeredTypes } from '../../../src/types/registry.ts';
+import { compare, equal, runStarling, urlOf } from './program.ts';
+
+const login = { user: undefined, password: undefined };
+const far = 4_000_000_000_000;
+
+async function send({ port }: { port: number }, ...lines: string[]): Promise<Reply[]> {
+  const client = await Client.open(`127.0.0.1:${port}`, login, 180_000);
+  const replies = await client.ask(lines.map((line) => line.split(' ')));
+  client.connection.close();
+  assert.deepEqual(replies.filter(errorOf), []);
+  return replies;
+}
+
+async function closing<T extends { close(): unknown }>(
+  t: TestContext,
+  starting: Promise<T>,
+): Promise<T> {
+  const started = await starting;
+  t.after(() => started.close());
+  return started;
+}
+
+const server = (t: TestContext) =>
+  closing(t, startServer({ directives: { 'enable-debug-command': 'yes' } }));
+const many = (line: string): string[] =>
+  Array.from({ length: 700 }, (_, i) => line.replaceAll('#', String(i + 1)));
+const group = [
+  ...many('XADD @ #-1 f v'),
+  'XGROUP CREATE @ g 0',
+  'XREADGROUP GROUP g ann STREAMS @ >',
+];
+
+/** For each key `@`: the commands for both sides, the one for the second, and the reason. */
+const planted: Record<string, [both: string[], second: string, reason?: string]> = {
+  string: [['SETRANGE @ 300000 a'], 'SETRANGE @ 200000 b'],
+  hyperloglog: [['PFADD @ a'], 'PFADD @ b'],
+  list: [many('RPUSH @ #'), 'LSET @ -1 x'],
+  set: [many('SADD @ m#'), 'SREM @ m650'],
+  zset: [many('ZADD @ # m#'), 'ZADD @ 700.0000000001 m700'],
+  hash: [many('HSET @ f# v'), 'HSET @ f650 w'],
+  stream: [many('XADD @ #-1 f v'), 'XDEL @ 699-1'],
+  pending: [group, 'XCLAIM @ g bob 0 700-1'],
+  group: [group, 'XGROUP SETID @ g 5'],
+  array: [many('ARSET @ #000 v'), 'ARSET @ 700000 w'],
+  vectorset: [many('VADD @ VALUES 2 # 1 e#').slice(0, 50), 'VSETATTR @ e9 {"a":1}'],
+  'ReJSON-RL': [['JSON.SET @ $ {"a":[1]}'], 'JSON.SET @ $.a[0] 2'],
+  'TSDB-TYPE': [many('TS.ADD @ # 1'), 'TS.ADD @ 700 2 ON_DUPLICATE LAST'],
+  'MBbloom--': [['BF.ADD @ a'], 'BF.ADD @ b'],
+  MBbloomCF: [['CF.ADD @ a'], 'CF.ADD @ b'],
+  'CMSk-TYPE': [['CMS.INITBYDIM @ 9 2'], 'CMS.INCRBY @ a 1'],
+  'TopK-TYPE': [['TOPK.RESERVE @ 3', 'TOPK.ADD @ a'], 'TOPK.ADD @ a'],
+  'TDIS-TYPE': [['TDIGEST.CREATE @', 'TDIGEST.ADD @ 1 3'], 'TDIGEST.ADD @ 2'],
+  trietype0: [['FT.SUGADD @ a 1'], 'FT.SUGADD @ b 1'],
+  'field-ttl': [['HSET @ f v'], `HPEXPIREAT @ ${far} FIELDS 1 f`],
+  'member-ttl': [['SADD @ m'], `SPEXPIREAT @ ${far} MEMBERS 1 m`],
+  later: [[`SET @ v PXAT ${far}`], `PEXPIREAT @ ${far + 1001}`, 'ttl'],
+  persistent: [[`SET @ v PXAT ${far}`], 'PERSIST @', 'ttl'],
+  retyped: [['SADD @ v'], 'SET @ v', 'type'],
+  missing: [['SET @ v'], 'DEL @', 'only-first'],
+  extra: [[], 'SET @ v', 'only-second'],
+};
+
+const building = (key: string, name = key): string[] =>
+  planted[name][0].map((line) => line.replace('@', key));
+
+test('one planted difference of each type is found among many keys', async (t) => {
+  for (const { name } of registeredTypes) assert.ok(name in planted, name);
+  const sides = [await server(t), await server(t)];
+  const lines = Object.keys(planted).flatMap((key) => [
+    ...building(key),
+    ...building(`same:${key}`, key),
+  ]);
+  for (const side of sides)
+    await send(side, `DEBUG POPULATE ${extent(10_000, 1_000_000)}`, ...lines);
+  const rows = Object.entries(planted);
+  await send(sides[1], ...rows.map(([key, [, change]]) => change.replace('@', key)));
+  await send(sides[1], 'PFDEBUG TODENSE same:hyperloglog', `PEXPIREAT same:later ${far + 1000}`);
+  const different = rows.map(([key, [, , reason = 'value']]) => `${key} ${reason}`).sort();
+  assert.deepEqual(await compare(...sides.map((side) => urlOf(side))), {
+    code: 1,
+    different,
+    undecided: [],
+  });
+});
+
+test('a healthy replica has no differences under writes', async (t) => {
+  const deployment = await closing(t, startReplicas({ replicas: 1 }));
+  const { primary, replicas } = deployment;
+  await send(primary, ...Object.keys(planted).flatMap((key) => building(key)), ...many('SET k# 0'));
+  await deployment.waitForReplicas();
+  const urls = [urlOf(primary), urlOf(replicas[0])];
+  let isDone = false;
+  const comparing = compare(...urls, '--settle', '400').finally(() => (isDone = true));
+  for (let i = 0; !isDone && i < 5000; i++) {
+    await send(
+      primary,
+      `INCR k${i % 700}`,
+      `SET short${i} v PX 50`,
+      `HSET hash n${i % 50} ${i}`,
+      `LPUSH list ${i}`,
+      'RPOP list',
+      'XADD stream MAXLEN 700 * f v',
+      'WAIT 1 0',
+    );
+  }
+  assert.deepEqual((await comparing).different, []);
+  assert.deepEqual(await compare(...urls, '--settle', '400'), equal);
+});
+
+/** Runs `between` instead of each pause between the reads of the suspects. */
+async function reasonsOf(
+  t: TestContext,
+  nodes: { port: number }[],
+  between: () => Promise<unknown>,
+) {
+  const options = {
+    commandsPerSecond: 1e6,
+    bytesPerSecond: 1e9,
+    isSingleNode: false,
+    sentinelName: undefined,
+  };
+  const sides = nodes.map(({ port }) => new Side({ address: `127.0.0.1:${port}`, login }, options));
+  for (const side of sides)
+    await closing(
+      t,
+      side.open().then(() => side),
+    );
+  const pause = async (): Promise<void> => void (await between());
+  const comparison = new Comparison(sides, {
+    pattern: '*',
+    ttlToleranceMs: 0,
+    settleMs: 0,
+    limit: 9,
+    pause,
+  });
+  await comparison.run();
+  const { differences, hasMoved, undecided } = comparison;
+  return [
+    ...[differences, undecided].map((list) => list.map(({ key, reason }) => `${key} ${reason}`)),
+    hasMoved,
+  ];
+}
+
+test('a key that keeps changing is undecided, and one that arrives late is equal', async (t) => {
+  const [first, second] = [await server(t), await server(t)];
+  await send(first, 'MSET hot 0 late 1 lost 1');
+  const reasons = await reasonsOf(t, [first, second], async () => {
+    await send(first, 'INCR hot', 'SET lost 2');
+    await send(second, 'SET late 1');
+  });
+  assert.deepEqual(reasons, [['lost only-first'], ['hot changing'], false]);
+});
+
+test('what a connected replica has not received yet is undecided', async (t) => {
+  const deployment = await closing(t, startReplicas({ replicas: 1 }));
+  const { primary, replicas } = deployment;
+  await send(replicas[0], 'CLIENT PAUSE 600000 WRITE');
+  await send(primary, 'SET k v');
+  assert.deepEqual(await reasonsOf(t, [primary, replicas[0]], async () => {}), [
+    [],
+    ['k lagging'],
+    false,
+  ]);
+  await send(replicas[0], 'CLIENT UNPAUSE');
+});
+
+test('a cluster, a Raft group and a Sentinel deployment are compared as a whole', async (t) => {
+  const cluster = await closing(t, startCluster({ primaries: 3, replicas: 1 }));
+  const raft = await closing(t, startRaft());
+  const watched = await closing(t, startSentinel());
+  for (const key of ['a', 'b', 'c']) {
+    for (const node of [cluster.primaryOf(key), raft.nodes[0], watched.primary])
+      await send(node, `SET ${key} 1`);
+  }
+  const [node, member, sentinel] = [cluster.nodes[4], raft.nodes[1], watched.sentinels[0]].map(
+    (one) => urlOf(one),
+  );
+  assert.deepEqual(await compare(node, member), equal);
+  await send(watched.primary, 'MOVE a 3');
+  assert.deepEqual((await compare(sentinel, node)).different, ['a only-first', 'a only-second']);
+  assert.deepEqual(await compare(`${sentinel}/3`, node, '--match', 'a'), equal);
+  await assert.rejects(compare(member, urlOf(raft.nodes[2])), /same data/);
+  assert.deepEqual(await compare(member, urlOf(raft.nodes[2]), '--node'), equal);
+  const [[, , [[, port]]]] = (await send(cluster.primaryOf('a'), 'ROLE')) as string[][][][];
+  const shard = [urlOf(cluster.primaryOf('a')), urlOf({ port: Number(port) })];
+  await assert.rejects(compare(...shard), /same data/);
+  assert.deepEqual(await compare(...shard, '--node'), equal);
+});
+
+test('a key is followed to another shard, and the result says that slots moved', async (t) => {
+  const cluster = await closing(t, startCluster({ primaries: 3, replicas: 0 }));
+  const first = await server(t);
+  await send(first, 'SET a 1');
+  const [from, to] = [cluster.primaryOf('a'), cluster.primaryOf('b')];
+  const [slot, id] = await send(to, 'CLUSTER KEYSLOT a', 'CLUSTER MYID');
+  const [fromId] = await send(from, 'CLUSTER MYID');
+  await send(to, `CLUSTER SETSLOT ${slot} IMPORTING ${fromId}`, 'ASKING', 'SET a 1');
+  await send(from, `CLUSTER SETSLOT ${slot} MIGRATING ${id}`);
+  assert.deepEqual(await reasonsOf(t, [first, from], async () => {}), [[], [], true]);
+});
+
+test('what cannot be read is never reported as equal, and no password is printed', async (t) => {
+  const [first, second] = [await server(t), await server(t)];
+  for (const [i, side] of [first, second].entries()) {
+    await send(side, 'SET hidden v', 'CMS.INITBYDIM sketch 99 2', `CMS.INCRBY sketch item${i} 1`);
+  }
+  await send(
+    first,
+    'ACL SETUSER reader on >secret +@read +info ~s*',
+    'CONFIG SET requirepass secret',
+  );
+  const undecided = ['hidden unreadable', 'sketch opaque'];
+  assert.deepEqual(await compare(urlOf(first, 'reader:secret@'), urlOf(second)), {
+    code: 3,
+    different: [],
+    undecided,
+  });
+  await send(second, ...many('SET \n# v'));
+  const limited = await runStarling(
+    'compare',
+    urlOf(first, ':secret@'),
+    urlOf(second),
+    '--limit',
+    '1',
+    '--settle',
+    '0',
+  );
+  assert.match(
+    limited.out,
+    /^DIFFERENT db0 "\\n\d+": only in the second \(string\)\nUNDECIDED .*\n.* stopped at --limit/,
+  );
+  for (const wrong of [urlOf(first, ':old-secret@'), urlOf(first, ':a@secret@'), '--pass=secret']) {
+    const { code, errors, out } = await runStarling('compare', wrong, urlOf(second));
+    assert.deepEqual([code, out], [2, '']);
+    assert.match(errors, /WRONGPASS|Invalid URL|Unknown option/);
+    assert.doesNotMatch(errors, /secret/);
+  }
+});

@@ -1,0 +1,407 @@
+/**
+ * Each test makes a mistake, sees the doctor's finding, and causes the failure that it predicts.
+ */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { diagnose } from '../../../src/console/model/doctor/diagnosis.ts';
+import type { Report, Rule } from '../../../src/console/model/doctor/report.ts';
+import { survey } from '../../../src/console/model/doctor/survey.ts';
+import { addressAt, password, Site } from './site.ts';
+
+const replica = 'replicaof 10.0.0.1 6379;';
+const noPersistence = 'appendonly no; save "";';
+
+const sentinel = (quorum = 2): string =>
+  `sentinel monitor orders 10.0.0.1 6379 ${quorum}; sentinel auth-pass orders ${password};
+   sentinel down-after-milliseconds orders 2000; sentinel failover-timeout orders 5000;`;
+
+/** A primary, a replica and three Sentinels on three machines. */
+function watched(primaryLines = '', replicaLines = '', watch = sentinel()): Site {
+  return new Site([primaryLines, watch], [replica + replicaLines, watch], watch);
+}
+
+/** Machines 1 to `shards` are the primaries, and the next ones are their replicas. */
+function cluster(shards: number, lines = (_machine: number): string => ''): Site {
+  const numbers = Array.from({ length: 2 * shards }, (_, i) => i + 1);
+  const site = new Site(
+    ...numbers.map((n) => `cluster-enabled yes; cluster-node-timeout 2000; ${lines(n)}`),
+  );
+  const edge = (n: number): number => Math.floor((16_384 * n) / shards);
+  for (const n of numbers) {
+    if (n <= shards) site.ask(n, `CLUSTER ADDSLOTSRANGE ${edge(n - 1)} ${edge(n) - 1}`);
+    if (n > 1) site.ask(n, 'CLUSTER MEET 10.0.0.1 6379');
+  }
+  site.world.advance(10_000);
+  for (const n of numbers.slice(shards)) {
+    assert.equal(site.ask(n, `CLUSTER REPLICATE ${site.ask(n - shards, 'CLUSTER MYID')}`), 'OK');
+  }
+  site.world.advance(15_000);
+  return site;
+}
+
+function raft(zones: string): Site {
+  const members = [...zones].map((_, i) => addressAt(i + 1)).join(' ');
+  return new Site(
+    ...[...zones].map(
+      (zone) => `raft-members ${members}; raft-sentinel-port 26379; availability-zone ${zone}`,
+    ),
+  );
+}
+
+/** Asserts that exactly these rules have findings, each with matching nodes and text. */
+function assertFinds(
+  { findings, notChecked }: Report,
+  expected: Partial<Record<Rule, RegExp>>,
+): void {
+  const found = new Set(findings.map(({ rule }) => rule));
+  assert.deepEqual(found, new Set(Object.keys(expected)), JSON.stringify(findings));
+  assert.deepEqual(notChecked, []);
+  for (const [name, pattern] of Object.entries(expected)) {
+    const own = findings.filter(({ rule }) => rule === name);
+    assert.match(own.map(({ fix, nodes, text }) => `${nodes} ${text} ${fix}`).join('\n'), pattern);
+  }
+}
+
+function predicted({ predictions }: Report, subject: number | string, event = 'failure'): string {
+  return String(
+    predictions.find((one) => one.event === event && one.subjects.includes(addressAt(subject)))
+      ?.text,
+  );
+}
+
+function fill(site: Site, keys: number): void {
+  site.send(
+    1,
+    Array.from({ length: keys }, (_, i) => ['SETRANGE', `k${i}`, '100000', 'x']),
+  );
+  site.world.advance(1000);
+}
+
+test('a sound Sentinel deployment has no findings from any address, and fails over', async () => {
+  const site = watched();
+  const report = await site.doctor(1);
+  assertFinds(report, {});
+  assert.equal(report.summary, 'Found 2 servers and 3 Sentinels on 3 machines.');
+  for (const at of [2, 'm2:6379', '10.0.0.3:26379'])
+    assert.deepEqual(await site.doctor(at), report);
+  assert.equal(predicted(report, 'machine 10.0.0.1'), 'A replica takes over automatically.');
+  assert.equal(predicted(report, 2), 'Service continues.');
+  site.fail(1);
+  assert.equal(site.ask(2, 'SET k v'), 'OK');
+  assertFinds(await site.doctor(2), {
+    health: /10.0.0.1:6379 is not responding/,
+    'no-replica': /^10.0.0.2:6379 /,
+    quorum: /Start the missing Sentinels/,
+  });
+  site.restart(1);
+  site.world.advance(40_000);
+  assertFinds(await site.doctor(1), {});
+});
+
+for (const [value, cause] of [
+  ['""', 'has no masterauth'],
+  ['old-secret', 'would refuse its masterauth'],
+]) {
+  test(`a primary with masterauth ${value} cannot rejoin`, async () => {
+    const site = watched(`masterauth ${value}`);
+    assertFinds(await site.doctor(1), {
+      'replication-login': new RegExp(`^10.0.0.1:6379 .*${cause}`),
+    });
+    site.fail(1);
+    site.restart(1);
+    site.world.advance(40_000);
+    assert.equal(site.info(1, 'master_link_status'), 'down');
+  });
+}
+
+test('users that differ on the replica are locked out by a failover', async () => {
+  const site = watched(
+    'user app on >secret +get ~*; user job on >secret +get ~*; user web on >secret +get ~*; user ok on >secret +get ~a',
+    'user job on >other-secret +get ~*; user web on >secret +get ~web:*; user ok on >secret +@all ~*',
+  );
+  const report = await site.doctor(1);
+  assertFinds(report, { users: /not log in: app, job\..*\n.*permissions: web\./ });
+  assert.match(predicted(report, 1), /see the findings: users/);
+  site.fail(1);
+  for (const name of ['app', 'job']) assert.match(site.ask(2, `AUTH ${name} secret`), /WRONGPASS/);
+  site.login = ['web', 'secret'];
+  assert.match(site.ask(2, 'GET k'), /NOPERM/);
+});
+
+test('a replica with a smaller maxmemory evicts keys after a failover', async () => {
+  const policy = 'maxmemory-policy allkeys-lru;';
+  const site = watched(policy, `${policy} maxmemory 8mb`);
+  assertFinds(await site.doctor(1), { maxmemory: /evict keys sooner/ });
+  fill(site, 120);
+  assertFinds(await site.doctor(1), { maxmemory: /evict keys at once/ });
+  assert.equal(site.ask(2, 'DBSIZE'), '120');
+  site.fail(1);
+  assert.ok(Number(site.ask(2, 'DBSIZE')) < 90);
+});
+
+test('a failover changes the settings that differ', async () => {
+  const site = watched('', 'databases 2');
+  assertFinds(await site.doctor(1), { settings: /databases from "16" to "2"/ });
+  site.fail(1);
+  assert.match(site.ask(2, 'SELECT 5'), /out of range/);
+});
+
+const obstacles: Record<string, [() => Site, Partial<Record<Rule, RegExp>>]> = {
+  'an unreachable announced port': [
+    () => watched('', 'replica-announce-port 7000'),
+    { address: /^10.0.0.2:7000 .*does not respond/, 'no-replica': /has no replica/ },
+  ],
+  'a priority of 0': [
+    () => watched('', 'replica-priority 0'),
+    { 'no-replica': /replica-priority/ },
+  ],
+  'a quorum of 3 of 3': [
+    () => watched('', '', sentinel(3)),
+    { quorum: /needs 3 of 3 .*SENTINEL SET orders quorum 2/ },
+  ],
+  'two Sentinels': [
+    () => new Site(['', sentinel(1)], [replica, sentinel(1)]),
+    { quorum: /needs 2 of 2 / },
+  ],
+};
+
+for (const [name, [make, findings]] of Object.entries(obstacles)) {
+  test(`with ${name}, Sentinel does not fail over`, async () => {
+    const site = make();
+    const report = await site.doctor(1);
+    assertFinds(report, findings);
+    assert.match(predicted(report, 'machine 10.0.0.1'), /^Outage/);
+    site.fail(1);
+    assert.match(site.ask(2, 'SET k v'), /READONLY/);
+  });
+}
+
+test('Sentinels that cannot reach the replica do not fail over', async () => {
+  const site = new Site('', replica, sentinel(), sentinel(), sentinel());
+  for (const n of [3, 4, 5]) site.world.wire.cut(site.machine(n), site.machine(2));
+  site.world.advance(5000);
+  assertFinds(await site.doctor(1), {
+    address: /^10.0.0.2:6379 It is running/,
+    'no-replica': /reachable/,
+  });
+  site.fail(1);
+  assert.match(site.ask(2, 'SET k v'), /READONLY/);
+});
+
+test('a second primary is reported, and its writes are lost', async () => {
+  const site = watched();
+  site.ask(2, 'REPLICAOF NO ONE');
+  assert.equal(site.ask(2, 'SET k v'), 'OK');
+  const { findings } = await site.doctor('10.0.0.3:26379');
+  assert.match(findings[0].text, /a Sentinel lists it as a replica/);
+  site.world.advance(40_000);
+  assert.equal(site.ask(2, 'EXISTS k'), '0');
+});
+
+test("a replica on its primary's machine fails with it", async () => {
+  const second = `${replica} port 6380; appenddirname second; dbfilename second.rdb`;
+  const site = new Site(['', second], sentinel(), sentinel(), sentinel());
+  const report = await site.doctor(1);
+  assertFinds(report, { placement: /^10.0.0.1:6380 It shares machine 10.0.0.1/ });
+  assert.match(predicted(report, 'machine 10.0.0.1'), /^Outage/);
+  site.fail(1);
+  assert.match(site.info('10.0.0.2:26379', 'master0'), /status=odown/);
+});
+
+for (const [name, error] of [
+  ['min-replicas-to-write', /NOREPLICAS/],
+  ['repl-sync-replicas', /UNCONFIRMED|NOREPLICAS/],
+] as const) {
+  test(`with ${name} 1 and one replica, either failure stops writes`, async () => {
+    for (const lost of [1, 2]) {
+      const site = watched(`${name} 1`, `${name} 1`);
+      const report = await site.doctor(1);
+      assertFinds(report, { 'min-replicas': new RegExp(name) });
+      assert.match(predicted(report, lost), /too few replicas remain/);
+      site.fail(lost);
+      assert.match(site.ask(3 - lost, 'SET k v'), error);
+    }
+  });
+}
+
+test('a backlog that is too small needs a full sync, and the suggested one does not', async () => {
+  const site = new Site('repl-backlog-size 16kb', replica);
+  const write = (): void => void site.ask(1, `SET k ${'x'.repeat(20_000)}`);
+  const interrupt = (): string => {
+    site.ask(2, 'CONFIG SET masterauth wrong');
+    site.ask(2, 'CLIENT KILL TYPE master');
+    for (let second = 0; second < 30; second++) write();
+    site.ask(2, `CONFIG SET masterauth ${password}`);
+    site.world.advance(30_000);
+    assert.equal(site.info(2, 'master_link_status'), 'up');
+    return site.info(1, 'sync_full');
+  };
+  assertFinds(await site.doctor(1, write), { backlog: /^10.0.0.1:6379 .*to 4mb/ });
+  assert.equal(interrupt(), '2');
+  site.ask(1, 'CONFIG SET repl-backlog-size 4mb');
+  assert.equal(interrupt(), '2');
+});
+
+test('a primary without persistence restarts empty, and empties its replica', async () => {
+  const site = new Site(noPersistence, replica + noPersistence);
+  fill(site, 1);
+  assertFinds(await site.doctor(2), { persistence: /^10.0.0.1:6379 .*lose their data too/ });
+  site.restart(1);
+  site.world.advance(90_000);
+  assert.deepEqual([site.ask(1, 'DBSIZE'), site.ask(2, 'DBSIZE')], ['0', '0']);
+});
+
+test('a promoted replica without persistence loses its writes in a restart', async () => {
+  const site = watched('', noPersistence);
+  assertFinds(await site.doctor(1), { persistence: /^10.0.0.2:6379 /, settings: /appendonly/ });
+  site.fail(1);
+  assert.equal(site.ask(2, 'SET k v'), 'OK');
+  site.restart(2);
+  assert.equal(site.ask(2, 'EXISTS k'), '0');
+});
+
+test('a crash loses the writes since an old save', async () => {
+  const site = new Site('appendonly no; save 60 1000');
+  site.ask(1, 'SET k v');
+  site.machine(1).clockSkewMs = 2 * 86_400_000;
+  const report = await site.doctor(1);
+  assertFinds(report, { persistence: /2 d ago/ });
+  assert.match(predicted(report, 1, 'restart'), /lacks 1 change /);
+  site.restart(1);
+  assert.equal(site.ask(1, 'DBSIZE'), '0');
+});
+
+test('a restart undoes directives, users and roles that were not saved', async () => {
+  const site = new Site('', '');
+  const change = (): void => {
+    site.ask(2, 'CONFIG SET timeout 300');
+    site.ask(2, 'ACL SETUSER app on >secret +@read -get ~a:* (+set ~b)');
+    site.ask(2, 'REPLICAOF 10.0.0.1 6379');
+    site.world.advance(3000);
+  };
+  const restarted = (): string[] => {
+    site.restart(2);
+    return [site.ask(2, 'CONFIG GET timeout'), site.ask(2, 'ACL USERS'), site.info(2, 'role')];
+  };
+  change();
+  assertFinds(await site.doctor(1), { 'unsaved-config': /the ACL users, timeout, replicaof\./ });
+  assert.deepEqual(restarted(), ['timeout,0', 'default', 'master']);
+  change();
+  site.ask(2, 'CONFIG REWRITE');
+  assertFinds(await site.doctor(1), {});
+  assert.deepEqual(restarted(), ['timeout,300', 'app,default', 'slave']);
+});
+
+test('edits of the files count too, and an invalid one prevents the restart', async () => {
+  const site = new Site('');
+  site.write(1, '/etc/users.acl', `user default on >${password} ~* &* +@all\n`);
+  site.write(1, '/etc/more.conf', '');
+  site.configure(1, 'dir /etc; aclfile users.acl; include more.conf');
+  site.restart(1);
+  site.write(1, '/etc/more.conf', 'timeout 300\n');
+  site.ask(1, 'ACL SETUSER app on');
+  assertFinds(await site.doctor(1), { 'unsaved-config': /the ACL users, timeout\..*ACL SAVE/ });
+  site.ask(1, 'CONFIG SET timeout 300');
+  site.ask(1, 'ACL SAVE');
+  assertFinds(await site.doctor(1), {});
+  site.write(1, '/etc/more.conf', 'requirepas secret\n');
+  assertFinds(await site.doctor(1), { 'unsaved-config': /would not start/ });
+  site.restart(1);
+  assert.equal(site.machine(1).isRunning, false);
+});
+
+test('a sound cluster has no findings, and fails over', async () => {
+  const site = cluster(3);
+  const report = await site.doctor(5);
+  assertFinds(report, {});
+  assert.equal(predicted(report, 1), 'A replica takes over automatically.');
+  site.fail(1);
+  assert.equal(site.ask(4, 'SET b v'), 'OK');
+});
+
+test('a cluster does not fail over with two primaries, or with an excluded replica', async () => {
+  const small = cluster(2);
+  assertFinds(await small.doctor(1), { quorum: /2 of 2 primaries/ });
+  small.fail(1);
+  assert.equal(small.info(3, 'role'), 'slave');
+  const site = cluster(3, (n) => (n === 4 ? 'cluster-replica-no-failover yes' : ''));
+  assertFinds(await site.doctor(1), { 'no-replica': /^10.0.0.1:6379 / });
+  site.fail(1);
+  assert.match(site.ask(4, 'SET b v'), /CLUSTERDOWN/);
+});
+
+test('a wrong announced bus port is reported, although Starling still fails over', async () => {
+  const site = cluster(3);
+  site.ask(4, 'CONFIG SET cluster-announce-bus-port 7000');
+  site.ask(4, 'CONFIG REWRITE');
+  site.world.advance(15_000);
+  const report = await site.doctor(1);
+  assertFinds(report, { address: /^10.0.0.4:6379 .*cluster bus/ });
+  site.fail(1);
+  assert.equal(site.ask(4, 'SET b v'), 'OK');
+});
+
+test('a sound Raft group has no findings, and survives one failure but not two', async () => {
+  const site = raft('abc');
+  site.ask(1, 'CONFIG SET maxmemory 1gb');
+  const report = await site.doctor(2);
+  assertFinds(report, {});
+  assert.deepEqual(await site.doctor('10.0.0.3:26379'), report);
+  site.fail(1);
+  assert.equal(site.ask(2, 'SET k v'), 'OK');
+  assertFinds(await site.doctor(2), { health: /^10.0.0.1:6379 /, quorum: /2 of 3 voters/ });
+  site.fail(2);
+  assert.match(site.ask(3, 'SET k v'), /^-/);
+  assertFinds(await site.doctor(3), { health: /^10.0.0.2:6379 /m, quorum: /2 of 3 voters/ });
+});
+
+test('a Raft group stops with the zone that has its majority', async () => {
+  const site = raft('aab');
+  assert.match(predicted(await site.doctor(3), 'zone a'), /^Outage/);
+  site.fail(1, 2);
+  assert.match(site.ask(3, 'SET k v'), /^-/);
+});
+
+test('a Raft group that imports from a server has no findings', async () => {
+  const member = `raft-members ${[2, 3, 4].map(addressAt).join(' ')}`;
+  const site = new Site('', member, member, member);
+  assert.equal(site.ask(2, 'REPLICAOF 10.0.0.1 6379'), 'OK');
+  site.world.advance(5000);
+  for (const at of [1, 3]) assertFinds(await site.doctor(at), {});
+});
+
+test('backups that fail are reported', async () => {
+  const site = new Site('backup-to /etc/0.conf/backups');
+  assertFinds(await site.doctor(1), { backups: /Backups are not working/ });
+});
+
+test('a machine or container without room for a second copy of the data is reported', async () => {
+  const site = new Site('');
+  const transport = site.transport();
+  for (const field of ['total_system_memory', 'config_memory_limit']) {
+    const limit = Number(site.info(1, 'used_memory_rss')) + Number(site.info(1, 'used_memory')) / 2;
+    // All simulated machines have 4 GB.
+    const ask: typeof transport.ask = async (...args) =>
+      (await transport.ask(...args)).map((reply) =>
+        typeof reply === 'string'
+          ? reply.replace(new RegExp(`${field}:\\d+`), `${field}:${limit}`)
+          : reply,
+      );
+    assertFinds(diagnose(await survey({ ...transport, ask }, addressAt(1))), {
+      'save-memory': /can copy up to/,
+    });
+  }
+});
+
+test('what the user may not read is reported as not checked', async () => {
+  const user = 'user viewer on >secret +info;';
+  const site = watched(`${user} masterauth ""`, user);
+  site.login = ['viewer', 'secret'];
+  const report = await site.doctor(1);
+  assert.deepEqual(report.findings, []);
+  assert.match(
+    report.notChecked.map(({ reason }) => reason).join(),
+    /CONFIG GET.*ACL LIST.*No Sentinel/,
+  );
+  assert.match(predicted(report, 1), /not checked/);
+});
