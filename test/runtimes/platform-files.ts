@@ -10,7 +10,7 @@ export const platformDirectory = fileURLToPath(new URL('../../src/node', import.
 
 /** Paths relative to `platformDirectory`. */
 export function platformTestFiles(): string[] {
-  return ['.', 'network', 'direct', 'locks'].flatMap((directory) =>
+  return ['.', 'network', 'direct', 'limits', 'locks'].flatMap((directory) =>
     readdirSync(join(platformDirectory, directory))
       .filter((name) => name.endsWith('.test.js'))
       .map((name) => join(directory, name)),

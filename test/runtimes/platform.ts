@@ -17,6 +17,7 @@ const limit = { timeout: 240_000 };
  */
 const plain = [
   'addresses',
+  'call-filter',
   'working-directory',
   'held-files',
   'log',
