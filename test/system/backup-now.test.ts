@@ -37,7 +37,7 @@ test('now finds the replica that makes the backups, and reports the result', asy
     ['0.rdb', '1.rdb'],
   );
   renameSync(destination, join(scratchDirectory(t), 'unmounted'));
-  assert.match(await now(primary.port), /^1 The backup on \S+ failed: .*No such file/);
+  assert.match(await now(primary.port), /^1 The backup on \S+ failed: .*does not exist/);
   const unusedPort = await freePort();
   assert.match(await now(unusedPort), new RegExp(`^1 .*127.0.0.1:${unusedPort}`));
 });

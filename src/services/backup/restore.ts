@@ -10,6 +10,7 @@
  * (3) Every file is verified while it is copied.
  */
 
+import { joinBytes } from '../../base/bytes.ts';
 import {
   emptyManifest,
   formatManifest,
@@ -29,6 +30,7 @@ import { SnapshotCheck } from './snapshot-check.ts';
 import type { BackupStore } from './store.ts';
 import { ReadAhead, readFiles } from './transfer/read-ahead.ts';
 
+const batchFilesMax = 256;
 const pieceBytes = 2 * 1024 * 1024;
 
 export interface RestoreSource {
@@ -131,6 +133,9 @@ export class Restore {
     let lastFileAt = 0;
     const ended = (failed: Failure | undefined): void => done(failed ?? bytesKept);
     this.#write(path, ended, (file, end) => {
+      // Most change files are small, so they are written in batches.
+      const batch: Uint8Array[] = [];
+      let batchAt = 0;
       const next = (at: number): void => {
         const one = plan.changes[at];
         if (one === undefined || scan.isOver) {
@@ -145,8 +150,15 @@ export class Restore {
           }
           lastFileAt = scan.length;
           const fault = scan.addFile(one, bytes);
-          if (fault === undefined) append(file, bytes, end, () => next(at + 1));
-          else end(fault);
+          const isLast = scan.isOver || at === plan.changes.length - 1;
+          batch.push(bytes);
+          if (fault !== undefined) end(fault);
+          else if (!isLast && scan.length - batchAt < pieceBytes && batch.length < batchFilesMax)
+            next(at + 1);
+          else {
+            batchAt = scan.length;
+            append(file, joinBytes(batch.splice(0)), end, () => next(at + 1));
+          }
         });
       };
       next(0);
