@@ -135,6 +135,8 @@ function hasReported({ infoMs, primary }: Replica): boolean {
 /** Returns the next step while `successor` catches up with the paused primary. */
 export function watchCatchUp(state: State, primary: Primary, successor: Replica): HandoverStep {
   const isLate = state.nowMs - primary.failoverStateMs > handoverMsMax(state, primary);
+  // As with Redis Sentinel, a slow replica does not prevent the failover of a Redis primary.
+  if (isLate && !primary.isStarling) return { do: 'skipHandover', reason: 'the replica is slow' };
   if (isLate || successor.isDown) return { do: 'abort', reason: 'slave-timeout' };
   const silence = silenceOf(state, primary);
   if (silence !== undefined) return silence;
