@@ -1,9 +1,12 @@
 /** Destinations that hang, stay slow or hold a long history affect nothing but backups. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { failure } from '../platform/failure.ts';
+import { Failure, failure } from '../platform/failure.ts';
 import type { Platform } from '../platform/platform.ts';
+import type { Server } from '../server/server.ts';
 import { changesName, snapshotName } from '../services/backup/names.ts';
+import { findSources } from '../services/backup/source.ts';
+import { accessOf } from '../services/backup/stores.ts';
 import { SimBucket } from './bucket.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 import { SimMount } from './mount.ts';
@@ -200,4 +203,17 @@ test('after the first backup, the history is not listed again', () => {
   site.write(70);
   assert.equal(site.info('backup_request_status'), 'ok');
   assert(bucket.listedKeys < 1500, `${bucket.listedKeys} names were listed`);
+
+  // A restore lists several periods at once, and must get each file exactly once.
+  const counts: number[] = [];
+  findSources(
+    site.platform as Platform,
+    { destination: 's3://bucket/one', ...accessOf((site.server as Server).config) },
+    (found) => {
+      assert(!(found instanceof Failure));
+      counts.push(found[0].files.filter((file) => file.stream === stream).length);
+    },
+  );
+  site.advance(5000);
+  assert.deepEqual(counts, [[...bucket.files.keys()].filter((key) => key.includes(stream)).length]);
 });
