@@ -38,7 +38,7 @@ export function sha256Hex(text: Uint8Array): string {
 
 /** Like `latin1Bytes`, which needs Node's Buffer. The console uses this file in a browser. */
 export function messageBytes(text: string): Uint8Array {
-  return Uint8Array.from(text, (character) => character.charCodeAt(0));
+  return new Uint8Array(text.length).map((_, i) => text.charCodeAt(i));
 }
 
 /** HMAC (RFC 2104) of a Latin-1 text, as 64 lower-case hexadecimal digits. */

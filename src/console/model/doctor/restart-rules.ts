@@ -69,7 +69,7 @@ export function configRisks(node: Node, isManaged: boolean): Risk[] {
   if (info.text('config_load_status') === 'err') {
     const text =
       'It would not start, because its configuration file or ACL file is missing or invalid.';
-    return risk('bad', text, 'Correct the file, or restore it.');
+    return risk('bad', text, 'Run starling-server FILE --check-config to see the error.');
   }
   const save = setting(node, 'aclfile') === '' ? 'CONFIG REWRITE' : 'CONFIG REWRITE and ACL SAVE';
   const fix =
