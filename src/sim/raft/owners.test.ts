@@ -28,7 +28,12 @@ function localMember(): LocalMember & { readonly reopen: () => Storage } {
   assert.ok(world.runUntil(() => started.length > 0, 1_000_000));
   const reopen = (): Storage => {
     const place = { disk: platform.disk, directory: `${platform.host.currentDirectory()}/raft` };
-    const log = { segmentBytes: () => 4096, commitIndex: () => 0, monotonicUs: () => 0, written() {} };
+    const log = {
+      segmentBytes: () => 4096,
+      commitIndex: () => 0,
+      monotonicUs: () => 0,
+      written() {},
+    };
     const opened = openStorage({ ...place, ...log, newId: () => 'a', log() {} });
     assert.ok(opened instanceof Storage);
     return opened;
