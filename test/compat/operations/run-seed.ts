@@ -13,7 +13,8 @@ import { redisLatest } from '../redis-latest.ts';
 import type { Result } from './comparison.ts';
 import type { Paths } from './processes.ts';
 
-const isolated = ['--map-root-user', '--net', '--pid', '--mount-proc', '--kill-child'];
+const asRoot = process.getuid?.() === 0 ? [] : ['--map-root-user'];
+const isolated = [...asRoot, '--net', '--pid', '--mount-proc', '--kill-child'];
 const worker = fileURLToPath(new URL('worker.js', import.meta.url));
 
 /** Returns why the comparison cannot run here, or false if it can. */

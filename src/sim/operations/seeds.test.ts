@@ -1,0 +1,41 @@
+/** Generated operations. `SEEDS` sets the number of seeds per layout, and `SEED` the first. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
+import { playSeed } from '../harness/topology.ts';
+import { operations } from './stage.ts';
+
+const first = Number(process.env.SEED ?? 1);
+const count = Number(process.env.SEEDS ?? repetitions(20));
+
+for (const profile of operations.profiles) {
+  test(`${profile}: an operator who does not wait breaks no invariant`, () => {
+    for (let seed = first; seed < first + count; seed++) {
+      const { violations } = playSeed(operations, seed, profile);
+      assert.deepEqual(violations, [], `npm run sim -- ${seed} --operations --profile ${profile}`);
+    }
+  });
+}
+
+test('the sequences make replicas ask for a failover, and refuse to sync', () => {
+  const goals = [
+    ['sentinel', 'rollbacks'],
+    ['cluster', 'rollbacks'],
+    ['replicas', 'refusals'],
+  ] as const;
+  const seeds = Array.from({ length: 50 }, (_, i) => 12 + i);
+  for (const [profile, total] of goals) {
+    const isReached = seeds.some((seed) => playSeed(operations, seed, profile).totals.has(total));
+    assert.ok(isReached, `${profile} has no ${total}`);
+  }
+});
+
+test('the seeds that break an invariant in 0.3.0 break none', () => {
+  for (const seed of [204, 393, 661, 3988, 5856]) {
+    assert.deepEqual(
+      playSeed(operations, seed).violations,
+      [],
+      `npm run sim -- ${seed} --operations`,
+    );
+  }
+});
