@@ -24,10 +24,11 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { makeExecutable } from '../../scripts/executables.ts';
+import { checkBackupHelper } from '../compat/backup-helper.ts';
 import { blocksFor, commandsOf } from '../compat/manual/blocks.ts';
 import { Terminal } from '../compat/manual/terminal.ts';
 import { freePort } from '../system/ports.ts';
-import { scratchDirectory } from '../system/program.ts';
+import { scratchDirectory, startServer } from '../system/program.ts';
 import { until } from '../until.ts';
 import { shortRun } from './short-run.ts';
 
@@ -218,6 +219,12 @@ test('standalone executable', { concurrency: 3, skip: isOther }, async (t) => {
   const program = await makeExecutable();
   await Promise.all([
     shortRun(t, { name: 'Executable', server: [program, 'server'] }),
+    t.test('it runs the helper process for a backup directory', async (t) => {
+      const to = scratchDirectory(t);
+      const args = ['--backup-to', to, '--backup-changes-every', '1'];
+      const started = await startServer(t, args, { launcher: [program], peer: 'server' });
+      await checkBackupHelper(t, started.program, started.port);
+    }),
     t.test('it ships the licenses of Starling and Node.js', async () => {
       const { stdout } = await promisify(execFile)(program, ['--license']);
       assert(stdout.startsWith(readFileSync(join(root, 'LICENSE'), 'utf8')));

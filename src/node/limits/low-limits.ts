@@ -16,7 +16,7 @@ const spareBytesMin = 768 * mebibyte;
 
 /** Call this before the first asynchronous file operation, and only in the server's own process. */
 export function fitLowLimits(spareBytes: number): void {
-  const threads = Math.max(0, Math.min(spareTasks(textOf), spareUserThreads()));
+  const threads = spareThreads();
   const poolThreads = Number(process.env.UV_THREADPOOL_SIZE) || poolThreadsDefault;
   // One thread must remain for saving.
   if (threads <= poolThreads) process.env.UV_THREADPOOL_SIZE = String(Math.max(1, threads - 1));
@@ -33,6 +33,15 @@ export function fitLowLimits(spareBytes: number): void {
         "instead of LimitAS, LimitDATA, 'ulimit -v', 'ulimit -d' or vm.overcommit_memory = 2.",
     );
   }
+}
+
+/** False if the backups' helper process could take threads that the server needs for saving. */
+export function hasThreadsForHelper(): boolean {
+  return spareThreads() >= ownThreads;
+}
+
+function spareThreads(): number {
+  return Math.max(0, Math.min(spareTasks(textOf), spareUserThreads()));
 }
 
 /** An upper bound, because the user's other processes count too. The limit does not bind root. */

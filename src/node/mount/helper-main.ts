@@ -1,4 +1,5 @@
 /** The entry point of the helper process, which performs a server's `Mount` calls. */
+import { stat } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { DiskMount } from '../../platform/disk-mount.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -37,4 +38,6 @@ process.on('message', ({ id, name, request }: ToHelper) =>
 );
 if (!onWindows) process.title = 'starling-io';
 optionalCall(() => setPriority(constants.priority.PRIORITY_BELOW_NORMAL));
+// This starts the thread pool. Node aborts here if a process limit leaves no room for it.
+stat(process.execPath, () => {});
 send({ says: 'ready' });

@@ -16,6 +16,7 @@ import type { Mount, MountListener } from '../../platform/mount.ts';
 import { builtin } from '../builtin.ts';
 import { attempt } from '../failures.ts';
 import { mountHelperArguments } from '../job-code.ts';
+import { hasThreadsForHelper } from '../limits/low-limits.ts';
 import { isStandaloneExecutable } from '../standalone-executable.ts';
 import { backgroundTimer, clearTimeout, monotonicMs, setImmediate, setTimeout } from '../timers.ts';
 import { type FromHelper, hasHelperOption, helperOption, type ToHelper } from './messages.ts';
@@ -27,7 +28,11 @@ const idleMs = 5000;
 const exitMsMax = 500;
 /** Some file systems do not let a killed process exit while they hang. */
 const helpersMax = 4;
+/** Under a process limit, Node may wait forever for a thread that it could not start. */
+const startMsMax = 8000;
 const restartMs = 600_000;
+
+const nodeFlags = ['--max-semi-space-size=1', '--v8-pool-size=1'];
 
 const isPlainNode =
   !('Bun' in globalThis || 'Deno' in globalThis) && process.permission === undefined;
@@ -103,7 +108,14 @@ export class NodeMount implements Mount {
       isReady = true;
       this.#received(message);
     });
+    // If this thread was busy, the helper's message is read between the timer and the immediate.
+    const starting = backgroundTimer(startMsMax, () => {
+      setImmediate(() => {
+        if (!isReady) helper.kill('SIGKILL');
+      });
+    });
     helper.once('exit', () => {
+      starting.cancel();
       this.#helpers--;
       if (this.#helper !== helper) return;
       this.#helper = undefined;
@@ -175,7 +187,8 @@ function spawnHelper(): ChildProcess | undefined {
   // Any other executable, such as an Electron application, would start itself a second time.
   const isNode = /^node(?:js)?[-\d.]*(?:exe)?$/i.test(basename(process.execPath));
   if (!isPlainNode || !(isOwn || (isNode && !isStandaloneExecutable()))) return undefined;
-  const args = isOwn ? [helperOption] : ['--max-semi-space-size=1', ...mountHelperArguments()];
+  if (!hasThreadsForHelper()) return undefined;
+  const args = isOwn ? [helperOption] : [...nodeFlags, ...mountHelperArguments()];
   const helper = attempt(() =>
     builtin('node:child_process').spawn(process.execPath, args, {
       cwd: parse(process.execPath).root,

@@ -80,16 +80,26 @@ test("every mode survives the system call filter of Debian's unit", { skip }, as
 
 const rootOnly = { skip: linuxOnly.skip || (process.getuid?.() !== 0 && 'needs root') };
 
-test('a server that may have only 10 threads says so, and saves', rootOnly, async (t) => {
+async function startWithThreads(t: TestContext, count: number, args: readonly string[] = []) {
   // The limit counts all threads of a user, so the server gets its own, who must reach its files.
   const directory = scratchDirectory(t);
   chmodSync(directory, 0o777);
   cpSync(join(await shippedProgram('starling-server'), '../..'), directory, { recursive: true });
   cpSync(process.execPath, join(directory, 'node'));
-  const user = ['setpriv', `--reuid=${40_000 + (process.pid % 20_000)}`];
-  const launcher = [...user, 'prlimit', '--nproc=10', './node'];
+  const user = ['setpriv', `--reuid=${40_000 + (process.pid % 20_000) + count}`];
+  const launcher = [...user, 'prlimit', `--nproc=${count}`, './node'];
   const peer = 'bin/starling-server.js';
-  const { port, program } = await startServer(t, [], { directory, launcher, peer });
+  return startServer(t, args, { directory, launcher, peer });
+}
+
+test('backups to a directory leave the server a thread for saving', rootOnly, async (t) => {
+  const { port, program } = await startWithThreads(t, 27, ['--backup-to', '.']);
+  await until(() => program.output.includes('Backup done'));
+  await save(await Client.connect(t, port), program);
+});
+
+test('a server that may have only 10 threads says so, and saves', rootOnly, async (t) => {
+  const { port, program } = await startWithThreads(t, 10);
   await save(await Client.connect(t, port), program);
   assert.match(program.complaints, /only \d more threads.*TasksMax/);
 });
