@@ -166,7 +166,7 @@ export class DiskMount implements Mount {
       const pages = Array.from({ length: Math.ceil(files.length / pageFiles) }, (_, i) =>
         JSON.stringify(files.slice(i * pageFiles, (i + 1) * pageFiles)),
       );
-      done({ pages, last });
+      done({ pages, last, visited });
     };
     this.#readNames(path, visit, (failed) => {
       if (failed !== undefined) {

@@ -51,6 +51,8 @@ interface MountCalls {
   list(request: Path & { readonly range: NameRange; readonly countMax: number }): {
     readonly pages: readonly string[];
     readonly last: string | undefined;
+    /** The number of names that were read, including those outside the range. */
+    readonly visited: number;
   };
   read(request: FilePart): Uint8Array;
   /** Creates or truncates a file, which stays open until `close` or `remove`. */

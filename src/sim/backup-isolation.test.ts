@@ -61,8 +61,7 @@ class Site extends SimServer {
   }
 
   /** Restores the backup in an empty directory, and returns how many milliseconds that took. */
-  assertRestores(): number {
-    const digest = digestOf(this);
+  assertRestores(digest = digestOf(this)): number {
     const startMs = this.world.wallMs;
     this.machine.stop();
     this.start(
@@ -110,6 +109,40 @@ for (const [to, slowMs] of [
     site.assertRestores();
   });
 }
+
+test('writes that outrun the upload are dropped at a limit, which is reported', () => {
+  const site = new Site('/backups');
+  site.write(3);
+  site.delay(2000);
+  const script =
+    "redis.call('SET', 'long', string.rep('x', 1024):rep(8192)) redis.call('DEL', 'long')";
+  for (let i = 0; i < 34; i++) {
+    site.ask('EVAL', script, 0);
+    site.advance(100);
+  }
+  site.delay(0);
+  site.advance(130_000);
+  assert.match(site.machine.lines.join('\n'), /too many changes are waiting/);
+  assert.equal(site.info('backup_changes_status'), 'err');
+  assert.match(site.info('backup_error'), /could not keep up/);
+  site.advance(180_000);
+  assert.equal(site.info('backup_health'), 'ok');
+  site.assertRestores();
+});
+
+test('a shutdown waits for a long upload to a destination that still responds', () => {
+  const site = new Site('/backups');
+  site.write(3);
+  site.advance(3000);
+  site.ask('INCR', 'count');
+  const digest = digestOf(site);
+  site.delay(7000);
+  site.send(['SHUTDOWN', 'NOSAVE']);
+  site.advance(1000);
+  site.delay(0);
+  site.advance(9000);
+  site.assertRestores(digest);
+});
 
 test('the change log continues without a gap when a hung directory is back', () => {
   const site = new Site('/backups');

@@ -25,7 +25,7 @@ async function mount(t: TestContext) {
   return { daemon, path };
 }
 
-describe('a hung backup mount', { concurrency: 3 }, () => {
+describe('a hung backup mount', { concurrency: 4 }, () => {
   test('delays neither fsyncs, saves, a shutdown nor a start', async (t) => {
     const { daemon, path } = await mount(t);
     const args = [
@@ -54,6 +54,18 @@ describe('a hung backup mount', { concurrency: 3 }, () => {
     second.program.signal('SIGTERM');
     await second.program.end();
     execFileSync(process.execPath, [tool, 'check', path]);
+  });
+
+  test('makes close() reject', async (t) => {
+    const { daemon, path } = await mount(t);
+    daemon.kill('SIGSTOP');
+    const script = `require(${JSON.stringify(join(tool, '../../embedded.cjs'))})
+      .open(${JSON.stringify(scratchDirectory(t))}, { backupTo: ${JSON.stringify(path)} })
+      .then((db) => db.close())
+      .catch((error) => console.log(error.message))`;
+    const application = new Program(t, ['-e', script], { peer: process.execPath });
+    assert.match(await until(() => application.output), /the destination is not responding/);
+    assert.equal((await application.end()).code, 0);
   });
 
   for (const inline of [false, true]) {

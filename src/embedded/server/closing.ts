@@ -13,6 +13,7 @@ const pollMs = 2;
 /** How long the backup may delay the exit of the process, and `close`. */
 const exitingBackupMs = 10_000;
 const backupMsMax = 600_000;
+const silentMsMax = 10_000;
 /** A smaller AOF loads in less time than a rewrite takes. */
 const compactedBytesMin = 256 * 1024;
 /** Each interrupted rewrite leaves one more incremental file. */
@@ -60,18 +61,20 @@ export function syncNow(server: Server): void {
 
 function awaitBackup(server: Server, limitMs: number, done: (why?: string) => void): void {
   const { aof, backups, engine } = server;
-  const deadlineUs = engine.monotonicUs() + limitMs * 1000;
+  const startUs = engine.monotonicUs();
   let outcome: string | undefined;
   backups.hurry();
   const isOver = (): boolean => {
     if (!backups.isOn || !aof.log.isOurs() || engine.gates.busy !== undefined) return true;
     backups.tick();
     if (backups.isCurrent) return true;
-    const isLate = engine.monotonicUs() > deadlineUs;
+    const waitedMs = (engine.monotonicUs() - startUs) / 1000;
+    // A destination that was silent earlier may be back.
+    const isSilent = Math.min(waitedMs, backups.probeSilenceMs()) >= silentMsMax;
     outcome =
       backups.snapshotter.error ??
-      backups.health?.silenceError ??
-      (isLate ? 'the upload did not finish in time' : undefined);
+      (isSilent ? 'the destination is not responding' : undefined) ??
+      (waitedMs > limitMs ? 'the upload did not finish in time' : undefined);
     return outcome !== undefined;
   };
   poll(server, isOver, () => done(outcome));

@@ -165,6 +165,11 @@ export class Backups implements BackupActivity {
     return requestStatus !== 'pending' && (!isContinuous || this.#sender?.hasBase === true);
   }
 
+  /** See `Target.probeSilenceMs`. */
+  probeSilenceMs(): number {
+    return this.#target?.probeSilenceMs() ?? 0;
+  }
+
   get #isFollower(): boolean {
     return this.#server.replication.role.is === 'follower';
   }
@@ -508,8 +513,11 @@ export class Backups implements BackupActivity {
   }
 
   /** Abandons a broken stream and its unsent changes. */
-  #abandonStream(target: Target, { broken, id }: ChangeSender): void {
-    this.#continuity.uploadBuffer(target);
+  #abandonStream(target: Target, { broken, id, isOverfull }: ChangeSender): void {
+    if (isOverfull) this.health?.changesDropped();
+    // If the destination stays too slow, the buffers of successive streams would accumulate.
+    if (isOverfull && this.#continuity.isUploadingBuffer) this.#continuity.end();
+    else this.#continuity.uploadBuffer(target);
     this.#server.log.write('warning', `Backup of changes restarted: ${broken}`);
     target.handOver(id);
     this.#endStream();
@@ -542,7 +550,7 @@ export class Backups implements BackupActivity {
     };
     const target = this.#target;
     const poll = (waitedMs: number): void => {
-      if (waitedMs >= finishMsMax || (target?.store.silentMs ?? 0) >= finishSilentMsMax) end();
+      if (waitedMs >= finishMsMax || this.probeSilenceMs() >= finishSilentMsMax) end();
       else limit = platform.clock.after(finishPollMs, () => poll(waitedMs + finishPollMs));
     };
     let limit = platform.clock.after(finishPollMs, () => poll(finishPollMs));

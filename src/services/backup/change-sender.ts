@@ -122,6 +122,11 @@ export class ChangeSender {
     return this.#openBytes + this.#queue.changedBytes;
   }
 
+  /** See (2). */
+  get isOverfull(): boolean {
+    return this.unsentBytes > unsentBytesMax;
+  }
+
   /** The size of the open segment. */
   get #openBytes(): number {
     return this.#pieceBytes + this.#stream.length;
@@ -145,8 +150,7 @@ export class ChangeSender {
     const { nowMs } = this.#options.time;
     if (nowMs < Math.max(this.#atMs, this.#changedMs) - skewMsMax)
       this.broken = 'the clock was set back';
-    else if (this.unsentBytes > unsentBytesMax)
-      this.broken = 'too many changes are waiting to be uploaded';
+    else if (this.isOverfull) this.broken = 'too many changes are waiting to be uploaded';
     if (this.broken !== undefined) return;
     const passedUs = engine.monotonicUs() - this.#cutUs;
     if (this.#stream.length >= pieceBytes) this.#moveToPieces();

@@ -45,6 +45,7 @@ export class Continuity {
   /** The AOF's current incremental file. */
   #logFile: string | undefined;
   #isFilling = false;
+  #bufferUploads = 0;
 
   constructor(server: BackupHost, time: StreamTime, marked: (mark: string) => void) {
     this.#marked = marked;
@@ -56,6 +57,10 @@ export class Continuity {
   /** The time of the oldest buffered changes, or undefined if there are none. */
   get fromMs(): number | undefined {
     return this.#buffer.fromMs;
+  }
+
+  get isUploadingBuffer(): boolean {
+    return this.#bufferUploads > 0;
   }
 
   get bufferedBytes(): number {
@@ -143,12 +148,17 @@ export class Continuity {
     const parts = this.#buffer.end();
     if (parts.length < 2) return false;
     const after = stamp(parts[0].atMs - skewMsMax);
+    this.#bufferUploads++;
+    const end = (): void => {
+      this.#bufferUploads--;
+      done();
+    };
     const listed: Done<readonly StoredFile[]> = (stored) => {
       const files = stored instanceof Failure ? [] : backupFiles(stored);
       const changes = files.filter((file) => file.is === 'changes');
       const runs = missingRuns(sharedParts(parts, changes), changes);
-      if (runs.length > 0) this.#fill(target, runs, done);
-      else done();
+      if (runs.length > 0) this.#fill(target, runs, end);
+      else end();
     };
     listSome(target, { after }, listed);
     return true;

@@ -40,6 +40,7 @@ interface Output {
 }
 
 export class DirectoryStore implements BackupStore {
+  namesPerScan = 0;
   readonly #options: DirectoryOptions;
   readonly #mount: TimedMount;
   readonly #root: string;
@@ -71,7 +72,8 @@ export class DirectoryStore implements BackupStore {
         done(batch.code === 'ENOENT' ? undefined : batch);
         return;
       }
-      const { last, pages } = batch;
+      const { last, pages, visited } = batch;
+      this.namesPerScan = visited;
       const run = (page: string, next: Done<undefined>): void => {
         const decode = (): void => visit(JSON.parse(page), next);
         if (page === pages[0]) decode();

@@ -67,6 +67,10 @@ export class EncryptedStore implements BackupStore {
     return this.#inner.silentMs;
   }
 
+  get namesPerScan(): number | undefined {
+    return this.#inner.namesPerScan;
+  }
+
   directories(done: Done<readonly string[]>): void {
     this.#inner.directories(done);
   }

@@ -71,6 +71,8 @@ const surveyMs = 60_000;
 const changesSlackMs = 180_000;
 const snapshotSlackMs = 900_000;
 const silentMsMax = 60_000;
+/** Dropped changes are reported for long enough to raise the alert. */
+const droppedUs = 300_000_000;
 const lateIntervals = 3;
 const noPrimary = 'the replica has no link to its primary';
 
@@ -84,6 +86,7 @@ export class BackupHealth {
   #dataMs = Number.NEGATIVE_INFINITY;
   /** The last time at which this server was a primary or a connected replica. */
   #linkedMs: number;
+  #droppedUntilUs = 0;
   #due: { schedule: Schedule; lastMs: number; atMs: number | undefined } | undefined;
   /** The conditions that have been logged and still hold. */
   readonly #logged = new Set<'link' | 'skipped' | 'stale'>();
@@ -140,7 +143,7 @@ export class BackupHealth {
       health !== 'unknown' &&
       (safeMs === undefined || ageMs > surveyMs);
     // Only a request can show that a silent destination is back.
-    const isSilent = this.silenceError !== undefined;
+    const isSilent = this.#silenceError !== undefined;
     if (isSilent || (isStale && (this.#everyMs > 0 || this.#isSnapshotDue)))
       this.#target.survey(surveyMs);
     const isLost = this.#hasLostPrimary;
@@ -171,10 +174,20 @@ export class BackupHealth {
   }
 
   /** Set while the destination hangs, which a request may take minutes to report. */
-  get silenceError(): string | undefined {
+  get #silenceError(): string | undefined {
     const { silentMs } = this.#target.store;
     if (silentMs < silentMsMax) return undefined;
     return `the destination has not responded for ${Math.floor(silentMs / 1000)} seconds`;
+  }
+
+  /** The next snapshot makes the backup recent again, so its age does not reveal the gap. */
+  changesDropped(): void {
+    this.#droppedUntilUs = this.#server.engine.monotonicUs() + droppedUs;
+  }
+
+  get #droppedError(): string | undefined {
+    if (this.#server.engine.monotonicUs() >= this.#droppedUntilUs) return undefined;
+    return 'changes were dropped because their upload could not keep up with the writes';
   }
 
   report(): HealthReport {
@@ -185,10 +198,12 @@ export class BackupHealth {
     const ageLimitMs = this.#ageLimitMs();
     const isStale = ageMs > ageLimitMs;
     const isLost = this.#hasLostPrimary;
-    const changesError = isLost ? noPrimary : (sender?.error ?? this.silenceError);
+    const changesError = isLost
+      ? noPrimary
+      : (sender?.error ?? this.#silenceError ?? this.#droppedError);
     // A failed attempt no longer matters once another server has taken over.
     const ownError =
-      claimError ?? (role === 'active' ? (snapshotter.error ?? this.silenceError) : undefined);
+      claimError ?? (role === 'active' ? (snapshotter.error ?? this.#silenceError) : undefined);
     const error = changesError ?? ownError ?? (isStale ? this.#staleText(safeMs) : '');
     const isBehind = isLost || isStale || (sender?.unsentBytes ?? 0) > 0;
     const streams = sender?.hasBase === true ? 'ok' : 'waiting';

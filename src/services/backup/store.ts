@@ -34,6 +34,8 @@ export interface Upload {
 export interface BackupStore {
   /** How long the destination has left all requests unanswered. */
   readonly silentMs: number;
+  /** How many names a scan reads, however small its range. Absent if it reads only the range. */
+  readonly namesPerScan?: number | undefined;
   /** Lists the directories of the servers that have backups here. */
   directories(done: Done<readonly string[]>): void;
   /** Lists some of a directory's files. A missing directory counts as empty. */

@@ -42,6 +42,7 @@ export const successorMs = 5000;
  * streams matter.
  */
 const streamsMax = 1000;
+const probeAfterMs = 2000;
 const streamStepMs = 100;
 const serverDigits = 4;
 const streamDigits = 8;
@@ -74,6 +75,7 @@ export class Target {
   readonly #streamPrefix: string;
   #surveyedUs: number;
   #isSurveying = false;
+  #isProbing = false;
   /**
    * The streams that have a snapshot. Unlike `#withSnapshot`, this set includes the streams found
    * by `survey`, whose results must not affect which server uploads changes.
@@ -212,6 +214,26 @@ export class Target {
       this.lastMs = files.findLast(({ is }) => is === 'snapshot')?.atMs ?? this.lastMs;
     };
     this.#listSince(this.#server.engine.keyspace.nowMs, listed);
+  }
+
+  /**
+   * Returns the store's `silentMs`, for a caller that polls it before giving up. A long upload is
+   * silent too, so this reads a file that does not exist: even a refusal ends the silence.
+   */
+  probeSilenceMs(): number {
+    const { directory, store } = this;
+    if (store.silentMs >= probeAfterMs && !this.#isProbing) {
+      this.#isProbing = true;
+      store.readAt(
+        directory,
+        `probe-${this.#server.engine.keyspace.nowMs}`,
+        { at: 0, bytesMax: 1 },
+        () => {
+          this.#isProbing = false;
+        },
+      );
+    }
+    return store.silentMs;
   }
 
   /**
