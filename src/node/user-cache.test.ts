@@ -38,6 +38,12 @@ test('a damaged cache is not used, and is replaced', (t) => {
   }
 });
 
+test('a year of weekly upgrades leaves eight caches', (t) => {
+  enterHome(t, { STARLING_CACHE_DIR: '.' });
+  for (let week = 0; week < 52; week++) new UserCache(`main-${week}`).save(script);
+  assert.equal(fs.readdirSync('.').length, 8);
+});
+
 test('a relative XDG_CACHE_HOME is ignored', (t) => {
   enterHome(t, { STARLING_CACHE_DIR: '', XDG_CACHE_HOME: 'relative' });
   new UserCache('main-0').save(script);

@@ -1,15 +1,26 @@
-/** Applies a year of hourly failovers to the state that docs/internals/aging.md lists. */
+/** Applies a year of hourly or daily events to the state that docs/internals/aging.md lists. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ClusterJournal, lineOf } from '../cluster/journal.ts';
 import { JournalFile } from '../cluster/journal-file.ts';
+import { Membership } from '../cluster/membership.ts';
+import { ClusterNode } from '../cluster/node.ts';
+import { countError } from '../engine/execute.ts';
+import { removeLeftovers } from '../persistence/directory/leftovers.ts';
+import { lostWritesName, rdbCopyName, temporaryName } from '../persistence/directory/names.ts';
+import { Members } from '../raft/membership/members.ts';
 import { RecentMap } from '../raft/membership/recent-map.ts';
 import { ResyncJournal } from '../replication/journal.ts';
 import { Ancestors } from '../replication/lost-writes/ancestors.ts';
 import { ReplayedWrites, rangesMax } from '../replication/lost-writes/replayed-writes.ts';
-import { addPrimary, addReplica } from '../sentinel/members.ts';
+import { IncompatibleReplicas } from '../replication/primary/incompatible-replicas.ts';
+import { SyncRequests } from '../replication/primary/sync-requests.ts';
+import { addPeer, addPrimary, addReplica } from '../sentinel/members.ts';
 import { State } from '../sentinel/state.ts';
 import { Notes } from '../services/journal/notes.ts';
+import { reviewPlan } from '../shards/map/plan.ts';
+import { firstMap } from '../shards/map/shard-map.ts';
+import { SimServer } from './testing.ts';
 import { World } from './world.ts';
 
 const year = Array.from({ length: 365 * 24 }, (_, hour) => ({
@@ -18,6 +29,14 @@ const year = Array.from({ length: 365 * 24 }, (_, hour) => ({
   id: hour.toString(16).padStart(40, '0'),
 }));
 const last = year[year.length - 1];
+const days = year.filter(({ hour }) => hour % 24 === 0);
+
+function startServer() {
+  const site = new SimServer(1);
+  site.start([]);
+  assert(site.isReady());
+  return { site, server: site.server ?? assert.fail() };
+}
 
 test('the cluster journal and its file stay bounded across monthly restarts', () => {
   const machine = new World(1).addMachine('node');
@@ -71,4 +90,109 @@ test('a Sentinel still finds a replica that has had a new address every hour', (
     Object.assign(add(hour + 2), { isDown: true, downSinceMs: atMs });
   }
   assert.deepEqual([primary.replicas.size, permanent.isForgotten], [1024, false]);
+});
+
+test('a Sentinel keeps its known peers, and refuses new ones at the limit', () => {
+  const state = new State({ resolve: () => undefined, isExecutable: () => true, below: () => 0 });
+  const primary = addPrimary(state, { name: 'one', host: '10.0.0.1', port: 6379, quorum: 2 });
+  assert(typeof primary !== 'string');
+  for (const { hour, id } of year)
+    addPeer(state, primary, id, state.addressOf('10.0.0.2', hour + 1) ?? assert.fail());
+  assert.deepEqual([primary.peers.size, primary.peers.has(year[0].id)], [1024, true]);
+});
+
+test('daily failovers and full syncs leave only the latest ledgers and data sets', () => {
+  const { config, directory } = startServer().server;
+  const ledgers = days.map(({ atMs }) => lostWritesName([atMs, 1, 2, 3, 1]));
+  const copies = days.map(({ atMs }) => rdbCopyName('dump.rdb', atMs));
+  for (const name of [...copies, ...ledgers]) assert.ifError(directory.keepText(name, 'data'));
+  assert.deepEqual(
+    new Set(directory.kept().map(({ name }) => name)),
+    new Set([...ledgers.slice(-32), ...copies.slice(-config.integer('previous-data-copies'))]),
+  );
+});
+
+test('one start removes the temporary files of daily crashes', () => {
+  const { server, site } = startServer();
+  const { directory, platform } = server;
+  for (const { hour } of days) {
+    for (const kind of ['backup', 'rewrite', 'spill'] as const) {
+      const path = directory.pathOf(temporaryName(kind, String(900_000 + hour)));
+      assert.ifError(platform.disk.replaceTextNow(path, 'data'));
+    }
+  }
+  removeLeftovers(platform, () => {});
+  site.advance(6000);
+  assert.doesNotMatch(String(platform.disk.readDirectoryNow(directory.path)), /temp-/);
+});
+
+test('failed replicas, incompatible replicas and error codes stay bounded', () => {
+  const { server } = startServer();
+  const requests = new SyncRequests(server as never, server.replication);
+  const incompatible = new IncompatibleReplicas();
+  for (const { hour, id } of year) {
+    requests.disconnected({ name: id, port: 6379, holdsBacklog: true } as never);
+    // The clock stands still, so that no entry expires.
+    incompatible.add(id, 0);
+    incompatible.addBefore88(id);
+    countError(server.engine, `CODE${hour} failed`, true);
+  }
+  assert.deepEqual(
+    year.filter(({ id }) => requests.failureOf(id)),
+    year.slice(-128),
+  );
+  assert.deepEqual(
+    year.filter(({ id }) => incompatible.has(id, 0)),
+    year.slice(-1000),
+  );
+  assert(year.filter(({ id }) => incompatible.takeBefore88(id)).length <= 1000);
+  assert.equal(server.engine.stats.errors.get('ERRORSTATS_OVERFLOW'), year.length - 128);
+});
+
+test('a forgotten cluster node leaves nothing behind after its ban', () => {
+  const cluster = { nowMs: 0, slots: { forget() {} }, changed() {} };
+  const members = new Membership(cluster as never);
+  for (const { atMs, id } of year) {
+    cluster.nowMs = atMs;
+    const node = new ClusterNode(id, id, 0, atMs);
+    members.add(node);
+    members.forget(node);
+    assert.deepEqual([members.size, members.bans().length], [0, 1]);
+  }
+});
+
+test('a Raft group remembers only its latest removed members and keys', () => {
+  const own = { id: 'own', address: 'own:1', isVoter: true };
+  const membership = { members: [own], awaited: [], removed: [] };
+  const state = { id: own.id, key: '' };
+  const changeMembership = (next: object) => Object.assign(membership, next);
+  const members = new Members({
+    state,
+    log: { membership },
+    consensus: { mayChangeMembership: true, integrity: 'sound', changeMembership },
+    saveState: (next: object) => Object.assign(state, next),
+    settings: { own() {} },
+    transport: { peers: { reconnect() {} } },
+    host: { log: { write() {} } },
+  } as never);
+  const ids = year.map(({ id }) => id);
+  for (const id of ids) {
+    membership.members.push({ id, address: `${id}:1`, isVoter: true });
+    assert.ifError(members.remove(id));
+    members.key.take(id, id);
+  }
+  assert.deepEqual(members.key.accepted, ids.slice(-17).reverse());
+  assert.deepEqual(membership.removed, ids.slice(-32));
+});
+
+test('a cluster that removes a shard every day remembers only the latest', () => {
+  const own = 'f'.repeat(12);
+  const ids = days.map(({ id }) => id.slice(-12));
+  const drained = { version: 1, members: [], hasLeft: true, problem: '' };
+  let map = firstMap(own);
+  for (const id of ids) {
+    const plan = { ...map.plan, shards: [...map.plan.shards, id], draining: [id] };
+    map = reviewPlan({ ...map, plan, rosters: { ...map.rosters, [id]: drained } }, []);
+  }
+  assert.deepEqual([map.plan.removed, map.plan.shards, map.rosters], [ids.slice(-256), [own], {}]);
 });

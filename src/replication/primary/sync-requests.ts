@@ -34,6 +34,11 @@ export class SyncRequests {
     this.#replication = replication;
   }
 
+  /** Returns why the replica's last full sync failed, if that is remembered. */
+  failureOf(name: string): SyncFailure | undefined {
+    return this.#failures.get(name);
+  }
+
   /** Handles SYNC, or PSYNC for the byte at `wanted.offset` (1-based). */
   handle(session: Session, wanted: PsyncRequest | undefined): void {
     const replica = this.#replicaOf(session, wanted === undefined);
@@ -119,7 +124,7 @@ export class SyncRequests {
    */
   #record({ name }: Replica, wanted: PsyncRequest, answer: Continuation | 'oldProtocol'): void {
     const { history, journal } = this.#replication;
-    const reason = reasonOf(answer, wanted.offset, this.#failures.get(name));
+    const reason = reasonOf(answer, wanted.offset, this.failureOf(name));
     this.#failures.delete(name);
     const resync: Resync = {
       atMs: this.#nowMs,
