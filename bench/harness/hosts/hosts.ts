@@ -54,7 +54,7 @@ export function nameOf({ address }: Host): string {
 
 function compile(name: string): string {
   const program = join(tmpdir(), name);
-  execFileSync('cc', ['-O2', '-pthread', '-o', program, `bench/harness/hosts/${name}.c`]);
+  execFileSync('gcc', ['-O2', '-pthread', '-o', program, `bench/harness/hosts/${name}.c`]);
   return program;
 }
 

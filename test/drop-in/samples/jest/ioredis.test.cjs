@@ -99,7 +99,9 @@ test('fake timers expire a hash field exactly at its deadline', async () => {
 });
 
 test("stack traces name the lines of Starling's sources", async () => {
-  const { stack } = await require('starling').startServer({ port: -1 }).catch((error) => error);
+  const { stack } = await require('starling')
+    .startServer({ port: -1 })
+    .catch((error) => error);
   expect(stack).toMatch(/src.testkit.index\.ts:\d+/);
 });
 
