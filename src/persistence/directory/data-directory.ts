@@ -184,7 +184,7 @@ export class DataDirectory {
       if (stat instanceof Failure) continue;
       for (const bits of [groupBits, otherBits]) if ((stat.mode & bits) === 0) mode &= ~bits;
     }
-    if (mode !== own.mode) this.disk.chmodNow?.(path, mode);
+    if (mode !== own.mode) this.#host.platform.disk.chmodNow?.(path, mode);
   }
 
   /** Removes the files that the new kept file at `path` displaces; see (3). */
