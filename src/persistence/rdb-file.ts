@@ -2,7 +2,7 @@
  * Writes an RDB file incrementally. It runs in a background thread, or
  * on the main thread for SAVE.
  *
- *   open the temporary file ──▶ write ──▶ sync ──▶ close          then `renameToFinal` renames it
+ *   open the temporary file ──▶ write ──▶ sync ──▶ close          then the caller publishes it
  *
  * (1) The old file stays intact until the new one is complete and synced.
  * (2) The temporary file is removed after a write error.
@@ -19,7 +19,7 @@ import type { View } from '../memory/view.ts';
 import { Failure, failure } from '../platform/failure.ts';
 import type { JobDisk, JobFile } from '../platform/threads.ts';
 import { BaseCommands, type BaseCommandsOptions } from './aof/base-commands.ts';
-import { isOutOfSpace } from './directory/publish.ts';
+import { isOutOfSpace, type PublishFailure } from './directory/publish.ts';
 import type { ByteSink } from './rdb/byte-sink.ts';
 import { RdbWriter, type RdbWriterOptions } from './rdb/rdb-writer.ts';
 
@@ -199,25 +199,17 @@ export function temporaryPath({ directory, temporary }: RdbFilePlan): string {
   return pathIn(directory, temporary);
 }
 
-/** Renames the finished file to its final name. Returns a log message on failure. */
-export function renameToFinal(
-  disk: JobDisk,
-  plan: RdbFilePlan,
-  rename: JobDisk['renameNow'] = (from, to) => disk.renameNow(from, to),
-): string | undefined {
+/** Cleans up after a finished file could not be published. Returns the message to log. */
+export function abandonSave(disk: JobDisk, plan: RdbFilePlan, failed: PublishFailure): string {
   const { directory, target, temporary } = plan;
-  const failed = rename(temporaryPath(plan), pathIn(directory, target));
-  if (failed === undefined) return undefined;
+  if (failed.step === 'syncDirectory') {
+    return `Failed to fsync directory while saving DB: ${failed.message}`;
+  }
   disk.unlinkNow(temporaryPath(plan));
   return (
     `Error moving temp DB file ${temporary} on the final destination ${target} ` +
     `(in server root dir ${directory}): ${failed.message}`
   );
-}
-
-/** Returns the log message for a rename that succeeded but may not survive a power failure. */
-export function directorySyncWarning({ message }: Failure): string {
-  return `Failed to fsync directory while saving DB: ${message}`;
 }
 
 export function pathIn(directory: string, name: string): string {

@@ -13,6 +13,9 @@ export class Failure {
   }
 }
 
+/** The failure of work that has logged the cause itself. */
+export const alreadyLogged: Failure = new Failure('EINVAL', '');
+
 /** Called once, always after the call that started the work has returned. */
 export type Done<Result> = (result: Result | Failure) => void;
 
@@ -47,4 +50,9 @@ export type FailureCode = keyof typeof failureTexts;
 
 export function failure(code: FailureCode): Failure {
   return new Failure(code, failureTexts[code]);
+}
+
+/** Puts what has failed before the message. */
+export function explained(what: string, { code, message }: Failure): Failure {
+  return new Failure(code, `${what}: ${message}`);
 }

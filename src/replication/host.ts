@@ -7,10 +7,10 @@ import type { RequestBatch } from '../engine/request-batch.ts';
 import type { Session } from '../engine/session.ts';
 import type { AppendOnlyLog } from '../persistence/aof/log.ts';
 import type { DataDirectory } from '../persistence/directory/data-directory.ts';
+import type { Move } from '../persistence/directory/publish.ts';
 import type { Loading } from '../persistence/loading.ts';
 import type { RdbReceiver, RdbWriterOptions } from '../persistence/rdb/rdb-writer.ts';
 import type { SnapshotJobs } from '../persistence/snapshot-jobs.ts';
-import type { Failure } from '../platform/failure.ts';
 import type { Connection } from '../platform/network.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { FunctionRunner } from '../scripting/function-runner.ts';
@@ -84,7 +84,7 @@ interface HostAof {
 interface HostDataFiles {
   readonly rdbPath: string;
   /** Renames a snapshot of the current data to the server's RDB file. */
-  installRdb(temporary: string, path: string): Failure | undefined;
+  rdbMove(from: string, to: string): Move;
   /** Has the RDB file kept as a copy when it is replaced. */
   disownRdb(): void;
 }

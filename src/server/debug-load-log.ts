@@ -2,6 +2,7 @@
 import type { Handler } from '../engine/command.ts';
 import { replyError } from '../engine/execute.ts';
 import { fail } from '../engine/reply-error.ts';
+import type { Failure } from '../platform/failure.ts';
 import type { Server } from './server.ts';
 
 export function debugLoadLog(server: () => Server): Handler {
@@ -11,7 +12,9 @@ export function debugLoadLog(server: () => Server): Handler {
     keyspace.emptyAll(false);
     scripting.functions.clear();
     session.carrier.setHeld(true);
-    const finish = (isWhole: boolean): void => {
+    const finish = (failed: Failure | undefined): void => {
+      const isWhole = failed === undefined;
+      if (!isWhole && failed.message !== '') log.write('warning', failed.message);
       if (isWhole) {
         engine.stats.saved();
         log.write('notice', 'Append Only File loaded by DEBUG LOADAOF');
@@ -24,6 +27,6 @@ export function debugLoadLog(server: () => Server): Handler {
       session.carrier.wake();
     };
     server().backups.interrupt('DEBUG LOADAOF');
-    aof.log.reload((isWhole) => platform.clock.soon(() => server().event(() => finish(isWhole))));
+    aof.log.reload((failed) => platform.clock.soon(() => server().event(() => finish(failed))));
   };
 }

@@ -16,7 +16,7 @@ import { Config } from '../engine/config/config.ts';
 import { isLoadFailure, type LoadedLines, type LoadFailure } from '../engine/config/config-file.ts';
 import { Registry } from '../engine/registry/registry.ts';
 import { gitDirty, gitSha, redisVersion, starlingVersion } from '../engine/version.ts';
-import { type Done, Failure } from '../platform/failure.ts';
+import { alreadyLogged, type Done, Failure } from '../platform/failure.ts';
 import type { Platform } from '../platform/platform.ts';
 import { awaitStop } from '../services/windows-service/service.ts';
 import { loadUsers } from './acl-file.ts';
@@ -29,7 +29,7 @@ import { logo } from './logo.ts';
 import { fitOpenFiles } from './open-files.ts';
 import type { Runtime, RuntimeOptions } from './runtime.ts';
 import { checkOption, readConfiguration, type StartConfiguration } from './startup-config.ts';
-import { alreadyLogged, fatal, runSteps, type Step } from './steps.ts';
+import { fatal, runSteps, type Step } from './steps.ts';
 import { type Supervisor, superviseBy } from './supervised.ts';
 import { warnOfBacklog, warnOfMaxmemory, warnOfSystem } from './system-checks.ts';
 

@@ -6,7 +6,7 @@ import type { LoadedLines, LoadFailure } from '../engine/config/config-file.ts';
 import { modeOf } from '../engine/config/mode.ts';
 import type { Arena } from '../memory/arena.ts';
 import { removeLeftovers } from '../persistence/directory/leftovers.ts';
-import { type Done, Failure } from '../platform/failure.ts';
+import { alreadyLogged, type Done, Failure } from '../platform/failure.ts';
 import { findBackup } from '../services/backup/restore-on-start.ts';
 import { serverSubject } from '../services/console/server-subject.ts';
 import { serverJournal } from '../services/journal/journals.ts';
@@ -27,7 +27,7 @@ import { openRaft, raftConflict, raftDataRefusal, startRaft } from './raft-mode.
 import type { RuntimeOptions } from './runtime.ts';
 import { startSentinel } from './sentinel/startup.ts';
 import { Server } from './server.ts';
-import { alreadyLogged, always, fatal, type Step } from './steps.ts';
+import { always, fatal, type Step } from './steps.ts';
 import { startTicking } from './tick.ts';
 
 export interface StartOptions extends LaunchOptions {
@@ -119,7 +119,7 @@ class ServerLaunch extends Launch<Server> {
   #lockFiles(server: Server, done: Done<undefined>): void {
     if (modeOf(this.config).isRaft) openRaft(server, done);
     else if (!this.config.bool('appendonly')) done(undefined);
-    else server.aof.log.lock.take((isOurs) => done(isOurs ? undefined : alreadyLogged));
+    else server.aof.log.lock.take(done);
   }
 
   #prepare(server: Server): Failure | undefined {

@@ -11,9 +11,6 @@ export function fatal(message: string): Failure {
   return new Failure('EINVAL', message);
 }
 
-/** The failure of a step that has logged the cause itself. */
-export const alreadyLogged: Failure = fatal('');
-
 /** Runs the steps in order, up to the first failure. */
 export function runSteps(steps: readonly Step[], failed: (failure: Failure) => void): void {
   steps.at(0)?.((failure) => {

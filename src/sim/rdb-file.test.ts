@@ -7,7 +7,8 @@ import { test } from 'node:test';
 import { latin1Bytes } from '../base/bytes.ts';
 import { Prng } from '../base/prng.ts';
 import { Keyspace } from '../keyspace/keyspace.ts';
-import { RdbFile, type RdbFilePlan, renameToFinal } from '../persistence/rdb-file.ts';
+import { publishNow } from '../persistence/directory/publish.ts';
+import { abandonSave, RdbFile, type RdbFilePlan } from '../persistence/rdb-file.ts';
 import { rootsOf } from '../persistence/snapshot-jobs.ts';
 import { type Done, type Failure, failure } from '../platform/failure.ts';
 import type { JobDisk, JobFile } from '../platform/threads.ts';
@@ -106,7 +107,11 @@ function save(keyspace: Keyspace, failsAt: number, fault: Fault) {
   const plan = planFor(keyspace);
   const file = new RdbFile(keyspace.arena, tried, plan);
   while (!file.step(7));
-  const error = file.error ?? renameToFinal(tried, plan);
+  // After a failed directory sync, the file is already the new one.
+  const renaming = { ...tried, syncDirectoryNow: () => undefined };
+  const move = { from: '/temp.rdb', to: '/dump.rdb' };
+  const failed = file.error === undefined ? publishNow(renaming, move) : undefined;
+  const error = file.error ?? (failed && abandonSave(tried, plan, failed));
   const content = succeeded(disk.readAllNow('/dump.rdb'));
   return { calls: calls(), content, error, names: succeeded(disk.readDirectoryNow('/')) };
 }

@@ -12,7 +12,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { byteText, unicodeText } from '../../base/byte-text.ts';
 import { redisVersion } from '../../engine/version.ts';
 import { attempt, attemptVoid } from '../../node/failures.ts';
-import { syncFlag } from '../../node/permissions.ts';
 import { lastIncrement } from '../../persistence/aof/manifest.ts';
 import { logFileOf } from '../../persistence/aof/unlisted-files.ts';
 import { damagedSuffix, ignoredSuffix } from '../../persistence/directory/names.ts';
@@ -33,7 +32,6 @@ interface LastRun {
   readonly backup: string;
 }
 
-const pieceBytes = 1024 * 1024;
 const recordName = 'last-run.json';
 const headBytes = 256;
 
@@ -78,7 +76,7 @@ export class DataFiles {
     if (names.length === 0 && !this.#mayCreate) {
       throw new Error(`${this.#aofDirectory} has no data yet. Start the application first`);
     }
-    if (this.#knownRdb === '' || !aof.log.readManifest()) return;
+    if (this.#knownRdb === '' || aof.log.readManifest() !== undefined) return;
     const { isOtherUnique, loads } = dataFiles.preview();
     if (loads === 'rdb' || !isOtherUnique) return;
     this.#reportRdb();
@@ -158,32 +156,17 @@ export class DataFiles {
       'To load the file instead, move that directory away';
     if (isOlder || isAlien) throw new Error(`${advice}. To keep the data, move the file away`);
     const kept = this.#rdb + ignoredSuffix;
-    const failed = this.#keep(basename(kept), (temporary) => {
-      if (attemptVoid(() => fs.linkSync(this.#rdb, temporary))) copySynced(this.#rdb, temporary);
-    });
+    const failed = this.#server.directory.keepLink(byteText(this.#rdb), byteText(basename(kept)));
     if (failed !== undefined) throw new Error(`Can't write ${kept}: ${failed.message}`);
     this.#warn(`${advice}. A copy is in ${kept}`);
-  }
-
-  /** Publishes the file that `write` creates as the kept file `name`. */
-  #keep(name: string, write: (temporary: string) => void): Failure | undefined {
-    const { directory } = this.#server;
-    const temporary = directory.temporaryPath('copy');
-    const failed =
-      attemptVoid(() => write(unicodeText(temporary))) ??
-      directory.keep(temporary, directory.pathOf(byteText(name)));
-    // Renaming a link to another link of the same file leaves both.
-    directory.disk.unlinkNow(temporary);
-    return failed;
   }
 
   /** Returns false if the hole is in data that was synced, which a power failure cannot explain. */
   #keepTail(name: string, at: number): boolean {
     if (this.#last?.increment === name && at < (this.#last.syncedBytes ?? 0)) return false;
     const kept = join(this.#directory, `${name}.${at}${damagedSuffix}`);
-    const failed = this.#keep(basename(kept), (to) =>
-      copySynced(join(this.#aofDirectory, name), to),
-    );
+    const original = byteText(join(this.#aofDirectory, name));
+    const failed = this.#server.directory.keepCopy(original, byteText(basename(kept)));
     if (failed !== undefined) return false;
     this.#warn(
       `${name} has a hole after offset ${at}, as a power failure leaves in unsynced writes. It is ` +
@@ -198,24 +181,6 @@ function readPart(path: string, at: number, length: number): Buffer {
   try {
     const bytes = Buffer.alloc(length);
     return bytes.subarray(0, fs.readSync(number, bytes, 0, length, at));
-  } finally {
-    fs.closeSync(number);
-  }
-}
-
-/** `fs.copyFile` would call `fchown`, for which a system call filter may kill the process. */
-function copySynced(from: string, to: string): void {
-  const { mode, size } = fs.statSync(from);
-  const { O_CREAT, O_TRUNC, O_WRONLY } = fs.constants;
-  const number = fs.openSync(to, O_WRONLY | O_CREAT | O_TRUNC | syncFlag, (mode & 0o777) | 0o200);
-  try {
-    for (let at = 0; at < size; at += pieceBytes) {
-      fs.writeFileSync(number, readPart(from, at, pieceBytes));
-    }
-    if (syncFlag === 0) fs.fsyncSync(number);
-  } catch (error) {
-    attemptVoid(() => fs.unlinkSync(to));
-    throw error;
   } finally {
     fs.closeSync(number);
   }

@@ -1,5 +1,6 @@
 /**
- * The AOF directory and its manifest, which is read at start-up and replaced atomically.
+ * The AOF directory and its manifest, which is read at start-up and replaced atomically. A
+ * failure's message is the line to log.
  *
  * A file counts as missing only if the disk reports that it does not exist. An inaccessible file
  * may hold all the data, and treating it as missing would start an empty server with a new AOF.
@@ -9,8 +10,13 @@ import { latin1Bytes } from '../../base/bytes.ts';
 import type { Config } from '../../engine/config/config.ts';
 import type { EngineLog } from '../../engine/engine.ts';
 import type { Disk } from '../../platform/disk.ts';
-import { Failure } from '../../platform/failure.ts';
-import { writeFully } from '../directory/publish.ts';
+import { explained, Failure } from '../../platform/failure.ts';
+import {
+  PublishFailure,
+  type PublishStep,
+  writeAndPublishNow,
+  writeFully,
+} from '../directory/publish.ts';
 import {
   emptyManifest,
   formatManifest,
@@ -34,8 +40,6 @@ export class AofDirectory {
   hasOldLog = false;
   /** True if `read` has rebuilt a missing manifest, which has not been written yet. */
   lacksManifest = false;
-  /** The last manifest that got its final name, even if `write` then failed to make it durable. */
-  renamed: Manifest | undefined;
   readonly #config: Config;
   readonly #log: EngineLog;
 
@@ -60,26 +64,23 @@ export class AofDirectory {
     return !isMissing(this.disk.statNow(this.pathOf(name)));
   }
 
-  /** Creates the directory if necessary. Returns false on failure. */
-  make(): boolean {
-    if (this.exists) return true;
+  /** Creates the directory if necessary. */
+  make(): Failure | undefined {
+    if (this.exists) return undefined;
     const failed = this.disk.mkdirNow(this.path) ?? this.disk.syncDirectoryNow('.');
-    if (failed === undefined) return true;
-    this.#log('warning', `Can't open or create append-only dir ${this.path}: ${failed.message}`);
-    return false;
+    return failed && explained(`Can't open or create append-only dir ${this.path}`, failed);
   }
 
   /**
-   * Returns the manifest, which is empty if there is no AOF. Returns undefined if the file is
-   * unreadable or invalid, or is missing and cannot be rebuilt.
+   * Returns the manifest, which is empty if there is no AOF. Fails if the file is unreadable or
+   * invalid, or is missing and cannot be rebuilt.
    */
-  read(): Manifest | undefined {
+  read(): Manifest | Failure {
     const name = manifestName(this.logName);
     const old = this.disk.statNow(this.logName);
     this.hasOldLog = !isMissing(old);
     if (this.hasOldLog && old instanceof Failure) {
-      this.#log('warning', `Can't stat the AOF file ${this.logName}: ${old.message}`);
-      return undefined;
+      return explained(`Can't stat the AOF file ${this.logName}`, old);
     }
     const text = this.disk.loadTextNow(this.pathOf(name));
     if (isMissing(text)) {
@@ -88,20 +89,17 @@ export class AofDirectory {
       return this.#config.bool('appendonly') ? this.#rebuild() : emptyManifest;
     }
     if (text instanceof Failure) {
-      this.#log(
-        'warning',
-        `Fatal error: can't open the AOF manifest file ${this.pathOf(name)} for reading: ` +
-          text.message,
-      );
-      return undefined;
+      const path = this.pathOf(name);
+      return explained(`Fatal error: can't open the AOF manifest file ${path} for reading`, text);
     }
     const manifest = parseManifest(fileLines(text));
     if (!('error' in manifest)) return manifest;
-    for (const line of errorLines(manifest)) this.#log('warning', line);
-    return undefined;
+    const lines = errorLines(manifest);
+    for (const line of lines.slice(0, -1)) this.#log('warning', line);
+    return new Failure('EINVAL', lines[lines.length - 1]);
   }
 
-  #rebuild(): Manifest | undefined {
+  #rebuild(): Manifest | Failure {
     const names = this.disk.readDirectoryNow(this.path);
     const files = (names instanceof Failure ? [] : names).flatMap((name) => {
       const file = logFileOf(name, this.logName);
@@ -115,51 +113,34 @@ export class AofDirectory {
     if (manifest === emptyManifest) return manifest;
     const missing = `The AOF manifest ${this.pathOf(manifestName(this.logName))} is missing`;
     const list = files.map(({ name }) => name).join(', ');
-    const outcome =
-      manifest === undefined
-        ? `, and cannot be rebuilt from ${list}. Restore it, or move ${this.path} away.`
-        : `. It is rebuilt from ${list}.`;
-    this.#log('warning', missing + outcome);
-    this.lacksManifest = manifest !== undefined;
+    if (manifest === undefined) {
+      const advice = `Restore it, or move ${this.path} away.`;
+      return new Failure('ENOENT', `${missing}, and cannot be rebuilt from ${list}. ${advice}`);
+    }
+    this.#log('warning', `${missing}. It is rebuilt from ${list}.`);
+    this.lacksManifest = true;
     return manifest;
   }
 
-  /** Replaces the manifest atomically. Logs the error and returns false on failure. */
-  write(manifest: Manifest): boolean {
+  /** Replaces the manifest atomically. */
+  write(manifest: Manifest): PublishFailure | undefined {
     const name = manifestName(this.logName);
     const temporary = temporaryManifestName(this.logName);
-    const file = this.disk.openNow(this.pathOf(temporary), 'write');
-    if (file instanceof Failure) {
-      return this.#refuse(`Can't open the AOF manifest file ${temporary}: ${file.message}`);
-    }
-    const unwritten = writeFully(file, latin1Bytes(formatManifest(manifest)));
-    const synced = file.syncNow();
-    file.closeNow();
-    if (unwritten !== undefined) {
-      return this.#refuse(
-        `Error trying to write the temporary AOF manifest file ${temporary}: ${unwritten.message}`,
-      );
-    }
-    if (synced !== undefined) {
-      return this.#refuse(`Fail to fsync the temp AOF file ${temporary}: ${synced.message}.`);
-    }
-    const renamed = this.disk.renameNow(this.pathOf(temporary), this.pathOf(name));
-    if (renamed !== undefined) {
-      return this.#refuse(
-        `Error trying to rename the temporary AOF manifest file ${temporary} into ${name}: ` +
-          renamed.message,
-      );
-    }
-    this.lacksManifest = false;
-    this.renamed = manifest;
-    const failed = this.disk.syncDirectoryNow(this.path);
-    if (failed === undefined) return true;
-    return this.#refuse(`Fail to fsync AOF directory ${this.pathOf(name)}: ${failed.message}.`);
-  }
-
-  #refuse(text: string): false {
-    this.#log('warning', text);
-    return false;
+    const move = { from: this.pathOf(temporary), to: this.pathOf(name) };
+    const bytes = latin1Bytes(formatManifest(manifest));
+    const failed = writeAndPublishNow(this.disk, move, (file) => writeFully(file, bytes));
+    if (failed === undefined || failed.step === 'syncDirectory') this.lacksManifest = false;
+    if (failed === undefined) return undefined;
+    const { code, message, step } = failed;
+    const what = `the temporary AOF manifest file ${temporary}`;
+    const lines: Record<PublishStep, string> = {
+      open: `Can't open the AOF manifest file ${temporary}: ${message}`,
+      write: `Error trying to write ${what}: ${message}`,
+      sync: `Fail to fsync the temp AOF file ${temporary}: ${message}.`,
+      rename: `Error trying to rename ${what} into ${name}: ${message}`,
+      syncDirectory: `Fail to fsync AOF directory ${move.to}: ${message}.`,
+    };
+    return new PublishFailure(step, { code, message: lines[step] });
   }
 }
 

@@ -8,7 +8,7 @@
  */
 import type { Config } from '../../engine/config/config.ts';
 import type { EngineLog } from '../../engine/engine.ts';
-import { Failure } from '../../platform/failure.ts';
+import { type Done, Failure } from '../../platform/failure.ts';
 import { type Lock, type Locks, lockedCode } from '../../platform/locks.ts';
 
 export interface LockHost {
@@ -18,8 +18,6 @@ export interface LockHost {
 }
 
 export class AofLock {
-  /** Why the last attempt to take the lock was refused. */
-  refusal = '';
   readonly #host: LockHost;
   #lock: Lock | undefined;
   /** The value of `dir` for which the lock was taken or found to be unavailable. */
@@ -29,16 +27,24 @@ export class AofLock {
     this.#host = host;
   }
 
-  /** Passes false to `done`, and logs why, if another server has the AOF. */
-  take(done: (isOurs: boolean) => void): void {
-    this.#host.locks.take(this.#path, this.#detail, (result) => done(this.#adopt(result)));
+  /** Fails if another server has the AOF. */
+  take(done: Done<undefined>): void {
+    this.#host.locks.take(this.#path, this.#detail, (result) => {
+      const refusal = this.#adopt(result);
+      done(refusal && new Failure(refusal.code, withAdvice(refusal)));
+    });
   }
 
-  /** Like `take`. After CONFIG SET dir, it exchanges the lock for the one in the new directory. */
-  takeNow(): boolean {
-    const { config, locks } = this.#host;
-    if (this.#directory === config.directory()) return true;
-    return this.#adopt(locks.takeNow(this.#path, this.#detail));
+  /**
+   * Like `take`, but also logs a refusal. After CONFIG SET dir, it exchanges the lock for the one
+   * in the new directory.
+   */
+  takeNow(): Failure | undefined {
+    const { config, locks, log } = this.#host;
+    if (this.#directory === config.directory()) return undefined;
+    const refusal = this.#adopt(locks.takeNow(this.#path, this.#detail));
+    if (refusal !== undefined) log('warning', withAdvice(refusal));
+    return refusal;
   }
 
   /** Describes what has happened to the lock if it no longer excludes other servers. */
@@ -69,26 +75,28 @@ export class AofLock {
     return port === 0 ? `socket ${config.text('unixsocket')}` : `port ${port}`;
   }
 
-  #adopt(result: Lock | Failure): boolean {
+  #adopt(result: Lock | Failure): Failure | undefined {
     const { config, log } = this.#host;
     const aof = `append only file ${this.#name} in ${config.directory()}`;
     if (result instanceof Failure && result.code === lockedCode) {
-      this.refusal = `The ${aof} is in use by ${result.message}`;
-      log('warning', `${this.refusal}. Stop that server, or use another dir or appenddirname.`);
-      return false;
+      return new Failure(lockedCode, `The ${aof} is in use by ${result.message}`);
     }
     this.release();
     this.#directory = config.directory();
     const advice = 'Make sure that no other server uses it.';
     if (result instanceof Failure) {
       log('warning', `WARNING: Can't lock the ${aof}: ${result.message}. ${advice}`);
-      return true;
+      return undefined;
     }
     this.#lock = result;
     if (result.sharedFileSystem !== undefined) {
       const why = `is on ${result.sharedFileSystem}, so other machines do not see its lock`;
       log('warning', `WARNING: The ${aof} ${why}. ${advice}`);
     }
-    return true;
+    return undefined;
   }
+}
+
+function withAdvice({ message }: Failure): string {
+  return `${message}. Stop that server, or use another dir or appenddirname.`;
 }

@@ -18,8 +18,9 @@ import { assert } from '../../base/assert.ts';
 import { Crc64 } from '../../base/crc64.ts';
 import type { ChangeFeed } from '../../engine/feed.ts';
 import { FeedStream } from '../../engine/feed.ts';
-import { Failure } from '../../platform/failure.ts';
+import { alreadyLogged, type Done, explained, Failure } from '../../platform/failure.ts';
 import type { Locks } from '../../platform/locks.ts';
+import type { PublishFailure } from '../directory/publish.ts';
 import { AofDirectory } from './directory.ts';
 import { probeDisk } from './disk-probe.ts';
 import { checksumBase } from './file-checksum.ts';
@@ -118,18 +119,17 @@ export class AppendOnlyLog {
     return this.state === 'on' && this.loss === undefined ? this.writer.syncedOffset : -1;
   }
 
-  // Start-up.
+  // Start-up. A failure's message is the line to log.
 
-  /** Reads the manifest. Returns false if the server must not start. */
-  readManifest(): boolean {
+  readManifest(): Failure | undefined {
     const manifest = this.directory.read();
-    if (manifest === undefined) return false;
+    if (manifest instanceof Failure) return manifest;
     this.manifest = manifest;
-    return true;
+    return undefined;
   }
 
-  /** Loads the files in the manifest. `done` receives undefined if the server must not start. */
-  load(done: (loaded: Loaded | undefined) => void): void {
+  /** Loads the files in the manifest. */
+  load(done: Done<Loaded>): void {
     const { directory } = this;
     const isUpgrade = this.#isUpgrade();
     const manifest = isUpgrade ? withOldLogAsBase(this.manifest, directory.logName) : this.manifest;
@@ -141,8 +141,8 @@ export class AppendOnlyLog {
         this.writer.logBytes = loaded.totalBytes;
         this.baseBytes = loaded.baseBytes;
         this.#resumePoints.useFile(loaded.incrementCrc);
-        const isGood = loaded.outcome !== 'failed' && (!isUpgrade || this.#upgrade(manifest));
-        done(isGood ? loaded : undefined);
+        if (loaded.outcome === 'failed') done(alreadyLogged);
+        else done((isUpgrade ? this.#upgrade(manifest) : undefined) ?? loaded);
       },
     );
     loader.run();
@@ -153,33 +153,33 @@ export class AppendOnlyLog {
     new LogLoader(this.#host, directory, manifest, done).run();
   }
 
-  /** Opens the incremental file after loading. Logs the error and returns false on failure. */
-  open(): boolean {
+  /** Opens the incremental file after loading. */
+  open(): Failure | undefined {
     const { log } = this.#host;
-    if (!this.directory.make()) return false;
+    const unmade = this.directory.make();
+    if (unmade !== undefined) return unmade;
     let { manifest } = this;
     if (isEmpty(manifest)) {
       manifest = withNewBase(manifest, this.directory.logName, this.#isRdbBase);
       const name = manifest.base?.name ?? '';
       const failed = this.#host.writeEmptyBase(this.directory.pathOf(name));
       if (failed !== undefined) {
-        log('warning', `Write error writing append only file on disk: ${failed.message}`);
-        return false;
+        return explained('Write error writing append only file on disk', failed);
       }
       log('notice', `Creating AOF base file ${name} on server start`);
     }
     const hasIncrement = lastIncrement(manifest) !== undefined;
     if (!hasIncrement) manifest = withNewIncrement(manifest, this.directory.logName);
     const name = lastIncrement(manifest)?.name ?? '';
-    if (!this.#openIncrement(name, 'append')) return false;
-    if (!this.persist(manifest)) return false;
+    const unopened = this.#openIncrement(name) ?? this.persist(manifest);
+    if (unopened !== undefined) return unopened;
     this.watchFiles();
     this.identifyBase();
     log('notice', `${hasIncrement ? 'Opening' : 'Creating'} AOF incr file ${name} on server start`);
     assert(this.manifest === manifest, 'AOF: a file is listed before it is written to');
     this.state = 'on';
     this.subscribe();
-    return true;
+    return undefined;
   }
 
   get #isRdbBase(): boolean {
@@ -203,26 +203,22 @@ export class AppendOnlyLog {
   /**
    * Turns a successfully loaded single-file AOF into the base file. A crash at any step is safe.
    */
-  #upgrade(manifest: Manifest): boolean {
+  #upgrade(manifest: Manifest): Failure | undefined {
     const { disk, log } = this.#host;
     const { directory } = this;
-    if (!directory.make()) return false;
-    if (!this.persist(manifest)) return false;
+    const unlisted = directory.make() ?? this.persist(manifest);
+    if (unlisted !== undefined) return unlisted;
     const failed = disk.renameNow(directory.logName, directory.pathOf(directory.logName));
     if (failed !== undefined) {
-      log(
-        'warning',
-        `Error trying to move the old AOF file ${directory.logName} into dir ${directory.path}: ` +
-          failed.message,
-      );
-      return false;
+      const what = `the old AOF file ${directory.logName} into dir ${directory.path}`;
+      return explained(`Error trying to move ${what}`, failed);
     }
     log(
       'notice',
       `Successfully migrated an old-style AOF file (${directory.logName}) into the AOF directory ` +
         `(${directory.path}).`,
     );
-    return true;
+    return undefined;
   }
 
   // The change feed.
@@ -299,12 +295,12 @@ export class AppendOnlyLog {
 
   // Files.
 
-  /** Writes a manifest to disk, then adopts it. Logs the error and returns false on failure. */
-  persist(manifest: Manifest): boolean {
-    if (manifest === this.manifest && !this.directory.lacksManifest) return true;
-    if (!this.directory.write(manifest)) return false;
-    this.manifest = manifest;
-    return true;
+  /** Writes a manifest to disk, then adopts it. */
+  persist(manifest: Manifest): PublishFailure | undefined {
+    if (manifest === this.manifest && !this.directory.lacksManifest) return undefined;
+    const failed = this.directory.write(manifest);
+    if (failed === undefined) this.manifest = manifest;
+    return failed;
   }
 
   /** Must be called when the manifest or the file being written has changed. */
@@ -342,8 +338,8 @@ export class AppendOnlyLog {
     this.loss = undefined;
   }
 
-  /** Switches to a new incremental file. Returns false and changes nothing on failure. */
-  beginIncrement(): boolean {
+  /** Switches to a new incremental file. Changes nothing on failure. */
+  beginIncrement(): Failure | undefined {
     const { directory, manifest, state } = this;
     const isStarting = state === 'starting';
     const next = isStarting ? manifest : withNewIncrement(manifest, directory.logName);
@@ -351,13 +347,11 @@ export class AppendOnlyLog {
       ? temporaryIncrementName(directory.logName)
       : (lastIncrement(next)?.name ?? '');
     const file = this.#host.disk.openNow(directory.pathOf(name), 'write');
-    if (file instanceof Failure) {
-      this.#host.log('warning', `Can't open the append-only file ${name}: ${file.message}`);
-      return false;
-    }
-    if (!this.persist(next)) {
+    if (file instanceof Failure) return explained(`Can't open the append-only file ${name}`, file);
+    const unlisted = this.persist(next);
+    if (unlisted !== undefined) {
       file.closeNow();
-      return false;
+      return unlisted;
     }
     this.#host.log('notice', `Creating AOF incr file ${name} on background rewrite`);
     this.writer.use(file, 0);
@@ -365,39 +359,36 @@ export class AppendOnlyLog {
     this.#generation++;
     this.#resumePoints.base = undefined;
     this.#resumePoints.useFile(new Crc64());
-    return true;
+    return undefined;
   }
 
-  #openIncrement(name: string, how: 'append'): boolean {
-    const { disk, log } = this.#host;
+  #openIncrement(name: string): Failure | undefined {
+    const { disk } = this.#host;
     const path = this.directory.pathOf(name);
-    const file = disk.openNow(path, how);
-    if (file instanceof Failure) {
-      log('warning', `Can't open the append-only file ${name}: ${file.message}`);
-      return false;
-    }
+    const file = disk.openNow(path, 'append');
+    if (file instanceof Failure) return explained(`Can't open the append-only file ${name}`, file);
     const stat = disk.statNow(path);
     if (stat instanceof Failure) {
       // Do not guess the file's length. After a short write, the file is truncated back to its
       // known length, so a wrong guess could lose data.
-      log('warning', lengthUnknown(name, stat));
       file.closeNow();
-      return false;
+      return new Failure(stat.code, lengthUnknown(name, stat));
     }
     this.writer.use(file, stat.sizeBytes);
-    return true;
+    return undefined;
   }
 
   /** Deletes the files that a rewrite made obsolete. A failure only wastes disk space. */
   deleteHistory(): void {
     const { config, disk, log } = this.#host;
     if (this.manifest.history.length === 0 || config.bool('aof-disable-auto-gc')) return;
-    if (!this.lock.takeNow()) return;
+    if (this.lock.takeNow() !== undefined) return;
     for (const { name } of this.manifest.history) {
       log('notice', `Removing the history file ${name} in the background`);
       disk.unlink(this.directory.pathOf(name), () => {});
     }
-    this.persist(withoutHistory(this.manifest));
+    const failed = this.persist(withoutHistory(this.manifest));
+    if (failed !== undefined) log('warning', failed.message);
   }
 
   /** Returns the end of the current incremental file, up to `tailBytesMax` bytes. */
@@ -446,25 +437,23 @@ export class AppendOnlyLog {
     this.writer.syncNow();
   }
 
-  /**
-   * Reloads all files into a data set that the caller has emptied. `done` receives false if the AOF
-   * is incomplete.
-   */
-  reload(done: (isWhole: boolean) => void): void {
+  /** Reloads all files into a data set that the caller has emptied. An incomplete AOF fails. */
+  reload(done: Done<undefined>): void {
     const wasFed = this.#isFed;
     this.writer.flush(true);
     this.unsubscribe();
     // The files may have been replaced on purpose.
     this.#watch = undefined;
-    if (!this.readManifest()) {
-      this.#host.clock.soon(() => done(false));
+    const unread = this.readManifest();
+    if (unread !== undefined) {
+      this.#host.clock.soon(() => done(unread));
       return;
     }
     this.deleteHistory();
     this.load((loaded) => {
-      const isWhole = loaded?.outcome === 'ok' || loaded?.outcome === 'empty';
       if (wasFed) this.subscribe();
-      done(isWhole);
+      if (loaded instanceof Failure) done(loaded);
+      else done(loaded.outcome === 'ok' || loaded.outcome === 'empty' ? undefined : alreadyLogged);
     });
   }
 

@@ -208,14 +208,20 @@ export class LogRewrite {
   /** Flushes all changes to the old file and directs later ones to a new file. */
   #prepare(): boolean {
     const log = this.#log;
-    if (!log.isOurs() || !log.lock.takeNow() || !log.directory.make()) return false;
+    if (!log.isOurs() || log.lock.takeNow() !== undefined) return false;
+    if (this.#logged(log.directory.make()) !== undefined) return false;
     if (log.state === 'off') return true;
     log.stream.forgetDatabase();
     log.writer.flush(true);
     // The snapshot will include any changes that could not be written. If they also went to the new
     // file, they would be applied twice.
     if (log.stream.length > 0 || log.loss !== undefined) return false;
-    return log.beginIncrement();
+    return this.#logged(log.beginIncrement()) === undefined;
+  }
+
+  #logged(failed: Failure | undefined): Failure | undefined {
+    if (failed !== undefined) this.#host.log('warning', failed.message);
+    return failed;
   }
 
   // Scheduling.
@@ -300,8 +306,10 @@ export class LogRewrite {
     }
     manifest = withRewritten(manifest, state === 'off' ? 0 : 1);
     if (this.#host.keepsOldLog()) manifest = { ...manifest, history: old.history };
-    if (!log.persist(manifest)) {
-      if (directory.renamed === manifest) {
+    const unlisted = log.persist(manifest);
+    if (unlisted !== undefined) {
+      this.#host.log('warning', unlisted.message);
+      if (unlisted.step === 'syncDirectory') {
         // A restart may find either manifest, so the files of both stay.
         log.manifest = manifest;
         return false;

@@ -37,7 +37,7 @@ import {
   temporaryName,
 } from './names.ts';
 import { withPriority } from './priority-disk.ts';
-import { directoryOf, publishNow } from './publish.ts';
+import { directoryOf, publishCopyNow, publishNow } from './publish.ts';
 
 export interface DirectoryHost {
   readonly platform: Platform;
@@ -109,8 +109,26 @@ export class DataDirectory {
 
   /** Publishes the synced file `from` as the kept file `path`. */
   keep(from: string, path: string): Failure | undefined {
-    const failed = publishNow(this.disk, from, path);
+    const failed = publishNow(this.disk, { from, to: path });
     if (failed === undefined) this.#admit(path);
+    return failed;
+  }
+
+  /** Keeps a copy of `original` as `name`. */
+  keepCopy(original: string, name: string): Failure | undefined {
+    const move = { from: this.temporaryPath('copy'), to: this.pathOf(name) };
+    const failed = publishCopyNow(this.#host.platform.disk, original, move);
+    if (failed === undefined) this.#admit(move.to);
+    return failed;
+  }
+
+  /** Like `keepCopy`, for a file that is never changed in place, so that a link is enough. */
+  keepLink(original: string, name: string): Failure | undefined {
+    const temporary = this.temporaryPath('copy');
+    if (this.disk.linkNow(original, temporary) !== undefined) return this.keepCopy(original, name);
+    const failed = this.keep(temporary, this.pathOf(name));
+    // Renaming a link to another link of the same file leaves both.
+    this.disk.unlinkNow(temporary);
     return failed;
   }
 

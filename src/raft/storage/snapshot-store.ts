@@ -9,6 +9,7 @@
 
 import { Crc64 } from '../../base/crc64.ts';
 import { damagedSuffix } from '../../persistence/directory/names.ts';
+import { publish } from '../../persistence/directory/publish.ts';
 import type { Disk, File } from '../../platform/disk.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { LogBase, TermStart } from '../core/protocol.ts';
@@ -120,8 +121,7 @@ export class SnapshotStore {
       inOrder(
         [
           (next) => disk.syncDirectory(this.directory, next),
-          (next) => disk.rename(temporary, this.pathOf('snapshot'), next),
-          (next) => disk.syncDirectory(this.directory, next),
+          (next) => publish(disk, { from: temporary, to: this.pathOf('snapshot') }, next),
         ],
         (failed) => {
           if (failed !== undefined) this.#abandon(snapshot, temporary);

@@ -6,7 +6,7 @@
  *   directly    parsed as it arrives (direct-reception.ts)
  */
 
-import { writeFully } from '../../persistence/directory/publish.ts';
+import { publishNow, writeFully } from '../../persistence/directory/publish.ts';
 import { loadOptions } from '../../persistence/load-options.ts';
 import { RdbReader, type RdbReaderOptions } from '../../persistence/rdb/rdb-reader.ts';
 import { headerBytes } from '../../persistence/rdb/types.ts';
@@ -199,15 +199,14 @@ export class FileReception implements Reception {
    * state of the data.
    */
   #settle(isLoaded: boolean): void {
-    const { disk, path, rdbPath } = this.#server.directory;
+    const { disk, rdbPath } = this.#server.directory;
     if (!isLoaded) {
       disk.unlinkNow(this.#path);
       this.#logFailure();
       return;
     }
-    const unplaced = this.#server.dataFiles.installRdb(this.#path, rdbPath);
-    if (unplaced !== undefined) disk.unlinkNow(this.#path);
-    const failed = unplaced ?? disk.syncDirectoryNow(path);
+    const failed = publishNow(disk, this.#server.dataFiles.rdbMove(this.#path, rdbPath));
+    if (failed?.step === 'rename') disk.unlinkNow(this.#path);
     if (failed !== undefined) {
       this.#log(
         'warning',

@@ -74,7 +74,8 @@ export class ServerAof {
     if (!isWanted) this.#end();
     this.#unlockIfUnused();
     if (!isWanted || state !== 'off') return undefined;
-    if (!this.log.lock.takeNow()) return `Unable to turn on AOF. ${this.log.lock.refusal}.`;
+    const refusal = this.log.lock.takeNow();
+    if (refusal !== undefined) return `Unable to turn on AOF. ${refusal.message}.`;
     const isInTransaction = engine.running?.deniesBlocking === true;
     if (switchOn(this.#switched, isInTransaction)) return undefined;
     return 'Unable to turn on AOF. Check server logs.';

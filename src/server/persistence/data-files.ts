@@ -9,6 +9,7 @@
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import type { Manifest } from '../../persistence/aof/manifest.ts';
+import type { Move } from '../../persistence/directory/publish.ts';
 import {
   chooseFile,
   type FileChoice,
@@ -72,7 +73,9 @@ export class DataFiles {
 
   /** See `inferAppendOnly`. */
   hadAof(isConfigured: boolean): boolean {
-    return this.#server.aof.log.readManifest() && inferAppendOnly(this.#found, isConfigured);
+    // Loading reports a failure.
+    const unread = this.#server.aof.log.readManifest();
+    return unread === undefined && inferAppendOnly(this.#found, isConfigured);
   }
 
   get #found(): FoundFiles {
@@ -84,7 +87,7 @@ export class DataFiles {
     const { aof, config, log } = this.#server;
     this.#startedWithoutAof = !config.bool('appendonly');
     let choice = this.preview();
-    if (choice.loads === 'aof' && this.#startedWithoutAof && !aof.log.lock.takeNow()) {
+    if (choice.loads === 'aof' && this.#startedWithoutAof && aof.log.lock.takeNow() !== undefined) {
       this.#isAofTaken = true;
       choice = { loads: 'rdb', isOtherUnique: true };
     }
@@ -138,12 +141,12 @@ export class DataFiles {
     return aof && { aof, newer: this.#server.aof.log.state === 'on' ? 'same' : 'rdb' };
   }
 
-  /** Renames a complete snapshot to `path`; see (1). */
-  installRdb(
-    temporary: string,
-    path: string,
-    { relation }: { readonly relation: AofRelation } = this,
-  ): Failure | undefined {
+  /** Says how to publish a complete snapshot as the RDB file `to`; see (1). */
+  rdbMove(from: string, to: string, { relation }: { readonly relation: AofRelation } = this): Move {
+    return { from, to, renameNow: () => this.#installRdb(from, to, relation) };
+  }
+
+  #installRdb(temporary: string, path: string, relation: AofRelation): Failure | undefined {
     const { platform, previousData } = this.#server;
     const old = surveyRdb(platform.disk, path);
     const isForeign = old !== undefined && !old.isEmpty && old.fingerprint !== this.#own.get(path);

@@ -14,7 +14,7 @@ import { type ArrivingFile, RdbLoad } from '../../persistence/rdb-load.ts';
 import { loadInSlices } from '../../persistence/sliced-load.ts';
 import { type Done, Failure, failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
-import { alreadyLogged, always, fatal, runSteps } from '../steps.ts';
+import { always, fatal, runSteps } from '../steps.ts';
 import { smallBytesMax } from './saving.ts';
 
 const unloadable = 'Fatal error loading the DB, check server logs. Exiting.';
@@ -90,8 +90,9 @@ function failureOf({ log }: Server, load: RdbLoad): Failure {
 /** Loads the file that `DataFiles` chooses at start-up, and opens the AOF if it is enabled. */
 export function loadOwnFiles(server: Server, done: Done<undefined>, arriving?: ArrivingFile): void {
   const { aof, config, dataFiles, raft } = server;
-  if (!aof.log.readManifest()) {
-    done(alreadyLogged);
+  const unread = aof.log.readManifest();
+  if (unread !== undefined) {
+    done(unread);
     return;
   }
   const isAof = dataFiles.choose() === 'aof';
@@ -111,18 +112,17 @@ export function loadOwnFiles(server: Server, done: Done<undefined>, arriving?: A
 /** Writes the loaded data to a new AOF. Until that is complete, no write could be made durable. */
 function createLog(server: Server, done: Done<undefined>): void {
   const { aof, engine, snapshots } = server;
-  const end = (isCreated: boolean): void =>
-    done(isCreated ? undefined : fatal("Can't create the AOF from the RDB file. Exiting."));
+  const uncreated = fatal("Can't create the AOF from the RDB file. Exiting.");
   if (engine.keyspace.arena.usedBytes > smallBytesMax) aof.restart();
   if (aof.rewrite.isRunning) {
     // `loading.begin` would discard what was loaded.
     engine.isLoading = true;
-    snapshots.whenIdle(() => end(aof.log.state === 'on'));
+    snapshots.whenIdle(() => done(aof.log.state === 'on' ? undefined : uncreated));
     return;
   }
   const { manifest } = aof.log;
   aof.rewrite.runNow();
-  end(aof.log.manifest !== manifest && aof.log.open());
+  done(aof.log.manifest === manifest ? uncreated : aof.log.open());
 }
 
 /** `path` is undefined if there was no file. */
@@ -138,13 +138,18 @@ function loadLog(server: Server, done: Done<undefined>): void {
   const { log } = server.aof;
   const secondsPassed = stopwatch(server);
   log.load((found) => {
-    if (found !== undefined && found.outcome !== 'none') {
+    if (found instanceof Failure) {
+      done(found);
+      return;
+    }
+    if (found.outcome !== 'none') {
       const line = `DB loaded from append only file: ${secondsPassed()} seconds`;
       server.log.write('notice', line, 'life');
     }
     const isEnabled = server.config.bool('appendonly');
-    if (found === undefined || (isEnabled && !log.open())) {
-      done(alreadyLogged);
+    const unopened = isEnabled ? log.open() : undefined;
+    if (unopened !== undefined) {
+      done(unopened);
       return;
     }
     logSource(server, found.outcome === 'none' ? undefined : server.dataFiles.aofPath);

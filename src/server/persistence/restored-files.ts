@@ -10,7 +10,7 @@ import { assert } from '../../base/assert.ts';
 import { isEmpty, loadedFiles, type Manifest } from '../../persistence/aof/manifest.ts';
 import { restoreName } from '../../persistence/directory/names.ts';
 import { publishNow } from '../../persistence/directory/publish.ts';
-import { type Done, Failure } from '../../platform/failure.ts';
+import { type Done, explained, Failure } from '../../platform/failure.ts';
 import { restoredLog } from '../../services/backup/restore.ts';
 import {
   type FoundBackup,
@@ -33,8 +33,7 @@ export function loadBackup(server: Server, found: FoundBackup, done: Done<undefi
       server.event(() => {
         if (result instanceof Failure) done(refusalOf(result.message));
         else if (!hasAof) loadAndSave(server, parts.manifest, done);
-        else if (publishAof(server)) loadOwnFiles(server, done);
-        else done(fatal("Can't move the restored files into the append-only dir. Exiting."));
+        else publishAndLoad(server, done);
       }),
     );
   }
@@ -73,17 +72,20 @@ function loadArriving(
   );
 }
 
-function publishAof({ aof: { log }, directory: { disk } }: Server): boolean {
+function publishAndLoad(server: Server, done: Done<undefined>): void {
+  const { log } = server.aof;
+  const { disk } = server.directory;
   const { directory } = log;
   assert(isEmpty(log.manifest), 'restore: no AOF is replaced');
   const from = restoredLog(restoreName);
   const to = restoredLog(directory.logName);
-  return (
-    directory.make() &&
-    publishNow(disk, from.base, directory.pathOf(to.base)) === undefined &&
-    publishNow(disk, from.increment, directory.pathOf(to.increment)) === undefined &&
-    log.persist(to.manifest)
-  );
+  const failed =
+    directory.make() ??
+    publishNow(disk, { from: from.base, to: directory.pathOf(to.base) }) ??
+    publishNow(disk, { from: from.increment, to: directory.pathOf(to.increment) }) ??
+    log.persist(to.manifest);
+  if (failed === undefined) loadOwnFiles(server, done);
+  else done(explained("Can't move the restored files into the append-only dir", failed));
 }
 
 /** Without an AOF, the restored data is saved to the RDB file. */

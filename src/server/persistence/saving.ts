@@ -15,12 +15,13 @@
 
 import { assert } from '../../base/assert.ts';
 import type { LogTopic } from '../../engine/engine.ts';
+import { type Move, publish, publishNow } from '../../persistence/directory/publish.ts';
 import { keyDelayUs } from '../../persistence/key-pace.ts';
 import type { RdbReceiver } from '../../persistence/rdb/rdb-writer.ts';
 import {
-  directorySyncWarning,
+  abandonSave,
+  pathIn,
   type RdbFilePlan,
-  renameToFinal,
   temporaryPath,
 } from '../../persistence/rdb-file.ts';
 import { rootsOf } from '../../persistence/snapshot-jobs.ts';
@@ -140,8 +141,8 @@ export class Saving {
     const plan = this.#plan(directory.temporaryName('save'));
     const error =
       writeSnapshotNow(this.#server, plan, this.#keyDelayUs)?.message ??
-      this.#install(plan, this.#server.dataFiles.relation) ??
-      unsynced(directory.disk.syncDirectoryNow(plan.directory));
+      this.#dropIfDisowned(plan) ??
+      this.#publishNow(plan);
     this.#failure = error;
     if (error !== undefined) {
       this.#log('warning', error);
@@ -288,15 +289,18 @@ export class Saving {
     }
     assert(running === this.#running, 'saving: only the newest snapshot is published');
     const { disk } = this.#server.platform;
-    const line = unwritten?.message ?? this.#install(plan, running.relation);
+    const line = unwritten?.message ?? this.#dropIfDisowned(plan);
     if (line !== undefined) {
       this.#ended(running, { is: 'failed', line });
       return;
     }
-    disk.syncDirectory(plan.directory, (failure) => {
-      const why = unsynced(failure);
-      const end: SaveEnd | undefined = why === undefined ? undefined : { is: 'failed', line: why };
-      this.#server.event(() => this.#ended(running, end));
+    publish(disk, this.#moveOf(plan, running.relation), (failed) => {
+      const end: SaveEnd | undefined = failed && {
+        is: 'failed',
+        line: abandonSave(disk, plan, failed),
+      };
+      if (failed?.step === 'rename') this.#ended(running, end);
+      else this.#server.event(() => this.#ended(running, end));
     });
   }
 
@@ -346,14 +350,21 @@ export class Saving {
     refusals.cannotSave(!this.isOk && isStrict);
   }
 
+  #moveOf(plan: RdbFilePlan, relation: AofRelation): Move {
+    const path = pathIn(plan.directory, plan.target);
+    return this.#server.dataFiles.rdbMove(temporaryPath(plan), path, { relation });
+  }
+
+  #publishNow(plan: RdbFilePlan): string | undefined {
+    const { dataFiles, directory } = this.#server;
+    const failed = publishNow(directory.disk, this.#moveOf(plan, dataFiles.relation));
+    return failed && abandonSave(directory.disk, plan, failed);
+  }
+
   /** A directory that was taken from this server may hold the RDB file of another. */
-  #install(plan: RdbFilePlan, relation: AofRelation): string | undefined {
-    const { aof, dataFiles, platform } = this.#server;
-    if (aof.log.isOurs()) {
-      return renameToFinal(platform.disk, plan, (from, to) =>
-        dataFiles.installRdb(from, to, { relation }),
-      );
-    }
+  #dropIfDisowned(plan: RdbFilePlan): string | undefined {
+    const { aof } = this.#server;
+    if (aof.log.isOurs()) return undefined;
     this.#remove(plan);
     return `${plan.target} is not replaced, because ${aof.log.loss}`;
   }
@@ -391,10 +402,6 @@ export class Saving {
   #log(level: 'notice' | 'warning', line: string, topic?: LogTopic): void {
     this.#server.log.write(level, line, topic);
   }
-}
-
-function unsynced(failure: Failure | undefined): string | undefined {
-  return failure === undefined ? undefined : directorySyncWarning(failure);
 }
 
 /**

@@ -302,7 +302,7 @@ export function hasDataFiles({ aof, config, platform }: RestoreHost): boolean | 
   const { disk, host } = platform;
   const dump = pathIn(host.currentDirectory(), config.text('dbfilename'));
   const manifest = aof.log.directory.read();
-  if (manifest === undefined) return new Failure('EIO', 'its AOF cannot be read');
+  if (manifest instanceof Failure) return manifest;
   const hasLog = loadedFiles(manifest).length > 0;
   const stat = disk.statNow(dump);
   if (hasLog || aof.log.directory.hasOldLog || !(stat instanceof Failure)) return true;
