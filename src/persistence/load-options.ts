@@ -25,24 +25,19 @@ export function loadOptions(
   { engine, loading }: { readonly engine: Engine; readonly loading: Loading },
   isLive = true,
 ): RdbReaderOptions {
-  const { config, keyspace, log } = engine;
+  const { keyspace, log } = engine;
   let session: Session | undefined;
   return {
+    ...loadSettings(engine),
     keyspace,
     nowMs: keyspace.nowMs,
     // A later command in the AOF, the stream or the Raft log may depend on an expired key.
     dropsExpired: false,
     replaces: false,
-    checksSum: config.bool('rdbchecksum') && !engine.switches.skipsChecksums,
-    // `clients` applies only to RESTORE.
-    sanitizes: config.enumeration('sanitize-dump-payload') === 'yes',
     library: loading.library,
     aux: auxTaker(log, loading, keyspace.nowMs),
     notice: (line) => log('notice', line),
     warning: (line) => log('warning', line),
-    isRelaxed: config.enumeration('rdb-version-check') === 'relaxed',
-    hidesKeys: engine.hidesUserData,
-    expansionBytes: config.integer('rdb-expansion-limit'),
     command: (database, request) => {
       if (!isLive) return 'its inline commands cannot run with repl-diskless-load swapdb';
       if (engine.running !== undefined) return 'its inline commands cannot run inside a command';
@@ -50,6 +45,22 @@ export function loadOptions(
       session.database = database;
       return run(engine, session, request);
     },
+  };
+}
+
+/** The options that come from the configuration. They are plain data, so a job can take them. */
+export type LoadSettings = Required<
+  Pick<RdbReaderOptions, 'checksSum' | 'expansionBytes' | 'hidesKeys' | 'isRelaxed' | 'sanitizes'>
+>;
+
+export function loadSettings({ config, hidesUserData, switches }: Engine): LoadSettings {
+  return {
+    checksSum: config.bool('rdbchecksum') && !switches.skipsChecksums,
+    // `clients` applies only to RESTORE.
+    sanitizes: config.enumeration('sanitize-dump-payload') === 'yes',
+    isRelaxed: config.enumeration('rdb-version-check') === 'relaxed',
+    hidesKeys: hidesUserData,
+    expansionBytes: config.integer('rdb-expansion-limit'),
   };
 }
 

@@ -9,12 +9,14 @@ import { Prng } from '../base/prng.ts';
 import { Keyspace } from '../keyspace/keyspace.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Job, JobFile, JobKind, ThreadData } from '../platform/threads.ts';
+import type { LoadSettings } from './load-options.ts';
 import { RdbReader } from './rdb/rdb-reader.ts';
 
 export interface TrialLoadData {
   readonly path: string;
   readonly databases: number;
   readonly nowMs: number;
+  readonly settings: LoadSettings;
   readonly [name: string]: ThreadData;
 }
 
@@ -25,13 +27,15 @@ const keysMax = 10_000;
 export const trialLoadJob: JobKind<TrialLoadData> = {
   module: 'persistence/trial-load-job',
   name: 'trialLoadJob',
-  begin({ databases, nowMs, path }, { disk, report }): Job {
+  begin({ databases, nowMs, path, settings }, { disk, report }): Job {
     const keyspace = new Keyspace({ databases, random: new Prng(nowMs) });
     keyspace.setTime(nowMs);
     const reader = new RdbReader({
+      ...settings,
       keyspace,
       nowMs,
       dropsExpired: false,
+      // Finding damage is the purpose of this load.
       checksSum: true,
       sanitizes: true,
       replaces: true,

@@ -3,6 +3,7 @@
  * found while the server can still take another snapshot.
  */
 
+import { loadSettings } from '../../persistence/load-options.ts';
 import { trialLoadJob } from '../../persistence/trial-load-job.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import { backupFiles } from './catalog.ts';
@@ -45,7 +46,7 @@ function load({ engine, platform }: BackupHost, path: string, done: Done<undefin
   const { databases, nowMs } = engine.keyspace;
   const messages: string[] = [];
   const owner = { reported: (line: unknown) => void messages.push(String(line)) };
-  const data = { path, databases: databases.length, nowMs };
+  const data = { path, databases: databases.length, nowMs, settings: loadSettings(engine) };
   const job = platform.threads.run(trialLoadJob, data, owner, (failed) =>
     done(failed ?? (messages.length === 0 ? undefined : new Failure(damaged, messages[0]))),
   );
