@@ -105,6 +105,7 @@ export class Raft implements LocalMember {
       directory,
       newId: () => host.randomId().slice(0, 16),
       log: (level, text) => host.log.write(level, text),
+      reportLoss: (text) => host.directory.budget.reportLoss(text),
       segmentBytes: () => host.config.integer('raft-log-size') / segmentsPerLog,
       commitIndex: () => raft?.consensus.commitIndex ?? 0,
       monotonicUs: () => host.engine.monotonicUs(),

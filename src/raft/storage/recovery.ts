@@ -10,7 +10,11 @@
  * (2) What is kept is fsynced, because it may be only in the page cache after a process crash.
  */
 
-import { damagedSuffix } from '../../persistence/directory/names.ts';
+import {
+  copyDamaged,
+  moveDamaged,
+  removeDamaged,
+} from '../../persistence/directory/damaged-files.ts';
 import type { Disk } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { LogBase } from '../core/protocol.ts';
@@ -21,7 +25,10 @@ import { firstIndexOf, Segment } from './segment.ts';
 export interface RecoveryHost {
   readonly disk: Disk;
   readonly directory: string;
+  /** True if the member has not caught up since it was last marked as damaged. */
+  readonly wasDamaged: boolean;
   notice(text: string): void;
+  reportLoss(text: string): void;
   /** Durably records that the log lacks acknowledged entries. */
   damaged(why: string): Failure | undefined;
 }
@@ -129,27 +136,23 @@ function listSegments({ directory, disk }: RecoveryHost): Segment[] | Failure {
 }
 
 /**
- * Keeps the files in place of those of an earlier failure. One that stays in use is copied, as far
- * as the disk has room.
+ * Keeps the files in place of those of an earlier failure that has been repaired. One that stays in
+ * use is copied.
  */
 function setAside(
-  { directory, disk }: RecoveryHost,
+  host: RecoveryHost,
   segments: readonly Segment[],
   kept: readonly Segment[],
 ): void {
-  const names = disk.readDirectoryNow(directory);
-  for (const name of names instanceof Failure ? [] : names) {
-    if (name.endsWith(damagedSuffix)) disk.unlinkNow(`${directory}/${name}`);
-  }
+  const { directory, disk } = host;
+  if (!host.wasDamaged) removeDamaged(disk, directory);
   for (const segment of segments.toReversed()) {
     const { path } = segment;
-    if (!kept.includes(segment) && disk.renameNow(path, path + damagedSuffix) === undefined)
-      continue;
-    const bytes = disk.readAllNow(path);
-    const copy = disk.openNow(path + damagedSuffix, 'write');
-    if (copy instanceof Failure) return;
-    if (!(bytes instanceof Failure)) copy.writeNow(bytes, 0, bytes.length);
-    copy.closeNow();
+    if (!kept.includes(segment) && moveDamaged(disk, path) === undefined) continue;
+    const failed = copyDamaged(disk, path);
+    // The file has been moved if only the directory sync failed, and that sync is repeated.
+    if (failed === undefined || failed.code === 'ENOENT') continue;
+    host.reportLoss(`${path} is damaged. No copy can be kept: ${failed.message}`);
   }
 }
 

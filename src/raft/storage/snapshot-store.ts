@@ -8,7 +8,7 @@
  */
 
 import { Crc64 } from '../../base/crc64.ts';
-import { damagedSuffix } from '../../persistence/directory/names.ts';
+import { moveDamaged } from '../../persistence/directory/damaged-files.ts';
 import { publish } from '../../persistence/directory/publish.ts';
 import type { Disk, File } from '../../platform/disk.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
@@ -81,10 +81,10 @@ export class SnapshotStore {
     const names = this.#disk.readDirectoryNow(this.directory);
     if (names instanceof Failure) return names;
     for (const name of [...names.filter((one) => namePattern.test(one)), 'snapshot']) {
-      const failed = this.#disk.renameNow(this.pathOf(name), this.pathOf(name + damagedSuffix));
+      const failed = moveDamaged(this.#disk, this.pathOf(name));
       if (failed !== undefined) return failed;
     }
-    return this.#disk.syncDirectoryNow(this.directory);
+    return undefined;
   }
 
   discard(name: string): void {

@@ -13,6 +13,8 @@ import { loadState, type MemberState, type StoredState, saveState } from './stat
 
 export interface StorageHost extends LogFilesHost {
   newId(): string;
+  /** Called when a damaged file cannot be kept. */
+  readonly reportLoss: (text: string) => void;
   log(level: 'notice' | 'warning', text: string): void;
 }
 
@@ -63,7 +65,7 @@ export class Storage {
 
 /** The caller has locked the directory. */
 export function openStorage(host: StorageHost): Storage | Failure {
-  const { directory, disk } = host;
+  const { directory, disk, reportLoss } = host;
   const store = new SnapshotStore(disk, directory);
   const state = create(disk, directory) ?? loadState(disk, directory);
   if (state instanceof Failure) return state;
@@ -79,7 +81,9 @@ export function openStorage(host: StorageHost): Storage | Failure {
     return saveState(disk, directory, state);
   };
   const notice = (text: string): void => host.log('notice', text);
-  const commitIndex = recoverLog({ disk, directory, damaged, notice }, log, base);
+  const wasDamaged = state.integrity === 'damaged';
+  const recovery = { disk, directory, damaged, notice, reportLoss, wasDamaged };
+  const commitIndex = recoverLog(recovery, log, base);
   if (commitIndex instanceof Failure) return commitIndex;
   if (base === noBase && state.integrity !== 'damaged') damaged('its snapshot is missing');
   const unmoved = unopened === 'corrupt' ? store.setAside() : undefined;

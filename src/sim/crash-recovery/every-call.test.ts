@@ -11,6 +11,7 @@ import { test } from 'node:test';
 import { failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Threads } from '../../platform/threads.ts';
+import type { Server } from '../../server/server.ts';
 import { type DiskCall, type FaultOf, FaultyDisk } from '../faulty-disk.ts';
 import { putFile, SimServer, startOnMachine } from '../testing.ts';
 
@@ -25,6 +26,7 @@ class Trial extends SimServer {
   readonly calls: { readonly call: DiskCall; readonly path: string }[] = [];
   /** Calls are counted while this is set. */
   plan: { readonly at: number; readonly fault: Fault } | undefined;
+  only: RegExp | undefined;
   hasCrashed = false;
   hasErrorReply = false;
 
@@ -33,6 +35,7 @@ class Trial extends SimServer {
     // In the simulator, a dead process finishes its event.
     const refused = { failure: failure('EIO'), doneBytes: 0 };
     if (!machine.isRunning) return refused;
+    if (this.only?.test(`${call} ${path}`) === false) return undefined;
     if (plan === undefined || this.calls.push({ call, path }) !== plan.at + 1) return undefined;
     if (plan.fault === 'ENOSPC') return { failure: failure('ENOSPC'), doneBytes: 0 };
     if (plan.fault === 'kill') machine.stop();
@@ -54,7 +57,19 @@ class Trial extends SimServer {
       };
       return { ...platform, disk, threads };
     });
-    return this.isReady();
+    const isReady = this.isReady();
+    const cluster = this.server?.cluster?.cluster;
+    if (cluster !== undefined) {
+      this.ask('CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
+      this.until(() => cluster.health.isOk);
+    }
+    return isReady;
+  }
+
+  /** Starts work that no command can ask for. */
+  inside(work: (server: Server) => void): void {
+    const { machine, server } = this;
+    if (machine.isRunning) server?.event(() => work(server));
   }
 
   run(...commands: string[]): void {
@@ -107,7 +122,7 @@ class Trial extends SimServer {
   }
 
   get data(): string {
-    return String(this.ask('MGET', 'a', 'b'));
+    return String(this.ask('MGET', 'a', '{a}b'));
   }
 
   get warnings(): string[] {
@@ -116,7 +131,7 @@ class Trial extends SimServer {
 }
 
 const words = (args: string): string[] => `${common} ${args}`.trim().split(' ');
-const set = (value: string): string => `MSET a ${value} b ${value}`;
+const set = (value: string): string => `MSET a ${value} {a}b ${value}`;
 const dumps = new Map<string, Uint8Array>();
 
 function dumpOf(value: string): Uint8Array {
@@ -142,10 +157,21 @@ interface Operation {
   readonly before?: string;
   /** True if (3) applies. */
   readonly keeps?: boolean;
+  /** A file that is durable unless the server has died or reported a failure. */
+  readonly leaves?: string;
+  /** Selects the calls to fail, by kind and path, if other tests cover the rest. */
+  readonly only?: RegExp;
+  /** The arguments of a peer without which the server has no quorum. */
+  readonly partner?: string;
+  /** True if the server starts, but must wait for a peer to send it the data. */
+  readonly isDamaged?: boolean;
 }
 
 const rdb = '--save 3600 1';
 const aof = '--appendonly yes --appendfsync always';
+const raft = '--raft-log-size 16kb --raft-members server:6379';
+const raftPair = `${raft} peer:6379`;
+const givingUp = /No copy can be kept|kept in memory|CANNOT BE SAVED/;
 
 function commands(args: string, ...list: string[]): Operation {
   return { args, act: (trial) => trial.run(set('new'), ...list) };
@@ -189,6 +215,70 @@ function restore(args: string, changesEvery: number): Operation {
       trial.advance(2000);
       trial.run(set('new'), 'SHUTDOWN');
     },
+  };
+}
+
+/** An operation that changes neither key. */
+function aside(args: string, rest: Omit<Operation, 'args'>): Operation {
+  const prepare = (trial: Trial): void => {
+    trial.run(set('new'), 'SAVE');
+    rest.prepare?.(trial);
+  };
+  return { ...rest, args, before: 'new', prepare };
+}
+
+/** Like `open()`, which gives up the original only if it has a copy. */
+function keptByOpen(how: 'keepCopy' | 'keepLink'): Operation {
+  return aside(rdb, {
+    keeps: true,
+    prepare: (trial) => trial.platform?.disk.replaceTextNow('/original', precious),
+    act: (trial) =>
+      trial.inside(({ directory }) => {
+        trial.hasErrorReply = directory[how]('/original', 'dump.rdb.ignored') !== undefined;
+        if (!trial.hasErrorReply) directory.disk.replaceTextNow('/original', '');
+      }),
+  });
+}
+
+/** The node loses the slot of `d`, and then that of `c`, which has `count` keys. */
+function lostSlots(count: number, only: RegExp): Operation {
+  const keys = Array.from({ length: count }, (_, i) => `{c}${i}`);
+  return aside(`${rdb} --cluster-enabled yes`, {
+    keeps: true,
+    only,
+    prepare: (trial) => trial.run('SET d 1', `MSET ${keys.join(' 1 ')} ${precious}`, 'SAVE'),
+    act(trial) {
+      for (const slot of [11298, 7365]) {
+        trial.inside(({ replication }) => replication.ledger.saveLostSlots([slot], `${slot}`));
+      }
+      trial.run(`DEL ${keys.join(' ')}`, 'SAVE');
+    },
+  });
+}
+
+function takeRaftSnapshot(trial: Trial): void {
+  const { snapshots } = trial.server!.raft!;
+  trial.inside(() => snapshots.want(1));
+  trial.until(() => !snapshots.isWanted);
+}
+
+/** `aheadBytes` is the size of the entries between the damage and the data that must be kept. */
+function damagedRaft(name: RegExp, aheadBytes: number): Operation {
+  return {
+    args: raft,
+    starts: true,
+    keeps: true,
+    isDamaged: true,
+    only: /^(?!stat|close).*raft/,
+    prepare(trial) {
+      trial.run(`SET d ${'x'.repeat(aheadBytes)}`, `SET c ${precious}`, 'SET d 1');
+      const [path, text = ''] = trial.files().find(([one]) => name.test(one))!;
+      trial.platform?.disk.replaceTextNow(
+        path,
+        text.replace(/old|snapshot/, (s) => s.toUpperCase()),
+      );
+    },
+    act: (trial) => trial.boot(raft),
   };
 }
 
@@ -249,13 +339,66 @@ const operations: Readonly<Record<string, Operation>> = {
   'a restore of a snapshot': restore(rdb, 0),
   'a restore of changes to an RDB file': restore(rdb, 1),
   'a restore to an AOF': restore(aof, 1),
+  'a spill': aside(
+    '--repl-spill yes --repl-backlog-size 16kb --client-output-buffer-limit replica 100kb 0 0',
+    {
+      only: /spill/,
+      act(trial) {
+        trial.run('CONFIG SET rdb-key-save-delay 300000');
+        const primary = trial.server!.replication;
+        const peer = trial.addPeer('--replicaof server 6379 --replica-full-sync-buffer-limit 1');
+        trial.until(() => trial.server?.snapshots.running !== undefined);
+        trial.run(...[1, 2, 3, 4].map((i) => `SET ${i} ${'x'.repeat(30_000)}`));
+        trial.until(() => peer.replication.offset === primary.offset);
+        if (trial.machine.isRunning) assert.equal(peer.engine.keyspace.databases[0].size, 6);
+      },
+    },
+  ),
+  'a copy for open()': keptByOpen('keepCopy'),
+  'a link for open()': keptByOpen('keepLink'),
+  'losing small slots': lostSlots(1, /lost-writes/),
+  'losing a large slot': lostSlots(1001, /lost-slots/),
+  'a Raft snapshot': aside(raft, { only: /snapshot|syncDirectory/, act: takeRaftSnapshot }),
+  'a start from a Raft snapshot': aside(raft, {
+    starts: true,
+    only: /snapshot/,
+    prepare: takeRaftSnapshot,
+    act(trial) {
+      const data = trial.boot(raft) && trial.data;
+      if (trial.machine.isRunning) assert.match(String(data), /^(new,new$|-)/);
+    },
+  }),
+  'the copy before a Raft import': {
+    ...fullSync(raft),
+    only: /previous/,
+    act(trial) {
+      trial.run('REPLICAOF peer 6379');
+      trial.until(() => trial.server?.engine.keyspace.databases[0].size === 2);
+      trial.advance(200);
+      assert(trial.hasCrashed || trial.files().some(([path]) => path.includes('.previous-')));
+    },
+  },
+  "a diverged Raft member's copy and repair": aside(`${raftPair} --raft-priority 0`, {
+    partner: raftPair,
+    only: /diverge|snapshot-/,
+    leaves: '/raft/divergence.rdb',
+    act(trial) {
+      const { repair } = trial.server!.raft!.comparison;
+      trial.inside(() => repair.begin(['a key'], true));
+      trial.until(() => repair.completed > 0);
+    },
+  }),
+  'damage in the last Raft log file': damagedRaft(/log-/, 1),
+  'damage in an earlier Raft log file': damagedRaft(/log-/, 5000),
+  'damage in the description of a Raft snapshot': damagedRaft(/snapshot$/, 1),
 };
 
 // Starting a server takes most of the time, so equal starts are not repeated.
 const prepared = new Map<Operation, Files>();
 const recovered = new Map<string, string>();
 
-function setUp({ args, prepare }: Operation, trial: Trial): Trial {
+function setUp({ args, partner, prepare }: Operation, trial: Trial): Trial {
+  if (partner !== undefined) trial.addPeer(partner);
   trial.boot(args);
   trial.run(set('old'), 'SAVE');
   prepare?.(trial);
@@ -269,23 +412,29 @@ function perform(operation: Operation, trial: Trial, plan: Trial['plan']): void 
     prepared.set(operation, files);
     trial.install(files);
   } else setUp(operation, trial);
+  // Raft mode refuses the SAVE of the preparation.
+  if (operation.args.startsWith(raft)) trial.hasErrorReply = false;
+  trial.only = operation.only;
   trial.plan = plan;
   act(trial);
   trial.plan = undefined;
 }
 
 function check(operation: Operation, trial: Trial, usual: readonly string[]): void {
-  const { args, before = 'old', keeps, lastArgs = args } = operation;
+  const { args, before = 'old', isDamaged, keeps, lastArgs = args, leaves } = operation;
   const { hasCrashed, hasErrorReply, machine, warnings } = trial;
   const isReported = hasErrorReply || warnings.some((line) => !usual.includes(line));
-  const hasGivenUp = warnings.some((line) => /No copy can be kept|kept in memory/.test(line));
+  const hasGivenUp = warnings.some((line) => givingUp.test(line));
   const hasFailed = !machine.isRunning && !warnings.some((line) => line.includes('bye bye'));
   assert(hasCrashed || isReported || !hasFailed, 'it exits without a reason');
   if (!hasCrashed) machine.crash();
+  if (leaves !== undefined && !hasCrashed && !isReported) trial.content(leaves);
   const key = JSON.stringify([lastArgs, trial.files()]);
-  const data = recovered.get(key) ?? (trial.boot(lastArgs) ? trial.data : 'no start');
+  const read = (): string => (isDamaged === true ? 'no data' : trial.data);
+  const data = recovered.get(key) ?? (trial.boot(lastArgs) ? read() : 'no start');
   recovered.set(key, data);
-  if (data !== `${before},${before}` || !(hasCrashed || isReported)) assert.equal(data, 'new,new');
+  const isOld = data === `${before},${before}` && (hasCrashed || isReported);
+  if (!isOld) assert.equal(data, isDamaged === true ? 'no data' : 'new,new');
   assert(keeps !== true || hasGivenUp || machine.disk.keeps(precious), 'nothing was kept');
 }
 

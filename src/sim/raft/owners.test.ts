@@ -34,7 +34,7 @@ function localMember(): LocalMember & { readonly reopen: () => Storage } {
       monotonicUs: () => 0,
       written() {},
     };
-    const opened = openStorage({ ...place, ...log, newId: () => 'a', log() {} });
+    const opened = openStorage({ ...place, ...log, newId: () => 'a', log() {}, reportLoss() {} });
     assert.ok(opened instanceof Storage);
     return opened;
   };
