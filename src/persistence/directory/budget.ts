@@ -7,18 +7,22 @@
  * (1) A kept file is deleted only after a write to its volume has failed, never because of an
  *     estimate.
  * (2) Data that is given up is always logged and counted.
+ * (3) A copy in progress may turn out not to fit, so it displaces only other copies of the data
+ *     set.
  */
 import { assert } from '../../base/assert.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { evictionOrder, type KeptFile } from './kept-copies.ts';
-import { damagedSuffix, streamTailName } from './names.ts';
+import { damagedSuffix, type KeptCause, streamTailName } from './names.ts';
 import { directoryOf } from './publish.ts';
 
 /** The writer of optional files that are still open. */
 export interface Holder {
   readonly sizeBytes: number;
+  /** True if the data may exist nowhere else, so that (1) applies. */
+  readonly isUnique?: boolean;
   /** Frees the space, if possible before it returns. */
   release(): void;
 }
@@ -39,6 +43,7 @@ interface KeptFiles {
 /** Holders leave as much free as they hold, up to this size. */
 const marginBytesMax = 16 * 1024 * 1024;
 const checkPeriodUs = 1_000_000;
+const copyCauses: readonly KeptCause[] = ['raft-divergence', 'replaced-data'];
 
 export class Budget {
   /** The number of kept files that were deleted for lack of space, or could not be written. */
@@ -76,7 +81,7 @@ export class Budget {
     this.#checkAtUs = Number.POSITIVE_INFINITY;
     this.#measure((freeBytes) => {
       this.#checkAtUs = monotonicUs() + checkPeriodUs;
-      if (freeBytes < this.#marginBytes) this.#host.event(() => this.#releaseHolder());
+      if (freeBytes < this.#marginBytes) this.#host.event(() => releaseOne(this.#expendable));
     });
   }
 
@@ -86,21 +91,23 @@ export class Budget {
     // The copy of one damaged file must not displace the others.
     if (path.endsWith(damagedSuffix)) return false;
     const mayHelp = (optional: string): boolean => this.#isSameVolume(optional, directoryOf(path));
-    if (this.#marginBytes > 0 && mayHelp(this.#directory.path) && this.#releaseHolder(writer)) {
-      return true;
-    }
+    const holders = [...new Set([...this.#expendable, ...this.#holders])].filter(
+      (holder) => holder !== writer && holder.sizeBytes > 0,
+    );
+    if (holders.length > 0 && mayHelp(this.#directory.path) && releaseOne(holders)) return true;
     if (monotonicUs() < this.#searchAtUs) return false;
     // Once the server has started, that file only serves a second restart without writes.
     const tail = this.#directory.pathOf(streamTailName);
     const { disk } = this.#host.platform;
     if (mayHelp(this.#directory.path) && disk.unlinkNow(tail) === undefined) return true;
     for (const file of evictionOrder(this.#directory.kept())) {
+      if (writer !== undefined && !copyCauses.includes(file.cause)) continue;
       if (!mayHelp(directoryOf(file.path)) || this.#directory.remove(file) !== undefined) continue;
       const what = `${file.path} (${file.cause}, ${file.sizeBytes} bytes)`;
       this.reportLoss(`The disk is full. Deleted ${what} to make room for ${path}`);
       return true;
     }
-    this.#searchAtUs = monotonicUs() + checkPeriodUs;
+    if (writer === undefined) this.#searchAtUs = monotonicUs() + checkPeriodUs;
     return false;
   }
 
@@ -114,19 +121,14 @@ export class Budget {
     this.#host.engine.log('warning', `WARNING: ${text}. That data may exist nowhere else.`);
   }
 
-  #releaseHolder(except?: Holder): boolean {
-    for (const holder of this.#holders) {
-      const { sizeBytes } = holder;
-      if (holder === except || sizeBytes === 0) continue;
-      holder.release();
-      if (holder.sizeBytes < sizeBytes) return true;
-    }
-    return false;
+  get #expendable(): Holder[] {
+    return [...this.#holders].filter(({ isUnique }) => isUnique !== true);
   }
 
   get #marginBytes(): number {
     let heldBytes = 0;
-    for (const { sizeBytes } of this.#holders) heldBytes += sizeBytes;
+    for (const { isUnique, sizeBytes } of this.#holders)
+      if (isUnique !== true) heldBytes += sizeBytes;
     return Math.min(heldBytes, marginBytesMax);
   }
 
@@ -147,4 +149,12 @@ export class Budget {
         done(free instanceof Failure ? unknown : free),
       );
   }
+}
+
+function releaseOne(holders: readonly Holder[]): boolean {
+  return holders.some((holder) => {
+    const { sizeBytes } = holder;
+    if (sizeBytes > 0) holder.release();
+    return holder.sizeBytes < sizeBytes;
+  });
 }

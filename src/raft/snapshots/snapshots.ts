@@ -203,7 +203,10 @@ export class Snapshots {
           return;
         }
         this.#store.discard(name);
-        if (isLackOfSpace(String(report))) host.directory.budget.makeRoom(this.#store.pathOf(name));
+        // The copy of a diverged member is optional, and is not tried again.
+        const isNecessary = this.isTaking || state.group === '';
+        if (isNecessary && isLackOfSpace(String(report)))
+          host.directory.budget.makeRoom(this.#store.pathOf(name));
         if (outcome.is === 'failed') done(outcome.why);
         else done(isCurrent ? String(report ?? 'the file has disappeared') : undefined);
       },

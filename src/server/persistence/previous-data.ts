@@ -21,7 +21,7 @@ export class PreviousData {
   latest: string | undefined;
   readonly #server: Server;
   /** The copy in progress. Its size is an estimate. */
-  readonly #holder = { sizeBytes: 0, release: (): void => this.#giveWay() };
+  readonly #holder = { sizeBytes: 0, isUnique: true, release: (): void => this.#giveWay() };
 
   constructor(server: Server) {
     this.#server = server;

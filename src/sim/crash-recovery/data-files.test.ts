@@ -276,6 +276,22 @@ for (const [name, write] of Object.entries(writers)) {
   });
 }
 
+test('a copy is kept if it just fits, and displaces no ledger if it does not', () => {
+  for (const share of [1.1, 0.1]) {
+    const node = nodeWith(12_000, 'no');
+    const { disk } = node.machine;
+    node.ask('SAVE');
+    node.ask('CONFIG', 'SET', 'rdb-key-save-delay', 200);
+    putFile(node.platform as Platform, '/lost-writes-1-0-0-9-1.aof', new Uint8Array(70_000));
+    disk.quotaBytes = disk.usedBytes + Math.ceil(share * node.content('/dump.rdb').length);
+    node.followStranger();
+    node.advance(8000);
+    assert.equal(node.ask('DBSIZE'), 1);
+    assert.deepEqual(node.keptKeys(), share > 1 ? [12_000] : []);
+    assert.equal(node.names(/lost-writes-1-/).length, 1);
+  }
+});
+
 test('DEBUG RELOAD of a truncated file replies with an error', () => {
   const node = new Node(1);
   node.start(['--enable-debug-command', 'yes']);
