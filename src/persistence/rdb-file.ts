@@ -82,6 +82,7 @@ class FileSink implements ByteSink {
   }
 
   #stop(cause: Failure): void {
+    assert(this.held === undefined, 'RDB file: nothing is written while it waits for room');
     const { askForRoom } = this.#plan;
     if (askForRoom === undefined || !isOutOfSpace(cause)) this.failure = cause;
     else {

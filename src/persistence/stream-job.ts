@@ -12,6 +12,7 @@
  * (2) A slot is reused only after its chunk was acknowledged.
  */
 
+import { assert } from '../base/assert.ts';
 import { copyShared } from '../base/shared-copy.ts';
 import { type FrozenAuxiliary, frozenBulk } from '../keyspace/auxiliary.ts';
 import type { DatabaseRoots } from '../keyspace/key-walk.ts';
@@ -93,6 +94,7 @@ class Pieces implements ByteSink {
     const length = this.#length;
     if (length === 0) return;
     const [slot] = this.#free;
+    assert(!this.#ahead.includes(slot), 'stream job: only an acknowledged slot is reused');
     const mayKeep = this.#free.length > 1;
     const from = slot * pieceBytes;
     this.#host.report(mayKeep ? [slot, length] : this.#memory.slice(from, from + length));

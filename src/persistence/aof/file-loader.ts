@@ -14,6 +14,7 @@
  *     looks like damage to synced data, so the file is cut at such a hole only if `Loading.holes`
  *     allows it.
  */
+import { assert } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import { Crc64 } from '../../base/crc64.ts';
 import type { Config } from '../../engine/config/config.ts';
@@ -423,6 +424,7 @@ export class FileLoader {
     const { disk, log } = this.#host;
     const name = this.#name;
     const { goodUntil } = this.#replay;
+    assert(this.#isLast, 'AOF: a file is truncated only if no data follows it');
     log('warning', `!!! Truncating the AOF ${name} at offset ${goodUntil}${remark} !!!`);
     const failed = truncateFile(disk, this.#path, goodUntil);
     if (failed !== undefined) {

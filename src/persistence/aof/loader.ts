@@ -8,6 +8,7 @@
  * (3) Only a resume point in the first incremental file counts, and only if no data follows. A
  *     power failure may have removed the end of an earlier file without leaving a trace.
  */
+import { assert } from '../../base/assert.ts';
 import { Crc64 } from '../../base/crc64.ts';
 import { checksumBase, checksumRange } from './file-checksum.ts';
 import { FileLoader, type FileOutcome, type LoaderHost, lengthUnknown } from './file-loader.ts';
@@ -63,6 +64,7 @@ export class LogLoader {
       clock.soon(() => this.#finish());
       return;
     }
+    assert(this.#sizes.length === this.#files.length, 'AOF: every listed file exists');
     loading.begin(this.#totalBytes);
     this.#load(0);
   }

@@ -341,6 +341,7 @@ export class AppendOnlyLog {
   /** Switches to a new incremental file. Changes nothing on failure. */
   beginIncrement(): Failure | undefined {
     const { directory, manifest, state } = this;
+    assert(this.loss === undefined, 'AOF: a directory that was taken is not written to');
     const isStarting = state === 'starting';
     const next = isStarting ? manifest : withNewIncrement(manifest, directory.logName);
     const name = isStarting
@@ -354,6 +355,8 @@ export class AppendOnlyLog {
       return unlisted;
     }
     this.#host.log('notice', `Creating AOF incr file ${name} on background rewrite`);
+    assert(this.stream.length === 0, 'AOF: earlier changes are in the previous file');
+    assert(this.manifest === next, 'AOF: a file is listed before it is written to');
     this.writer.use(file, 0);
     if (!isStarting) this.watchFiles();
     this.#generation++;

@@ -11,6 +11,7 @@
  * (4) A failed command stops the replay unless `propagation-error-behavior` says otherwise. The
  *     command's changes would be missing, and later commands may depend on those changes.
  */
+import { assert } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { Args } from '../../engine/args.ts';
 import type { Command } from '../../engine/command.ts';
@@ -216,6 +217,7 @@ export class Replay {
   #execute(command: Command): void {
     const engine = this.#engine;
     const { name } = command;
+    assert(!this.isInTransaction, 'replay: a transaction runs only after its EXEC');
     this.resumePoints.point = undefined;
     this.#hasWritten ||= command.isWrite;
     if (name === 'ping') this.#lacksEntries ||= recordsMissingEntry(engine, this.#session);

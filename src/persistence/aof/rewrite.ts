@@ -166,6 +166,7 @@ export class LogRewrite {
     this.count++;
     this.#form = config.bool('aof-use-rdb-preamble') ? 'rdb' : 'aof';
     this.startedSeconds = this.#seconds;
+    assert(this.#log.stream.length === 0, 'rewrite: the snapshot begins with the incremental file');
     this.#ended(bases.writeNow(this.#temporaryPath, this.#form));
   }
 

@@ -20,6 +20,7 @@
  *     base file contains it.
  * (4) Intervals use the monotonic clock, because the wall clock can go backwards.
  */
+import { assert } from '../../base/assert.ts';
 import type { Config } from '../../engine/config/config.ts';
 import type { Choice } from '../../engine/config/directives/table.ts';
 import type { EngineLog } from '../../engine/engine.ts';
@@ -327,6 +328,7 @@ export class LogWriter {
   }
 
   #wrote(bytes: number): void {
+    assert(bytes <= this.#stream.length, 'AOF: only buffered changes are written');
     this.fileBytes += bytes;
     this.logBytes += bytes;
     this.written(bytes);
@@ -361,6 +363,7 @@ export class LogWriter {
       return;
     }
     if (kept > 0) this.#wrote(kept);
+    assert(this.#stream.length > 0, 'AOF: a failed write drops no change');
     const problem = written instanceof Failure ? written : failure('ENOSPC');
     this.#setProblems(problem, this.#syncProblem);
   }
@@ -459,6 +462,7 @@ export class LogWriter {
       else this.#doubtfulAt = position.at;
       syncs.shift();
     }
+    assert(this.#reached.at <= this.#stream.takenBytes, 'AOF: only written data counts as synced');
     if (!this.isDoubtful) this.#synced = this.#reached;
   }
 

@@ -13,6 +13,7 @@
  * (4) Clients never wait for the spill. While the disk is slow or has no room, the stream stays in
  *     memory, up to the usual limit.
  */
+import { assert } from '../../base/assert.ts';
 import type { Holder } from '../../persistence/directory/budget.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import { type Backlog, copyFrom } from '../backlog.ts';
@@ -153,9 +154,11 @@ export class Spill implements Holder {
       const offset = this.#nextOffset;
       const length = Math.min(until - offset, bytesMax - files.sizeBytes, this.#grantedBytes);
       this.#grantedBytes -= length;
+      assert(this.#grantedBytes >= 0, 'spill: the files grow only within the budget');
       this.#batch ??= new Uint8Array(grantBytesMax);
       const written = this.#busyUntil((error) => error && this.#failed(error));
       files.append(offset, copyFrom(backlog, offset, this.#batch.subarray(0, length)), written);
+      assert(files.sizeBytes <= bytesMax, 'spill: the files stay within their limit');
     }
   }
 

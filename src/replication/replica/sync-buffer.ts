@@ -57,6 +57,7 @@ export class SyncBuffer {
     const blocks = this.#blocks;
     assert(blocks !== undefined, 'sync buffer: it is not empty');
     const { bytes, length, start } = blocks.blockAt(this.#offset);
+    assert(start === this.#offset, 'sync buffer: no byte is applied twice');
     this.#offset = start + length;
     if (this.length === 0) this.clear();
     else this.#server.engine.keyspace.arena.droppedBytes += blocks.trim(this.#offset);
