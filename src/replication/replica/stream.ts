@@ -30,6 +30,7 @@ import type { RequestBatch } from '../../engine/request-batch.ts';
 import type { Session } from '../../engine/session.ts';
 import { loggedError, logUnexpectedError } from '../../engine/unexpected-error.ts';
 import { RequestParser } from '../../resp/request-parser.ts';
+import { expiryOf } from '../../values/value.ts';
 
 /** The user of a `PrimaryStream`: a replica's link to its primary, or a slot import. */
 export interface StreamOwner {
@@ -37,7 +38,10 @@ export interface StreamOwner {
   readonly needsAll?: boolean;
   /** Also run the commands that `rename-command` hides, in a stream that Raft members wrote. */
   readonly knowsOriginalNames?: boolean;
-  /** Receives complete, applied units in bytes[start, end). If any is a write, the last one is. */
+  /**
+   * Receives complete, applied units in bytes[start, end). If any changes data, the last one does.
+   * `hasWrite` ignores expiries, which a primary repeats if it loses them in a restart.
+   */
   applied(bytes: Uint8Array, start: number, end: number, hasWrite: boolean): void;
   /** Receives a log message about invalid input. */
   reportError(line: string): void;
@@ -86,6 +90,8 @@ export class PrimaryStream {
   /** During `#run`, the end of the latest unit with a write. */
   #writeEndAt = 0;
   #hasUnitWrite = false;
+  /** True if the only writes between `#fedAt` and `#unitAt` are deletions of expired keys. */
+  #hasOnlyExpiries = true;
   isBroken = false;
   /** The command that stopped the stream, if any. */
   refusal: StreamRefusal | undefined;
@@ -202,7 +208,10 @@ export class PrimaryStream {
   /** Passes the applied bytes to the owner. */
   #settle(bytes: Uint8Array): void {
     const restAt = Math.max(this.#fedAt, this.#writeEndAt);
-    if (restAt > this.#fedAt) this.#owner.applied(bytes, this.#fedAt, restAt, true);
+    if (restAt > this.#fedAt) {
+      this.#owner.applied(bytes, this.#fedAt, restAt, !this.#hasOnlyExpiries);
+      this.#hasOnlyExpiries = true;
+    }
     if (this.#unitAt > restAt) this.#owner.applied(bytes, restAt, this.#unitAt, false);
     this.#fedAt = this.#unitAt;
   }
@@ -234,6 +243,7 @@ export class PrimaryStream {
     // by passing all earlier bytes to the owner. Do the same before a PING, which is not written
     // to the AOF and must not count toward the offset that the AOF records for the previous write.
     if ((command.flags & commandFlags.admin) !== 0 || command.name === 'ping') this.#settle(bytes);
+    if (this.#hasUnitWrite) this.#hasOnlyExpiries &&= this.#isExpiry(command);
     const errorsBefore = engine.stats.errorReplies;
     call(engine, session, command, false);
     // A command in the stream must never block, because the commands after it have already run on
@@ -244,6 +254,16 @@ export class PrimaryStream {
       this.#refuse({ text: engine.stats.latestError, command, isTorn });
     }
     if (engine.blocking.hasReady) engine.blocking.serve();
+  }
+
+  #isExpiry({ name }: Command): boolean {
+    const { context, keyspace } = this.#engine;
+    const { args } = context;
+    if (args.count !== 2 || (name !== 'del' && name !== 'unlink')) return false;
+    const db = keyspace.databases[this.#session.database];
+    const ref = db.find(args.bytes, args.start(1), args.end(1));
+    const expiryMs = ref === 0 ? -1 : expiryOf(keyspace.arena, ref);
+    return expiryMs >= 0 && expiryMs <= keyspace.nowMs;
   }
 
   /** Returns the command, or an error message if it is unknown or has the wrong arity. */

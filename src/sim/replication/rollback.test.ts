@@ -202,6 +202,18 @@ test('messages that overflow the backlog are no lost writes', () => {
   assert.equal(ask(primary, 'SET', 'new', '1'), 'OK');
 });
 
+for (const cause of ['expiry', 'DEL']) {
+  test(`a deletion after the last save is a lost write only if a client made it (${cause})`, () => {
+    const { ask, primary, restart, shard, state } = pairOf('empty', semiSync);
+    ask(primary, 'SET', 'session', '1', 'EX', cause === 'expiry' ? '1' : '1000');
+    ask(primary, 'SAVE');
+    if (cause === 'DEL') ask(primary, 'DEL', 'session');
+    shard.advance(3000);
+    restart();
+    assert.deepEqual(state(), cause === 'expiry' ? untroubled : kept);
+  });
+}
+
 test('confirmed writes are kept although the empty primary saves and restarts again', () => {
   const { ask, primary, restart, state } = pairOf('empty', semiSync);
   restart();
