@@ -48,6 +48,7 @@ const written = { ...empty, startup_data_changed: 'yes' };
 const redis = { uptime_in_seconds: 1, aof_enabled: 0, rdb_last_load_keys_loaded: 0 };
 const semiSync = { isSemiSync: true };
 const inexact = { ...semiSync, data: { ...data, lastWrite: { offset: 500, isExact: false } } };
+const crashed = { claim: 'unplaced', policy: 'refuse' } as const;
 const found = { ...semiSync, earlier: { seconds: 70, awaitsFailover: false } };
 
 const cases: readonly (readonly [string, Fields, Partial<RollbackCase>, string])[] = [
@@ -65,6 +66,9 @@ const cases: readonly (readonly [string, Fields, Partial<RollbackCase>, string])
   ['has served for a while', { ...written, startup_data_seconds: 10 }, {}, 'rollback follow'],
   ['wrote before the replica started', written, { claim: 'persisted' }, 'rollback follow'],
   ['meets a leftover file', empty, { claim: 'leftover' }, 'rollback follow'],
+  ['is empty and meets a crashed primary', empty, crashed, 'rollback failover'],
+  ['has written and meets a crashed primary', written, crashed, 'none follow'],
+  ['has a file and meets a crashed primary', from(ours, 499), crashed, 'none follow'],
   ['was chosen by an operator', empty, { claim: 'none', policy: 'refuse' }, 'none follow'],
   ['has saved and restarted again', from(successor, 450), found, 'rollback refused'],
   ['is an empty Redis', redis, {}, 'rollback failover'],

@@ -41,10 +41,11 @@ export interface RollbackCase {
   /**
    * Why the data is that of the primary's deployment. `live`: this process has replicated it.
    * `persisted`: it was loaded from files that the server keeps current. `leftover`: it was loaded
-   * by a server without persistence, so it may be of any age. `none`: an operator has chosen the
-   * primary, or the data has no replication history.
+   * by a server without persistence, so it may be of any age. `unplaced`: it was loaded from an AOF
+   * without a resume point, as after a primary's crash, so its offsets cannot be compared. `none`:
+   * an operator has chosen the primary, or the data has no replication history.
    */
-  readonly claim: 'live' | 'persisted' | 'leftover' | 'none';
+  readonly claim: 'live' | 'persisted' | 'leftover' | 'unplaced' | 'none';
   /** `expected`: the Sentinels are not connected now, or only other replicas can be promoted. */
   readonly failover: 'possible' | 'expected' | 'impossible';
   readonly isSemiSync: boolean;
@@ -61,8 +62,8 @@ export interface Verdict {
 }
 
 export function judgeRestart(facts: RollbackCase): Verdict {
-  const { claim, data, earlier, isSemiSync, policy, primary } = facts;
-  const isSuspect = claim !== 'none' && hasRestarted(facts);
+  const { data, earlier, isSemiSync, policy, primary } = facts;
+  const isSuspect = hasClaim(facts) && hasRestarted(facts);
   if (!isSuspect || shortfallOf(data, primary.lineage) === undefined) {
     return { finding: 'none', response: 'follow' };
   }
@@ -81,6 +82,13 @@ export function shortfallOf(data: ReplicaData, theirs: Lineage): 'older' | 'unre
   // The deletion of all keys is a write too.
   const isRelated = sharedOffset(wholeLineage(data), theirs) !== undefined;
   return data.isEmpty && !isRelated ? undefined : 'unrelated';
+}
+
+/** Without offsets, data is known to be better only than that of a primary that is still empty. */
+function hasClaim(facts: RollbackCase): boolean {
+  const { claim, primary } = facts;
+  if (claim !== 'unplaced') return claim !== 'none';
+  return primary.startup?.source === 'none' && isRolledBack(facts) && mayDisplace(facts);
 }
 
 function hasRestarted({ data, primary }: RollbackCase): boolean {

@@ -19,6 +19,8 @@ const secondUs = 1_000_000;
 const helloChannel = '__sentinel__:hello';
 /** Sentinels that stay away for this long while replication works have been retired. */
 const retiredSeconds = 600;
+/** A Sentinel that sends REPLICAOF also disconnects all Sentinels. They return within this time. */
+const resubscribeSeconds = 5;
 
 const explanations: Readonly<Record<Verdict['response'], string>> = {
   failover: 'This replica keeps its data while it waits for a failover.',
@@ -41,6 +43,7 @@ export class RollbackGuard {
   #ruling: Ruling | undefined;
   #linkedUs = Number.NEGATIVE_INFINITY;
   #monitoredUs = 0;
+  #reconfiguredUs = Number.NEGATIVE_INFINITY;
 
   constructor(server: ReplicationHost) {
     this.#server = server;
@@ -56,9 +59,10 @@ export class RollbackGuard {
 
   /** Called at start-up. */
   loaded(): void {
-    const { config, replication } = this.#server;
+    const { config, loading, replication } = this.#server;
     const persists = config.bool('appendonly') || config.savePoints().length > 0;
     if (replication.restart.source !== undefined) this.#claim = persists ? 'persisted' : 'leftover';
+    else if (config.bool('appendonly') && loading.position !== '') this.#claim = 'unplaced';
     this.#monitoredUs = this.#nowUs;
   }
 
@@ -80,7 +84,10 @@ export class RollbackGuard {
   primaryChanged(cause: 'operator' | 'failover'): void {
     this.#ruling = undefined;
     this.#linkedUs = Number.NEGATIVE_INFINITY;
-    if (cause === 'failover') return;
+    if (cause === 'failover') {
+      if (this.#hasSentinel) this.#reconfiguredUs = this.#nowUs;
+      return;
+    }
     this.confirmsWrites = false;
     this.disarm();
   }
@@ -144,7 +151,9 @@ export class RollbackGuard {
 
   get #failover(): RollbackCase['failover'] {
     const { cluster, replication } = this.#server;
-    if (cluster?.canFailOver ?? this.#hasSentinel) return this.#isBarred ? 'expected' : 'possible';
+    const hasSentinel =
+      this.#hasSentinel || this.#secondsSince(this.#reconfiguredUs) < resubscribeSeconds;
+    if (cluster?.canFailOver ?? hasSentinel) return this.#isBarred ? 'expected' : 'possible';
     return replication.restart.ownFiles.isMonitored ? 'expected' : 'impossible';
   }
 

@@ -240,6 +240,29 @@ for (const afterMs of [0, 100, 300, 1200]) {
   });
 }
 
+test('a primary that crashed with an AOF replaces its only successor if that restarts empty', () => {
+  const group = new Group(15, {
+    shards: [2],
+    downAfterMs: 5000,
+    serverLines: () => ['appendonly yes'],
+  });
+  group.settle();
+  const [old, next] = group.servers;
+  send(group, old, 'SET', 'key', '1');
+  group.advance(2000);
+  old.machine.stop();
+  group.until(() => next.isPrimary && group.isAgreed());
+  next.machine.stop();
+  const config = String.fromCharCode(...(next.machine.disk.contentOf('/etc/redis.conf') ?? []));
+  put(next, '/etc/redis.conf', latin1Bytes(`${config}appenddirname new\ndbfilename new.rdb\n`));
+  next.boot();
+  group.until(() => next.server !== undefined);
+  assert.equal(next.hasKeys, false);
+  old.boot();
+  group.advance(40_000);
+  assert.deepEqual(keysOf(group), [1, 1]);
+});
+
 test('a replica that returns after the primary has served for a while causes no failover', () => {
   const group = groupOf(14, 'empty');
   const [old, ...replicas] = group.servers;
