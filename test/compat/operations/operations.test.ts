@@ -21,11 +21,12 @@ const faults: readonly (readonly [seed: number, fault: string, problem: RegExp])
 ];
 /** A cluster on small volumes, and a planned failover without `masterauth`. */
 const furtherSeeds = [12, 629];
+const server = await shippedProgram('starling-server');
 
-describe('generated operations', { concurrency: 4, skip: whyImpossible() }, () => {
+describe('generated operations', { concurrency: 3, skip: whyImpossible() }, () => {
   for (const seed of [...furtherSeeds, ...faults.map(([it]) => it)]) {
     test(`seed ${seed} leaves a user no worse off than on Redis`, async () => {
-      const { report, verdict } = await runSeed(seed, await shippedProgram('starling-server'));
+      const { report, verdict } = await runSeed(seed, server);
       assert.equal(verdict, 'passed', report);
     });
   }
