@@ -120,7 +120,7 @@ async function slotMigration(hosts: Hosts, program?: string[]): Promise<string> 
 }
 
 async function snapshot(hosts: Hosts, store: Store): Promise<string> {
-  const [leader, lagging] = await leaderFirst(store, store.start(hosts.all, true));
+  const [leader, lagging, other] = await leaderFirst(store, store.start(hosts.all, true));
   const [begun, ended] = store.snapshotLines;
   await lagging.stop();
   await fill(store, leader, 44 * scale);
@@ -132,10 +132,13 @@ async function snapshot(hosts: Hosts, store: Store): Promise<string> {
   }
   await sleep(1000);
   hosts.shape(150, 1000);
-  for (const member of [leader, lagging]) member.output = '';
+  for (const member of [leader, lagging, other]) member.output = '';
   lagging.start();
-  await timeUntil(async () => leader.output.includes(begun));
-  const size = /(\d+) bytes|"bytes":(\d+)/.exec(leader.output.slice(leader.output.indexOf(begun)));
+  // The leader may have changed.
+  const sent = await until('the transfer', async () => {
+    return (leader.output + other.output).split(begun).at(1) ?? false;
+  });
+  const size = /(\d+) bytes|"bytes":(\d+)/.exec(sent);
   const time = await timeUntil(async () => lagging.output.includes(ended));
   return `${(Number(size?.[1] ?? size?.[2]) / 1e6).toFixed(0)} MB in ${time}`;
 }
@@ -159,7 +162,7 @@ async function idle(hosts: Hosts, store: Store): Promise<string> {
   const members = await leaderFirst(store, store.start(hosts.all));
   const pairs = Array.from({ length: 5000 }, (_, i) => [`key:${i}`, 'value']);
   if (store === raft) await ask(members[0], 'MSET', ...pairs.flat());
-  await sleep((store === raft ? 70_000 : 4000) * scale);
+  await sleep((store === raft ? 180_000 : 4000) * scale);
   const used = (): number => members.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0);
   const [before, seconds] = [used(), 16 * scale];
   await sleep(1000 * seconds);
