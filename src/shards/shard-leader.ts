@@ -219,8 +219,7 @@ export class ShardLeader {
   }
 
   abortMoves(reason: string): void {
-    // If the export has frozen its slots, RESOLVE finds out what has become of them.
-    this.moves.export?.end(reason);
+    this.moves.abort(reason);
     this.imports.drop(() => true);
   }
 

@@ -18,7 +18,7 @@ import {
   type SlotRanges,
   slotRangesText,
 } from '../../cluster/slot-migration/slot-ranges.ts';
-import { pieceBytes, type SendWindow } from '../../link/send-window.ts';
+import { pieceBytes, SendWindow } from '../../link/send-window.ts';
 import { slicedThreads } from '../../persistence/sliced-threads.ts';
 import { codeOf, problemOf, ShardLink } from '../links/shard-link.ts';
 import { givesAll, type ShardId } from '../map/shard-map.ts';
@@ -39,20 +39,19 @@ const replyMsMax = 60_000;
 const throttleMsMax = 100;
 const askPeriodMs = 100;
 
-export type Batch = Pick<Export, 'slots' | 'target' | 'window'>;
-
 export class Export {
   readonly target: ShardId;
   readonly slots: readonly number[];
   readonly ranges: SlotRanges;
   readonly window: SendWindow;
+  /** At the end, `Moves` closes it or passes it to the next batch. */
+  readonly link: ShardLink;
   sentBytes = 0;
   /** True if the target has had no memory for a piece. */
   isTooLarge = false;
   /** True if the plan no longer wants this move. */
   isCancelled = false;
   readonly #leader: ShardLeader;
-  readonly #link: ShardLink;
   readonly #handover: HandoverSource;
   readonly #copy: SlotCopy;
   readonly #definitions = new DefinitionsCopy();
@@ -65,14 +64,15 @@ export class Export {
   #aheadBytes = 0;
   #frozenMs = 0;
 
-  constructor(leader: ShardLeader, { slots, target, window }: Batch) {
-    this.window = window;
+  /** Continues with the connection and the window of `previous`, which has the same target. */
+  constructor(leader: ShardLeader, target: ShardId, slots: readonly number[], previous?: Export) {
+    this.window = previous?.window ?? new SendWindow(leader.server.platform.clock);
     this.#leader = leader;
     this.target = target;
     this.slots = slots;
     this.ranges = rangesOfSlots(slots);
     this.#handover = new HandoverSource({ target, ranges: this.ranges }, 'asking');
-    this.#link = new ShardLink(leader, { peer: target, replyMsMax });
+    this.link = previous?.link ?? new ShardLink(leader, { peer: target, replyMsMax });
     this.#copy = new SlotCopy(leader.server, slots, {
       snapshotStarted() {},
       piece: (bytes) => {
@@ -92,7 +92,7 @@ export class Export {
     const leader = this.#leader;
     if (this.phase !== 'asking') return;
     const words = ['SHARDLINK', 'IMPORT', slotRangesText(this.ranges), leader.gossip.mapText];
-    this.#link.ask(words, (reply) => {
+    this.link.ask(words, (reply) => {
       if (reply.is === 'error' && reply.text === notItsTurn)
         leader.after(askPeriodMs, () => this.#ask());
       else if (reply.is !== 'simple') this.end(problemOf(reply));
@@ -124,7 +124,6 @@ export class Export {
     else if (effect?.do === 'take') this.#take();
     else if (effect?.do === 'end') {
       this.#copy.close();
-      this.#link.close();
       this.#leader.moves.ended(this, effect.problem);
     }
   }
@@ -143,7 +142,7 @@ export class Export {
     const { map } = this.#leader;
     const isFrozen = this.phase === 'frozen' || this.phase === 'taking';
     const isWanted = !map.plan.isPaused && givesAll(map.plan.goals, this.ranges, this.target);
-    this.#link.followLeader();
+    this.link.followLeader();
     if (this.#copy.changedBytes > changedBytesMax) this.end('its keys change too quickly');
     else if (this.#delaysSnapshot) this.end('the target does not answer');
     else if (isFrozen && this.pausedMs > this.#timeoutMs) this.end('timed out');
@@ -199,7 +198,7 @@ export class Export {
     this.#sentMs = this.#leader.nowMs;
     this.sentBytes += bytes.length;
     this.window.sent(bytes.length);
-    this.#link.ask(['SHARDLINK', 'DATA', this.#pieces++, bytes], (reply) => {
+    this.link.ask(['SHARDLINK', 'DATA', this.#pieces++, bytes], (reply) => {
       this.window.acknowledged();
       this.isTooLarge ||= codeOf(reply) === 'OOM';
       if (reply.is === 'simple') this.#advance();
@@ -244,7 +243,7 @@ export class Export {
 
   #take(): void {
     const { gossip } = this.#leader;
-    gossip.fetchMap(this.#link, ['SHARDLINK', 'TAKE', this.#pieces, gossip.mapText], (problem) => {
+    gossip.fetchMap(this.link, ['SHARDLINK', 'TAKE', this.#pieces, gossip.mapText], (problem) => {
       this.#step(problem === undefined ? { is: 'answered' } : { is: 'failed', problem });
     });
   }

@@ -6,18 +6,19 @@
  *     arena, so the batch's snapshot would copy the whole data set. They wait until the moves have
  *     ended or fail, unless memory is short.
  * (2) A batch that does not fit is halved. A slot that does not fit alone waits behind all others.
- * (3) A batch costs about ten round trips besides its data. If those are slow, only its bytes limit
- *     it, so that the link is not idle for most of the time.
+ * (3) A batch costs several round trips besides its data, and a new connection a dozen more for its
+ *     handshake and TCP's slow start. If round trips are slow, only its bytes limit a batch, and it
+ *     continues on the connection of the previous one.
  */
 
 import { compactRangesText } from '../../cluster/slot-migration/slot-ranges.ts';
 import { backOffMs } from '../../link/back-off.ts';
-import { SendWindow } from '../../link/send-window.ts';
+import type { SendWindow } from '../../link/send-window.ts';
 import { LinkedSlots } from '../linked-slots.ts';
 import { claimOfEachSlot, misplacedSlots, type ShardMap } from '../map/shard-map.ts';
 import type { Frozen } from '../map/shard-state.ts';
 import type { ShardLeader } from '../shard-leader.ts';
-import { type Batch, Export } from './export.ts';
+import { Export } from './export.ts';
 import { HandoverSource } from './handover.ts';
 
 /** A batch limits the slots that wait for a failed target, and the work that is lost. */
@@ -43,8 +44,8 @@ export class Moves {
   #slotsMax = batchSlotsMax;
   readonly #deferred = new Set<number>();
   #linked = new LinkedSlots();
-  /** The previous batch, if it has moved. The next one continues with its window. */
-  #moved: Batch | undefined;
+  /** The previous batch, if it has moved to a distant shard; see (3). */
+  #moved: Export | undefined;
   #failures = 0;
   #dueMs = 0;
   /** The map in which there was nothing to move. */
@@ -81,7 +82,7 @@ export class Moves {
     if (misplaced.length === 0) {
       this.#linked = new LinkedSlots();
       this.#idleMap = map;
-      this.#moved = undefined;
+      this.#disconnect();
       this.#deferred.clear();
       this.#isAdvancing = false;
       this.#failures = 0;
@@ -92,6 +93,7 @@ export class Moves {
     if (linked === undefined) return;
     const all = misplaced.filter((slot) => !linked.has(slot));
     if (all.length === 0) {
+      this.#disconnect();
       this.#isAdvancing = false;
       this.#report(`Can't move slots: ${linked.get(misplaced[0])}`);
       return;
@@ -104,24 +106,35 @@ export class Moves {
     if (wanted.every((slot) => this.#deferred.has(slot))) {
       for (const slot of wanted) this.#deferred.delete(slot);
     }
-    const window =
-      this.#moved?.target === target ? this.#moved.window : new SendWindow(server.platform.clock);
+    if (this.#moved?.target !== target) this.#disconnect();
     const slots = this.#batchOf(
       wanted.filter((slot) => !this.#deferred.has(slot)),
-      window,
+      this.#moved?.window,
     );
-    this.export = new Export(this.#leader, { slots, target, window });
+    this.export = new Export(this.#leader, target, slots, this.#moved);
+    this.#moved = undefined;
+  }
+
+  /** If the export has frozen its slots, RESOLVE finds out what has become of them. */
+  abort(reason: string): void {
+    this.export?.end(reason);
+    this.#disconnect();
+  }
+
+  #disconnect(): void {
+    this.#moved?.link.close();
+    this.#moved = undefined;
   }
 
   /** Takes the highest slots, so that the remaining ones stay in one range. */
-  #batchOf(slots: readonly number[], window: SendWindow): number[] {
+  #batchOf(slots: readonly number[], window: SendWindow | undefined): number[] {
     const { config, engine } = this.#leader.server;
     const [database] = engine.keyspace.databases;
     const keyBytes = engine.keyspace.arena.usedBytes / Math.max(1, database.size);
     const rate = config.integer('cluster-move-rate') || Number.POSITIVE_INFINITY;
     let bytesLeft = Math.min(batchBytesMax, batchSecondsMax * rate);
     let count = 0;
-    const isDistant = window.roundTripMs >= slowRoundTripMs && this.#slotsMax === batchSlotsMax;
+    const isDistant = window !== undefined && this.#slotsMax === batchSlotsMax;
     const slotsMax = isDistant ? slots.length : Math.min(slots.length, this.#slotsMax);
     if (isDistant) bytesLeft = Math.min(bytesLeft, batchWindowsMax * window.bytes);
     while (count < slotsMax && bytesLeft > 0) {
@@ -131,14 +144,13 @@ export class Moves {
   }
 
   /** Called by the export. If it has frozen its slots and failed, the outcome is still unknown. */
-  ended(
-    { isCancelled, isTooLarge, pausedMs, sentBytes, slots, target, window }: Export,
-    problem: string | undefined,
-  ): void {
+  ended(batch: Export, problem: string | undefined): void {
+    const { isCancelled, isTooLarge, link, pausedMs, sentBytes, slots, target, window } = batch;
     const leader = this.#leader;
     const what = `slots ${compactRangesText(slots)} to shard ${target}`;
     this.export = undefined;
-    this.#moved = problem === undefined ? { slots, target, window } : undefined;
+    if (problem === undefined && window.roundTripMs >= slowRoundTripMs) this.#moved = batch;
+    else link.close();
     this.#isAdvancing = problem === undefined;
     leader.shard.moveTotals.bytes += sentBytes;
     if (leader.hasEnded) return;
