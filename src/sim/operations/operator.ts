@@ -13,7 +13,7 @@ import type { Command, Task } from './site.ts';
 /** Long enough for a PING to advance the replication offset. */
 const idleMs = 1200;
 const messagesPerUnit = 16;
-const confirmationMs = { starling: '30000', simulator: '5000' };
+const confirmationMs = { starling: '10000', simulator: '5000' };
 
 export class Operator {
   readonly deployment: Deployment;
