@@ -7,6 +7,7 @@ import {
   pairsOf,
   type Reply,
 } from '../../console/model/reply.ts';
+import { readJson } from './json-reader.ts';
 import { addRange, ask, askIfKnown, canonicalNumber, checked, type Reader } from './steps.ts';
 
 const arrayIndexMax = String(2n ** 64n - 2n);
@@ -52,9 +53,7 @@ export const moduleReaders: Readonly<Record<string, Reader>> = {
     });
   },
 
-  *'ReJSON-RL'(key, digest) {
-    digest.add(yield* ask('JSON.GET', key));
-  },
+  'ReJSON-RL': readJson,
 
   *'TSDB-TYPE'(key, digest) {
     const info = fieldsOf(yield* ask('TS.INFO', key));

@@ -5,7 +5,9 @@ import { startCluster, startRaft, startReplicas, startSentinel, startServer } fr
 import { extent } from '../../../src/base/extent.conformance.ts';
 import { errorOf, type Reply } from '../../../src/console/model/reply.ts';
 import { Comparison } from '../../../src/tools/compare/comparison.ts';
+import { readKey } from '../../../src/tools/compare/reading.ts';
 import { Side } from '../../../src/tools/compare/side.ts';
+import { pieceBytes, sizeOf } from '../../../src/tools/compare/steps.ts';
 import { Client } from '../../../src/tools/inspection/client.ts';
 import { registeredTypes } from '../../../src/types/registry.ts';
 import { compare, equal, runStarling, urlOf } from './program.ts';
@@ -91,6 +93,31 @@ test('one planted difference of each type is found among many keys', async (t) =
     different,
     undecided: [],
   });
+});
+
+test('a large JSON document is read in pieces, and has the digest of its whole text', async (t) => {
+  const node = await server(t);
+  const rows = many('#').map((id) => ({ id, text: 'x'.repeat(300) }));
+  const byName = Object.fromEntries(rows.map((row) => [`\xc3\xa9.'*]${row.id}`, row]));
+  const long = 'y'.repeat(pieceBytes + 1);
+  const value = { a: [1.5, rows, [], null, long], byName, escaped: { '"': long, '': {} } };
+  await send(node, `JSON.SET doc $ ${JSON.stringify(value)}`);
+  const read = async (reportsSizes: boolean) => {
+    const steps = readKey('doc');
+    let largest = 0;
+    let state = steps.next();
+    while (!state.done) {
+      const lines = state.value.map((words) => words.join(' '));
+      const isRefused = !reportsSizes && lines[0].startsWith('JSON.DEBUG');
+      const replies: Reply[] = isRefused ? [{ error: 'NOPERM' }] : await send(node, ...lines);
+      largest = Math.max(largest, sizeOf(replies));
+      state = steps.next(replies);
+    }
+    return { largest, reading: state.value };
+  };
+  const [divided, whole] = [await read(true), await read(false)];
+  assert.deepEqual(divided.reading, whole.reading);
+  assert.ok(divided.largest < 2 * pieceBytes && whole.largest > 8 * pieceBytes);
 });
 
 test('a healthy replica has no differences under writes', async (t) => {
