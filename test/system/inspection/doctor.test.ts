@@ -370,6 +370,23 @@ test('a Raft group that imports from a server has no findings', async () => {
   for (const at of [1, 3]) assertFinds(await site.doctor(at), {});
 });
 
+test('a Sentinel that is left over from a migration to Raft mode is reported', async () => {
+  const site = new Site('', `raft-members ${addressAt(2)}`, sentinel(1));
+  const leftovers = async (at: number): Promise<string[]> =>
+    (await site.doctor(at)).findings
+      .filter(({ fix }) => fix.includes('SENTINEL REMOVE orders'))
+      .flatMap(({ nodes }) => nodes);
+  site.ask(2, 'REPLICAOF 10.0.0.1 6379');
+  site.world.advance(15_000);
+  assert.deepEqual(await leftovers(1), []);
+  site.ask(2, 'REPLICAOF NO ONE');
+  site.ask(1, 'REPLICAOF 10.0.0.2 6379');
+  site.world.advance(3000);
+  for (const at of [1, 2]) assert.deepEqual(await leftovers(at), ['10.0.0.3:26379']);
+  site.ask('10.0.0.3:26379', 'SENTINEL REMOVE orders');
+  assert.deepEqual(await leftovers(2), []);
+});
+
 test('backups that fail are reported', async () => {
   const site = new Site('backup-to /etc/0.conf/backups');
   assertFinds(await site.doctor(1), { backups: /Backups are not working/ });

@@ -106,12 +106,31 @@ function roleRisks({ at, nodes }: Survey): Risk[] {
       .filter((address) => at.get(address)?.info.text('role') === role)
       .map((address) => ({ rule: 'health', level: 'bad', nodes: [address], text, fix }));
   };
-  return nodes
-    .flatMap(({ watches = [] }) => watches)
-    .flatMap(({ primary, replicas }) => [
-      ...having('slave', [primary], 'It is a replica, but a Sentinel names it as the primary.'),
-      ...having('master', replicas, 'It is a primary, but a Sentinel lists it as a replica.'),
-    ]);
+  const hasMoved = (row: Fields): boolean => {
+    const node = at.get(addressOf(row));
+    // A member of a group that is still importing leads to the source.
+    const source = node && at.get(upstreamOf(node) ?? node.address);
+    return source !== undefined && isRaftMember(source) && source.info.text('master_host') === '';
+  };
+  return nodes.flatMap(({ address, watches = [] }) =>
+    watches.flatMap(({ primary, replicas }) => {
+      if ([primary, ...replicas].some(hasMoved)) return [leftoverRisk(address, primary)];
+      return [
+        ...having('slave', [primary], 'It is a replica, but a Sentinel names it as the primary.'),
+        ...having('master', replicas, 'It is a primary, but a Sentinel lists it as a replica.'),
+      ];
+    }),
+  );
+}
+
+function leftoverRisk(sentinel: string, primary: Fields): Risk {
+  const text =
+    'This Sentinel still monitors a deployment that has moved to a Raft group. It can send ' +
+    'clients to an old server, promote one, or stop one from replicating from the group.';
+  const fix =
+    `Run SENTINEL REMOVE ${primary.get('name')} on it. Then check that the servers that you ` +
+    'keep for switching back replicate from the group.';
+  return { rule: 'health', level: 'bad', nodes: [sentinel], text, fix };
 }
 
 function certificateRisks({ address, peer }: Node): Risk[] {

@@ -94,9 +94,8 @@ function runOf(node: Node): string {
 function neighborsOf(node: Node): string[] {
   const { cluster, info, watches = [] } = node;
   const members = [...info.rows('raft_member').values()].map((row) => row.get('address') ?? '');
-  if (cluster !== undefined || isRaftMember(node)) {
-    return [...members, ...(cluster ?? []).map(({ address }) => address)];
-  }
+  if (cluster !== undefined) return [...members, ...cluster.map(({ address }) => address)];
+  if (isRaftMember(node)) return [...members, ...replicaRows(node).map(addressOf)];
   const watched = watches.flatMap((one) => [one.primary, ...one.replicas, ...one.sentinels]);
   return [[...watched, ...replicaRows(node)].map(addressOf), upstreamOf(node) ?? []].flat();
 }
