@@ -3,6 +3,12 @@
  * does. Configuration is not replicated, so the two can differ. The failover continues regardless.
  */
 import { latin1 } from '../base/bytes.ts';
+import {
+  admitsTooFewClients,
+  type InfoNumbers,
+  lacksAof,
+  memoryShortfall,
+} from '../base/promotion.ts';
 import type { Reply } from '../resp/reply.ts';
 import type { State } from './state.ts';
 import { type Primary, type Replica, takesCommands } from './watched.ts';
@@ -31,24 +37,22 @@ export function warnIfUnfit(state: State, replica: Replica): void {
 function problemsOf(replica: Replica): string[] {
   const { primary } = replica;
   const problems: string[] = [];
-  // A missing field is NaN, which fails every comparison.
-  const ofReplica = (name: string): number => Number(fieldOf(replica, name));
-  const ofPrimary = (name: string): number => Number(fieldOf(primary, name));
-  const [limit, used] = [ofReplica('maxmemory'), ofReplica('used_memory')];
-  const primaryLimit = ofPrimary('maxmemory');
-  if (limit > 0 && limit < (primaryLimit === 0 ? used : primaryLimit)) {
+  const [ofPrimary, ofReplica] = [primary, replica].map(numbersOf);
+  const memory = memoryShortfall(ofPrimary, ofReplica);
+  if (memory !== undefined && primary.info !== undefined) {
     problems.push(
-      `may evict keys or refuse writes: its maxmemory is ${limit} with ${used} bytes in use, ` +
-        `and the master's is ${primaryLimit}`,
+      `may evict keys or refuse writes: its maxmemory is ${memory.limit} with ${memory.used} ` +
+        `bytes in use, and the master's is ${ofPrimary.number('maxmemory')}`,
     );
   }
-  const [clientsMax, clients] = [ofReplica('maxclients'), ofPrimary('connected_clients')];
-  if (clientsMax < clients) {
-    problems.push(`has maxclients ${clientsMax}, but the master has ${clients} clients`);
+  if (admitsTooFewClients(ofPrimary, ofReplica)) {
+    const [limit, clients] = [
+      ofReplica.number('maxclients'),
+      ofPrimary.number('connected_clients'),
+    ];
+    problems.push(`has maxclients ${limit}, but the master has ${clients} clients`);
   }
-  if (ofReplica('aof_enabled') < ofPrimary('aof_enabled')) {
-    problems.push('has appendonly disabled, unlike the master');
-  }
+  if (lacksAof(ofPrimary, ofReplica)) problems.push('has appendonly disabled, unlike the master');
   for (const name of ['rdb_last_bgsave_status', 'aof_last_write_status']) {
     if (fieldOf(replica, name) === 'err') problems.push(`may refuse writes: its ${name} is err`);
   }
@@ -56,6 +60,10 @@ function problemsOf(replica: Replica): string[] {
   const missing = primary.users?.filter((user) => !users.has(user)) ?? [];
   if (missing.length > 0) problems.push(`lacks ACL users of the master: ${missing.join(', ')}`);
   return problems;
+}
+
+function numbersOf(server: Primary | Replica): InfoNumbers {
+  return { number: (name) => Number(fieldOf(server, name)) };
 }
 
 function fieldOf({ info = '' }: Primary | Replica, name: string): string | undefined {

@@ -1,4 +1,5 @@
 /** The rules that compare a primary with the replicas that could replace it. */
+import { admitsTooFewClients, lacksAof, memoryShortfall } from '../../../base/promotion.ts';
 import { messageBytes, sha256Hex } from '../../../base/sha256.ts';
 import { shownText } from '../text.ts';
 import { listed } from '../topology-findings.ts';
@@ -9,8 +10,6 @@ import type { Shard } from './shards.ts';
 
 /** A backlog should outlast a failover or a quick restart. */
 const backlogSecondsMin = 30;
-/** Equal machines report slightly different memory, and so do servers with equal data. */
-const memoryTolerance = 1.05;
 
 /** Returns what would go wrong if `successor` became the shard's primary. */
 export function promotionRisks({ primary, replicas }: Shard, successor: Node): Risk[] {
@@ -119,12 +118,9 @@ function hasPermissions({ rules: copy }: User, { rules }: User): boolean {
 }
 
 function memoryRisks(primary: Node, { address, info }: Node): Risk[] {
-  const limit = info.number('maxmemory');
-  if (!(limit > 0) || primary.state !== 'read') return [];
-  const primaryLimit = primary.info.number('maxmemory') || Number.POSITIVE_INFINITY;
-  const used = info.number('used_memory') - (info.number('mem_not_counted_for_evict') || 0);
-  const isOver = used > limit * (limit < primaryLimit ? 1 : memoryTolerance);
-  if (!isOver && primaryLimit <= limit * memoryTolerance) return [];
+  const shortfall = memoryShortfall(primary.info, info);
+  if (shortfall === undefined || primary.state !== 'read') return [];
+  const { isOver, limit, used } = shortfall;
   const then = info.text('maxmemory_policy') === 'noeviction' ? 'reject writes' : 'evict keys';
   const text = isOver
     ? `It holds ${bytes(used)}, but its maxmemory is ${bytes(limit)}. After its ` +
@@ -142,7 +138,6 @@ const isLower: IsWorse = (own, primary) => Number(own) < Number(primary);
 
 /** The directives whose change clients would notice. None of them is secret. */
 const comparedSettings: Readonly<Record<string, IsWorse>> = {
-  appendonly: (own, primary) => own === 'no' && primary === 'yes',
   databases: isLower,
   'maxmemory-policy': differs,
   'min-replicas-to-write': isLower,
@@ -152,15 +147,18 @@ const comparedSettings: Readonly<Record<string, IsWorse>> = {
   'tls-replication': differs,
 };
 
-function settingRisks(primary: Node, { address, config }: Node): Risk[] {
-  const hasTooFew: IsWorse = (own) => Number(own) < primary.info.number('connected_clients');
-  const changes = Object.entries({ ...comparedSettings, maxclients: hasTooFew }).flatMap(
-    ([name, isWorse]) => {
-      const [own, before] = [config?.get(name), primary.config?.get(name)];
-      if (own === undefined || before === undefined || !isWorse(own, before)) return [];
-      return `${name} from "${before}" to "${own}"`;
-    },
-  );
+function settingRisks(primary: Node, { address, config, info }: Node): Risk[] {
+  const compared: Record<string, IsWorse> = {
+    // A replica turns its AOF off during a full sync.
+    appendonly: (own) => own === 'no' && lacksAof(primary.info, info),
+    ...comparedSettings,
+    maxclients: () => admitsTooFewClients(primary.info, info),
+  };
+  const changes = Object.entries(compared).flatMap(([name, isWorse]) => {
+    const [own, before] = [config?.get(name), primary.config?.get(name)];
+    if (own === undefined || before === undefined || !isWorse(own, before)) return [];
+    return `${name} from "${before}" to "${own}"`;
+  });
   if (changes.length === 0) return [];
   const text = `Its promotion would change ${changes.join(', ')}.`;
   return [
