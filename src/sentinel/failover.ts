@@ -46,7 +46,7 @@ import type { State } from './state.ts';
 import { reportedPrimary, swappedPrimary } from './successor.ts';
 import type { FailoverState, Primary, Replica } from './watched.ts';
 import { belongsToRaftGroup, isDisconnected } from './watched.ts';
-import { endPause, keepPaused } from './write-pause.ts';
+import { demoteIfPaused, endPause, keepPaused } from './write-pause.ts';
 
 const crashCode = 99;
 /** Minimum time between the starts of two attempts, in multiples of `failover-timeout`. */
@@ -454,6 +454,7 @@ export function promotionSeen(state: State, primary: Primary, replica: Replica):
   state.event('warning', '+failover-state-reconf-slaves', primary);
   runReconfigScript(state, primary, 'leader', primary.address, replica.address);
   if (usesFailoverCommand(primary)) {
+    demoteIfPaused(state, primary, replica.address);
     // Disconnect the clients, so that they ask a Sentinel for the new address and reconnect.
     dropClients(state, primary);
     dropClients(state, replica);

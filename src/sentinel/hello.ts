@@ -22,6 +22,7 @@ import { addPeer, closeChannel, movePrimary, removePeer, samePeers } from './mem
 import { runReconfigScript } from './reconfig-script.ts';
 import type { State } from './state.ts';
 import type { AnyWatched, Peer, Primary } from './watched.ts';
+import { demoteIfPaused } from './write-pause.ts';
 
 export const helloChannel = '__sentinel__:hello';
 const fieldCount = 8;
@@ -227,6 +228,7 @@ function adoptConfiguration(state: State, primary: Primary, peer: Peer, hello: H
   state.event('warning', '+config-update-from', peer);
   const text = `${primary.name} ${state.shown(from)} ${from.port} ${host} ${port}`;
   state.emitEvent('warning', '+switch-master', primary, text);
+  demoteIfPaused(state, primary, to);
   movePrimary(state, primary, to);
   runReconfigScript(state, primary, 'observer', from, to);
 }

@@ -7,6 +7,8 @@
  * (2) The demotion disconnects the paused clients, so none of their writes is acknowledged.
  */
 import type { Reply } from '../resp/reply.ts';
+import { type Address, isSameAddress } from './address.ts';
+import { sendReplicaOf } from './orders.ts';
 import type { State } from './state.ts';
 import { type Primary, type Replica, takesCommands } from './watched.ts';
 
@@ -38,6 +40,22 @@ export function followsStream({ isLinkUp, primary, replicationId, role }: Replic
 export function hasCaughtUp(replica: Replica): boolean {
   const offset = replica.primary.pause?.offset;
   return offset !== undefined && followsStream(replica) && replica.offset >= offset;
+}
+
+/**
+ * Demotes a primary that another Sentinel has replaced while it waits for our slow replica. A pause
+ * also blocks the other Sentinels' hellos and the pings behind them, so they consider the primary
+ * down and do not demote it. It would acknowledge writes again when the pause ends.
+ */
+export function demoteIfPaused(state: State, primary: Primary, successor: Address): void {
+  const { address, downAfterMs, handover, infoMs, pause, promisedMs, role } = primary;
+  const waitsInFailover = handover === 'promised' && state.nowMs - promisedMs > downAfterMs;
+  if (pause === undefined && !waitsInFailover) return;
+  // After a stall, the news may be older than a failover back to this server.
+  const isCurrent = !state.isTilted && state.nowMs - infoMs < pauseMs;
+  if (!isCurrent || role !== 'master' || isSameAddress(address, successor)) return;
+  sendReplicaOf(state, primary, successor);
+  endPause(state, primary);
 }
 
 export function endPause(state: State, primary: Primary): void {

@@ -98,6 +98,32 @@ for (const isKilled of [false, true]) {
   });
 }
 
+for (const method of ['FAILOVER', 'CLIENT PAUSE']) {
+  test(`a primary that other Sentinels replace during ${method} acknowledges no more`, () => {
+    const serverLines = (): string[] => (method === 'FAILOVER' ? [] : [noFailover]);
+    for (const seed of [1, 2]) {
+      const group = new Group(seed, { shards: [2], failoverTimeoutMs: 60_000, serverLines });
+      group.settle();
+      const [old, successor] = group.servers;
+      const cut = () => group.world.wire.cut(old.machine, successor.machine);
+      // FAILOVER pauses only after it has reached the replica.
+      if (method !== 'FAILOVER') cut();
+      const writer = startWriter(group);
+      group.advance(20);
+      requestFailover(group);
+      group.until(() => isPaused(group));
+      if (method === 'FAILOVER') cut();
+      group.advance(100);
+      const { acknowledged } = writer;
+      group.until(() => successor.isPrimary, 9_000_000);
+      group.until(() => !old.isPrimary && !isPaused(group), 500_000);
+      group.advance(100);
+      assert.match(logOf(group), /\+new-epoch 2/);
+      assert.equal(writer.acknowledged, acknowledged);
+    }
+  });
+}
+
 test('a Sentinel does not mistake its own stall for a hung primary', () => {
   const group = pairWith([noFailover]);
   const [{ machine }] = group.sentinels;
