@@ -365,8 +365,8 @@ test('a primary that hangs when asked to hand over does not hand over when it re
 });
 
 /** Returns a group whose primary hung with an unreplicated write and was replaced. */
-function groupWithLostWrite() {
-  const group = new Group(4, { shards: [2] });
+function groupWithLostWrite(...lines: string[]) {
+  const group = new Group(4, { shards: [2], serverLines: () => lines });
   group.settle();
   const [old, successor] = group.servers;
   group.world.wire.cut(old.machine, successor.machine);
@@ -406,7 +406,8 @@ test('a Sentinel with a full disk does not flood its log', () => {
 });
 
 test('Sentinels report lost writes that a full disk cannot store, and their resolution', () => {
-  const { group, successor, old } = groupWithLostWrite();
+  // By default, the server would keep the lost writes in memory and continue.
+  const { group, successor, old } = groupWithLostWrite('replica-on-rollback refuse');
   old.isDiskFull = true;
   group.world.wire.heal(old.machine, successor.machine);
   old.machine.resume();
