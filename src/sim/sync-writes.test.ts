@@ -114,6 +114,18 @@ test('suppressed replies do not cause a timeout, and later replies wait', () => 
   assert.deepEqual(client.heard(), ['OK', '1']);
 });
 
+test('a shorter timeout applies to a write that is already waiting', () => {
+  const shard = deafShard(3);
+  const [primary] = shard.machines;
+  const [client, operator] = [shard.connect(primary), shard.connect(primary)];
+  asked(shard, operator, 'CONFIG', 'SET', 'repl-sync-timeout-ms', '30000');
+  client.say(['SET', 'k', 1]);
+  shard.advance(100);
+  asked(shard, operator, 'CONFIG', 'SET', 'repl-sync-timeout-ms', '200');
+  shard.advance(200);
+  assert.match(String(client.heard()), /UNCONFIRMED/);
+});
+
 test('a waiting client that disconnects or is killed leaks nothing', () => {
   const shard = deafShard(4);
   const [primary] = shard.machines;

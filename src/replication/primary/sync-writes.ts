@@ -19,6 +19,7 @@ import type { CommitPolicy, Hold } from '../../engine/clients/commit-barrier.ts'
 import { countError } from '../../engine/execute.ts';
 import type { Session } from '../../engine/session.ts';
 import type { WriteWatch } from '../../engine/watches.ts';
+import type { Timer } from '../../platform/clock.ts';
 import { ReplyParser } from '../../resp/reply-parser.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import type { ReplicationHost } from '../host.ts';
@@ -93,7 +94,7 @@ export class SyncWrites implements WriteWatch, CommitPolicy {
    * In fallback, the offset that the replicas must reach within the timeout to end the fallback.
    */
   #probe: { readonly offset: number; readonly sinceMs: number } | undefined;
-  #hasTimer = false;
+  #timer: Timer | undefined;
   #failuresReported = 0;
   /** True while the cluster journal's last entry says that writes are unconfirmed. */
   #isInDoubt = false;
@@ -138,6 +139,9 @@ export class SyncWrites implements WriteWatch, CommitPolicy {
     if (isReplica) this.#isLost = this.#waits.size + this.#fresh.size > 0;
     else if (!isOn) this.#releaseReplies();
     else this.acknowledged();
+    // The timeout may have become shorter.
+    this.#timer?.cancel();
+    this.#timer = undefined;
     this.#startTimer();
   }
 
@@ -240,11 +244,10 @@ export class SyncWrites implements WriteWatch, CommitPolicy {
   /** Starts the timer for the oldest wait. Only one timer runs at a time. */
   #startTimer(): void {
     const [first] = this.#waits.values();
-    if (this.#hasTimer || first === undefined || this.#timeoutMs === 0) return;
-    this.#hasTimer = true;
+    if (this.#timer !== undefined || first === undefined || this.#timeoutMs === 0) return;
     const delayMs = Math.max(0, first.sinceMs + this.#timeoutMs - this.#nowMs);
-    this.#server.platform.clock.after(delayMs, () => {
-      this.#hasTimer = false;
+    this.#timer = this.#server.platform.clock.after(delayMs, () => {
+      this.#timer = undefined;
       this.#server.event(() => this.#expire());
     });
   }
