@@ -132,6 +132,11 @@ function parse({ passwords, rows: own }: Inspection, args: readonly string[]): C
 }
 
 function targetOf(url: string, { password, tls, user }: Login & { tls: TlsOptions }): Target {
+  if (/^(?:[./]|unix:)/.test(url)) {
+    throw new UsageError(
+      'Invalid URL. Use redis://HOST:PORT. For an embedded database, set its port option.',
+    );
+  }
   const parsed = parseUri(url.includes('://') ? url : `redis://${url}`);
   const { database, host = '', port = 6379 } = parsed;
   if (!/^[\w.:%-]+$/.test(host) || port < 1 || port > 65_535 || /@.*@/.test(url)) {

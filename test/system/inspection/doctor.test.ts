@@ -188,6 +188,13 @@ test('Sentinels that cannot reach the replica do not fail over', async () => {
   assert.match(site.ask(2, 'SET k v'), /READONLY/);
 });
 
+test('no failover is promised if CONFIG was renamed', async () => {
+  const site = watched('', 'rename-command CONFIG HIDDEN');
+  assert.match(predicted(await site.doctor(1), 1), /only if Sentinel can run CONFIG/);
+  site.fail(1);
+  assert.match(site.ask(2, 'SET k v'), /READONLY/);
+});
+
 test('a second primary is reported, and its writes are lost', async () => {
   const site = watched();
   site.ask(2, 'REPLICAOF NO ONE');
@@ -360,6 +367,18 @@ test('a Raft group stops with the zone that has its majority', async () => {
   assert.match(predicted(await site.doctor(3), 'zone a'), /^Outage/);
   site.fail(1, 2);
   assert.match(site.ask(3, 'SET k v'), /^-/);
+});
+
+test('a dead Raft shard is a problem', async () => {
+  const shard = (n: number): string => `cluster-enabled yes; raft-members ${addressAt(n)};`;
+  const site = new Site(shard(1), `${shard(2)} cluster-join ${addressAt(1)}`);
+  const problems = async (): Promise<string[]> =>
+    (await site.doctor(1)).findings
+      .filter(({ level, rule }) => level === 'bad' && rule === 'health')
+      .flatMap(({ nodes }) => nodes);
+  assert.deepEqual(await problems(), []);
+  site.fail(2);
+  assert.deepEqual(await problems(), [addressAt(2)]);
 });
 
 test('a Raft group that imports from a server has no findings', async () => {

@@ -44,7 +44,24 @@ export function nodeRisks(survey: Survey): Risk[] {
       ...certificateRisks(node),
     ];
   });
-  return [...addresses, ...own, ...roleRisks(survey), ...saveMemoryRisks(survey.nodes)];
+  return [
+    ...addresses,
+    ...own,
+    ...slotRisks(survey),
+    ...roleRisks(survey),
+    ...saveMemoryRisks(survey.nodes),
+  ];
+}
+
+/** Finds dead shards. With Raft, or without full coverage, `cluster_state` stays `ok`. */
+function slotRisks({ at, nodes }: Survey): Risk[] {
+  const text = 'Its shard is down: no other node has taken over its slots.';
+  const fix = "Start the shard's nodes. If their data is lost, restore the shard from a backup.";
+  return nodes
+    .filter(({ info }) => info.number('cluster_slots_fail') > 0)
+    .flatMap(({ cluster = [] }) => cluster.filter((one) => one.hasSlots && one.isUnreachable))
+    .filter(({ address }) => at.get(address)?.state === 'silent')
+    .map(({ address }) => ({ rule: 'health', level: 'bad', nodes: [address], text, fix }));
 }
 
 /** Finds connected replicas that are not at the address which they announce. */

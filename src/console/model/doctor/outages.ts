@@ -93,14 +93,18 @@ function failover(shard: Shard, lost: Domain, shards: readonly Shard[]): Outcome
     return { text: 'Outage: too few primaries remain to elect a replica.', risks: [lacksVotes] };
   const others = survivors(synced, lost).length - 1;
   const risks = successors.flatMap((node) => writeRefusal(node, others) ?? []);
-  const text =
-    manager === 'operator'
-      ? 'Outage until you promote a replica.'
-      : manager === 'unknown'
-        ? 'A replica can take over. Whether that happens automatically was not checked.'
-        : 'A replica takes over automatically.';
   const then = risks.length === 0 ? '' : ' Writes then fail, because too few replicas remain.';
-  return { text: text + then, risks, successors };
+  return { text: takeoverText(shard, successors) + then, risks, successors };
+}
+
+function takeoverText({ manager }: Shard, successors: readonly Node[]): string {
+  if (manager === 'operator') return 'Outage until you promote a replica.';
+  if (manager === 'unknown')
+    return 'A replica can take over. Whether that happens automatically was not checked.';
+  // Sentinel promotes in a transaction with CONFIG REWRITE, which fails if CONFIG was renamed.
+  if (manager === 'sentinel' && successors.some(({ config }) => config === undefined))
+    return 'A replica takes over only if Sentinel can run CONFIG on it, which was not checked.';
+  return 'A replica takes over automatically.';
 }
 
 function noSuccessor({ candidates, manager, primary, replicas }: Shard, lost: Domain): Risk[] {
