@@ -1,5 +1,5 @@
 /**
- * What INFO reveals about a replica that would serve clients worse than its primary does. Sentinel
+ * How to recognize a replica that would serve clients worse than its primary does. Sentinel
  * applies these rules before a planned failover, and the doctor at any time.
  */
 
@@ -17,6 +17,9 @@ export interface MemoryShortfall {
 
 /** Equal machines report slightly different memory, and so do servers with equal data. */
 const memoryTolerance = 1.05;
+
+const diskStatuses = ['rdb_last_bgsave_status', 'aof_last_write_status'] as const;
+type DiskStatus = (typeof diskStatuses)[number];
 
 /** Returns undefined unless the replica's `maxmemory` is below its data or its primary's limit. */
 export function memoryShortfall(
@@ -37,4 +40,14 @@ export function admitsTooFewClients(primary: InfoNumbers, replica: InfoNumbers):
 
 export function lacksAof(primary: InfoNumbers, replica: InfoNumbers): boolean {
   return replica.number('aof_enabled') < primary.number('aof_enabled');
+}
+
+/** Returns the INFO fields that report a disk failure for which a primary may refuse writes. */
+export function diskFailures(textOf: (name: string) => string | undefined): DiskStatus[] {
+  return diskStatuses.filter((name) => textOf(name) === 'err');
+}
+
+export function missingUsers(primary: readonly string[], replica: Iterable<string>): string[] {
+  const known = new Set(replica);
+  return primary.filter((name) => !known.has(name));
 }

@@ -5,9 +5,11 @@
 import { latin1 } from '../base/bytes.ts';
 import {
   admitsTooFewClients,
+  diskFailures,
   type InfoNumbers,
   lacksAof,
   memoryShortfall,
+  missingUsers,
 } from '../base/promotion.ts';
 import type { Reply } from '../resp/reply.ts';
 import type { State } from './state.ts';
@@ -53,11 +55,10 @@ function problemsOf(replica: Replica): string[] {
     problems.push(`has maxclients ${limit}, but the master has ${clients} clients`);
   }
   if (lacksAof(ofPrimary, ofReplica)) problems.push('has appendonly disabled, unlike the master');
-  for (const name of ['rdb_last_bgsave_status', 'aof_last_write_status']) {
-    if (fieldOf(replica, name) === 'err') problems.push(`may refuse writes: its ${name} is err`);
+  for (const name of diskFailures((field) => fieldOf(replica, field))) {
+    problems.push(`may refuse writes: its ${name} is err`);
   }
-  const users = new Set(replica.users ?? primary.users);
-  const missing = primary.users?.filter((user) => !users.has(user)) ?? [];
+  const missing = primary.users && replica.users ? missingUsers(primary.users, replica.users) : [];
   if (missing.length > 0) problems.push(`lacks ACL users of the master: ${missing.join(', ')}`);
   return problems;
 }

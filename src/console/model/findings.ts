@@ -2,6 +2,7 @@
  * Computes findings: the problems that an operator should look at, most severe first. Each finding
  * quotes the relevant metric and links to the console view that has the details.
  */
+import { diskFailures } from '../../base/promotion.ts';
 import { backupFindings } from './backup-findings.ts';
 import { shardBackupFindings } from './cluster-summary.ts';
 import type { History } from './history.ts';
@@ -56,14 +57,15 @@ function data(info: Info): Finding[] {
   };
   if (info.text('loading') === '1')
     bad('The server is loading its data set and rejects most commands.');
-  if (info.text('rdb_last_bgsave_status') === 'err') {
+  const failures = diskFailures((name) => info.text(name));
+  if (failures.includes('rdb_last_bgsave_status')) {
     bad('The last RDB save failed. See the server log for the cause.');
   }
   if (info.text('aof_last_bgrewrite_status') === 'err') {
     bad('The last AOF rewrite failed. See the server log for the cause.');
   }
   if (info.text('sentinel_tilt') === '1') bad('Sentinel is in TILT mode and starts no failovers.');
-  if (info.text('aof_last_write_status') === 'err') {
+  if (failures.includes('aof_last_write_status')) {
     bad('The append-only file cannot be written, so writes are rejected.');
   }
   if (info.text('cluster_state') === 'fail') {

@@ -1,5 +1,10 @@
 /** The rules that compare a primary with the replicas that could replace it. */
-import { admitsTooFewClients, lacksAof, memoryShortfall } from '../../../base/promotion.ts';
+import {
+  admitsTooFewClients,
+  lacksAof,
+  memoryShortfall,
+  missingUsers,
+} from '../../../base/promotion.ts';
 import { messageBytes, sha256Hex } from '../../../base/sha256.ts';
 import { shownText } from '../text.ts';
 import { listed } from '../topology-findings.ts';
@@ -81,11 +86,13 @@ function userRisks(primary: Node, { address, error, users }: Node): Risk[] {
   }
   if (users === undefined) return [];
   const copies = new Map(users.map((user) => [user.name, user]));
-  const lockedOut: string[] = [];
+  const names = (primary.users ?? []).map(({ name }) => name);
+  const lockedOut = missingUsers(names, copies.keys()).map((name) => shownText(name));
   const restricted: string[] = [];
   for (const user of primary.users ?? []) {
     const copy = copies.get(user.name);
-    if (copy === undefined || !acceptsLogins(copy, user)) lockedOut.push(shownText(user.name));
+    if (copy === undefined) continue;
+    if (!acceptsLogins(copy, user)) lockedOut.push(shownText(user.name));
     else if (!hasPermissions(copy, user)) restricted.push(shownText(user.name));
   }
   return [
