@@ -55,13 +55,17 @@ function* failOverByHand(deployment: Deployment, successor: Instance): Task {
 function* requestUntilDone(deployment: Deployment, successor: Instance): Task {
   const { primary, site } = deployment;
   const sinceMs = site.nowMs;
+  // Sentinel adopts a promotion by hand only after it has marked the primary as down.
+  const isByHand = isWithheld(successor);
   for (let nextMs = sinceMs; deployment.primary === primary; yield* deployment.survey()) {
     if (site.nowMs >= nextMs && successor.info.get('role') === 'slave') {
       yield* request(deployment, successor);
       nextMs = site.nowMs + attemptMs;
     }
     // The new primary must not be replaced in turn because the host is slow.
-    if (successor.info.get('role') === 'master') yield* setDownAfter(deployment, downAfterMs.real);
+    if (!isByHand && successor.info.get('role') === 'master') {
+      yield* setDownAfter(deployment, downAfterMs.real);
+    }
     yield* deployment.retry(sinceMs, `${successor.name} is not promoted`);
   }
 }
