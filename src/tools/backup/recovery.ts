@@ -242,7 +242,17 @@ async function searchAll(
     if (change !== undefined) found.push([source, change]);
   }
   if (found.length === 0) throw notFound(context, sources);
-  if (context.sinceSecond !== undefined) return new Map(found);
+  if (context.sinceSecond !== undefined) {
+    // The change log does not tell the deletions of a slot migration from those of clients.
+    for (const [{ directory }, { words }] of found) {
+      if (sources.length === 1 || !/^(?:del|unlink)$/i.test(words[0])) continue;
+      context.report.warn(
+        `${directory}: the restore stops at ${commandText(words)}. If a slot migration deleted ` +
+          'that key, give --since a time after the migration, or later writes will be missing.',
+      );
+    }
+    return new Map(found);
+  }
   const last = Math.max(...found.map(([, change]) => change.second));
   return new Map(found.filter(([, change]) => change.second >= last - incidentSeconds));
 }
