@@ -45,3 +45,17 @@ test('a primary that does not report its lineage is not waited for', () => {
   }
   assert.deepEqual(read('$0\r\n\r\nmore'), { lines: 2, lineage: undefined });
 });
+
+test('an empty start is inferred for a primary, but not for a Raft member', () => {
+  const sourceOf = (raftEnabled: number): string | undefined => {
+    const body =
+      'uptime_in_seconds:1\r\naof_enabled:0\r\nrdb_last_load_keys_loaded:0\r\nrole:master\r\n' +
+      `master_replid:${a}\r\nmaster_replid2:${noId}\r\nmaster_repl_offset:0\r\n` +
+      `second_repl_offset:-1\r\nraft_enabled:${raftEnabled}\r\n`;
+    const reader = new LineageReader();
+    for (const line of `$${body.length}\r\n${body}`.split('\r\n')) reader.take(line);
+    return reader.report?.startup?.source;
+  };
+  assert.equal(sourceOf(0), 'none');
+  assert.equal(sourceOf(1), undefined);
+});

@@ -41,6 +41,8 @@ export function startupOf(
   fields: ReadonlyMap<string, string>,
   lineage: Lineage,
 ): StartupReport | undefined {
+  // A Raft member gets its data from its group, so an empty start shows no loss.
+  if (fields.get('raft_enabled') === '1') return undefined;
   const source = fields.get('startup_data_source');
   const seconds = Number(fields.get('startup_data_seconds') ?? fields.get('uptime_in_seconds'));
   if (!(seconds >= 0)) return undefined;
