@@ -1,3 +1,4 @@
+#!/usr/bin/env node
 /** `starling doctor`; see `src/tools/doctor/main.ts`. */
 import { runInspection } from '../programs/main.ts';
 
