@@ -5,6 +5,7 @@ import type { AclMachine } from '../commands/acl/acl.ts';
 import type { AclFile } from '../engine/acl/users.ts';
 import type { LoadedLines } from '../engine/config/config-file.ts';
 import type { Context } from '../engine/context.ts';
+import type { Disk } from '../platform/disk.ts';
 import { type AclFileText, ownAclFile } from '../raft/clients/acl-files.ts';
 import type { Runtime } from './runtime.ts';
 
@@ -15,9 +16,11 @@ const bothGiven =
 
 export class ServerAcl implements AclMachine {
   readonly #server: () => Runtime;
+  readonly #disk: () => Disk;
 
-  constructor(server: () => Runtime) {
+  constructor(server: () => Runtime, disk = (): Disk => server().platform.disk) {
     this.#server = server;
+    this.#disk = disk;
   }
 
   randomHex(digits: number): string {
@@ -41,8 +44,8 @@ export class ServerAcl implements AclMachine {
   }
 
   save(): boolean {
-    const { config, engine, log, platform, raft } = this.#server();
-    const failed = platform.disk.replaceTextNow(config.text('aclfile'), engine.acl.users.text);
+    const { config, engine, log, raft } = this.#server();
+    const failed = this.#disk().replaceTextNow(config.text('aclfile'), engine.acl.users.text);
     if (failed === undefined) {
       raft?.settings.ownConfiguration.written({ directives: false, users: true });
       return true;

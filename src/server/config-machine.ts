@@ -42,9 +42,9 @@ export class ServerConfig implements ConfigMachine {
   }
 
   rewrite(): string | undefined {
-    const { config, configFile, engine, log, platform, raft } = this.#server();
+    const { config, configFile, directory, engine, log, raft } = this.#server();
     if (configFile === '') return 'ERR The server is running without a config file';
-    const { disk } = platform;
+    const { disk } = directory;
     const old = oldConfiguration(disk, configFile);
     const users = config.text('aclfile') === '' ? engine.acl.users.lines : [];
     const options = { providers: [userLines(users)], isForcingAll: false };

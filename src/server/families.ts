@@ -117,7 +117,7 @@ shareFamilies(families);
 export function adminFamilies(server: () => Server): (readonly CommandDefinition[])[] {
   let sections: readonly InfoSection[] | undefined;
   return [
-    aclFamily(new ServerAcl(server)),
+    aclFamily(new ServerAcl(server, () => server().directory.disk)),
     backupFamily(() => server().backups),
     clusterFamily(
       () => server().cluster,
