@@ -234,10 +234,10 @@ export class Replication {
     if (!this.hasData || link.syncFailures.reason !== undefined) return false;
     // After a successful sync, even an empty data set at offset 0 is a copy of the primary's.
     if (this.dataSource === 'primary' || link.downSinceMs > 0) return true;
-    // A server that has just started may have no data yet.
-    return (
-      history.offset > 0 || this.#server.engine.keyspace.databases.some(({ size }) => size > 0)
-    );
+    // A server that has just started may have no data yet. If it was rolled back, its offset may
+    // count only the messages of Sentinels.
+    if (history.offset > 0 && !this.startupData.wasRolledBack) return true;
+    return this.#server.engine.keyspace.databases.some(({ size }) => size > 0);
   }
 
   /** True if replication stopped at a failed command. The data is consistent but stale. */

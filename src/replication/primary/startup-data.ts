@@ -136,6 +136,11 @@ export class StartupData {
     return this.#nowUs < this.#failoverUntilUs + extraUs && this.seconds < failoverWindowSeconds;
   }
 
+  /** True if a replica has asked to replace this server, which has not been in sync since. */
+  get wasRolledBack(): boolean {
+    return this.#failoverUntilUs !== 0;
+  }
+
   /** See (3). */
   get isDisputed(): boolean {
     const reportedUs = this.#reportedUs;

@@ -274,3 +274,14 @@ test('a replica that returns after the primary has served for a while causes no 
   group.advance(8000);
   assert.deepEqual(keysOf(group), [1, 1, 1]);
 });
+
+test('an empty primary that was replaced is not promoted before it has synced', () => {
+  const group = groupOf(15, 'empty');
+  const old = group.primary;
+  restart(group, old);
+  group.until(() => old.server?.replication.startupData.awaitsFailover === true);
+  send(group, old, 'PUBLISH', 'news', 'advances the offset');
+  send(group, old, 'CONFIG', 'SET', 'masterauth', 'wrong');
+  awaitSuccessor(group, old, 10_000);
+  assert.equal(old.server?.replication.isPromotable, false);
+});

@@ -176,7 +176,17 @@ export class Comparison {
 
   *#alignRedis(theirs: DataSet, ours: DataSet): Task {
     const redis = this.#redis;
-    const { primary, settings, site } = redis;
+    const { settings, site } = redis;
+    const successor = redis.servers[this.#starling.primary.machine];
+    // A demoted server that cannot log in keeps what it loaded, on Starling too.
+    if (
+      successor !== redis.primary &&
+      driftOf(settings, redis.primary.machine) === 'no-masterauth'
+    ) {
+      yield* failOver(redis, successor);
+      yield* settle(redis);
+    }
+    const { primary } = redis;
     const [limit, value] = limitOf(settings);
     yield* redis.ask(primary, [
       ['CONFIG', 'SET', limit, '0'],
@@ -185,7 +195,6 @@ export class Comparison {
       ['CONFIG', 'SET', limit, driftOf(settings, primary.machine) === 'limit' ? value : '0'],
     ]);
     yield* settle(redis);
-    const successor = redis.servers[this.#starling.primary.machine];
     if (successor !== primary) yield* failOver(redis, successor);
     yield* settle(redis);
     assert.ok(redis.primary === successor, `${successor.name} cannot be promoted`);
