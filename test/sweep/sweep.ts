@@ -89,6 +89,8 @@ export class Sweep {
     if (family !== this.#family) {
       this.#family = family;
       this.#built.clear();
+      // FLUSHALL would cancel the first full sync.
+      await catchUp(pair);
       await pair.toPrimary.run('FLUSHALL SYNC');
       await catchUp(pair);
     }
