@@ -48,8 +48,14 @@ describe('a hung backup mount', { concurrency: 4 }, () => {
     assert.equal((await first.program.end()).code, 0);
 
     const second = await startServer(t, args);
-    assert.equal(await (await Client.connect(t, second.port)).run('GET', 'count'), count);
+    const writer = await Client.connect(t, second.port);
+    assert.equal(await writer.run('GET', 'count'), count);
     daemon.kill('SIGCONT');
+    // On its new port, the server stands by for the first one until a change is overdue.
+    await until('the server takes over the backups', async () => {
+      await writer.run('INCR', 'count');
+      return second.program.output.includes('Backup started');
+    });
     await second.program.line('Backup done');
     second.program.signal('SIGTERM');
     await second.program.end();
