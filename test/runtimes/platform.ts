@@ -41,6 +41,7 @@ const internals = [
 const codeCache = [
   'a damaged cache is not used, and is replaced',
   'a relative XDG_CACHE_HOME is ignored',
+  'a year of weekly upgrades leaves eight caches',
 ];
 
 const failing: Readonly<Record<string, readonly string[]>> = {
