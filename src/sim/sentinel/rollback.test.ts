@@ -162,7 +162,7 @@ for (const persistence of ['save 3600 1', 'appendonly yes']) {
     group.advance(2000);
     next.boot();
     group.advance(10_000);
-    assert.equal(group.primary, next);
+    assert.ok(group.primary === next, 'the successor is still the primary');
     assert.deepEqual(keysOf(group), [3, 3]);
     assert.match(old.ledger, /unreplicated/);
   });
