@@ -87,11 +87,25 @@ groups:
           summary: "Replicas of {{ $labels.instance }} keep repeating full syncs: REPLICATION JOURNAL says why"
           runbook: docs/runbooks/resyncing-replica.md
       - alert: MemoryNearLimit
-        expr: redis_memory_max_bytes > 0 and redis_memory_used_bytes / redis_memory_max_bytes > 0.9
+        # A full cache is healthy while it has keys that its policy can evict.
+        expr: >-
+          redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
+          unless on (instance, job) (
+            redis_instance_info{maxmemory_policy=~"allkeys-.*"}
+            or redis_instance_info{maxmemory_policy=~"volatile-.*"} and on (instance, job)
+              sum by (instance, job) (redis_db_keys_expiring) / sum by (instance, job) (redis_db_keys) > 0.1
+          )
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} uses more than 90 % of maxmemory"
+          summary: "{{ $labels.instance }} uses more than 90 % of maxmemory and has little or nothing to evict"
+          runbook: docs/runbooks/memory.md
+      - alert: RssNearLimit
+        expr: redis_memory_used_rss_bytes / starling_memory_limit_bytes > 0.95 and starling_memory_limit_used_bytes / starling_memory_limit_bytes > 0.9
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} takes {{ $value | humanizePercentage }} of its container's or machine's memory and may be killed"
           runbook: docs/runbooks/memory.md
       - alert: KeysEvicted
         expr: rate(redis_evicted_keys_total[5m]) > 0

@@ -21,6 +21,17 @@ const server: Field[] = [
   ['node_version', 'The version of the JavaScript runtime'],
 ];
 
+const memory: Field[] = [
+  [
+    'memory_limit_bytes',
+    "The [limit that the kernel enforces](../operations/running.md#memory): that of the container or service, or else the machine's memory",
+  ],
+  [
+    'memory_limit_used_bytes',
+    'The memory that counts against that limit, including other processes that share it, without clean page cache',
+  ],
+];
+
 const config: Field[] = [
   ['config_memory_limit', "The container's memory limit, or else the machine's memory, in bytes"],
   [
@@ -168,6 +179,7 @@ const replication: Field[] = [
 
 export const ownFields: readonly Section[] = [
   { title: 'INFO server', introduction: '', fields: server },
+  { title: 'INFO memory', introduction: '', fields: memory },
   {
     title: 'INFO persistence',
     introduction: 'These fields are present if [backups](../operations/backups.md) are enabled.',

@@ -27,8 +27,9 @@ import { collation } from './collation.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { garbageCollector } from './garbage-collector.ts';
 import { forgetHeapStatistics, heapStatistics, oldGenerationBytesMax } from './heap-statistics.ts';
-import { textOf } from './limits/kernel-text.ts';
-import { memoryQuota, quota } from './limits/quota.ts';
+import { currentTextOf, textOf } from './limits/kernel-text.ts';
+import { MemoryGauge } from './limits/memory-gauge.ts';
+import { quota } from './limits/quota.ts';
 import { releaseLocks } from './locks/locks.ts';
 import { isStandaloneExecutable } from './standalone-executable.ts';
 import { monotonicMs, setImmediate, setTimeout } from './timers.ts';
@@ -65,6 +66,8 @@ export function nodeHost(directory: WorkingDirectory = processDirectory): Host {
     collation,
     readInputNow: () => attempt(() => readFileSync(0, 'latin1')),
     memory,
+    memoryLimitBytes: gauge().limitBytes,
+    memoryChargedBytes: gauge().usedBytes,
     releaseMemory,
     releaseMemorySoon,
     cpu,
@@ -129,13 +132,22 @@ const identity = once(() => {
     archBits: /64|s390x/.test(arch()) ? 64 : 32,
     userId: process.getuid?.() ?? 0,
     systemMemoryBytes: totalmem(),
-    memoryLimitBytes: Math.min(totalmem(), memoryQuota(textOf)),
     processors: Math.min(availableParallelism(), quota(textOf)),
     isTerminal: process.stdout.isTTY === true,
     isDaemon: process.env[daemonVariable] === '1',
     endsAfterHangup: onWindows,
   };
 });
+
+const gauge = once(
+  () =>
+    new MemoryGauge({
+      textOf: process.platform === 'linux' ? currentTextOf : () => undefined,
+      nowMs: monotonicMs,
+      physicalBytes: () => identity().systemMemoryBytes,
+      residentBytes: () => process.memoryUsage.rss(),
+    }),
+);
 
 function once<T extends object>(read: () => T): () => T {
   let known: T | undefined;

@@ -21,8 +21,6 @@ export interface Host {
   readonly archBits: number;
   readonly userId: number;
   readonly systemMemoryBytes: number;
-  /** The container's memory limit, or `systemMemoryBytes` if that is less. */
-  readonly memoryLimitBytes: number;
   /** The number of threads that this process can run in parallel. */
   readonly processors: number;
 
@@ -44,6 +42,17 @@ export interface Host {
   readInputNow(): string | Failure;
 
   memory(): HostMemory;
+  /**
+   * The usage at which the kernel kills or throttles the process: the lowest limit of its cgroups,
+   * or else `systemMemoryBytes`. The value is at most a second old.
+   */
+  memoryLimitBytes(): number;
+  /**
+   * The memory that counts against that limit and that the kernel cannot drop. It includes other
+   * processes under the same limit, but no clean page cache. It follows the growth of this process
+   * within 5 ms, and most calls only read the clock.
+   */
+  memoryChargedBytes(): number;
   /**
    * Runs the garbage collector to return unreferenced memory to the system. The runtime collects
    * automatically only when its own heap grows, and shared buffers do not count as growth. Without

@@ -11,7 +11,7 @@ const mebibyte = 1024 * 1024;
 function serverWithKeys(memoryLimitBytes = 4096 * mebibyte): SimServer {
   const server = new SimServer(1);
   server.start(['--maxmemory', '10mb', '--maxmemory-policy', 'allkeys-lru'], (platform) => {
-    Object.assign(platform.host, { memoryLimitBytes });
+    Object.assign(platform.host, { memoryLimitBytes: () => memoryLimitBytes });
     return platform;
   });
   assert(server.isReady());

@@ -155,12 +155,34 @@ export abstract class Runtime {
       const limits = [config.integer('maxmemory'), config.integer('maxmemory-clients')];
       this.clientMemory.isOn = limits.some((limit) => limit !== 0);
       this.clientMemory.limitBytes = config.integer('maxmemory');
-      this.clientMemory.spareBytes = (platform.host.memoryLimitBytes - limits[0]) / 2;
+      this.#spareForClients();
       if (this.clientMemory.isOn) this.clients.countAll();
     });
     config.watch(['proto-max-bulk-len'], () => {
       this.requestLimits.maxBulkBytes = config.integer('proto-max-bulk-len');
     });
+  }
+
+  #spareForClients(): void {
+    const limitBytes = this.platform.host.memoryLimitBytes();
+    this.clientMemory.spareBytes = (limitBytes - this.config.integer('maxmemory')) / 2;
+  }
+
+  /** Adapts to a container that was resized. */
+  followMemoryLimit(): void {
+    const { config } = this;
+    const before = config.memoryLimitBytes;
+    const bytes = this.platform.host.memoryLimitBytes();
+    if (before === undefined || bytes === before) return;
+    config.memoryLimitBytes = bytes;
+    this.#spareForClients();
+    // The members of a Raft group share one number of bytes.
+    if (this.raft !== undefined || !config.renewShare('maxmemory')) return;
+    this.log.write(
+      'notice',
+      `The memory limit changed from ${before} to ${bytes} bytes, so maxmemory is now ` +
+        `${config.integer('maxmemory')} bytes.`,
+    );
   }
 
   // Implemented by each kind of node.

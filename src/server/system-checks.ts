@@ -108,7 +108,7 @@ export function warnOfMaxmemory({ config, log, platform: { host } }: Runtime): v
   const maxmemory = config.integer('maxmemory');
   if (maxmemory === 0) return;
   const overhead = host.memory().rssBytes + runtimeGrowthBytes;
-  const limit = host.memoryLimitBytes;
+  const limit = host.memoryLimitBytes();
   if (maxmemory + overhead <= limit) return;
   const size = (bytes: number): string => `${Math.floor(bytes / mebibyte)}mb`;
   const owner = limit < host.systemMemoryBytes ? 'container' : 'machine';

@@ -299,7 +299,8 @@ export class TestServer {
         },
         releaseMemorySoon: () => {},
         systemMemoryBytes: 0,
-        memoryLimitBytes: 0,
+        memoryLimitBytes: () => 0,
+        memoryChargedBytes: () => 0,
         stall: (us: number) => {
           this.#us += us;
         },

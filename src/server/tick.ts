@@ -60,6 +60,7 @@ function runTick(server: Server): void {
     server.nextSampleUs = startUs + samplePeriodUs;
     metrics.sample(startUs, engine.stats);
     server.memory.sample();
+    server.followMemoryLimit();
     server.stallMonitor.check(startUs);
   }
   if (startUs >= server.nextReportUs) {

@@ -30,7 +30,9 @@ export class SimHost implements Host {
   readonly processors = 2;
   readonly userId = 1000;
   readonly systemMemoryBytes = 4096 * mebibyte;
-  readonly memoryLimitBytes = this.systemMemoryBytes;
+  /** Tests replace these two functions to simulate a container. */
+  memoryLimitBytes = (): number => this.systemMemoryBytes;
+  memoryChargedBytes = (): number => this.memory().rssBytes;
   readonly isTerminal = false;
   readonly isDaemon = false;
   readonly endsAfterHangup = false;

@@ -34,6 +34,18 @@ const member = (metric: string): string => `starling_raft_member_${metric},membe
 const elections = (reason: string): string => `starling_raft_elections_total,reason="${reason}"`;
 const memberDown = { [member('up')]: 0, [member('in_sync')]: 0 };
 
+const full = (policy: string, expiring: number): Series => ({
+  redis_memory_used_bytes: 100,
+  [`redis_instance_info,maxmemory_policy="${policy}"`]: 1,
+  'redis_db_keys,db="db0"': 100,
+  'redis_db_keys_expiring,db="db0"': expiring,
+});
+const resident = (rss: number, charged: number): Series => ({
+  redis_memory_used_rss_bytes: rss,
+  starling_memory_limit_used_bytes: charged,
+  starling_memory_limit_bytes: 100,
+});
+
 const healthy: Series = {
   up: 1,
   redis_up: 1,
@@ -119,7 +131,15 @@ const cases: readonly (readonly [string | undefined, number, Series])[] = [
   ['ReplicaBehind', 3, { [replicaLag]: 40 }],
   ['FullCopiesAgain', 10, { redis_replica_resyncs_full: rising(1) }],
   ['MemoryNearLimit', 11, { redis_memory_used_bytes: 95 }],
+  ['MemoryNearLimit', 11, full('noeviction', 100)],
+  ['MemoryNearLimit', 11, full('volatile-lru', 1)],
+  [undefined, 11, full('volatile-lru', 80)],
+  [undefined, 11, full('allkeys-lru', 0)],
   [undefined, 11, { redis_memory_max_bytes: 0 }],
+  ['RssNearLimit', 3, resident(97, 95)],
+  // RSS includes the pages of the executable, which the kernel can drop.
+  [undefined, 3, resident(97, 80)],
+  [undefined, 3, resident(88, 88)],
   ['KeysEvicted', 12, { redis_evicted_keys_total: rising(1) }],
   ['ClientsNearLimit', 6, { redis_connected_clients: 95 }],
   ['ClientsRefused', 2, { redis_rejected_connections_total: rising(1) }],

@@ -71,7 +71,8 @@ export interface Entry {
 
 export class Config implements CheckContext {
   readonly isSentinel: boolean;
-  readonly memoryLimitBytes: number | undefined;
+  /** What a percentage of memory refers to. */
+  memoryLimitBytes: number | undefined;
   readonly log: ConfigOptions['log'];
 
   readonly #bools = new Map<string, BoolSlot>();
@@ -348,6 +349,15 @@ export class Config implements CheckContext {
       outcome === 'changed' || outcome === 'same',
       'config: values set by the server are valid',
     );
+  }
+
+  /** Recomputes a directive if it was given as a percentage of memory, and then returns true. */
+  renewShare(name: IntegerName): boolean {
+    const slot = this.#integers.get(name);
+    if (slot?.share === undefined) return false;
+    this.decide(name, `${slot.share}%`);
+    for (const hook of this.hooksOf(slot)) hook();
+    return true;
   }
 
   /**

@@ -10,3 +10,13 @@ export function textOf(path: string): string | undefined {
     return undefined;
   }
 }
+
+/** Like `textOf`, but throws if a shortage hides a file that may exist. */
+export function currentTextOf(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'latin1');
+  } catch (error) {
+    if (/^E(MFILE|NFILE|NOMEM)$/.test((error as { code?: string }).code ?? '')) throw error;
+    return undefined;
+  }
+}

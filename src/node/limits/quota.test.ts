@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { memoryQuota, quota, spareTasks } from './quota.ts';
+import { quota, spareTasks } from './quota.ts';
 
 test("a container's quota is read from cgroup v1 and v2", () => {
   const files = (of: Readonly<Record<string, string>>) => (path: string) =>
@@ -15,17 +15,6 @@ test("a container's quota is read from cgroup v1 and v2", () => {
   assert.equal(quota(files(old)), 1);
   assert.equal(quota(files({ ...old, 'cpu/cpu.cfs_quota_us': '-1\n' })), Number.POSITIVE_INFINITY);
   assert.equal(quota(files({})), Number.POSITIVE_INFINITY);
-});
-
-test('the memory limit is the lowest of the cgroup and its ancestors', () => {
-  const limit = (groups: string, of: Readonly<Record<string, string>>): number =>
-    memoryQuota((path) =>
-      path === '/proc/self/cgroup' ? groups : of[path.replace('/sys/fs/cgroup/', '')],
-    );
-  assert.equal(limit('0::/\n', { 'memory.max': '500\n' }), 500);
-  assert.equal(limit('0::/a/b\n', { 'a/memory.max': '300\n', 'a/b/memory.max': 'max\n' }), 300);
-  assert.equal(limit('4:memory:/docker/x\n0::/\n', { 'memory/memory.limit_in_bytes': '7\n' }), 7);
-  assert.equal(limit('', {}), Number.POSITIVE_INFINITY);
 });
 
 test('the limits of a systemd unit and of its slice are read', () => {

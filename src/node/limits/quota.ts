@@ -1,6 +1,6 @@
 /**
  * Reads the limits of a container or a systemd unit from cgroup v1 or v2. Older versions of Node
- * ignore some of them. Each function returns infinity if there is no limit.
+ * ignore some of them. A missing limit is returned as infinity.
  */
 import type { TextOf } from './kernel-text.ts';
 
@@ -15,13 +15,6 @@ export function quota(textOf: TextOf): number {
   });
 }
 
-export function memoryQuota(textOf: TextOf): number {
-  return lowest(textOf, 'memory', (read) => {
-    const bytes = Number(read('memory.max') ?? read('memory.limit_in_bytes'));
-    return bytes > 0 ? bytes : Number.NaN;
-  });
-}
-
 /** Returns how many more threads can start. */
 export function spareTasks(textOf: TextOf): number {
   return lowest(textOf, 'pids', (read) => Number(read('pids.max')) - Number(read('pids.current')));
@@ -29,12 +22,15 @@ export function spareTasks(textOf: TextOf): number {
 
 /** Asks the process's cgroup and its ancestors. `limitOf` returns NaN for one without a limit. */
 function lowest(textOf: TextOf, controller: string, limitOf: (read: TextOf) => number): number {
+  const limits = cgroups(textOf, controller).map(limitOf);
+  return Math.min(...limits.filter((limit) => !Number.isNaN(limit)));
+}
+
+/** Returns a reader for the files of each cgroup from the root to that of the process. */
+export function cgroups(textOf: TextOf, controller: string): TextOf[] {
   const groups = textOf('/proc/self/cgroup') ?? '';
   const old = new RegExp(`^\\d+:[^:]*\\b${controller}\\b[^:]*:(.*)$`, 'm').exec(groups);
   const path = (old ?? /^0::(.*)$/m.exec(groups))?.[1] ?? '';
   const names = [old ? `${mount}/${controller}` : mount, ...path.split('/').filter(Boolean)];
-  const limits = names.map((_, depth) =>
-    limitOf((file) => textOf([...names.slice(0, depth + 1), file].join('/'))),
-  );
-  return Math.min(...limits.filter((limit) => !Number.isNaN(limit)));
+  return names.map((_, depth) => (file) => textOf([...names.slice(0, depth + 1), file].join('/')));
 }

@@ -20,7 +20,7 @@ export function configSection(server: Runtime): InfoSection {
     title: 'Config',
     shown: 'named',
     fields: () => [
-      ['config_memory_limit', server.platform.host.memoryLimitBytes],
+      ['config_memory_limit', server.platform.host.memoryLimitBytes()],
       ...differences(server),
     ],
   };

@@ -26,6 +26,8 @@ export function memorySection(server: Server): InfoSection {
         ...limits(server),
         ...fragmentation(figures),
         ...buffers(server, figures),
+        ['memory_limit_bytes', server.platform.host.memoryLimitBytes()],
+        ['memory_limit_used_bytes', server.platform.host.memoryChargedBytes()],
       ];
     },
   };

@@ -231,6 +231,8 @@ ready 1 if /readyz reports that the node can serve clients
 command_duration_seconds Execution time of all commands
 held_up_total Stalls of the main thread
 held_up_seconds_total Time for which the main thread was stalled
+memory_limit_bytes Memory limit of the container or service, or else physical memory
+memory_limit_used_bytes Memory that counts against that limit, without clean page cache
 resyncs_total Resynchronizations, by reason
 lost_writes_commands Writes discarded in a failover; see REPLICATION LEDGER
 lost_writes_missing_bytes Bytes of discarded writes that are missing from the lost-writes file

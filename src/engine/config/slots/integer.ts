@@ -16,7 +16,6 @@ export class IntegerSlot implements Slot {
   #exact: bigint;
   #value: number;
   #isGiven = false;
-  /** The percentage of memory that the value was given as. Only CONFIG REWRITE shows it. */
   #share: bigint | undefined;
 
   constructor(name: string, row: IntegerRow) {
@@ -36,6 +35,11 @@ export class IntegerSlot implements Slot {
   /** The value as a number, rounded if it exceeds 2^53. A percentage is negated: 10% is -10. */
   get value(): number {
     return this.#value;
+  }
+
+  /** The percentage of memory that the value was given as. CONFIG GET does not show it. */
+  get share(): bigint | undefined {
+    return this.#share;
   }
 
   /** True if the value was set explicitly, even to its default. */

@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SimServer } from '../sim/testing.ts';
+
+test('a percentage for maxmemory follows the limit, and a number of bytes does not', () => {
+  let limit = 100e6;
+  const server = new SimServer(1);
+  server.start(['--maxmemory', '60%', '--maxmemory-policy', 'allkeys-lru'], (platform) => {
+    Object.assign(platform.host, { memoryLimitBytes: () => limit });
+    return platform;
+  });
+  assert(server.isReady());
+  const resized = (bytes: number): string => {
+    limit = bytes;
+    server.advance(300);
+    return String(server.ask('INFO'));
+  };
+  for (let i = 0; i < 8; i++) server.ask('SETRANGE', `key${i}`, '1000000', 'x');
+  assert.match(resized(200e6), /maxmemory:120000000\r.*limit_bytes:200000000\r.*evicted_keys:0/s);
+  assert.match(resized(10e6), /maxmemory:6000000\r.*evicted_keys:[1-7]/s);
+  server.ask('CONFIG', 'SET', 'maxmemory', '7000000');
+  assert.match(resized(50e6), /maxmemory:7000000\r/);
+  server.ask('CONFIG', 'SET', 'maxmemory', '50%');
+  assert.match(resized(50e6), /maxmemory:25000000\r/);
+});
