@@ -17,7 +17,7 @@ import { skipWithoutValkey, valkey } from './valkey.ts';
 
 const host = '127.0.0.1';
 
-/** Runs a command, again if a Sentinel has closed the connection. */
+/** Runs a command, again if the server is not ready for it. */
 async function ask({ peer }: Node, ...words: Words): Promise<string> {
   return (await untilDespiteErrors(words[0], async () => [await peer.text(...words)]))[0];
 }

@@ -49,7 +49,11 @@ async function sentinelOf(t: TestContext, { kind, port: primaryPort }: Node): Pr
   const child = spawn(kind, ['sentinel.conf', '--sentinel'], { cwd: directory });
   t.after(() => child.kill('SIGKILL'));
   const peer = await Peer.of(kind, child, directory);
-  await until(async () => (await peer.text('INFO')).includes('slaves=1'));
+  await until('the Sentinel has reached the replica', async () =>
+    /flags\s+\$5\s+slave\s.*master-link-status\s+\$2\s+ok/s.test(
+      await peer.text('SENTINEL', 'REPLICAS', 'ours'),
+    ),
+  );
   return { kind, port, peer };
 }
 

@@ -15,16 +15,20 @@ const startMs = 60_000;
 const directives = ['--port', '0', '--unixsocket', 'socket', '--save', ''];
 const logLengthMax = 2000;
 const commandsAtOnce = 1000;
+/** In a failover, each Sentinel may disconnect a server's clients twice in quick succession. */
+const reconnectsMax = 10;
 
 export class Peer {
   readonly directory: string;
   #wire: Wire;
   readonly #child: ChildProcess;
+  readonly #log: () => string;
 
-  private constructor(wire: Wire, child: ChildProcess, directory: string) {
+  private constructor(wire: Wire, child: ChildProcess, directory: string, log: () => string) {
     this.directory = directory;
     this.#wire = wire;
     this.#child = child;
+    this.#log = log;
   }
 
   static async start(
@@ -59,8 +63,8 @@ export class Peer {
       // The socket file appears shortly before the server accepts connections.
       const wire = existsSync(path) ? await Wire.open(path).catch(() => undefined) : undefined;
       if (wire !== undefined) {
-        const peer = new Peer(wire, child, directory);
-        while ((await peer.run(['PING']))[0].startsWith('-LOADING'));
+        const peer = new Peer(wire, child, directory, () => log);
+        while ((await peer.#runReconnecting(['PING'])).startsWith('-LOADING'));
         return peer;
       }
       await new Promise((done) => setTimeout(done, 20));
@@ -94,12 +98,22 @@ export class Peer {
    * the connection was killed, as Sentinels do during a failover.
    */
   async text(...words: Words): Promise<string> {
-    const [raw] = await this.run(words).catch(async (error) => {
-      if (!this.#wire.isLost) throw error;
-      this.#wire = await Wire.open(join(this.directory, 'socket'));
-      return this.run(words);
-    });
+    const raw = await this.#runReconnecting(words);
     if (raw.startsWith('-')) throw new Error(`${words[0]}: ${raw}`);
     return raw.startsWith('$') ? raw.slice(raw.indexOf('\r\n') + 2, -2) : raw.slice(1, -2);
+  }
+
+  /** This hides no crash, because a server that has exited refuses the next connection. */
+  async #runReconnecting(words: Words): Promise<string> {
+    for (let reconnects = 0; ; reconnects++) {
+      try {
+        return (await this.#wire.run(...words)).raw;
+      } catch (error) {
+        if (!this.#wire.isClosed || reconnects === reconnectsMax) throw error;
+      }
+      this.#wire = await Wire.open(join(this.directory, 'socket')).catch((cause) => {
+        throw new Error(`${words[0]}: the server is gone:\n${this.#log()}`, { cause });
+      });
+    }
   }
 }

@@ -20,7 +20,8 @@ import { Connection } from '../../src/tools/cli/connection.ts';
 import { freePort } from './ports.ts';
 
 const serverPath = await shippedProgram('starling-server');
-const waitMs = 20_000;
+/** The limit only ends a wait that would never end. */
+const waitMs = 90_000;
 const ioThreads = process.env.STARLING_IO_THREADS ?? '';
 const threadArgs = ioThreads === '' ? [] : ['--io-threads', ioThreads];
 export const expectsDirectSockets = process.env.STARLING_DIRECT_SOCKETS !== undefined;

@@ -129,9 +129,10 @@ export class Operator {
     for (const command of login) yield* this.#order(primary, ...command);
     if (this.errors.length > 0) return;
     let answers = yield* deployment.ask(primary, [...login, ...commands]);
-    // Each Sentinel may disconnect the clients once after a failover.
-    for (const _ of site.kind === 'simulator' ? [] : deployment.sentinels) {
-      if (answers.length === 0) answers = yield* deployment.ask(primary, [...login, ...commands]);
+    // Each Sentinel may disconnect the clients twice after a failover.
+    const retries = site.kind === 'simulator' ? 0 : 2 * deployment.sentinels.length;
+    for (let i = 0; i < retries && answers.length === 0; i++) {
+      answers = yield* deployment.ask(primary, [...login, ...commands]);
     }
     this.#note(answers.length === 0 ? ['-DISCONNECTED'] : answers);
     // The write was applied, and on Redis, WAIT would time out too.

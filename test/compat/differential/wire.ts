@@ -95,6 +95,11 @@ export class Wire {
     return this.#lost !== undefined;
   }
 
+  /** Unlike `isLost`, this is false after a protocol error. */
+  get isClosed(): boolean {
+    return this.#socket.destroyed;
+  }
+
   /** The number of replies received but not yet taken. */
   get waiting(): number {
     return this.#queue.length;

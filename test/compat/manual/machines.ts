@@ -23,6 +23,11 @@ type Command = Omit<Instruction, 'section'>;
 
 const waitMsMax = 150_000;
 const pollMs = 700;
+/**
+ * A server is starting, or a Sentinel has disconnected its clients. Nothing restarts a crashed one.
+ */
+const disconnected =
+  /Connection refused|Connection reset by peer|Broken pipe|Server closed the connection/;
 const bin = join(tmpdir(), 'bin');
 
 const run = async (name: string): Promise<string> =>
@@ -119,7 +124,7 @@ export class Machines {
         this.#id = match.groups?.id ?? this.#id;
         return output;
       }
-      const mayRepeat = waits || output.includes('Connection refused');
+      const mayRepeat = waits || disconnected.test(output);
       if (!mayRepeat || performance.now() > deadlineMs) {
         await this.#printLogs();
         assert.fail([`[db${machine}]# ${text}`, ...shown, `status ${status}:`, output].join('\n'));

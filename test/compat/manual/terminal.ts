@@ -47,7 +47,7 @@ const remoteAddress = /s3:\/\/|\b(?!127\.0\.0\.1\b)\d+\.\d+\.\d+\.\d+\b|:\/\/(?!
  * Matches output that shows that a newly started server was not ready, so the command had no
  * effect.
  */
-const notReady = /Connection refused|LOADING/;
+const notReady = /Connection refused|LOADING|Connection reset by peer|Server closed the connection/;
 const inBackground = / &$/m;
 
 const programs: Record<string, string> = {

@@ -188,12 +188,13 @@ export class Comparison {
     }
     const { primary } = redis;
     const [limit, value] = limitOf(settings);
-    yield* redis.ask(primary, [
+    const commands = [
       ['CONFIG', 'SET', limit, '0'],
       ...theirs.filter((key) => !ours.includes(key)).map((key) => ['DEL', key]),
       ...ours.map((key) => ['SETNX', key, contentOf(key, site.unitBytes)]),
       ['CONFIG', 'SET', limit, driftOf(settings, primary.machine) === 'limit' ? value : '0'],
-    ]);
+    ];
+    for (const command of commands) yield* redis.order(primary, ...command);
     yield* settle(redis);
     if (successor !== primary) yield* failOver(redis, successor);
     yield* settle(redis);
