@@ -5,7 +5,7 @@
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Disk, File, FileStat, OpenHow } from '../platform/disk.ts';
-import { type Done, Failure, failure } from '../platform/failure.ts';
+import { type Done, Failure } from '../platform/failure.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { NodeFile } from './file.ts';
 import { type HeldFiles, noHeldFiles, type Retries } from './held-files.ts';
@@ -17,7 +17,12 @@ import {
   withDeferredDenials,
 } from './permissions.ts';
 import { Readers } from './readers.ts';
-import { onWindows, processDirectory, type WorkingDirectory } from './working-directory.ts';
+import {
+  onWindows,
+  processDirectory,
+  textIfUnicode,
+  type WorkingDirectory,
+} from './working-directory.ts';
 
 const { O_APPEND, O_CREAT, O_RDONLY, O_TRUNC, O_WRONLY } = fs.constants;
 const flagsOf: Readonly<Record<OpenHow, number>> = {
@@ -68,8 +73,8 @@ export function nodeDisk(
       replacing.retry((tried) => fs.unlink(at(path), answerVoid(tried)), done);
     },
     unlinkNow: (path) => replacing.retryNow(() => attemptVoid(() => fs.unlinkSync(at(path)))),
-    mkdir: (path, done) => fs.mkdir(at(path), answerVoid(done)),
-    mkdirNow: (path, mode) => makeDirectoryNow(at(path), mode),
+    mkdir: (path, done) => fs.mkdir(textIfUnicode(at(path)), answerVoid(done)),
+    mkdirNow: (path, mode) => attemptVoid(() => fs.mkdirSync(textIfUnicode(at(path)), mode)),
     syncDirectory: (path, done) => syncDirectory(at(path), done),
     syncDirectoryNow: (path) => syncDirectoryNow(at(path)),
     stat(path, done) {
@@ -104,12 +109,6 @@ export function freeBytesOf(
 ): number {
   const { bavail, bsize, frsize, type } = stats;
   return bavail * (frsize || (fuseTypes.includes(type) ? Math.min(bsize, usualBlockBytes) : bsize));
-}
-
-function makeDirectoryNow(path: Buffer, mode: number | undefined): Failure | undefined {
-  const failed = attemptVoid(() => fs.mkdirSync(path, mode));
-  // Deno throws a TypeError instead of the system's error if the path is a Buffer.
-  return failed?.code === 'EUNKNOWN' && fs.existsSync(path) ? failure('EEXIST') : failed;
 }
 
 interface Opening {

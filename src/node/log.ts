@@ -5,7 +5,7 @@
 import { appendFileSync, writeSync } from 'node:fs';
 import type { Log } from '../platform/log.ts';
 import { attemptVoid } from './failures.ts';
-import { processDirectory, type WorkingDirectory } from './working-directory.ts';
+import { processDirectory, textIfUnicode, type WorkingDirectory } from './working-directory.ts';
 
 /** The number of attempts to write to a full pipe before the rest of the line is dropped. */
 const triesMax = 100;
@@ -15,7 +15,9 @@ export function nodeLog(directory: WorkingDirectory = processDirectory): Log {
   return {
     toFile(next) {
       const failed =
-        next === '' ? undefined : attemptVoid(() => appendFileSync(directory.at(next), ''));
+        next === ''
+          ? undefined
+          : attemptVoid(() => appendFileSync(textIfUnicode(directory.at(next)), ''));
       if (failed === undefined) path = next;
       return failed;
     },

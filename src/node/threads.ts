@@ -16,6 +16,7 @@ import { attempt, failureOf } from './failures.ts';
 import { startWorker } from './job-code.ts';
 import { threadLimits } from './thread-limits.ts';
 import { clearTimeout, setTimeout } from './timers.ts';
+import { closeGate } from './work-gate.ts';
 import { type KnownDirectory, knownDirectory } from './working-directory.ts';
 
 export interface JobStart {
@@ -39,6 +40,8 @@ export interface WorkerStart {
   readonly inbox: MessagePort;
   /** The number of jobs that were posted to `inbox`. */
   readonly posted: Int32Array;
+  /** See `work-gate.ts`. */
+  readonly gate: Int32Array;
   readonly isReusable: boolean;
   readonly isMemoryLimited: boolean;
 }
@@ -110,6 +113,7 @@ class JobThread {
     const workerData: WorkerStart = {
       inbox,
       posted: this.#posted,
+      gate: new Int32Array(new SharedArrayBuffer(4)),
       isReusable: onIdle !== undefined,
       isMemoryLimited: systemMemory.isLimited,
     };
@@ -120,7 +124,7 @@ class JobThread {
     this.#worker.on('error', (error) => this.#finish(new Failure('EJOB', error.message)));
     this.#worker.on('exit', () => {
       const early = new Failure('EJOB', 'the thread exited before its job finished');
-      this.#finish(this.isStopped ? failure('ECANCELED') : early);
+      closeGate(workerData.gate, () => this.#finish(this.isStopped ? failure('ECANCELED') : early));
     });
   }
 

@@ -10,8 +10,9 @@ import type { Trial } from '../platform/trial.conformance.ts';
 import { nodePlatform } from './platform.ts';
 import { onWindows } from './working-directory.ts';
 
-/** False where the file system accepts only Unicode names. */
-export const hasByteNames = !onWindows && process.platform !== 'darwin';
+/** False where the file system or the runtime accepts only Unicode names. */
+export const hasByteNames =
+  !onWindows && process.platform !== 'darwin' && !('deno' in process.versions);
 
 const timeoutMs = 10_000;
 /** `waitUntil` polls for this many event loop iterations, and then sleeps 1 ms between checks. */

@@ -27,6 +27,7 @@ import { releaseJobMemory, type SharedBuffers, sharedBuffersIn } from './job-mem
 import { installNativeCopy } from './native-copy.ts';
 import type { FromWorker, JobStart, ToWorker, WorkerStart } from './threads.ts';
 import { setImmediate } from './timers.ts';
+import { behindGate } from './work-gate.ts';
 import { directoryKnownAs, onWindows } from './working-directory.ts';
 
 function post(what: FromWorker): void {
@@ -52,29 +53,38 @@ const host: Omit<JobHost, 'disk'> = {
   pause: (us) => void Atomics.wait(clock, 0, 0, us / 1000),
 };
 
-async function work({ inbox, isMemoryLimited, isReusable, posted }: WorkerStart): Promise<void> {
+async function work({
+  gate,
+  inbox,
+  isMemoryLimited,
+  isReusable,
+  posted,
+}: WorkerStart): Promise<void> {
   // The main thread measures the memory. Here, it matters only that there is a limit.
   if (isMemoryLimited) systemMemory.use({ freeBytes: () => Number.MAX_VALUE, collect() {} });
   installNativeCopy();
   // The first asynchronous call starts the process's thread pool, which inherits the priority.
   fstat(0, () => {});
   for (let jobs = 0; ; jobs++) {
-    while (Atomics.load(posted, 0) === jobs) Atomics.wait(posted, 0, jobs, waitMs);
-    const buffers = await runNextJob(inbox);
+    while (Atomics.load(posted, 0) === jobs) {
+      behindGate(gate, () => Atomics.wait(posted, 0, jobs, waitMs));
+    }
+    const buffers = await runNextJob(inbox, gate);
     post({ says: 'done' });
     if (!isReusable || !(await releaseJobMemory(latestJob, buffers))) return;
     post({ says: 'idle' });
   }
 }
 
-async function runNextJob(inbox: MessagePort): Promise<SharedBuffers> {
+async function runNextJob(inbox: MessagePort, gate: Int32Array): Promise<SharedBuffers> {
   const { data, directory, module, name } = nextStart(inbox);
   const kind = (await importJob(module))[name] as JobKind<ThreadData>;
   if (kind.isUrgent !== true) lowerThreadPriority();
   const held = onWindows ? heldFiles(nodeClock(), heldMs) : noHeldFiles;
-  latestJob = kind.begin(data, { ...host, disk: nodeDisk(directoryKnownAs(directory), held) });
+  const disk = nodeDisk(directoryKnownAs(directory), held);
+  latestJob = behindGate(gate, () => kind.begin(data, { ...host, disk }));
   const yielder = kind.isUrgent === true ? undefined : cpuYielder(kind.isAwaited === true);
-  while (!runTurn(latestJob, inbox, yielder)) {
+  while (!behindGate(gate, () => runTurn(latestJob, inbox, yielder))) {
     await new Promise<void>((resolve) => setImmediate(resolve));
   }
   return sharedBuffersIn(data);

@@ -186,3 +186,9 @@ function changeDirectory(path: string): void {
     closeSync(number);
   }
 }
+
+/** If the path is a Buffer, some of Deno's functions throw a TypeError instead of their error. */
+export function textIfUnicode(path: Buffer): string | Buffer {
+  const text = path.toString();
+  return path.equals(Buffer.from(text)) ? text : path;
+}

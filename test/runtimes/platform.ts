@@ -57,35 +57,18 @@ const failing: Readonly<Record<string, readonly string[]>> = {
   Deno: [
     ...internals,
     ...codeCache,
-    // Deno requires file names to be Unicode.
-    'node disk: a file is not a directory, and an existing path is not created again',
-    'node disk: a part of a buffer can be written, also from shared memory',
-    'node disk: files can be renamed over others, and removed',
-    'node disk: directories are created, listed and synced',
-    'node disk: mkdir of a missing path fails, in both forms',
-    'node disk: stat reports the kind, size and time',
-    'node disk: written data is read back, whole and in parts',
-    'node disk: writing truncates a file, appending keeps it, and both create it',
-    'paths are bytes, whether they are UTF-8 or not',
-    'the process can enter directories with non-ASCII or invalid UTF-8 names',
-    // Threads terminate with a delay.
-    'node threads: a cancelled job fails as cancelled and stops working (2)',
-    'node threads: a cancelled job makes no further changes on disk (5)',
-    // Errors, name resolution and sockets behave differently from Node's.
-    'a file that cannot be opened is a failure, and the old destination stays',
+    // Deno binds `::` for IPv4 too. The compatibility page says so.
     'IPv6 and IPv4 can listen separately on one port',
-    'node network, with socket internals: output to a slow reader is pending, and drained is called once (3)',
-    'node network, documented sockets: output to a slow reader is pending, and drained is called once (3)',
-    // The test starts a process with Node's options.
+    // The tests start a process with Node's options.
+    'a callback that throws at the end of a turn does not prevent the others',
+    'without a file all lines go to standard output before the process exits',
     'a directory of a container image is the same after the first write',
     // The tests replace built-in functions, which this runtime does not support.
     'a failed fsync of a directory is reported',
     ...['EBADF', 'EINVAL', 'EISDIR', 'EPERM'].map(
       (code) => `a directory that does not support fsync (${code}) is skipped`,
     ),
-    'a callback that throws at the end of a turn does not prevent the others',
     'a thread keeps working if the kernel does not report its CPU time',
-    'without a file all lines go to standard output before the process exits',
   ],
 };
 
