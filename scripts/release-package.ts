@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { noticesFile } from './bundle-notices.ts';
 
 export function checkPackageName(name: string): void {
@@ -35,7 +35,8 @@ export function packAs(root: string, name: string, output: string): string {
   const staged = mkdtempSync(join(tmpdir(), 'starling-pack-'));
   try {
     const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-    const filter = (path: string): boolean => basename(path) !== '.vitepress';
+    // A code cache fits only the exact Node.js version and platform of this machine.
+    const filter = (path: string): boolean => !/\.(?:vitepress|cache)$/.test(path);
     for (const path of [...manifest.files, 'README.md', 'LICENSE']) {
       if (!path.startsWith('!'))
         cpSync(join(root, path), join(staged, path), { recursive: true, filter });

@@ -1,7 +1,7 @@
 /** The release tarball works under a name other than `starling`, with or without a scope. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -54,6 +54,8 @@ for (const [name, program] of [
 
     const installed = (file: string): string =>
       readFileSync(join(cwd, 'node_modules', name, file), 'utf8');
+    const files = readdirSync(join(cwd, 'node_modules', name, 'dist', 'package'));
+    assert.doesNotMatch(files.join(), /\.cache/);
     const manifest = JSON.parse(installed('package.json'));
     assert.deepEqual([manifest.private, manifest.scripts], [undefined, undefined]);
     assert.ok(installed('README.md').includes(`from '${name}'`));
