@@ -1,15 +1,18 @@
 /**
  * `npm run plant` injects known bugs, one at a time, into a copy of the sources, and runs
- * the simulator in a child process until a seed fails. It reports how many bugs were found, and how
- * many seeds it took to find each one.
+ * the simulator in a child process until a seed fails.
  *
  *   npm run plant -- --seeds 2000 transaction     only bugs whose name contains the word
  *
  * If a bug's entry names a test, that test is run instead of the simulator and must fail. The exit
  * code is 1 if any bug was missed. The script exits immediately if the code that a bug replaces no
  * longer exists.
+ *
+ * `planted-hints.json` records the seed or the test that found each bug, and the next run tries
+ * that first. A hint only saves time: if it no longer finds the bug, the whole search follows.
  */
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,20 +20,29 @@ import { fileURLToPath } from 'node:url';
 import { type PlantedBug, plantedBugs } from './planted-bugs.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
+const hintsPath = join(root, 'scripts', 'planted-hints.json');
 const seedsUsual = 1000;
-const seedLine = /^seed (\d+)$/m;
-/**
- * Matches the failure count that a completed test run prints. The exit code is not used, because it
- * is also nonzero for a test that fails to start, and such a test has not found the bug.
- */
-const failedLine = /^# fail ([1-9]\d*)$/m;
-/** The timeout for all seeds of one bug. */
-const timeoutMs = 600_000;
+/** Only ends a search that hangs. */
+const timeoutMs = 1_800_000;
+/** These save CPU time, at the cost of longer pauses. */
+const thrift = ['--single-threaded-gc', '--max-semi-space-size=64'];
+
+interface Search {
+  /** Node's arguments. */
+  readonly args: readonly string[];
+  /**
+   * Matches the whole report of a failure, and captures the hint. The exit code is not used,
+   * because it is also nonzero for a program that fails to start, which has not found the bug.
+   */
+  readonly report: RegExp;
+}
+
+const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
 /** Returns the file with the bug injected. Throws unless `bug.text` occurs exactly once. */
 export function plant(bug: PlantedBug): string {
   const source = readFileSync(join(root, 'src', bug.file), 'utf8');
-  const pattern = bug.text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&').replace(/\s+/g, '\\s+');
+  const pattern = escaped(bug.text).replace(/\s+/g, '\\s+');
   const pieces = source.split(new RegExp(pattern));
   if (pieces.length !== 2) {
     throw new Error(`'${bug.name}': ${bug.file} has its text ${pieces.length - 1} times`);
@@ -38,40 +50,60 @@ export function plant(bug: PlantedBug): string {
   return pieces.join(bug.by);
 }
 
-/**
- * Injects the bug and returns the first simulator seed that fails. If the bug names a test, returns
- * the number of failed tests instead. Returns undefined if nothing fails.
- */
-function hunt(bug: PlantedBug, copy: string, seeds: number): number | undefined {
+/** Injects the bug, and returns the report of the first search that finds it. */
+async function hunt(bug: PlantedBug, copy: string, searches: readonly Search[]) {
   const file = join(copy, 'src', bug.file);
-  const planted = plant(bug);
   const original = readFileSync(file, 'utf8');
-  writeFileSync(file, planted);
-  const [args, foundLine] = searchFor(bug, join(copy, 'scripts', 'run.js'), seeds);
-  const run = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: timeoutMs });
+  writeFileSync(file, plant(bug));
+  let found: RegExpExecArray | null = null;
+  for (const search of searches) found ??= await runUntilFailure(search, copy);
   writeFileSync(file, original);
-  const [, seed] = foundLine.exec(run.stdout) ?? [];
-  const [, violation = ''] =
-    /^(?:violation of |.* problems\n +| *error: (?:\|-\n *)?)(.*)$/m.exec(run.stdout) ?? [];
-  if (seed === undefined) return undefined;
-  console.log(`${seed.padStart(6)}  ${bug.name} (${bug.about})\n        ${violation}`);
-  return Number(seed);
+  return found;
 }
 
-/** Returns the arguments of the child process, and the line with which it reports a failure. */
-function searchFor(bug: PlantedBug, launcher: string, seeds: number): [string[], RegExp] {
+async function runUntilFailure({ args, report }: Search, copy: string) {
+  const child = spawn(process.execPath, [...thrift, ...args], {
+    cwd: copy,
+    env: { ...process.env, NODE_COMPILE_CACHE: join(copy, 'cache') },
+    stdio: ['ignore', 'pipe', 'inherit'],
+    timeout: timeoutMs,
+    killSignal: 'SIGKILL',
+  });
+  let output = '';
+  child.stdout.setEncoding('utf8').on('data', (text) => {
+    output += text;
+    if (report.test(output)) child.kill('SIGKILL');
+  });
+  await once(child, 'close');
+  return report.exec(output);
+}
+
+/** Returns the search that the hint suggests, if there is one, and then the whole search. */
+function searchesFor(bug: PlantedBug, seeds: number, hint: string | undefined): Search[] {
   const { matrix, profile, test, world } = bug;
-  if (test !== undefined) return [['--test-reporter=tap', launcher, `src/${test}`], failedLine];
+  const launcher = 'scripts/run.js';
   if (matrix !== undefined) {
     const part = [matrix.cases, '--commands', matrix.commands, '--until-failure'];
-    return [[launcher, 'test/matrix/main.ts', ...part], /^([1-9]\d*) of \d+ cases failed/m];
+    const report = /^[1-9]\d* of \d+ cases failed/m;
+    return [{ args: [launcher, 'test/matrix/main.ts', ...part], report }];
   }
-  const args = [launcher, 'src/sim/main.ts', '1', '--seeds', `${seeds}`, '--until-failure'];
-  if (profile !== undefined) args.push('--profile', profile);
-  return [world === undefined ? args : [...args, world], seedLine];
+  if (test !== undefined) {
+    const filters = hint === undefined ? [] : [[`--test-name-pattern=^${escaped(hint)}$`]];
+    return [...filters, []].map((filter) => ({
+      args: ['--test-reporter=tap', ...filter, launcher, `src/${test}`],
+      report: /^ *not ok \d+ - (.*)\n[\s\S]*?^ *\.\.\.$/m,
+    }));
+  }
+  const options = ['--until-failure', world ?? '--replication'];
+  if (profile !== undefined) options.push('--profile', profile);
+  const ranges = hint === undefined ? [] : [[hint, '--seeds', '1']];
+  return [...ranges, ['1', '--seeds', `${seeds}`]].map((range) => ({
+    args: [launcher, 'src/sim/main.ts', ...range, ...options],
+    report: /^seed (\d+)\n.*\n/m,
+  }));
 }
 
-function copyOfProject(): string {
+export function copyOfProject(): string {
   const copy = mkdtempSync(join(tmpdir(), 'planted-'));
   cpSync(join(root, 'src'), join(copy, 'src'), { recursive: true });
   cpSync(join(root, 'scripts', 'run.js'), join(copy, 'scripts', 'run.js'));
@@ -82,7 +114,7 @@ function copyOfProject(): string {
   return copy;
 }
 
-function main(words: readonly string[]): void {
+async function main(words: readonly string[]): Promise<void> {
   const at = words.indexOf('--seeds');
   const seeds = at < 0 ? seedsUsual : Number(words[at + 1]);
   const names = words.filter((_, i) => at < 0 || (i !== at && i !== at + 1));
@@ -91,22 +123,23 @@ function main(words: readonly string[]): void {
   );
   for (const bug of bugs) plant(bug);
   const copy = copyOfProject();
-  const seedCounts: number[] = [];
+  const hints: Record<string, string | undefined> = JSON.parse(readFileSync(hintsPath, 'utf8'));
+  const allNames = plantedBugs.map(({ name }) => name);
   let found = 0;
   for (const bug of bugs) {
-    const seed = hunt(bug, copy, seeds);
-    if (seed === undefined) console.log(`     -  ${bug.name} (${bug.about}): not found`);
-    else {
-      found++;
-      // For a bug that names a test, `hunt` returns the number of failed tests, not a seed.
-      if (bug.test === undefined && bug.matrix === undefined) seedCounts.push(seed);
-    }
+    const report = await hunt(bug, copy, searchesFor(bug, seeds, hints[bug.name]));
+    console.log(`${report === null ? 'MISSED' : 'found '}  ${bug.name} (${bug.about})`);
+    if (report === null) continue;
+    found++;
+    const [, violation = ''] =
+      /^(?:violation of |.* problems\n +| *error: (?:\|-\n *)?)(.*)$/m.exec(report.input) ?? [];
+    console.log(`        ${report[0].trim().split('\n')[0]}: ${violation}`);
+    hints[bug.name] = report[1];
+    writeFileSync(hintsPath, `${JSON.stringify(hints, allNames, 2)}\n`);
   }
   rmSync(copy, { recursive: true });
-  seedCounts.sort((a, b) => a - b);
-  const median = seedCounts[Math.floor(seedCounts.length / 2)] ?? 0;
-  console.log(`${found} of ${bugs.length} bugs found, median ${median} seeds`);
+  console.log(`${found} of ${bugs.length} bugs found`);
   process.exitCode = found === bugs.length ? 0 : 1;
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) main(process.argv.slice(2));
+if (process.argv[1] === fileURLToPath(import.meta.url)) await main(process.argv.slice(2));

@@ -52,7 +52,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     about: 'redis 6bc6bd4c3',
     file: stream,
     text: 'this.#engine.discard(this.#session);',
-    by: ';',
+    by: '{}',
   },
   {
     name: 'half a command is left over from the last connection',
@@ -339,7 +339,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     about: 'redis #2819, 266e6423b',
     file: 'sentinel/health.ts',
     text: 'askInfo(state, about); const pingMs',
-    by: 'askInfo(state, about); if (about.infoAskedMs > about.infoMs) return; const pingMs',
+    by: "askInfo(state, about); if ('infoMs' in about && about.infoAskedMs > about.infoMs) return; const pingMs",
     test: 'sim/sentinel/failover.test.ts',
   },
   {
@@ -551,7 +551,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     about: 'found by the simulator',
     file: 'server/shutdown.ts',
     text: 'link?.drop();',
-    by: ';',
+    by: '{}',
     world: '--maintenance',
     profile: 'replication',
   },

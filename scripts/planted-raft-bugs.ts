@@ -156,7 +156,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
     about: 'an odd leader overwrote the majority',
     file: 'raft/comparison/provenance.ts',
     text: 'raft.state.copy = { source, index };',
-    by: ';',
+    by: '{}',
     test: 'sim/raft/comparison.test.ts',
   },
   {
@@ -164,7 +164,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
     about: 'Protocol-Aware Recovery for Consensus-Based Storage',
     file: 'raft/storage/storage.ts',
     text: "state.integrity = 'damaged';",
-    by: ';',
+    by: '{}',
     test: 'sim/raft/damage.test.ts',
   },
 ];

@@ -47,7 +47,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
     about: 'a late TAKE must fail',
     file: 'shards/links/requests.ts',
     text: 'leader.imports.drop(({ source }) => source === peer);',
-    by: ';',
+    by: '{}',
   },
   {
     name: 'a claim is announced before it is committed',
@@ -68,7 +68,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
     about: 'deleted keys would return',
     file: imports,
     text: "fail('BUSY the target is deleting old keys of the slots');",
-    by: ';',
+    by: '{}',
   },
   {
     name: 'keys that are being imported are deleted as orphaned keys',
@@ -82,7 +82,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
     about: 'it would wait for ever',
     file: 'shards/shard-leader.ts',
     text: 'if (refusal !== undefined) engine.unblock(session, refusal);',
-    by: ';',
+    by: '{}',
   },
   {
     name: 'all slots wait while some are frozen',
