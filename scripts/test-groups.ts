@@ -23,7 +23,7 @@ export interface TestGroup {
   readonly node?: string;
 }
 
-function below(directory: string, names: string): string[] {
+export function below(directory: string, names: string): string[] {
   return names
     .trim()
     .split(/\s+/)

@@ -1,0 +1,61 @@
+/**
+ * `npm run release-check [STEP...]` runs the checks that a release needs in addition to CI; see
+ * docs/releasing.md. A failed step does not stop the others.
+ */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const options = {
+  cwd: fileURLToPath(new URL('../..', import.meta.url)),
+  stdio: 'inherit',
+} as const;
+
+/** Each step is the npm script of that name, with these arguments. */
+const steps: Readonly<Record<string, readonly string[]>> = {
+  'previous-tests': [],
+  operations: ['--seeds', '40'],
+  plant: [],
+  guest: [],
+};
+
+/** Builds and downloads the servers to compare with, unless the environment names them. */
+function provideServers(directory: string): void {
+  const { env } = process;
+  const releases = { STARLING_RELEASED: [], STARLING_RELEASED_0_2: ['1410a7c0'] };
+  for (const [name, commit] of Object.entries(releases)) {
+    if (env[name]) continue;
+    execFileSync('.ci/build-released.sh', [join(directory, name), ...commit], options);
+    env[name] = join(directory, name, 'dist/package/bin/starling-server.js');
+  }
+  if (env.STARLING_REDIS_LATEST && env.STARLING_REDIS && env.STARLING_VALKEY) return;
+  execFileSync('.ci/get-peers.sh', [directory], options);
+  env.STARLING_REDIS_LATEST ||= join(directory, 'latest/bin/redis-server');
+  env.STARLING_REDIS ||= join(directory, 'bin/redis-server');
+  env.STARLING_VALKEY ||= join(directory, 'bin/valkey-server');
+}
+
+/** Returns the step's line of the summary. */
+function run(name: string): string {
+  console.log(`== ${name}`);
+  const startMs = performance.now();
+  const { status } = spawnSync('npm', ['run', '-s', name, '--', ...steps[name]], options);
+  if (status !== 0) process.exitCode = 1;
+  const seconds = Math.round((performance.now() - startMs) / 1000);
+  return `${name} ${status === 0 ? 'passed' : 'FAILED'} in ${seconds} s`;
+}
+
+const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(steps);
+if (!names.every((name) => Object.hasOwn(steps, name))) {
+  console.error(`usage: npm run release-check [STEP]...    Steps: ${Object.keys(steps).join(' ')}`);
+  process.exit(2);
+}
+const scratch = mkdtempSync(join(tmpdir(), 'release-check-'));
+try {
+  if (names.includes('previous-tests') || names.includes('operations')) provideServers(scratch);
+  console.log(['== summary', ...names.map(run)].join('\n'));
+} finally {
+  rmSync(scratch, { recursive: true, force: true });
+}
