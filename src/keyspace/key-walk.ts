@@ -6,6 +6,8 @@
  * of their addresses. In the table's order, each key would cost several cache and TLB misses.
  *
  * (1) Keys must not be added to or removed from the view during a walk.
+ * (2) The caller has finished with a key when it asks for the next. The walk then passes the key's
+ *     record and its value's first block (`View.pass`), which no other key refers to.
  */
 import { assert } from '../base/assert.ts';
 import { RefSet } from '../memory/ref-set.ts';
@@ -47,6 +49,8 @@ export class KeyWalk {
   readonly #run = new Int32Array(slotsIn(segmentBytesMax));
   #next = 0;
   #count = 0;
+  /** The record that was returned last, or 0; see (2). */
+  #current = 0;
 
   constructor(view: View) {
     this.#view = view;
@@ -74,6 +78,7 @@ export class KeyWalk {
    * call has only collected keys. The walk must not be done.
    */
   next(): number {
+    if (this.#current !== 0) this.#passCurrent();
     if (this.#next === this.#count) {
       this.#next = 0;
       this.#count = this.#nextRun();
@@ -85,7 +90,18 @@ export class KeyWalk {
       this.#view.prepare(this.#run.subarray(next), count, valueBlock);
     }
     this.#left--;
-    return this.#run[next];
+    this.#current = this.#run[next];
+    return this.#current;
+  }
+
+  #passCurrent(): void {
+    const view = this.#view;
+    const record = this.#current;
+    this.#current = 0;
+    if (view.pass === undefined) return;
+    const value = valueBlock(view, record);
+    if (value !== 0) view.pass(value);
+    view.pass(record);
   }
 
   /** Refills `#run`, and returns the number of records in it. */
@@ -117,6 +133,7 @@ export class KeyWalk {
       // Counts a slot that is not empty. A branch would often be mispredicted.
       count += (record | (0 - record)) >>> 31;
     }
+    view.pass?.(segment);
     return count;
   }
 }

@@ -46,6 +46,9 @@ export interface WriteBarrier {
   before(ref: number, at: number, length: number): void;
   /** Called before a chunk is released. Returns true if the snapshot still needs the chunk. */
   removing(chunk: number): boolean;
+  /** Called when the allocator frees pages of a chunk, and when it takes free ones. */
+  pagesFreed?(chunk: number, first: number, count: number): void;
+  pagesTaken?(chunk: number, first: number, count: number): void;
 }
 
 export type Compaction = Pick<
@@ -103,6 +106,8 @@ export class Arena implements View {
   #fineChunks = 0;
   /** Called when the arena becomes low on chunk numbers, or ceases to be. */
   onLowMemory: (isLowOnMemory: boolean) => void = () => {};
+  /** Called in the middle of a write when a snapshot holds `bytes` more. It may end the snapshot. */
+  onSnapshotGrowth: (bytes: number) => void = () => {};
   /** Released bytes, including request buffers, that might still await garbage collection. */
   droppedBytes = 0;
   /** Released page copies, which the next snapshot reuses unless they are collected first. */
@@ -495,6 +500,10 @@ export class Arena implements View {
 
   // Chunks, for the allocator.
 
+  get barrier(): WriteBarrier | null {
+    return this.#barrier;
+  }
+
   /** Sets the barrier used while a chunk is copied to new memory. Ignored during a snapshot. */
   watchWrites(barrier: WriteBarrier | null): void {
     if (!this.#hasSnapshot) this.#barrier = barrier;
@@ -571,8 +580,10 @@ export class Arena implements View {
 
   /** Releases the chunk. `touched` is its resident size. */
   removeChunk(chunk: number, touched: number): void {
-    if (this.#barrier?.removing(chunk) === true) this.#keptBytes += touched;
-    else this.droppedBytes += touched;
+    if (this.#barrier?.removing(chunk) === true) {
+      this.#keptBytes += touched;
+      this.onSnapshotGrowth(touched);
+    } else this.droppedBytes += touched;
     if (isFine(chunk)) this.#fineChunks--;
     else this.headroom.count(-1);
     this.#forget(chunk);

@@ -7,6 +7,8 @@ import { PageCopies } from './pages.ts';
 import { SnapshotView, slotCount } from './snapshot-view.ts';
 import { preparedMax } from './view.ts';
 
+const lineBytes = 128;
+
 interface Block {
   readonly ref: number;
   readonly length: number;
@@ -81,9 +83,6 @@ function check(view: SnapshotView, block: Sized, random: Prng): void {
   const word = random.below(Math.max(1, length >>> 2));
   if (length >= 4) assert.equal(view.i32(ref, word), words.getInt32(4 * word, true));
   assert.equal(view.sizeOf(ref), block.size);
-  const part = new Uint8Array(length - at);
-  view.read(ref, at, length - at, part, 0);
-  assert.deepEqual(part, expected.slice(at));
   if (length >= 8) assert.equal(view.f64(ref, 0), words.getFloat64(0, true));
   const base = view.base(ref);
   assert.deepEqual(new Uint8Array(view.bytes(ref).subarray(base, base + length)), expected);
@@ -113,7 +112,7 @@ test('a snapshot reads the state at its start, despite later writes, frees and a
   );
 });
 
-test('consecutive snapshots reuse the same areas, and each reads its own state', () => {
+test('consecutive snapshots reuse the same areas, and keep the blocks that were not passed', () => {
   fc.assert(
     fc.property(fc.array(history, { minLength: 2, maxLength: 5 }), fc.nat(), (histories, seed) => {
       const heap = new Heap();
@@ -121,8 +120,12 @@ test('consecutive snapshots reuse the same areas, and each reads its own state',
       const random = new Prng(seed);
       for (const steps of histories) {
         const kept = sized(heap);
-        const view = new SnapshotView(copies.begin());
-        heap.run(steps);
+        const view = new SnapshotView(copies.begin(), { passes: true });
+        for (const one of steps) {
+          heap.do(one);
+          if (kept.length === 0 || random.chance(0.7)) continue;
+          view.pass(kept.splice(random.below(kept.length), 1)[0].ref);
+        }
         for (const block of kept) check(view, block, random);
         copies.end();
         heap.run(steps.slice(0, 10));
@@ -150,7 +153,7 @@ test('a released chunk stays in the snapshot, and its replacement is not in it',
   assert.equal(view.i32(big, 0), 1);
   assert.equal(view.i32(big, length / 4 - 1), 2);
   assert.equal(view.bytes(big)[length - 4], 2);
-  assert.equal(copies.copiedBytes, 4096);
+  assert.equal(copies.copiedBytes, 2 * lineBytes);
   copies.end();
   const again = new SnapshotView(copies.begin());
   assert.equal(again.i32(big, 0), 0x09090909);
@@ -177,7 +180,7 @@ test("a block's bytes stay valid while other blocks are requested and a batch is
   }
 });
 
-test('every writer of the arena copies the page before it changes it, and only once', () => {
+test('every writer of the arena copies the lines before it changes them, and only once', () => {
   const writers: ((arena: Arena, ref: number) => void)[] = [
     (arena, ref) => arena.setU8(ref, 4100, 1),
     (arena, ref) => arena.setU16(ref, 4100, 1),
@@ -200,15 +203,14 @@ test('every writer of the arena copies the page before it changes it, and only o
     const copies = new PageCopies(arena);
     const view = new SnapshotView(copies.begin());
     write(arena, ref);
+    const { copiedBytes } = copies;
+    assert.ok(copiedBytes <= 5 * lineBytes);
     write(arena, ref);
-    assert.equal(copies.copiedBytes, 4096);
-    const read = new Uint8Array(16_384);
-    view.read(ref, 0, 16_384, read, 0);
-    assert.deepEqual(read, before);
+    assert.deepEqual(view.bytes(ref).slice(view.base(ref), view.base(ref) + 16_384), before);
     assert.notDeepEqual(arena.bytes(ref).slice(start, start + 16_384), before);
     copies.end();
     write(arena, ref);
-    assert.equal(copies.copiedBytes, 4096);
+    assert.equal(copies.copiedBytes, copiedBytes);
   }
 });
 
@@ -233,4 +235,44 @@ test('a block in memory supplied to the arena is read like any other', () => {
   copies.end();
   arena.free(ref);
   assert.equal(arena.usedBytes, 0);
+});
+
+test('passing a block saves its copy, and leaves its neighbors preserved', () => {
+  const random = new Prng(1);
+  for (const length of [16, 24, 248, 256, 512, 1040, 40_000]) {
+    const heap = new Heap();
+    const copies = new PageCopies(heap.arena);
+    for (let seed = 0; seed < 70; seed++) heap.do({ does: 'add', length, at: 0, seed });
+    for (const parity of [0, 1]) {
+      const blocks = sized(heap);
+      const view = new SnapshotView(copies.begin(), { passes: true });
+      for (let at = parity; at < blocks.length; at += 2) {
+        view.pass(blocks[at].ref);
+        heap.do({ does: 'change', length, at, seed: random.next32() });
+      }
+      assert.equal(copies.copiedBytes, 0);
+      for (let at = 1 - parity; at < blocks.length; at += 2) {
+        heap.arena.setI32(blocks[at].ref, 0, 0);
+        heap.arena.setI32(blocks[at].ref, length / 4 - 1, 0);
+        heap.do({ does: 'change', length, at, seed: random.next32() });
+        check(view, blocks[at], random);
+      }
+      copies.end();
+    }
+  }
+});
+
+test('pages are copied if they were freed during the snapshot, but not if they were free before', () => {
+  const heap = new Heap();
+  const copies = new PageCopies(heap.arena);
+  const add = { does: 'add', length: 100_000, at: 0 } as const;
+  heap.do({ ...add, seed: 1 });
+  const [old] = sized(heap);
+  const view = new SnapshotView(copies.begin());
+  heap.do({ ...add, seed: 2 });
+  assert.equal(copies.copiedBytes, 2 * lineBytes, 'only the page table has changed');
+  heap.freeAll();
+  heap.do({ ...add, seed: 3 });
+  assert.equal(heap.blocks[0].ref, old.ref);
+  check(view, old, new Prng(1));
 });

@@ -6,7 +6,7 @@
  *
  *   prepare(refs)         copies a batch of small blocks
  *   bytes, words, f64     copy the whole block, unless it has a copy
- *   i32, u8               read in place if the block has no copy (pages.ts)
+ *   i32, u8               read in place if the block has no copy (page-reader.ts)
  *
  * (1) The results of `bytes`, `words` and `base` stay valid while `slotCount - 1` other blocks are
  *     requested and one batch is prepared. A later call can return another copy of the same block.
@@ -17,7 +17,8 @@
  */
 import { assert } from '../base/assert.ts';
 import { chunkPages, pageBytes, pageOf, tablePages } from './page-runs.ts';
-import { type Memory, memoryOf, PageReader, type SnapshotMemory } from './pages.ts';
+import { type Memory, memoryOf, PageReader } from './page-reader.ts';
+import type { SnapshotMemory } from './pages.ts';
 import { classBytes } from './size-classes.ts';
 import { type Lead, preparedMax, type View } from './view.ts';
 
@@ -47,7 +48,10 @@ interface Slot {
 }
 
 export class SnapshotView implements View {
+  /** The size of the blocks that have been copied, as a measure of progress. */
+  readBytes = 0;
   readonly #pages: PageReader;
+  readonly #passes: boolean;
   /** Page tables by chunk number, copied on first use. */
   readonly #tables: Int32Array[] = [];
   readonly #ring = memoryOf(new ArrayBuffer(2 * halfBytes));
@@ -66,7 +70,9 @@ export class SnapshotView implements View {
   readonly #batch = new Int32Array(preparedMax);
   readonly #sizes = new Int32Array(preparedMax);
 
-  constructor(memory: SnapshotMemory) {
+  /** `pass` has an effect only with `passes`, which requires that there is no other reader. */
+  constructor(memory: SnapshotMemory, { passes = false } = {}) {
+    this.#passes = passes;
     this.#pages = new PageReader(memory);
   }
 
@@ -128,30 +134,22 @@ export class SnapshotView implements View {
       this.#append(ref, size);
     }
     this.#count(copied);
+    this.readBytes += this.#freeAt - at;
     this.#pages.readBlocks(batch, sizes, copied, this.#ring, at);
     return copied;
   }
 
   sizeOf(ref: number): number {
     const chunk = ref >>> chunkShift;
-    const page = pageOf(ref) & (chunkPages - 1);
-    // An ordinary chunk starts with its page table. A block that starts within those first pages
-    // must therefore be a very large block that has a chunk to itself.
-    if (page < tablePages) {
-      return this.#pages.chunkBytes(chunk) - ((ref & chunkUnitMask) << 4);
-    }
+    if (hasOwnChunk(ref)) return this.#pages.chunkBytes(chunk) - ((ref & chunkUnitMask) << 4);
     const table = this.#tables[chunk] ?? this.#loadTable(chunk);
-    const word = table[page];
+    const word = table[pageOf(ref) & (chunkPages - 1)];
     assert(word !== 0, 'snapshot: the block was allocated when the snapshot began');
     return word > 0 ? classBytes[(word - 1) & 255] : -word * pageBytes;
   }
 
-  /**
-   * Copies bytes [at, at + length) of the block to target[to, to + length). Use this for blocks
-   * that are too large to be copied whole into a slot.
-   */
-  read(ref: number, at: number, length: number, target: Uint8Array, to: number): void {
-    this.#pages.read(ref, at, length, target, to);
+  pass(ref: number): void {
+    if (this.#passes && !hasOwnChunk(ref)) this.#pages.pass(ref, this.sizeOf(ref));
   }
 
   /** Drops the snapshot's memory. Nothing can be read afterwards. */
@@ -197,6 +195,7 @@ export class SnapshotView implements View {
   #load(ref: number): void {
     const size = this.sizeOf(ref);
     this.#count(1);
+    this.readBytes += size;
     if (size <= smallBytesMax) {
       this.#reserve(size);
       this.#use(ref, this.#ring, this.#append(ref, size));
@@ -256,4 +255,9 @@ export class SnapshotView implements View {
 /** Returns the position of a block's pair in the index. */
 function pairOf(ref: number): number {
   return (Math.imul(ref, 0x61c88647) >>> (32 - indexBits)) << 1;
+}
+
+/** Any other chunk starts with its page table, where no block can be. */
+function hasOwnChunk(ref: number): boolean {
+  return (pageOf(ref) & (chunkPages - 1)) < tablePages;
 }

@@ -23,6 +23,8 @@ export interface View {
   prepare(refs: Int32Array, count: number, leadsTo: Lead | undefined): void;
   /** The double at byte `8 * index` of the block. */
   f64(ref: number, index: number): number;
+  /** Promises never to read the block again, so that a snapshot need not preserve it. */
+  pass?(ref: number): void;
 }
 
 export const preparedMax = 128;

@@ -44,7 +44,7 @@ export const saveJob: JobKind<SaveJobData> = {
     { disk, pause, report },
   ): Job {
     const bulk = frozenBulk(auxiliary);
-    const view = new SnapshotView(memory);
+    const view = new SnapshotView(memory, { passes: true });
     const askForRoom = asksForRoom === true ? (): void => report(roomRequest) : undefined;
     const file = new RdbFile(view, disk, { ...plan, askForRoom, bulk, isJob: true });
     const counters = new Int32Array(progress);

@@ -119,7 +119,8 @@ export const streamJob: JobKind<StreamJobData> = {
   begin(data, host): Job {
     const { auxiliary, databases, format, keyDelay, memory, pieces: slotMemory, progress } = data;
     const pieces = new Pieces(host, slotMemory);
-    const view = new SnapshotView(memory);
+    // A slot migration reads too little of the memory to gain from passing it.
+    const view = new SnapshotView(memory, { passes: 'version' in format });
     const writer =
       'version' in format
         ? new RdbWriter(view, pieces, format)

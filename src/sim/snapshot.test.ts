@@ -197,10 +197,10 @@ test('a snapshot contains the state at its start, despite concurrent writes', (c
     cancelled += watch.cancelled;
     virtualUs += scene.world.nowUs;
   }
-  assert.ok(copied > 50 * seeds * 4096, 'much was written meanwhile');
+  assert.ok(copied > 200 * seeds * 128, 'much was written meanwhile');
   context.diagnostic(
     `${seeds} seeds, ${Math.round(virtualUs / 1e6)} virtual seconds: ${JSON.stringify(made)}, ` +
-      `${cancelled} cancelled, ${Math.round(copied / 4096)} pages copied`,
+      `${cancelled} cancelled, ${Math.round(copied / 128)} lines copied`,
   );
 });
 

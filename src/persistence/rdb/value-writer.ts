@@ -350,6 +350,7 @@ export class ValueWriter {
       } else {
         this.#packedNode(data);
       }
+      view.pass?.(data);
       node = nextNode(view, node);
     }
     this.#node = node;
