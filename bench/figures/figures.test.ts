@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareRuns } from './agreement.ts';
+import { callTitle } from './call-titles.ts';
 import { type Measurement, pooled } from './measurement.ts';
 import { performancePage, withFigures } from './pages.ts';
 import type { Run } from './results.ts';
@@ -46,9 +47,9 @@ test('a second run is checked against the spread of the first', () => {
   assert.equal(verdict(runOf(timed([2])), runOf(timed([1]))), 'unchecked');
 });
 
-test('the page needs every section, and says if one was measured at another commit', () => {
+test('the page has the measured sections, and says if one was measured at another commit', () => {
   const measurements = [timed([1, 2, 4], [2, 6, 16])];
-  assert.throws(() => performancePage(runOf(...measurements)), /aof has not been measured/);
+  assert.deepEqual(performancePage(runOf(...measurements)).match(/^## .*/gm), ['## Traffic']);
   const run = new Map(sections.map(({ id }) => [id, { setting, measurements }]));
   run.set('raft', { setting: { ...setting, commit: 'def' }, measurements });
   const page = performancePage(run);
@@ -64,6 +65,17 @@ test('the commands are reduced to their medians and the ten slowest that take ov
   const all = [...slow, timed([10], [1]), { ...timed([10], [5]), name: 'GET, small' }];
   const ratios = publishedRows('commands', all).map((row) => ratiosOf(row).get('Redis')?.median);
   assert.deepEqual(ratios, [0.5, 5.5, 6, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+});
+
+test('a call is described in words', () => {
+  const titles = {
+    'keyspace: `CONFIG GET ( k# )`': '`CONFIG GET` with many arguments',
+    'array: `RESTORE out 0 $R`': '`RESTORE` on a large array',
+    'scripting: `SCRIPT LOAD return~{<1,>}`': '`SCRIPT LOAD` with a long argument',
+    'connection: `each PING & EXEC`': 'Many calls of `PING`, then `EXEC`',
+    'Idle: one server': 'Idle: one server',
+  };
+  assert.deepEqual(Object.keys(titles).map(callTitle), Object.values(titles));
 });
 
 test('only the text between the markers is replaced', () => {

@@ -1,4 +1,8 @@
-/** Renders a complete run as the performance page and as the figures in the README. */
+/**
+ * Renders a run as the performance page and as the figures in the README. A section that has not
+ * been measured is left out of the page and of the README's table.
+ */
+import { callTitle } from './call-titles.ts';
 import type { Measurement } from './measurement.ts';
 import type { Result, Run, Setting } from './results.ts';
 import { type Section, sections } from './sections.ts';
@@ -26,7 +30,9 @@ CPU time is that of all threads of the server, which runs on one core while the 
 other, over loopback. Most workloads use 50 connections. To repeat the measurements, run
 \`npm run figures\` in a clone. \`bench/README.md\` describes it and the other benchmarks. See also
 [Tuning](../operations/running.md#tuning).`;
-  const texts = sections.map((one) => sectionText(one, resultOf(run, one.id), setting));
+  const texts = sections
+    .filter(({ id }) => run.has(id))
+    .map((one) => sectionText(one, resultOf(run, one.id), setting));
   return `${unwrapped([head, ...texts].join('\n\n'))}\n`;
 }
 
@@ -52,7 +58,7 @@ function sectionText(section: Section, { measurements, setting }: Result, usual:
   const rows = publishedRows(section.id, measurements).map((one) => {
     const ratios = ratiosOf(one);
     const cells = peers.map((peer) => ratios.get(peer)).map((r) => (r ? summaryText(r) : ''));
-    return [section.titles?.[one.name] ?? one.name, ownText(one), ...cells];
+    return [section.titles?.[one.name] ?? callTitle(one.name), ownText(one), ...cells];
   });
   const note = settingText(setting) === settingText(usual) ? '' : `\n${settingText(setting)}`;
   const isOnce = section.runsOnce || setting.isOnePass;
@@ -68,13 +74,21 @@ function table(heads: readonly string[], rows: readonly (readonly string[])[]): 
 
 /** The rows of the README's table. Each covers the measurements of a section that match. */
 const headlines: readonly (readonly [title: string, section: string, names: RegExp])[] = [
-  ['Cache, web and session traffic, with and without pipelining', 'traffic', /mix(?:$|, pipeline)/],
-  ['BullMQ jobs', 'traffic', /^BullMQ/],
-  ['SET with the AOF', 'aof', /^SET/],
-  ['Large values, TLS and new connections', 'traffic', /100 KB$|TLS$|^Connect/],
-  ['Every command on large values: the median', 'commands', /^Median, large$/],
-  ['Every command on large values: the ten slowest', 'commands', /^(?!Median)/],
-  ['The first requests after a start', 'cold', /first/],
+  ['CPU time: cache, web and session traffic at full load', 'traffic', /mix(?:$|, pipeline)/],
+  ['CPU time: BullMQ jobs', 'traffic', /^BullMQ/],
+  ['CPU time: SET with the AOF', 'aof', /^SET/],
+  ['CPU time: 100 KB values, TLS and new connections', 'traffic', /100 KB$|TLS$|^Connect/],
+  ['CPU time: the median command on small values', 'commands', /^Median, small$/],
+  ['CPU time: the median command on large values', 'commands', /^Median, large$/],
+  ['CPU time: the ten commands that compare worst', 'commands', /^(?!Median)/],
+  ['CPU time: the first requests after a start, at full load', 'cold', /first/],
+  ['CPU time: a short job on a new server', 'light', /^Short job/],
+  ['CPU time: a light load of 150 requests a second', 'light', /a second/],
+  ['CPU time: an idle server, Sentinel group or cluster', 'light', /^Idle/],
+  ['Time to save 500 MB with BGSAVE', 'operations', /^BGSAVE/],
+  ['Time to restart with 500 MB, from an RDB file or the AOF', 'operations', /^Restart|^AOF/],
+  ['Time for a full sync of 500 MB', 'operations', /^Full sync/],
+  ['Latency (p99) during BGSAVE', 'tail', /BGSAVE.*p99$/],
   ['Memory per key, by data type', 'memory', /^(?!Empty|CPU)/],
 ];
 
@@ -103,16 +117,19 @@ function ownIn(run: Run, id: string, names: RegExp): string {
 function readmeFigures(run: Run): string {
   const own = (id: string, names: RegExp): string => ownIn(run, id, names);
   const peers = ['Redis', 'Valkey'];
-  const rows = headlines.map(([title, id, names]) => [
-    title,
-    ...peers.map((peer) => rangeText(findIn(run, id, names), peer)),
-  ]);
+  const rows = headlines
+    .filter(([, id]) => run.has(id))
+    .map(([title, id, names]) => [
+      title,
+      ...peers.map((peer) => rangeText(findIn(run, id, names), peer)),
+    ]);
   const { machine, software } = resultOf(run, sections[0].id).setting;
-  return unwrapped(`The table compares the server's CPU time per operation, and memory in its last
-row. **Above 1× means that Starling is better.** A range covers several workloads. Measured with
+  return unwrapped(`Each figure is the other server's result divided by Starling's, so **above 1×
+means that Starling is better**, and 0.5× that it needs twice as much. A range covers several
+workloads. Measured with
 ${software}, on ${machine}. A slower processor gives lower ratios.
 
-${table(['Workload', ...peers], rows)}
+${table(['Measurement', ...peers], rows)}
 
 - An empty server uses ${own('memory', /^Empty/)} of memory, and its start takes
 ${own('memory', /^CPU/)} of CPU time.

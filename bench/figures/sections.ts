@@ -40,9 +40,17 @@ versions of Node.js and outside Linux.`,
     runsOnce: true,
     text: `CPU time per pipelined call on a warm server, for the commands that Redis also has,
 except those of modules, clusters and replication. Small values have 10 elements or arguments, and
-large ones 10,000, or 50,000 in the family \`fivefold\`. The medians are followed by the ten large
-calls over 50 µs with the lowest ratio. Parts in parentheses or angle brackets are repeated for each
-element, and \`$N\` is their number.`,
+large ones 10,000. A few very large ones have 50,000. The medians are followed by the ten calls that
+compare worst with Redis, among those that take over 50 µs at the large size. "Many" means 10,000.
+\`bench/results/commands.json\` has the result of every call.`,
+    titles: {
+      'Median, small': 'Median of all calls on small values',
+      'Median, large': 'Median of all calls on large values',
+      'Median, large, of the calls over 50 µs':
+        'Median of the calls on large values that take over 50 µs',
+      'administration: `MGET ( k# )`': '`MGET` of many keys while `HOTKEYS` is tracking',
+      'connection: `MGET ( k# )`': '`MGET` of many keys with `CLIENT TRACKING`',
+    },
   },
   {
     id: 'operations',
@@ -53,8 +61,8 @@ TTLs, incompressible values of 2 KB, short strings and counters, hashes of six f
 sets, sorted sets and hashes of 100 to 700 elements. Primary and replica share two cores, and files
 are in the page cache. The AOF has one command per key. Replay and restart include the start of the
 process. The replica is new, and \`repl-diskless-sync-delay\` is 0. BGSAVE starts a thread, which
-the syncs reuse. Memory is used and freed before
-each operation, because a load can take twice as long if the hypervisor has reclaimed free pages.`,
+the syncs reuse. The benchmark touches and frees memory before each operation,
+because a load can take twice as long if the hypervisor has reclaimed free pages.`,
   },
   {
     id: 'operations-large',
@@ -68,9 +76,9 @@ each operation, because a load can take twice as long if the hypervisor has recl
     title: 'Tail latency',
     program: ['tail'],
     text: `Latency of a mixed workload at a fixed 20,000 requests per second on 20 connections. The
-server and its background work share two cores with the client. The first two BGSAVE situations have
-only the workload's own keys, so they mostly show the start of a save. The first one also starts
-a thread.`,
+server and its background work share two cores with the client. The first two saves
+have few keys to write, so they mostly show the cost of starting a save. A server's first save also
+starts a thread.`,
   },
   {
     id: 'large',
@@ -98,6 +106,16 @@ CPU time per operation directly after a start, including the compiler's. Each ro
 The promoted replica has applied the mix's writes, but has served no client.`,
   },
   {
+    id: 'light',
+    title: 'Light loads and idle deployments',
+    program: ['light'],
+    text: `CPU time of servers that have little to do, without persistence. The requests are those
+of the [web mix](#traffic), which one ioredis client sends one at a time. The new server is measured
+in its first 15 seconds, and the warm one after 200,000 more requests. A short job runs on a new
+server, and its time excludes the [start of the process](#memory). An idle deployment has no keys
+and no clients. Its result is the sum of all its processes, from 30 seconds after they connected.`,
+  },
+  {
     id: 'vectors',
     title: 'Vector sets',
     program: ['cpu', 'vectors'],
@@ -118,8 +136,8 @@ own INCR.`,
     program: ['memory'],
     text: `Resident memory of the whole process. From the third row on, the result is the growth per
 key, with 16-byte key names. It is sampled directly after loading about 150 MB, and includes the
-growth of the JavaScript heap. Hash tables grow in steps, so the rounds are three sizes of the data
-set.`,
+growth of the JavaScript heap. Hash tables grow in steps, so each row is measured with three sizes
+of the data set.`,
   },
   {
     id: 'test-kit',
@@ -177,7 +195,8 @@ version that did not build the package. SQLite is \`node:sqlite\` in WAL mode wi
     text: `A [group](../operations/raft.md) of three with default settings. All servers and clients
 share the machine. An outage is the longest time without an acknowledged write, for a client of a
 follower. Redis has two replicas, \`appendfsync always\` and one WAITAOF after each batch.
-\`standalone\` is a Starling server outside a group, and \`leader\` is the row above.`,
+The column \`leader\` compares a client of a follower with a client of the leader, and the column
+\`standalone\` compares the group with a single Starling server.`,
     titles: {
       kill: 'Outage after `kill -9` of the leader',
       pause: 'Outage after SIGSTOP of the leader',

@@ -12,11 +12,13 @@ const endReply = `$${endWord.length}\r\n${endWord}\r\n`;
 
 export class Connection {
   readonly #socket: Socket;
+  readonly #endRequest: string;
   /** Rejects when the connection is closed or fails. */
   readonly #lost: Promise<never>;
   #heard: (text: string) => void = () => {};
 
-  private constructor(socket: Socket) {
+  private constructor(socket: Socket, endCommand: string) {
+    this.#endRequest = encode([endCommand, endWord]);
     this.#socket = socket;
     this.#lost = new Promise((_, reject) => {
       socket.once('error', reject);
@@ -27,10 +29,11 @@ export class Connection {
     socket.on('data', (text: string) => this.#heard(text));
   }
 
-  static async open(port: number): Promise<Connection> {
+  /** A Sentinel has no ECHO, so it needs PING, which a server refuses while it loads its data. */
+  static async open(port: number, endCommand: 'ECHO' | 'PING' = 'ECHO'): Promise<Connection> {
     const socket = connect({ port, host: '127.0.0.1', noDelay: true });
     await once(socket, 'connect');
-    return new Connection(socket);
+    return new Connection(socket, endCommand);
   }
 
   /** Sends one command and waits for its reply. Throws on an error reply. */
@@ -44,7 +47,7 @@ export class Connection {
     const answered = this.#answered((text) => {
       reply += text;
     });
-    this.#socket.write(encode(command) + encode(['ECHO', endWord]), 'latin1');
+    this.#socket.write(encode(command) + this.#endRequest, 'latin1');
     await Promise.race([answered, this.#lost]);
     return reply.slice(0, -endReply.length);
   }
@@ -62,7 +65,7 @@ export class Connection {
         await Promise.race([once(this.#socket, 'drain'), this.#lost, failureOf(answered)]);
       }
     }
-    this.#socket.write(encode(['ECHO', endWord]), 'latin1');
+    this.#socket.write(this.#endRequest, 'latin1');
     await Promise.race([answered, this.#lost]);
   }
 

@@ -78,6 +78,17 @@ export const mixes: readonly Mix[] = [
   },
 ];
 
+/** Returns a function that gives the next command of the mix on each call. */
+export function commandsOf(mix: Mix): () => readonly string[] {
+  const random = randomSequence();
+  const total = mix.shares.reduce((sum, [share]) => sum + share, 0);
+  const pick = zipf(keys, random);
+  return () => {
+    const key = pick();
+    return choose(mix, random() % total)(key, sizeOf(key), random);
+  };
+}
+
 /** The encoded requests of a mix, concatenated. */
 export class MixedRequests {
   readonly bytes: Buffer;
@@ -85,14 +96,11 @@ export class MixedRequests {
   readonly starts: Int32Array;
 
   constructor(mix: Mix) {
-    const random = randomSequence();
-    const total = mix.shares.reduce((sum, [share]) => sum + share, 0);
-    const pick = zipf(keys, random);
+    const next = commandsOf(mix);
     const pieces: string[] = [];
     this.starts = new Int32Array(requests + 1);
     for (let i = 0; i < requests; i++) {
-      const key = pick();
-      const piece = encode(choose(mix, random() % total)(key, sizeOf(key), random));
+      const piece = encode(next());
       pieces.push(piece);
       this.starts[i + 1] = this.starts[i] + piece.length;
     }

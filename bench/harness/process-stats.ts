@@ -10,6 +10,18 @@ export function cpuSeconds(pid: number): number {
   return threads.reduce((sum, thread) => sum + threadCpuSeconds(pid, Number(thread)), 0);
 }
 
+/**
+ * Returns a function that gives the CPU seconds that the processes have used since this call. It
+ * subtracts thread by thread, so that an idle thread that exits does not lower the result.
+ */
+export function cpuStopwatch(pids: readonly number[]): () => number {
+  const threadsOf = (pid: number) =>
+    readdirSync(`/proc/${pid}/task`).map((id) => [id, threadCpuSeconds(pid, Number(id))] as const);
+  const before = new Map(pids.flatMap(threadsOf));
+  return () =>
+    pids.flatMap(threadsOf).reduce((sum, [id, now]) => sum + now - (before.get(id) ?? 0), 0);
+}
+
 /** Returns the CPU seconds of one thread, by default the main thread. */
 export function threadCpuSeconds(pid: number, thread = pid): number {
   return parseCpuSeconds(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1'));

@@ -180,7 +180,7 @@ export class Server {
     const deadline = performance.now() + startDeadlineMs;
     while (this.isRunning && this.pid !== 0 && performance.now() < deadline) {
       try {
-        const connection = await Connection.open(this.port);
+        const connection = await Connection.open(this.port, 'PING');
         try {
           await connection.run(['PING']);
         } finally {
