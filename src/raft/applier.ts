@@ -237,11 +237,7 @@ export class Applier {
 
   rollBack(): void {
     this.rollbacks++;
-    this.#raft.host.log.write(
-      'notice',
-      'Rolling back changes that the group did not commit',
-      'sync',
-    );
+    this.#raft.host.log.write('notice', 'Discarding changes that the group did not commit', 'sync');
     this.load();
   }
 

@@ -49,7 +49,7 @@ const troubleMs = 8000;
 const [spaceRetryUs, syncRetryUs] = [1_500_000, 6_500_000];
 const settleUsMax = 60_000_000;
 const rareLines = [
-  ...['Rolling back', 'Received the Raft snapshot', 'incomplete write', 'log is damaged'],
+  ...['Discarding changes', 'Received the Raft snapshot', 'incomplete write', 'log is damaged'],
   ...['has no log file', 'is out of date', 'Replacing the former', "Can't write the Raft log"],
   ...["Can't apply", 'handing over', 'Refusing commands', 'from the Raft group'],
 ];

@@ -45,7 +45,7 @@ const settleUsMax = 90_000_000;
 const foundingUsMax = 1_650_000;
 const thawLine = 'Serving them again';
 const rareLines = [
-  ...['Rolling back', 'Received the Raft snapshot', thawLine, "Can't move slots"],
+  ...['Discarding changes', 'Received the Raft snapshot', thawLine, "Can't move slots"],
   ...['Slots are frozen until', 'is the controller now', 'can be stopped now', 'moves are paused'],
 ];
 
