@@ -85,7 +85,7 @@ export const ownDirectives: Descriptions = {
     'Whether a primary buffers the writes that arrive during a full sync on disk, instead of disconnecting the replica at its output buffer limit. With `auto`, it does so only if it already writes its data to disk.',
   'repl-spill-max-size': 'The most disk space that `repl-spill` uses, for all replicas together.',
   'replica-on-rollback':
-    'What a replica does if its primary restarts with less data. With `auto`, it waits for a failover if one is possible, and then syncs unless writes are semi-synchronous. With `refuse`, it never syncs. With `follow`, it syncs at once, like Redis.',
+    'What a replica does if its primary restarts with less data. With `auto`, the replica keeps its data while Sentinel or Cluster promotes a replica. If no failover happens, it syncs with the primary, unless writes are semi-synchronous. With `refuse`, it keeps its data until a failover happens or you intervene. With `follow`, it syncs at once, like Redis. See [When a primary restarts with less data](../operations/replication.md#when-a-primary-restarts-with-less-data).',
   'raft-members':
     'Turns on Raft mode. Lists the `host:port` addresses of the members, including this server.',
   'cluster-join':
@@ -96,17 +96,17 @@ export const ownDirectives: Descriptions = {
   'raft-sentinel-port':
     'A port on which a Raft member acts only as a Sentinel, or 0 for none. See [Sentinel-aware clients](../operations/raft-clients.md#sentinel-aware-clients).',
   'raft-election-timeout':
-    'How long a follower waits for a heartbeat before it starts an election, in milliseconds. The actual wait is up to half as long again, and grows automatically on slow links and disks.',
+    'How long a follower waits for a heartbeat before it starts an election, in milliseconds. The actual wait is between 1 and 1.5 times this value, and grows automatically on slow links and disks.',
   'raft-wait-timeout':
     'How long a command waits for a leader before it fails with `NOLEADER`, in milliseconds.',
   'raft-upgrade-delay':
-    'A Raft group moves to a new version once all members have run a release that supports it for this many seconds. With -1, only RAFT UPGRADE moves it.',
+    'The number of seconds that a Raft group waits, after all members have been upgraded, before it enables the new [group version](raft.md#group-versions). Until then, you can return to the previous release. With -1, the group waits until you run `RAFT UPGRADE`.',
   'raft-clone':
-    'Makes copies of the directories of a Raft deployment independent of the original. Give all copies the same name.',
+    'Starts an independent deployment, such as one for staging, from copies of the data directories of a Raft deployment. The value is a name of your choice. Set the same name on every member of the copy, and never on the original. See [Raft mode](../operations/raft.md).',
   'raft-priority':
     'The member with the lowest number leads when it is up and in sync. A member with 0 does not lead. See [Priorities and zones](../operations/raft.md#priorities-and-zones).',
   'raft-tls':
-    'Whether Raft members use TLS with each other: `yes`, `no`, `optional` during a change, or `auto` if `raft-members` lists the TLS port. See [TLS](../operations/raft.md#tls).',
+    'Whether Raft members use TLS with each other. With `auto`, they do if `raft-members` lists their TLS ports. Use `optional`, which allows both kinds of connection, while you turn TLS on or off in a running group. See [TLS](../operations/raft.md#tls).',
   'raft-log-size':
     'A member takes a snapshot when its log has grown by this size, or by the size of its last snapshot if that is larger.',
   'cluster-bus-port-protected-mode':
@@ -124,7 +124,7 @@ export const ownDirectives: Descriptions = {
   'previous-data-copies':
     'How many copies to keep of data sets that a full sync, a save or an AOF rewrite would otherwise destroy. 0 keeps none. See [Previous data sets](../operations/persistence.md#previous-data-sets).',
   'rdb-expansion-limit':
-    'How much data an RDB file, a full sync or a `RESTORE` payload may expand to beyond what its size explains. This stops a small file with sparse bitmaps or extreme compression from exhausting memory. See [the RDB format](../formats/rdb.md#expansion).',
+    'Loading an RDB file, a full sync or a `RESTORE` payload fails if the data expands to more than 88 times its stored size plus this limit. This stops a small file with sparse bitmaps or extreme compression from exhausting memory. See [the RDB format](../formats/rdb.md#expansion).',
   'rdb-version':
     'The RDB format to write. `10` produces files that Redis 7.0 can load, unless the data needs a newer format. For example, hash fields with a TTL need a newer format.',
   'reported-redis-version':
@@ -138,10 +138,11 @@ export const differences: Descriptions = {
     'If this directive is not set, I/O threads start automatically under load on machines with four or more cores.',
   'propagation-error-behavior':
     'Only Starling has the value `stop`, which halts replication or the loading of the AOF at the first command that fails. Redis defaults to `ignore`.',
-  'preload-file': 'Must be empty.',
+  'preload-file':
+    'Not supported, so the value must be empty. Name the file to load with `dbfilename` or `appenddirname`.',
   'rdb-version-check':
     '`relaxed` loads data of an unknown RDB version if all its types and opcodes are known and its checksum is correct.',
   rdbcompression: 'The values `lzf`, `lz4` and `zstd` of Valkey mean `yes`.',
-  'tls-expected-peer-name': 'Must be empty.',
+  'tls-expected-peer-name': 'Not supported, so the value must be empty.',
   replicaof: 'Use the `REPLICAOF` command at run time.',
 };

@@ -137,7 +137,10 @@ const replication: Field[] = [
     'former_replids',
     'Earlier replication IDs of this data set, as `ID:OFFSET` pairs. A former primary that rejoins as a replica uses these IDs to find out which of its writes the new primary never received',
   ],
-  ['master_failover_error', 'Why the latest FAILOVER could not use its target, if that aborted it'],
+  [
+    'master_failover_error',
+    'If the latest FAILOVER was aborted because of a problem with the chosen replica, such as a refused login: the cause',
+  ],
   ['master_link_setback', 'On a replica: the error that has delayed or stopped replication'],
   [
     'master_link_retry_seconds',
@@ -153,13 +156,16 @@ const replication: Field[] = [
   ],
   [
     'startup_data_source',
-    'What such a primary loaded: `none`, its `own` files, or `other` files, such as a restored snapshot',
+    'What a primary loaded at start-up: nothing (`none`), files that it had written itself (`own`), or files from elsewhere, such as a restored snapshot (`other`)',
   ],
   [
     'startup_data_position',
-    'The replication ID and offset of the data that it loaded, and the offset of the last write in that data, as far as they are known',
+    'The replication ID and offset of the data that a primary loaded at start-up, and the offset of the last write in that data, as far as they are known',
   ],
-  ['startup_data_changed', '`yes` if it has acknowledged a write since then, otherwise `no`'],
+  [
+    'startup_data_changed',
+    '`yes` if a primary has acknowledged a write since its start-up, otherwise `no`',
+  ],
   ['slave_stalled', '1 if the replica has stopped at a command that it cannot apply'],
   [
     'slave_priority_configured',
@@ -206,7 +212,7 @@ export const ownFields: readonly Section[] = [
   {
     title: 'INFO raft of a shard',
     introduction:
-      'A member of a [cluster of Raft groups](../operations/raft-cluster.md) adds these fields. Until its shard has joined, it has only the first.',
+      'A member of a [cluster of Raft groups](../operations/raft-cluster.md) adds these fields. Until its shard has joined, it reports only `shard_in_cluster`.',
     fields: shardFields,
   },
 ];

@@ -11,13 +11,13 @@ export const raftFields: Field[] = [
   ['raft_id', "This member's ID"],
   ['raft_address', "This member's address"],
   ['raft_group_id', "The group's ID, which is also its replication ID"],
-  ['raft_version', "The group's version"],
+  ['raft_version', 'The version of the protocol that the members use with each other'],
   ['raft_version_possible', 'The version to which RAFT UPGRADE would move the group'],
   ['raft_has_majority', '1 if this member is in contact with enough voters to elect a leader'],
   ['raft_safe_to_stop', '1 if the group keeps a majority that is in sync without this member'],
   [
     'raft_standing',
-    '`sound`, or why this member does not count toward a majority: its directory has no log file (`unverified`), or is new or lacks entries (`damaged`)',
+    '`sound` if this member counts toward a majority. Otherwise it must first catch up with a leader: `unverified` means that its directory has no log file, and `damaged` that the directory is new or has lost log entries',
   ],
   [
     'raft_disk_status',
@@ -33,13 +33,16 @@ export const raftFields: Field[] = [
   ['raft_log_bytes', "The size of the log's files"],
   [
     'raft_log_room',
-    '`free`, `late` if the log has outrun the snapshot or the disk, or `full` if the data must not grow',
+    '`free` normally. `late` if writes arrive faster than this member can store them or write its snapshot. `full` if its disk is full, or if its log is at the limit and it cannot save a snapshot',
   ],
   ['raft_log_backlog_bytes', 'The size of the log since the current snapshot'],
-  ['raft_log_limit_bytes', 'The limit of that size. Writes slow down from three quarters of it'],
+  [
+    'raft_log_limit_bytes',
+    'The limit of `raft_log_backlog_bytes`. Writes slow down once the log reaches three quarters of this limit',
+  ],
   [
     'raft_writes_paused_ms',
-    'For how long this member, as the leader, has paused writes for late members',
+    'For how long this member, as the leader, has paused writes because members could not store them fast enough',
   ],
   ['raft_snapshot_index', 'The last entry that the current snapshot includes'],
   ['raft_snapshot_bytes', 'The size of the current snapshot'],
@@ -49,20 +52,29 @@ export const raftFields: Field[] = [
   ['raft_leader_changes', 'Changes of leader that this member has seen'],
   [
     'raft_election_reasons',
-    'Those changes by reason: `startup`, `handover`, `disconnect`, `timeout`, `lost_majority` and `other`',
+    'Changes of leader, counted by reason: `startup`, `handover`, `disconnect`, `timeout`, `lost_majority` and `other`',
   ],
-  ['raft_rollbacks', 'Times that this member, as a former leader, reloaded its data'],
+  [
+    'raft_rollbacks',
+    'Times that this member, after losing the leadership, reloaded its data to discard writes that were never committed or acknowledged',
+  ],
   [
     'raft_data_differs',
-    "1 while this member's data differs from the group's, or it leads and any member's does",
+    "1 while this member's data differs from the group's. On the leader, 1 while any member's data differs",
   ],
   [
     'raft_differences',
-    'Differences that this member has found as the leader, or was found to have',
+    'Differences in data that this member has found as the leader, or that were found in its own data',
   ],
   ['raft_repairs', "Times that this member's data was replaced because it differed"],
-  ['raft_comparisons', 'Complete passes over the data that this member has made as the leader'],
-  ['raft_forwarded_clients', 'On the leader, the sessions of clients of other members'],
+  [
+    'raft_comparisons',
+    'Comparisons of the whole data set among the members that this member has completed as the leader',
+  ],
+  [
+    'raft_forwarded_clients',
+    'On the leader, the number of clients whose commands other members forward to it',
+  ],
   ['raft_forwarded_commands', "Commands of this member's clients that it has sent to a leader"],
   [
     'raft_clients_closed_in_doubt',
@@ -70,7 +82,7 @@ export const raftFields: Field[] = [
   ],
   [
     'raft_clients_interrupted',
-    'Clients that this member disconnected because they may have missed messages, or their session could not move',
+    'Clients that this member disconnected because they may have missed messages, or because their connection state could not be transferred to a new leader',
   ],
   ['raft_critical_zone', 'The `availability-zone` without which there is no majority, or empty'],
   ['raft_has_critical_zone', '1 if the failure of one zone would stop the group'],
@@ -96,12 +108,15 @@ export const raftTextFields: readonly string[] = [
 export const shardFields: Field[] = [
   ['shard_in_cluster', '1 if this shard has joined its cluster and has not been removed'],
   ['shard_id', "This shard's ID"],
-  ['shard_count', 'Shards in the cluster, including those that are draining'],
+  ['shard_count', 'Shards in the cluster, including those that are being removed'],
   ['shard_unreachable_count', 'Shards that have not answered this one for `cluster-node-timeout`'],
   ['shard_slots_owned', 'Slots that this shard owns'],
   ['shard_slots_planned', 'Slots that this shard will own when all moves are done'],
   ['shard_slots_to_move', 'Slots that this shard still has to give to others'],
-  ['shard_slots_frozen', 'Slots whose commands wait until their target says whether it took them'],
+  [
+    'shard_slots_frozen',
+    'Slots in the last step of a move. Commands on them wait until the receiving shard reports whether it has taken them over',
+  ],
   ['shard_moves_paused', '1 after `SHARD PAUSE`'],
   ['shard_moved_slots_total', 'Slots that this member has given to other shards as the leader'],
   ['shard_moved_bytes_total', 'Bytes that this member has sent in finished and failed moves'],
