@@ -11,6 +11,7 @@ import type { Move } from '../persistence/directory/publish.ts';
 import type { Loading } from '../persistence/loading.ts';
 import type { RdbReceiver, RdbWriterOptions } from '../persistence/rdb/rdb-writer.ts';
 import type { SnapshotJobs } from '../persistence/snapshot-jobs.ts';
+import type { Done } from '../platform/failure.ts';
 import type { Connection } from '../platform/network.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { FunctionRunner } from '../scripting/function-runner.ts';
@@ -92,7 +93,7 @@ interface HostDataFiles {
 interface HostSaving {
   readonly isRunning: boolean;
   /** Returns `started`, or the reason why the save did not start. */
-  saveInBackground(done: (isSaved: boolean) => void, receiver: RdbReceiver): string;
+  saveInBackground(done: Done<undefined>, receiver: RdbReceiver): string;
   cancel(): void;
 }
 

@@ -19,7 +19,7 @@ export function debugReload(server: () => Server): Handler {
     const { backups, log, platform, raft, saving, scripting } = server();
     backups.interrupt('DEBUG RELOAD');
     const error = withOwnFile(server(), () => {
-      if (!savesNot && !saving.save()) return 'ERR';
+      if (!savesNot && saving.save() !== undefined) return 'ERR';
       if (!keepsData) {
         keyspace.emptyAll(false);
         scripting.functions.clear();

@@ -23,7 +23,8 @@ export class ServerCommands implements ServerMachine, ShutdownMachine {
     const { saving } = this.#server();
     if (saving.isRunning) return 'busy';
     saving.saves++;
-    return saving.save() ? 'saved' : { failure: saving.failure ?? '' };
+    const failed = saving.save();
+    return failed === undefined ? 'saved' : { failure: failed.message };
   }
 
   saveInBackground(mayWait: boolean): 'started' | 'scheduled' | 'saving' | 'rewriting' | 'failed' {

@@ -278,15 +278,15 @@ export class Shutdown {
       return;
     }
     log.write('notice', 'Saving the final RDB snapshot before exiting.');
-    saving.saveLast((isSaved) => {
-      if (!isSaved) {
+    saving.saveLast((failed) => {
+      if (failed !== undefined) {
         const outcome = force ? '. Exit anyway.' : ", can't exit.";
         log.write('warning', `Error trying to save the DB${outcome}`);
-        this.#lost = saving.failure;
+        this.#lost = failed.code === 'ECANCELED' ? undefined : failed.message;
       } else {
         replication.restart.tailFile.save();
       }
-      if (isSaved || force) this.#exit();
+      if (failed === undefined || force) this.#exit();
       else this.#stay();
     });
   }

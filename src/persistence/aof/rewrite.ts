@@ -14,7 +14,7 @@
  */
 
 import { assert } from '../../base/assert.ts';
-import { Failure } from '../../platform/failure.ts';
+import { alreadyLogged, explained, Failure } from '../../platform/failure.ts';
 import { temporaryName } from '../directory/names.ts';
 import type { AofHost, AppendOnlyLog } from './log.ts';
 import {
@@ -62,6 +62,7 @@ export interface RewriteHost extends AofHost {
 /** The reply to BGREWRITEAOF. */
 export type RewriteReply = { readonly status: string } | { readonly error: string };
 
+const busy = new Failure('EBUSY', 'Another snapshot is being written');
 const never = -1;
 const failuresBeforeLimit = 3;
 const limitMinutesMax = 60;
@@ -102,7 +103,9 @@ export class LogRewrite {
       this.failuresInARow = 0;
       return { status: 'Background append only file rewriting scheduled' };
     }
-    if (this.begin()) return { status: 'Background append only file rewriting started' };
+    if (this.begin() === undefined) {
+      return { status: 'Background append only file rewriting started' };
+    }
     return {
       error:
         "ERR Can't execute an AOF background rewriting. Please check the server logs for more " +
@@ -124,30 +127,21 @@ export class LogRewrite {
     this.begin();
   }
 
-  /**
-   * Starts a rewrite. Returns false if the rewrite cannot start. If the cause is an error, the
-   * error is logged.
-   */
-  begin(): boolean {
+  /** Starts a rewrite. An error is logged as well as returned. */
+  begin(): Failure | undefined {
     const log = this.#log;
     const { bases } = this.#host;
-    if (bases.isBusy) return false;
-    if (!this.#prepare()) {
+    if (bases.isBusy) return busy;
+    const unprepared = this.#prepare();
+    if (unprepared !== undefined) {
       this.isLastGood = false;
-      return false;
+      return unprepared;
     }
-    this.count++;
-    this.#form = this.#host.config.bool('aof-use-rdb-preamble') ? 'rdb' : 'aof';
-    assert(log.stream.length === 0, 'rewrite: the snapshot begins with the incremental file');
     const failed = bases.begin(this.#temporaryPath, this.#form, (why) => this.#ended(why));
     if (failed !== undefined) {
       this.isLastGood = false;
       this.failuresInARow++;
-      this.#host.log(
-        'warning',
-        `Can't rewrite append only file in background: fork: ${failed.message}`,
-      );
-      return false;
+      return this.#logged(explained("Can't rewrite append only file in background: fork", failed));
     }
     this.#host.log(
       'notice',
@@ -156,18 +150,16 @@ export class LogRewrite {
     this.isScheduled = false;
     this.startedSeconds = this.#seconds;
     if (log.state === 'starting') log.subscribe();
-    return true;
+    return undefined;
   }
 
   /** Performs a whole rewrite before it returns. For a small data set this is faster than a job. */
-  runNow(): void {
-    const { bases, config } = this.#host;
-    if (bases.isBusy || this.#isStuck || !this.#prepare()) return;
-    this.count++;
-    this.#form = config.bool('aof-use-rdb-preamble') ? 'rdb' : 'aof';
+  runNow(): Failure | undefined {
+    const { bases } = this.#host;
+    const unprepared = bases.isBusy ? busy : (this.#log.writer.problem ?? this.#prepare());
+    if (unprepared !== undefined) return unprepared;
     this.startedSeconds = this.#seconds;
-    assert(this.#log.stream.length === 0, 'rewrite: the snapshot begins with the incremental file');
-    this.#ended(bases.writeNow(this.#temporaryPath, this.#form));
+    return this.#ended(bases.writeNow(this.#temporaryPath, this.#form));
   }
 
   /**
@@ -189,7 +181,7 @@ export class LogRewrite {
     this.startedSeconds = never;
   }
 
-  /** True while the disk is not accepting the pending changes; see `#prepare`. */
+  /** True while the disk is not accepting the pending changes; see `#switchFile`. */
   get #isStuck(): boolean {
     return this.#log.writer.problem !== undefined || this.#log.loss !== undefined;
   }
@@ -206,18 +198,27 @@ export class LogRewrite {
     return temporaryName('rewrite', this.#host.fileMark);
   }
 
-  /** Flushes all changes to the old file and directs later ones to a new file. */
-  #prepare(): boolean {
+  #prepare(): Failure | undefined {
     const log = this.#log;
-    if (!log.isOurs() || log.lock.takeNow() !== undefined) return false;
-    if (this.#logged(log.directory.make()) !== undefined) return false;
-    if (log.state === 'off') return true;
+    if (!log.isOurs()) return alreadyLogged;
+    const failed = log.lock.takeNow() ?? this.#logged(log.directory.make()) ?? this.#switchFile();
+    if (failed !== undefined) return failed;
+    assert(log.stream.length === 0, 'rewrite: the snapshot begins with the incremental file');
+    this.count++;
+    this.#form = this.#host.config.bool('aof-use-rdb-preamble') ? 'rdb' : 'aof';
+    return undefined;
+  }
+
+  /** Flushes all changes to the old file and directs later ones to a new file. */
+  #switchFile(): Failure | undefined {
+    const log = this.#log;
+    if (log.state === 'off') return undefined;
     log.stream.forgetDatabase();
     log.writer.flush(true);
     // The snapshot will include any changes that could not be written. If they also went to the new
     // file, they would be applied twice.
-    if (log.stream.length > 0 || log.loss !== undefined) return false;
-    return this.#logged(log.beginIncrement()) === undefined;
+    if (log.stream.length > 0 || log.loss !== undefined) return alreadyLogged;
+    return this.#logged(log.beginIncrement());
   }
 
   #logged(failed: Failure | undefined): Failure | undefined {
@@ -264,17 +265,17 @@ export class LogRewrite {
 
   // Completion.
 
-  #ended(failed: Failure | undefined): void {
+  #ended(unwritten: Failure | undefined): Failure | undefined {
     const log = this.#log;
-    if (failed === undefined) {
+    if (unwritten === undefined) {
       const path = this.#temporaryPath;
       this.#host.log('notice', `Successfully created the temporary AOF base file ${path}`);
       this.#host.log('notice', 'Background AOF rewrite terminated with success');
-      this.isLastGood = this.#adopt();
     } else {
       this.#host.log('warning', 'Background AOF rewrite terminated with error');
-      this.isLastGood = false;
     }
+    const failed = unwritten ?? (log.isOurs() ? this.#logged(this.#adopt()) : alreadyLogged);
+    this.isLastGood = failed === undefined;
     this.failuresInARow = this.isLastGood ? 0 : this.failuresInARow + 1;
     this.#host.disk.unlink(this.#temporaryPath, () => {});
     if (log.state === 'starting') {
@@ -288,36 +289,38 @@ export class LogRewrite {
     }
     this.lastSeconds = this.#seconds - this.startedSeconds;
     this.startedSeconds = never;
+    return failed;
   }
 
-  /** Installs the snapshot as the base. Returns false on failure. */
-  #adopt(): boolean {
+  /** Installs the snapshot as the base. */
+  #adopt(): Failure | undefined {
     const log = this.#log;
     const { directory, state, writer } = log;
     const isStarting = state === 'starting';
     const old = log.manifest;
     let manifest = withNewBase(old, directory.logName, this.#form === 'rdb');
     const base = manifest.base?.name ?? '';
-    if (!log.isOurs() || !this.#renameBase(base)) return false;
+    const baseFailure = this.#rename('base', base);
+    if (baseFailure !== undefined) return baseFailure;
     if (isStarting) manifest = withNewIncrement(manifest, directory.logName);
     const increment = isStarting ? lastIncrement(manifest)?.name : undefined;
-    if (increment !== undefined && !this.#renameIncrement(increment)) {
+    const incrementFailure = increment === undefined ? undefined : this.#rename('incr', increment);
+    if (incrementFailure !== undefined) {
       this.#unlink(base);
-      return false;
+      return incrementFailure;
     }
     manifest = withRewritten(manifest, state === 'off' ? 0 : 1);
     if (this.#host.keepsOldLog()) manifest = { ...manifest, history: old.history };
     const unlisted = log.persist(manifest);
     if (unlisted !== undefined) {
-      this.#host.log('warning', unlisted.message);
       if (unlisted.step === 'syncDirectory') {
         // A restart may find either manifest, so the files of both stay.
         log.manifest = manifest;
-        return false;
+        return unlisted;
       }
       this.#unlink(base);
       if (increment !== undefined) this.#unlink(increment);
-      return false;
+      return unlisted;
     }
     writer.logBytes = this.#sizeOf(base) + writer.fileBytes;
     log.baseBytes = writer.logBytes;
@@ -329,43 +332,21 @@ export class LogRewrite {
     if (isStarting) log.state = 'on';
     if (state !== 'on') this.#host.replaced(old);
     if (state !== 'off') writer.hasBase();
-    return true;
+    return undefined;
   }
 
-  #renameBase(name: string): boolean {
-    const { disk, log } = this.#host;
-    const path = this.#log.directory.pathOf(name);
-    const failed = disk.renameNow(this.#temporaryPath, path);
-    if (failed === undefined) {
-      log(
-        'notice',
-        `Successfully renamed the temporary AOF base file ${this.#temporaryPath} into ${name}`,
-      );
-      return true;
-    }
-    log(
-      'warning',
-      `Error trying to rename the temporary AOF base file ${this.#temporaryPath} into ${path}: ` +
-        failed.message,
-    );
-    return false;
-  }
-
-  #renameIncrement(name: string): boolean {
+  #rename(kind: 'base' | 'incr', name: string): Failure | undefined {
     const { disk, log } = this.#host;
     const { directory } = this.#log;
-    const temporary = temporaryIncrementName(directory.logName);
-    const failed = disk.renameNow(directory.pathOf(temporary), directory.pathOf(name));
-    if (failed === undefined) {
-      log('notice', `Successfully renamed the temporary AOF incr file ${temporary} into ${name}`);
-      return true;
-    }
-    log(
-      'warning',
-      `Error trying to rename the temporary AOF incr file ${directory.pathOf(temporary)} into ` +
-        `${directory.pathOf(name)}: ${failed.message}`,
-    );
-    return false;
+    const isBase = kind === 'base';
+    const temporary = isBase ? this.#temporaryPath : temporaryIncrementName(directory.logName);
+    const from = isBase ? temporary : directory.pathOf(temporary);
+    const to = directory.pathOf(name);
+    const what = `the temporary AOF ${kind} file`;
+    const failed = disk.renameNow(from, to);
+    if (failed) return explained(`Error trying to rename ${what} ${from} into ${to}`, failed);
+    log('notice', `Successfully renamed ${what} ${temporary} into ${name}`);
+    return undefined;
   }
 
   #unlink(name: string): void {

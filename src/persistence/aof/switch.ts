@@ -1,4 +1,5 @@
 /** CONFIG SET appendonly: turns the AOF on and off at run time. */
+import type { Failure } from '../../platform/failure.ts';
 import type { AppendOnlyLog } from './log.ts';
 import type { LogRewrite, RewriteHost } from './rewrite.ts';
 
@@ -8,11 +9,8 @@ export interface SwitchedLog {
   readonly host: RewriteHost;
 }
 
-/**
- * Starts writing the first base file, or schedules the write for later. Logs the error and returns
- * false on failure.
- */
-export function switchOn(switched: SwitchedLog, isInTransaction: boolean): boolean {
+/** Starts writing the first base file, or schedules that. A failure is also logged. */
+export function switchOn(switched: SwitchedLog, isInTransaction: boolean): Failure | undefined {
   const { log, rewrite, host } = switched;
   log.state = 'starting';
   if (host.bases.isBusy && !rewrite.isRunning) {
@@ -29,19 +27,19 @@ export function switchOn(switched: SwitchedLog, isInTransaction: boolean): boole
       'AOF was enabled during a transaction. An AOF background was scheduled to start when ' +
         'possible.',
     );
-  } else if (!beginBase(switched)) {
-    log.state = 'off';
-    return false;
+  } else {
+    const failed = beginBase(switched);
+    if (failed !== undefined) {
+      log.state = 'off';
+      return failed;
+    }
   }
   log.writer.forgetProblems();
-  return true;
+  return undefined;
 }
 
-/**
- * Starts writing the first base file. Returns true if the write has started, or if it will start as
- * soon as the running rewrite has stopped.
- */
-function beginBase({ rewrite, host }: SwitchedLog): boolean {
+/** Starts writing the first base file, at once or as soon as the running rewrite has stopped. */
+function beginBase({ rewrite, host }: SwitchedLog): Failure | undefined {
   if (rewrite.isRunning) {
     host.log(
       'notice',
@@ -49,15 +47,16 @@ function beginBase({ rewrite, host }: SwitchedLog): boolean {
         'AOF and starting a rewrite now.',
     );
     rewrite.beginAgain();
-    return true;
+    return undefined;
   }
-  if (rewrite.begin()) return true;
+  const failed = rewrite.begin();
+  if (failed === undefined) return undefined;
   host.log(
     'warning',
     "Redis needs to enable the AOF but can't trigger a background AOF rewrite operation. Check " +
       'the above logs for more info about the error.',
   );
-  return false;
+  return failed;
 }
 
 /** Writes and syncs everything, then turns the AOF off. */

@@ -106,7 +106,7 @@ export class DiskSync implements FullSync {
   /** Returns false if the job could not be started. */
   start(): boolean {
     const { saving } = this.#server;
-    const done = (isSaved: boolean): void => this.#written(isSaved);
+    const done = (failed: Failure | undefined): void => this.#written(failed === undefined);
     return saving.saveInBackground(done, this.#copy) === 'started';
   }
 

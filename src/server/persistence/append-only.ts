@@ -77,7 +77,7 @@ export class ServerAof {
     const refusal = this.log.lock.takeNow();
     if (refusal !== undefined) return `Unable to turn on AOF. ${refusal.message}.`;
     const isInTransaction = engine.running?.deniesBlocking === true;
-    if (switchOn(this.#switched, isInTransaction)) return undefined;
+    if (switchOn(this.#switched, isInTransaction) === undefined) return undefined;
     return 'Unable to turn on AOF. Check server logs.';
   }
 

@@ -120,9 +120,7 @@ function createLog(server: Server, done: Done<undefined>): void {
     snapshots.whenIdle(() => done(aof.log.state === 'on' ? undefined : uncreated));
     return;
   }
-  const { manifest } = aof.log;
-  aof.rewrite.runNow();
-  done(aof.log.manifest === manifest ? uncreated : aof.log.open());
+  done(aof.rewrite.runNow() === undefined ? aof.log.open() : uncreated);
 }
 
 /** `path` is undefined if there was no file. */

@@ -103,8 +103,8 @@ function loadAndSave(server: Server, manifest: Manifest, done: Done<undefined>):
     }
     // The flag is set directly, because `loading.begin` would discard the data.
     engine.isLoading = true;
-    saving.saveLast((isSaved) => {
-      done(isSaved ? undefined : fatal("Can't save the restored data. Exiting."));
+    saving.saveLast((failed) => {
+      done(failed && fatal("Can't save the restored data. Exiting."));
     });
   });
 }

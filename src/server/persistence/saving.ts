@@ -25,7 +25,7 @@ import {
   temporaryPath,
 } from '../../persistence/rdb-file.ts';
 import { rootsOf } from '../../persistence/snapshot-jobs.ts';
-import { Failure } from '../../platform/failure.ts';
+import { type Done, Failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
 import type { AofRelation } from './data-files.ts';
 import { rdbFormat } from './rdb-format.ts';
@@ -48,18 +48,12 @@ const cancelledLine = 'Background saving terminated by signal 10';
  */
 export type SaveStart = 'started' | 'saving' | 'rewriting' | 'failed';
 
-/** How a background save ended. For a failure, `line` is the message to log. */
-type SaveEnd =
-  | { readonly is: 'saved' }
-  | { readonly is: 'cancelled' }
-  | { readonly is: 'failed'; readonly line: string };
-
 interface BackgroundSave {
   readonly startedMs: number;
   readonly dirtyBefore: number;
   readonly plan: RdbFilePlan;
   readonly relation: AofRelation;
-  readonly ended: (end: SaveEnd) => void;
+  readonly ended: Done<undefined>;
   isCancelled: boolean;
   /** True if a foreground save has written newer data since this job started. */
   isOutdated: boolean;
@@ -78,7 +72,6 @@ export class Saving {
   isScheduled = false;
   readonly #server: Server;
   failuresInARow = 0;
-  #failure: string | undefined;
   // The next two times use the monotonic clock, because the wall clock can be set back.
   #savedAtSeconds: number;
   #triedAtSeconds = Number.NEGATIVE_INFINITY;
@@ -112,12 +105,7 @@ export class Saving {
     return running === undefined ? -1 : this.#nowSeconds - Math.floor(running.startedMs / 1000);
   }
 
-  // Saving.
-
-  /** The log message of the last attempt's failure, or undefined if it succeeded. */
-  get failure(): string | undefined {
-    return this.#failure;
-  }
+  // Saving. A failure is logged as well as reported. A cancelled job fails with `cancelled`.
 
   /** Logs a warning if save points are configured and the directory is not writable. */
   warnIfUnwritable(): void {
@@ -135,27 +123,26 @@ export class Saving {
     disk.unlinkNow(path);
   }
 
-  /** Saves synchronously. On failure, logs the error and returns false. */
-  save(): boolean {
+  /** Saves synchronously. */
+  save(): Failure | undefined {
     const { directory, engine } = this.#server;
     const plan = this.#plan(directory.temporaryName('save'));
-    const error =
-      writeSnapshotNow(this.#server, plan, this.#keyDelayUs)?.message ??
+    const failed =
+      writeSnapshotNow(this.#server, plan, this.#keyDelayUs) ??
       this.#dropIfDisowned(plan) ??
       this.#publishNow(plan);
-    this.#failure = error;
-    if (error !== undefined) {
-      this.#log('warning', error);
-      return false;
+    if (failed !== undefined) {
+      this.#log('warning', failed.message);
+      return failed;
     }
     if (this.#running !== undefined) this.#running.isOutdated = true;
     this.#saved();
     engine.stats.saved();
-    return true;
+    return undefined;
   }
 
   /** Starts a background save. If it starts, `done` later receives the outcome. */
-  saveInBackground(done?: (isSaved: boolean) => void, receiver?: RdbReceiver): SaveStart {
+  saveInBackground(done?: Done<undefined>, receiver?: RdbReceiver): SaveStart {
     const { engine, platform, snapshots } = this.#server;
     if (this.isRunning) return 'saving';
     if (!snapshots.makeWay('rdb')) return 'rewriting';
@@ -164,9 +151,9 @@ export class Saving {
     const { pid } = platform.host;
     const temporary = this.#server.directory.temporaryName('backgroundSave', ++this.#jobs);
     const plan = this.#plan(temporary, receiver);
-    const failed = this.#start(plan, (end) => {
-      this.#backgroundSaveEnded(end);
-      done?.(end.is === 'saved');
+    const failed = this.#start(plan, (unsaved) => {
+      this.#backgroundSaveEnded(unsaved);
+      done?.(unsaved);
     });
     if (failed !== undefined) {
       this.#log('warning', `Can't save in background: fork: ${failed.message}`, 'saveFailure');
@@ -183,7 +170,7 @@ export class Saving {
    * Performs the final save at shutdown, synchronously or in a job. The caller must prevent all
    * changes to the data until `done` is called.
    */
-  saveLast(done: (isSaved: boolean) => void): void {
+  saveLast(done: Done<undefined>): void {
     const { directory, engine } = this.#server;
     if (engine.keyspace.arena.usedBytes <= smallBytesMax && this.#keyDelayUs === 0) {
       done(this.save());
@@ -194,11 +181,10 @@ export class Saving {
     // start. If the file cannot be created, the job will fail too and report the error.
     const file = directory.disk.openNow(directory.pathOf(temporary), 'write');
     if (!(file instanceof Failure)) file.closeNow();
-    const failed = this.#start(this.#plan(temporary), (end) => {
-      this.#failure = end.is === 'failed' ? end.line : undefined;
-      if (end.is === 'saved') this.#saved();
-      else if (end.is === 'failed') this.#log('warning', end.line);
-      done(end.is === 'saved');
+    const failed = this.#start(this.#plan(temporary), (unsaved) => {
+      if (unsaved === undefined) this.#saved();
+      else if (unsaved !== cancelled) this.#log('warning', unsaved.message);
+      done(unsaved);
     });
     if (failed !== undefined) done(this.save());
   }
@@ -253,7 +239,7 @@ export class Saving {
   // Jobs.
 
   /** Starts the job. Returns the failure if it could not be started. */
-  #start(plan: RdbFilePlan, ended: (end: SaveEnd) => void): Failure | undefined {
+  #start(plan: RdbFilePlan, ended: Done<undefined>): Failure | undefined {
     const { engine } = this.#server;
     assert(!this.isRunning, 'saving: only one job runs at a time');
     const running: BackgroundSave = {
@@ -289,26 +275,23 @@ export class Saving {
     }
     assert(running === this.#running, 'saving: only the newest snapshot is published');
     const { disk } = this.#server.platform;
-    const line = unwritten?.message ?? this.#dropIfDisowned(plan);
-    if (line !== undefined) {
-      this.#ended(running, { is: 'failed', line });
+    const unusable = unwritten ?? this.#dropIfDisowned(plan);
+    if (unusable !== undefined) {
+      this.#ended(running, unusable);
       return;
     }
     publish(disk, this.#moveOf(plan, running.relation), (failed) => {
-      const end: SaveEnd | undefined = failed && {
-        is: 'failed',
-        line: abandonSave(disk, plan, failed),
-      };
+      const end = failed && new Failure(failed.code, abandonSave(disk, plan, failed));
       if (failed?.step === 'rename') this.#ended(running, end);
       else this.#server.event(() => this.#ended(running, end));
     });
   }
 
-  #ended(running: BackgroundSave, failed: SaveEnd | undefined): void {
+  #ended(running: BackgroundSave, failed: Failure | undefined): void {
     const { stats } = this.#server.engine;
     this.#running = undefined;
-    const end: SaveEnd = running.isCancelled ? { is: 'cancelled' } : (failed ?? { is: 'saved' });
-    if (end.is === 'saved' && !running.isOutdated) {
+    const end = running.isCancelled ? cancelled : failed;
+    if (end === undefined && !running.isOutdated) {
       stats.saved(running.dirtyBefore);
     }
     this.latestSeconds = this.#nowSeconds - Math.floor(running.startedMs / 1000);
@@ -316,13 +299,13 @@ export class Saving {
     for (const run of this.#whenIdle.splice(0)) run();
   }
 
-  #backgroundSaveEnded(end: SaveEnd): void {
-    if (end.is === 'cancelled') {
+  #backgroundSaveEnded(failed: Failure | undefined): void {
+    if (failed === cancelled) {
       this.#log('warning', cancelledLine);
       return;
     }
-    if (end.is === 'failed') {
-      this.#log('warning', end.line);
+    if (failed !== undefined) {
+      this.#log('warning', failed.message);
       this.#log('warning', 'Background saving error', 'saveFailure');
       this.failuresInARow++;
     } else {
@@ -355,18 +338,18 @@ export class Saving {
     return this.#server.dataFiles.rdbMove(temporaryPath(plan), path, { relation });
   }
 
-  #publishNow(plan: RdbFilePlan): string | undefined {
+  #publishNow(plan: RdbFilePlan): Failure | undefined {
     const { dataFiles, directory } = this.#server;
     const failed = publishNow(directory.disk, this.#moveOf(plan, dataFiles.relation));
-    return failed && abandonSave(directory.disk, plan, failed);
+    return failed && new Failure(failed.code, abandonSave(directory.disk, plan, failed));
   }
 
   /** A directory that was taken from this server may hold the RDB file of another. */
-  #dropIfDisowned(plan: RdbFilePlan): string | undefined {
+  #dropIfDisowned(plan: RdbFilePlan): Failure | undefined {
     const { aof } = this.#server;
     if (aof.log.isOurs()) return undefined;
     this.#remove(plan);
-    return `${plan.target} is not replaced, because ${aof.log.loss}`;
+    return new Failure('EBUSY', `${plan.target} is not replaced, because ${aof.log.loss}`);
   }
 
   #remove(plan: RdbFilePlan): void {
