@@ -23,7 +23,7 @@ import { isOutOfSpace } from '../../persistence/directory/publish.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { LedgerFile } from '../commands/replication-command.ts';
 import type { ReplicationHost } from '../host.ts';
-import { type Lineage, lineageOf, sharedOffset } from '../lineage.ts';
+import { endOf, type Lineage, lineageOf, sharedOffset } from '../lineage.ts';
 import type { Replication } from '../replication.ts';
 import type { StreamTail } from '../restart/stream-tail.ts';
 import { ledgerText } from './ledger-file.ts';
@@ -63,8 +63,8 @@ export class Ledger {
   #settledOffset: number | undefined;
   /** Former replication IDs, each valid up to an offset. */
   readonly #names: StreamPosition[] = [];
-  /** The RDB file's offset, set after an unclean shutdown. Writes past this offset are unknown. */
-  #unknownSince: number | undefined;
+  /** The RDB file's position, set after an unclean shutdown. Later writes are unknown. */
+  #unknownSince: StreamPosition | undefined;
   /** The writes that the pending full sync will discard. `prepare` has saved their commands. */
   #lost: LostWrites | undefined;
   /** The contents of the prepared file, kept in memory if the directory is not writable. */
@@ -132,21 +132,28 @@ export class Ledger {
   }
 
   /** Called at start-up of a primary that has no record of its writes after the last save. */
-  forgot(): void {
-    this.#unknownSince = this.#replication.history.offset;
+  forgot({ id, offset }: StreamPosition): void {
+    this.#unknownSince = { id, offset };
   }
 
-  /**
-   * Warns that the writes made between the last save and an unclean shutdown cannot be recovered.
-   * Called once another server has become the primary.
-   */
-  warnOfUnrecoverableWrites(): void {
-    const offset = this.#unknownSince;
-    if (offset === undefined) return;
+  /** Reports how far a new primary has the writes between our last save and an unclean shutdown. */
+  reportUnsavedWrites(theirs: Lineage | undefined): void {
+    if (this.#unknownSince === undefined) return;
+    const { id, offset } = this.#unknownSince;
     this.#unknownSince = undefined;
+    const keptOffset = (theirs && endOf(theirs, id)) ?? offset;
+    const what = 'server restarted from its RDB file after an unclean shutdown.';
+    if (keptOffset > offset) {
+      this.#server.log.write(
+        'notice',
+        `This ${what} The file ends at replication offset ${offset}, and the new primary has the ` +
+          `later writes up to offset ${keptOffset}.`,
+      );
+      return;
+    }
     this.#warn(
-      'Lost writes: this server restarted from its RDB file after an unclean shutdown. Writes ' +
-        `made after that save, at replication offset ${offset}, cannot be recovered.`,
+      `Lost writes: this ${what} Any writes made after that save, at replication offset ` +
+        `${offset}, cannot be recovered${theirs === undefined ? ' from this server' : ''}.`,
     );
   }
 
@@ -284,6 +291,8 @@ export class Ledger {
     if (diverged === undefined || backlog === undefined) return undefined;
     const from = Math.max(diverged, this.#settledOffset ?? 0);
     if (from >= history.offset) return undefined;
+    // A replica does not count expiries as writes.
+    if (this.ownSince === undefined && from >= history.lastWrite.offset) return undefined;
     if (shared === undefined) {
       this.#warn(
         'Lost writes: the primary does not report the offset at which the replication histories ' +

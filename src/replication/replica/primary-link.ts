@@ -225,7 +225,7 @@ export class PrimaryLink extends UpstreamLink {
     handover.answered('accepted');
     if (outcome.is === 'full' && this.#declinesWithoutInfo(outcome)) return;
     this.#record(outcome);
-    this.#server.replication.ledger.warnOfUnrecoverableWrites();
+    this.#server.replication.ledger.reportUnsavedWrites(this.lineage);
     if (outcome.is === 'continue') {
       this.#continue(outcome.id);
     } else {

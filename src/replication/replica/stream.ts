@@ -30,7 +30,7 @@ import type { RequestBatch } from '../../engine/request-batch.ts';
 import type { Session } from '../../engine/session.ts';
 import { loggedError, logUnexpectedError } from '../../engine/unexpected-error.ts';
 import { RequestParser } from '../../resp/request-parser.ts';
-import { expiryOf } from '../../values/value.ts';
+import { isExpiry } from './expiries.ts';
 
 /** The user of a `PrimaryStream`: a replica's link to its primary, or a slot import. */
 export interface StreamOwner {
@@ -90,7 +90,7 @@ export class PrimaryStream {
   /** During `#run`, the end of the latest unit with a write. */
   #writeEndAt = 0;
   #hasUnitWrite = false;
-  /** True if the only writes between `#fedAt` and `#unitAt` are deletions of expired keys. */
+  /** True if the only writes between `#fedAt` and `#unitAt` are deletions of expired data. */
   #hasOnlyExpiries = true;
   isBroken = false;
   /** The command that stopped the stream, if any. */
@@ -243,7 +243,7 @@ export class PrimaryStream {
     // by passing all earlier bytes to the owner. Do the same before a PING, which is not written
     // to the AOF and must not count toward the offset that the AOF records for the previous write.
     if ((command.flags & commandFlags.admin) !== 0 || command.name === 'ping') this.#settle(bytes);
-    if (this.#hasUnitWrite) this.#hasOnlyExpiries &&= this.#isExpiry(command);
+    if (this.#hasUnitWrite) this.#hasOnlyExpiries &&= isExpiry(engine, session, command);
     const errorsBefore = engine.stats.errorReplies;
     call(engine, session, command, false);
     // A command in the stream must never block, because the commands after it have already run on
@@ -254,16 +254,6 @@ export class PrimaryStream {
       this.#refuse({ text: engine.stats.latestError, command, isTorn });
     }
     if (engine.blocking.hasReady) engine.blocking.serve();
-  }
-
-  #isExpiry({ name }: Command): boolean {
-    const { context, keyspace } = this.#engine;
-    const { args } = context;
-    if (args.count !== 2 || (name !== 'del' && name !== 'unlink')) return false;
-    const db = keyspace.databases[this.#session.database];
-    const ref = db.find(args.bytes, args.start(1), args.end(1));
-    const expiryMs = ref === 0 ? -1 : expiryOf(keyspace.arena, ref);
-    return expiryMs >= 0 && expiryMs <= keyspace.nowMs;
   }
 
   /** Returns the command, or an error message if it is unknown or has the wrong arity. */

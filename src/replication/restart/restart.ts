@@ -97,7 +97,7 @@ export class Restart {
       history.recall(tail.bytes);
       ledger.recall(tail);
     } else if (this.#isPrimary && this.#server.cluster?.cluster.myself.isReplica !== true) {
-      ledger.forgot();
+      ledger.forgot(this.origin);
     }
   }
 

@@ -202,17 +202,46 @@ test('messages that overflow the backlog are no lost writes', () => {
   assert.equal(ask(primary, 'SET', 'new', '1'), 'OK');
 });
 
-for (const cause of ['expiry', 'DEL']) {
-  test(`a deletion after the last save is a lost write only if a client made it (${cause})`, () => {
-    const { ask, primary, restart, shard, state } = pairOf('empty', semiSync);
-    ask(primary, 'SET', 'session', '1', 'EX', cause === 'expiry' ? '1' : '1000');
-    ask(primary, 'SAVE');
-    if (cause === 'DEL') ask(primary, 'DEL', 'session');
-    shard.advance(3000);
-    restart();
-    assert.deepEqual(state(), cause === 'expiry' ? untroubled : kept);
-  });
+const deletions = {
+  key: [['SET k 1 EX TTL'], ['DEL k']],
+  field: [['HSET k a 1 b 2', 'HEXPIRE k TTL FIELDS 1 a'], ['HDEL k a']],
+  member: [['SADD k a b', 'SEXPIRE k TTL MEMBERS 1 a'], ['SREM k a']],
+  transaction: [
+    ['DEBUG SET-ACTIVE-EXPIRE 0', 'SET k 1 EX TTL', 'SELECT 2', 'SET k 1 EX 1'],
+    ['MULTI', 'GET k', 'SELECT 1', 'DEL k', 'EXEC'],
+  ],
+};
+
+for (const [kind, [before, after]] of Object.entries(deletions)) {
+  for (const ttl of ['1', '1000']) {
+    test(`a deletion is a lost write only if the data had not expired (${kind}, TTL ${ttl})`, () => {
+      const pair = pairOf('empty', semiSync, ['enable-debug-command', 'yes']);
+      const { primary, replica, restart, shard, state } = pair;
+      const client = shard.connect(primary);
+      for (const lines of [['SELECT 1', ...before, 'SAVE'], after]) {
+        for (const line of lines) {
+          const reply = asked(shard, client, ...line.replace('TTL', ttl).split(' '));
+          assert.doesNotMatch(String(reply), /^-/);
+        }
+        shard.advance(1500);
+      }
+      restart();
+      assert.deepEqual(state(), ttl === '1' ? untroubled : kept);
+      assert.equal(shard.server(replica).replication.ledger.lostCommands, 0);
+    });
+  }
 }
+
+test('a demoted primary reports no loss if the new primary has its unsaved writes', () => {
+  const { ask, primary, replica, restart, shard } = pairOf('older', refuse);
+  restart();
+  shard.promote(replica);
+  shard.replicateFrom(primary, replica);
+  shard.until('the former primary syncs', () => shard.isLinked(primary));
+  assert.equal(ask(primary, 'GET', 'later'), '1');
+  assert.match(primary.lines.join(), /the new primary has the later writes/);
+  assert.doesNotMatch(primary.lines.join(), /Lost writes/);
+});
 
 test('confirmed writes are kept although the empty primary saves and restarts again', () => {
   const { ask, primary, restart, state } = pairOf('empty', semiSync);
