@@ -21,6 +21,8 @@ export function switchOn(switched: SwitchedLog, isInTransaction: boolean): Failu
         'scheduled to start when possible.',
     );
   } else if (isInTransaction) {
+    // A rewrite that began without the AOF has no incremental file.
+    rewrite.cancel();
     rewrite.isScheduled = true;
     host.log(
       'notice',

@@ -12,12 +12,16 @@ import type { Server } from '../server.ts';
 import { SnapshotBases } from './bases.ts';
 import { rdbFormat } from './rdb-format.ts';
 
+const restartDelayUs = 5_000_000;
+
 export class ServerAof {
   readonly log: AppendOnlyLog;
   readonly rewrite: LogRewrite;
   readonly #server: Server;
   readonly #switched: SwitchedLog;
   #isStrict = false;
+  /** When to try again, after `restart` has failed. */
+  #restartAtUs: number | undefined;
 
   constructor(server: Server) {
     this.#server = server;
@@ -52,6 +56,8 @@ export class ServerAof {
   }
 
   tick(): void {
+    const { monotonicUs } = this.#server.engine;
+    if (this.#restartAtUs !== undefined && monotonicUs() >= this.#restartAtUs) this.restart();
     this.log.tick();
     this.rewrite.tick();
     this.#unlockIfUnused();
@@ -88,6 +94,7 @@ export class ServerAof {
   }
 
   #end(): void {
+    this.#restartAtUs = undefined;
     if (this.log.state === 'off') return;
     switchOff(this.#switched);
     this.#problemChanged();
@@ -95,8 +102,10 @@ export class ServerAof {
 
   /** Restarts the AOF, if enabled, after the new data set has been loaded. */
   restart(): void {
-    const { config } = this.#server;
-    if (config.bool('appendonly') && this.log.state === 'off') switchOn(this.#switched, false);
+    const { config, engine } = this.#server;
+    const isDue = config.bool('appendonly') && this.log.state === 'off';
+    const hasFailed = isDue && switchOn(this.#switched, false) !== undefined;
+    this.#restartAtUs = hasFailed ? engine.monotonicUs() + restartDelayUs : undefined;
   }
 
   /**

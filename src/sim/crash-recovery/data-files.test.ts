@@ -1,8 +1,9 @@
 /** Which file a server starts from, and that it destroys no data set that it has not loaded. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { FaultyDisk } from '../faulty-disk.ts';
 import { putFile, SimServer, startOnMachine } from '../testing.ts';
 
 class Node extends SimServer {
@@ -317,6 +318,37 @@ test('a replica that stops between its sync and its AOF rewrite loads the synced
   assert(node.world.runUntil(() => node.server?.aof.log.state === 'starting', 60_000_000));
   node.machine.crash();
   assert.equal(node.restart('yes'), 1);
+});
+
+test('a replica that cannot restart its AOF after a sync tries again', () => {
+  const node = new Node(1);
+  let faults = 2;
+  node.start(['--appendonly', 'yes'], (platform) => ({
+    ...platform,
+    disk: new FaultyDisk(platform.disk, (call, path) => {
+      const fails = call === 'open' && /temp-.*incr/.test(path) && faults-- > 0;
+      return fails ? { failure: failure('EMFILE'), doneBytes: 0 } : undefined;
+    }),
+  }));
+  assert(node.isReady());
+  node.followStranger();
+  node.advance(3000);
+  assert.match(String(node.ask('INFO', 'persistence')), /aof_last_bgrewrite_status:err/);
+  node.advance(10_000);
+  assert.equal(node.server?.aof.log.state, 'on');
+});
+
+test('an AOF that a transaction enables during a rewrite has all later writes', () => {
+  const node = nodeWith(10, 'no');
+  node.ask('CONFIG', 'SET', 'rdb-key-save-delay', 300_000);
+  // This leaves a temporary incremental file behind.
+  node.setAof('yes');
+  node.setAof('no');
+  node.send(['BGREWRITEAOF'], ['MULTI'], ['CONFIG', 'SET', 'appendonly', 'yes'], ['EXEC']);
+  node.answers(4);
+  node.advance(10_000);
+  node.fill(20);
+  assert.equal(node.restart('yes'), 20);
 });
 
 test('the keys of a lost slot are on disk before their deletion can begin', () => {
