@@ -4,9 +4,8 @@ import type { RoutedConnection } from '../engine/clients/input-route.ts';
 import type { Command } from '../engine/command.ts';
 import type { Session } from '../engine/session.ts';
 import type { RdbWriterOptions } from '../persistence/rdb/rdb-writer.ts';
-import type { Done } from '../platform/failure.ts';
 import type { Connection } from '../platform/network.ts';
-import type { ReplicationHost } from '../replication/host.ts';
+import type { CopyPass, ReplicationHost } from '../replication/host.ts';
 import type { RequestLimits } from '../resp/request-parser.ts';
 import type { ScriptRunner } from '../scripting/runner.ts';
 import type { Scripts } from '../scripting/scripts.ts';
@@ -18,7 +17,7 @@ export interface RaftHost extends ReplicationHost {
   readonly clients: ReplicationHost['clients'] & HostClients;
   readonly previousData: ReplicationHost['previousData'] & {
     readonly isNeeded: boolean;
-    write(successor: string, done: Done<undefined>): void;
+    firstPass(successor: string): CopyPass;
   };
   readonly backups: ReplicationHost['backups'] & { interrupt(reason: string): void };
   readonly scripting: ReplicationHost['scripting'] & {

@@ -97,11 +97,14 @@ interface HostSaving {
   cancel(): void;
 }
 
+/** Runs one snapshot job of a kept copy. `done` receives the next pass if another is needed. */
+export type CopyPass = (done: Done<CopyPass | undefined>) => void;
+
 interface HostPreviousData {
   /** The path of the copy that the last call of `keep` wrote, if it wrote one. */
   readonly latest: string | undefined;
   /** Begins to save the data that `successor` replaces, if needed. The result cancels that. */
-  keep(successor: string, done: () => void): (() => void) | undefined;
+  keep(successor: string, isDiskless: boolean, done: () => void): (() => void) | undefined;
 }
 
 interface HostCluster {

@@ -33,6 +33,8 @@ export class SimDisk {
   remains: readonly CrashResidue[] = ['nothing'];
   /** Limit on the total size of all files. Writes beyond it fail. */
   quotaBytes = Number.POSITIVE_INFINITY;
+  /** An fsync does not return before this virtual time. */
+  stalledUntilUs = 0;
   readonly #machine: Machine;
   readonly #random: Prng;
   #names = new Map<string, Entry>([['/', 'directory']]);

@@ -153,6 +153,8 @@ export class SimDrive implements Disk {
 
 /** Draws the duration of an fsync under the world's conditions. Returns 0 if it has none. */
 function slowSyncUs({ machine }: SimProcess, random: Prng): number {
+  const stalledUs = machine.disk.stalledUntilUs - machine.world.nowUs;
+  if (stalledUs > 0) return stalledUs;
   const syncMs = machine.world.conditions?.syncMs;
   return syncMs === undefined ? 0 : 750 * syncMs + random.below(250 * syncMs);
 }

@@ -52,6 +52,7 @@ export class SimServer {
   readonly machine: Machine;
   /** The platform of the current run. */
   platform: Platform | undefined;
+  configFile: string | undefined;
   readonly #client: Machine;
   readonly #clientPlatform: Platform;
   /** The server, once it accepts clients. */
@@ -72,9 +73,10 @@ export class SimServer {
     const platform = prepare?.(booted) ?? booted;
     this.platform = platform;
     this.server = undefined;
+    const file = this.configFile === undefined ? [] : [this.configFile];
     start({
       platform,
-      args: ['--bind', '0.0.0.0', '--protected-mode', 'no', '--save', '', ...args],
+      args: [...file, '--bind', '0.0.0.0', '--protected-mode', 'no', '--save', '', ...args],
       reportError: (text) => platform.log.write(text),
       started: (server) => {
         this.server = server;

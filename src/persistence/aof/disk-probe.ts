@@ -7,6 +7,8 @@
 import type { Disk, File } from '../../platform/disk.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 
+/** Optional work gives up on a disk that makes no progress for this long. */
+export const stalledDiskSeconds = 10;
 const content = new Uint8Array([10]);
 
 /** Writes, syncs and removes a file. `done` receives the failure, if any. */

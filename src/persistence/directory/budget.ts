@@ -7,8 +7,7 @@
  * (1) A kept file is deleted only after a write to its volume has failed, never because of an
  *     estimate.
  * (2) Data that is given up is always logged and counted.
- * (3) A copy in progress may turn out not to fit, so it displaces only other copies of the data
- *     set.
+ * (3) A new copy of the data set displaces only older copies, and only if it then fits.
  */
 import { assert } from '../../base/assert.ts';
 import type { Engine } from '../../engine/engine.ts';
@@ -100,15 +99,39 @@ export class Budget {
     const tail = this.#directory.pathOf(streamTailName);
     const { disk } = this.#host.platform;
     if (mayHelp(this.#directory.path) && disk.unlinkNow(tail) === undefined) return true;
-    for (const file of evictionOrder(this.#directory.kept())) {
-      if (writer !== undefined && !copyCauses.includes(file.cause)) continue;
-      if (!mayHelp(directoryOf(file.path)) || this.#directory.remove(file) !== undefined) continue;
-      const what = `${file.path} (${file.cause}, ${file.sizeBytes} bytes)`;
-      this.reportLoss(`The disk is full. Deleted ${what} to make room for ${path}`);
-      return true;
-    }
-    if (writer === undefined) this.#searchAtUs = monotonicUs() + checkPeriodUs;
+    if (writer !== undefined) return false;
+    if (this.#candidates(path).some((file) => this.#delete(file, path))) return true;
+    this.#searchAtUs = monotonicUs() + checkPeriodUs;
     return false;
+  }
+
+  /** Returns the files that a new copy at `path` may displace; see (3). */
+  olderCopies(path: string): KeptFile[] {
+    return this.#candidates(path).filter(({ cause }) => copyCauses.includes(cause));
+  }
+
+  /** Frees `bytes` for a new copy. Deletes nothing and returns false if that is impossible. */
+  displaceCopies(path: string, bytes: number): boolean {
+    const copies = this.olderCopies(path);
+    if (copies.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) < bytes) return false;
+    let freedBytes = 0;
+    for (const file of copies) {
+      if (freedBytes < bytes && this.#delete(file, path)) freedBytes += file.sizeBytes;
+    }
+    return true;
+  }
+
+  #candidates(path: string): KeptFile[] {
+    return evictionOrder(this.#directory.kept()).filter((file) =>
+      this.#isSameVolume(directoryOf(file.path), directoryOf(path)),
+    );
+  }
+
+  #delete(file: KeptFile, forPath: string): boolean {
+    if (this.#directory.remove(file) !== undefined) return false;
+    const what = `${file.path} (${file.cause}, ${file.sizeBytes} bytes)`;
+    this.reportLoss(`The disk is full. Deleted ${what} to make room for ${forPath}`);
+    return true;
   }
 
   keptFileAdded(): void {

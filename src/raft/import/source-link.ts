@@ -8,6 +8,7 @@
  * (4) The group's data is saved to a file before another history replaces it.
  */
 
+import type { CopyPass } from '../../replication/host.ts';
 import type { Session } from '../../engine/session.ts';
 import { Handshake, type HandshakeOutcome } from '../../replication/replica/handshake.ts';
 import { identityOf } from '../../replication/replica/identity.ts';
@@ -50,6 +51,7 @@ export class SourceLink extends UpstreamLink {
   #isDeferred = false;
   /** True if the group's current data has been saved; see (4). */
   #hasCopy = false;
+  #nextPass: CopyPass | undefined;
   #copyError: string | undefined;
   #isReadPaused = false;
   #isScheduled = false;
@@ -226,11 +228,14 @@ export class SourceLink extends UpstreamLink {
       return true;
     }
     if (snapshots.running !== undefined || !this.#mayWrite) return true;
-    previousData.write(`the data of ${this.host}:${this.port}`, (error) => {
-      if (error === undefined) this.#hasCopy = this.#import.state?.position === position;
+    const pass = this.#nextPass ?? previousData.firstPass(`the data of ${this.host}:${this.port}`);
+    this.#nextPass = undefined;
+    pass((result) => {
+      if (typeof result === 'function') this.#nextPass = result;
+      else if (result === undefined) this.#hasCopy = this.#import.state?.position === position;
       else {
         this.#copyError =
-          `no copy of the current data set can be kept: ${error.message}. Free some disk space, ` +
+          `no copy of the current data set can be kept: ${result.message}. Free some disk space, ` +
           'or set previous-data-copies to 0 to discard the data';
       }
     });
@@ -252,6 +257,7 @@ export class SourceLink extends UpstreamLink {
   #online(position: NonNullable<SourceState['position']>): void {
     this.#session.database = position.database;
     this.#hasCopy = false;
+    this.#nextPass = undefined;
     this.machine.online();
     this.#change({ position, isPartial: false, isUp: true, failure: undefined });
   }

@@ -6,6 +6,7 @@
  * (2) Every piece gets one reply.
  */
 
+import { isOutOfSpace } from '../../persistence/directory/publish.ts';
 import { assert } from '../../base/assert.ts';
 import { pieceBytes, SendWindow } from '../../link/send-window.ts';
 import type { File } from '../../platform/disk.ts';
@@ -184,6 +185,9 @@ export class SnapshotTransfers {
     const isLast = transfer.position >= snapshot.bytes;
     const isDue = isLast || transfer.position % unsyncedBytesMax === 0;
     const written = (failed: Failure | undefined): void => {
+      const { host, storage } = this.#raft;
+      // The leader sends the snapshot again.
+      if (isOutOfSpace(failed)) host.directory.budget.makeRoom(storage.snapshots.pathOf(snapshot.name));
       if (this.#receiving !== transfer)
         channel.send({ type: 'installSnapshotReply', isStored: false });
       else if (failed !== undefined) this.#failed(channel, failed.message);

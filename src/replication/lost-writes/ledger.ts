@@ -16,6 +16,7 @@
  * (1) The file is on disk before the data is dropped, and before the incoming RDB payload can use
  *     up the disk space.
  * (2) If the directory is full or not writable, files are kept in memory (`unsaved-files.ts`).
+ * (3) For a diskless load, `store` writes the file instead, unless the disk is stalled.
  */
 
 import { lostWritesName, lostWritesPattern } from '../../persistence/directory/names.ts';
@@ -26,6 +27,7 @@ import type { ReplicationHost } from '../host.ts';
 import { endOf, type Lineage, lineageOf, sharedOffset } from '../lineage.ts';
 import type { Replication } from '../replication.ts';
 import type { StreamTail } from '../restart/stream-tail.ts';
+import { DiskCheck } from './disk-check.ts';
 import { ledgerText } from './ledger-file.ts';
 import { lostInLog } from './lost-log.ts';
 import { LostSlots } from './lost-slots.ts';
@@ -69,6 +71,9 @@ export class Ledger {
   #lost: LostWrites | undefined;
   /** The contents of the prepared file, kept in memory if the directory is not writable. */
   #unsavedText: string | undefined;
+  /** True while the prepared file waits for `store`. */
+  isDeferred = false;
+  readonly #diskCheck: DiskCheck;
   readonly #unsavedFiles = new UnsavedFiles();
   readonly #lostSlots = new LostSlots();
   readonly #slotFiles: SlotFiles;
@@ -80,6 +85,7 @@ export class Ledger {
   constructor(server: ReplicationHost, replication: Replication) {
     this.#server = server;
     this.#replication = replication;
+    this.#diskCheck = new DiskCheck(server);
     this.#slotFiles = new SlotFiles(server, this.#unsavedFiles, (commands) => {
       const { offset } = replication.history;
       return this.#nameOf({ commands, divergedAt: offset, firstOffset: offset, endOffset: offset });
@@ -194,7 +200,7 @@ export class Ledger {
    * Saves the writes that a full sync would discard. `theirs` lists the primary's replication IDs
    * and offsets. Returns an error message if saving fails, in which case the data must be kept.
    */
-  prepare(theirs: Lineage | undefined): string | undefined {
+  prepare(theirs: Lineage | undefined, isDiskless: boolean): string | undefined {
     this.cancel();
     this.#saveUnsavedFiles();
     const lost = this.#fromLog(theirs) ?? this.#fromBacklog(theirs);
@@ -202,13 +208,15 @@ export class Ledger {
     if (lost === undefined || lost.commands === 0) return undefined;
     const { disk, path } = this.#server.directory;
     const text = ledgerText(lost);
-    const failed = disk.replaceTextNow(this.#preparedPath, text);
+    const needsDisk = this.#server.config.enumeration('replica-on-rollback') === 'refuse';
+    this.isDeferred = isDiskless && !needsDisk && this.#unsavedFiles.hasRoomFor(text);
+    if (this.isDeferred) this.#unsavedText = text;
+    const failed = this.isDeferred ? undefined : disk.replaceTextNow(this.#preparedPath, text);
     if (failed === undefined) {
       this.unsavedCommands = 0;
       return undefined;
     }
-    const waitsForSpace = this.#server.config.enumeration('replica-on-rollback') === 'refuse';
-    const usesMemory = isUnwritable(failed) || (isOutOfSpace(failed) && !waitsForSpace);
+    const usesMemory = isUnwritable(failed) || (isOutOfSpace(failed) && !needsDisk);
     if (usesMemory && this.#unsavedFiles.hasRoomFor(text)) {
       this.#unsavedText = text;
       this.unsavedCommands = 0;
@@ -223,6 +231,19 @@ export class Ledger {
     );
   }
 
+  /** Writes a deferred file, and calls `done`; see (3). Returns a function that cancels both. */
+  store(done: () => void): () => void {
+    this.isDeferred = false;
+    return this.#diskCheck.run(() => {
+      const text = this.#unsavedText;
+      if (text !== undefined && !this.#diskCheck.isPending) {
+        const failed = this.#server.directory.disk.replaceTextNow(this.#preparedPath, text);
+        if (failed === undefined) this.#unsavedText = undefined;
+      }
+      done();
+    });
+  }
+
   /** True if the prepared file has every write that the full sync will discard. */
   get hasAllWrites(): boolean {
     const lost = this.#lost;
@@ -235,6 +256,7 @@ export class Ledger {
 
   /** Discards the prepared file, because the data is not being replaced after all. */
   cancel(): void {
+    this.isDeferred = false;
     this.#unsavedText = undefined;
     if (this.#lost !== undefined && this.#lost.commands > 0) {
       this.#server.platform.disk.unlinkNow(this.#preparedPath);
@@ -356,11 +378,12 @@ export class Ledger {
   }
 
   #keepInMemory(name: string, text: string, commands: number): void {
+    const state = this.#diskCheck.isPending ? 'not responding' : 'full or not writable';
     this.#unsavedFiles.add(name, text);
     this.#unsavedText = undefined;
     this.#warn(
       `Lost writes: ${commands} commands that the new primary does not have are kept in ` +
-        `memory because ${this.#server.directory.path} is full or not writable. They ` +
+        `memory because ${this.#server.directory.path} is ${state}. They ` +
         `will be lost when this server exits. REPLICATION LEDGER ${name} shows them. They are ` +
         'saved as soon as the directory accepts them.',
     );
@@ -380,6 +403,7 @@ export class Ledger {
 
   /** Tries to write the files held in memory, in case the directory has become writable. */
   #saveUnsavedFiles(): void {
+    if (this.#diskCheck.isPending) return;
     for (const name of this.#unsavedFiles.write(this.#server.directory)) {
       this.#warn(`Lost writes: ${name} has been saved. ${this.#adviceFor(name)}`);
     }

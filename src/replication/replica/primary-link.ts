@@ -74,7 +74,7 @@ export class PrimaryLink extends UpstreamLink {
   #pauseSeconds = 0;
   /** Describes the data of the current full sync, while it calls for a copy of ours. */
   #lesserData: string | undefined;
-  /** Set while the full sync waits for that copy. */
+  /** Set while the full sync waits for that copy, or for the ledger. */
   #cancelCopy: (() => void) | undefined;
   /** What arrived before the connection was paused for the copy. */
   readonly #heldPayload: Uint8Array[] = [];
@@ -286,7 +286,8 @@ export class PrimaryLink extends UpstreamLink {
     replication.startupData.keepRestoredFile();
     const shortfall = this.rollback.shortfallOf(this.lineage ?? lineageAt(point));
     this.#lesserData = shortfall && `the ${shortfall} data of primary ${this.host}:${this.port}`;
-    const unsaved = this.hasOwnData ? replication.ledger.prepare(this.lineage) : undefined;
+    const isDiskless = loadsFromSocket(this.#server);
+    const unsaved = this.hasOwnData ? replication.ledger.prepare(this.lineage, isDiskless) : undefined;
     if (unsaved !== undefined) {
       this.perform(this.machine.unsaved(unsaved, engine.keyspace.nowMs));
       return;
@@ -331,8 +332,9 @@ export class PrimaryLink extends UpstreamLink {
   }
 
   protected takePayload(bytes: Uint8Array, at: number, end: number): number {
+    const keepsData = this.#lesserData !== undefined || this.#server.replication.ledger.isDeferred;
     // Newlines keep the link alive until the payload begins.
-    if (this.#receiver?.flushesFirst === true && this.#lesserData !== undefined) {
+    if (this.#receiver?.flushesFirst === true && keepsData && this.#cancelCopy === undefined) {
       if (bytes[at] === newline) return at + 1;
       if (this.#awaitsCopy(() => this.#takeHeldPayload())) this.connection?.pause();
     }
@@ -348,13 +350,18 @@ export class PrimaryLink extends UpstreamLink {
 
   /** Returns true if the local data is saved first, because the full sync would lose some of it. */
   #awaitsCopy(next: () => void): boolean {
-    const successor = this.#lesserData;
-    this.#lesserData = undefined;
-    if (successor === undefined || !this.hasOwnData) return false;
-    this.#cancelCopy = this.#server.previousData.keep(successor, () => {
+    const { previousData, replication } = this.#server;
+    const resume = (): void => {
       this.#cancelCopy = undefined;
-      next();
-    });
+      if (!this.#awaitsCopy(next)) next();
+    };
+    const successor = this.#lesserData;
+    if (replication.ledger.isDeferred) this.#cancelCopy = replication.ledger.store(resume);
+    else if (successor !== undefined) {
+      this.#lesserData = undefined;
+      if (!this.hasOwnData) return false;
+      this.#cancelCopy = previousData.keep(successor, loadsFromSocket(this.#server), resume);
+    }
     return this.#cancelCopy !== undefined;
   }
 

@@ -2,19 +2,29 @@
  * Keeps a data set that is about to be replaced: the one in memory before a full sync, or a file
  * that the server has not loaded. The copies are named and limited by `persistence/directory/`.
  *
- * (1) A job writes the copy while the caller keeps the data unchanged. It is on disk before the
- *     data is dropped.
- * (2) A copy never stops a replica. If it cannot be written, the sync goes ahead with a warning.
+ * A job writes the copy while the caller keeps the data unchanged. A copy never stops a replica: if
+ * it cannot be written, the sync goes ahead with a warning. Older copies give way only to one that
+ * will fit, so a full disk can take three passes over the data:
+ *
+ *   write until the disk is full ──▶ measure ──▶ delete older copies, and write again
+ *
+ * (1) One copy is written at a time.
  */
 
 import { assert } from '../../base/assert.ts';
+import { stalledDiskSeconds } from '../../persistence/aof/disk-probe.ts';
 import { isEmpty, loadedFiles, type Manifest } from '../../persistence/aof/manifest.ts';
 import { type RdbFilePlan, temporaryPath } from '../../persistence/rdb-file.ts';
 import { rootsOf } from '../../persistence/snapshot-jobs.ts';
 import { type Done, Failure, failure } from '../../platform/failure.ts';
+import type { CopyPass } from '../../replication/host.ts';
 import type { Server } from '../server.ts';
 import { rdbFormat } from './rdb-format.ts';
-import { writeSnapshot, writeSnapshotNow } from './snapshot-files.ts';
+import { measureSnapshot, writeSnapshot, writeSnapshotNow } from './snapshot-files.ts';
+
+/** Allows for the file system's blocks, and for aux fields that differ between passes. */
+const slackBytes = 8192;
+const stalled = new Failure('ETIMEDOUT', `it has made no progress for ${stalledDiskSeconds} seconds`);
 
 export class PreviousData {
   /** The path of the copy that the last call of `keep` wrote, if it wrote one. */
@@ -33,22 +43,34 @@ export class PreviousData {
    * what replaces the data. Returns a function that cancels both, or undefined if there is nothing
    * to save; `done` is then not called.
    */
-  keep(successor: string, done: () => void): (() => void) | undefined {
+  keep(successor: string, isDiskless: boolean, done: () => void): (() => void) | undefined {
     const server = this.#server;
     const { config, directory, platform, saving, snapshots } = server;
     this.latest = undefined;
     const persists = config.bool('appendonly') || config.savePoints().length > 0;
     if (!persists || !this.isNeeded) return undefined;
     let isWanted = true;
+    let pass = this.firstPass(successor);
+    const cancel = (): void => {
+      isWanted = false;
+      if (snapshots.running === 'previous') snapshots.cancel();
+    };
     const ended: Done<undefined> = (failed) => {
       if (!isWanted) return;
+      cancel();
       const what = this.#describe(successor);
       if (failed) directory.budget.reportLoss(`${what}. No copy can be kept: ${failed.message}`);
       done();
     };
+    const passEnded: Done<CopyPass | undefined> = (result) => {
+      if (typeof result === 'function') {
+        pass = result;
+        beginSoon();
+      } else ended(result);
+    };
     const begin = (): void => {
       if (!isWanted) return;
-      if (snapshots.makeWay('previous')) this.write(successor, ended);
+      if (snapshots.makeWay('previous')) pass(passEnded);
       else snapshots.whenIdle(beginSoon);
     };
     // Others that wait for the same job expect that none is running.
@@ -56,28 +78,87 @@ export class PreviousData {
     // The sync would cancel the save anyway.
     saving.cancel();
     beginSoon();
-    return () => {
-      isWanted = false;
-      if (snapshots.running === 'previous') snapshots.cancel();
+    // Any other sync needs the disk itself, so it would gain nothing from giving up the copy.
+    if (isDiskless) this.#watch(() => isWanted, ended);
+    return cancel;
+  }
+
+  /** Calls `failed` if the running job stalls. The file's size shows progress within a key. */
+  #watch(isWanted: () => boolean, failed: Done<undefined>): void {
+    const { directory, platform, snapshots } = this.#server;
+    let sizeBytes = 0;
+    let isMeasuring = false;
+    let last = '';
+    let idleSeconds = 0;
+    const measured: Done<{ readonly sizeBytes: number }> = (stat) => {
+      isMeasuring = false;
+      if (!(stat instanceof Failure)) sizeBytes = stat.sizeBytes;
+    };
+    const check = (): void => {
+      if (!isWanted()) return;
+      if (!isMeasuring) platform.disk.stat(directory.temporaryPath('copy'), measured);
+      isMeasuring = true;
+      const progress = `${snapshots.keysSeen} ${sizeBytes}`;
+      idleSeconds = progress === last ? idleSeconds + 1 : 0;
+      last = progress;
+      if (idleSeconds < stalledDiskSeconds) platform.clock.after(1000, check);
+      else this.#server.event(() => failed(stalled));
+    };
+    platform.clock.after(1000, check);
+  }
+
+  /** A pass may begin only while no snapshot job is running. */
+  firstPass(successor: string): CopyPass {
+    const { directory } = this.#server;
+    const path = directory.temporaryPath('copy');
+    return (done) =>
+      this.#write(successor, (failed, roomBytes) => {
+        if (roomBytes === undefined || directory.budget.olderCopies(path).length === 0) done(failed);
+        else done(this.#measuringPass(successor, roomBytes));
+      });
+  }
+
+  #measuringPass(successor: string, roomBytes: number): CopyPass {
+    return (done) =>
+      measureSnapshot(this.#server, { purpose: 'previous', plan: this.#plan() }, (size) => {
+        done(size instanceof Failure ? size : this.#lastPass(successor, size - roomBytes));
+      });
+  }
+
+  #lastPass(successor: string, missingBytes: number): CopyPass {
+    const { directory } = this.#server;
+    const path = directory.temporaryPath('copy');
+    return (done) => {
+      const fits = directory.budget.displaceCopies(path, missingBytes + slackBytes);
+      if (fits) this.#write(successor, done);
+      else done(failure('ENOSPC'));
     };
   }
 
-  /** Writes the copy. No other snapshot job may be running. */
-  write(successor: string, done: Done<undefined>): void {
+  /** If the disk becomes full, `roomBytes` is how much of the copy it has taken. */
+  #write(successor: string, done: (failed: Failure | undefined, roomBytes?: number) => void): void {
     const server = this.#server;
     const holder = this.#holder;
     assert(holder.sizeBytes === 0, 'previous data: one copy is written at a time');
     const what = this.#describe(successor);
     const plan = this.#plan();
-    const unstarted = writeSnapshot(server, { purpose: 'previous', plan, holder }, (failed) => {
+    let roomBytes: number | undefined;
+    const makeRoom = (): boolean => {
+      if (server.directory.budget.makeRoom(temporaryPath(plan), holder)) return true;
+      const stat = server.platform.disk.statNow(temporaryPath(plan));
+      if (!(stat instanceof Failure)) roomBytes = stat.sizeBytes;
+      return false;
+    };
+    const unstarted = writeSnapshot(server, { purpose: 'previous', plan, makeRoom }, (failed) => {
       const hasGivenWay = holder.sizeBytes === 0;
       holder.sizeBytes = 0;
-      done(hasGivenWay ? failure('ENOSPC') : (failed ?? this.#publish(plan, what)));
+      if (hasGivenWay) done(failure('ENOSPC'));
+      else done(failed ?? this.#publish(plan, what), roomBytes);
     });
     if (unstarted === undefined) holder.sizeBytes = 1 + server.engine.keyspace.arena.usedBytes;
     // A Raft leader must keep sending heartbeats, so it cannot do without a thread.
     else if (server.raft !== undefined) done(unstarted);
-    else done(writeSnapshotNow(server, plan) ?? this.#publish(plan, what));
+    else done(writeSnapshotNow(server, plan, { isOptional: true }) ?? this.#publish(plan, what));
   }
 
   /** The job still has the file open, so only truncating it frees the space at once. */
@@ -143,7 +224,7 @@ export class PreviousData {
   }
 
   #plan(): RdbFilePlan {
-    const { config, engine, platform } = this.#server;
+    const { engine, platform } = this.#server;
     const temporary = this.#server.directory.temporaryName('copy');
     return {
       directory: platform.host.currentDirectory(),
@@ -151,7 +232,8 @@ export class PreviousData {
       target: temporary,
       databases: rootsOf(engine.keyspace),
       format: rdbFormat(this.#server, 'file'),
-      syncsOften: config.bool('rdb-save-incremental-fsync'),
+      // One long fsync at the end would look like a stalled disk.
+      syncsOften: true,
     };
   }
 

@@ -128,7 +128,7 @@ export class Saving {
     const { directory, engine } = this.#server;
     const plan = this.#plan(directory.temporaryName('save'));
     const failed =
-      writeSnapshotNow(this.#server, plan, this.#keyDelayUs) ??
+      writeSnapshotNow(this.#server, plan, { keyDelayUs: this.#keyDelayUs }) ??
       this.#dropIfDisowned(plan) ??
       this.#publishNow(plan);
     if (failed !== undefined) {

@@ -4,10 +4,10 @@
  *
  * (1) A job's file is left only if it is complete and synced.
  */
-import type { Holder } from '../../persistence/directory/budget.ts';
 import { RdbFile, type RdbFilePlan, temporaryPath } from '../../persistence/rdb-file.ts';
 import { roomRequest, saveJob, threadPlan } from '../../persistence/save-job.ts';
 import type { SnapshotPurpose } from '../../persistence/snapshot-jobs.ts';
+import { pieceMemory, pieceOf, streamJob } from '../../persistence/stream-job.ts';
 import { type Done, Failure, failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
 
@@ -19,11 +19,11 @@ export const cancelled: Failure = failure('ECANCELED');
 export function writeSnapshotNow(
   { directory, engine, platform }: Server,
   plan: RdbFilePlan,
-  keyDelayUs = 0,
+  { isOptional = false, keyDelayUs = 0 } = {},
 ): Failure | undefined {
   const { arena, auxiliary } = engine.keyspace;
   const bulk = 'version' in plan.format ? { bulk: auxiliary.bulk() } : {};
-  const file = new RdbFile(arena, directory.disk, { ...plan, ...bulk });
+  const file = new RdbFile(arena, isOptional ? platform.disk : directory.disk, { ...plan, ...bulk });
   for (let isDone = false; !isDone; ) {
     const { keys } = file;
     isDone = file.step(keyDelayUs >= 1 ? 1 : unitsAtOnce);
@@ -35,14 +35,14 @@ export function writeSnapshotNow(
 interface SnapshotOrder {
   readonly purpose: SnapshotPurpose;
   readonly plan: RdbFilePlan;
-  /** Set if the file is itself optional. */
-  readonly holder?: Holder;
+  /** Replaces the budget's response to a full disk, if the file is itself optional. */
+  readonly makeRoom?: () => boolean;
 }
 
 /** Writes the file in a job. If none can be started, returns why, and does not call `done`. */
 export function writeSnapshot(
   server: Server,
-  { holder, plan, purpose }: SnapshotOrder,
+  { makeRoom, plan, purpose }: SnapshotOrder,
   done: Done<undefined>,
 ): Failure | undefined {
   const { directory, snapshots } = server;
@@ -56,7 +56,7 @@ export function writeSnapshot(
     },
     reported: (message) => {
       if (message !== roomRequest) failed = new Failure('EIO', String(message));
-      else server.event(() => snapshots.sendToJob(directory.budget.makeRoom(path, holder)));
+      else server.event(() => snapshots.sendToJob(makeRoom?.() ?? directory.budget.makeRoom(path)));
     },
     done: (outcome) => {
       if (outcome.is === 'cancelled') failed = cancelled;
@@ -65,4 +65,30 @@ export function writeSnapshot(
       done(failed);
     },
   });
+}
+
+/** Encodes the data set without writing it. `done` receives the size that the file would have. */
+export function measureSnapshot(
+  { engine, snapshots }: Server,
+  { plan, purpose }: SnapshotOrder,
+  done: Done<number>,
+): void {
+  const { databases, format } = threadPlan(plan);
+  const pieces = pieceMemory(engine.keyspace.arena.usedBytes);
+  let sizeBytes = 0;
+  const unstarted = snapshots.run(purpose, {
+    kind: streamJob,
+    data: ({ freezeAuxiliary, keyDelay, memory, progress }) => {
+      return { auxiliary: freezeAuxiliary(), databases, format, keyDelay, memory, pieces, progress };
+    },
+    reported: (report) => {
+      sizeBytes += pieceOf(report, pieces).length;
+      snapshots.sendToJob(1);
+    },
+    done: (outcome) => {
+      if (outcome.is === 'failed') done(new Failure('EIO', outcome.why));
+      else done(outcome.is === 'done' ? sizeBytes : cancelled);
+    },
+  });
+  if (unstarted !== undefined) done(unstarted);
 }

@@ -293,6 +293,55 @@ test('a copy is kept if it just fits, and displaces no ledger if it does not', (
   }
 });
 
+for (const fits of [true, false]) {
+  test(`a new copy displaces an older one only if it then fits (${fits})`, () => {
+    const node = nodeWith(12_000, 'no');
+    const { disk } = node.machine;
+    const older = 'dump.rdb.previous-20200101T000000.000Z';
+    node.ask('SAVE');
+    putFile(node.platform as Platform, `/${older}`, new Uint8Array(70_000));
+    disk.quotaBytes = disk.usedBytes + node.content('/dump.rdb').length - (fits ? 60_000 : 71_000);
+    node.followStranger();
+    node.advance(3000);
+    assert.equal(node.ask('DBSIZE'), 1);
+    if (fits) assert.deepEqual(node.keptKeys(), [12_000]);
+    else assert.deepEqual(node.names(/temp|previous/), [older]);
+    assert.match(String(node.ask('INFO', 'stats')), /kept_files_dropped:1/);
+  });
+}
+
+for (const [command, path, change] of [
+  ['CONFIG REWRITE', '/redis.conf', /maxclients 77/],
+  ['ACL SAVE', '/users.acl', /user alice/],
+] as const) {
+  test(`on a full disk, ${command} keeps the old file, unless a kept file can give way`, () => {
+    const node = new Node(1);
+    const { disk } = node.machine;
+    const text = (): string => String.fromCharCode(...node.content(path));
+    node.configFile = '/redis.conf';
+    node.start([], (platform) => {
+      platform.disk.replaceTextNow('/redis.conf', 'aclfile /users.acl\n');
+      platform.disk.replaceTextNow('/users.acl', 'user bob\n');
+      return platform;
+    });
+    assert(node.isReady(), node.log);
+    node.ask('CONFIG', 'SET', 'maxclients', 77);
+    node.ask('ACL', 'SETUSER', 'alice');
+    const before = [text(), node.names(/./)];
+    disk.quotaBytes = disk.usedBytes + 5;
+    assert.match(String(node.ask(...command.split(' '))), /^-ERR/);
+    assert.match(node.log, /No space left on device/);
+    assert.deepEqual([text(), node.names(/./)], before);
+
+    disk.quotaBytes += 70_000;
+    putFile(node.platform as Platform, '/dump.rdb.ignored', new Uint8Array(70_000));
+    node.advance(1100);
+    assert.equal(node.ask(...command.split(' ')), 'OK');
+    assert.match(text(), change);
+    assert.deepEqual(node.names(/ignored/), []);
+  });
+}
+
 test('DEBUG RELOAD of a truncated file replies with an error', () => {
   const node = new Node(1);
   node.start(['--enable-debug-command', 'yes']);

@@ -204,6 +204,20 @@ function fullSync(args: string): Operation {
   };
 }
 
+function losingSync(args: string): Operation {
+  return {
+    args,
+    keeps: true,
+    before: 'new',
+    prepare(trial) {
+      trial.addPeer('', 'new');
+      trial.follow();
+      trial.run('REPLICAOF NO ONE', `SET c ${precious}`, 'SAVE');
+    },
+    act: (trial) => trial.follow(),
+  };
+}
+
 function restore(args: string, changesEvery: number): Operation {
   const lastArgs = `${args} --dir /new --restore-from /backups --restore-if-empty yes`;
   return {
@@ -316,17 +330,8 @@ const operations: Readonly<Record<string, Operation>> = {
   'a start that converts the RDB file': startUp(rdb, aof, 'SAVE'),
   'a full sync to disk': fullSync(rdb),
   'a diskless load': fullSync(`${aof} --repl-diskless-load flushdb`),
-  'a full sync that loses writes': {
-    args: rdb,
-    keeps: true,
-    before: 'new',
-    prepare(trial) {
-      trial.addPeer('', 'new');
-      trial.follow();
-      trial.run('REPLICAOF NO ONE', `SET c ${precious}`, 'SAVE');
-    },
-    act: (trial) => trial.follow(),
-  },
+  'a full sync that loses writes': losingSync(rdb),
+  'a diskless load that loses writes': losingSync(`${rdb} --repl-diskless-load flushdb`),
   'sending an RDB file': {
     args: '--repl-diskless-sync no',
     act(trial) {

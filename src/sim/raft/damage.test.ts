@@ -231,3 +231,16 @@ test('disk use is bounded while a member is down', () => {
   group.settle();
   assert.equal(group.ask(down, 'DEBUG', 'DIGEST'), group.ask(leader, 'DEBUG', 'DIGEST'));
 });
+
+test("a kept file gives way to the leader's snapshot", () => {
+  const group = new Group(15, { args: ['--raft-log-size', '20000', '--rdbcompression', 'no'] });
+  const [victim] = group.followers;
+  const { disk } = victim.machine;
+  victim.machine.stop();
+  for (let i = 0; i < 20; i++) group.ask(group.leader, 'SET', i, 'x'.repeat(10_000));
+  victim.put('divergence.rdb', new Uint8Array(500_000));
+  disk.quotaBytes = disk.usedBytes + 50_000;
+  victim.boot();
+  group.until('the snapshot arrives', () => hasLogged(victim, 'Received the Raft snapshot'));
+  assert.ok(hasLogged(victim, 'to make room for /raft/snapshot-'));
+});

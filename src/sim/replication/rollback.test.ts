@@ -55,6 +55,23 @@ for (const from of ['empty', 'older'] as const) {
     });
   }
 
+  for (const load of ['flushdb', 'swapdb']) {
+    test(`a replica whose fsync hangs follows an ${from} primary (${load})`, () => {
+      const { ask, replica, restart, shard, state } = pairOf(from, ['repl-diskless-load', load]);
+      ask(replica, 'CONFIG', 'SET', 'save', '3600 1');
+      replica.disk.stalledUntilUs = shard.world.nowUs + 30_000_000;
+      restart();
+      shard.advance(12_000);
+      assert.deepEqual(state(), followed);
+      assert.equal(ask(replica, 'DBSIZE'), followed.keys);
+      assert.ok(shard.world.nowUs < replica.disk.stalledUntilUs);
+      assert.match(replica.lines.join(), from === 'empty' ? /No copy can be kept/ : /in memory bec/);
+      shard.advance(20_000);
+      if (from === 'older') assert.match(copyOn(shard, replica), /later/);
+      assert.doesNotMatch(String(replica.disk.readDirectory('/')), /temp/);
+    });
+  }
+
   for (const setting of [semiSync, refuse]) {
     test(`with ${setting.join(' ')}, only REPLICAOF makes it follow an ${from} primary`, () => {
       const { ask, primary, replica, restart, shard, state } = pairOf(from, setting);
