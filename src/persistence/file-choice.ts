@@ -57,6 +57,15 @@ export function chooseFile(found: FoundFiles, appendOnly: boolean): FileChoice {
   const choice = appendOnly ? withAofEnabled(found) : withAofDisabled(found);
   const overrules = (choice.loads === 'aof') !== appendOnly;
   assert(overrules === (choice.because !== undefined), 'file choice: an exception is explained');
+  if (overrules && found.aof?.isUnused === false) {
+    const record = validRecord(found);
+    assert(
+      record !== undefined,
+      'file choice: only a valid record decides between files with data',
+    );
+    const isPutBack = record.rdbChangedMs !== (found.rdb?.changedMs ?? 0);
+    assert(appendOnly || !isPutBack, 'file choice: a restored RDB file wins over a disabled AOF');
+  }
   return choice;
 }
 

@@ -6,11 +6,11 @@
  * possible. Clients that just got a reply usually send their next request at once, but the event
  * loop may go idle before all of those requests arrive. A turn therefore continues in two cases:
  *
- * (1) The last event loop iteration brought new events. This extends the turn by up to `roundsMax`
- *     iterations.
- * (2) There are no new events, but the number of clients waiting for the fsync is below the number
- *     that got a reply in the previous turn. The wait for more clients is limited to 1/8 of the
- *     previous turn's fsync time. If there is only one client, this case never applies.
+ * - The last event loop iteration brought new events. This extends the turn by up to `roundsMax`
+ *   iterations.
+ * - There are no new events, but the number of clients waiting for the fsync is below the number
+ *   that got a reply in the previous turn. The wait for more clients is limited to 1/8 of the
+ *   previous turn's fsync time. If there is only one client, this case never applies.
  */
 
 const roundsMax = 20;

@@ -2,7 +2,7 @@
  * Applies `rdb-key-save-delay`, which tests use to slow down background jobs that write keys. The
  * setting is in shared memory, so changing it also affects running jobs.
  *
- * (1) A job sleeps for at most `sleepUs` at a time, so that it quickly notices a changed setting.
+ * A job sleeps for at most `sleepUs` at a time, so that it quickly notices a changed setting.
  */
 const sleepUs = 10_000;
 

@@ -3,8 +3,8 @@
  * restore and a Raft snapshot. A caller overrides only what is particular to its source. They
  * include the execution of the commands that Valkey puts between the keys of a forkless sync.
  *
- * (1) Only write commands run. Transaction brackets are ignored, because no client sees the data
- *     before the whole file has been loaded.
+ * Only write commands run. Transaction brackets are ignored, because no client sees the data before
+ * the whole file has been loaded.
  */
 import { latin1 } from '../base/bytes.ts';
 import { untilNul } from '../engine/config/c-text.ts';

@@ -2,7 +2,7 @@
  * The background job that verifies that a server could start from an RDB file, by loading the file
  * in a separate thread and keyspace. It reports an error message on failure.
  *
- * (1) Loaded keys are discarded periodically, so a file that is larger than memory can be verified.
+ * Loaded keys are discarded periodically, so a file that is larger than memory can be verified.
  */
 import { trimEnds } from '../base/ascii.ts';
 import { Prng } from '../base/prng.ts';

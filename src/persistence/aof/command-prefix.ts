@@ -5,9 +5,9 @@
  *   *3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\nva        a prefix
  *   *3\n$3\nSET\n$1\nk\n$5\nvalue\n               an altered file, whose data may be intact
  *
- * (1) Like Redis, the request parser is lenient about line endings, so it would treat the second
- *     example as incomplete and wait for more input. This check is stricter: it requires the exact
- *     bytes that a server writes.
+ * Like Redis, the request parser is lenient about line endings, so it would treat the second
+ * example as incomplete and wait for more input. This check is stricter: it requires the exact
+ * bytes that a server writes.
  */
 
 const star = 42;

@@ -2,7 +2,7 @@
  * Computes the checksums with which a resume point identifies the contents of an AOF. Files are
  * read in pieces, so that clients are served in between.
  *
- * (1) `done` may be called synchronously. It receives undefined if the file cannot be read.
+ * `done` may be called synchronously. It receives undefined if the file cannot be read.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { Crc64 } from '../../base/crc64.ts';

@@ -5,14 +5,15 @@
  *   … SET a 1 ∙ SET b 2 ∙ MULTI ∙ SET c 3 ∙ SET d          truncated after `SET b 2`
  *   … SET a 1 ∙ SET b ∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅          zero-filled: truncated after `SET a 1`
  *
+ * Each chunk is processed in a separate callback, so clients are served in between.
+ *
+ * A power failure can also keep a later sector of unsynced data and lose an earlier one. That looks
+ * like damage to synced data, so the file is cut at such a hole only if `Loading.holes` allows it.
+ *
  * (1) A file is truncated only if its tail is the start of a valid command, possibly followed by
  *     zeros that the file system left. The cut is made after a complete command or transaction, so
  *     that later appends are parsed correctly. With any other tail the file is left unchanged and
  *     the server does not start, unless `aof-load-corrupt-tail-max-size` allows dropping that tail.
- * (2) Each chunk is processed in a separate callback, so clients are served in between.
- * (3) A power failure can also keep a later sector of unsynced data and lose an earlier one. That
- *     looks like damage to synced data, so the file is cut at such a hole only if `Loading.holes`
- *     allows it.
  */
 import { assert } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
@@ -315,7 +316,6 @@ export class FileLoader {
     return this.#truncate('aof-load-corrupt-tail-max-size', ` (remaining ${tailBytes})`);
   }
 
-  /** See (3). */
   #cutsAtHole(): boolean {
     const { config, loading } = this.#host;
     if (!this.#isLast || this.#isBase || !config.bool('aof-load-truncated')) return false;

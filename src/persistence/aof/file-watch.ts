@@ -3,8 +3,8 @@
  * acknowledge writes to a file that has no name, and its next rewrite would replace the files of
  * whichever database is there by then.
  *
- * (1) The file being written is recognized by its size. Inode numbers are not stable on every file
- *     system.
+ * The file being written is recognized by its size. Inode numbers are not stable on every file
+ * system.
  */
 import type { Disk } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';

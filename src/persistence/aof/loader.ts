@@ -93,9 +93,14 @@ export class LogLoader {
       this.#finish();
       return;
     }
+    assert(
+      this.#resumePoint === undefined || this.#sizes[index] === 0,
+      'AOF: no data follows the resume point',
+    );
     const startUs = this.#host.engine.monotonicUs();
     const isLast = this.#sizes.slice(index + 1).every((size) => size === 0);
     const loader = new FileLoader(this.#host, this.#directory, { ...file, isLast }, (outcome) => {
+      assert(isLast || outcome !== 'truncated', 'AOF: no data follows an incomplete tail');
       if (!this.#loaded(file, outcome, startUs)) {
         this.#finish();
         return;

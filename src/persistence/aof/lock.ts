@@ -2,9 +2,11 @@
  * Keeps two servers from writing one AOF. Both would acknowledge writes, and a rewrite by either
  * would delete the files of the other.
  *
+ * The lock is named after the AOF, so servers with different file names can share a directory.
+ *
+ * If the lock cannot be created at all, the server warns and runs without it.
+ *
  * (1) A server holds the lock while `appendonly` is on or a rewrite runs.
- * (2) The lock is named after the AOF, so servers with different file names can share a directory.
- * (3) If the lock cannot be created at all, the server warns and runs without it.
  */
 import type { Config } from '../../engine/config/config.ts';
 import type { EngineLog } from '../../engine/engine.ts';
@@ -45,6 +47,11 @@ export class AofLock {
     const refusal = this.#adopt(locks.takeNow(this.#path, this.#detail));
     if (refusal !== undefined) log('warning', withAdvice(refusal));
     return refusal;
+  }
+
+  /** True between taking and releasing, even if the file system has no locks. */
+  get isTaken(): boolean {
+    return this.#directory !== undefined;
   }
 
   /** Describes what has happened to the lock if it no longer excludes other servers. */

@@ -334,6 +334,7 @@ export class AppendOnlyLog {
 
   /** Gives up the directory after the AOF has been turned off. */
   release(): void {
+    assert(this.state === 'off', 'AOF: the lock is held while the AOF is on');
     this.lock.release();
     this.loss = undefined;
   }
@@ -413,6 +414,7 @@ export class AppendOnlyLog {
   /** Syncs written data on schedule, even if there are no new writes. */
   tick(): void {
     if (this.state === 'off' || !this.isOurs()) return;
+    assert(this.state !== 'on' || this.writer.isOpen, 'AOF: while it is on, changes have a file');
     this.writer.flush(false);
     if (this.writer.isSyncBroken) this.#probe();
   }

@@ -5,10 +5,10 @@
  *   file appendonly.aof.1.incr.aof seq 1 type h      history: to be deleted
  *   file appendonly.aof.2.incr.aof seq 2 type i      incremental: the commands since that rewrite
  *
- * (1) A manifest is immutable. Each change creates a new one, which takes effect once it is on
- *     disk.
- * (2) The format is byte-for-byte that of Redis, so Starling and Redis can read each other's AOF
- *     directories.
+ * A manifest is immutable. Each change creates a new one, which takes effect once it is on disk.
+ *
+ * The format is byte-for-byte that of Redis, so Starling and Redis can read each other's AOF
+ * directories.
  */
 import { asciiLower, isWhitespace } from '../../base/ascii.ts';
 import { untilNul } from '../../engine/config/c-text.ts';

@@ -4,11 +4,12 @@
  *   #TS:1700000000\r\n          an annotation: skipped
  *   *3\r\n$3\r\nSET\r\n…        a request: executed, or queued until the EXEC of its MULTI
  *
+ * Memory use depends on the bytes received, never on a length that a header announces.
+ *
  * (1) No command of a transaction runs before its EXEC has been read.
  * (2) `goodUntil` is the end of the last complete command or transaction. Anything after it may be
  *     truncated.
- * (3) Memory use depends on the bytes received, never on a length that a header announces.
- * (4) A failed command stops the replay unless `propagation-error-behavior` says otherwise. The
+ * (3) A failed command stops the replay unless `propagation-error-behavior` says otherwise. The
  *     command's changes would be missing, and later commands may depend on those changes.
  */
 import { assert } from '../../base/assert.ts';
@@ -98,6 +99,8 @@ export class Replay {
       else this.error = badFormat;
       from = this.#position - origin;
     }
+    const isMidUnit = this.isInTransaction || this.error !== undefined;
+    assert(isMidUnit || this.goodUntil === this.#position, 'replay: no complete unit is cut off');
     return from;
   }
 
@@ -118,6 +121,7 @@ export class Replay {
     const engine = this.#engine;
     const batch = this.#batch;
     const parser = this.#parser;
+    assert(this.error === undefined, 'replay: nothing runs after a failure');
     const alone = batch.gather(engine, parser, bytes, at, end);
     if (batch.count > 1) {
       const db = engine.keyspace.databases[this.#session.database];

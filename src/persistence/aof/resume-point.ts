@@ -5,12 +5,14 @@
  *   #RESUME:<offset of this line>:<replication offset>:<database>:<checksum>[:<replication ID>]
  *   #RESUME:none                                               revokes the previous resume point
  *
- * (1) A resume point is used only if no command follows it. It therefore stays true whatever part
- *     of the file is lost, and whichever server appends to the file.
- * (2) A resume point is used only if its checksum matches the base and the bytes before the line.
- *     Otherwise a file has been replaced or edited, for example to remove a FLUSHALL, and the data
- *     no longer matches the position.
- * (3) The replication ID is omitted if it is the same as in the file's previous resume point.
+ * A resume point is used only if no command follows it. It therefore stays true whatever part of
+ * the file is lost, and whichever server appends to the file.
+ *
+ * A resume point is used only if its checksum matches the base and the bytes before the line.
+ * Otherwise a file has been replaced or edited, for example to remove a FLUSHALL, and the data no
+ * longer matches the position.
+ *
+ * The replication ID is omitted if it is the same as in the file's previous resume point.
  */
 import { Crc64 } from '../../base/crc64.ts';
 import type { FeedStream } from '../../engine/feed.ts';

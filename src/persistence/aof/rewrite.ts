@@ -4,13 +4,15 @@
  *   new incremental file ──▶ snapshot to a temporary file ──▶ it becomes the base,
  *                                                             older files become history
  *
+ * After a failed fsync the AOF may have lost data, so it is rewritten immediately.
+ *
+ * After three consecutive failures, automatic attempts back off for 1, 2, 4, … up to 60 minutes.
+ * BGREWRITEAOF is not subject to this backoff.
+ *
  * (1) The snapshot is taken at the instant the new incremental file starts, so the two together
  *     always equal the data set. A rewrite therefore cannot start until all pending changes have
  *     been written to the old incremental file.
  * (2) The old files remain authoritative until the manifest with the new base is on disk.
- * (3) After a failed fsync the AOF may have lost data, so it is rewritten immediately.
- * (4) After three consecutive failures, automatic attempts back off for 1, 2, 4, … up to 60
- *     minutes. BGREWRITEAOF is not subject to this backoff.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -204,6 +206,7 @@ export class LogRewrite {
     const failed = log.lock.takeNow() ?? this.#logged(log.directory.make()) ?? this.#switchFile();
     if (failed !== undefined) return failed;
     assert(log.stream.length === 0, 'rewrite: the snapshot begins with the incremental file');
+    assert(log.lock.isTaken, 'rewrite: the server holds the lock');
     this.count++;
     this.#form = this.#host.config.bool('aof-use-rdb-preamble') ? 'rdb' : 'aof';
     return undefined;
@@ -297,6 +300,7 @@ export class LogRewrite {
     const log = this.#log;
     const { directory, state, writer } = log;
     const isStarting = state === 'starting';
+    assert(state === 'off' || writer.isOpen, 'rewrite: an incremental file follows the snapshot');
     const old = log.manifest;
     let manifest = withNewBase(old, directory.logName, this.#form === 'rdb');
     const base = manifest.base?.name ?? '';

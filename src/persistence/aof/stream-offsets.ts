@@ -2,9 +2,10 @@
  * Follows the `#REPL` annotations of one AOF file while it is loaded, to find where its data and
  * its last write end in the replication stream. See docs/formats/aof.md.
  *
- * (1) An annotation that directly follows a write gives that write's end. Otherwise the end is the
- *     previous annotation's offset plus the bytes since.
- * (2) The ID of all zeros means that there is no stream. Writes under it have no position.
+ * An annotation that directly follows a write gives that write's end. Otherwise the end is the
+ * previous annotation's offset plus the bytes since.
+ *
+ * The ID of all zeros means that there is no stream. Writes under it have no position.
  */
 
 const annotationPattern = /^#REPL:(\d{1,16})(?::-?\d+:([0-9a-f]{40}))?\r$/;

@@ -10,15 +10,18 @@
  * seconds. A write is also postponed while the previous incremental file is being synced. Otherwise
  * a crash could leave the new data on disk while older data in the previous file is lost.
  *
- * (1) The file contains only complete commands and transactions, except after a short write that
- *     could not be undone.
- * (2) With `always`, no client sees an acknowledgement or value that is not on disk, and the
+ * The file contains only complete commands and transactions, except after a short write that could
+ * not be undone.
+ *
+ * After a failed fsync the kernel may have dropped the dirty pages, and later fsyncs do not report
+ * the loss. Data written before the failure therefore counts as synced only once a new base file
+ * contains it.
+ *
+ * Intervals use the monotonic clock, because the wall clock can go backwards.
+ *
+ * (1) With `always`, no client sees an acknowledgement or value that is not on disk, and the
  *     process exits if a write or fsync fails. With the other policies, such a failure makes the
  *     server refuse write commands until the disk recovers, and no buffered change is dropped.
- * (3) After a failed fsync the kernel may have dropped the dirty pages, and later fsyncs do not
- *     report the loss. Data written before the failure therefore counts as synced only once a new
- *     base file contains it.
- * (4) Intervals use the monotonic clock, because the wall clock can go backwards.
  */
 import { assert } from '../../base/assert.ts';
 import type { Config } from '../../engine/config/config.ts';
@@ -105,7 +108,7 @@ export class LogWriter {
   #reached: LogPosition = { at: 0, offset: 0 };
   /** The position at which the current file starts. */
   #begun: LogPosition = { at: 0, offset: 0 };
-  /** Data written up to this position may be missing from the disk; see (3). */
+  /** Data written up to this position may be missing from the disk. */
   #doubtfulAt = never;
   /**
    * Outstanding fsyncs, ordered by position. The result of an fsync is applied only after all

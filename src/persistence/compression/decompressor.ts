@@ -2,8 +2,9 @@
  * Decompresses an RDB file that Valkey compressed as a whole: a prefix of 7 bytes, then one LZ4 or
  * Zstandard frame (docs/formats/rdb.md). Feed chunks to `input`, and call `next` for each block.
  *
- * (1) Memory use is bounded by one block and the codec's window, whatever the frame declares.
- * (2) The codecs are loaded on first use.
+ * Memory use is bounded by one block and the codec's window, whatever the frame declares.
+ *
+ * The codecs are loaded on first use.
  */
 import { type Expansion, expansionRefusal } from '../rdb/expansion.ts';
 import { type RdbError, report } from '../rdb/rdb-error.ts';

@@ -5,6 +5,7 @@
  * (1) `#window` holds the last 64 KiB of output, which a linked block can refer to, followed by
  *     the current block.
  */
+import { assert } from '../../base/assert.ts';
 import { missing, type RdbInput } from '../rdb/rdb-input.ts';
 import { more, whole } from '../rdb/value-builder.ts';
 import type { FrameReader } from './decompressor.ts';
@@ -51,6 +52,7 @@ export class Lz4Frame implements FrameReader {
       return input.fail('Wrong LZ4 block checksum');
     }
     const at = this.#keepHistory();
+    assert(at + this.#blockBytesMax <= this.#window.length, 'LZ4: a block fits after the history');
     const target = this.#window.subarray(0, at + this.#blockBytesMax);
     if (word < 0) target.set(stored, at);
     this.#windowEnd = word < 0 ? at + length : decodeBlock(stored, target, at);

@@ -4,10 +4,11 @@
  *
  *   holders (the spill, a copy in progress) ──▶ the stream's tail ──▶ kept files
  *
- * (1) A kept file is deleted only after a write to its volume has failed, never because of an
- *     estimate.
- * (2) Data that is given up is always logged and counted.
- * (3) A new copy of the data set displaces only older copies, and only if it then fits.
+ * A kept file is deleted only after a write to its volume has failed, never because of an estimate.
+ *
+ * Data that is given up is always logged and counted.
+ *
+ * A new copy of the data set displaces only older copies, and only if it then fits.
  */
 import { assert } from '../../base/assert.ts';
 import type { Engine } from '../../engine/engine.ts';
@@ -20,7 +21,7 @@ import { directoryOf } from './publish.ts';
 /** The writer of optional files that are still open. */
 export interface Holder {
   readonly sizeBytes: number;
-  /** True if the data may exist nowhere else, so that (1) applies. */
+  /** True if the data may exist nowhere else, so that no estimate releases it. */
   readonly isUnique?: boolean;
   /** Frees the space, if possible before it returns. */
   release(): void;
@@ -105,7 +106,7 @@ export class Budget {
     return false;
   }
 
-  /** Returns the files that a new copy at `path` may displace; see (3). */
+  /** Returns the files that a new copy at `path` may displace. */
   olderCopies(path: string): KeptFile[] {
     return this.#candidates(path).filter(({ cause }) => copyCauses.includes(cause));
   }
@@ -138,7 +139,6 @@ export class Budget {
     this.#searchAtUs = 0;
   }
 
-  /** See (2). */
   reportLoss(text: string): void {
     this.dropped++;
     this.#host.engine.log('warning', `WARNING: ${text}. That data may exist nowhere else.`);

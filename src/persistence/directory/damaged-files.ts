@@ -1,7 +1,7 @@
 /**
  * Keeps the files that a Raft member can no longer use, because they may be the only copy.
  *
- * (1) Without a failure, the kept file is durable, so the caller may cut or delete the original.
+ * Without a failure, the kept file is durable, so the caller may cut or delete the original.
  */
 import type { Disk } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';

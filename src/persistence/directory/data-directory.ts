@@ -5,11 +5,12 @@
  *   necessary   the RDB file, the AOF and Raft's files; written through `disk`
  *   kept        data that the server would otherwise have destroyed (`kept-copies.ts`)
  *
+ * Older files are removed for their number only after the new one is durable.
+ *
  * (1) A file gets its final name only when it is complete and synced.
  * (2) Every kept file has a name by which `kept` finds it. The directory is the only record, so an
  *     operator may move or delete such a file at any time.
- * (3) Older files are removed for their number only after the new one is durable.
- * (4) A kept file is no more accessible than the RDB file, the AOF or Raft's directory.
+ * (3) A kept file is no more accessible than the RDB file, the AOF or Raft's directory.
  */
 import { assert } from '../../base/assert.ts';
 import type { Config } from '../../engine/config/config.ts';
@@ -191,7 +192,7 @@ export class DataDirectory {
     return files.map((file) => this.disk.unlinkNow(file)).find((failed) => failed !== undefined);
   }
 
-  /** See (4). */
+  /** See (3). */
   #restrict(path: string): void {
     const { aofDirectory, rdb } = this.#names;
     const own = this.disk.statNow(path);
@@ -202,10 +203,11 @@ export class DataDirectory {
       if (stat instanceof Failure) continue;
       for (const bits of [groupBits, otherBits]) if ((stat.mode & bits) === 0) mode &= ~bits;
     }
+    assert((mode & ~own.mode) === 0, 'directory: a kept file gains no permission');
     if (mode !== own.mode) this.#host.platform.disk.chmodNow?.(path, mode);
   }
 
-  /** Removes the files that the new kept file at `path` displaces; see (3). */
+  /** Removes the files that the new kept file at `path` displaces. */
   #admit(path: string): void {
     const { config, engine } = this.#host;
     this.#restrict(path);

@@ -1,11 +1,13 @@
 /**
  * Finds the kept files of a data directory, and decides which of them give way.
  *
- * (1) A new copy displaces the oldest one that is at most twice its size. Failing that, a copy that
- *     has such a successor gives way, or else the smallest. A series of nearly empty copies thus
- *     takes one place, and never that of the last full one.
- * (2) The newest copy stays, because the log has just named it.
+ * A new copy displaces the oldest one that is at most twice its size. Failing that, a copy that has
+ * such a successor gives way, or else the smallest. A series of nearly empty copies thus takes one
+ * place, and never that of the last full one.
+ *
+ * (1) The newest copy stays, because the log has just named it. On a full disk, it goes last.
  */
+import { assert } from '../../base/assert.ts';
 import { isoText } from '../../base/calendar.ts';
 import type { Disk } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -73,7 +75,9 @@ export function evictionOrder(files: readonly KeptFile[]): KeptFile[] {
     if (file === newest) return 3;
     return file.cause === 'lost-writes' ? 2 : 1;
   };
-  return large.sort((one, other) => rankOf(one) - rankOf(other));
+  large.sort((one, other) => rankOf(one) - rankOf(other));
+  assert(newest === undefined || large.at(-1) === newest, 'kept files: the newest goes last');
+  return large;
 }
 
 /** Returns the copies to delete. `copies` is sorted from oldest to newest. */

@@ -1,9 +1,9 @@
 /**
  * Removes the temporary files of killed saves, AOF rewrites and full syncs at start-up.
  *
- * (1) Servers may share a directory, so a file is removed only after it has stopped changing. The
- *     wait is short if the process in the file's name is gone. It is not zero, because a process in
- *     another container is invisible.
+ * Servers may share a directory, so a file is removed only after it has stopped changing. The wait
+ * is short if the process in the file's name is gone. It is not zero, because a process in another
+ * container is invisible.
  */
 import type { EngineLog } from '../../engine/engine.ts';
 import { Failure } from '../../platform/failure.ts';

@@ -2,7 +2,7 @@
  * Limits how much data a small input can turn into. Whole-file compression, Roaring bitmaps (which
  * are loaded as strings) and hash templates can each expand a few bytes into gigabytes.
  *
- * (1) The input may expand as much as LZF can expand it, plus `rdb-expansion-limit` bytes.
+ * The input may expand as much as LZF can expand it, plus `rdb-expansion-limit` bytes.
  */
 import { expansionMax } from './rdb-input.ts';
 

@@ -3,18 +3,20 @@
  * database in batches. A key's position in a large hash table is rarely in the CPU cache, so the
  * positions for a whole batch are prefetched before the first insert (bench/rdb.ts).
  *
+ * The tables are presized, because growing them would move each key about twice. The announced
+ * count may be wrong, so that happens only once a share of those keys has arrived.
+ *
  * (1) The batch owns its records until `flush` passes them to the database. If `flush` finds a
  *     duplicate key, it frees the records that follow the duplicate.
- * (2) The tables are presized, because growing them would move each key about twice. The announced
- *     count may be wrong, so that happens only once a share of those keys has arrived.
  */
+import { assert } from '../../base/assert.ts';
 import type { Database } from '../../keyspace/database.ts';
 import { InsertPrefetch, prefetchedKeysMax } from '../../keyspace/insert-prefetch.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { keyAt, keyLength } from '../../structures/record.ts';
 
 const keysMax = prefetchedKeysMax;
-/** See (2). */
+/** The tables are presized once one in this many announced keys has arrived. */
 const announcedPerLoadedMax = 32;
 /** The size of both presized tables, per key. */
 const tableBytesPerKey = 24;
@@ -42,8 +44,12 @@ export class KeyBatch {
     this.db = keyspace.databases[0];
   }
 
-  /** The batch must be empty. */
+  get isEmpty(): boolean {
+    return this.#count === 0;
+  }
+
   select(db: Database): void {
+    assert(this.isEmpty, 'key batch: its records belong to one database');
     this.db = db;
     this.#announced = undefined;
   }

@@ -2,9 +2,10 @@
  * Reads a stream's idempotent producer (IDMP) state, which Redis 8.6 and later write after the
  * consumer groups (docs/formats/rdb.md).
  *
- * (1) Each call of `step` reads one unit of input. A unit is the header, a producer's name, one
- *     message, or the final counters.
- * (2) No state is allocated for a stream that never had a producer and uses the default settings.
+ * Each call of `step` reads one unit of input. A unit is the header, a producer's name, one
+ * message, or the final counters.
+ *
+ * No state is allocated for a stream that never had a producer and uses the default settings.
  */
 import { bigintOf } from '../../base/number.ts';
 import { Id } from '../../structures/id.ts';

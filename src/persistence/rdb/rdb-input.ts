@@ -3,13 +3,15 @@
  *
  *   feed(chunk) ──▶ mark ──▶ read, read, … ──▶ mark again, or rewind if bytes are missing
  *
- * (1) `mark` saves the read position, and the data between two marks is called a unit. If a read
- *     returns `missing`, the caller rewinds to the mark and retries the unit once `isFilled` is
- *     true. `isFilled` becomes true only when all the bytes that the failed read needed have
- *     arrived, so a unit is retried only a few times, however small the chunks are.
- * (2) Chunks are read in place. Only a unit that spans chunks is copied to a buffer. That buffer
- *     grows as bytes arrive, and is never sized from a length that the data declares.
- * (3) The caller must not modify a chunk until the next call of `feed` or `release`.
+ * `mark` saves the read position, and the data between two marks is called a unit. If a read
+ * returns `missing`, the caller rewinds to the mark and retries the unit once `isFilled` is true.
+ * `isFilled` becomes true only when all the bytes that the failed read needed have arrived, so a
+ * unit is retried only a few times, however small the chunks are.
+ *
+ * Chunks are read in place. Only a unit that spans chunks is copied to a buffer. That buffer grows
+ * as bytes arrive, and is never sized from a length that the data declares.
+ *
+ * The caller must not modify a chunk until the next call of `feed` or `release`.
  */
 import { lzfDecompress } from '../../base/lzf.ts';
 import { integerBytesMax, writeInteger } from '../../base/number.ts';

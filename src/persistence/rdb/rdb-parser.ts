@@ -7,12 +7,15 @@
  * The input is read in units, such as one opcode with its operands or one element of a collection.
  * If a unit is incomplete, it is read again from its start when more bytes have arrived.
  *
- * (1) For any input, the reader ends with a valid keyspace or an error, using time and memory
- *     linear in the input. Keys read before an error stay in the keyspace.
- * (2) Keys are inserted in batches (key-batch.ts). The batch is flushed before `step` returns.
- * (3) Loading triggers no keyspace events, notifies no watchers and updates no statistics.
+ * For any input, the reader ends with a valid keyspace or an error, using time and memory linear in
+ * the input. Keys read before an error stay in the keyspace.
+ *
+ * Loading triggers no keyspace events, notifies no watchers and updates no statistics.
+ *
+ * (1) Keys are inserted in batches (key-batch.ts). The batch is flushed before `step` returns.
  */
 
+import { assert } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import { Crc64 } from '../../base/crc64.ts';
 import type { SavedAuxiliary } from '../../keyspace/auxiliary.ts';
@@ -150,6 +153,7 @@ export class RdbParser {
     else if (outcome === broken) this.#broken();
     this.#sum();
     this.#flush();
+    assert(this.keys.batch.isEmpty, 'RDB: a step leaves no key in the batch');
     if (this.#state === 'done' || this.#state === 'failed') return this.#state;
     if (outcome !== missing) return 'more';
     input.release();

@@ -2,8 +2,8 @@
  * Decodes a Roaring bitmap in the portable 64-bit format into the string that has the same bits
  * set (docs/formats/rdb.md).
  *
- * (1) Keys, values and runs must be in ascending order, match the declared cardinality, and lie
- *     within the string. No bit is therefore written twice.
+ * Keys, values and runs must be in ascending order, match the declared cardinality, and lie within
+ * the string. No bit is therefore written twice.
  */
 
 const cookies = { plain: 12_346, withRuns: 12_347 } as const;

@@ -4,7 +4,7 @@
  *
  *   begin(opcode) ──▶ step(), unit by unit, until it returns `whole`
  *
- * (1) Module metadata is skipped only if its module allows that, as in a Redis without the module.
+ * Module metadata is skipped only if its module allows that, as in a Redis without the module.
  */
 import type { InnerRequest } from '../../engine/frame.ts';
 import { needMore, RequestParser } from '../../resp/request-parser.ts';

@@ -2,9 +2,9 @@
  * Reads a stream: its listpack nodes, metadata and consumer groups. All RDB stream types are
  * supported; older ones lack some metadata (docs/formats/rdb.md).
  *
- * (1) Each call of `step` reads one unit of input. A unit is a node, the metadata, a group header,
- *     a group's pending ID, a consumer, or a consumer's pending ID. Nothing is added to the stream
- *     until the unit is complete.
+ * Each call of `step` reads one unit of input. A unit is a node, the metadata, a group header, a
+ * group's pending ID, a consumer, or a consumer's pending ID. Nothing is added to the stream until
+ * the unit is complete.
  */
 import { unreachable } from '../../base/assert.ts';
 import { bigintOf } from '../../base/number.ts';

@@ -3,8 +3,9 @@
  * A file defines each template once, and its hashes refer to the template by an ID. A DUMP payload
  * carries the names with the values (docs/formats/rdb.md).
  *
- * (1) Each call of `define` or `step` reads one unit: a count, one string or one listpack.
- * (2) The names of all templates are kept in one buffer, followed by those of the current payload.
+ * Each call of `define` or `step` reads one unit: a count, one string or one listpack.
+ *
+ * The names of all templates are kept in one buffer, followed by those of the current payload.
  */
 import { Element } from '../../structures/element.ts';
 import { firstAt, nextAt, readOne } from '../../structures/listpack.ts';

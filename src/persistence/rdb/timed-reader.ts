@@ -2,8 +2,8 @@
  * Reads hashes with field TTLs and sets with member TTLs, in every RDB layout
  * (docs/formats/rdb.md). A member is laid out like a field without a value.
  *
- * (1) Each call of `step` reads one unit of input. A unit is the header, one field with its value
- *     and expiry time, or a whole listpack.
+ * Each call of `step` reads one unit of input. A unit is the header, one field with its value and
+ * expiry time, or a whole listpack.
  */
 import { unreachable } from '../../base/assert.ts';
 import { joinInt64 } from '../../base/number.ts';

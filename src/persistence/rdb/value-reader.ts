@@ -4,14 +4,17 @@
  *
  *   begin(type, key) ──▶ step(), unit by unit, until it returns `whole` ──▶ take()
  *
- * (1) A unit is one string, one pair or one list node. Nothing is built until the whole unit has
- *     arrived, so an incomplete unit can be read again later (rdb-input.ts).
- * (2) For any input, the result is a valid value: lengths, counts and uniqueness are verified. If
- *     `sanitize-dump-payload` is off, a listpack is not checked for duplicates or sort order,
- *     because such errors are harmless.
- * (3) The value's encoding is chosen by the currently configured size limits, as when Redis 7.2
- *     loads a file.
- * (4) The reader owns the record until `take` is called.
+ * A unit is one string, one pair or one list node. Nothing is built until the whole unit has
+ * arrived, so an incomplete unit can be read again later (rdb-input.ts).
+ *
+ * For any input, the result is a valid value: lengths, counts and uniqueness are verified. If
+ * `sanitize-dump-payload` is off, a listpack is not checked for duplicates or sort order, because
+ * such errors are harmless.
+ *
+ * The value's encoding is chosen by the currently configured size limits, as when Redis 7.2 loads a
+ * file.
+ *
+ * The reader owns the record until `take` is called.
  */
 import { unreachable } from '../../base/assert.ts';
 import { isInt64, parseDoubleLoosely } from '../../base/number.ts';

@@ -8,8 +8,8 @@
  * (4) The group's data is saved to a file before another history replaces it.
  */
 
-import type { CopyPass } from '../../replication/host.ts';
 import type { Session } from '../../engine/session.ts';
+import type { CopyPass } from '../../replication/host.ts';
 import { Handshake, type HandshakeOutcome } from '../../replication/replica/handshake.ts';
 import { identityOf } from '../../replication/replica/identity.ts';
 import type { SyncPoint } from '../../replication/replica/payload-receiver.ts';

@@ -6,9 +6,9 @@
  * (2) Every piece gets one reply.
  */
 
-import { isOutOfSpace } from '../../persistence/directory/publish.ts';
 import { assert } from '../../base/assert.ts';
 import { pieceBytes, SendWindow } from '../../link/send-window.ts';
+import { isOutOfSpace } from '../../persistence/directory/publish.ts';
 import type { File } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
 import { recordCopy } from '../comparison/provenance.ts';
@@ -187,7 +187,8 @@ export class SnapshotTransfers {
     const written = (failed: Failure | undefined): void => {
       const { host, storage } = this.#raft;
       // The leader sends the snapshot again.
-      if (isOutOfSpace(failed)) host.directory.budget.makeRoom(storage.snapshots.pathOf(snapshot.name));
+      if (isOutOfSpace(failed))
+        host.directory.budget.makeRoom(storage.snapshots.pathOf(snapshot.name));
       if (this.#receiving !== transfer)
         channel.send({ type: 'installSnapshotReply', isStored: false });
       else if (failed !== undefined) this.#failed(channel, failed.message);

@@ -13,14 +13,22 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { expiryOf, typeOf, types } from '../../values/value.ts';
 
 /** Returns true if the command or transaction that is about to run deletes only expired data. */
-export function isExpiry({ context, keyspace }: Engine, session: Session, { name }: Command): boolean {
+export function isExpiry(
+  { context, keyspace }: Engine,
+  session: Session,
+  { name }: Command,
+): boolean {
   let db: Database | undefined = keyspace.databases[session.database];
   if (session.transaction === undefined) return deletesExpired(keyspace, db, name, context.args);
   const { queue } = session.transaction;
   for (let i = 0; i < queue.length && db !== undefined; i++) {
     const queued = queue.at(i);
     const { bounds, bytes, command } = queued;
-    if (command.name === 'select') db = keyspace.databases[Number(latin1(bytes, bounds[2], Math.min(bounds[3], bounds[2] + integerBytesMax)))];
+    if (command.name === 'select')
+      db =
+        keyspace.databases[
+          Number(latin1(bytes, bounds[2], Math.min(bounds[3], bounds[2] + integerBytesMax)))
+        ];
     else if (!deletesExpired(keyspace, db, command.name, queued)) return false;
   }
   return db !== undefined;

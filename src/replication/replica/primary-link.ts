@@ -287,7 +287,9 @@ export class PrimaryLink extends UpstreamLink {
     const shortfall = this.rollback.shortfallOf(this.lineage ?? lineageAt(point));
     this.#lesserData = shortfall && `the ${shortfall} data of primary ${this.host}:${this.port}`;
     const isDiskless = loadsFromSocket(this.#server);
-    const unsaved = this.hasOwnData ? replication.ledger.prepare(this.lineage, isDiskless) : undefined;
+    const unsaved = this.hasOwnData
+      ? replication.ledger.prepare(this.lineage, isDiskless)
+      : undefined;
     if (unsaved !== undefined) {
       this.perform(this.machine.unsaved(unsaved, engine.keyspace.nowMs));
       return;

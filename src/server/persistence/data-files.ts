@@ -2,10 +2,11 @@
  * Tracks which of the server's files the data in memory descends from. It chooses the file to load
  * (`persistence/file-choice.ts`), and writes the record for the next start.
  *
- * (1) The server destroys only files that it has loaded or written, or that those files contain.
- *     Any other file is moved aside (`previous-data.ts`).
- * (2) A file is moved only when it is about to be replaced. Until then, correcting `appendonly` is
- *     enough to load it, and another server may be using it.
+ * The server destroys only files that it has loaded or written, or that those files contain. Any
+ * other file is moved aside (`previous-data.ts`).
+ *
+ * A file is moved only when it is about to be replaced. Until then, correcting `appendonly` is
+ * enough to load it, and another server may be using it.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import type { Manifest } from '../../persistence/aof/manifest.ts';
@@ -141,7 +142,7 @@ export class DataFiles {
     return aof && { aof, newer: this.#server.aof.log.state === 'on' ? 'same' : 'rdb' };
   }
 
-  /** Says how to publish a complete snapshot as the RDB file `to`; see (1). */
+  /** Says how to publish a complete snapshot as the RDB file `to`. */
   rdbMove(from: string, to: string, { relation }: { readonly relation: AofRelation } = this): Move {
     return { from, to, renameNow: () => this.#installRdb(from, to, relation) };
   }

@@ -9,6 +9,7 @@
  *     slices, and commands that need data get a LOADING error.
  */
 
+import { assert } from '../../base/assert.ts';
 import { loadOptions } from '../../persistence/load-options.ts';
 import { type ArrivingFile, RdbLoad } from '../../persistence/rdb-load.ts';
 import { loadInSlices } from '../../persistence/sliced-load.ts';
@@ -167,6 +168,7 @@ function loadSnapshot(server: Server, done: Done<undefined>, arriving?: Arriving
     done(load && fatal(unloadable));
     return;
   }
+  assert(server.engine.isLoading, 'loading: clients see no data between slices');
   loadInSlices(server, load, {
     done(outcome) {
       if (outcome !== 'done') {

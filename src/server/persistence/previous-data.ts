@@ -24,7 +24,10 @@ import { measureSnapshot, writeSnapshot, writeSnapshotNow } from './snapshot-fil
 
 /** Allows for the file system's blocks, and for aux fields that differ between passes. */
 const slackBytes = 8192;
-const stalled = new Failure('ETIMEDOUT', `it has made no progress for ${stalledDiskSeconds} seconds`);
+const stalled = new Failure(
+  'ETIMEDOUT',
+  `it has made no progress for ${stalledDiskSeconds} seconds`,
+);
 
 export class PreviousData {
   /** The path of the copy that the last call of `keep` wrote, if it wrote one. */
@@ -113,7 +116,8 @@ export class PreviousData {
     const path = directory.temporaryPath('copy');
     return (done) =>
       this.#write(successor, (failed, roomBytes) => {
-        if (roomBytes === undefined || directory.budget.olderCopies(path).length === 0) done(failed);
+        if (roomBytes === undefined || directory.budget.olderCopies(path).length === 0)
+          done(failed);
         else done(this.#measuringPass(successor, roomBytes));
       });
   }

@@ -1,10 +1,11 @@
 /**
  * Turns a backup into the server's own files at start-up, and loads it.
  *
+ * A server that relies on its backup (`reliesOnBackup`) keeps no file.
+ *
  * (1) Existing data files are never replaced.
  * (2) Restored files have temporary names until they are complete, so that a restart repeats an
  *     interrupted restore. They are durable before clients are served.
- * (3) A server that relies on its backup (`reliesOnBackup`) keeps no file.
  */
 import { assert } from '../../base/assert.ts';
 import { isEmpty, loadedFiles, type Manifest } from '../../persistence/aof/manifest.ts';

@@ -8,9 +8,10 @@
  *   idle ──▶ writing ──▶ rename, directory fsync ──▶ idle
  *               └──▶ cancelled ──▶ idle, once the job has stopped
  *
+ * `dirty` counts unsaved changes, including those made while a background save was running.
+ *
  * (1) A job writes a temporary file. The main thread renames that file only if the job was not
  *     cancelled, so an older snapshot never replaces a newer one.
- * (2) `dirty` counts unsaved changes, including those made while a background save was running.
  */
 
 import { assert } from '../../base/assert.ts';

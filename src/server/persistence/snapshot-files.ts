@@ -2,7 +2,7 @@
  * Writes the data set to a temporary file, for a save, an AOF base or a kept copy. If the disk is
  * full, optional files give way and writing continues. A failure's message is the line to log.
  *
- * (1) A job's file is left only if it is complete and synced.
+ * A job's file is left only if it is complete and synced.
  */
 import { RdbFile, type RdbFilePlan, temporaryPath } from '../../persistence/rdb-file.ts';
 import { roomRequest, saveJob, threadPlan } from '../../persistence/save-job.ts';
@@ -23,7 +23,10 @@ export function writeSnapshotNow(
 ): Failure | undefined {
   const { arena, auxiliary } = engine.keyspace;
   const bulk = 'version' in plan.format ? { bulk: auxiliary.bulk() } : {};
-  const file = new RdbFile(arena, isOptional ? platform.disk : directory.disk, { ...plan, ...bulk });
+  const file = new RdbFile(arena, isOptional ? platform.disk : directory.disk, {
+    ...plan,
+    ...bulk,
+  });
   for (let isDone = false; !isDone; ) {
     const { keys } = file;
     isDone = file.step(keyDelayUs >= 1 ? 1 : unitsAtOnce);
@@ -79,7 +82,15 @@ export function measureSnapshot(
   const unstarted = snapshots.run(purpose, {
     kind: streamJob,
     data: ({ freezeAuxiliary, keyDelay, memory, progress }) => {
-      return { auxiliary: freezeAuxiliary(), databases, format, keyDelay, memory, pieces, progress };
+      return {
+        auxiliary: freezeAuxiliary(),
+        databases,
+        format,
+        keyDelay,
+        memory,
+        pieces,
+        progress,
+      };
     },
     reported: (report) => {
       sizeBytes += pieceOf(report, pieces).length;

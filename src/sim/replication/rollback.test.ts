@@ -65,7 +65,10 @@ for (const from of ['empty', 'older'] as const) {
       assert.deepEqual(state(), followed);
       assert.equal(ask(replica, 'DBSIZE'), followed.keys);
       assert.ok(shard.world.nowUs < replica.disk.stalledUntilUs);
-      assert.match(replica.lines.join(), from === 'empty' ? /No copy can be kept/ : /in memory bec/);
+      assert.match(
+        replica.lines.join(),
+        from === 'empty' ? /No copy can be kept/ : /in memory bec/,
+      );
       shard.advance(20_000);
       if (from === 'older') assert.match(copyOn(shard, replica), /later/);
       assert.doesNotMatch(String(replica.disk.readDirectory('/')), /temp/);
