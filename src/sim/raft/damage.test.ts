@@ -239,8 +239,12 @@ test("a kept file gives way to the leader's snapshot", () => {
   victim.machine.stop();
   for (let i = 0; i < 20; i++) group.ask(group.leader, 'SET', i, 'x'.repeat(10_000));
   victim.put('divergence.rdb', new Uint8Array(500_000));
-  disk.quotaBytes = disk.usedBytes + 50_000;
+  group.isolate(victim);
   victim.boot();
+  group.advance(1000);
+  disk.quotaBytes = disk.usedBytes + 50_000;
+  victim.machine.lines.length = 0;
+  group.world.wire.healAll();
   group.until('the snapshot arrives', () => hasLogged(victim, 'Received the Raft snapshot'));
   assert.ok(hasLogged(victim, 'to make room for /raft/snapshot-'));
 });
