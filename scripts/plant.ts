@@ -99,7 +99,7 @@ function searchesFor(bug: PlantedBug, seeds: number, hint: string | undefined): 
   const ranges = hint === undefined ? [] : [[hint, '--seeds', '1']];
   return [...ranges, ['1', '--seeds', `${seeds}`]].map((range) => ({
     args: [launcher, 'src/sim/main.ts', ...range, ...options],
-    report: /^seed (\d+)\n.*\n/m,
+    report: /^seed (\d+)\n[^\n]*\n/m,
   }));
 }
 
