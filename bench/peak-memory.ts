@@ -4,6 +4,7 @@
  *
  *   node dist/bench/peak-memory.js                 the published rows
  *     --megabytes 1000                             maxmemory, in MiB
+ *     --limit 2048                                 a cgroup limit that Starling sees; needs root
  *     --servers starling,redis,valkey,other        `other` is the build that --other names
  *     --other PATH/starling-server.js              by default, STARLING_RELEASED
  *     --shapes strings,hashes,queues,collections
@@ -27,7 +28,7 @@ import { usualPeers } from './harness/peers.ts';
 import { table } from './harness/report.ts';
 import { exitOnSignals, starlingProgram } from './harness/server.ts';
 import { percentile } from './harness/statistics.ts';
-import { blockItems, Cache } from './peak-memory/cache.ts';
+import { blockItems, Cache, infoOf } from './peak-memory/cache.ts';
 import { Requests, shapes } from './peak-memory/shapes.ts';
 import { type Situation, situationOf } from './peak-memory/situations.ts';
 
@@ -41,6 +42,7 @@ const { values: options } = parseArgs({
     megabytes: { type: 'string', default: sized('1000', '20') },
     servers: { type: 'string', default: 'starling,redis,valkey' },
     other: { type: 'string', default: process.env.STARLING_RELEASED ?? '' },
+    limit: { type: 'string' },
     shapes: { type: 'string' },
     situations: { type: 'string' },
     flags: { type: 'string', default: '' },
@@ -52,7 +54,7 @@ const { values: options } = parseArgs({
 const limitBytes = Number(options.megabytes) * 1024 * 1024;
 const flags = options.flags.match(/\S+/g) ?? [];
 const programs = new Map([
-  ['Starling', starlingProgram],
+  ['Starling', options.limit === undefined ? starlingProgram : limited(Number(options.limit))],
   ['Other', [process.execPath, options.other]],
   ...usualPeers,
 ]);
@@ -74,6 +76,14 @@ for (const shape of options.shapes?.split(',') ?? usualShapes) {
 }
 report();
 process.exit();
+
+/** The limit is a file in a private mount, so an excess is measured instead of being killed. */
+function limited(megabytes: number): string[] {
+  const script = `mount -t tmpfs none /sys/fs/cgroup && mkdir /sys/fs/cgroup/memory &&
+    echo ${megabytes * 1024 * 1024} | tee /sys/fs/cgroup/memory.max \\
+      >/sys/fs/cgroup/memory/memory.limit_in_bytes && exec "$@"`;
+  return ['unshare', '--mount', 'sh', '-c', script, 'sh', ...starlingProgram];
+}
 
 async function measureRows(server: string, shape: string): Promise<void> {
   const program = programs.get(server);
@@ -127,12 +137,15 @@ async function measure(cache: Cache, { rate, run }: Situation): Promise<Result> 
   const observers = [peakBytes(cache, isRunning), probe(cache, isRunning)] as const;
   const [note, bytes, waitsMs] = await Promise.all([running, ...observers, write()]);
   await writer.drain();
+  const cancelled = Number((await infoOf(cache.control)).snapshot_memory_cancellations ?? 0);
   const cells = [
     ...[bytes, bytes - cache.emptyBytes].map((part) => (part / limitBytes).toFixed(2)),
     seconds.toFixed(1),
     Math.round((writer.sent - sentBefore) / seconds).toLocaleString('en'),
     ...[percentile(waitsMs, 99), waitsMs[waitsMs.length - 1]].map((ms) => ms.toFixed(1)),
-    [note, writer.refusal && `${writer.refusal} errors`].filter(Boolean).join('; '),
+    [note, cancelled && `${cancelled} cancelled`, writer.refusal && `${writer.refusal} errors`]
+      .filter(Boolean)
+      .join('; '),
   ];
   writer.refusal = undefined;
   return { ratio: bytes / limitBytes, cells };

@@ -1,7 +1,7 @@
 /**
  * Checks the sizing rule of docs/operations/raft.md: fills a group of three, overwrites its keys
- * until every member has taken some snapshots, and compares the peaks of disk and memory use with
- * the rule. Exits with status 1 if one is exceeded. Needs Linux, and room for three members.
+ * until every member has taken some snapshots, and compares the peak disk use with
+ * the rule. Exits with status 1 if it is exceeded. Needs room for three members.
  *
  *   node dist/bench/raft-sizing.js [--megabytes N] [--snapshots N] [--delay MICROSECONDS]
  *
@@ -10,7 +10,7 @@
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { readdirSync, rmSync, statSync } from 'node:fs';
 import { freemem } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -39,7 +39,6 @@ const valueBytes = 1000;
 const keysPerCommand = 200;
 const keys = Math.ceil((Number(options.megabytes) * megabyte) / valueBytes);
 const snapshots = Number(options.snapshots);
-const fixedMemoryBytes = 400 * megabyte;
 const freeBytesMin = 1000 * megabyte;
 const pipeline = 16;
 const keysPerScript = 2000;
@@ -167,21 +166,11 @@ function diskBytes(server: Daemon): number {
 /** Returns true if the member has kept to the rule. */
 async function report(server: Daemon, before: Info, peakDiskBytes: number): Promise<boolean> {
   const info = await infoOf(server, 'everything');
-  const status = readFileSync(`/proc/${info.process_id}/status`, 'utf8');
-  const peakMemoryBytes = 1024 * Number(/^VmHWM:\s*(\d+)/m.exec(status)?.[1]);
   const diskRule = 1.1 * (2 * Number(info.raft_snapshot_bytes) + Number(info.raft_log_limit_bytes));
-  const memoryRule = 2 * Number(info.used_memory) + fixedMemoryBytes;
-  const [disk, diskMax, memory, memoryMax] = [
-    peakDiskBytes,
-    diskRule,
-    peakMemoryBytes,
-    memoryRule,
-  ].map((bytes) => Math.round(bytes / megabyte));
+  const [disk, diskMax] = [peakDiskBytes, diskRule].map((bytes) => Math.round(bytes / megabyte));
   const pausedMs = Number(info.raft_writes_paused_ms) - Number(before.raft_writes_paused_ms);
   console.log(
-    `${info.raft_role.padEnd(10)}disk ${disk} of ${diskMax} MB, ` +
-      `memory ${memory} of ${memoryMax} MB, ` +
-      `writes paused for ${pausedMs} ms`,
+    `${info.raft_role.padEnd(10)}disk ${disk} of ${diskMax} MB, writes paused for ${pausedMs} ms`,
   );
-  return peakDiskBytes <= diskRule && peakMemoryBytes <= memoryRule;
+  return peakDiskBytes <= diskRule;
 }

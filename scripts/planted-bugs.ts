@@ -11,6 +11,7 @@ import { plantedMatrixBugs } from './planted-matrix-bugs.ts';
 import { plantedRaftBugs } from './planted-raft-bugs.ts';
 import { plantedRollbackBugs } from './planted-rollback-bugs.ts';
 import { plantedShardBugs } from './planted-shard-bugs.ts';
+import { plantedSnapshotBugs } from './planted-snapshot-bugs.ts';
 
 export interface PlantedBug {
   readonly name: string;
@@ -558,5 +559,6 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...plantedRaftBugs,
   ...plantedRollbackBugs,
   ...plantedShardBugs,
+  ...plantedSnapshotBugs,
   ...plantedMatrixBugs,
 ];

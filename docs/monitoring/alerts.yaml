@@ -107,6 +107,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} takes {{ $value | humanizePercentage }} of its container's or machine's memory and may be killed"
           runbook: docs/runbooks/memory.md
+      - alert: SnapshotCancelled
+        expr: increase(starling_snapshot_memory_cancellations[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cancelled a save, rewrite or sync at its memory limit"
+          runbook: docs/runbooks/memory.md
       - alert: KeysEvicted
         expr: rate(redis_evicted_keys_total[5m]) > 0
         for: 10m
@@ -288,12 +294,11 @@ groups:
         annotations:
           summary: "The Raft log of {{ $labels.instance }} is outrunning its snapshots, which slows writes down"
           runbook: docs/operations/troubleshooting.md#unstable-members
-      # The sizing rule is twice maxmemory, plus 400 MB.
       - alert: RaftMemoryNearBound
-        expr: redis_memory_used_rss_bytes / (2 * (redis_memory_max_bytes > 0) + 400e6) > 0.9 and on (instance, job) starling_raft_is_leader
+        expr: redis_memory_max_bytes / starling_memory_limit_bytes > 0.85 and on (instance, job) starling_raft_is_leader
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} uses more than 90 % of the memory that the Raft sizing rule allows"
+          summary: "{{ $labels.instance }} has a maxmemory that leaves too little memory for snapshots"
           runbook: docs/runbooks/memory.md
       - alert: RaftZoneCritical
         expr: starling_raft_has_critical_zone == 1 and on (instance, job) starling_raft_is_leader == 1

@@ -45,6 +45,14 @@ const config: Field[] = [
   ['config_unsaved_users', '1 if a restart would change the ACL users or roles'],
 ];
 
+const snapshots: Field[] = [
+  [
+    'snapshot_write_delay_ms',
+    'The total time for which writes waited for a snapshot, because [memory was near its limit](../operations/persistence.md#near-the-memory-limit)',
+  ],
+  ['snapshot_memory_cancellations', 'The number of snapshots that were cancelled at that limit'],
+];
+
 const backups: Field[] = [
   [
     'backup_health',
@@ -188,8 +196,9 @@ export const ownFields: readonly Section[] = [
   { title: 'INFO memory', introduction: '', fields: memory },
   {
     title: 'INFO persistence',
-    introduction: 'These fields are present if [backups](../operations/backups.md) are enabled.',
-    fields: backups,
+    introduction:
+      'The `backup_` fields are present if [backups](../operations/backups.md) are enabled.',
+    fields: [...snapshots, ...backups],
   },
   {
     title: 'INFO stats',

@@ -106,7 +106,9 @@ export class Arena implements View {
   #fineChunks = 0;
   /** Called when the arena becomes low on chunk numbers, or ceases to be. */
   onLowMemory: (isLowOnMemory: boolean) => void = () => {};
-  /** Called in the middle of a write when a snapshot holds `bytes` more. It may end the snapshot. */
+  /**
+   * Called in the middle of a write when a snapshot holds `bytes` more. It may end the snapshot.
+   */
   onSnapshotGrowth: (bytes: number) => void = () => {};
   /** Released bytes, including request buffers, that might still await garbage collection. */
   droppedBytes = 0;

@@ -15,12 +15,14 @@
  * next tick, which takes up to 4 ms. Less frequent sleeps limit that delay.
  */
 import { readFileSync } from 'node:fs';
-import { availableParallelism, setPriority } from 'node:os';
+import { availableParallelism, getPriority, setPriority } from 'node:os';
 import { Failure } from '../platform/failure.ts';
 import { attempt } from './failures.ts';
 import { optionalCall } from './limits/call-filter.ts';
 
+/** Added to the niceness of the main thread, which a unit can set with `Nice=`. */
 const niceness = 10;
+const nicenessMax = 19;
 /** With more CPUs than this, the client, the server and the background thread each have a CPU. */
 const cpusMax = 2;
 /** The rest of the process is busy when it runs for more than this share of the time. */
@@ -78,7 +80,7 @@ export class CpuYielder {
 export function lowerThreadPriority(): void {
   // On other systems this would affect the whole process.
   if (process.platform !== 'linux') return;
-  optionalCall(() => setPriority(0, niceness));
+  optionalCall(() => setPriority(0, Math.min(getPriority(process.pid) + niceness, nicenessMax)));
 }
 
 /**

@@ -5,6 +5,7 @@ import type { Worker } from 'node:worker_threads';
 import { Prng } from '../base/prng.ts';
 import { Keyspace } from '../keyspace/keyspace.ts';
 import { PageCopies } from '../memory/pages.ts';
+import { JobProgress } from '../persistence/job-progress.ts';
 import { pieceMemory, streamJob } from '../persistence/stream-job.ts';
 import { Failure } from '../platform/failure.ts';
 import type { JobKind, ThreadData } from '../platform/threads.ts';
@@ -81,7 +82,7 @@ test('a snapshot is released, and the idle thread exits in time', { skip }, asyn
     pieces: pieceMemory(0),
     databases: [{ ...databases[0].roots }],
     format: { ...options, version: 11, clocks: 'none' },
-    progress: new SharedArrayBuffer(4),
+    progress: new JobProgress().memory,
     keyDelay: new SharedArrayBuffer(4),
   });
   assert.equal(await nextEvent(), 'idle');

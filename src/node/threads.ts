@@ -23,6 +23,7 @@ export interface JobStart {
   readonly says: 'start';
   readonly module: string;
   readonly name: string;
+  readonly isUrgent: boolean;
   readonly data: ThreadData;
   readonly directory: KnownDirectory;
 }
@@ -72,12 +73,19 @@ export function nodeThreads({ idleMs, keepsProcess }: ThreadOptions): Threads {
   }
 
   return {
-    run({ isUrgent, module, name }, data, owner, done) {
+    run({ isUrgent = false, module, name }, data, owner, done) {
       // A thread cannot raise its priority again, as an urgent job would require.
-      const reuses = idleMs !== undefined && isUrgent !== true && !systemMemory.isLimited;
+      const reuses = idleMs !== undefined && !isUrgent && !systemMemory.isLimited;
       const thread = reuses ? (takeIdle() ?? startThread(keep)) : startThread(undefined);
       if (thread instanceof Failure) return thread;
-      const start: JobStart = { says: 'start', module, name, data, directory: knownDirectory() };
+      const start: JobStart = {
+        says: 'start',
+        module,
+        name,
+        isUrgent,
+        data,
+        directory: knownDirectory(),
+      };
       return thread.run(start, { owner, done, keepsProcess });
     },
   };

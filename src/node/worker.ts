@@ -77,13 +77,13 @@ async function work({
 }
 
 async function runNextJob(inbox: MessagePort, gate: Int32Array): Promise<SharedBuffers> {
-  const { data, directory, module, name } = nextStart(inbox);
+  const { data, directory, isUrgent, module, name } = nextStart(inbox);
   const kind = (await importJob(module))[name] as JobKind<ThreadData>;
-  if (kind.isUrgent !== true) lowerThreadPriority();
+  if (!isUrgent) lowerThreadPriority();
   const held = onWindows ? heldFiles(nodeClock(), heldMs) : noHeldFiles;
   const disk = nodeDisk(directoryKnownAs(directory), held);
   latestJob = behindGate(gate, () => kind.begin(data, { ...host, disk }));
-  const yielder = kind.isUrgent === true ? undefined : cpuYielder(kind.isAwaited === true);
+  const yielder = isUrgent ? undefined : cpuYielder(kind.isAwaited === true);
   while (!behindGate(gate, () => runTurn(latestJob, inbox, yielder))) {
     await new Promise<void>((resolve) => setImmediate(resolve));
   }
@@ -107,7 +107,7 @@ function runTurn(job: Job, inbox: MessagePort, yielder: CpuYielder | undefined):
       job.receive(next.message);
     }
     const sleepUs = yielder?.sleepUs(nowMs) ?? 0;
-    if (sleepUs > 0) host.pause(sleepUs);
+    if (sleepUs > 0 && job.isHurried?.() !== true) host.pause(sleepUs);
     if (job.step(stepUnits)) return true;
   }
   return false;

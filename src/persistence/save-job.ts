@@ -8,6 +8,7 @@ import { type FrozenAuxiliary, frozenBulk } from '../keyspace/auxiliary.ts';
 import type { SnapshotMemory } from '../memory/pages.ts';
 import { SnapshotView } from '../memory/snapshot-view.ts';
 import type { Job, JobKind, ThreadData } from '../platform/threads.ts';
+import { JobProgress } from './job-progress.ts';
 import { KeyPace } from './key-pace.ts';
 import { RdbFile, type RdbFilePlan } from './rdb-file.ts';
 
@@ -29,7 +30,7 @@ export interface SaveJobData {
   readonly plan: ThreadPlan;
   /** True if the owner answers `roomRequest`. */
   readonly asksForRoom?: boolean;
-  /** One int32 in which the job publishes the number of keys written. */
+  /** The memory of a `JobProgress`. */
   readonly progress: SharedArrayBuffer;
   /** One int32 that holds `rdb-key-save-delay`; see key-pace.ts. */
   readonly keyDelay: SharedArrayBuffer;
@@ -43,11 +44,11 @@ export const saveJob: JobKind<SaveJobData> = {
     { asksForRoom, auxiliary, keyDelay, memory, plan, progress },
     { disk, pause, report },
   ): Job {
-    const bulk = frozenBulk(auxiliary);
+    const counters = new JobProgress(progress);
+    const bulk = counters.counting(frozenBulk(auxiliary));
     const view = new SnapshotView(memory, { passes: true });
     const askForRoom = asksForRoom === true ? (): void => report(roomRequest) : undefined;
     const file = new RdbFile(view, disk, { ...plan, askForRoom, bulk, isJob: true });
-    const counters = new Int32Array(progress);
     const pace = new KeyPace(keyDelay, pause);
     let isWritten = false;
     return {
@@ -57,12 +58,13 @@ export const saveJob: JobKind<SaveJobData> = {
         if (file.isWaiting) pause(syncWaitUs);
         const keys = file.keys;
         isWritten = file.step(pace.unitsOf(units));
-        Atomics.store(counters, 0, file.keys);
+        counters.publish(file.keys, view.readBytes);
         pace.wrote(file.keys - keys);
         if (isWritten && file.error !== undefined) report(file.error);
         return isWritten && !pace.isSlow;
       },
       receive: (hasRoom) => file.resume(hasRoom === true),
+      isHurried: () => counters.isHurried,
       release: () => view.release(),
     };
   },

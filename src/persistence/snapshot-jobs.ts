@@ -6,12 +6,13 @@
  *              └──▶ cancel ──▶ the snapshot ends ──▶ the job stops ─────────┘
  *
  * (1) Only one job runs at a time. A cancelled job counts as running until its thread has stopped.
- * (2) A snapshot is copy-on-write: each memory page is copied before the first write to it. To
+ * (2) A snapshot is copy-on-write: memory is copied before the first write to it. To
  *     avoid needless copies, reads do not update LRU and LFU clocks during a snapshot, and flushed
  *     databases are freed only after it ends.
- * (3) Anything that a job reads after cancellation is invalid, so the code that started the job
- *     discards the output.
+ * (3) Anything that a job reads after cancellation is invalid, so its messages are dropped, and
+ *     the code that started the job discards the output.
  * (4) An optional job, such as a backup, is cancelled when other work asks with `makeWay`.
+ * (5) A job that is cancelled for lack of memory fails, so that its owner tries again.
  */
 import { assert } from '../base/assert.ts';
 import { systemMemory, threadBytes } from '../base/system-memory.ts';
@@ -21,6 +22,11 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { PageCopies, type SnapshotMemory } from '../memory/pages.ts';
 import { Failure } from '../platform/failure.ts';
 import type { JobKind, RunningJob, ThreadData, Threads } from '../platform/threads.ts';
+import { JobProgress } from './job-progress.ts';
+
+/** Why a job failed; see (5). */
+export const lackOfMemory =
+  'The snapshot was cancelled, because writes outran it and memory reached its limit';
 
 export interface SnapshotHost {
   readonly keyspace: Keyspace;
@@ -28,6 +34,8 @@ export interface SnapshotHost {
   readonly monotonicUs: () => number;
   /** Runs `work` as a separate server event, like the handling of a socket read or a timer. */
   event(work: () => void): void;
+  /** Is told when a snapshot begins and ends. */
+  readonly pace: { begin(progress: JobProgress): void; end(): void };
 }
 
 /** All that a job needs to read the snapshot. */
@@ -40,7 +48,7 @@ export interface Snapshot {
    * RDB files.
    */
   readonly freezeAuxiliary: () => readonly FrozenAuxiliary[];
-  /** One int32 in which the job publishes the number of keys processed. */
+  /** The memory of a `JobProgress`. */
   readonly progress: SharedArrayBuffer;
   /** `rdb-key-save-delay`, for tests: see key-pace.ts. */
   readonly keyDelay: SharedArrayBuffer;
@@ -58,11 +66,12 @@ export type SnapshotOutcome =
 interface Running {
   readonly purpose: SnapshotPurpose;
   readonly keys: number;
-  readonly progress: Int32Array;
+  readonly progress: JobProgress;
   readonly reports: ThreadData[];
   readonly yieldsTo: ((purpose: SnapshotPurpose) => boolean) | undefined;
   job: RunningJob | undefined;
   isCancelled: boolean;
+  lacksMemory: boolean;
 }
 
 export class SnapshotJobs {
@@ -73,6 +82,8 @@ export class SnapshotJobs {
   readonly #host: SnapshotHost;
   readonly #copies: PageCopies;
   #running: Running | undefined;
+  /** A thread cannot raise its priority, so it is the next job that runs at normal priority. */
+  #wasHurried = false;
   readonly #whenIdle: (() => void)[] = [];
 
   constructor(host: SnapshotHost) {
@@ -107,12 +118,17 @@ export class SnapshotJobs {
   }
 
   get keysSeen(): number {
-    return this.#running === undefined ? 0 : Atomics.load(this.#running.progress, 0);
+    return this.#running?.progress.keys ?? 0;
   }
 
   /** Copy-on-write memory of the running or latest snapshot. */
   get copiedBytes(): number {
     return this.#copies.copiedBytes;
+  }
+
+  /** Resident memory that the running snapshot can still use for copies. */
+  get reusableBytes(): number {
+    return this.#copies.reusableBytes;
   }
 
   /**
@@ -144,28 +160,34 @@ export class SnapshotJobs {
     if (!systemMemory.obtains(this.#copies.reservedBytes + threadBytes)) {
       return new Failure('ENOMEM', 'Cannot allocate memory');
     }
-    const progress = new SharedArrayBuffer(4);
+    const progress = new JobProgress();
     const running: Running = {
       purpose,
       keys: keyspace.databases.reduce((sum, { size }) => sum + size, 0),
-      progress: new Int32Array(progress),
+      progress,
       reports: [],
       yieldsTo,
       job: undefined,
       isCancelled: false,
+      lacksMemory: false,
     };
     this.#running = running;
     const snapshot: Snapshot = {
-      memory: this.#begin(),
+      memory: this.#begin(progress),
       databases: rootsOf(keyspace),
       freezeAuxiliary: () => keyspace.auxiliary.freeze(),
-      progress,
+      progress: progress.memory,
       keyDelay: this.#keyDelay,
     };
-    const owner = { reported: reported ?? ((message) => void running.reports.push(message)) };
-    const job = threads.run(kind, data(snapshot), owner, (result) =>
+    const take = reported ?? ((message) => running.reports.push(message));
+    const owner = {
+      reported: (message: ThreadData) => void (running.isCancelled || take(message)),
+    };
+    const chosen = this.#wasHurried ? { ...kind, isUrgent: true } : kind;
+    const job = threads.run(chosen, data(snapshot), owner, (result) =>
       event(() => {
         this.#running = undefined;
+        this.#wasHurried = progress.isHurried;
         if (!running.isCancelled) this.#end();
         done(outcomeOf(running, result));
         for (const run of this.#whenIdle.splice(0)) run();
@@ -193,10 +215,20 @@ export class SnapshotJobs {
   /** Ends the snapshot, if any, at once. `done` is called when the job has stopped. */
   cancel(): void {
     const running = this.#running;
-    if (running === undefined || running.isCancelled) return;
+    if (running === undefined) return;
+    running.lacksMemory = false;
+    if (running.isCancelled) return;
     running.isCancelled = true;
     this.#end();
     running.job?.cancel();
+  }
+
+  /** See (5). */
+  cancelForMemory(): void {
+    const running = this.#running;
+    assert(running?.isCancelled === false, 'snapshot: only an active snapshot lacks memory');
+    this.cancel();
+    running.lacksMemory = true;
   }
 
   /** Calls `run` as soon as no job is running, which may be immediately. */
@@ -205,17 +237,19 @@ export class SnapshotJobs {
     else this.#whenIdle.push(run);
   }
 
-  #begin(): SnapshotMemory {
+  #begin(progress: JobProgress): SnapshotMemory {
     const { keyspace, monotonicUs } = this.#host;
     const startUs = monotonicUs();
     keyspace.isKept = true;
     const memory = this.#copies.begin();
     this.latestBeginUs = monotonicUs() - startUs;
     this.begun++;
+    this.#host.pace.begin(progress);
     return memory;
   }
 
   #end(): void {
+    this.#host.pace.end();
     this.#copies.end();
     this.#host.keyspace.auxiliary.thaw();
     this.#host.keyspace.isKept = false;
@@ -223,6 +257,7 @@ export class SnapshotJobs {
 }
 
 function outcomeOf(running: Running, result: Failure | undefined): SnapshotOutcome {
+  if (running.lacksMemory) return { is: 'failed', why: lackOfMemory };
   if (running.isCancelled) return { is: 'cancelled' };
   if (result instanceof Failure) return { is: 'failed', why: result.message };
   return { is: 'done', reports: running.reports };

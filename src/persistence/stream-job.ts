@@ -20,6 +20,7 @@ import type { SnapshotMemory } from '../memory/pages.ts';
 import { SnapshotView } from '../memory/snapshot-view.ts';
 import type { Job, JobHost, JobKind, ThreadData } from '../platform/threads.ts';
 import { BaseCommands, type BaseCommandsOptions } from './aof/base-commands.ts';
+import { JobProgress } from './job-progress.ts';
 import { KeyPace } from './key-pace.ts';
 import type { ByteSink } from './rdb/byte-sink.ts';
 import { RdbWriter, type RdbWriterOptions } from './rdb/rdb-writer.ts';
@@ -54,7 +55,7 @@ export interface StreamJobData {
   readonly pieces: SharedArrayBuffer;
   readonly databases: readonly Plain<DatabaseRoots>[];
   readonly format: Plain<RdbWriterOptions> | Plain<BaseCommandsOptions>;
-  /** One int32 in which the job publishes the number of keys written. */
+  /** The memory of a `JobProgress`. */
   readonly progress: SharedArrayBuffer;
   /** One int32 that holds `rdb-key-save-delay`; see key-pace.ts. */
   readonly keyDelay: SharedArrayBuffer;
@@ -125,10 +126,10 @@ export const streamJob: JobKind<StreamJobData> = {
       'version' in format
         ? new RdbWriter(view, pieces, format)
         : new BaseCommands(view, pieces, format);
-    const counters = new Int32Array(progress);
+    const counters = new JobProgress(progress);
     const pace = new KeyPace(keyDelay, (us) => host.pause(us));
     let isWritten = false;
-    writer.begin(databases, frozenBulk(auxiliary));
+    writer.begin(databases, counters.counting(frozenBulk(auxiliary)));
     return {
       step(units) {
         if (pieces.isFarAhead) {
@@ -139,7 +140,7 @@ export const streamJob: JobKind<StreamJobData> = {
         if (isWritten) return true;
         const { keys } = writer;
         isWritten = writer.step(pace.unitsOf(units));
-        Atomics.store(counters, 0, writer.keys);
+        counters.publish(writer.keys, view.readBytes);
         if (isWritten || pace.isSlow) pieces.flush();
         pace.wrote(writer.keys - keys);
         return isWritten && !pace.isSlow;

@@ -90,6 +90,8 @@ export interface Job {
   step(units: number): boolean;
   /** Receives a message from the owner, between two steps. */
   receive(message: ThreadData): void;
+  /** While this returns true, the job is not made to sleep, because clients are waiting for it. */
+  isHurried?(): boolean;
   /**
    * Drops the finished job's references to shared memory. Only then can its thread be reused, so
    * the job must also have closed its files.

@@ -101,6 +101,7 @@ export class Applier {
     while (this.appliedIndex < commitIndex) {
       // A slow read-only script, or the final save, must see no changes.
       if (host.engine.gates.busy !== undefined && this.#raft.leader === undefined) return;
+      if (consensus.leadership === undefined && host.writePace.holds(this.#wake)) break;
       const entries = log.entries(this.appliedIndex + 1, sliceBytes);
       if (entries.length === 0) {
         this.#fail(this.appliedIndex + 1, 'the entry cannot be read');
@@ -195,13 +196,15 @@ export class Applier {
     return false;
   }
 
+  readonly #wake = (): void => this.#raft.event(() => {});
+
   #continueSoon(): void {
     const loads = this.#loads;
     this.#isScheduled = true;
     this.#raft.host.platform.clock.soon(() => {
       if (loads !== this.#loads) return;
       this.#isScheduled = false;
-      this.#raft.event(() => {});
+      this.#wake();
     });
   }
 

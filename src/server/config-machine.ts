@@ -70,6 +70,7 @@ export class ServerConfig implements ConfigMachine {
     saving.saves = 0;
     snapshots.latestBeginUs = 0;
     snapshots.begun = 0;
+    this.#server().writePace.resetStats();
   }
 
   #next(): void {

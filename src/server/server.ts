@@ -44,6 +44,7 @@ import { DataFiles } from './persistence/data-files.ts';
 import { PreviousData } from './persistence/previous-data.ts';
 import { rdbFormat } from './persistence/rdb-format.ts';
 import { Saving } from './persistence/saving.ts';
+import { WritePace } from './persistence/write-pace.ts';
 import { type Peers, Runtime, type RuntimeOptions } from './runtime.ts';
 import { Scripting } from './scripting.ts';
 import { Shutdown } from './shutdown.ts';
@@ -68,6 +69,7 @@ export class Server extends Runtime {
   readonly typeWork: TypeWork;
   readonly memoryReturn: MemoryReturn;
   readonly snapshots: SnapshotJobs;
+  readonly writePace: WritePace;
   readonly refusals: WriteRefusals;
   /** Delivers every data change to its consumers, such as the AOF and the replicas. */
   readonly feed = new ChangeFeed();
@@ -112,7 +114,9 @@ export class Server extends Runtime {
     const { config, engine, platform } = this;
     this.loading = new Loading(engine);
     this.refusals = new WriteRefusals(engine);
+    this.writePace = new WritePace(this);
     this.snapshots = new SnapshotJobs({
+      pace: this.writePace,
       keyspace: engine.keyspace,
       threads: platform.threads,
       monotonicUs: engine.monotonicUs,
@@ -189,6 +193,7 @@ export class Server extends Runtime {
 
   /** Runs an active expiry cycle. */
   expire(how: 'fast' | 'slow'): void {
+    if (this.writePace.isWaiting) return;
     const { keyspace, latency, monotonicUs } = this.engine;
     const { activeExpiry, nowMs } = keyspace;
     const { timeCapReached, timeUsedUs } = activeExpiry;

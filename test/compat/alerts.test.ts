@@ -44,6 +44,7 @@ const resident = (rss: number, charged: number): Series => ({
   redis_memory_used_rss_bytes: rss,
   starling_memory_limit_used_bytes: charged,
   starling_memory_limit_bytes: 100,
+  redis_memory_max_bytes: 80,
 });
 
 const healthy: Series = {
@@ -140,6 +141,7 @@ const cases: readonly (readonly [string | undefined, number, Series])[] = [
   // RSS includes the pages of the executable, which the kernel can drop.
   [undefined, 3, resident(97, 80)],
   [undefined, 3, resident(88, 88)],
+  ['SnapshotCancelled', 2, { starling_snapshot_memory_cancellations: rising(1) }],
   ['KeysEvicted', 12, { redis_evicted_keys_total: rising(1) }],
   ['ClientsNearLimit', 6, { redis_connected_clients: 95 }],
   ['ClientsRefused', 2, { redis_rejected_connections_total: rising(1) }],
@@ -191,9 +193,9 @@ const cases: readonly (readonly [string | undefined, number, Series])[] = [
     { starling_raft_log_backlog_bytes: 70, starling_raft_log_limit_bytes: 100 },
   ],
   [undefined, 2, { starling_raft_log_backlog_bytes: 55, starling_raft_log_limit_bytes: 100 }],
-  ['RaftMemoryNearBound', 1, { redis_memory_max_bytes: 1e9, redis_memory_used_rss_bytes: 2.2e9 }],
-  [undefined, 1, { redis_memory_max_bytes: 1e9, redis_memory_used_rss_bytes: 2e9 }],
-  [undefined, 1, { redis_memory_max_bytes: 0, redis_memory_used_rss_bytes: 2e9 }],
+  ['RaftMemoryNearBound', 1, { redis_memory_max_bytes: 9e9, starling_memory_limit_bytes: 1e10 }],
+  [undefined, 1, { redis_memory_max_bytes: 8e9, starling_memory_limit_bytes: 1e10 }],
+  [undefined, 1, { redis_memory_max_bytes: 0, starling_memory_limit_bytes: 1e10 }],
   ['RaftZoneCritical', 16, { starling_raft_has_critical_zone: 1 }],
   ['RaftDiskFailing', 1, { starling_raft_disk_status: 0 }],
   ['ShardMoveStuck', 6, { starling_shard_slots_to_move: 100 }],

@@ -24,7 +24,7 @@ import {
   staleGate,
 } from './data.ts';
 import type { Gate } from './gate.ts';
-import { memoryGate, memoryQueueGate } from './memory.ts';
+import { memoryGate, memoryQueueGate, snapshotGate } from './memory.ts';
 import { type RaftHooks, raftGate, sentinelPortGate, sharedSettingGate } from './raft.ts';
 import {
   movingGate,
@@ -59,6 +59,7 @@ const rows = {
   replica: replicaGate,
   pause: pauseGate,
   moving: movingGate,
+  snapshot: snapshotGate,
   sharedSetting: sharedSettingGate,
   queue: queueGate,
 } as const satisfies Record<string, Gate>;

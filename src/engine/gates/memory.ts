@@ -1,9 +1,9 @@
-/** Gates (checks that run before a command) that enforce `maxmemory`. */
+/** Gates (checks that run before a command) that enforce `maxmemory` and the memory limit. */
 import { commandFlags } from '../command.ts';
 import { replyErrors } from '../reply-error.ts';
-import { flagsOf, type Gate, isExec } from './gate.ts';
+import { flagsOf, flagsWithin, type Gate, isExec, kept } from './gate.ts';
 
-const { denyOom } = commandFlags;
+const { denyOom, mayReplicate, write } = commandFlags;
 /** These commands end a transaction, so they are never queued. */
 const endsTransaction = new Set(['exec', 'discard', 'quit', 'reset']);
 
@@ -25,5 +25,18 @@ export const memoryQueueGate: Gate = {
   stop(engine, session) {
     if (session.transaction === undefined) return undefined;
     return engine.memoryLimit.keep() === 'full' ? replyErrors.oom : undefined;
+  },
+};
+
+/** Postpones writes while a snapshot has no memory for more copies (persistence/copy-budget.ts). */
+export const snapshotGate: Gate = {
+  concerns: (command) => command.isWrite || command.group === 'scripting' || isExec(command),
+  stop(engine, session, command) {
+    const isQueued = session.transaction !== undefined && !isExec(command);
+    if (session.isPrimary || isQueued) return undefined;
+    const flags = flagsWithin(engine, session, command);
+    if ((flags & (write | mayReplicate)) === 0) return undefined;
+    engine.blocking.awaitWork(session, command, engine.context.args);
+    return kept;
   },
 };

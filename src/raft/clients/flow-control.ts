@@ -3,8 +3,10 @@
  * leader, and makes the leader keep the replies for a client that does not read them.
  */
 import type { RoutedConnection } from '../../engine/clients/input-route.ts';
+import { commandFlags } from '../../engine/command.ts';
 import type { RaftHost } from '../host.ts';
 import type { PendingInput } from './pending-input.ts';
+import type { BlockedRequest } from './session-state.ts';
 
 /** The socket is not read while this much input is waiting to run or to be committed. */
 const waitingBytesMax = 4 * 1024 * 1024;
@@ -25,7 +27,7 @@ export class FlowControl {
   }
 
   /** Pauses or resumes reading. A blocked client is always read, to notice that it has left. */
-  limitInput(isDirect: boolean, isBlocked: boolean): void {
+  limitInput(isDirect: boolean, blocked: BlockedRequest | undefined): void {
     const input = this.#input;
     const { length } = input;
     if (!this.isReadPaused && length <= waitingBytesMax) return;
@@ -42,11 +44,19 @@ export class FlowControl {
     const isUnread =
       this.isOutputPaused || (input.endsIncomplete && input.sentBytes < waitingBytesMax);
     const waiting = isDirect ? length - queryBytes : isUnread ? 0 : length;
-    const isPaused = waiting > waitingBytesMax && !isBlocked;
+    const isPaused = waiting > waitingBytesMax && !(blocked && this.#mayBlockForever(blocked));
     if (isPaused === this.isReadPaused) return;
     this.isReadPaused = isPaused;
     if (isPaused) link.pause();
     else link.resume();
+  }
+
+  /** Any other command is only postponed, as writes are while a snapshot catches up. */
+  #mayBlockForever({ words: [name] }: BlockedRequest): boolean {
+    const command = name && this.#host.engine.registry.find(name, 0, name.length);
+    return (
+      command === undefined || command.has('waits') || (command.flags & commandFlags.blocking) !== 0
+    );
   }
 
   /** Updates `isOutputPaused`. Returns true if it has changed. */

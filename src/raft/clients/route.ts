@@ -166,7 +166,7 @@ export class ClientRoute implements InputRoute {
   }
 
   #limitInput(): void {
-    this.#flow.limitInput(this.isDirect, this.#state.blocked !== undefined);
+    this.#flow.limitInput(this.isDirect, this.#state.blocked);
   }
 
   // Output.

@@ -387,13 +387,13 @@ export class PrimaryLink extends UpstreamLink {
     }
     if (this.connection !== connection) return;
     if (syncBuffer.length === 0 && this.#lossReason !== undefined) super.lost(this.#lossReason);
-    if (this.#isDeferred) return;
+    if (this.#isDeferred || this.#server.writePace.holds(this.#continueStream)) return;
     if (!syncBuffer.isFull) this.connection?.resume();
     if (syncBuffer.length === 0 || this.#isSliceDue) return;
     this.#isSliceDue = true;
     this.#server.platform.clock.soon(() => {
       this.#isSliceDue = false;
-      this.event(() => this.state === 'connected' && this.#applyBuffered(0));
+      this.#continueStream();
     });
   }
 
@@ -441,7 +441,11 @@ export class PrimaryLink extends UpstreamLink {
     }
     const isGood = replication.applyStream(this.stream, bytes, at, end);
     if (!isGood && replication.link === this) this.streamFailed(replication.history.offset);
+    else if (this.#server.writePace.holds(this.#continueStream)) this.connection?.pause();
   }
+
+  readonly #continueStream = (): void =>
+    this.event(() => this.state === 'connected' && this.#applyBuffered(0));
 
   /**
    * Called on every server tick, which is more often than the once-a-second `tick` below. Retries

@@ -23,6 +23,7 @@ export function persistenceSection(server: Server): InfoSection {
       ['module_fork_last_cow_size', 0],
       ...aofSizes(server),
       ...loadingFields(server),
+      ...paceFields(server),
       ...backupInfoFields(server.backups),
     ],
   };
@@ -40,6 +41,13 @@ function snapshotFields({ engine, snapshots }: Server): InfoField[] {
     ['current_fork_perc', percent(keysSeen, keys)],
     ['current_save_keys_processed', keysSeen],
     ['current_save_keys_total', keys],
+  ];
+}
+
+function paceFields({ writePace }: Server): InfoField[] {
+  return [
+    ['snapshot_write_delay_ms', Math.round(writePace.waitedUs / 1000)],
+    ['snapshot_memory_cancellations', writePace.cancellations],
   ];
 }
 

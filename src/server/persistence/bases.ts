@@ -2,7 +2,7 @@
 import type { BaseCommandsOptions } from '../../persistence/aof/base-commands.ts';
 import type { BaseForm, BaseWriter } from '../../persistence/aof/rewrite.ts';
 import type { RdbFilePlan } from '../../persistence/rdb-file.ts';
-import { rootsOf } from '../../persistence/snapshot-jobs.ts';
+import { lackOfMemory, rootsOf } from '../../persistence/snapshot-jobs.ts';
 import type { Failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
 import { rdbFormat } from './rdb-format.ts';
@@ -34,6 +34,7 @@ export class SnapshotBases implements BaseWriter {
       { purpose: 'aof', plan: this.#plan(path, form) },
       (failed) => {
         if (failed !== cancelled) done(this.#logged(failed));
+        if (failed?.message === lackOfMemory) this.#server.aof.rewrite.isScheduled = true;
       },
     );
   }

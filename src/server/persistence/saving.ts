@@ -25,7 +25,7 @@ import {
   type RdbFilePlan,
   temporaryPath,
 } from '../../persistence/rdb-file.ts';
-import { rootsOf } from '../../persistence/snapshot-jobs.ts';
+import { lackOfMemory, rootsOf } from '../../persistence/snapshot-jobs.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
 import type { AofRelation } from './data-files.ts';
@@ -73,9 +73,10 @@ export class Saving {
   isScheduled = false;
   readonly #server: Server;
   failuresInARow = 0;
-  // The next two times use the monotonic clock, because the wall clock can be set back.
+  // The next three times use the monotonic clock, because the wall clock can be set back.
   #savedAtSeconds: number;
   #triedAtSeconds = Number.NEGATIVE_INFINITY;
+  #restUntilSeconds = 0;
   #running: BackgroundSave | undefined;
   #jobs = 0;
   readonly #whenIdle: (() => void)[] = [];
@@ -234,6 +235,7 @@ export class Saving {
   }
 
   get #mayTry(): boolean {
+    if (this.#monotonicSeconds < this.#restUntilSeconds) return false;
     return this.isOk || this.#monotonicSeconds - this.#triedAtSeconds > retrySeconds;
   }
 
@@ -303,6 +305,17 @@ export class Saving {
   #backgroundSaveEnded(failed: Failure | undefined): void {
     if (failed === cancelled) {
       this.#log('warning', cancelledLine);
+      return;
+    }
+    if (failed?.message === lackOfMemory) {
+      // A failed save would stop all writes.
+      this.#log(
+        'warning',
+        `${lackOfMemory}. Saving again in ${retrySeconds} seconds`,
+        'saveFailure',
+      );
+      this.isScheduled = true;
+      this.#restUntilSeconds = this.#monotonicSeconds + retrySeconds;
       return;
     }
     if (failed !== undefined) {
@@ -390,7 +403,7 @@ export class Saving {
 
 /**
  * Formats Redis's log line about the copy-on-write memory of a fork. Starling does not fork, so it
- * reports the size of the pages that were copied for the snapshot.
+ * reports the memory that was copied for the snapshot.
  */
 function copiedLine(bytes: number): string {
   const megabytes = Math.floor(bytes / 2 ** 20);

@@ -26,7 +26,7 @@ import { Nodes } from '../../../structures/vectors/nodes.ts';
  * uses to schedule garbage collection.
  */
 export interface VectorHost {
-  readonly arena: { droppedBytes: number };
+  readonly arena: { droppedBytes: number; onSnapshotGrowth?(bytes: number): void };
 }
 
 /** A vector field. */
@@ -64,6 +64,7 @@ export class VectorMemory {
 
   private constructor(host: VectorHost) {
     this.#host = host;
+    this.arena.onSnapshotGrowth = (bytes) => host.arena.onSnapshotGrowth?.(bytes);
   }
 
   static open(host: VectorHost, owner: NodeOwner): VectorMemory {

@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { CopyBudget, type Reading } from './copy-budget.ts';
+
+const MB = 2 ** 20;
+const dataBytes = 1600 * MB;
+const limitBytes = 2000 * MB;
+
+interface Conditions {
+  readonly freeBytes: number;
+  /** What writers that do not wait add in a millisecond. */
+  readonly copies: number;
+  readonly stream?: number;
+  /** The job takes 8 s, plus a stall of this length after the first second. */
+  readonly stallMs?: number;
+}
+
+function simulate({ copies, freeBytes, stallMs = 0, stream = 0 }: Conditions) {
+  let now: Reading = {
+    nowUs: 0,
+    limitBytes,
+    freeBytes,
+    heldBytes: 0,
+    readBytes: 0,
+    streamBytes: 0,
+  };
+  const budget = new CopyBudget(dataBytes, now);
+  let waitMs = 0;
+  let waitMsMax = 0;
+  for (let ms = 0; now.readBytes < dataBytes; ms++) {
+    const verdict = budget.judge(now);
+    if (verdict === 'cancel') return { ...now, waitMsMax, isCancelled: true };
+    waitMs = verdict === 'wait' ? waitMs + 1 : 0;
+    waitMsMax = Math.max(waitMsMax, waitMs);
+    const runs = Number(verdict === 'run');
+    const heldBytes = Math.min(dataBytes, now.heldBytes + runs * copies);
+    const streamBytes = now.streamBytes + runs * stream;
+    const isStalled = ms >= 1000 && ms < 1000 + stallMs;
+    const readBytes = now.readBytes + (isStalled ? 0 : dataBytes / 8000);
+    const left = freeBytes - heldBytes - streamBytes;
+    now = { nowUs: 1000 * ms, limitBytes, freeBytes: left, heldBytes, readBytes, streamBytes };
+  }
+  return { ...now, waitMsMax, isCancelled: false };
+}
+
+test('nobody waits if the data fits twice, or if the writes need little of the free memory', () => {
+  for (const conditions of [
+    { freeBytes: 1700 * MB, copies: MB, stallMs: 10_000 },
+    { freeBytes: 300 * MB, copies: MB / 50 },
+    { freeBytes: 300 * MB, copies: MB / 200, stallMs: 10_000 },
+  ]) {
+    const { isCancelled, waitMsMax } = simulate(conditions);
+    assert.deepEqual([isCancelled, waitMsMax], [false, 0]);
+  }
+});
+
+test('fast writers share the free memory in short waits, also with a replication stream', () => {
+  for (const stream of [0, MB / 4]) {
+    const end = simulate({ freeBytes: 300 * MB, copies: MB / 4, stream });
+    assert.ok(!end.isCancelled && end.waitMsMax > 0 && end.waitMsMax < 150, `${end.waitMsMax} ms`);
+    assert.ok(end.freeBytes > 50 * MB && end.freeBytes < 80 * MB);
+  }
+});
+
+test('without any free memory, both the writers and the job advance', () => {
+  const end = simulate({ freeBytes: 0, copies: MB / 16 });
+  assert.ok(!end.isCancelled && end.waitMsMax < 100 && end.heldBytes > 20 * MB);
+});
+
+test('writers wait out a short stall, and a long one cancels the job before memory runs out', () => {
+  const conditions = { freeBytes: 300 * MB, copies: MB / 4 };
+  assert.equal(simulate({ ...conditions, stallMs: 1500 }).isCancelled, false);
+  const end = simulate({ ...conditions, stallMs: 60_000 });
+  assert.ok(end.isCancelled && end.freeBytes > 0 && end.waitMsMax <= 2000);
+});

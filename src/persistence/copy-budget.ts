@@ -1,0 +1,81 @@
+/**
+ * Decides whether writers must wait for a snapshot job, so that the memory that the snapshot holds
+ * stays within the limit of the process. Writes spend a credit, which the job's progress earns.
+ *
+ * (1) Nobody waits if a copy of all data would fit, or before half of the free memory is spent.
+ * (2) The rest is granted in proportion to the job's progress, so the waits are short and even.
+ * (3) Without any free memory, a small share of the data is granted all the same. Otherwise a
+ *     neighbor that fills the machine would stop all writes, or all saves.
+ * (4) No wait exceeds `waitUsMax`. If the job has not advanced by then, nobody waits until it does.
+ * (5) The job is cancelled only when the memory has really run out, and cancelling frees some.
+ */
+
+export type Verdict = 'run' | 'wait' | 'cancel';
+
+export interface Reading {
+  readonly nowUs: number;
+  readonly limitBytes: number;
+  readonly freeBytes: number;
+  /** What the snapshot holds, and what the job has read. Neither decreases. */
+  readonly heldBytes: number;
+  readonly readBytes: number;
+  /** The replication stream in memory, which the same writes add to. */
+  readonly streamBytes: number;
+}
+
+const mebibyte = 1024 * 1024;
+/** Left for the job's thread, the JavaScript heap and whatever is not paced. */
+const reserve = { share: 1 / 32, bytesMin: 16 * mebibyte, bytesMax: 512 * mebibyte };
+/** See (3). */
+const grace = { share: 1 / 64, bytesMin: 2 * mebibyte };
+/** A job reads some blocks twice, so it is assumed always to have this share of the data left. */
+const unreadShareMin = 1 / 16;
+const waitUsMax = 2_000_000;
+
+export class CopyBudget {
+  /** False while a copy of all data would fit; see (1). */
+  isTight = false;
+  readonly #dataBytes: number;
+  readonly #graceBytes: number;
+  #last: Reading;
+  #creditBytes = Number.POSITIVE_INFINITY;
+  /** The reading at which the current wait began. */
+  #waitStart: Reading | undefined;
+  /** The position at which the job was found to be stuck; see (4). */
+  #stuckAtBytes = -1;
+
+  constructor(dataBytes: number, first: Reading) {
+    this.#dataBytes = Math.max(1, dataBytes);
+    this.#graceBytes = Math.max(grace.bytesMin, grace.share * dataBytes);
+    this.#last = first;
+  }
+
+  judge(now: Reading): Verdict {
+    const { bytesMax, bytesMin, share } = reserve;
+    const reserveBytes = Math.min(Math.max(share * now.limitBytes, bytesMin), bytesMax);
+    if (now.freeBytes < reserveBytes / 4 && now.heldBytes > 2 * this.#graceBytes) return 'cancel';
+    const roomBytes = now.freeBytes - reserveBytes;
+    this.isTight = roomBytes < this.#dataBytes - now.heldBytes;
+    this.#settle(now, roomBytes);
+    if (this.isTight && this.#creditBytes < 0 && now.readBytes !== this.#stuckAtBytes) {
+      this.#waitStart ??= now;
+      if (now.nowUs - this.#waitStart.nowUs < waitUsMax) return 'wait';
+      if (now.readBytes === this.#waitStart.readBytes) this.#stuckAtBytes = now.readBytes;
+    }
+    // A debt that nobody waits for is forgiven. It has already reduced the free memory.
+    this.#creditBytes = Math.max(0, this.#creditBytes);
+    this.#waitStart = undefined;
+    return 'run';
+  }
+
+  #settle(now: Reading, roomBytes: number): void {
+    const last = this.#last;
+    this.#last = now;
+    const unreadShare = Math.max(1 - last.readBytes / this.#dataBytes, unreadShareMin);
+    const grantableBytes = Math.max(roomBytes, this.#graceBytes * unreadShare);
+    const advance = (now.readBytes - last.readBytes) / this.#dataBytes;
+    const earned = (grantableBytes * advance) / unreadShare;
+    const spent = now.heldBytes - last.heldBytes + now.streamBytes - last.streamBytes;
+    this.#creditBytes = Math.min(this.#creditBytes + earned - spent, grantableBytes / 2);
+  }
+}

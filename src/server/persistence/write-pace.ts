@@ -1,0 +1,123 @@
+/**
+ * Carries out the verdicts of a snapshot's `CopyBudget`. While writers must wait, the `snapshot`
+ * gate is on. It postpones the writes of clients. Active expiry, a replica's link and a Raft
+ * follower's log also check it. Reads and heartbeats continue.
+ *
+ * (1) The gate is on only while a snapshot is active, and a timer then checks it again.
+ */
+import { assert } from '../../base/assert.ts';
+import { CopyBudget, type Reading } from '../../persistence/copy-budget.ts';
+import type { JobProgress } from '../../persistence/job-progress.ts';
+import type { Server } from '../server.ts';
+
+/** The periods of checks while writers wait, and while they might have to. */
+const waitingMs = 1;
+const tightMs = 10;
+
+export class WritePace {
+  /** The number of jobs that were cancelled for lack of memory. */
+  cancellations = 0;
+  /** The total duration of the waits that have ended. */
+  waitedUs = 0;
+  readonly #server: Server;
+  #job: { readonly budget: CopyBudget; readonly progress: JobProgress } | undefined;
+  #heldBytes = 0;
+  #waitingSinceUs = 0;
+  /** The periods of the timers that are pending. */
+  readonly #timers = new Set<number>();
+  readonly #waiters = new Set<() => void>();
+
+  constructor(server: Server) {
+    this.#server = server;
+    server.engine.keyspace.arena.onSnapshotGrowth = (bytes) => {
+      this.#heldBytes += bytes;
+      this.#check();
+    };
+  }
+
+  get isWaiting(): boolean {
+    return this.#server.engine.gates.isOn('snapshot');
+  }
+
+  /** Returns true if writers must wait. `resume` is then called once, when they may continue. */
+  holds(resume: () => void): boolean {
+    if (this.isWaiting) this.#waiters.add(resume);
+    return this.isWaiting;
+  }
+
+  begin(progress: JobProgress): void {
+    assert(!this.isWaiting, 'pace: writers wait only for an active snapshot');
+    const { arena, auxiliary } = this.#server.engine.keyspace;
+    this.#heldBytes = 0;
+    const budget = new CopyBudget(arena.usedBytes + auxiliary.heapBytes, this.#read(progress));
+    this.#job = { budget, progress };
+    this.#check();
+  }
+
+  end(): void {
+    this.#job = undefined;
+    this.#setWaiting(false);
+  }
+
+  resetStats(): void {
+    this.cancellations = 0;
+    this.waitedUs = 0;
+  }
+
+  /** Can be called in the middle of a write, so it runs no commands. */
+  #check(): void {
+    if (this.#job === undefined) return;
+    const { budget, progress } = this.#job;
+    const { log, snapshots } = this.#server;
+    const verdict = budget.judge(this.#read(progress));
+    if (verdict === 'cancel') {
+      this.cancellations++;
+      snapshots.cancelForMemory();
+      return;
+    }
+    if (verdict === 'wait' && !progress.isHurried) {
+      progress.hurry();
+      log.write('notice', 'Memory is near its limit. Slowing writes until the snapshot is written');
+    }
+    this.#setWaiting(verdict === 'wait');
+    if (budget.isTight) this.#checkAfter(verdict === 'wait' ? waitingMs : tightMs);
+  }
+
+  #read({ readBytes }: JobProgress): Reading {
+    const { engine, platform, replication, snapshots } = this.#server;
+    const { backlog } = replication.history;
+    const limitBytes = platform.host.memoryLimitBytes();
+    return {
+      nowUs: engine.monotonicUs(),
+      limitBytes,
+      freeBytes: limitBytes - platform.host.memoryChargedBytes() + snapshots.reusableBytes,
+      heldBytes: this.#heldBytes,
+      readBytes,
+      streamBytes: backlog === undefined ? 0 : backlog.end - backlog.start,
+    };
+  }
+
+  #setWaiting(isWaiting: boolean): void {
+    if (isWaiting === this.isWaiting) return;
+    const { blocking, gates, monotonicUs } = this.#server.engine;
+    gates.set('snapshot', isWaiting);
+    if (isWaiting) this.#waitingSinceUs = monotonicUs();
+    else {
+      this.waitedUs += monotonicUs() - this.#waitingSinceUs;
+      blocking.resumePaused();
+    }
+  }
+
+  #checkAfter(periodMs: number): void {
+    if (this.#timers.has(periodMs)) return;
+    this.#timers.add(periodMs);
+    this.#server.platform.clock.after(periodMs, () => {
+      this.#timers.delete(periodMs);
+      this.#server.event(() => this.#check());
+      if (this.isWaiting) return;
+      const waiters = [...this.#waiters];
+      this.#waiters.clear();
+      for (const resume of waiters) resume();
+    });
+  }
+}
