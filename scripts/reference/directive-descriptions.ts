@@ -113,6 +113,8 @@ export const ownDirectives: Descriptions = {
     'With `yes`, a cluster node refuses to start unless its cluster bus requires certificates, which takes `tls-cluster yes` and `tls-auth-clients yes`. Redis 8.12 defaults to `yes`. A cluster of Raft groups has no bus, and ignores this directive.',
   'cluster-announce-views':
     'Lets this node announce different addresses to clients in different networks. Each entry is `NETWORK/BITS=HOST[:PORT]`; separate entries with spaces. Use this directive behind NAT or Docker port mappings; see [Cluster](../operations/cluster.md).',
+  activedefrag:
+    'If this is not set, the server compacts its data only near `maxmemory`. An explicit `no` disables that too. See [Active defragmentation](../operations/running.md#active-defragmentation).',
   'huge-pages':
     'With `yes`, a data set above 120 MB uses transparent huge pages. This needs Linux and Node.js 26. A change applies to memory that is allocated afterwards. See [Huge pages](../operations/running.md#huge-pages).',
   'io-threads-by-load':

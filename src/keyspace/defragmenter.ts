@@ -1,22 +1,20 @@
 /**
- * Active defragmentation. The data is stored in blocks (single allocations) within chunks (large
- * regions obtained from the operating system). Memory can be released only in whole chunks, so a
- * defragmentation cycle empties chunks. One pass of a cycle works as follows:
+ * Active defragmentation. Small blocks (single allocations) are stored in slabs, which keep their
+ * pages while any of their blocks is in use. A cycle frees such pages:
  *
- *   choose sparse chunks ──▶ walk the keyspace and move their blocks out ──▶ return free pages
+ *   choose slabs ──▶ walk the keyspace and move their blocks out ──▶ return free pages
  *
- * The cycle makes passes until every sparse chunk has been processed. The cycle is written as a
- * generator. Each call of `step` resumes it, and commands run between the steps
- * (`memory/relocator.ts`).
+ * The cycle is written as a generator. Each call of `step` resumes it, and commands run between the
+ * steps (`memory/relocator.ts`).
  *
  * (1) A step does a bounded amount of work, whatever the size of a value.
  * (2) Blocks are moved with the arena's copy-on-write methods, so a snapshot does not see the
  *     moves.
- * (3) A pass moves only a bounded share of the data, because the moved data occupies memory twice
- *     until the pass ends.
  */
+import type { PageUse } from '../memory/allocator.ts';
 import type { Arena } from '../memory/arena.ts';
-import { Relocator, type Walk } from '../memory/relocator.ts';
+import { beginEvacuation } from '../memory/evacuation.ts';
+import { bytesPerWork, Relocator, type Walk } from '../memory/relocator.ts';
 import { relocateTable } from '../structures/relocation.ts';
 import type { Tables } from '../structures/table.ts';
 import { ValueRelocation } from '../values/relocation.ts';
@@ -24,14 +22,6 @@ import { expires, kindWord } from '../values/value.ts';
 import type { Values } from '../values/values.ts';
 import type { Database } from './database.ts';
 
-/**
- * A chunk is worth a walk through the keyspace only if it has at least this many bytes of holes,
- * which are freed blocks that still occupy memory.
- */
-const holeBytesMin = 64 * 1024;
-/** A pass moves at most this share of the data, or `passBytesMin` if that is more. */
-const passShareMax = 1 / 8;
-const passBytesMin = 64 * 1024 * 1024;
 /**
  * The maximum number of blocks that a step visits. A step of this size takes about 20 µs, or 100 µs
  * with page faults.
@@ -53,6 +43,9 @@ interface LargeKey {
   readonly ref: number;
 }
 
+/** Decides whether a chunk's free pages go back to the operating system. */
+type ReturnsPages = (use: PageUse) => boolean;
+
 export class Defragmenter {
   /** The number of keys that had a block moved, and the number left unchanged. */
   keyHits = 0;
@@ -60,6 +53,9 @@ export class Defragmenter {
   readonly mover: Relocator;
   readonly #host: DefragmenterHost;
   #cycle: Walk | undefined;
+  /** The estimated work of the current walk, or 0 if there is none, and the work done so far. */
+  #walkWork = 0;
+  #doneWork = 0;
 
   constructor(host: DefragmenterHost) {
     this.#host = host;
@@ -70,20 +66,28 @@ export class Defragmenter {
     return this.#cycle !== undefined;
   }
 
-  /** Starts a cycle for the chunks whose ratio of holes to data is at least `holeShareMin`. */
-  start(holeShareMin: number): void {
-    this.#cycle ??= this.#run(holeShareMin);
+  /** The estimated share of the walk that is done, which can exceed 1. It is 0 outside the walk. */
+  get progress(): number {
+    return this.#walkWork === 0 ? 0 : this.#doneWork / this.#walkWork;
+  }
+
+  /** Starts a cycle, which skips the walk if that would free less than `freedBytesMin`. */
+  start(freedBytesMin: number, returnsPages: ReturnsPages = () => true): void {
+    this.#cycle ??= this.#run(freedBytesMin, returnsPages);
   }
 
   /** Continues the cycle for at most `work` blocks. Returns false once the cycle has ended. */
   step(work: number): boolean {
-    this.mover.workLeft = Math.min(work, stepWorkMax);
+    const budget = Math.min(work, stepWorkMax);
+    this.mover.workLeft = budget;
     if (this.#cycle?.next().done === true) this.#cycle = undefined;
+    this.#doneWork += budget - this.mover.workLeft;
     return this.isRunning;
   }
 
   stop(): void {
     this.#cycle = undefined;
+    this.#walkWork = 0;
     this.#host.arena.compaction.endEvacuations();
   }
 
@@ -94,48 +98,23 @@ export class Defragmenter {
     this.mover.misses = 0;
   }
 
-  *#run(holeShareMin: number): Walk {
+  *#run(freedBytesMin: number, returnsPages: ReturnsPages): Walk {
     const { arena, databases, values } = this.#host;
-    const relocation = new ValueRelocation(this.mover, values);
-    const done = new Set<number>();
-    for (;;) {
-      const chunks = yield* this.#choose(holeShareMin, done);
-      if (chunks.length === 0) break;
-      for (const chunk of chunks) {
-        done.add(chunk);
-        arena.compaction.setEvacuating(chunk, true);
-        yield;
-      }
+    const { compaction } = arena;
+    const { blocks, freedBytes, movedBytes } = yield* beginEvacuation(arena, freedBytesMin);
+    if (freedBytes > 0) {
+      this.#walkWork = blocks + movedBytes / bytesPerWork;
+      this.#doneWork = 0;
+      const relocation = new ValueRelocation(this.mover, values);
       for (const db of databases) yield* this.#database(db, relocation);
-      for (const chunk of chunks) {
-        yield* this.#returnPages(chunk);
-        arena.compaction.setEvacuating(chunk, false);
-        yield;
-      }
+      this.#walkWork = 0;
+      compaction.endEvacuations();
     }
-    for (let chunk = 0; chunk < arena.memory.length; chunk++) yield* this.#returnPages(chunk);
-  }
-
-  /** Returns the sparsest chunks that have not been processed yet. */
-  *#choose(holeShareMin: number, done: ReadonlySet<number>): Generator<void, number[]> {
-    const { arena } = this.#host;
-    const sparse: { chunk: number; usedBytes: number; density: number }[] = [];
-    for (let chunk = 0; chunk < arena.memory.length; chunk++) {
-      if (done.has(chunk)) continue;
-      const { holeBytes, usedBytes } = arena.compaction.slabUse(chunk);
-      if (holeBytes >= Math.max(holeBytesMin, usedBytes * holeShareMin)) {
-        sparse.push({ chunk, usedBytes, density: usedBytes / holeBytes });
-      }
-      yield;
+    const takenBytes = arena.memory.map((_, chunk) => compaction.pageUse(chunk).takenBytes);
+    for (const chunk of [...takenBytes.keys()].sort((a, b) => takenBytes[a] - takenBytes[b])) {
+      const use = compaction.pageUse(chunk);
+      if (use.idleBytes > 0 && returnsPages(use)) yield* this.#returnPages(chunk);
     }
-    const chosen: number[] = [];
-    let bytesLeft = Math.max(passBytesMin, arena.usedBytes * passShareMax);
-    for (const { chunk, usedBytes } of sparse.sort((a, b) => a.density - b.density)) {
-      if (usedBytes > bytesLeft) break;
-      bytesLeft -= usedBytes;
-      chosen.push(chunk);
-    }
-    return chosen;
   }
 
   *#database(db: Database, relocation: ValueRelocation): Walk {

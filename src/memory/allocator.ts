@@ -17,8 +17,11 @@
  *
  * Single pages cannot be returned to the system. Instead, a chunk with many free pages is
  * *renewed*: its allocated pages are copied to new memory (renewals.ts). To free the pages of
- * mostly empty slabs, defragmentation *evacuates* their chunk: the data structures that own blocks
- * in those slabs move the blocks to other chunks.
+ * partly empty slabs, defragmentation *evacuates* them: the data structures that own their blocks
+ * move the blocks to other slabs (evacuation.ts).
+ *
+ * Free pages that are resident are used before untouched ones, even if that puts a slab of 16-byte
+ * aligned blocks in a fine chunk.
  *
  * The page table at the start of each paged chunk has one word per page:
  *   0                   free or reserved
@@ -83,22 +86,36 @@ const pagesLarge = 1 << 22;
 
 const slabPagesOf = Uint8Array.from(classBytes, slabPagesFor);
 const slabBlocksOf = classBytes.map((bytes, c) => Math.floor((slabPagesOf[c] * pageBytes) / bytes));
-/** For each size class, the difference between the references of two adjacent blocks. */
-const classUnits = classBytes.map((bytes, c) => (isFineClass(c) ? bytes >>> 3 : bytes >>> 4));
 /** The number of chunks that `#slabOf` covers initially. The last of them is a fine chunk. */
 const chunksFirst = 4;
 
 /** References have 10 bits for the chunk. */
 const chunkNumbers = 1024;
 
-/** The memory usage of the slabs in one chunk. */
+/** The number of lists of slabs that have a free block; see `#open`. */
+export const slabLists: number = 2 * classCount + 1;
+const evacuatingList = 2 * classCount;
+
 export interface SlabUse {
+  readonly slab: number;
+  /** Blocks can move between the slabs of one list. */
+  readonly list: number;
+  /** The total size of the slab's blocks, whether used or free. */
+  readonly bytes: number;
+  /** The number and the total size of the used blocks. */
+  readonly blocks: number;
   readonly usedBytes: number;
-  /** Bytes in freed blocks, which stay resident while their slab has other blocks. */
-  readonly holeBytes: number;
+}
+
+/** The resident pages of one chunk: those that are allocated, and those that are free. */
+export interface PageUse {
+  readonly takenBytes: number;
+  readonly idleBytes: number;
 }
 
 export class Allocator {
+  /** The total size of the slabs that became empty under evacuation. */
+  evacuatedBytes = 0;
   readonly renewals: Renewals;
   readonly #arena: Arena;
   readonly #spares: SpareChunks | undefined;
@@ -113,19 +130,22 @@ export class Allocator {
   /** For each slab, the index of the first block that has never been allocated. */
   #slabFresh = new Int32Array(slabsFirst);
   #slabUsed = new Int32Array(slabsFirst);
+  /** Each slab's index in `#open`. */
+  #slabList = new Int32Array(slabsFirst);
   #slabNext = new Int32Array(slabsFirst);
   #slabPrevious = new Int32Array(slabsFirst);
   #slabCount = 0;
   #spareSlab = none;
   /**
-   * For each class, the first slab with a free block. The array has three sections: ordinary slabs,
-   * slabs in chunks under evacuation (which `alloc` ignores), and slabs in kernel chunks.
+   * The first slab with a free block: for each class, then for each class in kernel chunks, and
+   * last for all slabs under evacuation, which `alloc` ignores.
    */
-  readonly #open = new Int32Array(3 * classCount).fill(none);
-  readonly #isEvacuating = new Uint8Array(chunkNumbers);
+  readonly #open = new Int32Array(slabLists).fill(none);
   readonly #kinds = new Uint8Array(chunkNumbers);
   /** For each kind of chunk, the chunk from which pages were most recently allocated. */
   readonly #lastChunks = new Int32Array(3);
+  /** For each kind of chunk, a bound on the length of resident free runs, which saves searches. */
+  readonly #residentRunsMax = new Int32Array(3);
   /** True if the fine chunks ran out of room and no page has been freed in them since. */
   #isFineFull = false;
   #usedBytes = 0;
@@ -180,7 +200,7 @@ export class Allocator {
   allocForKernels(length: number): number {
     if (length > smallBlockBytesMax) return this.#allocLarge(length, kernel);
     const sizeClass = usualClassFor(length);
-    const slab = this.#open[sizeClass + kernel * classCount];
+    const slab = this.#open[sizeClass + classCount];
     return this.#takeBlock(slab === none ? this.#addSlab(sizeClass, kernel) : slab, sizeClass);
   }
 
@@ -193,8 +213,9 @@ export class Allocator {
     if (ref !== 0) {
       this.#slabFree[slab] = this.#arena.i32(ref, 0);
     } else {
-      const fresh = this.#slabFresh[slab]++;
-      ref = (this.#slabFirst[slab] + fresh * classUnits[sizeClass]) | 0;
+      const first = this.#slabFirst[slab];
+      const at = this.#slabFresh[slab]++ * classBytes[sizeClass];
+      ref = (first + (at >>> (4 - ((first >>> 22) & (first >>> 23) & 1)))) | 0;
     }
     if (++this.#slabUsed[slab] === slabBlocksOf[sizeClass]) this.#close(slab);
     this.#usedBytes += classBytes[sizeClass];
@@ -245,7 +266,7 @@ export class Allocator {
     const bytes = pages * pageBytes;
     this.#usedBytes += bytes;
     if (bytes > runBytesMax) return this.#covered(this.#ownChunks.add(bytes));
-    const page = this.#takePages(pages, kind);
+    const page = this.#takeResident(pages, kind) || this.#takePages(pages, kind);
     this.#setTableWord(page, -pages);
     return page << pageUnitShift;
   }
@@ -284,10 +305,13 @@ export class Allocator {
 
   #addSlab(sizeClass: number, kind: number): number {
     const pages = slabPagesOf[sizeClass];
-    const page = this.#takePages(pages, kind);
+    let page = this.#takeResident(pages, kind);
+    if (kind === regular) page ||= this.#takeResident(pages, fine);
+    page ||= this.#takePages(pages, kind);
     const slab = this.#newSlabNumber();
-    const unit = (page & chunkPageMask) << (kind === fine ? pageUnitShift + 1 : pageUnitShift);
-    this.#slabFirst[slab] = ((page >>> chunkPageShift) << chunkShift) | unit;
+    const chunk = page >>> chunkPageShift;
+    const unit = (page & chunkPageMask) << (isFine(chunk) ? pageUnitShift + 1 : pageUnitShift);
+    this.#slabFirst[slab] = (chunk << chunkShift) | unit;
     this.#slabClass[slab] = sizeClass;
     this.#slabFree[slab] = 0;
     this.#slabFresh[slab] = 0;
@@ -298,7 +322,8 @@ export class Allocator {
       this.#slabOf[page + i] = slab;
       this.#setTableWord(page + i, 1 + sizeClass + 256 * i);
     }
-    this.#open[this.#listOf(slab)] = slab;
+    this.#slabList[slab] = this.#usualList(slab);
+    this.#open[this.#slabList[slab]] = slab;
     return slab;
   }
 
@@ -310,6 +335,8 @@ export class Allocator {
       this.#slabOf[page + i] = none;
       this.#setTableWord(page + i, 0);
     }
+    if (this.#slabList[slab] === evacuatingList) this.evacuatedBytes += pages * pageBytes;
+    this.#slabList[slab] = none;
     this.#slabNext[slab] = this.#spareSlab;
     this.#spareSlab = slab;
     this.#givePages(page, pages);
@@ -319,13 +346,13 @@ export class Allocator {
   #close(slab: number): void {
     const next = this.#slabNext[slab];
     const previous = this.#slabPrevious[slab];
-    if (previous === none) this.#open[this.#listOf(slab)] = next;
+    if (previous === none) this.#open[this.#slabList[slab]] = next;
     else this.#slabNext[previous] = next;
     if (next !== none) this.#slabPrevious[next] = previous;
   }
 
   #reopen(slab: number): void {
-    const list = this.#listOf(slab);
+    const list = this.#slabList[slab];
     const first = this.#open[list];
     this.#slabNext[slab] = first;
     this.#slabPrevious[slab] = none;
@@ -333,12 +360,9 @@ export class Allocator {
     this.#open[list] = slab;
   }
 
-  #listOf(slab: number): number {
-    const chunk = this.#slabFirst[slab] >>> chunkShift;
-    return (
-      this.#slabClass[slab] +
-      classCount * (this.#isEvacuating[chunk] || this.#kinds[chunk] & kernel)
-    );
+  #usualList(slab: number): number {
+    const isKernel = this.isKernelChunk(this.#slabFirst[slab] >>> chunkShift);
+    return this.#slabClass[slab] + (isKernel ? classCount : 0);
   }
 
   #newSlabNumber(): number {
@@ -360,11 +384,25 @@ export class Allocator {
     this.#slabFree = grown(this.#slabFree, length);
     this.#slabFresh = grown(this.#slabFresh, length);
     this.#slabUsed = grown(this.#slabUsed, length);
+    this.#slabList = grown(this.#slabList, length);
     this.#slabNext = grown(this.#slabNext, length);
     this.#slabPrevious = grown(this.#slabPrevious, length);
   }
 
   // Pages and chunks.
+
+  /** Returns the first of `pages` free pages that are resident already, or 0 if there are none. */
+  #takeResident(pages: number, kind: number): number {
+    if (pages > this.#residentRunsMax[kind]) return 0;
+    for (let chunk = 0; chunk < this.#runs.length; chunk++) {
+      const page = this.#usableRuns(chunk, kind)?.takeTouched(pages) ?? -1;
+      if (page < 0) continue;
+      this.#activePages += pages;
+      return this.#taken(chunk, page, pages);
+    }
+    this.#residentRunsMax[kind] = pages - 1;
+    return 0;
+  }
 
   #takePages(pages: number, kind: number): number {
     this.#activePages += pages;
@@ -388,8 +426,7 @@ export class Allocator {
   }
 
   #usableRuns(chunk: number, kind: number): PageRuns | undefined {
-    const isUsable = this.#kinds[chunk] === kind && this.#isEvacuating[chunk] === 0;
-    return isUsable ? this.#runs[chunk] : undefined;
+    return this.#kinds[chunk] === kind ? this.#runs[chunk] : undefined;
   }
 
   #addChunk(kind: number): number {
@@ -413,6 +450,7 @@ export class Allocator {
     this.#activePages -= pages;
     const chunk = page >>> chunkPageShift;
     if (isFine(chunk)) this.#isFineFull = false;
+    this.#residentRunsMax[this.#kinds[chunk]] = chunkPages;
     const runs = this.#runs[chunk];
     assert(runs !== undefined, 'allocator: pages belong to a chunk with runs');
     runs.give(page & chunkPageMask, pages);
@@ -435,7 +473,6 @@ export class Allocator {
   #removeChunk(chunk: number): void {
     const touched = tablePages + this.#runs[chunk]!.touchedPages;
     this.#runs[chunk] = undefined;
-    this.#isEvacuating[chunk] = 0;
     this.#kinds[chunk] = regular;
     this.#arena.removeChunk(chunk, touched * pageBytes);
   }
@@ -447,41 +484,46 @@ export class Allocator {
     return this.residentBytes - this.renewals.touchedPages * pageBytes - this.#usedBytes;
   }
 
-  /** Returns true if the block is in a slab of a chunk that is being evacuated. */
+  /** Returns true if the block is in a slab that is being evacuated. */
   mustMove(ref: number): boolean {
-    return this.#isEvacuating[ref >>> chunkShift] === 1 && this.#slabOf[pageOf(ref)] !== none;
+    const slab = this.#slabOf[pageOf(ref)];
+    return slab !== none && this.#slabList[slab] === evacuatingList;
   }
 
-  slabUse(chunk: number): SlabUse {
-    let usedBytes = 0;
-    let holeBytes = 0;
-    for (const slab of this.#slabsIn(chunk)) {
-      const bytes = classBytes[this.#slabClass[slab]];
-      usedBytes += this.#slabUsed[slab] * bytes;
-      holeBytes += (this.#slabFresh[slab] - this.#slabUsed[slab]) * bytes;
-    }
-    return { usedBytes, holeBytes };
-  }
-
-  /** Starts or ends a chunk's evacuation. During evacuation, nothing is allocated in the chunk. */
-  setEvacuating(chunk: number, isEvacuating: boolean): void {
-    if (this.#runs[chunk] === undefined || this.#isEvacuating[chunk] === Number(isEvacuating))
-      return;
-    const open = this.#slabsIn(chunk).filter(
-      (slab) => this.#slabUsed[slab] < slabBlocksOf[this.#slabClass[slab]],
-    );
-    for (const slab of open) this.#close(slab);
-    this.#isEvacuating[chunk] = Number(isEvacuating);
-    for (const slab of open) this.#reopen(slab);
-    this.#isFineFull = false;
+  /** Stops allocating from the slab, until it is empty or `endEvacuations` is called. */
+  evacuate(slab: number): void {
+    this.#moveToList(slab, evacuatingList);
   }
 
   endEvacuations(): void {
-    for (let chunk = 0; chunk < this.#runs.length; chunk++) this.setEvacuating(chunk, false);
+    for (let slab = 0; slab < this.#slabCount; slab++) {
+      if (this.#slabList[slab] === evacuatingList) this.#moveToList(slab, this.#usualList(slab));
+    }
   }
 
-  #slabsIn(chunk: number): number[] {
-    const slabs: number[] = [];
+  #moveToList(slab: number, list: number): void {
+    const isOpen = this.#slabUsed[slab] < slabBlocksOf[this.#slabClass[slab]];
+    if (isOpen) this.#close(slab);
+    this.#slabList[slab] = list;
+    if (isOpen) this.#reopen(slab);
+  }
+
+  #useOf(slab: number): SlabUse {
+    const sizeClass = this.#slabClass[slab];
+    const blocks = this.#slabUsed[slab];
+    const bytes = slabBlocksOf[sizeClass] * classBytes[sizeClass];
+    const usedBytes = blocks * classBytes[sizeClass];
+    return { slab, list: this.#usualList(slab), bytes, blocks, usedBytes };
+  }
+
+  pageUse(chunk: number): PageUse {
+    const { takenPages = 0, touchedPages = 0 } = this.#runs[chunk] ?? {};
+    const takenBytes = takenPages * pageBytes;
+    return { takenBytes, idleBytes: touchedPages * pageBytes - takenBytes };
+  }
+
+  slabsIn(chunk: number): SlabUse[] {
+    const slabs: SlabUse[] = [];
     const runs = this.#runs[chunk];
     if (runs === undefined) return slabs;
     const table = pageTableOf(this.#arena, chunk);
@@ -489,7 +531,7 @@ export class Allocator {
       const slab = this.#slabOf[(chunk << chunkPageShift) + at];
       if (slab === none) at += -table[at] || runs.freeLengthAt(at);
       else {
-        slabs.push(slab);
+        slabs.push(this.#useOf(slab));
         at += slabPagesOf[this.#slabClass[slab]];
       }
     }
@@ -511,6 +553,7 @@ export class Allocator {
     this.#slabFree = copied(other.#slabFree, this.#slabFree, slabs);
     this.#slabFresh = copied(other.#slabFresh, this.#slabFresh, slabs);
     this.#slabUsed = copied(other.#slabUsed, this.#slabUsed, slabs);
+    this.#slabList = copied(other.#slabList, this.#slabList, slabs);
     this.#slabNext = copied(other.#slabNext, this.#slabNext, slabs);
     this.#slabPrevious = copied(other.#slabPrevious, this.#slabPrevious, slabs);
     this.#slabCount = slabs;
@@ -520,7 +563,7 @@ export class Allocator {
     this.#isFineFull = other.#isFineFull;
     this.#usedBytes = other.#usedBytes;
     this.#activePages = other.#activePages;
-    this.#isEvacuating.set(other.#isEvacuating);
+    this.#residentRunsMax.set(other.#residentRunsMax);
     this.endEvacuations();
   }
 

@@ -54,12 +54,14 @@ export interface WriteBarrier {
 export type Compaction = Pick<
   Allocator,
   | 'endEvacuations'
+  | 'evacuate'
+  | 'evacuatedBytes'
   | 'freeRegularBytes'
   | 'isKernelChunk'
   | 'mustMove'
+  | 'pageUse'
   | 'renewals'
-  | 'setEvacuating'
-  | 'slabUse'
+  | 'slabsIn'
   | 'trim'
   | 'wastedBytes'
 >;

@@ -63,6 +63,8 @@ export class PageRuns {
   touchedPages = 0;
   /** The minimum of `freePages` since `beginPeriod`. */
   #leastFree: number;
+  /** `takeTouched` is known to fail for more pages than this. */
+  #touchedRunMax = 0;
   readonly #isTouched: Uint8Array;
   readonly #length = new Uint16Array(chunkPages);
   readonly #isFree = new Uint8Array(chunkPages);
@@ -123,6 +125,7 @@ export class PageRuns {
   become(other: PageRuns): void {
     this.freePages = other.freePages;
     this.#leastFree = other.freePages;
+    this.#touchedRunMax = other.#touchedRunMax;
     this.#length.set(other.#length);
     this.#isFree.set(other.#isFree);
     this.#next.set(other.#next);
@@ -155,6 +158,20 @@ export class PageRuns {
     return -1;
   }
 
+  /** Like `take`, but only from a run that starts with touched pages, judging by the two ends. */
+  takeTouched(length: number): number {
+    if (length > this.#touchedRunMax) return -1;
+    const isTouched = this.#isTouched;
+    for (let bin = binOf(length); bin < binCount; bin++) {
+      for (let head = this.#bins[bin]; head !== none; head = this.#next[head]) {
+        if (this.#length[head] < length || isTouched[head] === 0) continue;
+        if (isTouched[head + length - 1] === 1) return this.#takeFrom(head, length);
+      }
+    }
+    this.#touchedRunMax = length - 1;
+    return -1;
+  }
+
   /** Returns true if `take` would find a run of 2^bin pages. */
   has(bin: number): boolean {
     for (let larger = bin; larger < binCount; larger++) {
@@ -178,6 +195,7 @@ export class PageRuns {
       end += after;
     }
     this.#link(start, end - start);
+    this.#touchedRunMax = Math.max(this.#touchedRunMax, end - start);
   }
 
   #takeFrom(head: number, length: number): number {

@@ -1,7 +1,6 @@
 /**
- * Moves blocks for defragmentation, on behalf of the data structures that own them. The arena,
- * which holds the data set, consists of large regions called chunks. Defragmentation evacuates a
- * chunk by moving its blocks to other chunks.
+ * Moves blocks for defragmentation, on behalf of the data structures that own them. A block moves
+ * if its slab is being evacuated (evacuation.ts).
  *
  * A structure is visited by a `Walk`, a generator that yields whenever its work budget is used up
  * (`isSpent`). Commands run while the walk is suspended, so:
@@ -22,7 +21,7 @@ export type Walk = Generator<void, void, void>;
 export type Locator = () => number;
 
 /** Copying this many bytes costs as much as visiting one block. */
-const bytesPerWork = 256;
+export const bytesPerWork = 256;
 
 export class Relocator {
   readonly arena: Arena;

@@ -47,6 +47,10 @@ export class PoisonedArena extends Arena {
     return this.#live.size;
   }
 
+  get liveRefs(): ReadonlySet<number> {
+    return this.#live;
+  }
+
   /** The sum of `sizeOf` over all blocks, which excludes red zones. */
   override get usedBytes(): number {
     return super.usedBytes - redZoneBytes * this.#live.size;
@@ -234,5 +238,12 @@ export class PoisonedArena extends Arena {
     for (let i = linkBytes; i < size; i++) {
       assert(bytes[base + i] === freed, 'poison: nobody writes to a block that is freed');
     }
+  }
+}
+
+/** Marks every slab for evacuation, so that the next defragmentation moves all that can move. */
+export function evacuateAll({ compaction, memory }: Arena): void {
+  for (const chunk of memory.keys()) {
+    for (const { slab } of compaction.slabsIn(chunk)) compaction.evacuate(slab);
   }
 }

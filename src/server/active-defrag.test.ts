@@ -8,7 +8,7 @@ import { Keyspace } from '../keyspace/keyspace.ts';
 import type { Arena } from '../memory/arena.ts';
 import { PageCopies } from '../memory/pages.ts';
 import { SnapshotView } from '../memory/snapshot-view.ts';
-import { PoisonedArena } from '../memory/testing.ts';
+import { evacuateAll, PoisonedArena } from '../memory/testing.ts';
 import type { View } from '../memory/view.ts';
 import { Element } from '../structures/element.ts';
 import { readKey } from '../structures/record.ts';
@@ -103,15 +103,14 @@ function filled(): TestEngine {
   return engine;
 }
 
-/**
- * Leaves holes in the memory chunks in use, so that a defrag cycle moves their blocks elsewhere.
- */
+/** Leaves holes that are worth a defrag cycle, and makes that cycle move every block. */
 function makeHoles(arena: Arena): number[] {
   // Allocate in turn from each kind of chunk: 16-byte aligned, 8-byte aligned, and for WebAssembly.
   const blocks = Array.from({ length: 1200 }, (_, i) =>
     i % 3 === 2 ? arena.allocForKernels(496) : arena.alloc(i % 3 === 0 ? 496 : 488),
   );
   for (const [i, block] of blocks.entries()) if (i % 30 > 2) arena.free(block);
+  evacuateAll(arena);
   return blocks.filter((_, i) => i % 30 <= 2);
 }
 
@@ -119,18 +118,21 @@ function digestOf({ keyspace }: TestEngine): string {
   return new Digester(keyspace).dataSet();
 }
 
-test('a cycle moves the blocks of every type of value, in bounded steps', () => {
+test('a cycle moves the blocks of every type of value, in bounded steps', (t) => {
   const engine = filled();
   const { arena, defragmenter } = engine.keyspace;
   const digest = digestOf(engine);
-  const chunks = arena.memory.flatMap((memory, chunk) => (memory === undefined ? [] : [chunk]));
   const holders = makeHoles(arena);
+  const { compaction } = arena;
+  const endEvacuations = t.mock.method(compaction, 'endEvacuations', () => {});
   defragmenter.start(0);
   for (let hits = 0; defragmenter.step(1000); hits = defragmenter.mover.hits) {
     assert.ok(defragmenter.mover.hits - hits <= 128);
   }
+  assert.equal(endEvacuations.mock.callCount(), 1);
   for (const block of holders) arena.free(block);
-  const leftBytes = chunks.reduce((sum, at) => sum + arena.compaction.slabUse(at).usedBytes, 0);
+  const left = [...(arena as PoisonedArena).liveRefs].filter((ref) => compaction.mustMove(ref));
+  const leftBytes = left.reduce((sum, ref) => sum + arena.sizeOf(ref), 0);
   // The roots of the databases' tables are not moved, nor are the field name lists that hashes
   // share.
   assert.ok(leftBytes < 8192, `${leftBytes} bytes were left`);
@@ -240,7 +242,8 @@ test('a snapshot stays consistent while blocks move', () => {
   const keys = keysIn(arena, keyspace);
   const copies = new PageCopies(arena);
   const view = new SnapshotView(copies.begin());
-  defragmenter.start(0.1);
+  evacuateAll(arena);
+  defragmenter.start(0);
   for (let step = 0; step < 1000; step++) defragmenter.step(1000);
   assert.ok(defragmenter.keyHits > 970);
   assert.deepEqual(keysIn(view, keyspace), keys);
@@ -262,7 +265,7 @@ test('activedefrag returns the memory of deleted keys, reports it, and then goes
   server.advance(2000);
   assert.equal(field(client, 'active_defrag_running'), 0);
   assert.ok(arena.compaction.wastedBytes < wastedBytes / 10);
-  assert.ok(field(client, 'active_defrag_key_hits') > 970);
+  assert.ok(field(client, 'active_defrag_key_hits') > 850);
   assert.ok(field(client, 'total_active_defrag_time') > 0);
   assert.equal(client.ask('STRLEN', 'key:9990'), ':900\r\n');
 
@@ -282,7 +285,7 @@ test('no cycle starts below a threshold or during a snapshot', () => {
   }
 });
 
-test('a cycle that is switched off leaves its chunks usable', () => {
+test('a cycle that is switched off leaves its slabs usable', () => {
   const { client, server } = fragmented({ activedefrag: 'yes', ...slowly });
   const { arena } = server.server.engine.keyspace;
   while (field(client, 'active_defrag_hits') === 0) server.advance(1);

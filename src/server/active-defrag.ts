@@ -1,29 +1,60 @@
 /**
- * Decides when the defragmenter runs and how much CPU time it gets, according to the
- * `active-defrag-*` directives. A defragmentation cycle runs in short time slices, on a timer of
- * its own. Giving the defragmenter a share of each server tick instead would block clients for up
- * to 25 ms at a time.
+ * Decides when the defragmenter runs and how much CPU time it gets (docs/decisions/compaction.md).
+ * A cycle starts for one of two reasons:
+ *
+ *   the arena is fragmented and about to outgrow `maxmemory`   unless `activedefrag no` is explicit
+ *   waste exceeds the `active-defrag-*` thresholds             with `activedefrag yes`
+ *
+ * A cycle runs in short time slices, on a timer of its own. Near `maxmemory`, it also gets a slice
+ * whenever it has fallen behind the growth of the arena.
+ *
+ * (1) Waste that a cycle could not free does not start another cycle.
+ * (2) Compaction takes at most half of the time unless configured otherwise. If that is too little,
+ *     the arena grows: no key is evicted and no write is refused for its sake.
  */
+import type { PageUse } from '../memory/allocator.ts';
+import type { Arena } from '../memory/arena.ts';
 import type { Server } from './server.ts';
 
 /** The minimum length of a slice, which also applies if `active-defrag-cycle-us` is 0. */
 const sliceUsMin = 50;
+/** The maximum length of a slice that catches up with the growth of the arena. */
+const pacedUsMax = 25_000;
 /** A change in the number of wasted or used bytes is ignored if it is less than this fraction. */
 const changeShareMin = 0.05;
+/**
+ * The *margin* is this share of `maxmemory`. One margin of new holes starts a cycle, which is paced
+ * to end before the arena has grown by another.
+ */
+const marginShare = 0.05;
+const marginBytesMin = 2 * 1024 * 1024;
+/**
+ * Near `maxmemory`, free pages are kept for reuse until the arena is this many margins above it.
+ */
+const marginsMax = 2.5;
+/** Near `maxmemory`, returning a chunk's free pages may copy this many times as many used ones. */
+const copyRatioMax = 3;
+/** With `activedefrag yes`, the least gain that is worth a walk through the keyspace. */
+const freedBytesMin = 64 * 1024;
 
 export class ActiveDefrag {
-  /** The share of CPU time that the running cycle may take, in percent; 0 if none runs. */
+  /** The share of CPU time that the timer gives the running cycle, in percent; 0 if none runs. */
   cpuPercent = 0;
   readonly #server: Server;
+  readonly #arena: Arena;
   #isOn = false;
+  #keepsLimit = false;
   #isScheduled = false;
+  #isCatchingUp = false;
   #startedUs = 0;
   #finishedUs = 0;
   #usedAtStart = 0;
-  /**
-   * The wasted bytes that the last cycle could not free. Another cycle could not free them either.
-   */
+  #activeAtStart = 0;
+  #evacuatedAtStart = 0;
+  /** What the last cycle could not free: all waste, the holes in slabs, and the free pages. */
   #remainingBytes = 0;
+  #remainingHoleBytes = 0;
+  #remainingIdleBytes = 0;
   /** Keys were deleted during the last cycle, leaving holes that need another cycle. */
   #isUnfinished = false;
   /**
@@ -31,16 +62,24 @@ export class ActiveDefrag {
    * remainder, which is added to the next delay.
    */
   #owedUs = 0;
+  /** When the last slice ended. */
+  #slicedUs = 0;
+  /** The total duration of the server's events at the last slice, or when none was needed. */
+  #eventUsBefore = 0;
 
   constructor(server: Server) {
-    this.#server = server;
     const { config, engine } = server;
-    config.watch(['activedefrag', 'active-defrag-threshold-lower'], () => {
+    this.#server = server;
+    this.#arena = engine.keyspace.arena;
+    config.watch(['activedefrag', 'active-defrag-threshold-lower', 'maxmemory'], () => {
       this.#isOn = config.bool('activedefrag');
+      const isOff = !this.#isOn && config.isGiven('activedefrag');
+      this.#keepsLimit = !isOff && config.integer('maxmemory') > 0;
       this.#remainingBytes = 0;
+      this.#remainingIdleBytes = 0;
       this.#isUnfinished = false;
-      engine.keyspace.arena.compaction.renewals.isIncremental = this.#isOn;
-      if (!this.#isOn) this.#end();
+      this.#arena.compaction.renewals.isIncremental = this.#isOn;
+      if (!this.#isOn && !this.#keepsLimit) this.#end();
     });
   }
 
@@ -59,39 +98,127 @@ export class ActiveDefrag {
   }
 
   tick(): void {
-    if (!this.#isOn || this.#isPaused) return;
+    if (!(this.#isOn || this.#keepsLimit) || this.#isPaused) return;
+    if (this.cpuPercent === 0) {
+      if (this.#isOn && this.#exceedsThresholds()) this.#start(freedBytesMin);
+      else if (this.#hasPagesToReturn()) this.#start(this.#marginBytes / 2);
+      else return;
+    }
     this.#adjust();
-    if (this.cpuPercent > 0 && !this.#isScheduled) this.#schedule(0);
+    if (!this.#isScheduled) this.#schedule(0);
+  }
+
+  /** Called after each event while `maxmemory` is set. */
+  keepPace(): void {
+    if (!this.#keepsLimit || this.#isCatchingUp) return;
+    if (this.cpuPercent === 0) {
+      const holeBytes = this.#arena.activeBytes - this.#arena.usedBytes;
+      if (holeBytes < this.#remainingHoleBytes) this.#remainingHoleBytes = holeBytes;
+      if (holeBytes - this.#remainingHoleBytes < this.#marginBytes) return;
+      if (!this.#isNearLimit || this.#isPaused) return;
+      this.#start(this.#marginBytes / 2);
+      this.#adjust();
+    }
+    if (!this.#isBehind || this.#isPaused || !(this.#isNearLimit || this.#isOvergrown)) {
+      this.#eventUsBefore = this.#server.metrics.eventUs;
+      return;
+    }
+    this.#isCatchingUp = true;
+    this.#server.platform.clock.soon(this.#catchUp);
   }
 
   /**
-   * True if the defragmenter must not run, for example during a snapshot. While a snapshot is
-   * active, each move would cause copy-on-write of two pages, and no memory could be returned.
+   * True if the defragmenter must not run. While a snapshot is active, each move would make it
+   * preserve the old contents, and no memory could be returned.
    */
   get #isPaused(): boolean {
     const { gates, isLoading, keyspace, switches } = this.#server.engine;
-    return keyspace.isKept || isLoading || gates.busy !== undefined || switches.pausesCron;
+    if (keyspace.isKept || isLoading || gates.busy !== undefined) return true;
+    return switches.pausesCron || (this.cpuPercent === 0 && this.#arena.isLowOnMemory);
   }
 
-  /** Starts a cycle or raises its effort. As in Redis, the effort never falls within a cycle. */
-  #adjust(): void {
+  get #marginBytes(): number {
+    const bytes = Math.max(this.#server.engine.memoryLimit.limitBytes, this.#arena.usedBytes);
+    return Math.max(marginBytesMin, marginShare * bytes);
+  }
+
+  /** The arena's part of `maxmemory`, or the size of the data if that is more, as on a replica. */
+  get #roomBytes(): number {
+    return this.#arena.usedBytes + Math.max(0, -this.#server.engine.memoryLimit.excessBytes);
+  }
+
+  get #isNearLimit(): boolean {
+    return this.#keepsLimit && this.#arena.activeBytes + this.#marginBytes >= this.#roomBytes;
+  }
+
+  get #isOvergrown(): boolean {
+    const bytes = this.#arena.usedBytes + this.#arena.compaction.wastedBytes;
+    return this.#keepsLimit && bytes > this.#roomBytes + marginsMax * this.#marginBytes;
+  }
+
+  get #freedBytes(): number {
+    return this.#arena.compaction.evacuatedBytes - this.#evacuatedAtStart;
+  }
+
+  /** Freed slabs do not offset the growth, or each cycle would end higher than it began. */
+  get #isBehind(): boolean {
+    const { activeBytes } = this.#arena;
+    const grownBytes = Math.max(0, activeBytes + this.#freedBytes - this.#activeAtStart);
+    return this.#server.engine.keyspace.defragmenter.progress * this.#marginBytes <= grownBytes;
+  }
+
+  get #idleBytes(): number {
+    const { activeBytes, compaction, usedBytes } = this.#arena;
+    return compaction.wastedBytes - (activeBytes - usedBytes);
+  }
+
+  get #wastedPercent(): number {
+    return (100 * this.#arena.compaction.wastedBytes) / Math.max(1, this.#arena.usedBytes);
+  }
+
+  #hasPagesToReturn(): boolean {
+    const idleBytes = this.#idleBytes;
+    const isOvergrown = this.#isOvergrown;
+    this.#remainingIdleBytes = isOvergrown ? Math.min(this.#remainingIdleBytes, idleBytes) : 0;
+    return isOvergrown && idleBytes - this.#remainingIdleBytes >= this.#marginBytes;
+  }
+
+  #exceedsThresholds(): boolean {
     const { config, engine } = this.#server;
-    const { arena, defragmenter, reclaimer } = engine.keyspace;
-    const { wastedBytes } = arena.compaction;
-    const percent = (100 * wastedBytes) / Math.max(1, arena.usedBytes);
-    const lower = config.integer('active-defrag-threshold-lower');
-    if (this.cpuPercent === 0) {
-      this.#remainingBytes = Math.min(this.#remainingBytes, wastedBytes);
-      const isWorthwhile =
-        wastedBytes >= config.integer('active-defrag-ignore-bytes') &&
-        wastedBytes > this.#remainingBytes * (1 + changeShareMin);
-      const isWanted = percent >= lower && (isWorthwhile || this.#isUnfinished);
-      if (percent < lower) this.#isUnfinished = false;
-      if (!isWanted || !reclaimer.isIdle || arena.isLowOnMemory) return;
-      this.#usedAtStart = arena.usedBytes;
-      this.#startedUs = engine.monotonicUs();
-      defragmenter.start(lower / 100);
+    const { wastedBytes } = this.#arena.compaction;
+    this.#remainingBytes = Math.min(this.#remainingBytes, wastedBytes);
+    if (this.#wastedPercent < config.integer('active-defrag-threshold-lower')) {
+      this.#isUnfinished = false;
+      return false;
     }
+    const isWorthwhile =
+      wastedBytes >= config.integer('active-defrag-ignore-bytes') &&
+      wastedBytes > this.#remainingBytes * (1 + changeShareMin);
+    return (isWorthwhile || this.#isUnfinished) && engine.keyspace.reclaimer.isIdle;
+  }
+
+  #start(gainBytesMin: number): void {
+    const { engine } = this.#server;
+    this.#usedAtStart = this.#arena.usedBytes;
+    this.#activeAtStart = this.#arena.activeBytes;
+    this.#evacuatedAtStart = this.#arena.compaction.evacuatedBytes;
+    this.#startedUs = engine.monotonicUs();
+    this.#noteSlice();
+    engine.keyspace.defragmenter.start(gainBytesMin, this.#returnsPages);
+  }
+
+  /** Returning a chunk's free pages briefly doubles its used ones (memory/renewals.ts). */
+  readonly #returnsPages = ({ idleBytes, takenBytes }: PageUse): boolean => {
+    if (this.#isOn && !this.#isNearLimit) return true;
+    const copiedBytesMax = Math.min(copyRatioMax * idleBytes, marginsMax * this.#marginBytes);
+    return takenBytes <= copiedBytesMax && this.#isOvergrown;
+  };
+
+  /** As in Redis, the effort never falls within a cycle. */
+  #adjust(): void {
+    const { config } = this.#server;
+    const percent = this.#wastedPercent;
+    const lower = config.integer('active-defrag-threshold-lower');
     const upper = config.integer('active-defrag-threshold-upper');
     const min = config.integer('active-defrag-cycle-min');
     const max = config.integer('active-defrag-cycle-max');
@@ -100,40 +227,69 @@ export class ActiveDefrag {
     this.cpuPercent = Math.min(max, Math.max(min, this.cpuPercent, Math.floor(wanted) || 0));
   }
 
-  #schedule(ms: number): void {
-    const server = this.#server;
-    this.#isScheduled = true;
-    server.platform.clock.after(ms, () => server.event(this.#slice));
+  get #sliceUs(): number {
+    return Math.max(sliceUsMin, this.#server.config.integer('active-defrag-cycle-us'));
   }
 
-  readonly #slice = (): void => {
+  #schedule(ms: number): void {
+    this.#isScheduled = true;
+    this.#server.platform.clock.after(ms, this.#timerFired);
+  }
+
+  readonly #timerFired = (): void => {
     this.#isScheduled = false;
-    if (this.cpuPercent === 0 || this.#isPaused) return;
-    const { config, engine } = this.#server;
-    const { arena, defragmenter } = engine.keyspace;
-    const sliceUs = Math.max(sliceUsMin, config.integer('active-defrag-cycle-us'));
-    const work = config.integer('active-defrag-max-scan-fields');
-    const startUs = engine.monotonicUs();
-    // Moving data needs free space in other chunks (the arena's large buffers), so the cycle ends
-    // if memory is low.
-    let isRunning = !arena.isLowOnMemory;
-    let tookUs = 0;
-    // The limit on `steps` ends the slice even if the clock is simulated and does not advance.
-    for (let steps = 0; isRunning && tookUs < sliceUs && steps < sliceUs; steps++) {
-      isRunning = defragmenter.step(work);
-      tookUs = engine.monotonicUs() - startUs;
-    }
-    if (!isRunning) {
-      this.#remainingBytes = arena.compaction.wastedBytes;
-      this.#isUnfinished = arena.usedBytes < this.#usedAtStart * (1 - changeShareMin);
-      this.#end();
-      return;
-    }
-    this.#owedUs += sliceUs * (100 / this.cpuPercent - 1);
+    if (!this.#slice(this.#sliceUs, () => true)) return;
+    this.#owedUs += this.#sliceUs * (100 / this.cpuPercent - 1);
     const waitMs = Math.floor(this.#owedUs / 1000);
     this.#owedUs -= 1000 * waitMs;
     this.#schedule(waitMs);
   };
+
+  /** A slice is longer than usual only if the commands before it took as long. */
+  readonly #catchUp = (): void => {
+    const { config, engine, metrics } = this.#server;
+    const isCapped = config.isGiven('active-defrag-cycle-max');
+    const percent = isCapped ? config.integer('active-defrag-cycle-max') : 50;
+    const earnedUs = ((engine.monotonicUs() - this.#slicedUs) * percent) / (100 - percent);
+    const busyUs = Math.min(pacedUsMax, metrics.eventUs - this.#eventUsBefore);
+    const us = Math.min(earnedUs, Math.max(this.#sliceUs, busyUs));
+    if (us >= sliceUsMin) this.#slice(us, () => this.#isBehind);
+    this.#isCatchingUp = false;
+  };
+
+  /** Returns true if the cycle can continue. */
+  #slice(us: number, isWanted: () => boolean): boolean {
+    if (this.cpuPercent === 0 || this.#isPaused) return false;
+    this.#server.event(() => this.#work(us, isWanted));
+    this.#noteSlice();
+    return this.cpuPercent > 0;
+  }
+
+  #noteSlice(): void {
+    this.#slicedUs = this.#server.engine.monotonicUs();
+    this.#eventUsBefore = this.#server.metrics.eventUs;
+  }
+
+  #work(us: number, isWanted: () => boolean): void {
+    const { config, engine } = this.#server;
+    const { arena, defragmenter } = engine.keyspace;
+    const work = config.integer('active-defrag-max-scan-fields');
+    const endUs = engine.monotonicUs() + us;
+    // Writes may have taken the free blocks that the cycle counted on, so it ends if memory is low.
+    let isRunning = !arena.isLowOnMemory;
+    // The limit on `steps` ends the slice even if the clock is simulated and does not advance.
+    for (let steps = 0; isRunning && steps < us && isWanted(); steps++) {
+      isRunning = defragmenter.step(work);
+      if (engine.monotonicUs() >= endUs) break;
+    }
+    if (isRunning) return;
+    this.#remainingBytes = arena.compaction.wastedBytes;
+    const holeBytesAtStart = this.#activeAtStart - this.#usedAtStart;
+    this.#remainingHoleBytes = Math.max(0, holeBytesAtStart - this.#freedBytes);
+    this.#remainingIdleBytes = this.#idleBytes;
+    this.#isUnfinished = arena.usedBytes < this.#usedAtStart * (1 - changeShareMin);
+    this.#end();
+  }
 
   #end(): void {
     if (this.cpuPercent === 0) return;

@@ -267,8 +267,10 @@ export class Server extends Runtime {
 
   protected commandsEnded(): void {
     this.expire('fast');
+    if (this.engine.memoryLimit.limitBytes === 0) return;
     // Evict right after a write, so that later reads see memory within the limit.
-    if (this.engine.memoryLimit.limitBytes > 0) this.engine.memoryLimit.keep();
+    this.engine.memoryLimit.keep();
+    this.activeDefrag.keepPace();
   }
 
   sessionClosed(session: Session): void {

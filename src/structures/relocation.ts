@@ -42,6 +42,7 @@ export function* relocateTable(mover: Relocator, table: Locator, moveRecord?: Re
     if (root === 0) return;
     const segment = moveSegment(mover, root, prefix);
     const slots = moveRecord === undefined ? 0 : slotsOfSegment(arena, segment);
+    prefetchRecords(arena, segment, slot, Math.min(slots, slot + 2 * mover.workLeft));
     while (moveRecord !== undefined && slot < slots) {
       const record = recordInSlot(arena, segment, slot++);
       if (record === 0) continue;
@@ -55,6 +56,18 @@ export function* relocateTable(mover: Relocator, table: Locator, moveRecord?: Re
     }
     if (mover.isSpent) yield;
   }
+}
+
+const prefetched = new Int32Array(128);
+
+/** Records lie at random addresses, so a walk would otherwise wait for each of them in turn. */
+function prefetchRecords(arena: Arena, segment: number, from: number, end: number): void {
+  let count = 0;
+  for (let slot = from; slot < end && count < prefetched.length; slot++) {
+    const record = recordInSlot(arena, segment, slot);
+    if (record !== 0) prefetched[count++] = record;
+  }
+  arena.loadAll(prefetched, count);
 }
 
 /**

@@ -149,8 +149,8 @@ export class Config implements CheckContext {
    * Returns true if the directive was set explicitly. Some directives behave differently when they
    * are left unset.
    */
-  isGiven(name: IntegerName): boolean {
-    return this.#integers.get(name)?.isGiven === true;
+  isGiven(name: IntegerName | BoolName): boolean {
+    return (this.#integers.get(name) ?? this.#bools.get(name))?.isGiven === true;
   }
 
   text(name: TextName): string {

@@ -54,6 +54,8 @@ export interface BoolRow extends RowBase {
   readonly default: boolean;
   /** Other accepted words, each with the value that it stands for. */
   readonly sameAs?: Readonly<Record<string, boolean>>;
+  /** True if setting the default explicitly means something else than leaving it unset. */
+  readonly differsIfGiven?: boolean;
   readonly check?: Check<boolean>;
 }
 

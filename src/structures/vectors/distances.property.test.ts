@@ -8,6 +8,7 @@ import { Prng } from '../../base/prng.ts';
 import { Arena } from '../../memory/arena.ts';
 import { PageCopies } from '../../memory/pages.ts';
 import { SnapshotView } from '../../memory/snapshot-view.ts';
+import { evacuateAll } from '../../memory/testing.ts';
 import { Distances } from './distances.ts';
 import { formats, type VectorFormat, vectorBytes } from './formats.ts';
 import { Kernels, kernelDimensionMax } from './kernels.ts';
@@ -134,8 +135,10 @@ test('nodes are read in place in several chunks, after a renewal and in a copied
   const fillers: number[] = [];
   const nodes = Int32Array.from(images, (image) => {
     const node = sample.inPlace(image);
-    fillers.push(sample.arena.allocForKernels(8 << 20));
-    sample.arena.compaction.setEvacuating(node >>> 22, true);
+    // Fill the chunk and close the slab, so that the next node is in another chunk.
+    do fillers.push(sample.arena.allocForKernels(36 << 10));
+    while (fillers[fillers.length - 1] >>> 22 === node >>> 22);
+    evacuateAll(sample.arena);
     return node;
   });
   assert.equal(new Set(nodes.map((node) => node >>> 22)).size, nodes.length);

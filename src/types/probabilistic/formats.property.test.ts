@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
 import type { Part, TestEngine } from '../../engine/testing.ts';
+import { evacuateAll } from '../../memory/testing.ts';
 import { feedAll, saved, testReader } from '../../persistence/rdb/testing.ts';
 import { rootOf } from '../../values/value.ts';
 import { Centroids, capacityOf } from '../t-digest/centroids.ts';
@@ -164,6 +165,7 @@ test('defragmentation moves the blocks and keeps the values', () => {
     const digest = digestOf(engine);
     const blocks = Array.from({ length: 8000 }, (_, i) => arena.alloc(i % 2 === 0 ? 496 : 488));
     for (const [i, block] of blocks.entries()) if (i % 20 > 1) arena.free(block);
+    evacuateAll(arena);
     defragmenter.start(0);
     while (defragmenter.step(3));
     assert.ok(defragmenter.mover.hits >= 15, `${defragmenter.mover.hits} moves`);

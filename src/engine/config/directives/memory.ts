@@ -49,7 +49,7 @@ export const memoryDirectives = {
   'lazyfree-lazy-server-del': { kind: 'bool', default: false, flags: ['debug'] },
   'lazyfree-lazy-user-del': { kind: 'bool', default: false, flags: ['debug'] },
   'lazyfree-lazy-user-flush': { kind: 'bool', default: false, flags: ['debug'] },
-  activedefrag: { kind: 'bool', default: false, flags: ['debug'] },
+  activedefrag: { kind: 'bool', default: false, differsIfGiven: true, flags: ['debug'] },
   'active-defrag-ignore-bytes': {
     kind: 'integer',
     default: 100 * mebibyte,

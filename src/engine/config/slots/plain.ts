@@ -13,6 +13,7 @@ export class BoolSlot implements Slot {
   readonly row: BoolRow;
   #default: boolean;
   #value: boolean;
+  #isGiven = false;
 
   constructor(name: string, row: BoolRow) {
     this.name = name;
@@ -30,13 +31,19 @@ export class BoolSlot implements Slot {
     return this.#value;
   }
 
+  /** True if the value was set explicitly, even to its default. */
+  get isGiven(): boolean {
+    return this.#isGiven;
+  }
+
   set(args: readonly string[], _origin: Origin, checkContext: CheckContext): SetOutcome {
     const word = asciiLower(untilNul(args[0]));
     const value = new Map(Object.entries({ ...this.row.sameAs, yes: true, no: false })).get(word);
     if (value === undefined) return { wrong: "argument must be 'yes' or 'no'" };
     const wrong = this.row.check?.(value, checkContext);
     if (wrong !== undefined) return { wrong };
-    const isChanged = value !== this.#value;
+    const isChanged = value !== this.#value || (this.row.differsIfGiven === true && !this.#isGiven);
+    this.#isGiven = true;
     this.#value = value;
     return outcomeOf(isChanged, this.row);
   }
@@ -47,13 +54,16 @@ export class BoolSlot implements Slot {
 
   remember(): () => undefined {
     const value = this.#value;
+    const isGiven = this.#isGiven;
     return () => {
+      this.#isGiven = isGiven;
       this.#value = value;
     };
   }
 
   rewrite(lines: RewriteLines): void {
-    lines.put(this.name, `${this.name} ${this.get()}`, this.#value !== this.#default);
+    const isNeeded = this.row.differsIfGiven ? this.#isGiven : this.#value !== this.#default;
+    lines.put(this.name, `${this.name} ${this.get()}`, isNeeded);
   }
 }
 

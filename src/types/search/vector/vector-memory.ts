@@ -15,6 +15,7 @@
  *     snapshot.
  */
 import { Arena } from '../../../memory/arena.ts';
+import { beginEvacuation } from '../../../memory/evacuation.ts';
 import { PageCopies, type SnapshotMemory } from '../../../memory/pages.ts';
 import { GraphEditor } from '../../../structures/vectors/graph-editor.ts';
 import { GraphSearch } from '../../../structures/vectors/graph-search.ts';
@@ -136,12 +137,7 @@ export class VectorMemory {
   *#compact(): Generator<void, void> {
     const { arena } = this;
     const { compaction } = arena;
-    for (let chunk = 0; chunk < arena.memory.length; chunk++) {
-      if (!compaction.isKernelChunk(chunk)) continue;
-      const { holeBytes, usedBytes } = compaction.slabUse(chunk);
-      if (holeBytes > usedBytes / 4) compaction.setEvacuating(chunk, true);
-      yield;
-    }
+    yield* beginEvacuation(arena, 0);
     for (const owner of [...this.#owners]) yield* this.#evacuate(owner);
     compaction.endEvacuations();
     compaction.renewals.isIncremental = true;
