@@ -49,7 +49,7 @@ export class KeyWalk {
   readonly #run = new Int32Array(slotsIn(segmentBytesMax));
   #next = 0;
   #count = 0;
-  /** The record that was returned last, or 0; see (2). */
+  /** The record that is to be passed next, or 0; see (2). */
   #current = 0;
 
   constructor(view: View) {
@@ -90,18 +90,17 @@ export class KeyWalk {
       this.#view.prepare(this.#run.subarray(next), count, valueBlock);
     }
     this.#left--;
-    this.#current = this.#run[next];
-    return this.#current;
+    if (this.#view.isChanging === true) this.#current = this.#run[next];
+    return this.#run[next];
   }
 
   #passCurrent(): void {
     const view = this.#view;
     const record = this.#current;
     this.#current = 0;
-    if (view.pass === undefined) return;
     const value = valueBlock(view, record);
-    if (value !== 0) view.pass(value);
-    view.pass(record);
+    if (value !== 0) view.pass?.(value);
+    view.pass?.(record);
   }
 
   /** Refills `#run`, and returns the number of records in it. */

@@ -43,6 +43,7 @@ const areaBytes = lineBytes << areaSlotShift;
 const spareBytesMax = 32 * 1024 * 1024;
 /** Growth is reported in steps of this many slots. */
 const reportedSlots = 128;
+const notableShare = 1 / 256;
 /** The numbers in `copyOf` must fit in 31 bits. */
 const numberMax = 0x7fff_ffff;
 
@@ -69,6 +70,8 @@ export type SnapshotMemory = {
   readonly areas: readonly SharedArrayBuffer[];
   /** The number in `copyOf` that stands for slot 0, which is an index without copies. */
   readonly firstCopy: number;
+  /** One byte, which is set once the copies exceed `notableShare` of the data. */
+  readonly isChanging: SharedArrayBuffer;
 };
 
 /** The copy state of a chunk during a snapshot. */
@@ -93,6 +96,7 @@ export class PageCopies implements WriteBarrier {
   #unreportedSlot = 0;
   /** Earlier snapshots have made the slots before this one resident. */
   #residentSlots = 0;
+  readonly #isChanging = new Uint8Array(new SharedArrayBuffer(1));
   #isActive = false;
 
   constructor(arena: Arena) {
@@ -138,7 +142,8 @@ export class PageCopies implements WriteBarrier {
     this.#unreportedSlot = this.#firstSlot;
     this.#watched = chunks.map((chunk) => chunk && watch(chunk));
     this.#arena.setBarrier(this);
-    return { chunks, areas, firstCopy: this.#firstCopy };
+    this.#isChanging[0] = 0;
+    return { chunks, areas, firstCopy: this.#firstCopy, isChanging: this.#isChanging.buffer };
   }
 
   end(): void {
@@ -224,6 +229,7 @@ export class PageCopies implements WriteBarrier {
     const slots = this.#nextSlot - this.#unreportedSlot;
     assert(this.#nextSlot <= numberMax - this.#firstCopy, 'pages: at most 256 GiB are copied');
     this.#unreportedSlot = this.#nextSlot;
+    if (this.copiedBytes > notableShare * this.#arena.usedBytes) this.#isChanging[0] = 1;
     this.#arena.onSnapshotGrowth(slots * lineBytes);
   }
 

@@ -52,6 +52,7 @@ export class SnapshotView implements View {
   readBytes = 0;
   readonly #pages: PageReader;
   readonly #passes: boolean;
+  readonly #isChanging: Uint8Array;
   /** Page tables by chunk number, copied on first use. */
   readonly #tables: Int32Array[] = [];
   readonly #ring = memoryOf(new ArrayBuffer(2 * halfBytes));
@@ -73,6 +74,7 @@ export class SnapshotView implements View {
   /** `pass` has an effect only with `passes`, which requires that there is no other reader. */
   constructor(memory: SnapshotMemory, { passes = false } = {}) {
     this.#passes = passes;
+    this.#isChanging = new Uint8Array(memory.isChanging);
     this.#pages = new PageReader(memory);
   }
 
@@ -146,6 +148,10 @@ export class SnapshotView implements View {
     const word = table[pageOf(ref) & (chunkPages - 1)];
     assert(word !== 0, 'snapshot: the block was allocated when the snapshot began');
     return word > 0 ? classBytes[(word - 1) & 255] : -word * pageBytes;
+  }
+
+  get isChanging(): boolean {
+    return this.#passes && this.#isChanging[0] !== 0;
   }
 
   pass(ref: number): void {

@@ -25,6 +25,8 @@ export interface View {
   f64(ref: number, index: number): number;
   /** Promises never to read the block again, so that a snapshot need not preserve it. */
   pass?(ref: number): void;
+  /** True if passing even small blocks is worth its cost, which is a tenth of saving them. */
+  readonly isChanging?: boolean;
 }
 
 export const preparedMax = 128;

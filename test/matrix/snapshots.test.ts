@@ -76,6 +76,7 @@ function readingOnce(arena: Arena, passed: Set<number>): View {
     i32: (ref, word) => arena.i32(unpassed(ref), word),
     f64: (ref, index) => arena.f64(unpassed(ref), index),
     prepare: (refs, count) => refs.subarray(0, count).forEach(unpassed),
+    isChanging: true,
     pass: (ref) => void passed.add(unpassed(ref)),
   };
 }
