@@ -2,12 +2,12 @@
  * Decides whether writers must wait for a snapshot job, so that the memory that the snapshot holds
  * stays within the limit of the process. Writes spend a credit, which the job's progress earns.
  *
- * (1) Nobody waits if a copy of all data would fit, or before half of the free memory is spent.
- * (2) The rest is granted in proportion to the job's progress, so the waits are short and even.
- * (3) Without any free memory, a small share of the data is granted all the same. Otherwise a
- *     neighbor that fills the machine would stop all writes, or all saves.
- * (4) No wait exceeds `waitUsMax`. If the job has not advanced by then, nobody waits until it does.
- * (5) The job is cancelled only when the memory has really run out, and cancelling frees some.
+ * - Nobody waits if a copy of all data would fit, or before half of the free memory is spent.
+ * - The rest is granted in proportion to the job's progress, so the waits are short and even.
+ * - Without any free memory, a small share of the data is granted all the same. Otherwise a
+ *   neighbor that fills the machine would stop all writes, or all saves.
+ * - No wait exceeds `waitUsMax`. If the job has not advanced by then, nobody waits until it does.
+ * - The job is cancelled only when the memory has really run out, and cancelling frees some.
  */
 
 export type Verdict = 'run' | 'wait' | 'cancel';
@@ -26,14 +26,14 @@ export interface Reading {
 const mebibyte = 1024 * 1024;
 /** Left for the job's thread, the JavaScript heap and whatever is not paced. */
 const reserve = { share: 1 / 32, bytesMin: 16 * mebibyte, bytesMax: 512 * mebibyte };
-/** See (3). */
+/** What is granted without any free memory. */
 const grace = { share: 1 / 64, bytesMin: 2 * mebibyte };
 /** A job reads some blocks twice, so it is assumed always to have this share of the data left. */
 const unreadShareMin = 1 / 16;
 const waitUsMax = 2_000_000;
 
 export class CopyBudget {
-  /** False while a copy of all data would fit; see (1). */
+  /** False while a copy of all data would fit. */
   isTight = false;
   readonly #dataBytes: number;
   readonly #graceBytes: number;
@@ -41,7 +41,7 @@ export class CopyBudget {
   #creditBytes = Number.POSITIVE_INFINITY;
   /** The reading at which the current wait began. */
   #waitStart: Reading | undefined;
-  /** The position at which the job was found to be stuck; see (4). */
+  /** The position at which the job was found to be stuck. */
   #stuckAtBytes = -1;
 
   constructor(dataBytes: number, first: Reading) {

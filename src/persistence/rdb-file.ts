@@ -4,11 +4,11 @@
  *
  *   open the temporary file ──▶ write ──▶ sync ──▶ close          then the caller publishes it
  *
- * (1) The old file stays intact until the new one is complete and synced.
- * (2) The temporary file is removed after a write error.
- * (3) In a job, the incremental syncs are asynchronous, so that encoding continues. The system
+ * The temporary file is removed after a write error.
+ *
+ * (1) In a job, the incremental syncs are asynchronous, so that encoding continues. The system
  *     reports a disk error to only one sync, so the file is not complete until all have returned.
- * (4) While a job waits for room on a full disk, it holds the output of one step and encodes no
+ * (2) While a job waits for room on a full disk, it holds the output of one step and encodes no
  *     more.
  */
 
@@ -45,9 +45,9 @@ export interface RdbFilePlan {
 
 interface WritingPlan extends RdbFilePlan {
   readonly bulk?: Iterator<BulkItem>;
-  /** True if callbacks can run between the steps; see (3). */
+  /** True if callbacks can run between the steps; see (1). */
   readonly isJob?: boolean;
-  /** Called when the disk is full. Writing then waits for `resume`; see (4). */
+  /** Called when the disk is full. Writing then waits for `resume`; see (2). */
   readonly askForRoom?: (() => void) | undefined;
 }
 

@@ -5,14 +5,12 @@
  *   run ──▶ the snapshot begins ──▶ the job works ──▶ the snapshot ends ──▶ `done`
  *              └──▶ cancel ──▶ the snapshot ends ──▶ the job stops ─────────┘
  *
+ * To avoid needless copies, reads do not update LRU and LFU clocks during a snapshot, and flushed
+ * databases are freed only after it ends. Anything that a job reads after cancellation is invalid,
+ * so its messages are dropped, and the code that started it discards the output. An optional job,
+ * such as a backup, is cancelled when other work asks with `makeWay`.
+ *
  * (1) Only one job runs at a time. A cancelled job counts as running until its thread has stopped.
- * (2) A snapshot is copy-on-write: memory is copied before the first write to it. To
- *     avoid needless copies, reads do not update LRU and LFU clocks during a snapshot, and flushed
- *     databases are freed only after it ends.
- * (3) Anything that a job reads after cancellation is invalid, so its messages are dropped, and
- *     the code that started the job discards the output.
- * (4) An optional job, such as a backup, is cancelled when other work asks with `makeWay`.
- * (5) A job that is cancelled for lack of memory fails, so that its owner tries again.
  */
 import { assert } from '../base/assert.ts';
 import { systemMemory, threadBytes } from '../base/system-memory.ts';
@@ -24,7 +22,7 @@ import { Failure } from '../platform/failure.ts';
 import type { JobKind, RunningJob, ThreadData, Threads } from '../platform/threads.ts';
 import { JobProgress } from './job-progress.ts';
 
-/** Why a job failed; see (5). */
+/** Why a job failed after `cancelForMemory`. */
 export const lackOfMemory =
   'The snapshot was cancelled, because writes outran it and memory reached its limit';
 
@@ -100,12 +98,12 @@ export class SnapshotJobs {
     return this.#running?.purpose;
   }
 
-  /** True if a job is running that other work must simply wait for; see (4). */
+  /** True if a job is running that other work must simply wait for. */
   get isOccupied(): boolean {
     return this.#running !== undefined && this.#running.yieldsTo === undefined;
   }
 
-  /** Returns true if a job can start now. Otherwise asks the running job to give way; see (4). */
+  /** Returns true if a job can start now. Otherwise asks the running job to give way. */
   makeWay(purpose: SnapshotPurpose): boolean {
     const running = this.#running;
     if (running?.isCancelled === false && running.yieldsTo?.(purpose) === true) this.cancel();
@@ -151,7 +149,7 @@ export class SnapshotJobs {
       /** Receives the job's messages as they arrive. If set, `done` does not get the messages. */
       readonly reported?: (message: ThreadData) => void;
       readonly threads?: Threads;
-      /** See (4). If it returns true, the job is cancelled. */
+      /** Makes the job optional. If it returns true, the job is cancelled. */
       readonly yieldsTo?: Running['yieldsTo'];
     },
   ): Failure | undefined {
@@ -223,7 +221,7 @@ export class SnapshotJobs {
     running.job?.cancel();
   }
 
-  /** See (5). */
+  /** Like `cancel`, but the job fails, so that its owner tries again. */
   cancelForMemory(): void {
     const running = this.#running;
     assert(running?.isCancelled === false, 'snapshot: only an active snapshot lacks memory');

@@ -7,9 +7,10 @@
  * Sending each chunk as a message would make the owner's thread run a full GC marking pass for
  * every 32 MB.
  *
- * (1) The job takes no further step while more than `aheadMax` chunks are unacknowledged. If a
- *     single step fills all slots, its remaining chunks are copied into messages.
- * (2) A slot is reused only after its chunk was acknowledged.
+ * The job takes no further step while more than `aheadMax` chunks are unacknowledged. If a
+ * single step fills all slots, its remaining chunks are copied into messages.
+ *
+ * (1) A slot is reused only after its chunk was acknowledged.
  */
 
 import { assert } from '../base/assert.ts';
