@@ -16,6 +16,7 @@ export const smallBlockBytesMax = 32_768;
 const slabPagesSmall = 8;
 const slabPagesLarge = 32;
 const slabPagesSmallBlockMax = 2048;
+const leftOverShareMax = 0.01;
 
 const sizes: number[] = [];
 for (let size = usualUnitBytes; size <= 512; size += unitBytes) sizes.push(size);
@@ -70,11 +71,15 @@ export function isFineClass(sizeClass: number): boolean {
  * Returns the number of pages in a slab for blocks of this size. A slab is a run of adjacent pages
  * that holds blocks of one size class. For the sizes that growing structures use, slabs are created
  * and freed often. These slabs have only two possible lengths, which avoids gaps between slabs.
- * Slabs for other sizes get the length that wastes the least space.
+ * Slabs for other sizes get the length that wastes the least space. For large blocks, a short slab
+ * that wastes little is preferred, because it fits the gaps that slabs of small blocks leave.
  */
 export function slabPagesFor(bytes: number): number {
   const isSmall = bytes <= slabPagesSmallBlockMax;
   if (isStep(bytes)) return isSmall ? slabPagesSmall : slabPagesLarge;
+  for (let pages = slabPagesSmall; !isSmall && pages < slabPagesLarge / 2; pages++) {
+    if ((pages * pageBytes) % bytes <= pages * pageBytes * leftOverShareMax) return pages;
+  }
   const most = isSmall ? 2 * slabPagesSmall : slabPagesLarge;
   let best = most;
   for (let pages = most; pages >= most / 2; pages--) {

@@ -151,9 +151,13 @@ export class ActiveDefrag {
     return this.#keepsLimit && this.#arena.activeBytes + this.#marginBytes >= this.#roomBytes;
   }
 
-  get #isOvergrown(): boolean {
+  get #overgrownBytes(): number {
     const bytes = this.#arena.usedBytes + this.#arena.compaction.wastedBytes;
-    return this.#keepsLimit && bytes > this.#roomBytes + marginsMax * this.#marginBytes;
+    return bytes - this.#roomBytes - marginsMax * this.#marginBytes;
+  }
+
+  get #isOvergrown(): boolean {
+    return this.#keepsLimit && this.#overgrownBytes > 0;
   }
 
   get #freedBytes(): number {
@@ -211,7 +215,7 @@ export class ActiveDefrag {
   readonly #returnsPages = ({ idleBytes, takenBytes }: PageUse): boolean => {
     if (this.#isOn && !this.#isNearLimit) return true;
     const copiedBytesMax = Math.min(copyRatioMax * idleBytes, marginsMax * this.#marginBytes);
-    return takenBytes <= copiedBytesMax && this.#isOvergrown;
+    return takenBytes <= Math.min(copiedBytesMax, this.#overgrownBytes);
   };
 
   /** As in Redis, the effort never falls within a cycle. */
