@@ -31,7 +31,7 @@ groups:
           runbook: docs/operations/cluster.md#recovering-a-cluster-that-is-down
       # A former primary counts its lost writes as soon as it returns, often before it is scraped.
       # increase() misses that count after a long absence, at a new address, or if it equals the
-      # count before the restart.
+      # count before the restart. The other alerts of this form have the same reason.
       - alert: WritesLost
         expr: >-
           increase(starling_lost_writes_commands[1h]) > 0
@@ -43,13 +43,21 @@ groups:
           summary: "{{ $labels.instance }} had to give up {{ $value }} writes in a failover: REPLICATION LEDGER has them"
           runbook: docs/operations/replication.md#recovering-lost-writes
       - alert: PrimaryRolledBack
-        expr: increase(starling_primary_rollbacks[1h]) > 0 or (starling_primary_rollbacks > 0 and redis_uptime_in_seconds < 3600)
+        expr: >-
+          increase(starling_primary_rollbacks[1h]) > 0
+          or (starling_primary_rollbacks > 0 and redis_uptime_in_seconds < 3600)
+          or (starling_primary_rollbacks > 0
+          unless starling_primary_rollbacks == last_over_time(starling_primary_rollbacks[1d] offset 1h))
         labels: { severity: critical }
         annotations:
           summary: "The primary of {{ $labels.instance }} restarted with less data: the replica's log says what was kept"
           runbook: docs/operations/replication.md#when-a-primary-restarts-with-less-data
       - alert: KeptDataDropped
-        expr: increase(starling_kept_files_dropped[1h]) > 0 or (starling_kept_files_dropped > 0 and redis_uptime_in_seconds < 3600)
+        expr: >-
+          increase(starling_kept_files_dropped[1h]) > 0
+          or (starling_kept_files_dropped > 0 and redis_uptime_in_seconds < 3600)
+          or (starling_kept_files_dropped > 0
+          unless starling_kept_files_dropped == last_over_time(starling_kept_files_dropped[1d] offset 1h))
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} could not keep a copy of replaced data: its log says which"
@@ -281,7 +289,11 @@ groups:
           summary: "{{ $labels.instance }} reports Raft members whose data still differs: see RAFT COMPARE"
           runbook: docs/runbooks/divergence.md
       - alert: RaftDifferenceFound
-        expr: increase(starling_raft_differences[1h]) > 0
+        expr: >-
+          increase(starling_raft_differences[1h]) > 0
+          or (starling_raft_differences > 0 and redis_uptime_in_seconds < 3600)
+          or (starling_raft_differences > 0
+          unless starling_raft_differences == last_over_time(starling_raft_differences[1d] offset 1h))
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has seen Raft members with different data: see its log and raft/divergence.txt"

@@ -55,7 +55,7 @@ const healthy: Series = {
   starling_lost_writes_commands: 0,
   starling_lost_writes_unsaved: 0,
   starling_kept_files_dropped: 0,
-  starling_primary_rollbacks: 3,
+  starling_primary_rollbacks: 0,
   starling_sync_writes_unconfirmed: 3,
   [linkUp]: 1,
   [replicaLag]: 1,
@@ -99,6 +99,17 @@ const healthy: Series = {
   [elections('handover')]: 9,
 };
 
+/** The cases for a counter of events that can happen while the node is not scraped. */
+const eventCases = (alert: string, counter: string): [string | undefined, number, Series][] => [
+  [alert, 72, { [counter]: '0x70 1 1' }],
+  // The node returns at a new address, after 90 minutes, and restarted with its earlier count.
+  [alert, 12, { [counter]: '_x10 3x5' }],
+  [alert, 95, { [counter]: '0 0 _x90 3x5' }],
+  [alert, 70, { [counter]: 3, redis_uptime_in_seconds: 60 }],
+  // An old event does not fire again after a gap in the scrapes.
+  [undefined, 95, { [counter]: '3 3 _x90 3x5' }],
+];
+
 /**
  * Each case gives the one alert that must fire (or undefined for none), the minute at which it is
  * checked, and the metrics that differ from those of a healthy node.
@@ -108,24 +119,9 @@ const cases: readonly (readonly [string | undefined, number, Series])[] = [
   ['NodeDown', 10, { up: '1 1 0x20', redis_up: '1 1' }],
   ['ClusterDown', 2, { redis_cluster_state: 0 }],
   ['ClusterSlotsFail', 2, { redis_cluster_slots_fail: 5 }],
-  ['WritesLost', 2, { starling_lost_writes_commands: rising(1) }],
-  // The former primary returns at a new address, after 90 minutes, and with its earlier count.
-  ['WritesLost', 12, { starling_lost_writes_commands: '_x10 3x5' }],
-  ['WritesLost', 95, { starling_lost_writes_commands: '0 0 _x90 3x5' }],
-  [
-    'WritesLost',
-    70,
-    {
-      starling_lost_writes_commands: 3,
-      starling_primary_rollbacks: 0,
-      redis_uptime_in_seconds: 60,
-    },
-  ],
-  // An old loss does not fire again after a gap in the scrapes.
-  [undefined, 95, { starling_lost_writes_commands: '3 3 _x90 3x5' }],
-  ['PrimaryRolledBack', 2, { starling_primary_rollbacks: rising(1) }],
-  ['PrimaryRolledBack', 2, { redis_uptime_in_seconds: 60 }],
-  ['KeptDataDropped', 2, { starling_kept_files_dropped: rising(1) }],
+  ...eventCases('WritesLost', 'starling_lost_writes_commands'),
+  ...eventCases('PrimaryRolledBack', 'starling_primary_rollbacks'),
+  ...eventCases('KeptDataDropped', 'starling_kept_files_dropped'),
   ['LostWritesUnsaved', 1, { starling_lost_writes_unsaved: 1 }],
   ['WritesUnconfirmed', 2, { starling_sync_writes_unconfirmed: rising(1) }],
   ['ReplicaWithoutPrimary', 2, { [linkUp]: 0 }],
@@ -186,7 +182,7 @@ const cases: readonly (readonly [string | undefined, number, Series])[] = [
   ['RaftFrequentElections', 10, { [elections('timeout')]: rising(1) }],
   [undefined, 10, { [elections('handover')]: rising(1) }],
   ['RaftDataDiffers', 6, { starling_raft_data_differs: 1 }],
-  ['RaftDifferenceFound', 2, { starling_raft_differences: '0 0 1' }],
+  ...eventCases('RaftDifferenceFound', 'starling_raft_differences'),
   [
     'RaftSnapshotLate',
     2,
