@@ -84,6 +84,7 @@ function main(): void {
     execFileSync(process.execPath, [script, ...platforms], {
       stdio: ['ignore', 'ignore', 'inherit'],
     });
+    if (pins.some((each) => each.name.startsWith('linux'))) npm(clone, 'run', 'deb');
     packAs(clone, name, built);
     const checksums = checksumsOf(built);
     writeFileSync(join(built, checksumsFile), checksums);

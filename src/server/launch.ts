@@ -30,7 +30,7 @@ import { fitOpenFiles } from './open-files.ts';
 import type { Runtime, RuntimeOptions } from './runtime.ts';
 import { checkOption, readConfiguration, type StartConfiguration } from './startup-config.ts';
 import { fatal, runSteps, type Step } from './steps.ts';
-import { type Supervisor, superviseBy } from './supervised.ts';
+import { notifySystemd, type Supervisor, superviseBy } from './supervised.ts';
 import { warnOfBacklog, warnOfMaxmemory, warnOfSystem } from './system-checks.ts';
 
 export interface LaunchOptions {
@@ -313,6 +313,10 @@ export abstract class Launch<Node extends Runtime> {
     const { node } = this;
     node.http = createHttp(node, this.monitored(node));
     node.http.service.listen(() => done(undefined));
+  }
+
+  protected reportReady(): void {
+    if (this.#supervisor === 'systemd') notifySystemd(this.options.platform.host, this.log);
   }
 
   /** Logs the crash report and exits. */

@@ -82,6 +82,7 @@ class ServerLaunch extends Launch<Server> {
       always(() => this.#surveyDirectory(this.node)),
       (done) => this.#obtainData(this.node, done),
       always(() => this.#serveClients(this.node)),
+      always(() => this.reportReady()),
     ];
   }
 

@@ -1,13 +1,14 @@
 /**
  * Process supervision. Under Upstart, the process signals that it is ready by suspending itself,
  * and Upstart then resumes it. systemd expects notifications on a Unix datagram socket. Node cannot
- * send to such a socket, so the systemd unit must have the type `simple` or `exec`.
+ * send to such a socket, so the server runs `systemd-notify` (docs/decisions/linux-service.md).
  */
 import type { Config } from '../engine/config/config.ts';
+import { Failure } from '../platform/failure.ts';
 import type { Host } from '../platform/host.ts';
 import type { LogLines } from './log-lines.ts';
 
-export type Supervisor = 'upstart' | 'no';
+export type Supervisor = 'upstart' | 'systemd' | 'no';
 
 /** Returns the active supervisor. A supervised server does not daemonize. */
 export function superviseBy(config: Config, host: Host, log: LogLines): Supervisor {
@@ -15,15 +16,24 @@ export function superviseBy(config: Config, host: Host, log: LogLines): Supervis
     case 'upstart':
       return upstart(host, log);
     case 'systemd':
-      log.write(
-        'warning',
-        'systemd supervision requested or auto-detected, but Starling does not support ' +
-          'sd_notify: use a unit of Type=exec or Type=simple',
-      );
-      return 'no';
+      return systemd(host, log);
     default:
       return 'no';
   }
+}
+
+/** Lets `systemctl start` return, and the units that are ordered after this one start. */
+export function notifySystemd(host: Host, log: LogLines): void {
+  host.runProgram(['systemd-notify', '--ready', '--status=Ready to accept connections'], (end) => {
+    if (!(end instanceof Failure) && end.code === 0 && end.signal === 0) return;
+    const reason =
+      end instanceof Failure ? end.message : `status ${end.code}, signal ${end.signal}`;
+    log.write(
+      'warning',
+      `Failed to report readiness with systemd-notify (${reason}). ` +
+        'Allow the unit to run that program, or use Type=exec.',
+    );
+  });
 }
 
 function supervisorOf(config: Config, host: Host): string {
@@ -31,6 +41,20 @@ function supervisorOf(config: Config, host: Host): string {
   if (mode !== 'auto') return mode;
   if (host.environment('UPSTART_JOB') !== undefined) return 'upstart';
   return host.environment('NOTIFY_SOCKET') === undefined ? 'no' : 'systemd';
+}
+
+function systemd(host: Host, log: LogLines): Supervisor {
+  if (host.environment('NOTIFY_SOCKET') === undefined) {
+    log.write('warning', 'systemd supervision error: NOTIFY_SOCKET not found!');
+    return 'no';
+  }
+  log.write(
+    'notice',
+    'Supervised by systemd. Please make sure you set appropriate values for TimeoutStartSec and ' +
+      'TimeoutStopSec in your service unit.',
+  );
+  log.write('notice', 'systemd sees that Starling is ready only if the unit has NotifyAccess=all.');
+  return 'systemd';
 }
 
 function upstart(host: Host, log: LogLines): Supervisor {

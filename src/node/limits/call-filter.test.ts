@@ -9,6 +9,7 @@ test("any system call filter may kill, except a container runtime's", () => {
   };
   assert.equal(mayKill(0, '', { INVOCATION_ID: '1' }), false);
   assert.equal(mayKill(2), true);
+  assert.equal(mayKill(2, '', { INVOCATION_ID: '1', STARLING_OPTIONAL_CALLS: 'yes' }), false);
   assert.equal(mayKill(2, '/.dockerenv'), false);
   assert.equal(mayKill(2, '', { KUBERNETES_SERVICE_HOST: 'api' }), false);
   assert.equal(mayKill(2, '/.dockerenv', { INVOCATION_ID: '1' }), true);

@@ -21,6 +21,7 @@ export function areOptionalCallsSafe(): boolean {
 
 /** The filter of a container runtime returns errors. systemd, which sets INVOCATION_ID, kills. */
 export function filterMayKill(read: TextOf, environment: NodeJS.ProcessEnv): boolean {
+  if (environment.STARLING_OPTIONAL_CALLS === 'yes') return false;
   const status = read('/proc/self/status');
   if (status !== undefined && !/^Seccomp:\s+2/m.test(status)) return false;
   const containerMark =

@@ -61,6 +61,7 @@ class SentinelLaunch extends Launch<SentinelNode> {
       (done) => done(this.announce()),
       (done) => this.listenHttp(done),
       always(() => this.#begin(this.node)),
+      always(() => this.reportReady()),
     ];
   }
 

@@ -30,7 +30,14 @@ test('settings, commands, modules and types that Starling lacks are named', asyn
   const { findings, notes } = await check();
   assert.deepEqual(
     [...findings.map(({ text }) => text), ...notes].map((text) => text.split(': ')[1]),
-    ['maxmemory-policy, supervised.', 'GRAPH.QUERY.', 'graph.', 'graphdata.', 'graph-token.'],
+    [
+      'maxmemory-policy.',
+      'GRAPH.QUERY.',
+      'graph.',
+      'graphdata.',
+      'docs/operations/debian.md.',
+      'graph-token.',
+    ],
   );
 });
 

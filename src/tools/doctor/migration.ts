@@ -64,6 +64,9 @@ export async function checkMigration(
   if (servers.length > 0 && findings.length + notChecked.length === 0) {
     notes.push('The settings, commands and data types in use would work on Starling.');
   }
+  if (servers.some(({ info }) => info.text('process_supervised') === 'systemd')) {
+    notes.push("Redis's systemd unit needs a drop-in for Starling: docs/operations/debian.md.");
+  }
   if (unknown.size > 0) {
     notes.push(
       'Starling does not start if the configuration file sets one of these: ' +
@@ -76,10 +79,7 @@ export async function checkMigration(
 /** Adds the directives that Starling lacks to `unknown`. CONFIG GET lists them even if unset. */
 function refusedSettings(node: Node, unknown: Set<string>): string[] {
   const config = new Config({ directory: '/', changeDirectory: (path) => ({ path }), log() {} });
-  const refused = [
-    ...(node.info.text('process_supervised') === 'systemd' ? ['supervised'] : []),
-    ...(setting(node, 'syslog-enabled') === 'yes' ? ['syslog-enabled'] : []),
-  ];
+  const refused = setting(node, 'syslog-enabled') === 'yes' ? ['syslog-enabled'] : [];
   for (const [name, value] of node.config ?? []) {
     if (value === '') continue;
     const entry = config.find(name);

@@ -13,6 +13,7 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { shippedProgram } from '../../../scripts/bundle.ts';
 import type { Network } from '../../system/raft/network.ts';
@@ -29,6 +30,7 @@ const pollMs = 700;
 const disconnected =
   /Connection refused|Connection reset by peer|Broken pipe|Server closed the connection/;
 const bin = join(tmpdir(), 'bin');
+const unit = fileURLToPath(new URL('../packaging/systemd/starling@.service', docs));
 
 const run = async (name: string): Promise<string> =>
   `exec node "${await shippedProgram(name)}" "$@"`;
@@ -37,6 +39,7 @@ const scripts = {
   'starling-backup': await run('starling-backup'),
   'starling-cli': `[ -p /dev/stdout ] || set -- --no-raw "$@"\n${await run('starling-cli')}`,
   systemctl: readFileSync(new URL('../test/compat/manual/systemctl.sh', docs), 'utf8'),
+  'apt-get': `mkdir /etc/starling && cp "${unit}" /etc/systemd/system`,
   useradd: 'for name; do :; done; echo "$name:x:0:0::/:" >> /etc/passwd',
 };
 

@@ -3,11 +3,8 @@
  * supply the commands and their output. This file supplies the faults, and checks the data.
  */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync, readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { scratchDirectory } from '../../system/program.ts';
 import { testApart } from '../../system/raft/apart.ts';
 import { isApart } from '../../system/raft/network.ts';
 import { docs } from './blocks.ts';
@@ -238,17 +235,5 @@ else {
     assert.equal(pattern.exec('ab12: 10.0.0.1:6379 7 keys, 0 lost\n')?.groups?.id, 'ab12');
     assert.doesNotMatch('ab12: 10.0.0.2:6379 7 keys, 0 lost\n', pattern);
     assert.doesNotMatch('ab12: 10.0.0.1:6379 7 keys, 1 lost\n', pattern);
-  });
-
-  const skip = spawnSync('systemd-analyze', ['--version']).status !== 0 && 'needs systemd-analyze';
-  test('systemd accepts the service unit', { skip }, (t) => {
-    const page = readFileSync(new URL('deployment/README.md', docs), 'utf8');
-    const [unit] = /^\[Unit\][^`]*/m.exec(page) ?? assert.fail('no unit');
-    const path = join(scratchDirectory(t), 'starling@server.service');
-    // The program must be installed.
-    writeFileSync(path, unit.replace('ExecStart=starling ', 'ExecStart=true '));
-    const { status, stderr } = spawnSync('systemd-analyze', ['verify', path]);
-    assert.equal(status, 0, String(stderr));
-    assert.doesNotMatch(String(stderr), /starling@/);
   });
 }

@@ -9,7 +9,7 @@ case "$verb $1" in
   'kill -s') signal=$2; shift 2 ;;
 esac
 
-setting() { sed -n "s/%i/${unit#*@}/g; s/^$1=//p" "/etc/systemd/system/${unit%@*}@.service"; }
+setting() { sed -n "s/%i/${unit#*@}/g; s|/usr/bin/||; s/^$1=//p" "/etc/systemd/system/${unit%@*}@.service"; }
 
 # A unit holds its lock while it runs.
 for unit; do

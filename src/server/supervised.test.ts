@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Failure } from '../platform/failure.ts';
+import type { ProgramEnd } from '../platform/host.ts';
+import { SimServer } from '../sim/testing.ts';
+
+const success = { code: 0, signal: 0 };
+
+/**
+ * Restarts a server that has saved a key. Returns each program that it ran, with the log so far.
+ */
+function restart(mode: string, socket: string | undefined, end: ProgramEnd = success) {
+  const sim = new SimServer(1);
+  sim.start([]);
+  assert.ok(sim.isReady());
+  sim.ask('SET', 'k', 'v');
+  sim.ask('SHUTDOWN', 'SAVE');
+  const runs: { args: readonly string[]; log: string }[] = [];
+  sim.start(['--supervised', mode], ({ host }) => {
+    host.environment = (name) => (name === 'NOTIFY_SOCKET' ? socket : undefined);
+    host.runProgram = (args, ended) => {
+      runs.push({ args, log: sim.machine.lines.join('\n') });
+      ended(end);
+      return { pid: 1, kill() {} };
+    };
+    return undefined;
+  });
+  assert.ok(sim.isReady());
+  return { runs, log: sim.machine.lines.join('\n') };
+}
+
+test('a supervised server notifies systemd once, after it has loaded its data', () => {
+  for (const mode of ['systemd', 'auto']) {
+    const { log, runs } = restart(mode, '/run/notify');
+    assert.equal(runs.length, 1);
+    assert.deepEqual(runs[0].args.slice(0, 2), ['systemd-notify', '--ready']);
+    assert.match(runs[0].log, /DB loaded from disk/);
+    assert.doesNotMatch(log, /Failed to report/);
+  }
+});
+
+test('a notification needs both the directive and the socket', () => {
+  assert.deepEqual(restart('no', '/run/notify').runs, []);
+  const { log, runs } = restart('systemd', undefined);
+  assert.deepEqual(runs, []);
+  assert.match(log, /NOTIFY_SOCKET not found/);
+});
+
+test('a server that cannot notify systemd says so and keeps running', () => {
+  const ends = [new Failure('EACCES', 'denied'), { code: 1, signal: 0 }, { code: 0, signal: 31 }];
+  for (const end of ends) {
+    assert.match(restart('systemd', '/run/notify', end).log, /Failed to report readiness/);
+  }
+});
