@@ -7,7 +7,7 @@ import type { Config } from '../../engine/config/config.ts';
 import { DiskMount } from '../../platform/disk-mount.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { DirectoryStore } from './directory-store.ts';
+import { DirectoryStore } from './directory/store.ts';
 import { EncryptedStore } from './encrypted-store.ts';
 import { type S3Directive, s3Settings } from './s3/settings.ts';
 import { S3Store } from './s3/store.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Clock } from '../../platform/clock.ts';
-import type { Disk, FileStat } from '../../platform/disk.ts';
-import { DiskMount } from '../../platform/disk-mount.ts';
-import { DirectoryStore } from './directory-store.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import type { Disk, FileStat } from '../../../platform/disk.ts';
+import { DiskMount } from '../../../platform/disk-mount.ts';
+import { DirectoryStore } from './store.ts';
 
 test('tidying spares the records that a server writes during its first listing', () => {
   const records = ['a.slots', 'cluster-a.shard', 'cluster-a.shard.age', 'a.settings'];

@@ -6,14 +6,14 @@
  * A file has the suffix `.part` until it is complete and fsynced.
  */
 
-import type { Clock } from '../../platform/clock.ts';
-import { type Done, Failure } from '../../platform/failure.ts';
-import type { FilePart, Mount } from '../../platform/mount.ts';
-import { forEachParallel } from '../../platform/parallel.ts';
-import { changesUpTo } from './listing.ts';
-import type { BackupStore, Scan, StoredFile, Upload } from './store.ts';
-import { isUnanswered } from './transfer/silence.ts';
-import { TimedMount } from './transfer/timed-mount.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import { type Done, Failure } from '../../../platform/failure.ts';
+import type { FilePart, Mount } from '../../../platform/mount.ts';
+import { forEachParallel } from '../../../platform/parallel.ts';
+import { changesUpTo } from '../listing.ts';
+import type { BackupStore, Scan, StoredFile, Upload } from '../store.ts';
+import { isUnanswered } from '../transfer/silence.ts';
+import { TimedMount } from '../transfer/timed-mount.ts';
 
 const partial = '.part';
 /** A shard's slots, its cluster and a group's settings may be written during the first listing. */
