@@ -44,12 +44,23 @@ export type Matcher = (file: ChangesFile, command: LoggedCommand) => Change | un
 
 export interface ChangeSearch {
   readonly newMatcher: () => Matcher;
+  /** Wraps a section's matcher in one that depends on other files. */
+  readonly refine?:
+    | ((matcher: Matcher, section: SectionStart, done: Done<Matcher>) => void)
+    | undefined;
   /** The maximum number of changes to return. */
   readonly count: number;
   /** Changes after this second are ignored. */
   readonly toSecond?: number | undefined;
   /** If set, the first changes from this second on are wanted instead of the most recent. */
   readonly sinceSecond?: number | undefined;
+}
+
+export interface SectionStart {
+  /** Restores the data as it was before the section's first file. */
+  readonly plan: RestorePlan;
+  /** The time of the section's last file. */
+  readonly endMs: number;
 }
 
 interface Section {
@@ -77,10 +88,18 @@ export function findChanges(
       return;
     }
     const limits = { count: count - found.length, toSecond: Math.min(toSecond, section.toSecond) };
-    scanFiles(source, { ...search, ...section, ...limits }, (more) => {
-      if (more instanceof Failure) done(more);
-      else next(isForward ? [...found, ...more] : [...more, ...found]);
-    });
+    const scan: Done<Matcher> = (matcher) => {
+      if (matcher instanceof Failure) {
+        done(matcher);
+        return;
+      }
+      scanFiles(source, { ...search, ...section, ...limits, newMatcher: () => matcher }, (more) => {
+        if (more instanceof Failure) done(more);
+        else next(isForward ? [...found, ...more] : [...more, ...found]);
+      });
+    };
+    if (search.refine === undefined) scan(search.newMatcher());
+    else search.refine(search.newMatcher(), startOf(spans, section, toSecond), scan);
   };
   next([]);
 }
@@ -144,7 +163,18 @@ function withPlan(spans: readonly Span[], change: Change): FoundChange {
   };
 }
 
-function planBefore(spans: readonly Span[], { file, unitAt }: Change): RestorePlan {
+function startOf(spans: readonly Span[], { changes }: Section, toSecond: number): SectionStart {
+  const { changes: files, snapshot } = planBefore(spans, { file: changes[0], unitAt: 0 });
+  return {
+    plan: { snapshot, changes: files.slice(0, -1), toSecond: undefined },
+    endMs: Math.min(changes[changes.length - 1].atMs, toSecond * 1000),
+  };
+}
+
+function planBefore(
+  spans: readonly Span[],
+  { file, unitAt }: Pick<Change, 'file' | 'unitAt'>,
+): RestorePlan {
   const span = spans.findLast(({ changes }) => changes.includes(file));
   assert(span !== undefined, 'change search: a searched file belongs to a span');
   const changes = span.changes.slice(0, span.changes.indexOf(file) + 1);

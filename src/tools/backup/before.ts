@@ -18,6 +18,7 @@ import {
 } from '../../services/backup/change-search.ts';
 import {
   type BackupSource,
+  isRaftShard,
   logEndText,
   pointText,
   secondText,
@@ -26,8 +27,9 @@ import type { Context } from './context.ts';
 import { KeySelection } from './key-selection.ts';
 import { commandMatchers } from './matchers.ts';
 import { outcome, required } from './outcome.ts';
-import { dropsIndex, runsOtherCommands } from './replicated-forms.ts';
+import { dropsIndex, resemblesMigration, runsOtherCommands } from './replicated-forms.ts';
 import { commandText } from './report.ts';
+import type { SlotMoves } from './slot-moves.ts';
 
 const lookBackSeconds = 60;
 const advice = 'starling-backup changes lists the changes of a key, with IDs for --before.';
@@ -35,18 +37,20 @@ const advice = 'starling-backup changes lists the changes of a key, with IDs for
 export async function findBefore(
   { options, report, sinceSecond }: Context,
   source: BackupSource,
-  toSecond: number | undefined,
+  { moves, toSecond }: { readonly moves: SlotMoves; readonly toSecond: number | undefined },
 ): Promise<FoundChange | undefined> {
   const { before } = options;
   type Found = readonly FoundChange[];
   if (isChangeId(before)) {
     return required(await outcome<Found>((done) => findChangeById(source, before, done))).at(0);
   }
+  const refine = resemblesMigration(nameOf(before)) ? moves.skipping(source) : undefined;
   const find = async (
     newMatcher: () => Matcher,
     period = { sinceSecond, toSecond },
   ): Promise<FoundChange | undefined> => {
-    const [watched, search] = [report.searching(source), { newMatcher, count: 1, ...period }];
+    const watched = report.searching(source);
+    const search = { newMatcher, refine, count: 1, ...period };
     return required(await outcome<Found>((done) => findChanges(watched, search, done))).at(0);
   };
   const matchers = commandMatchers(before, options);
@@ -62,6 +66,14 @@ export async function findBefore(
       const hint = 'If it belongs to the incident, give an earlier time.';
       report.warn(`${source.directory}: ${describe(earlier)} is just before --since. ${hint}`);
     }
+  }
+  // Outside Raft mode, a client's deletion during a migration is skipped too.
+  const skipped = [...moves.secondsOf(source)]
+    .filter((second) => second >= (sinceSecond ?? found?.second ?? 0))
+    .sort((a, b) => a - b);
+  if (skipped.length > 0 && !isRaftShard(source)) {
+    const period = `from ${secondText(skipped[0])} to ${secondText(skipped[skipped.length - 1])}`;
+    report.warn(`${source.directory}: ignoring deletions in migrating slots ${period}. ${advice}`);
   }
   if (found === undefined) return undefined;
   const [typed, logged] = [nameOf(before), asciiLower(found.words[0])];

@@ -31,6 +31,7 @@ import { KeySelection } from './key-selection.ts';
 import { outcome, refusal, required } from './outcome.ts';
 import { commandText } from './report.ts';
 import { isShard, ownersAt, planShards, readShard, type Shard } from './shards.ts';
+import { SlotMoves } from './slot-moves.ts';
 import { awaitTarget, type ListedBackup } from './uploads.ts';
 
 /** The part of a restore that comes from the backup of one server or one shard. */
@@ -69,7 +70,8 @@ export async function planRecovery(context: Context): Promise<readonly Part[]> {
   if (sources.length > 1) throw severalBackups(options.destination, sources);
   const [source] = sources;
   if (options.before === '') return [partAt(context, source, second)];
-  const found = await findBefore(context, source, second);
+  const moves = new SlotMoves(sources);
+  const found = await findBefore(context, source, { moves, toSecond: second });
   if (found === undefined) throw notFound(context, sources);
   checkSearched(context, source, { fromMs: found.second * 1000, toSecond: second });
   return [partBefore(context, source, found)];
@@ -231,30 +233,27 @@ async function planRaftCluster(
  * shard that ran the command within `incidentSeconds` of that occurrence. Throws if no shard ran
  * the command. With `--since`, each shard's first match counts.
  */
-async function searchAll(
+export async function searchAll(
   context: Context,
   sources: readonly BackupSource[],
   second: number | undefined,
 ): Promise<ReadonlyMap<BackupSource, FoundChange>> {
   const found: [BackupSource, FoundChange][] = [];
+  const moves = new SlotMoves(sources);
   for (const source of sources) {
-    const change = await findBefore(context, source, second);
+    const change = await findBefore(context, source, { moves, toSecond: second });
     if (change !== undefined) found.push([source, change]);
   }
   if (found.length === 0) throw notFound(context, sources);
-  if (context.sinceSecond !== undefined) {
-    // The change log does not tell the deletions of a slot migration from those of clients.
-    for (const [{ directory }, { words }] of found) {
-      if (sources.length === 1 || !/^(?:del|unlink)$/i.test(words[0])) continue;
-      context.report.warn(
-        `${directory}: the restore stops at ${commandText(words)}. If a slot migration deleted ` +
-          'that key, give --since a time after the migration, or later writes will be missing.',
-      );
-    }
-    return new Map(found);
-  }
   const last = Math.max(...found.map(([, change]) => change.second));
-  return new Map(found.filter(([, change]) => change.second >= last - incidentSeconds));
+  const fromSecond = context.sinceSecond ?? last - incidentSeconds;
+  const incident = found.filter(([, change]) => change.second >= fromSecond);
+  const first = Math.min(...incident.map(([, change]) => change.second));
+  // A shard must not be restored past a migration that the other shard is restored to before.
+  const followsMove = ([source, change]: (typeof found)[number]): boolean =>
+    change.second > first &&
+    [...moves.secondsOf(source)].some((moved) => moved >= first && moved <= change.second);
+  return new Map(incident.filter((match) => !followsMove(match)));
 }
 
 /** Describes the recovery point, for example `2026-12-21T14:02:59Z, just before FLUSHALL`. */

@@ -75,6 +75,12 @@ export function runsOtherCommands(name: string): boolean {
   return containers.has(name);
 }
 
+/** Returns true for a command that the deletions of a slot migration could be mistaken for. */
+export function resemblesMigration(name: string): boolean {
+  if (['migrate', 'trimslots', 'cluster'].includes(name)) return false;
+  return usualForms(name).has('del') || exceptionalForms(name).has('del') || containers.has(name);
+}
+
 export function dropsIndex(name: string): boolean {
   return usual.get(name)?.includes('ft.dropindex') === true;
 }

@@ -105,13 +105,16 @@ export function planShards(
 
 /** Returns the latest second, up to `second`, that is not next to a slot migration; see (2). */
 function quietSecond(shards: readonly Shard[], second: number): number {
-  const moves = shards.flatMap(({ claims }) =>
-    claims.filter((claim, i) => i > 0 && !isSame(claim.slots, claims[i - 1].slots)),
-  );
+  const moves = shards.flatMap(({ claims }) => movesOf(claims));
   const seconds = moves.map(({ atMs }) => Math.floor(atMs / 1000)).sort((a, b) => b - a);
   let at = second;
   for (const moved of seconds) if (Math.abs(at - moved) <= 1) at = moved - 2;
   return at;
+}
+
+/** Returns the claims of a shard that change its slots. */
+export function movesOf(claims: readonly Claim[]): Claim[] {
+  return claims.filter((claim, i) => i > 0 && !isSame(claim.slots, claims[i - 1].slots));
 }
 
 function isSame(one: readonly number[], other: readonly number[]): boolean {
