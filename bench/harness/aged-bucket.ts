@@ -22,8 +22,7 @@ interface BucketPlan extends History {
 }
 
 const stream = 'aaaaaaaa';
-const pageKeys = 1000;
-const emptySnapshot = Buffer.from(`REDIS0011\xff${'\0'.repeat(8)}`, 'latin1');
+const snapshot = Buffer.from(`REDIS0011\x00\x01k\x01v\xff${'\0'.repeat(8)}`, 'latin1');
 
 /** Sets the environment, so that the programs which are started afterwards use the bucket. */
 export async function startAgedBucket(plan: BucketPlan): Promise<Worker> {
@@ -35,12 +34,13 @@ export async function startAgedBucket(plan: BucketPlan): Promise<Worker> {
   return worker;
 }
 
-/** Yields the names that follow `after`, with one snapshot per day. */
+/** Yields the names that follow `after`, with the snapshots that the default policy keeps. */
 export function* historyNames({ seconds, startMs }: History, after = ''): Generator<string> {
   const from = Math.max(0, Math.floor(((timeOfName(after) ?? 0) - startMs) / 1000));
   for (let second = from; second < seconds; second++) {
     const file = { atMs: startMs + 1000 * second, stream, number: second + 1 };
-    const names = second % 86_400 === 0 ? [snapshotName({ ...file, keys: 0 })] : [];
+    const period = seconds - second > 86_400 ? 86_400 : 3600;
+    const names = second % period === 0 ? [snapshotName({ ...file, keys: 1 })] : [];
     names.push(changesName({ ...file, atMs: file.atMs + 999 }));
     yield* names.filter((name) => name > after);
   }
@@ -54,13 +54,13 @@ function serve(plan: BucketPlan): void {
       (name) => query.get(name)?.slice('one/'.length) ?? '',
     );
     const after = query.get('continuation-token') ?? start;
+    const pageKeys = Number(query.get('max-keys') ?? 1000);
     const names: string[] = [];
     for (const name of prefix === '' ? historyNames(plan, after) : []) {
       if (!removed.has(name) && names.push(name) > pageKeys) break;
     }
-    names.push(
-      ...[...added.keys()].filter((name) => name > after && name.startsWith(prefix)).sort(),
-    );
+    names.push(...[...added.keys()].filter((name) => name > after && name.startsWith(prefix)));
+    names.sort();
     const page = names.slice(0, pageKeys).map((name) => {
       const size = added.get(name)?.length ?? 200;
       return `<Contents><Key>one/${name}</Key><Size>${size}</Size></Contents>`;
@@ -73,13 +73,13 @@ function serve(plan: BucketPlan): void {
     const body = await buffer(request);
     await sleep(plan.roundTripMs);
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://127.0.0.1');
-    const name = pathname.split('/')[3];
+    const name = pathname.slice('/bucket/one/'.length);
     response.setHeader('etag', '"1"');
     if (request.method === 'PUT') added.set(name, body);
     else if (request.method === 'DELETE' && !added.delete(name)) removed.add(name);
     if (request.method !== 'GET' || searchParams.has('uploads')) response.end();
-    else if (name === undefined) response.end(list(searchParams));
-    else if (name.endsWith('.rdb')) response.end(added.get(name) ?? emptySnapshot);
+    else if (name === '') response.end(list(searchParams));
+    else if (name.endsWith('.rdb')) response.end(added.get(name) ?? snapshot);
     else response.end(encodeChanges([encodeRequest(['INCR', 'count'])], name));
   };
   const server = createServer((request, response) => {

@@ -27,11 +27,25 @@ export function threadCpuSeconds(pid: number, thread = pid): number {
   return parseCpuSeconds(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1'));
 }
 
+/** Returns the CPU seconds of a process and its running children, including exited threads. */
+export function familyCpuSeconds(pid: number): number {
+  const ticksPerSecond = 100;
+  return [pid, ...childrenOf(pid)].reduce<number>((sum, one) => {
+    const stat = readFileSync(`/proc/${one}/stat`, 'latin1');
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    const [user, system] = fields.slice(11).map(Number);
+    return sum + (user + system) / ticksPerSecond;
+  }, 0);
+}
+
 /** Returns the memory of a process and its children, counting shared pages once. */
 export function familyBytes(pid: number): number {
-  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').trim().split(' ');
   const own = parseShareBytes(readFileSync(`/proc/${pid}/smaps_rollup`, 'latin1'));
-  return children.filter((child) => child !== '').reduce((sum, child) => sum + shareOf(child), own);
+  return childrenOf(pid).reduce((sum, child) => sum + shareOf(child), own);
+}
+
+function childrenOf(pid: number): string[] {
+  return readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').match(/\d+/g) ?? [];
 }
 
 /** Returns 0 if the child has already exited. */

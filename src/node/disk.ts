@@ -75,6 +75,7 @@ export function nodeDisk(
     unlinkNow: (path) => replacing.retryNow(() => attemptVoid(() => fs.unlinkSync(at(path)))),
     mkdir: (path, done) => fs.mkdir(textIfUnicode(at(path)), answerVoid(done)),
     mkdirNow: (path, mode) => attemptVoid(() => fs.mkdirSync(textIfUnicode(at(path)), mode)),
+    rmdir: (path, done) => fs.rmdir(textIfUnicode(at(path)), answerVoid(done)),
     syncDirectory: (path, done) => syncDirectory(at(path), done),
     syncDirectoryNow: (path) => syncDirectoryNow(at(path)),
     stat(path, done) {

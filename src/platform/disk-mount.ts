@@ -16,17 +16,21 @@ import {
 import { forEachParallel } from './parallel.ts';
 
 const pageFiles = 250;
+const movesPerReport = 16;
+/** POSIX allows either of the last two for a directory with entries. */
+const unremovedCodes = ['ENOENT', 'ENOTEMPTY', 'EEXIST'];
 
-/** Visits the names in a directory, in any order. */
+/** Visits the names in a directory, in any order, until `visit` returns false. */
 export type NameReader = (
   path: string,
-  visit: (name: string) => void,
+  visit: (name: string) => boolean,
   done: Done<undefined>,
 ) => void;
 
 interface DiskMountOptions {
   readonly readNames?: NameReader | undefined;
   readonly statsAtOnce?: number;
+  readonly movesPerCall?: number;
 }
 
 type Handlers = {
@@ -40,15 +44,21 @@ export class DiskMount implements Mount {
   readonly #disk: Disk;
   readonly #readNames: NameReader;
   readonly #statsAtOnce: number;
+  readonly #movesPerCall: number;
   readonly #written = new Map<string, File>();
 
   constructor(
     disk: Disk,
-    { readNames = wholeReader(disk), statsAtOnce = 8 }: DiskMountOptions = {},
+    {
+      movesPerCall = 10_000,
+      readNames = wholeReader(disk),
+      statsAtOnce = 8,
+    }: DiskMountOptions = {},
   ) {
     this.#disk = disk;
     this.#readNames = readNames;
     this.#statsAtOnce = statsAtOnce;
+    this.#movesPerCall = movesPerCall;
   }
 
   readonly call: Mount['call'] = (name, request, listener) =>
@@ -101,7 +111,56 @@ export class DiskMount implements Mount {
     rename: ({ path, to }, { done }) => this.#disk.rename(path, to, this.#syncingParent(to, done)),
     mkdir: ({ path }, { done }) => this.#disk.mkdir(path, this.#syncingParent(path, done)),
     remove: ({ path }, { done }) => this.#close(path, () => this.#disk.unlink(path, done)),
+    removeIfEmpty: ({ path }, { done }) =>
+      this.#disk.rmdir(path, (failed) =>
+        done(unremovedCodes.includes(failed?.code ?? '') ? undefined : failed),
+      ),
+    distribute: (request, listener) => this.#distribute(request, listener),
   };
+
+  #distribute(
+    { before, directory, path, pattern }: MountRequest<'distribute'>,
+    { done, progressed }: MountListener<boolean>,
+  ): void {
+    const expression = new RegExp(pattern);
+    const groups = new Map<string, string[]>();
+    let [visited, found, moved] = [0, 0, 0];
+    const visit = (name: string): boolean => {
+      if (++visited % (16 * pageFiles) === 0) progressed();
+      if (name >= before || !expression.test(name)) return true;
+      const to = name.replace(expression, directory);
+      if (groups.get(to)?.push(name) === undefined) groups.set(to, [name]);
+      return ++found < this.#movesPerCall;
+    };
+    const moveGroup = ([to, names]: [string, string[]], next: Done<undefined>): void => {
+      const run = (name: string, renamed: Done<undefined>): void =>
+        this.#disk.rename(`${path}/${name}`, `${path}/${to}/${name}`, (failed) => {
+          if (failed === undefined && ++moved % movesPerReport === 0) progressed();
+          // Another process may have moved or removed the file.
+          renamed(failed?.code === 'ENOENT' ? undefined : failed);
+        });
+      this.#makeBelow(path, to, (unmade) => {
+        if (unmade !== undefined) next(unmade);
+        else
+          forEachParallel(names, { atOnce: 1, run }, this.#syncingParent(`${path}/${to}/`, next));
+      });
+    };
+    const end: Done<undefined> = (failed) =>
+      done(failed ?? (found === this.#movesPerCall && moved > 0));
+    this.#readNames(path, visit, (failed) => {
+      if (failed !== undefined) done(failed);
+      else forEachParallel([...groups], { atOnce: 1, run: moveGroup }, end);
+    });
+  }
+
+  #makeBelow(root: string, relative: string, done: Done<undefined>): void {
+    const paths = relative.split('/').map((_, i, all) => [root, ...all.slice(0, i + 1)].join('/'));
+    const run = (path: string, next: Done<undefined>): void =>
+      this.#disk.mkdir(path, (failed) =>
+        failed?.code === 'EEXIST' ? next(undefined) : this.#syncingParent(path, next)(failed),
+      );
+    forEachParallel(paths, { atOnce: 1, run }, done);
+  }
 
   #fileAt(path: string, failed: (failure: Failure) => void): File | undefined {
     const file = this.#written.get(path);
@@ -149,10 +208,11 @@ export class DiskMount implements Mount {
       names.length = countMax;
       last = names.at(-1);
     };
-    const visit = (name: string): void => {
+    const visit = (name: string): boolean => {
       if (++visited % (16 * pageFiles) === 0) progressed();
-      if (!isInRange(name, range) || (last !== undefined && name > last)) return;
+      if (!isInRange(name, range) || (last !== undefined && name > last)) return true;
       if (names.push(name) === 2 * countMax) trim();
+      return true;
     };
     const stated: Done<ReadonlyMap<string, FileStat>> = (stats) => {
       if (stats instanceof Failure) {
@@ -205,7 +265,7 @@ function wholeReader(disk: Disk): NameReader {
         done(names);
         return;
       }
-      for (const name of names) visit(name);
+      for (const name of names) if (!visit(name)) break;
       done(undefined);
     });
 }

@@ -42,6 +42,8 @@ export interface Disk {
   mkdir(path: string, done: Done<undefined>): void;
   /** `mode` gives the Unix permissions. Windows and the simulator ignore it. */
   mkdirNow(path: string, mode?: number): Failure | undefined;
+  /** The directory must be empty. */
+  rmdir(path: string, done: Done<undefined>): void;
 
   syncDirectory(path: string, done: Done<undefined>): void;
   syncDirectoryNow(path: string): Failure | undefined;

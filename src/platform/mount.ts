@@ -65,6 +65,14 @@ interface MountCalls {
   rename(request: Path & { readonly to: string }): undefined;
   mkdir(request: Path): undefined;
   remove(request: Path): undefined;
+  /** Removes a directory, unless it is missing or has entries. */
+  removeIfEmpty(request: Path): undefined;
+  /**
+   * Moves some of the files that sort before `before` and match the regular expression `pattern`
+   * into subdirectories, which it creates. `directory` is the pattern's replacement, and gives the
+   * relative path for a file. Returns true if there may be more such files.
+   */
+  distribute(request: Path & Readonly<Record<'before' | 'pattern' | 'directory', string>>): boolean;
 }
 
 export type MountCall = keyof MountCalls;

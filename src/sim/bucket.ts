@@ -115,7 +115,10 @@ export class SimBucket {
     const prefix = query.get('prefix') ?? '';
     const [from, start] = [after, prefix].map(decodeURIComponent);
     const keys = [...this.files.keys()].filter((key) => key > from && key.startsWith(start)).sort();
-    const page = keys.slice(0, this.keysOnPage);
+    const page = keys.slice(
+      0,
+      Math.min(this.keysOnPage, Number(query.get('max-keys') ?? this.keysOnPage)),
+    );
     if (query.has('delimiter')) {
       const names = new Set(keys.map((key) => key.slice(0, key.indexOf('/', prefix.length) + 1)));
       const common = [...names].map(

@@ -123,7 +123,7 @@ export class SimDisk {
     if (found === 'directory' && this.#below(to).length > 0) return failure('ENOTEMPTY');
     // Syncing the destination directory makes the renamed entry durable, even if the source
     // directory was never synced.
-    const moved = [from, ...this.#below(from)].map((path) => ({
+    const moved = [from, ...(found === 'directory' ? this.#below(from) : [])].map((path) => ({
       path,
       entry: this.#names.get(path),
     }));
@@ -159,6 +159,15 @@ export class SimDisk {
     if (this.#names.has(path)) return failure('EEXIST');
     if (!this.#hasDirectory(path)) return this.#missing(path);
     this.#change({ directory: directoryOf(path), apply: (names) => names.set(path, 'directory') });
+    return undefined;
+  }
+
+  rmdir(path: string): Failure | undefined {
+    if (this.#below(path).length > 0) return failure('ENOTEMPTY');
+    // A power failure cannot bring the files back without their directory.
+    const failed = this.syncDirectory(path);
+    if (failed !== undefined) return failed;
+    this.#change({ directory: directoryOf(path), apply: (names) => names.delete(path) });
     return undefined;
   }
 

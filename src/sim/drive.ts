@@ -91,6 +91,10 @@ export class SimDrive implements Disk {
     return this.#disk.mkdir(this.#path(path));
   }
 
+  rmdir(path: string, done: Done<undefined>): void {
+    this.#later<undefined>(() => this.#disk.rmdir(this.#path(path)), done);
+  }
+
   syncDirectory(path: string, done: Done<undefined>): void {
     const us = slowSyncUs(this.#simProcess, this.#random) || 1 + this.#random.below(callUsMax);
     this.#simProcess.after(us, () => done(this.#syncDirectory(path)));

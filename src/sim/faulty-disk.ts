@@ -91,6 +91,10 @@ export class FaultyDisk implements Disk {
     return this.#faultOf('mkdir', path)?.failure ?? this.#disk.mkdirNow(path, mode);
   }
 
+  rmdir(path: string, done: Done<undefined>): void {
+    this.#void('unlink', path, done, (then) => this.#disk.rmdir(path, then));
+  }
+
   syncDirectory(path: string, done: Done<undefined>): void {
     this.#void('syncDirectory', path, done, (then) => this.#disk.syncDirectory(path, then));
   }

@@ -1,7 +1,7 @@
 /** A simulated network file system for backups, which can be slow or stop responding. */
 import { assert } from '../base/assert.ts';
 import { DiskMount } from '../platform/disk-mount.ts';
-import { type Failure, failure } from '../platform/failure.ts';
+import { Failure, failure } from '../platform/failure.ts';
 import type { Mount } from '../platform/mount.ts';
 import type { Platform } from '../platform/platform.ts';
 import { FaultyDisk } from './faulty-disk.ts';
@@ -9,6 +9,8 @@ import { FaultyDisk } from './faulty-disk.ts';
 export class SimMount {
   /** Added to each call. If it is infinite, calls never complete. */
   delayMs = 0;
+  /** The number of names in all directories that have been read so far. */
+  listedNames = 0;
   readonly #root: string;
 
   constructor(root: string) {
@@ -18,7 +20,12 @@ export class SimMount {
   /** Returns a platform on which any access to the directory, except through `mount`, is a bug. */
   attach(platform: Platform): Platform {
     const { clock, disk } = platform;
-    const files = new DiskMount(disk);
+    const files = new DiskMount(
+      new FaultyDisk(disk, (call, path): undefined => {
+        const names = call === 'readDirectory' ? disk.readDirectoryNow(path) : [];
+        if (!(names instanceof Failure)) this.listedNames += names.length;
+      }),
+    );
     const delayed = new Set<{ readonly done: (failed: Failure) => void }>();
     const mount: Mount = {
       call: (name, request, listener) => {

@@ -31,6 +31,8 @@ const helpersMax = 4;
 /** Under a process limit, Node may wait forever for a thread that it could not start. */
 const startMsMax = 8000;
 const restartMs = 600_000;
+/** Without a helper, uploads wait while files are moved. */
+const localMovesPerCall = 1000;
 
 const nodeFlags = ['--max-semi-space-size=1', '--v8-pool-size=1'];
 
@@ -168,6 +170,7 @@ export class NodeMount implements Mount {
     this.#isLocalBusy = true;
     this.#local ??= new DiskMount(this.#disk, {
       statsAtOnce: 1,
+      movesPerCall: localMovesPerCall,
       readNames: isPlainNode ? readNames : undefined,
     });
     const progressed = (): void => {

@@ -11,11 +11,10 @@ export const readNames: NameReader = (path, visit, done) =>
       return;
     }
     const read = (error: Error | null, entry: Dirent | null): void => {
-      if (error || entry === null) {
+      if (error || entry === null || !visit(entry.name)) {
         dir.close(() => done(error ? failureOf(error) : undefined));
         return;
       }
-      visit(entry.name);
       dir.read(read);
     };
     dir.read(read);

@@ -35,6 +35,7 @@ export function withPriority(disk: Disk, makeRoom: MakeRoom): Disk {
     unlink: (path, done) => disk.unlink(path, done),
     unlinkNow: (path) => disk.unlinkNow(path),
     mkdir: (path, done) => disk.mkdir(path, done),
+    rmdir: (path, done) => disk.rmdir(path, done),
     syncDirectory: (path, done) => disk.syncDirectory(path, done),
     syncDirectoryNow: (path) => disk.syncDirectoryNow(path),
     stat: (path, done) => disk.stat(path, done),

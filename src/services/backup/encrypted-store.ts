@@ -39,6 +39,7 @@ export interface EncryptedStoreOptions {
 export class EncryptedStore implements BackupStore {
   readonly upload: BackupStore['upload'];
   readonly getFile: BackupStore['getFile'];
+  readonly archive: BackupStore['archive'];
   readonly #options: EncryptedStoreOptions;
   readonly #inner: BackupStore;
   /** Sizes of the encrypted files that were listed for reading. */
@@ -51,6 +52,7 @@ export class EncryptedStore implements BackupStore {
     const upload = store.upload?.bind(store);
     this.#inner = store;
     this.getFile = store.getFile?.bind(store);
+    this.archive = store.archive?.bind(store);
     this.upload =
       upload &&
       ((directory, name) => {

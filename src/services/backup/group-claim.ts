@@ -20,8 +20,8 @@ import {
   settingsName,
 } from './group-files.ts';
 import type { BackedUpGroup, BackupHost, GroupOrigin } from './host.ts';
-import { changesUpTo, hasSnapshot, listBack, listSome } from './listing.ts';
-import { stamp } from './names.ts';
+import { changesUpTo, hasSnapshot, listSome, nameFrom } from './listing.ts';
+import { listOutline } from './pruning/outline.ts';
 import type { StoredFile } from './store.ts';
 import type { Target } from './target.ts';
 
@@ -30,6 +30,8 @@ const retryUs = 5_000_000;
 const uploadPeriodUs = 1_000_000;
 /** Each listing goes this far back, for files that arrived late or are dated by a slow clock. */
 const overlapMs = 120_000;
+/** With an hourly schedule, a listing this far back reaches a snapshot. */
+const recentMs = 70 * 60_000;
 
 export class GroupClaim {
   /** `unknown` until the directory has been listed. */
@@ -103,12 +105,13 @@ export class GroupClaim {
       log.write('warning', `Backup refused: ${this.error}`);
     };
     this.#isBusy = true;
-    const except = changesUpTo();
-    // With these files, the older ones cannot change the verdict.
-    const isEnough = (stored: readonly StoredFile[]): boolean =>
-      hasSnapshot(stored) && settingsFiles(stored).length > 0;
-    if (isWhole) listBack(this.#target, { fromMs: nowMs, except, isEnough }, listed);
-    else listSome(this.#target, { after: stamp(this.#listedMs - overlapMs), except }, listed);
+    const after = nameFrom(isWhole ? nowMs - recentMs : this.#listedMs - overlapMs);
+    listSome(this.#target, { after, except: changesUpTo() }, (stored) => {
+      if (!isWhole || stored instanceof Failure) listed(stored);
+      // With these files, the older ones cannot change the verdict.
+      else if (hasSnapshot(stored) && settingsFiles(stored).length > 0) listed(stored);
+      else listOutline(this.#target, nowMs - overlapMs, listed);
+    });
   }
 
   #learn(stored: readonly StoredFile[], isWhole: boolean): void {

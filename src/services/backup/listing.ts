@@ -88,6 +88,6 @@ export function listAll({ directory, store }: BackupDirectory, done: Listed): vo
   store.scan(directory, scan, (failed) => done(failed ?? all.sort(byName)));
 }
 
-function byName(one: StoredFile, other: StoredFile): number {
+export function byName(one: StoredFile, other: StoredFile): number {
   return one.name < other.name ? -1 : 1;
 }

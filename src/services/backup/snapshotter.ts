@@ -287,10 +287,16 @@ export class Snapshotter {
     const { nowMs } = engine.keyspace;
     const pass = { retention: retentionOf(config), nowMs, latest: snapshotName(running) };
     this.isPruning = true;
-    running.target.pruner.run(pass, (failed) => {
+    const { pruner } = running.target;
+    pruner.run(pass, (failed) => {
       this.isPruning = false;
       if (this.isStopping) return;
       this.isPruneOk = failed === undefined;
+      pruner.archive(nowMs, ({ message }) => {
+        if (this.isStopping) return;
+        this.isPruneOk = false;
+        this.#server.log.write('warning', `Old change files could not be archived: ${message}`);
+      });
       if (failed === undefined) return;
       this.#server.log.write('warning', `Old backups could not be removed: ${failed.message}`);
     });

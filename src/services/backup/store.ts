@@ -31,6 +31,16 @@ export interface Upload {
   end(failed: Failure | undefined, done: Done<undefined>): void;
 }
 
+/** No younger change file is archived. */
+export const archivedAgeMsMin = 30 * 60_000;
+
+export interface Archiving {
+  /** The change files before this time are archived. */
+  readonly beforeMs: number;
+  /** Those before this time have been pruned. */
+  readonly expiredMs: number;
+}
+
 export interface BackupStore {
   /** How long the destination has left all requests unanswered. */
   readonly silentMs: number;
@@ -42,6 +52,13 @@ export interface BackupStore {
   scan(directory: string, scan: Scan, done: Done<undefined>): void;
   /** Removes the remains of interrupted uploads. Must not run during an upload to the directory. */
   tidy(directory: string, done: Done<undefined>): void;
+  /**
+   * Moves old change files to where they add nothing to `namesPerScan`. They are listed, read and
+   * removed as before. Absent if a scan reads only its range.
+   */
+  readonly archive?:
+    | ((directory: string, archiving: Archiving, done: Done<undefined>) => void)
+    | undefined;
   put(directory: string, name: string, bytes: Uint8Array, done: Done<undefined>): void;
   /** Copies a local file into the store. The store may remove it to save space. */
   putFile(directory: string, name: string, path: string, done: Done<undefined>): void;

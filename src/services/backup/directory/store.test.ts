@@ -15,7 +15,12 @@ test('tidying spares the records that a server writes during its first listing',
     unlink: (path, done) => done(void removed.push(path)),
   } satisfies Partial<Disk>;
   const mount = new DiskMount(disk as unknown as Disk);
-  const clock = { monotonicUs: () => 0, after: () => ({ cancel() {} }) } as unknown as Clock;
+  const clock = {
+    monotonicUs: () => 0,
+    nowMs: () => 0,
+    soon: (run: () => void) => run(),
+    after: () => ({ cancel() {} }),
+  } as unknown as Clock;
   new DirectoryStore({ mount, clock, root: '/to', syncsOften: () => true }).tidy('one', () => {});
   assert.deepEqual(removed, ['/to/one/a.aof.age.part', '/to/one/a.rdb.part']);
 });

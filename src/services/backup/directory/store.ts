@@ -3,7 +3,8 @@
  *
  *   DIRECTORY/SERVER/2026-12-21T14-00-00.125Z-….rdb
  *
- * A file has the suffix `.part` until it is complete and fsynced.
+ * A file has the suffix `.part` until it is complete and fsynced. Old change files are in
+ * subdirectories; see `archive.ts`.
  */
 
 import type { Clock } from '../../../platform/clock.ts';
@@ -11,9 +12,10 @@ import { type Done, Failure } from '../../../platform/failure.ts';
 import type { FilePart, Mount } from '../../../platform/mount.ts';
 import { forEachParallel } from '../../../platform/parallel.ts';
 import { changesUpTo } from '../listing.ts';
-import type { BackupStore, Scan, StoredFile, Upload } from '../store.ts';
+import type { Archiving, BackupStore, Scan, StoredFile, Upload } from '../store.ts';
 import { isUnanswered } from '../transfer/silence.ts';
 import { TimedMount } from '../transfer/timed-mount.ts';
+import { Archive, archivedName, isMissing } from './archive.ts';
 
 const partial = '.part';
 /** A shard's slots, its cluster and a group's settings may be written during the first listing. */
@@ -40,7 +42,7 @@ interface Output {
 }
 
 export class DirectoryStore implements BackupStore {
-  namesPerScan = 0;
+  readonly #archive: Archive;
   readonly #options: DirectoryOptions;
   readonly #mount: TimedMount;
   readonly #root: string;
@@ -48,11 +50,16 @@ export class DirectoryStore implements BackupStore {
   constructor(options: DirectoryOptions) {
     this.#options = options;
     this.#mount = new TimedMount(options.mount, options.clock);
+    this.#archive = new Archive(this.#mount, options.clock);
     this.#root = options.root.replace(/\/+$/, '');
   }
 
   get silentMs(): number {
     return this.#mount.silence.ms;
+  }
+
+  get namesPerScan(): number {
+    return this.#archive.unarchivedNames;
   }
 
   directories(done: Done<readonly string[]>): void {
@@ -62,28 +69,18 @@ export class DirectoryStore implements BackupStore {
   scan(directory: string, scan: Scan, done: Done<undefined>): void {
     const { after, before, except, isForReading, visit } = scan;
     const countMax = isForReading ? readerBatchFiles : batchFiles;
-    const request = {
-      path: `${this.#root}/${directory}`,
-      range: { after, before, except },
-      countMax,
+    const path = `${this.#root}/${directory}`;
+    const pages = this.#archive.list({ path, range: { after, before, except }, countMax });
+    const read: Done<readonly StoredFile[]> = (files) => {
+      if (files instanceof Failure) done(files);
+      else if (files.length === 0) done(undefined);
+      else visit(files, (failed) => (failed === undefined ? pages(read) : done(failed)));
     };
-    this.#mount.call('list', request, (batch) => {
-      if (batch instanceof Failure) {
-        done(batch.code === 'ENOENT' ? undefined : batch);
-        return;
-      }
-      const { last, pages, visited } = batch;
-      this.namesPerScan = visited;
-      const run = (page: string, next: Done<undefined>): void => {
-        const decode = (): void => visit(JSON.parse(page), next);
-        if (page === pages[0]) decode();
-        else this.#options.clock.soon(decode);
-      };
-      forEachParallel(pages, { atOnce: 1, run }, (failed) => {
-        if (failed !== undefined || last === undefined) done(failed);
-        else this.scan(directory, { ...scan, after: last }, done);
-      });
-    });
+    pages(read);
+  }
+
+  archive(directory: string, archiving: Archiving, done: Done<undefined>): void {
+    this.#archive.update(`${this.#root}/${directory}`, archiving, done);
   }
 
   tidy(directory: string, done: Done<undefined>): void {
@@ -204,14 +201,23 @@ export class DirectoryStore implements BackupStore {
     { at, bytesMax }: { readonly at: number; readonly bytesMax: number },
     done: Done<Uint8Array>,
   ): void {
-    const path = this.#path(directory, name);
-    this.#mount.call('read', { path, at, bytesMax, transitBytes: bytesMax }, done);
+    const read = (place: string, then: Done<Uint8Array>): void => {
+      const path = this.#path(directory, place);
+      this.#mount.call('read', { path, at, bytesMax, transitBytes: bytesMax }, then);
+    };
+    read(name, (bytes) => {
+      const archived = isMissing(bytes) ? archivedName(name) : undefined;
+      if (archived === undefined) done(bytes);
+      else read(archived, done);
+    });
   }
 
   remove(directory: string, { name }: StoredFile, done: Done<undefined>): void {
-    this.#mount.call('remove', { path: this.#path(directory, name) }, (failed) =>
-      done(isMissing(failed) ? undefined : failed),
-    );
+    const run = (place: string, next: Done<undefined>): void =>
+      this.#mount.call('remove', { path: this.#path(directory, place) }, (failed) =>
+        next(isMissing(failed) ? undefined : failed),
+      );
+    forEachParallel([name, archivedName(name) ?? []].flat(), { atOnce: 1, run }, done);
   }
 
   #path(directory: string, name: string): string {
@@ -221,8 +227,4 @@ export class DirectoryStore implements BackupStore {
 
 function outputAt(path: string): Output {
   return { path, isOpen: false, unsyncedBytes: 0 };
-}
-
-function isMissing(failed: Failure | undefined): boolean {
-  return failed?.code === 'ENOENT' || failed?.code === 'ENOTDIR';
 }

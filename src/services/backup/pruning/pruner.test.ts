@@ -15,16 +15,19 @@ const retention = { hourly: 24, daily: 30, weekly: 0, monthly: 12, changesMs: 7 
 
 test('with a failover every five days, the files stay bounded and the last week restorable', () => {
   const names = new Set<string>();
-  const listing = () =>
-    [...names].sort().map((name) => ({ name, sizeBytes: 1, isEncrypted: true }));
-  const store: Pick<BackupStore, 'scan' | 'remove'> = {
-    scan: (_directory, scan, done) =>
+  const index = new Set<string>();
+  const namesIn = (directory: string) => (directory === 'one' ? names : index);
+  const listing = (some = names) =>
+    [...some].sort().map((name) => ({ name, sizeBytes: 1, isEncrypted: true }));
+  const store: Pick<BackupStore, 'scan' | 'put' | 'remove'> = {
+    scan: (directory, scan, done) =>
       scan.visit(
-        listing().filter(({ name }) => isInRange(name, scan)),
+        listing(namesIn(directory)).filter(({ name }) => isInRange(name, scan)),
         done,
       ),
-    remove(_directory, { isEncrypted, name }, done) {
-      assert(isEncrypted && names.delete(name));
+    put: (directory, name, _bytes, done) => done(void namesIn(directory).add(name)),
+    remove(directory, { isEncrypted, name }, done) {
+      assert(isEncrypted && namesIn(directory).delete(name));
       done(undefined);
     },
   };
@@ -44,6 +47,7 @@ test('with a failover every five days, the files stay bounded and the last week 
     pruner.run({ retention, nowMs: atMs, latest }, assert.ifError);
     names.add(changesName({ atMs: atMs + stepMs - 1, stream, number }));
     assert(names.size < 230, `${names.size} files at step ${step}`);
+    assert(index.size <= 16, `${index.size} index entries at step ${step}`);
     if (step % 29 !== 28) continue;
     const files = backupFiles(listing());
     assert.deepEqual(brokenChains(files), []);

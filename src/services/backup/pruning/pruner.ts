@@ -4,18 +4,23 @@
  *
  *   update the outline ──▶ remove expired change files, page by page ──▶ remove other files
  *
- * (1) The outline is the listing without its change files. It is read whole at the first pass, and
- *     whenever another server or an operator may have changed its older part.
+ * (1) The outline (`outline.ts`) is read whole at the first pass, and whenever another server or an
+ *     operator may have changed its older part.
+ * (2) The change files since the snapshot before the latest are not archived. Version 0.3.0 does
+ *     not know the archive, and needs them to stand by, to fill gaps and to restore the latest
+ *     data.
  */
 
 import { dayMs } from '../../../base/calendar.ts';
 import { type Done, Failure } from '../../../platform/failure.ts';
 import { forEachParallel } from '../../../platform/parallel.ts';
+import { hasChangeLog } from '../catalog.ts';
 import { emptyRestarts, isWriteBefore, type SnapshotPair } from '../collapse.ts';
 import { outdatedSettings, settingsFiles } from '../group-files.ts';
 import { type BackupDirectory, changesUpTo, listSome, nameFrom } from '../listing.ts';
 import { type BackupFile, parseName, stamp, timeOfName } from '../names.ts';
-import type { Scan, StoredFile } from '../store.ts';
+import { archivedAgeMsMin, type Scan, type StoredFile } from '../store.ts';
+import { afterIndex, listOutline, periodsBetween, updateIndex } from './outline.ts';
 import { planPruning, type Retention } from './retention.ts';
 
 export interface PruningPass {
@@ -35,6 +40,9 @@ export class Pruner {
   /** When the outline was last read whole; undefined if it must be. */
   #readMs: number | undefined;
   #updatedMs = 0;
+  /** The time from which the last pass kept all change files. */
+  #fromMs = 0;
+  #isArchiving = false;
   /** Whether writes preceded each of the `emptyRestarts`, by the name of its first snapshot. */
   #hadWrites = new Map<string, boolean>();
 
@@ -52,8 +60,31 @@ export class Pruner {
       // A snapshot that has been added during the pass may yet fail its verification.
       const untilMs = Math.max(pass.nowMs, timeOfName(pass.latest) ?? 0);
       const files = parsed(this.#outline).filter(({ atMs }) => atMs <= untilMs);
-      this.#inspect(files, (failed) => (failed ? done(failed) : this.#prune(files, pass, done)));
+      const pruned: Done<undefined> = (failed) =>
+        this.#index(files, (unindexed) => done(failed ?? unindexed));
+      this.#inspect(files, (failed) => (failed ? done(failed) : this.#prune(files, pass, pruned)));
     });
+  }
+
+  /** Follows a pass; see (2). It may take long, so it can overlap with later passes. */
+  archive(nowMs: number, failed: (failure: Failure) => void): void {
+    const { directory, store } = this.#where;
+    const oldMs = Math.min(nowMs, this.#updatedMs) - archivedAgeMsMin;
+    const base = parsed(this.#outline).findLast(
+      ({ atMs, is }) => is === 'snapshot' && atMs < oldMs,
+    );
+    if (store.archive === undefined || base === undefined || this.#isArchiving) return;
+    this.#isArchiving = true;
+    store.archive(directory, { beforeMs: base.atMs, expiredMs: this.#fromMs }, (failure) => {
+      this.#isArchiving = false;
+      if (failure !== undefined) failed(failure);
+    });
+  }
+
+  #index(files: readonly BackupFile[], done: Done<undefined>): void {
+    const kept = { fromMs: this.#fromMs, toMs: this.#updatedMs - overlapMs };
+    const hasChanges = files.some((file) => file.atMs >= kept.fromMs && hasChangeLog(file));
+    updateIndex(this.#where, hasChanges ? periodsBetween(this.#outline, kept) : [], done);
   }
 
   /** See (1). */
@@ -62,7 +93,7 @@ export class Pruner {
     const isWhole = this.#readMs === undefined || Math.abs(nowMs - this.#readMs) > dayMs;
     const latestMs = timeOfName(latest) ?? nowMs;
     const after = isWhole ? '' : nameFrom(Math.min(this.#updatedMs, latestMs) - overlapMs);
-    listSome(this.#where, { after, except: changesUpTo() }, (files) => {
+    const listed: Done<readonly StoredFile[]> = (files) => {
       if (files instanceof Failure) {
         done(files);
         return;
@@ -77,7 +108,9 @@ export class Pruner {
       this.#updatedMs = latestMs;
       if (isWhole) this.#readMs = nowMs;
       done(undefined);
-    });
+    };
+    if (isWhole) listOutline(this.#where, Math.min(nowMs, latestMs) - overlapMs, listed);
+    else listSome(this.#where, { after, except: changesUpTo() }, listed);
   }
 
   #inspect(files: readonly BackupFile[], done: Done<undefined>): void {
@@ -108,24 +141,29 @@ export class Pruner {
   ): void {
     const { directory, store } = this.#where;
     const hadWrites = ({ name }: BackupFile): boolean => this.#hadWrites.get(name) === true;
-    const { changes, oldestMs, others } = planPruning(files, { retention, nowMs, hadWrites });
+    const plan = planPruning(files, { retention, nowMs, hadWrites });
+    const { changes, oldestMs, others } = plan;
+    this.#fromMs = plan.fromMs;
     const settings = outdatedSettings(settingsFiles(this.#outline), oldestMs);
     const names = new Set([...others, ...settings].map(({ name }) => name));
     const isOutdated = ({ name }: StoredFile): boolean =>
       names.has(name) || (name.endsWith('.part') && (timeOfName(name) ?? nowMs) < nowMs - dayMs);
     const visit: Scan['visit'] = (page, next) => this.#remove(changes.add(parsed(page)), next);
-    store.scan(directory, { after: '', before: stamp(changes.untilMs), visit }, (failed) => {
-      if (failed !== undefined) {
-        done(failed);
-        return;
-      }
-      this.#remove([...changes.end(), ...this.#outline.filter(isOutdated)], (unremoved) => {
-        // Those that remain after a failure are found again when the outline is next read whole.
-        if (unremoved !== undefined) this.#readMs = undefined;
-        this.#outline = this.#outline.filter((file) => !isOutdated(file));
-        done(unremoved);
-      });
-    });
+    store.scan(
+      directory,
+      { after: afterIndex, before: stamp(changes.untilMs), visit },
+      (failed) => {
+        if (failed !== undefined) {
+          done(failed);
+          return;
+        }
+        this.#remove([...changes.end(), ...this.#outline.filter(isOutdated)], (unremoved) => {
+          if (unremoved !== undefined) this.#readMs = undefined;
+          else this.#outline = this.#outline.filter((file) => !isOutdated(file));
+          done(unremoved);
+        });
+      },
+    );
   }
 
   #remove(files: readonly StoredFile[], done: Done<undefined>): void {

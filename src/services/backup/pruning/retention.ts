@@ -42,6 +42,8 @@ interface PruningPlan {
   readonly others: readonly BackupFile[];
   /** The time of the oldest snapshot that is kept. */
   readonly oldestMs: number;
+  /** The time from which all change files are kept. */
+  readonly fromMs: number;
 }
 
 /** `files` are all files of a backup except its change files, sorted by time. */
@@ -76,6 +78,7 @@ export function planPruning(
     changes: new ExpiredChanges({ fromMs, snapshots: inWindow, isSpared }),
     others,
     oldestMs,
+    fromMs,
   };
 }
 

@@ -28,6 +28,8 @@ interface Bucket {
 const objectBytesMax = 5 * 2 ** 40;
 /** A range is divided only if it appears to have this many more pages. */
 const dividedPagesMin = 6;
+const pageKeysMin = 8;
+const pageKeysMax = 1000;
 
 export function listPage(client: S3Client, query: Query, done: Done<Page>): void {
   const all = { 'list-type': '2', ...query };
@@ -41,7 +43,10 @@ export function listPage(client: S3Client, query: Query, done: Done<Page>): void
     if (element(xml, 'IsTruncated') !== 'true') done({ xml, following: undefined });
     else if (token === '' || token === query['continuation-token']) {
       done(new Failure('EPROTO', 'S3 truncated a listing without a new continuation token'));
-    } else done({ xml, following: { ...query, 'continuation-token': token } });
+    } else {
+      const { 'max-keys': _, ...unlimited } = query;
+      done({ xml, following: { ...unlimited, 'continuation-token': token } });
+    }
   });
 }
 
@@ -58,7 +63,8 @@ export function scanBucket(
   };
   const begin = (range: NameRange): void => {
     running++;
-    list(range, range.after === '' ? { prefix } : { prefix, 'start-after': prefix + range.after });
+    const start = range.after === '' ? {} : { 'start-after': prefix + range.after };
+    list(range, { prefix, ...start, ...firstPageLimit(range) });
   };
   const list = (range: NameRange, query: Query): void =>
     listPage(client, query, (page) => {
@@ -85,6 +91,13 @@ export function scanBucket(
       });
     });
   begin(scan);
+}
+
+/** A request cannot name the end of its range, so this expects one file per second. */
+function firstPageLimit({ after, before = '' }: NameRange): Query {
+  const spanMs = (timeOfName(before) ?? Number.NaN) - (timeOfName(after) ?? Number.NaN);
+  const keys = pageKeysMin + Math.max(0, Math.floor(spanMs / 1000));
+  return keys < pageKeysMax ? { 'max-keys': String(keys) } : {};
 }
 
 /** Returns the page's files that are in the range, and its first and last name. */
