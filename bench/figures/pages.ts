@@ -7,7 +7,7 @@ import type { Measurement } from './measurement.ts';
 import type { Result, Run, Setting } from './results.ts';
 import { type Section, sections } from './sections.ts';
 import { publishedRows } from './slowest.ts';
-import { ownText, ratiosOf, summaryOf, summaryText } from './summary.ts';
+import { ownText, ratiosOf, ratioText, summaryOf, summaryText } from './summary.ts';
 
 export function performancePage(run: Run): string {
   const { setting } = resultOf(run, sections[0].id);
@@ -56,15 +56,25 @@ function settingText({ commit, date, isTiny, machine, software }: Setting): stri
 function sectionText(section: Section, { measurements, setting }: Result, usual: Setting): string {
   const peers = [...new Set(measurements.flatMap((one) => Object.keys(one.peers ?? {})))];
   const rows = publishedRows(section.id, measurements).map((one) => {
-    const ratios = ratiosOf(one);
-    const cells = peers.map((peer) => ratios.get(peer)).map((r) => (r ? summaryText(r) : ''));
-    return [section.titles?.[one.name] ?? callTitle(one.name), ownText(one), ...cells];
+    const cells = section.isAbsolute ? absoluteCells(one, peers) : ratioCells(one, peers);
+    return [section.titles?.[one.name] ?? callTitle(one.name), ...cells];
   });
   const note = settingText(setting) === settingText(usual) ? '' : `\n${settingText(setting)}`;
   const isOnce = section.runsOnce || setting.isOnePass;
   const once = isOnce ? '\nThis section is measured only once, so it is less exact.' : '';
   const heads = ['Measurement', 'Starling', ...peers];
   return `## ${section.title}\n\n${section.text}${once}${note}\n\n${table(heads, rows)}`;
+}
+
+function ratioCells(one: Measurement, peers: readonly string[]): string[] {
+  const ratios = ratiosOf(one);
+  const cells = peers.map((peer) => ratios.get(peer)).map((r) => (r ? summaryText(r) : ''));
+  return [ownText(one), ...cells];
+}
+
+function absoluteCells(one: Measurement, peers: readonly string[]): string[] {
+  const columns = [one.own, ...peers.map((peer) => one.peers?.[peer])];
+  return columns.map((samples) => (samples ? summaryText(summaryOf(samples), ratioText, '') : ''));
 }
 
 function table(heads: readonly string[], rows: readonly (readonly string[])[]): string {
@@ -90,6 +100,8 @@ const headlines: readonly (readonly [title: string, section: string, names: RegE
   ['Time for a full sync of 500 MB', 'operations', /^Full sync/],
   ['Latency (p99) during BGSAVE', 'tail', /BGSAVE.*p99$/],
   ['Memory per key, by data type', 'memory', /^(?!Empty|CPU)/],
+  ['Peak memory during a save or full sync under writes', 'peak-memory', /^BGSAVE|^Full sync/],
+  ['Peak memory of a cache whose values grow', 'peak-memory', /^Values grow/],
 ];
 
 /** Returns the README with the figures of this run. */

@@ -8,6 +8,8 @@ export interface Section {
   readonly program: readonly string[];
   /** True if the program takes so long that it runs in the first pass only. */
   readonly runsOnce?: boolean;
+  /** True if the peers' columns give their own results instead of ratios. */
+  readonly isAbsolute?: boolean;
   /** Describes the workload. It must not state a result. */
   readonly text: string;
   /** The titles of the measurements whose names are not fit for readers. */
@@ -138,6 +140,27 @@ own INCR.`,
 key, with 16-byte key names. It is sampled directly after loading about 150 MB, and includes the
 growth of the JavaScript heap. Hash tables grow in steps, so each row is measured with three sizes
 of the data set.`,
+  },
+  {
+    id: 'peak-memory',
+    title: 'Peak memory',
+    program: ['peak-memory'],
+    runsOnce: true,
+    isAbsolute: true,
+    text: `Peak anonymous memory of a full cache, including a forked child, divided by its
+\`maxmemory\` of 1,000 MB. **Every column gives that server's own result, so lower is better.** The
+policy is \`allkeys-lru\`, and writes go to random keys or elements. The data consists of strings of
+100 to 500 bytes, small hashes, queues, or collections of a million elements. Where values grow, new
+ones have 1 KB and later 3 KB, while one old key in 20 stays in use. The machine has memory to
+spare, so Starling does not [slow the writes](../operations/persistence.md#near-the-memory-limit).`,
+  },
+  {
+    id: 'peak-memory-large',
+    title: 'Peak memory with 10 GB',
+    program: ['peak-memory', '--megabytes', sized('10000', '40'), '--situations', 'save@30000'],
+    runsOnce: true,
+    isAbsolute: true,
+    text: `One of the rows above, at ten times the size.`,
   },
   {
     id: 'test-kit',
