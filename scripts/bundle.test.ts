@@ -30,7 +30,7 @@ test('the changelog, the README and the Helm chart state the version of the pack
     ...new Set(readFileSync(new URL(path, root), 'utf8').match(pattern)),
   ];
   const wanted = [manifest.version];
-  assert.deepEqual(versionsIn('CHANGELOG.md', /(?<=^## )\d.*/m), wanted);
+  assert.deepEqual(versionsIn('CHANGELOG.md', /(?<=^## )[\d.]+/m), wanted);
   assert.deepEqual(versionsIn('README.md', /(?<=starling-)[\d.]+(?=\.tgz)/g), wanted);
   assert.deepEqual(versionsIn('examples/helm/starling/Chart.yaml', /(?<=ersion: )\d.*/g), wanted);
 });
