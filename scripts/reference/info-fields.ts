@@ -28,7 +28,7 @@ const memory: Field[] = [
   ],
   [
     'memory_limit_used_bytes',
-    'The memory that counts against that limit, including other processes that share it, without clean page cache',
+    'The memory that counts against that limit, including other processes that share it, without page cache',
   ],
 ];
 

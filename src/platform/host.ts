@@ -49,7 +49,7 @@ export interface Host {
   memoryLimitBytes(): number;
   /**
    * The memory that counts against that limit and that the kernel cannot drop. It includes other
-   * processes under the same limit, but no clean page cache. It follows the growth of this process
+   * processes under the same limit, but no page cache. It follows the growth of this process
    * within 5 ms, and most calls only read the clock.
    */
   memoryChargedBytes(): number;

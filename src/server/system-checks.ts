@@ -107,7 +107,8 @@ const runtimeGrowthBytes = 48 * mebibyte;
 export function warnOfMaxmemory({ config, log, platform: { host } }: Runtime): void {
   const maxmemory = config.integer('maxmemory');
   if (maxmemory === 0) return;
-  const overhead = host.memory().rssBytes + runtimeGrowthBytes;
+  // RSS includes the pages of the executable, which a container can drop.
+  const overhead = Math.min(host.memory().rssBytes, host.memoryChargedBytes()) + runtimeGrowthBytes;
   const limit = host.memoryLimitBytes();
   if (maxmemory + overhead <= limit) return;
   const size = (bytes: number): string => `${Math.floor(bytes / mebibyte)}mb`;

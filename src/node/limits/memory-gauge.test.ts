@@ -53,11 +53,11 @@ test('a container on cgroup v1 inherits the limit of an ancestor that it cannot 
   assert.deepEqual(after({ 'memory/memory.limit_in_bytes': '400' }), [400, 95]);
 });
 
-test('usage omits clean page cache, and includes what others take from a shared limit', (t) => {
+test('usage omits page cache, and includes what others take from a shared limit', (t) => {
   const { after } = machine(t, '0::/a');
   const stat = 'anon 100\nfile 380\nsock 3\nanon_thp 50\nfile_dirty 20\nslab_reclaimable 9';
-  assert.deepEqual(after({ 'a/memory.max': '500', 'a/memory.stat': stat }), [500, 123]);
-  assert.deepEqual(after({ 'memory.max': '2000', 'memory.stat': 'anon 1000' }), [500, 123]);
+  assert.deepEqual(after({ 'a/memory.max': '500', 'a/memory.stat': stat }), [500, 103]);
+  assert.deepEqual(after({ 'memory.max': '2000', 'memory.stat': 'anon 1000' }), [500, 103]);
   assert.deepEqual(after({ 'memory.stat': 'anon 1950' }), [500, 450]);
 });
 

@@ -13,13 +13,12 @@ const limitPeriodMs = 1000;
 const othersPeriodMs = 100;
 const ownPeriodMs = 5;
 
-/** The fields of `memory.stat` whose memory the kernel cannot simply drop. */
+/**
+ * The fields of `memory.stat` that the kernel cannot reclaim. It can write out dirty page cache.
+ */
 const unreclaimable = {
-  v1: ['total_rss', 'total_shmem', 'total_dirty', 'total_writeback'],
-  v2: [
-    ...['anon', 'shmem', 'file_dirty', 'file_writeback'],
-    ...['sock', 'slab_unreclaimable', 'kernel_stack', 'pagetables'],
-  ],
+  v1: ['total_rss', 'total_shmem'],
+  v2: ['anon', 'shmem', 'sock', 'slab_unreclaimable', 'kernel_stack', 'pagetables'],
 };
 
 export interface GaugeSources {

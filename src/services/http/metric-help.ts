@@ -232,7 +232,7 @@ command_duration_seconds Execution time of all commands
 held_up_total Stalls of the main thread
 held_up_seconds_total Time for which the main thread was stalled
 memory_limit_bytes Memory limit of the container or service, or else physical memory
-memory_limit_used_bytes Memory that counts against that limit, without clean page cache
+memory_limit_used_bytes Memory that counts against that limit, without page cache
 snapshot_write_delay_ms Total time for which writes waited for a snapshot near the memory limit
 snapshot_memory_cancellations Snapshots that were cancelled at the memory limit
 resyncs_total Resynchronizations, by reason
