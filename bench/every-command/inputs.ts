@@ -3,6 +3,7 @@
  * which the sweep has only invalid or unusual ones. `test/sweep/template.ts` has the notation.
  */
 import { families } from '../../test/sweep/families.ts';
+import { modeFamilies } from '../../test/sweep/inputs/modes.ts';
 import { type Family, fixturesOf, inputsOf, stepsOf } from '../../test/sweep/template.ts';
 
 export interface Input {
@@ -59,7 +60,9 @@ const fivefold: Family = {
 };
 
 export const inputs: readonly Input[] = [
-  ...Object.entries({ ...families, ordinary }).flatMap(([name, one]) => inputsIn(name, one, 1)),
+  ...Object.entries({ ...families, ordinary })
+    .filter(([name]) => !(name in modeFamilies))
+    .flatMap(([name, one]) => inputsIn(name, one, 1)),
   ...inputsIn('fivefold', fivefold, 5),
 ];
 

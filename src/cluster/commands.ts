@@ -252,9 +252,11 @@ function listKeys({ args, db, keyspace, reply }: Context): void {
   if (slot < 0 || slot >= slotCount || count < 0) fail('ERR Invalid slot or number of keys');
   const found: number[] = [];
   db.collectSlot(slot, count, found);
-  const keys = found.map((ref) => keyspace.keyOf(ref));
-  reply.array(keys.length);
-  for (const key of keys) reply.bulk(key, 0, key.length);
+  reply.array(found.length);
+  for (const ref of found) {
+    const key = keyspace.keyOf(ref);
+    reply.bulk(key, 0, key.length);
+  }
 }
 
 function setSlot(ctx: Context, service: ClusterService): void {

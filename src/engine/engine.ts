@@ -43,6 +43,7 @@ import { CommandLogs } from './stats/command-logs.ts';
 import { CommandTiming } from './stats/command-timing.ts';
 import { LatencyHistograms } from './stats/latency-histogram.ts';
 import { LatencyMonitor } from './stats/latency-monitor.ts';
+import { MemoryAccount } from './stats/memory-account.ts';
 import { Monitors } from './stats/monitor.ts';
 import { Stats } from './stats/stats.ts';
 import { Stopwatch } from './stats/stopwatch.ts';
@@ -108,7 +109,8 @@ export class Engine implements KeyspaceListener {
   readonly monotonicUs: () => number;
   readonly sessions = new Map<number, Session>();
   readonly watched: WatchedKeys;
-  readonly heapUse = new HeapUse();
+  readonly account: MemoryAccount = new MemoryAccount(this);
+  readonly heapUse: HeapUse = new HeapUse((bytes) => this.keyspace.auxiliary.dropCache(bytes));
   readonly pubsub = new PubSub(this.heapUse, () => this.running);
   readonly blocking: Blocking;
   readonly pause = new Pause();

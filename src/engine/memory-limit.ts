@@ -2,9 +2,7 @@
  * Enforces `maxmemory`. Before a command that might allocate, keys are evicted until usage is
  * within the limit or the time budget runs out. A timer then continues any remaining eviction.
  *
- * Usage is the exact number of bytes allocated from the arena (the off-heap memory that holds keys
- * and values), plus the memory of search indexes and similar state, of the tracking table, of
- * clients, and of the replication backlog.
+ * Usage comes from the memory account (`stats/memory-account.ts`).
  *
  * (1) Some memory is freed later than its key: large values that are freed lazily, and the postings
  *     and vectors of deleted documents. That memory is reclaimed before another key is evicted.
@@ -44,8 +42,6 @@ export class MemoryLimit {
   limitBytes = 0;
   #timeUsMax = 0;
   #ignoredByReplicas = true;
-  /** Memory outside the arena that counts toward the limit. Supplied by the server. */
-  otherBytes: () => number = () => 0;
   /** Called when eviction must continue later. */
   hasMore: (() => void) | undefined;
   #exceededSinceUs = -1;
@@ -74,12 +70,8 @@ export class MemoryLimit {
 
   /** Bytes over the limit; 0 or negative if usage is within it. */
   get excessBytes(): number {
-    return this.#dataBytes + this.otherBytes() - this.limitBytes;
-  }
-
-  get #dataBytes(): number {
-    const { arena, auxiliary } = this.#engine.keyspace;
-    return arena.usedBytes + auxiliary.heapBytes + this.#engine.tracking.usedBytes;
+    const { account } = this.#engine;
+    return account.dataBytes + account.limitedBytes - this.limitBytes;
   }
 
   /** True if eviction is currently suspended, regardless of usage. */
@@ -94,11 +86,11 @@ export class MemoryLimit {
   /** Evicts keys until usage is within the limit or the time budget runs out. */
   keep(): MemoryState {
     if (this.limitBytes === 0 || this.excessBytes <= 0 || this.#isLeft) return this.#is('fits');
-    const { keyspace, latency, monotonicUs } = this.#engine;
-    const wanted = this.limitBytes - this.otherBytes();
+    const { account, keyspace, latency, monotonicUs } = this.#engine;
+    const wanted = this.limitBytes - account.limitedBytes;
     const startUs = monotonicUs();
     let state: MemoryState = 'fits';
-    for (let steps = 1; this.#dataBytes > wanted && state === 'fits'; steps++) {
+    for (let steps = 1; account.dataBytes > wanted && state === 'fits'; steps++) {
       if (!this.#freeSome()) state = 'full';
       else if (steps % stepsPerClockCheck === 0 && monotonicUs() - startUs > this.#timeUsMax) {
         state = 'runs';

@@ -23,6 +23,8 @@ export interface AuxiliaryState {
    * deleted keys left behind. Returns false if there is no such work.
    */
   reclaim?(): boolean;
+  /** Present if the state can be rebuilt from the keys. Frees it, because the heap is full. */
+  dropCache?(): void;
   /** The items to save; none if there is no state. */
   save(): readonly ModuleItem[];
   /**
@@ -157,6 +159,13 @@ export class AuxiliaryStates {
 
   reclaim(): boolean {
     return this.#states.some(({ state }) => state.reclaim?.() === true);
+  }
+
+  /** Drops a state of at least `bytes` that can be rebuilt. Returns false if there is none. */
+  dropCache(bytes: number): boolean {
+    const found = this.#states.find(({ state }) => state.dropCache && state.heapBytes >= bytes);
+    found?.state.dropCache?.();
+    return found !== undefined;
   }
 
   save(): SavedAuxiliary[] {

@@ -1,7 +1,11 @@
 /**
- * Accounts for client state on the JavaScript heap: watched keys, keys that clients are blocked on,
- * subscriptions, queued commands and client names. A full heap would crash the process, so all of
- * this state is counted. `server/clients/clients.ts` enforces the limit.
+ * The limit on the JavaScript heap, which all of its consumers share. A full heap would crash the
+ * process. The limit applies to the measured heap, so each consumer sees all others, and estimates
+ * only decide when to measure (docs/decisions/memory-account.md).
+ *
+ * Client state is also counted per client, so that `server/clients/clients.ts` can close the
+ * largest: watched keys, keys that clients are blocked on, subscriptions, queued commands and
+ * names.
  *
  * (1) `bytes` is the sum of `heapBytes` over all users. A user is a client that is charged for heap
  *     memory, not an ACL user.
@@ -19,36 +23,80 @@ export interface HeapUser {
  * counted separately. Measured values are 508 bytes for a subscription and 324 for a watched key.
  */
 const entryBytes = 512;
-/**
- * The share of the heap that client state may use. A single request that names a million channels
- * or keys can double that usage before the next check.
- */
-const clientShareMax = 0.25;
-/** A command may fill the heap up to this share. V8 gives up if it stays above 80%. */
-const usedShareMax = 0.75;
+/** Scripts and the rows of queries grow fast, so they stop at this share of the heap. */
+const workShareMax = 0.75;
+/** Nothing is admitted beyond this share. */
+const fullShare = 0.85;
+/** State that the server can discard must leave most of the heap to commands. */
+const discardableShareMax = 0.25;
+/** The heap is measured each time that client state has grown by this share. */
+const clientStepShare = 1 / 64;
+const unmeasuredBytesMax = 256 * 1024;
 
 export class HeapUse {
   bytes = 0;
-  /** The limit on `bytes`. */
+  limitBytes = Number.POSITIVE_INFINITY;
+  /** The most that client state, or a cache, may take even if the heap has room. */
   bytesMax = Number.POSITIVE_INFINITY;
   #host: HeapHost | undefined;
+  readonly #dropCache: (bytes: number) => boolean;
+  /** The lowest value of `bytes` since the heap was last measured for it. */
+  #measuredClientBytes = 0;
+  #unmeasuredBytes = 0;
+
+  constructor(dropCache: (bytes: number) => boolean) {
+    this.#dropCache = dropCache;
+  }
 
   /** Until this is called, there are no limits. */
   measureWith(host: HeapHost): void {
     this.#host = host;
-    this.bytesMax = host.memory().heapLimitBytes * clientShareMax;
+    this.limitBytes = host.memory().heapLimitBytes;
+    this.bytesMax = this.limitBytes * discardableShareMax;
   }
 
-  /** Returns true if the heap can take `bytes` more, if necessary after a garbage collection. */
+  /** What a script or a query can allocate without a garbage collection. */
+  get roomBytes(): number {
+    return Math.max(0, this.#bytesBelow(workShareMax));
+  }
+
+  /** Returns true if a script or a query may take `bytes` more. Frees memory if necessary. */
   hasRoom(bytes: number): boolean {
-    const host = this.#host;
-    if (host === undefined) return true;
-    const { heapLimitBytes, heapUsedBytes } = host.memory();
-    const usedBytesMax = heapLimitBytes * usedShareMax - bytes;
-    if (heapUsedBytes <= usedBytesMax) return true;
-    if (usedBytesMax < 0) return false;
-    host.releaseMemory();
-    return host.memory().heapUsedBytes <= usedBytesMax;
+    return this.#obtains(bytes, workShareMax);
+  }
+
+  /** Like `hasRoom`, for all other consumers. It is cheap enough to call for each small object. */
+  admits(bytes: number): boolean {
+    if (this.#unmeasuredBytes + bytes < unmeasuredBytesMax) this.#unmeasuredBytes += bytes;
+    else if (this.#obtains(bytes, fullShare)) this.#unmeasuredBytes = 0;
+    else return false;
+    return true;
+  }
+
+  /** Returns the limit on `bytes`. If the heap is full, their latest growth must be undone. */
+  checkClients(): number {
+    const before = this.#measuredClientBytes;
+    const stepBytes = this.limitBytes * clientStepShare;
+    if (this.bytes < before) this.#measuredClientBytes = this.bytes;
+    if (this.bytes <= before + stepBytes) return this.bytesMax;
+    this.#measuredClientBytes = this.bytes;
+    if (this.#obtains(0, fullShare)) return this.bytesMax;
+    return Math.min(this.bytesMax, Math.max(before, stepBytes));
+  }
+
+  #bytesBelow(share: number): number {
+    return this.limitBytes * share - (this.#host?.memory().heapUsedBytes ?? 0);
+  }
+
+  #obtains(bytes: number, share: number): boolean {
+    if (bytes <= this.#bytesBelow(share)) return true;
+    if (bytes > this.limitBytes * share) return false;
+    for (;;) {
+      this.#host?.releaseMemory();
+      const missingBytes = bytes - this.#bytesBelow(share);
+      if (missingBytes <= 0) return true;
+      if (!this.#dropCache(missingBytes)) return false;
+    }
   }
 
   /** Charges the user for `things` items whose strings total `textBytes`. */

@@ -1,6 +1,6 @@
 /**
- * Tunes V8's optimizing compilers for the server. The flags affect the whole process, so they are
- * set only in a standalone server, never in an embedded one.
+ * Tunes V8's optimizing compilers and its heap for the server. The flags affect the whole process,
+ * so they are set only in a standalone server, never in an embedded one.
  */
 import { setFlagsFromString } from 'node:v8';
 
@@ -26,11 +26,17 @@ const inliningFlags = [
 const tieringFlag = '--invocation-count-for-turbofan=40000';
 
 /**
+ * V8 aborts after a few collections in a row that leave the heap 80% full. The server collects
+ * before it refuses a command, so a client that retries would cause just that.
+ */
+const fullHeapFlag = '--no-detect-ineffective-gcs-near-heap-limit';
+
+/**
  * Must be called at start-up, before the server runs. If V8 does not know a flag, it prints a
  * warning and ignores the flag.
  */
 export function tuneCompilers(): void {
-  for (const flag of inliningFlags) setFlagsFromString(flag);
+  for (const flag of [...inliningFlags, fullHeapFlag]) setFlagsFromString(flag);
   if (hasMaglev()) setFlagsFromString(tieringFlag);
 }
 

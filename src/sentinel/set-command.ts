@@ -3,6 +3,7 @@
  * it in the command are still applied and saved.
  */
 import type { Context } from '../engine/context.ts';
+import { requireFreeHeap } from '../engine/large-requests/heap-guard.ts';
 import { fail } from '../engine/reply-error.ts';
 import { primaryArgument, type SentinelMachine, saveAndReply } from './machine.ts';
 import { type PrimarySetting, type Refusal, settingOf } from './primary-settings.ts';
@@ -18,6 +19,8 @@ export function setPrimary(ctx: Context, machine: SentinelMachine): void {
   const { args } = ctx;
   const primary = primaryArgument(ctx, machine);
   const { state } = machine.sentinel;
+  // Each option causes an event, which is kept until the command ends.
+  requireFreeHeap(ctx.engine.heapUse, args.count / 2);
   for (let i = 3; i < args.count; ) {
     const name = args.text(i);
     const setting = settingOf(name);
@@ -43,7 +46,7 @@ function change(
 ): string | undefined {
   if (setting.name.endsWith('-script') && state.deniesScripts) return scriptsDenied;
   const name = args.text(at);
-  const words = args.texts(at + 1).slice(0, setting.words);
+  const words = Array.from({ length: setting.words }, (_, i) => args.text(at + 1 + i));
   if (setting.isSecret === true) args.hide(at + 1);
   const isTooLittle = Number(words[0]) < (setting.commandMin ?? Number.NEGATIVE_INFINITY);
   const refusal: Partial<Refusal> | undefined = isTooLittle

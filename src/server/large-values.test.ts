@@ -142,3 +142,17 @@ test('stalled clients are closed while the machine has no room for their unsent 
   server.advance(7000);
   assert.deepEqual([evicted(server), field(server, 'evicted_clients')], [0, 2]);
 });
+
+test('INFO and eviction agree about the AOF buffer and the text of scripts', () => {
+  const server = serverWithKeys();
+  const counted = () => field(server, 'used_memory') - field(server, 'mem_not_counted_for_evict');
+  server.ask('CONFIG', 'SET', 'appendonly', 'yes');
+  server.advance(3000);
+  const before = counted();
+  for (let i = 0; i < 100; i++) server.ask('SCRIPT', 'LOAD', `--${i}${'x'.repeat(10_000)}`);
+  assert(field(server, 'used_memory') > before + 900_000 + field(server, 'mem_aof_buffer'));
+  server.ask('CONFIG', 'SET', 'maxmemory', String(counted() + 8000));
+  assert.equal(evicted(server), 0);
+  server.ask('CONFIG', 'SET', 'maxmemory', String(counted() - 8000));
+  assert(evicted(server) > 0);
+});

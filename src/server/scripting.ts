@@ -3,7 +3,8 @@
  * to continue a long-running script in a later iteration of the event loop.
  */
 import { systemMemory } from '../base/system-memory.ts';
-import type { Host, HostMemory } from '../platform/host.ts';
+import type { HeapUse } from '../keyspace/heap-use.ts';
+import type { Host } from '../platform/host.ts';
 import { Debuggers } from '../scripting/debugger/debuggers.ts';
 import { FunctionRunner } from '../scripting/function-runner.ts';
 import { FlagGuard } from '../scripting/guard.ts';
@@ -17,8 +18,6 @@ import type { Server } from './server.ts';
  * provided that the heap has room for twice that amount.
  */
 const stepBytesMax = 64 * 1024 * 1024;
-/** Scripts may fill at most this share of the heap; the server needs the rest. */
-const heapShareMax = 0.7;
 /** Scripts get this share of what a system limit leaves, because V8 copies what they keep. */
 const spareShareMax = 1 / 4;
 /**
@@ -37,7 +36,7 @@ export class Scripting {
     const { engine, platform } = server;
     this.runner = new ScriptRunner(engine, {
       monotonicUs: engine.monotonicUs,
-      allowance: (wanted) => allowanceFrom(platform.host, wanted),
+      allowance: (wanted) => allowanceFrom(engine.heapUse, platform.host, wanted),
       scheduleSlice: (slice) => {
         platform.clock.after(0, () => server.event(slice));
       },
@@ -53,17 +52,16 @@ export class Scripting {
  * Returns the number of bytes that scripts may allocate before the next check. If the heap is full,
  * this function collects garbage before letting the script fail.
  */
-function allowanceFrom(host: Host, wanted: number): number {
-  const allowance = allowanceOf(host.memory(), wanted);
+function allowanceFrom(heap: HeapUse, host: Host, wanted: number): number {
+  const allowance = allowanceOf(availableBytes(heap), wanted);
   if (allowance >= wanted) return allowance;
-  host.releaseMemory();
-  const memory = host.memory();
-  const isWorthwhile = availableHeapBytes(memory) >= memory.heapLimitBytes * freedShareMin;
-  return isWorthwhile ? allowanceOf(memory, wanted) : 0;
+  const neededBytes = Math.max(2 * wanted, heap.limitBytes * freedShareMin);
+  if (systemMemory.isLimited) host.releaseMemory();
+  const room = heap.hasRoom(neededBytes) ? availableBytes(heap) : 0;
+  return room >= neededBytes ? allowanceOf(room, wanted) : 0;
 }
 
-function allowanceOf(memory: HostMemory, wanted: number): number {
-  const room = availableHeapBytes(memory);
+function allowanceOf(room: number, wanted: number): number {
   // Use small steps near the limit, because object sizes are sometimes underestimated.
   const step = Math.min(stepBytesMax, room / 4);
   if (wanted <= step) return step;
@@ -72,7 +70,6 @@ function allowanceOf(memory: HostMemory, wanted: number): number {
 }
 
 /** Returns the number of bytes that scripts may still allocate. */
-function availableHeapBytes({ heapLimitBytes, heapUsedBytes }: HostMemory): number {
-  const withinHeap = Math.max(0, heapLimitBytes * heapShareMax - heapUsedBytes);
-  return Math.min(withinHeap, systemMemory.spareBytes() * spareShareMax);
+function availableBytes(heap: HeapUse): number {
+  return Math.min(heap.roomBytes, systemMemory.spareBytes() * spareShareMax);
 }

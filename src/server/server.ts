@@ -35,6 +35,7 @@ import { ownPort } from './clients/tls.ts';
 import { clientViewOf } from './cluster/client-view.ts';
 import { ClusterMode } from './cluster/cluster-mode.ts';
 import { migrationOf } from './cluster/migration.ts';
+import { registerBuffers } from './info/buffers.ts';
 import { replicationSection } from './info/replication.ts';
 import { MemoryReturn } from './memory-return.ts';
 import { OomScore } from './oom-score.ts';
@@ -124,9 +125,7 @@ export class Server extends Runtime {
     });
     this.aof = new ServerAof(this);
     this.fsyncPolicy = new FsyncPolicy(this.aof.log, this.barrier, config);
-    this.memory = new MemoryWatch(engine, platform.host, () => {
-      return this.replication.history.backlog?.heldBytes ?? 0;
-    });
+    this.memory = new MemoryWatch(engine, platform.host);
     this.memoryReturn = new MemoryReturn(engine, platform.host, () => this.forgetRequests());
     this.activeDefrag = new ActiveDefrag(this);
     this.typeWork = new TypeWork(this);
@@ -140,6 +139,7 @@ export class Server extends Runtime {
     this.cluster = hasBus ? new ClusterMode(this) : undefined;
     this.migration = migrationOf(this);
     this.scripting = new Scripting(this);
+    registerBuffers(this);
     this.stallMonitor = new StallMonitor(this);
     this.loading.library = (code, replaces = false) => {
       return this.scripting.functions.take(code, replaces);
@@ -165,20 +165,9 @@ export class Server extends Runtime {
   }
 
   #limitMemory(): void {
-    const { clientMemory, config, engine, platform } = this;
+    const { engine, platform } = this;
     const { memoryLimit } = engine;
     let isWaiting = false;
-    let backlogBytesMax = 0;
-    config.watch(['repl-backlog-size'], () => {
-      backlogBytesMax = config.integer('repl-backlog-size');
-    });
-    // Replica output beyond the backlog size does not count towards `maxmemory`, because evicting
-    // keys would only add DEL commands to that output.
-    memoryLimit.otherBytes = () => {
-      const { backlog } = this.replication.history;
-      const kept = backlog === undefined ? 0 : backlog.end - backlog.start;
-      return clientMemory.limitedBytes + Math.min(kept, backlogBytesMax);
-    };
     memoryLimit.hasMore = () => {
       if (isWaiting) return;
       isWaiting = true;

@@ -71,7 +71,9 @@ function paused(mode: string): State {
 function atMaxmemory(policy: string): State {
   return primaryState((primary) => {
     const evicts = policy !== 'noeviction';
-    const usedBytes = /used_memory:(\d+)/.exec(primary.ask('INFO memory'))?.[1];
+    const info = primary.ask('INFO memory');
+    const usedBytes =
+      Number(/used_memory:(\d+)/.exec(info)?.[1]) - Number(/for_evict:(\d+)/.exec(info)?.[1]);
     primary.order(`CONFIG SET maxmemory-policy ${policy} maxmemory ${evicts ? usedBytes : 1}`);
     return {
       refusals: [refusals.memory],

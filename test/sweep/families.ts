@@ -1,6 +1,7 @@
 /** All inputs of the sweep, and the commands that have none. */
 import { collectionFamilies } from './inputs/collections.ts';
 import { keyFamilies } from './inputs/keys.ts';
+import { modeFamilies } from './inputs/modes.ts';
 import { moduleFamilies } from './inputs/modules.ts';
 import { searchFamilies } from './inputs/search.ts';
 import { serverFamilies } from './inputs/server.ts';
@@ -12,6 +13,7 @@ export const families: Readonly<Record<string, Family>> = {
   ...moduleFamilies,
   ...searchFamilies,
   ...serverFamilies,
+  ...modeFamilies,
 };
 
 /** Commands by the reason for which they have no input. HELP subcommands are exempt too. */
@@ -22,22 +24,19 @@ export const exemptions: Readonly<Record<string, string>> = {
     client|setname client|unpause command|count commandlog|len commandlog|reset config|resetstat
     config|rewrite function|kill function|stats hotkeys|reset lastsave latency|doctor latency|graph
     latency|history latency|latest memory|malloc-stats module|list module|unload pfselftest readonly
-    readwrite role script|debug script|kill script|show select slowlog|len slowlog|reset time wait
+    readwrite role script|debug script|kill script|show select slowlog|len slowlog|reset time
     waitaof replication|fence`,
   'ends or takes over the connection, or changes the role':
     'monitor psync quit replicaof shutdown slaveof sync',
   'runs in the background, with the encoder of SAVE': 'bgbackup bgrewriteaof',
   'needs a former primary with lost writes': 'replication|preview replication|replay',
-  'needs cluster mode or Raft mode': `clusterscan ft._sync shardscope trimslots cluster|addslots
-    cluster|addslotsrange cluster|bumpepoch cluster|cancelslotmigrations
-    cluster|count-failure-reports cluster|countkeysinslot cluster|delslots cluster|delslotsrange
-    cluster|failover cluster|flushslot cluster|flushslots cluster|forget cluster|getkeysinslot
-    cluster|getslotmigrations cluster|info cluster|journal cluster|keyslot cluster|links
-    cluster|meet cluster|migrateslots cluster|migration cluster|myid cluster|myshardid cluster|nodes
-    cluster|replicas cluster|replicate cluster|reset cluster|saveconfig cluster|set-config-epoch
-    cluster|setslot cluster|shards cluster|slaves cluster|slot-stats cluster|slots cluster|syncslots
-    raft|add raft|canstop raft|compare raft|elections raft|members raft|recover raft|remove
-    raft|status raft|transfer raft|upgrade raft|rekey`,
+  'is internal to a cluster, or administers its nodes and reads no keys': `ft._sync shardscope
+    cluster|bumpepoch cluster|cancelslotmigrations cluster|count-failure-reports cluster|failover
+    cluster|flushslots cluster|forget cluster|getslotmigrations cluster|info cluster|journal
+    cluster|links cluster|meet cluster|myid cluster|myshardid cluster|nodes cluster|replicas
+    cluster|replicate cluster|reset cluster|saveconfig cluster|set-config-epoch cluster|shards
+    cluster|slaves cluster|slots raft|add raft|canstop raft|compare raft|elections raft|members
+    raft|recover raft|remove raft|status raft|transfer raft|upgrade raft|rekey`,
   'is an internal variant of a search command that has an input': `_ft._aliasaddifnx
     _ft._aliasdelifx _ft._alterifnx _ft._createifnx _ft._dropifx _ft._dropindexifx
     _ft._restoreifnx _ft.aliasupdate _ft.dictadd _ft.dictdel _ft.synupdate ft._aliasaddifnx

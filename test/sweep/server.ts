@@ -4,7 +4,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,6 +33,10 @@ export class Server {
   private constructor({ heapMb, program }: ServerOptions, port: number, args: readonly string[]) {
     this.port = port;
     const all = ['--port', `${port}`, '--save', '', ...settings.split(/\s+/), ...args];
+    if (args.includes('--sentinel')) {
+      writeFileSync(join(this.#directory, 'sentinel.conf'), '');
+      all.unshift('sentinel.conf');
+    }
     this.#child = spawn(process.execPath, [`--max-old-space-size=${heapMb}`, program, ...all], {
       cwd: this.#directory,
     });
@@ -46,11 +50,15 @@ export class Server {
     }
   }
 
-  static async start(options: ServerOptions, args: readonly string[] = []): Promise<Server> {
-    const server = new Server(options, await freePort(), args);
+  static async start(
+    options: ServerOptions,
+    args: readonly string[] = [],
+    port?: number,
+  ): Promise<Server> {
+    const server = new Server(options, port ?? (await freePort()), args);
     await new Promise<void>((done, failed) => {
       server.#child.stdout?.on('data', () => {
-        if (server.#output.includes('Ready to accept connections')) done();
+        if (/Ready to accept connections|Sentinel ID is/.test(server.#output)) done();
       });
       server.#child.on('close', () => failed(new Error(server.#output)));
     });

@@ -1,15 +1,16 @@
 /**
- * Runs inputs against a primary and its replica, and checks for each that:
+ * Runs inputs against the two servers of a mode, and checks for each that:
  *
  * (1) Both servers survive and reply.
  * (2) There is no error that the input does not state, and a refused command changes nothing.
- * (3) The replica applies the changes without an error or another full sync, and has the same
+ * (3) A replica applies the changes without an error or another full sync, and has the same
  *     results. Above `digestSizeMax` only lengths are compared, because a digest takes seconds.
  *
  * After a failure, the next input gets new servers.
  */
 import assert from 'node:assert/strict';
-import { Client, Server, type ServerOptions } from './server.ts';
+import { type Mode, modes } from './modes.ts';
+import { Client, type Server, type ServerOptions } from './server.ts';
 import { encode, type Family, fixturesOf, stepsOf } from './template.ts';
 
 const digestSizeMax = 10_000;
@@ -25,10 +26,11 @@ export interface Outcome {
 }
 
 interface Pair {
-  readonly primary: Server;
-  readonly replica: Server;
-  readonly toPrimary: Client;
-  readonly toReplica: Client;
+  readonly mode: Mode;
+  readonly first: Server;
+  readonly second: Server;
+  readonly toFirst: Client;
+  readonly toSecond: Client;
 }
 
 export class Sweep {
@@ -44,13 +46,16 @@ export class Sweep {
   }
 
   async run(family: Family, input: string): Promise<Outcome> {
-    this.#pair ??= await this.#start();
+    const { mode = 'replication' } = family;
+    if (this.#pair?.mode !== mode) await this.stop();
+    this.#pair ??= await this.#start(mode);
     const pair = this.#pair;
     try {
       await this.#prepare(pair, family, input);
       const refusals = await this.#send(pair, input);
-      await this.#checkReplica(pair);
-      await pair.toPrimary.run('DEL copy out & CONFIG SET notify-keyspace-events K');
+      if (mode === 'replication') await this.#checkReplica(pair);
+      else await pair.toSecond.run('PING');
+      await pair.toFirst.run('DEL copy out & CONFIG SET notify-keyspace-events K');
       return { refusals };
     } catch (error) {
       return {
@@ -65,24 +70,19 @@ export class Sweep {
     const pair = this.#pair;
     this.#pair = undefined;
     this.#family = undefined;
-    pair?.toPrimary.close();
-    pair?.toReplica.close();
+    pair?.toFirst.close();
+    pair?.toSecond.close();
     const logged: string[] = [];
-    for (const role of ['replica', 'primary'] as const) {
+    for (const role of ['second', 'first'] as const) {
       const lines = await pair?.[role].stop();
       if (lines !== undefined) logged.push(`${role}: ${lines}`);
     }
     return logged;
   }
 
-  async #start(): Promise<Pair> {
-    const primary = await Server.start(this.#options);
-    const replica = await Server.start(this.#options, [
-      '--replicaof',
-      '127.0.0.1',
-      `${primary.port}`,
-    ]);
-    return { primary, replica, toPrimary: new Client(primary), toReplica: new Client(replica) };
+  async #start(mode: Mode): Promise<Pair> {
+    const [first, second] = await modes[mode](this.#options);
+    return { mode, first, second, toFirst: new Client(first), toSecond: new Client(second) };
   }
 
   async #prepare(pair: Pair, family: Family, input: string): Promise<void> {
@@ -91,7 +91,7 @@ export class Sweep {
       this.#built.clear();
       // FLUSHALL would cancel the first full sync.
       await catchUp(pair);
-      await pair.toPrimary.run('FLUSHALL SYNC');
+      await pair.toFirst.run('FLUSHALL SYNC');
       await catchUp(pair);
     }
     for (const name of fixturesOf(input)) {
@@ -102,17 +102,19 @@ export class Sweep {
   }
 
   async #send(pair: Pair, input: string): Promise<string[]> {
+    // A Sentinel has no data, and a follower may still be applying an earlier step.
+    const writer = ['sentinel', 'raft'].includes(pair.mode) ? pair.toSecond : pair.toFirst;
     const changes = (): Promise<number> =>
-      pair.toPrimary.info('persistence', 'rdb_changes_since_last_save');
-    const client = new Client(pair.primary);
+      writer.info('persistence', 'rdb_changes_since_last_save');
+    const clients = [new Client(pair.first), new Client(pair.second)];
     const refusals: string[] = [];
     let reply: Buffer | undefined;
     try {
-      for (const { error, mustFail, template } of stepsOf(
-        input.replace('$P', `${pair.replica.port}`),
+      for (const { error, isForSecond, mustFail, template } of stepsOf(
+        input.replace('$P', `${pair.second.port}`),
       )) {
         const before = error === undefined ? 0 : await changes();
-        reply = await client
+        reply = await clients[Number(isForSecond)]
           .exchange(encode(template, this.#size, reply))
           .catch(({ message }) => assert.fail(`${template}: ${message}`));
         const got = /^-(?![\d@]|inf|nan).{1,200}/m.exec(textOf(reply))?.[0];
@@ -127,23 +129,19 @@ export class Sweep {
         if (!mustFail) refusals.push(got);
       }
     } finally {
-      client.close();
+      for (const client of clients) client.close();
     }
     return refusals;
   }
 
   async #checkReplica(pair: Pair): Promise<void> {
-    const { toPrimary, toReplica } = pair;
+    const { toFirst, toSecond } = pair;
     await catchUp(pair);
-    assert.equal(
-      await toReplica.info('stats', 'unexpected_error_replies'),
-      0,
-      'the replica failed',
-    );
-    assert.equal(await toPrimary.info('stats', 'sync_full'), 1, 'the replica synced again');
+    assert.equal(await toSecond.info('stats', 'unexpected_error_replies'), 0, 'the replica failed');
+    assert.equal(await toFirst.info('stats', 'sync_full'), 1, 'the replica synced again');
     const values = this.#size > digestSizeMax ? lengths : 'DEBUG DIGEST-VALUE copy out';
     const summary = `DBSIZE & ${values}`;
-    const [expected, actual] = await Promise.all([toPrimary.run(summary), toReplica.run(summary)]);
+    const [expected, actual] = await Promise.all([toFirst.run(summary), toSecond.run(summary)]);
     assert.equal(actual, expected, 'the replica has other data');
   }
 }
@@ -154,12 +152,13 @@ function textOf(reply: Buffer): string {
   return text.includes('\0') || text.startsWith('$') ? '' : `${text} ${reply.subarray(-256)}`;
 }
 
-async function catchUp({ toPrimary, toReplica }: Pair): Promise<void> {
+async function catchUp({ mode, toFirst, toSecond }: Pair): Promise<void> {
+  if (mode !== 'replication') return;
   // WAIT covers only the writes up to this client's last one.
-  await toPrimary.run('SET sweep 1');
+  await toFirst.run('SET sweep 1');
   for (let i = 0; i < waitsMax; i++) {
-    if ((await toPrimary.run('WAIT 1 100')) === ':1\r\n') return;
-    await toReplica.run('PING');
+    if ((await toFirst.run('WAIT 1 100')) === ':1\r\n') return;
+    await toSecond.run('PING');
   }
   assert.fail('the replica did not catch up');
 }

@@ -3,6 +3,7 @@
  *
  *     A ; B          steps: B is sent after the reply to A
  *     A & B          A and B are sent together
+ *     second A       the step goes to the second server (see `modes.ts`)
  *     each A         A is sent `size` times
  *     ( f# v )       these arguments are repeated `size` times
  *     [<#,>0]        the text between `<` and `>` is repeated within one argument
@@ -20,8 +21,11 @@
  *     write to `copy` and `out`, which are deleted after each input.
  */
 import assert from 'node:assert/strict';
+import type { Mode } from './modes.ts';
 
 export interface Family {
+  /** By default, a primary with a replica. */
+  readonly mode?: Mode;
   /** The steps that build each fixture. */
   readonly fixtures: Readonly<Record<string, string>>;
   /** One input per line. */
@@ -31,6 +35,7 @@ export interface Family {
 export interface Step {
   readonly template: string;
   readonly error: string | undefined;
+  readonly isForSecond: boolean;
   readonly mustFail: boolean;
 }
 
@@ -59,8 +64,13 @@ export function stepsOf(input: string): Step[] {
   return steps
     .filter((step) => !step.startsWith(':'))
     .map((step) => {
-      const [template, error] = step.split(/ [=?]> /);
-      return { template, error, mustFail: step.includes(' => ') };
+      const [template, error] = step.replace(/^second /, '').split(/ [=?]> /);
+      return {
+        template,
+        error,
+        isForSecond: step.startsWith('second '),
+        mustFail: step.includes(' => '),
+      };
     });
 }
 
@@ -68,7 +78,7 @@ export function stepsOf(input: string): Step[] {
 export function commandsOf(input: string): string[] {
   return input.split(/ [;&] /).flatMap((request) => {
     const [name, subcommand] = request
-      .replace(/^each /, '')
+      .replace(/^(each|second) /, '')
       .toLowerCase()
       .split(' ');
     return [name, `${name}|${subcommand}`];

@@ -9,7 +9,7 @@ import { commandsOf, inputsOf } from '../sweep/template.ts';
 const options = { program: await shippedProgram('starling-server'), heapMb: 256 };
 
 /** The beginnings of the inputs that run at full size for every commit, one for each mechanism. */
-const sample = ['SORT :list LIMIT', 'GEOADD out', 'JSON.DEL', 'SUBSCRIBE'];
+const sample = ['SORT :list LIMIT', 'GEOADD out', 'JSON.DEL', 'SUBSCRIBE', 'CLUSTER GETKEYSINSLOT'];
 
 test('every command has either an input or an exemption', async (t) => {
   const server = await Server.start(options);

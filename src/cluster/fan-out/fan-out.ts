@@ -11,6 +11,7 @@ import type { Engine } from '../../engine/engine.ts';
 import { replyError } from '../../engine/execute.ts';
 import type { FanOutQuery } from '../../engine/fan-out.ts';
 import { gateBits } from '../../engine/gates/gates.ts';
+import { resultMeter } from '../../engine/large-requests/heap-guard.ts';
 import { fail, ReplyError } from '../../engine/reply-error.ts';
 import type { Session } from '../../engine/session.ts';
 import type { Shards } from '../../engine/shards.ts';
@@ -18,7 +19,7 @@ import type { Reply } from '../../resp/reply.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import { Coordinator, type Outcome } from './coordinator.ts';
 import { decodeRequest, decodeResult } from './messages.ts';
-import { encodePlain } from './plain-data.ts';
+import { encodePlain, type Meter } from './plain-data.ts';
 import { answerShard, type ShardRequest, type ShardResult } from './shard.ts';
 import {
   type LinkHost,
@@ -29,6 +30,8 @@ import {
 } from './shard-links.ts';
 import { ClusterShards } from './shards.ts';
 
+/** Up to this length, a string takes less of the heap than a `Uint8Array`. */
+const textWordBytesMax = 128;
 const needsAllKeys = 'NOPERM SHARDSCOPE requires read access to all keys';
 
 interface FanOutHost extends LinkHost {
@@ -111,7 +114,10 @@ export class FanOut {
 
   #coordinate<Part>({ args, engine, reply, session }: Context, query: FanOutQuery<Part>): void {
     const { cluster } = this.#node;
-    const words = Array.from({ length: args.count }, (_, i) => args.copy(i));
+    const words = Array.from({ length: args.count }, (_, i) =>
+      args.length(i) <= textWordBytesMax ? args.text(i) : args.copy(i),
+    );
+    const meter = resultMeter(engine.heapUse);
     const request = requestOf(session);
     let parts: readonly Part[] = [];
     const ended = (): void => {
@@ -133,7 +139,7 @@ export class FanOut {
         const asked = { ...request, imports };
         const message = { request: asked, words, isIdempotent: true };
         if (node === cluster.myself) answered(this.#answerHere(asked, query));
-        else this.#links.send(node, message, (result) => answered(resultOf(result)));
+        else this.#links.send(node, message, (result) => answered(resultOf(result, meter)));
       },
       done(outcome) {
         if (typeof outcome !== 'string') parts = outcome;
@@ -157,9 +163,10 @@ function requestOf({ database, user }: Session): ShardRequest {
   return { database, user: user === undefined || user.isFree ? undefined : user.name };
 }
 
-function resultOf<Part>(reply: Reply): Outcome<ShardResult<Part>> {
+function resultOf<Part>(reply: Reply, meter: Meter): Outcome<ShardResult<Part>> {
   if (reply.is === 'error') return reply.text;
-  const result = reply.is === 'bulk' ? decodeResult<Part>(reply.bytes) : undefined;
+  const result =
+    reply.is === 'bulk' ? attempt(() => decodeResult<Part>(reply.bytes, meter)) : undefined;
   return result ?? 'ERR A shard sent an invalid result';
 }
 

@@ -3,7 +3,7 @@
  * The decoders return undefined for invalid input.
  */
 import { slotCount } from '../../base/crc16.ts';
-import { decodePlain } from './plain-data.ts';
+import { decodePlain, type Meter } from './plain-data.ts';
 import type { OpenSlot, ShardRequest, ShardResult } from './shard.ts';
 
 type Unchecked<T> = { readonly [Name in keyof T]?: unknown };
@@ -16,16 +16,19 @@ export function decodeRequest(bytes: Uint8Array): ShardRequest | undefined {
   return isValid ? (request as ShardRequest) : undefined;
 }
 
-export function decodeResult<Part>(bytes: Uint8Array): ShardResult<Part> | undefined {
-  const result: Unchecked<ShardResult<Part>> = decodeObject(bytes);
+export function decodeResult<Part>(
+  bytes: Uint8Array,
+  meter?: Meter,
+): ShardResult<Part> | undefined {
+  const result: Unchecked<ShardResult<Part>> = decodeObject(bytes, meter);
   const isRange = (range: unknown) => isListOf(range, isSlot) && range.length === 2;
   const isValid = isListOf(result.slots, isRange) && isListOf(result.migrating, isOpenSlot);
   return isValid ? (result as ShardResult<Part>) : undefined;
 }
 
-function decodeObject(bytes: Uint8Array): object {
+function decodeObject(bytes: Uint8Array, meter?: Meter): object {
   try {
-    return new Object(decodePlain(bytes));
+    return new Object(decodePlain(bytes, meter));
   } catch (error) {
     if (error instanceof RangeError) return {};
     throw error;

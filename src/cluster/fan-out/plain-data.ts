@@ -21,6 +21,11 @@ const tags = {
   object: 11,
 } as const;
 const depthMax = 64;
+/** The approximate heap memory of a string or a container, without its content. */
+const headerBytes = 48;
+
+/** Announces heap memory that is about to be allocated. It may throw. */
+export type Meter = (bytes: number) => void;
 
 export function encodePlain(value: unknown): Uint8Array {
   const encoder = new Encoder();
@@ -29,8 +34,8 @@ export function encodePlain(value: unknown): Uint8Array {
 }
 
 /** Throws a RangeError if the bytes are not a valid encoding. */
-export function decodePlain(bytes: Uint8Array): unknown {
-  return new Decoder(bytes).value(0);
+export function decodePlain(bytes: Uint8Array, meter?: Meter): unknown {
+  return new Decoder(bytes, meter).value(0);
 }
 
 class Encoder {
@@ -110,9 +115,11 @@ class Encoder {
 class Decoder {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
+  readonly #meter: Meter | undefined;
   #at = 0;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, meter: Meter | undefined) {
+    this.#meter = meter;
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   }
@@ -124,6 +131,7 @@ class Decoder {
     if (tag === tags.number) return view.getFloat64(this.#take(8), true);
     const length = view.getUint32(this.#take(4), true);
     if (depth > depthMax || length > view.byteLength - this.#at) throw invalid();
+    this.#meter?.(headerBytes + (tag === tags.array ? 8 * length : length));
     switch (tag) {
       case tags.bigint: {
         const digits = latin1(this.#bytes, this.#take(length), this.#at);

@@ -1,14 +1,6 @@
 /**
- * A breakdown of the server's memory usage, in bytes. `used` is the sum of:
- *
- * - the exact size of the allocations in the arena, which holds the data outside the JavaScript
- *   heap;
- * - the heap memory of data other than keys, such as search indexes;
- * - client memory, which is the actual buffers plus an estimate per session;
- * - the tracking table;
- * - the output buffer that all replicas share.
- *
- * Any other memory that the JavaScript engine uses appears only in `resident`.
+ * A breakdown of the memory account, in bytes. Memory that the JavaScript engine uses for anything
+ * else appears only in `resident`.
  */
 import type { Host } from '../../platform/host.ts';
 import { memoryOf, overflowBytes } from '../client-line.ts';
@@ -44,24 +36,20 @@ export interface DatabaseMemory {
 export class MemoryWatch {
   readonly #engine: Engine;
   readonly #host: Host;
-  /** Size of the buffer that all replicas share. */
-  readonly #sharedBytes: () => number;
   /** Usage before any key or client existed. */
   readonly startupBytes: number;
   #peakBytes = 0;
   #peakAtMs = 0;
 
-  constructor(engine: Engine, host: Host, sharedBytes: () => number) {
+  constructor(engine: Engine, host: Host) {
     this.#engine = engine;
     this.#host = host;
-    this.#sharedBytes = sharedBytes;
     this.startupBytes = engine.keyspace.arena.usedBytes;
   }
 
   get usedBytes(): number {
-    const { arena, auxiliary } = this.#engine.keyspace;
-    const shared = this.#sharedBytes() + this.#engine.tracking.usedBytes;
-    return arena.usedBytes + auxiliary.heapBytes + this.#clientBytes() + shared;
+    const { account } = this.#engine;
+    return account.dataBytes + account.bufferBytes;
   }
 
   /** Updates the peak. Must be called in every tick (round of periodic work). */
@@ -76,22 +64,21 @@ export class MemoryWatch {
   }
 
   figures(): MemoryMetrics {
-    const { keyspace } = this.#engine;
+    const { account, keyspace, tracking } = this.#engine;
     const { arena } = keyspace;
-    const clients = this.#clientBytes();
-    const shared = this.#sharedBytes() + this.#engine.tracking.usedBytes;
-    const used = arena.usedBytes + keyspace.auxiliary.heapBytes + clients + shared;
+    const { bufferBytes } = account;
+    const used = account.dataBytes + bufferBytes;
     this.#notePeak(used);
     const databases = this.#databases();
     const startup = this.startupBytes;
-    let overhead = startup + clients + shared;
+    let overhead = startup + bufferBytes + tracking.usedBytes;
     for (const { expiryTable, keyTable } of databases) overhead += keyTable + expiryTable;
     return {
       used,
       arena: arena.usedBytes,
       active: arena.activeBytes,
       mapped: arena.residentBytes,
-      clients,
+      clients: this.clientBytes,
       databases,
       keys: keyspace.databases.reduce((keys, { size }) => keys + size, 0),
       overhead,
@@ -114,7 +101,8 @@ export class MemoryWatch {
       }));
   }
 
-  #clientBytes(): number {
+  /** The actual buffers, plus an estimate per session. */
+  get clientBytes(): number {
     let bytes = 0;
     for (const session of this.#engine.sessions.values()) {
       bytes += memoryOf(session);

@@ -246,7 +246,8 @@ export class Clients {
    */
   boundHeap(): void {
     const { engine } = this.#server;
-    if (engine.heapUse.bytes <= engine.heapUse.bytesMax) return;
+    const bytesMax = engine.heapUse.checkClients();
+    if (engine.heapUse.bytes <= bytesMax) return;
     // Skip clients that are already closing, because they are freed in this event loop iteration
     // anyway. Also skip the primary, which would reconnect and send the same commands again.
     const staying = [...engine.sessions.values()].filter(
@@ -255,11 +256,11 @@ export class Clients {
     staying.sort((one, other) => other.heapBytes - one.heapBytes);
     let bytes = staying.reduce((sum, { heapBytes }) => sum + heapBytes, 0);
     for (const session of staying) {
-      if (bytes <= engine.heapUse.bytesMax) return;
+      if (bytes <= bytesMax) return;
       bytes -= session.heapBytes;
       const queuedBytes = session.transaction?.heapBytes ?? 0;
       if (2 * queuedBytes > session.heapBytes && engine.running === undefined) {
-        this.#abortTransaction(session);
+        this.#abortTransaction(session, bytesMax);
         bytes += session.heapBytes;
       } else {
         this.#evict(session, '');
@@ -267,9 +268,9 @@ export class Clients {
     }
   }
 
-  #abortTransaction(session: Session): void {
+  #abortTransaction(session: Session, bytesMax: number): void {
     const { engine, log } = this.#server;
-    const commandsMax = Math.floor(engine.heapUse.bytesMax / queuedHeapBytes);
+    const commandsMax = Math.floor(bytesMax / queuedHeapBytes);
     log.write('warning', `Aborting a transaction that is too large: ${engine.describe(session)}`);
     engine.discard(session);
     session.transaction = new Transaction();

@@ -12,6 +12,7 @@ import {
 } from '../../engine/info/info.ts';
 import type { MemoryMetrics } from '../../engine/stats/memory-stats.ts';
 import type { Server } from '../server.ts';
+import { replicaOutputBytes } from './buffers.ts';
 
 export function memorySection(server: Server): InfoSection {
   return {
@@ -103,17 +104,14 @@ function fragmentation({ active, arena, mapped, resident, used }: MemoryMetrics)
   ];
 }
 
-function buffers(
-  { activeDefrag, aof, clientMemory, cluster, config, engine, replication }: Server,
-  { clients }: MemoryMetrics,
-): InfoField[] {
+function buffers(server: Server, { clients }: MemoryMetrics): InfoField[] {
+  const { activeDefrag, aof, cluster, engine, replication } = server;
   const shared = replication.history.backlog?.heldBytes ?? 0;
-  const wanted = config.integer('repl-backlog-size');
-  const forReplicas = replication.replicas.count > 0 ? Math.max(0, shared - wanted) : 0;
+  const forReplicas = replicaOutputBytes(server);
   const { reclaimer } = engine.keyspace;
   const migrations = cluster?.ends.buffers;
   return [
-    ['mem_not_counted_for_evict', aof.bufferBytes + forReplicas + clientMemory.exemptBytes],
+    ['mem_not_counted_for_evict', engine.account.exemptBytes],
     ['mem_replication_backlog', shared - forReplicas],
     ['mem_total_replication_buffers', shared],
     ['mem_replica_full_sync_buffer', replication.link?.syncBuffer.length ?? 0],

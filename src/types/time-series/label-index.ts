@@ -8,12 +8,14 @@
  * (1) A lookup returns every series that matches, but may also return series that do not. A query
  *     must therefore check the labels of each candidate.
  * (2) The index is on the JavaScript heap and counts towards `maxmemory`. If it outgrows
- *     `heapBytesMax`, queries scan the database instead.
+ *     `heapBytesMax` or the free heap, queries scan the database instead. If others need its
+ *     memory, it is dropped, and the next query builds it again.
  */
 import type { Context } from '../../engine/context.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { AuxiliaryKind, AuxiliaryState } from '../../keyspace/auxiliary.ts';
 import type { Database } from '../../keyspace/database.ts';
+import type { HeapUse } from '../../keyspace/heap-use.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { KeyObserver } from '../../keyspace/observers.ts';
 import { rootOf, typeOf } from '../../values/value.ts';
@@ -96,6 +98,7 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
   /** The size limit of the index. Tests lower it. */
   heapBytesMax = 512 * 1024 * 1024;
   readonly #keyspace: Keyspace;
+  #heap: HeapUse | undefined;
   /** True if a command has been postponed until an index is complete. */
   #isAwaited = false;
   /** The index of each database, or null if that index was dropped for being too large. */
@@ -111,6 +114,7 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
    * command, which runs again when it is.
    */
   isReadyFor({ args, command, db, engine, session }: Context): boolean {
+    this.#heap = engine.heapUse;
     this.heapBytesMax = Math.min(this.heapBytesMax, engine.heapUse.bytesMax);
     // While others are waiting, only `work` runs slices, so that the slices do not add up.
     if (this.#build(db, this.#isAwaited ? 0 : sliceWork)) return true;
@@ -176,8 +180,12 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
 
   /** Returns the number of labels that were indexed. */
   add(database: number, root: number): number {
+    const before = this.heapBytes;
     const labels = this.#update(database, root, 'add');
-    if (this.heapBytes > this.heapBytesMax) {
+    if (this.heapBytes === before) return labels;
+    // `admits` may make room by dropping this very index.
+    const fits = this.#heap?.admits(this.heapBytes - before) !== false && this.heapBytes > 0;
+    if (!fits || this.heapBytes > this.heapBytesMax) {
       this.flushing(database);
       this.#postings.set(database, null);
     }
@@ -202,6 +210,10 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
   flushing(database: number): void {
     this.heapBytes -= this.#postings.get(database)?.bytes ?? 0;
     this.#postings.delete(database);
+  }
+
+  dropCache(): void {
+    for (const [database, postings] of this.#postings) if (postings) this.flushing(database);
   }
 
   swapping(database: number, other: number): void {

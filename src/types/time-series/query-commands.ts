@@ -5,9 +5,10 @@
 import { asciiLower } from '../../base/ascii.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
 import type { Context } from '../../engine/context.ts';
+import type { Engine } from '../../engine/engine.ts';
 import { fanOut, type KeyScope } from '../../engine/fan-out.ts';
+import { resultMeter } from '../../engine/large-requests/heap-guard.ts';
 import { fail } from '../../engine/reply-error.ts';
-import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { rootOf, typeOf } from '../../values/value.ts';
 import type { QueryContext } from './command-support.ts';
@@ -52,6 +53,8 @@ interface Collection {
   readonly read?: (ctx: QueryContext, root: number, budget: ResultBudget) => Samples;
 }
 
+/** The approximate heap memory of a `Found`, without its strings. */
+const foundBytes = 256;
 const noSamples = new Samples().pack();
 const notReadable =
   "NOPERM TSDB: current user doesn't have read permission to one or more keys that match the " +
@@ -124,22 +127,23 @@ function gather(
   collection: Collection,
   write: (reply: ReplyWriter, found: readonly Found[]) => void,
 ): void {
-  const { keyspace, session } = ctx;
+  const { engine, keyspace, session } = ctx;
   const mayWait = !session.deniesBlocking && !session.repeats && keyspace.values.has(timeSeriesTag);
   if (mayWait && !labelIndexOf(keyspace).isReadyFor(ctx)) return;
   fanOut(ctx, {
-    collect: (scope) => collect(keyspace, scope, collection),
+    collect: (scope) => collect(engine, scope, collection),
     finish: (parts, reply) => write(reply, parts.flat().sort(byName)),
   });
 }
 
-function collect(keyspace: Keyspace, scope: KeyScope, collection: Collection): Found[] {
+function collect({ heapUse, keyspace }: Engine, scope: KeyScope, collection: Collection): Found[] {
   const { database: db, includes, user } = scope;
   const { groupLabel, labels: choice, matchers, read } = collection;
   const keeps = (label: Label): boolean =>
     groupLabel === undefined ? isChosen(label, choice) : label[0] === groupLabel;
   const { arena } = keyspace;
   const budget = new ResultBudget();
+  const meter = resultMeter(heapUse);
   const found: Found[] = [];
   if (!keyspace.values.has(timeSeriesTag)) return found;
   for (const name of labelIndexOf(keyspace).candidates(db, matchers)) {
@@ -159,6 +163,7 @@ function collect(keyspace: Keyspace, scope: KeyScope, collection: Collection): F
     for (const shown of shownLabels(labels, choice))
       bytes += labelBytes([shown[0], shown[1] ?? '']);
     budget.spendOnSeries(bytes);
+    meter(foundBytes + bytes);
     const samples = read?.({ db, keyspace }, root, budget).pack();
     found.push({ name, labels: labels.filter(keeps), samples: samples ?? noSamples });
   }

@@ -31,6 +31,8 @@ export interface Cursor extends CursorContent {
   usedAtMs: number;
 }
 
+/** A cursor's rows exist before it is opened, so it only needs this much of the heap to be free. */
+const checkedBytesMax = 256 * 1024;
 const orphansMax = 1024;
 const idMax = 2 ** 31 - 1;
 const cursorOverheadBytes = 16 * 1024;
@@ -87,8 +89,7 @@ export class Cursors {
     if (this.bytes + bytes > bytesMax) {
       refuse('LIMIT_OVER', `Open cursors would need more than ${bytesMax} bytes of memory`);
     }
-    const { heapUse } = engine;
-    if (this.bytes + bytes > heapUse.bytesMax && !heapUse.hasRoom(0)) {
+    if (!engine.heapUse.admits(Math.min(bytes, checkedBytesMax))) {
       refuse('LIMIT_OVER', 'Open cursors would need more than the free JavaScript heap');
     }
     let id: number;

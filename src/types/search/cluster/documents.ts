@@ -3,16 +3,25 @@
  * client is redirected to the shard that owns the key.
  */
 import type { Context } from '../../../engine/context.ts';
+import { resultMeter } from '../../../engine/large-requests/heap-guard.ts';
 import { checkMayRead, fieldsOf, replyFields } from '../catalog/document-commands.ts';
 import { includesKey } from '../catalog/permissions.ts';
 import { queryShards } from './query.ts';
+
+/** The approximate heap memory of a string in an array, without its characters. */
+const stringBytes = 48;
 
 export function getMany(ctx: Context): void {
   const keys = ctx.args.texts(2);
   queryShards<(string[] | undefined)[]>(ctx, {
     collect({ ctx: scoped, index }) {
       checkMayRead(scoped, keys);
-      return keys.map((key) => (includesKey(scoped, key) ? fieldsOf(index, key) : undefined));
+      const meter = resultMeter(scoped.engine.heapUse);
+      return keys.map((key) => {
+        const fields = includesKey(scoped, key) ? fieldsOf(index, key) : undefined;
+        for (const text of fields ?? []) meter(stringBytes + text.length);
+        return fields;
+      });
     },
     finish(parts, reply) {
       reply.array(keys.length);

@@ -50,12 +50,15 @@ function collect({ ctx, index }: Shard, request: SearchRequest): Part {
   const knn = knnOf(query);
   const count = request.count === 0 ? 0 : (knn?.k ?? request.offset + request.count);
   const result = collectRows(index, query, { ...request, offset: 0, count });
-  const rows = result.rows.map((row) => ({
-    ...row,
-    distance: knn && query.distance(knn.number, documents.idOf(documents.find(row.key))),
-  }));
+  const { rows } = result;
+  if (knn !== undefined) {
+    for (const row of rows) {
+      const distance = query.distance(knn.number, documents.idOf(documents.find(row.key)));
+      Object.assign(row, { distance });
+    }
+  }
   const profile = query.profiler && profileOf(ctx, query, searchStages(request, result));
-  return { ...result, rows, knn, divisor: query.divisor, profile };
+  return { ...result, knn, divisor: query.divisor, profile };
 }
 
 /**
@@ -65,9 +68,11 @@ function collect({ ctx, index }: Shard, request: SearchRequest): Part {
 function merge(parts: readonly Part[], { count, offset, sortBy }: SearchRequest): SearchResult {
   const { knn } = parts[0];
   const highest = Math.max(...parts.map(({ divisor, total }) => (total > 0 ? divisor : 0)));
-  let rows = parts.flatMap(({ divisor, rows }) =>
-    rows.map((row) => ({ ...row, score: row.score * (divisor / highest) })),
-  );
+  // The rows are changed in place, because they may already take most of the heap.
+  for (const { divisor, rows } of parts) {
+    for (const row of rows) Object.assign(row, { score: row.score * (divisor / highest) });
+  }
+  let rows = parts.flatMap((part) => part.rows);
   if (knn !== undefined) rows = nearest(rows, knn, ({ distance }) => distance ?? Infinity);
   rows.sort((a, b) =>
     sortBy ? compareSortKeys(a.sortKey, b.sortKey, sortBy.isDescending) : b.score - a.score,

@@ -19,7 +19,10 @@ export function tagValues(ctx: Context): void {
   queryShards<string[]>(ctx, {
     collect: (shard) => tagsOf(shard.ctx, shard.index, field),
     finish(parts, reply) {
-      const values = [...new Set(parts.flat())].sort();
+      const values = parts
+        .flat()
+        .sort()
+        .filter((value, i, all) => value !== all[i - 1]);
       reply.set(values.length);
       for (const value of values) reply.bulkText(value);
     },

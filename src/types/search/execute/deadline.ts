@@ -11,6 +11,7 @@ import { positionBytesMax, timeoutMsMax } from '../query/limits.ts';
 import { HeapMeter } from './heap-meter.ts';
 
 const unitsPerCheck = 8192;
+const uncheckedPlanBytes = 1024 * 1024;
 const timeoutWarning = 'Timeout limit was reached';
 const timeout = searchError(
   'TIMEOUT',
@@ -27,6 +28,7 @@ export class Deadline implements Meter {
   #endUs = 0;
   #units = unitsPerCheck;
   #positionBytes = 0;
+  #planBytes = 0;
 
   /** A `timeoutMs` of 0 selects the maximum, `timeoutMsMax`. */
   constructor({ heapUse, monotonicUs }: Engine, timeoutMs: number, allowsPartial: boolean) {
@@ -43,6 +45,16 @@ export class Deadline implements Meter {
 
   newHeapMeter(): HeapMeter {
     return new HeapMeter(this.#heap);
+  }
+
+  /** Announces objects of the parsed query or of its plan. */
+  hold(bytes: number): void {
+    this.#planBytes += bytes;
+    if (this.#planBytes <= uncheckedPlanBytes || this.#heap.admits(bytes)) return;
+    refuse(
+      'LIMIT_OVER',
+      'The query needs more memory than the JavaScript heap has (use fewer terms, or raise --max-old-space-size)',
+    );
   }
 
   positions(length: number): Int32Array {

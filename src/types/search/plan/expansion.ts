@@ -8,7 +8,7 @@ import { refuse } from '../errors.ts';
 import type { Deadline } from '../execute/deadline.ts';
 import type { QueryOptions } from '../execute/options.ts';
 import type { IndexReader } from '../index/reader.ts';
-import { postingListsMax } from '../query/limits.ts';
+import { nodeBytes, postingListsMax, queryTokensMax } from '../query/limits.ts';
 import { parseQuery } from '../query/parser.ts';
 import type { QueryNode, TermNode } from '../query/tree.ts';
 import type { TextField } from '../schema/definition.ts';
@@ -23,7 +23,8 @@ import { type Splitting, withChineseWords } from './chinese.ts';
 const expandedBytesMax = 512;
 
 export function parseFor(index: IndexReader, query: string, how: Splitting): QueryNode {
-  const { options } = how;
+  const { deadline, options } = how;
+  deadline.hold(nodeBytes * Math.min(query.length, queryTokensMax));
   const root = parseQuery(query, {
     dialect: options.dialect,
     parameters: options.parameters,
@@ -100,8 +101,11 @@ class Expander {
 
   #text<Node extends QueryNode & { text: string }>(node: Node): Node {
     this.#deadline.spend(16 + this.#index.definition.fields.length);
-    const folded = { ...node, text: foldCase(node.text) };
+    this.#deadline.hold(4 * nodeBytes);
+    const text = foldCase(node.text);
     const only = this.#only;
+    if (text === node.text && only === undefined) return node;
+    const folded = { ...node, text };
     if (only !== undefined)
       folded.fields = only.filter((name) => node.fields?.includes(name) ?? true);
     return folded;
@@ -131,7 +135,8 @@ class Expander {
       add(stemMarker + stem, where);
       if (stem !== text) add(stem, where);
     }
-    return children.length === 1 ? node : { kind: 'union', children, ...scope };
+    // The copy has no spare capacity, which would take more memory than the terms.
+    return children.length === 1 ? node : { kind: 'union', children: children.slice(), ...scope };
   }
 
   /**
@@ -142,6 +147,7 @@ class Expander {
   #synonymGroups(text: string): readonly string[] {
     const groups = this.#index.analyzer.synonymGroups(text);
     this.#synonymCount += groups.length;
+    this.#deadline.hold(nodeBytes * groups.length);
     if (this.#synonymCount > postingListsMax) {
       refuse('LIMIT_OVER', `Query expands to more than ${postingListsMax} terms`);
     }

@@ -27,7 +27,7 @@ import type { GeoIndex } from '../geo/geo-index.ts';
 import type { ShapeIndex } from '../geo/shape-index.ts';
 import { endId, type IndexReader, type TermPattern, type Terms } from '../index/reader.ts';
 import { SortedIds } from '../index/sorted-ids.ts';
-import { patternBytesMax, postingListsMax, selectedIdsMax } from '../query/limits.ts';
+import { nodeBytes, patternBytesMax, postingListsMax, selectedIdsMax } from '../query/limits.ts';
 import { shown } from '../query/token-stream.ts';
 import {
   type GeoNode,
@@ -103,6 +103,7 @@ export class Planner {
   }
 
   #matcher(node: QueryNode): Matcher {
+    this.#context.deadline.hold(nodeBytes);
     const instrument = this.#instrument;
     return instrument ? instrument(node, () => this.#weighted(node)) : this.#weighted(node);
   }
@@ -201,6 +202,7 @@ export class Planner {
     deadline.spend(16 + (text.length >> 4));
     const cursor = fields?.length === 0 ? undefined : terms.postings(text, fields, deadline);
     if (cursor === undefined) return new NoMatcher();
+    deadline.hold(4 * nodeBytes);
     if (++this.#postingLists > postingListsMax) {
       refuse('LIMIT_OVER', `Query expands to more than ${postingListsMax} terms`);
     }

@@ -9,6 +9,9 @@ export const substitutedBytesMax = 16 * 1024 * 1024;
 /** The number of words, numbers and operators in one query. */
 export const queryTokensMax = 131_072;
 
+/** The approximate heap memory of one token, node of a query's tree, or matcher. */
+export const nodeBytes = 128;
+
 /** The nesting depth of parentheses, negations and field prefixes. It bounds every recursion. */
 export const nestingMax = 256;
 

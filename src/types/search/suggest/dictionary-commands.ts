@@ -1,5 +1,6 @@
 /** FT.DICTADD, FT.DICTDEL and FT.DICTDUMP. */
 import type { Context } from '../../../engine/context.ts';
+import { requireHeapBytes } from '../../../engine/large-requests/heap-guard.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import { auxiliaryKind } from '../../../keyspace/auxiliary.ts';
 import {
@@ -37,6 +38,7 @@ function dictadd(ctx: Context): void {
   if (bytes > dictionaryBytesMax) {
     fail(`ERR dictionaries would need more than ${dictionaryBytesMax} bytes of memory`);
   }
+  if (!ctx.session.repeats) requireHeapBytes(ctx.engine.heapUse, bytes - dictionaries.heapBytes);
   replyChanges(ctx, terms.filter((term) => dictionaries.add(name, term)).length);
 }
 

@@ -1,0 +1,44 @@
+/** Registers the buffers of a data server in its memory account. */
+import type { Server } from '../server.ts';
+
+export function registerBuffers(server: Server): void {
+  const { clientMemory, config } = server;
+  const { account } = server.engine;
+  account.register({
+    bytes: () => server.memory.clientBytes,
+    limited: {
+      bytes: () => clientMemory.limitedBytes,
+      exemptBytes: () => clientMemory.exemptBytes,
+    },
+  });
+  let backlogBytesMax = 0;
+  config.watch(['repl-backlog-size'], () => {
+    backlogBytesMax = config.integer('repl-backlog-size');
+  });
+  account.register({
+    bytes: () => server.replication.history.backlog?.heldBytes ?? 0,
+    // Evicting keys for output beyond the backlog would only add DEL commands to that output.
+    limited: {
+      bytes() {
+        const { backlog } = server.replication.history;
+        return backlog === undefined ? 0 : Math.min(backlog.end - backlog.start, backlogBytesMax);
+      },
+      exemptBytes: () => replicaOutputBytes(server),
+    },
+  });
+  account.register({ bytes: () => server.aof.bufferBytes });
+  account.register({ bytes: () => server.replication.link?.syncBuffer.length ?? 0 });
+  const { functions, scripts } = server.scripting;
+  account.register({ bytes: () => scripts.cache.textBytes + functions.functions.textBytes });
+  const { cluster } = server;
+  if (cluster === undefined) return;
+  account.register({ bytes: () => cluster.bus.heldBytes });
+  account.register({ bytes: () => cluster.ends.buffers.input + cluster.ends.buffers.output });
+}
+
+/** The part of the replication buffer that is kept only because replicas have not read it. */
+export function replicaOutputBytes({ config, replication }: Server): number {
+  const held = replication.history.backlog?.heldBytes ?? 0;
+  const beyond = Math.max(0, held - config.integer('repl-backlog-size'));
+  return replication.replicas.count > 0 ? beyond : 0;
+}
