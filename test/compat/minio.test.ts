@@ -13,11 +13,13 @@ import { shippedProgram } from '../../scripts/bundle.ts';
 import { nodePlatform } from '../../src/node/platform.ts';
 import { certificate } from '../../src/node/tls.testing.ts';
 import { Failure } from '../../src/platform/failure.ts';
+import { changesName, snapshotName, stamp } from '../../src/services/backup/names.ts';
 import { S3Client, type S3Request } from '../../src/services/backup/s3/client.ts';
 import { elements, textOf } from '../../src/services/backup/s3/responses.ts';
 import { s3Settings } from '../../src/services/backup/s3/settings.ts';
 import { freePort } from '../system/ports.ts';
 import { Client, Program, scratchDirectory, startServer } from '../system/program.ts';
+import { until } from '../until.ts';
 
 const minio = process.env.STARLING_MINIO ?? '';
 const skip = minio === '' && 'STARLING_MINIO is not set';
@@ -78,7 +80,8 @@ async function startMinio(t: TestContext): Promise<Bucket> {
           : resolve(textOf(response)),
       ),
     );
-  // The client retries this request until MinIO has started.
+  const isUp = (error: Error): boolean => /NoSuchBucket/.test(error.message);
+  await until('MinIO has started', () => send({ method: 'GET', key: '' }).then(Boolean, isUp));
   await send({ method: 'PUT', key: '', headers: { 'x-amz-bucket-object-lock-enabled': 'true' } });
   const body = Buffer.from(
     '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule>' +
@@ -128,6 +131,24 @@ async function multipartRoundTrip(t: TestContext, bucket: Bucket): Promise<void>
   assert.equal(await restored.run('DEBUG', 'DIGEST'), digest);
 }
 
+async function indexedPruning(t: TestContext, { environment, send }: Bucket): Promise<void> {
+  const times = [4, 3, 2].map((hours) => Date.now() - hours * 3_600_000);
+  const files = times.map((atMs, i) => ({ atMs, stream: 'aaaaaaaa', number: i + 1, keys: 0 }));
+  for (const name of files.flatMap((file) => [snapshotName(file), changesName(file)]))
+    await send({ method: 'PUT', key: `aged/one/${name}`, body: Buffer.from('old') });
+  const list = () => send({ method: 'GET', key: '', query: { 'list-type': '2', prefix: 'aged/' } });
+  const options = { environment: { ...environment, ...rootKeys } };
+  const entry = `.index/${stamp(times[0] + 1)}_${stamp(times[1])}`;
+  const first = await startServer(t, backingUp('aged'), options);
+  await until(async () => (await list()).includes(entry));
+  first.program.signal('SIGKILL');
+  const keepOne = ['hourly', 'daily', 'monthly'].flatMap((one) => [`--backup-keep-${one}`, '0']);
+  const { port } = await startServer(t, [...backingUp('aged'), ...keepOne], options);
+  await (await Client.connect(t, port)).run('BGBACKUP');
+  await until(async () => !(await list()).includes(entry));
+  assert(!(await list()).includes(snapshotName(files[1])));
+}
+
 async function abandonedUploads(t: TestContext, { environment, send }: Bucket): Promise<void> {
   for (const key of ['cut/one/a.rdb', 'cut/other/a.rdb']) {
     await send({ method: 'POST', key, query: { uploads: '' } });
@@ -160,6 +181,7 @@ async function assumedRole(t: TestContext, bucket: Bucket): Promise<void> {
 
 test('backups to MinIO', { skip }, async (t) => {
   const bucket = await startMinio(t);
+  await t.test('a restarted server prunes with the index', (t) => indexedPruning(t, bucket));
   await t.test('a multipart snapshot and its changes come back from a locked bucket', (t) =>
     multipartRoundTrip(t, bucket),
   );
