@@ -411,11 +411,12 @@ test('backups that fail are reported', async () => {
   assertFinds(await site.doctor(1), { backups: /Backups are not working/ });
 });
 
-test('a machine or container without room for a second copy of the data is reported', async () => {
+test('a machine or container without room for a save is reported', async () => {
   const site = new Site('');
   const transport = site.transport();
   for (const field of ['total_system_memory', 'config_memory_limit']) {
-    const limit = Number(site.info(1, 'used_memory_rss')) + Number(site.info(1, 'used_memory')) / 2;
+    const limit =
+      Number(site.info(1, 'used_memory_rss')) + Number(site.info(1, 'used_memory')) / 64;
     // All simulated machines have 4 GB.
     const ask: typeof transport.ask = async (...args) =>
       (await transport.ask(...args)).map((reply) =>

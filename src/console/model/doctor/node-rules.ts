@@ -185,9 +185,11 @@ function saveMemoryRisks(nodes: readonly Node[]): Risk[] {
       (info.number('config_memory_limit') || total) - info.number('used_memory_rss'),
     );
     const used = info.number('used_memory');
-    if (!(total > 0 && used > left)) return [];
+    // A server that slows its writers needs room only for a small share of its data.
+    const copied = info.text('snapshot_write_delay_ms') === '' ? used : used / 32;
+    if (!(total > 0 && copied > left)) return [];
     const text =
-      `Under writes, a save or a full sync can copy up to ${bytes(used)}, but only ` +
+      `Under writes, a save or a full sync can copy up to ${bytes(copied)}, but only ` +
       `${bytes(Math.max(0, left))} of memory is left. The system might kill the server.`;
     return [
       {
