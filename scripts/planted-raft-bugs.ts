@@ -4,7 +4,7 @@
  */
 import type { PlantedBug } from './planted-bugs.ts';
 
-const consensus = 'raft/core/consensus.ts';
+const following = 'raft/core/following.ts';
 const leadership = 'raft/core/leadership.ts';
 const leader = 'raft/leadership/leader.ts';
 const route = 'raft/clients/route.ts';
@@ -35,7 +35,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
   {
     name: 'a follower acknowledges entries before its fsync',
     about: 'Jepsen: lost writes after a crash',
-    file: consensus,
+    file: following,
     text: 'role.acknowledgedIndex = Math.min(matchIndex, log.durableIndex);',
     by: 'role.acknowledgedIndex = matchIndex;',
   },
@@ -56,14 +56,14 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
   {
     name: 'a member votes for a shorter log',
     about: 'Jepsen: total data loss on failover',
-    file: consensus,
+    file: 'raft/core/election.ts',
     text: 'const isGranted = isHeard && isFree && lead >= 0;',
     by: 'const isGranted = isHeard && isFree;',
   },
   {
     name: 'a follower commits beyond what matches the leader',
     about: 'thesis, figure 3.1',
-    file: consensus,
+    file: following,
     text: 'Math.min(message.leaderCommit, role.matchIndex)',
     by: 'Math.min(message.leaderCommit, log.lastIndex)',
   },

@@ -4,7 +4,7 @@
  * (1) Each figure is the minimum of recent samples, so one stall does not delay the next failover.
  * (2) Each figure has a limit, beyond which a link or a disk counts as failed and not as slow.
  */
-import type { Latency } from '../core/consensus.ts';
+import type { Latency } from '../core/election-timer.ts';
 import type { Channel } from './channel.ts';
 import type { MessageOf } from './messages.ts';
 
