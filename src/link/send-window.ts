@@ -10,6 +10,9 @@ import type { Clock } from '../platform/clock.ts';
 export const pieceBytes = 256 * 1024;
 export const windowBytesMin = 3 * pieceBytes;
 export const windowBytesMax = 16 * 1024 * 1024;
+/** A transfer begins at 200 Mbit/s, but with no more than TCP's usual send buffer. */
+const firstBytesPerMs = 25_000;
+const firstBytesMax = 4 * 1024 * 1024;
 
 export class SendWindow {
   /** The most that the receiver accepts. */
@@ -35,6 +38,11 @@ export class SendWindow {
 
   get isEmpty(): boolean {
     return this.#inFlight.length === 0;
+  }
+
+  /** Sizes the first window for a link, so that it does not prolong TCP's own slow start. */
+  open(roundTripMs: number): void {
+    if (this.roundTripMs === 0) this.#bytes = Math.min(firstBytesPerMs * roundTripMs, firstBytesMax);
   }
 
   sent(bytes: number): void {

@@ -42,7 +42,7 @@ export type Outcome = 'replied' | 'notSent' | 'unknown';
 export type Answered = (reply: Reply, outcome: Outcome) => void;
 
 interface Request {
-  readonly words: Words;
+  readonly words: Words | (() => Words);
   readonly done: Answered;
 }
 
@@ -57,6 +57,8 @@ export class ShardLink {
   rejection: Rejection;
   /** Addresses to try before those in `cluster-join`. */
   hints: readonly string[] = [];
+  /** The shortest time that a step of a handshake has taken, or 0 before the first. */
+  roundTripMs = 0;
   readonly #leader: ShardLeader;
   readonly #options: ShardLinkOptions;
   #link: Link | undefined;
@@ -76,7 +78,8 @@ export class ShardLink {
     this.#options = options;
   }
 
-  ask(words: Words, done: Answered): void {
+  /** If `words` is a function, it is called once the handshake is done. */
+  ask(words: Request['words'], done: Answered): void {
     if (this.#isReady) {
       this.#send({ words, done });
       return;
@@ -108,7 +111,7 @@ export class ShardLink {
 
   #send({ done, words }: Request): void {
     assert(this.#isReady && this.#link !== undefined, 'shard: the peer has proved its identity');
-    this.#link.send(words, (reply) => {
+    this.#link.send(typeof words === 'function' ? words() : words, (reply) => {
       if (reply === undefined) this.#fail(done, 'the connection was lost', 'unknown');
       else if (!this.#leader.hasEnded) done(reply, 'replied');
     });
@@ -162,6 +165,7 @@ export class ShardLink {
   }
 
   #shakeHands(link: Link, words: Words, failed: (why: string) => void): void {
+    const sentMs = this.#leader.nowMs;
     let isAnswered = false;
     this.#leader.after(this.#leader.raft.transport.timeoutMs, () => {
       if (!isAnswered) failed('timed out');
@@ -170,6 +174,8 @@ export class ShardLink {
       isAnswered = true;
       if (reply === undefined || this.#link !== link) return;
       this.#hasAnswered = true;
+      const tookMs = this.#leader.nowMs - sentMs;
+      this.roundTripMs = Math.min(this.roundTripMs || tookMs, tookMs);
       if (reply.is !== 'bulk') {
         const text = reply.is === 'error' ? reply.text : 'it does not follow the protocol';
         const [code, hint = ''] = text.split(' ');

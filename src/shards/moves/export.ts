@@ -10,6 +10,7 @@
  *     gives way if the target stalls.
  */
 
+import { assert } from '../../base/assert.ts';
 import { keySlot } from '../../base/crc16.ts';
 import { SlotCopy } from '../../cluster/slot-migration/slot-copy.ts';
 import {
@@ -39,10 +40,18 @@ const replyMsMax = 60_000;
 const throttleMsMax = 100;
 const askPeriodMs = 100;
 
-export class Export {
-  readonly target: ShardId;
+/** Returns the slots that suit a link. It is asked again once the link's round trip is known. */
+type ChooseSlots = (roundTripMs: number) => readonly number[];
+
+interface Batch {
   readonly slots: readonly number[];
   readonly ranges: SlotRanges;
+  readonly handover: HandoverSource;
+  readonly copy: SlotCopy;
+}
+
+export class Export {
+  readonly target: ShardId;
   readonly window: SendWindow;
   /** At the end, `Moves` closes it or passes it to the next batch. */
   readonly link: ShardLink;
@@ -52,8 +61,8 @@ export class Export {
   /** True if the plan no longer wants this move. */
   isCancelled = false;
   readonly #leader: ShardLeader;
-  readonly #handover: HandoverSource;
-  readonly #copy: SlotCopy;
+  readonly #choose: ChooseSlots;
+  #batch: Batch;
   readonly #definitions = new DefinitionsCopy();
   /** A piece of the snapshot must be released once it is sent. */
   readonly #queue: { readonly bytes: Uint8Array; readonly isOfSnapshot: boolean }[] = [];
@@ -65,15 +74,26 @@ export class Export {
   #frozenMs = 0;
 
   /** Continues with the connection and the window of `previous`, which has the same target. */
-  constructor(leader: ShardLeader, target: ShardId, slots: readonly number[], previous?: Export) {
+  constructor(leader: ShardLeader, target: ShardId, choose: ChooseSlots, previous?: Export) {
     this.window = previous?.window ?? new SendWindow(leader.server.platform.clock);
     this.#leader = leader;
     this.target = target;
-    this.slots = slots;
-    this.ranges = rangesOfSlots(slots);
-    this.#handover = new HandoverSource({ target, ranges: this.ranges }, 'asking');
+    this.#choose = choose;
     this.link = previous?.link ?? new ShardLink(leader, { peer: target, replyMsMax });
-    this.#copy = new SlotCopy(leader.server, slots, {
+    this.#batch = this.#newBatch();
+    this.#ask();
+  }
+
+  get slots(): readonly number[] {
+    return this.#batch.slots;
+  }
+
+  #newBatch(): Batch {
+    const leader = this.#leader;
+    const slots = this.#choose(this.link.roundTripMs);
+    const ranges = rangesOfSlots(slots);
+    const handover = new HandoverSource({ target: this.target, ranges }, 'asking');
+    const copy = new SlotCopy(leader.server, slots, {
       snapshotStarted() {},
       piece: (bytes) => {
         this.#queue.push({ bytes, isOfSnapshot: true });
@@ -85,13 +105,17 @@ export class Export {
       },
       lost: (reason) => this.end(reason),
     });
-    this.#ask();
+    return { slots, ranges, handover, copy };
   }
 
   #ask(): void {
     const leader = this.#leader;
     if (this.phase !== 'asking') return;
-    const words = ['SHARDLINK', 'IMPORT', slotRangesText(this.ranges), leader.gossip.mapText];
+    const words = (): string[] => {
+      assert(this.phase === 'asking', 'export: its slots are fixed once it has begun');
+      this.#batch = this.#newBatch();
+      return ['SHARDLINK', 'IMPORT', slotRangesText(this.#batch.ranges), leader.gossip.mapText];
+    };
     this.link.ask(words, (reply) => {
       if (reply.is === 'error' && reply.text === notItsTurn)
         leader.after(askPeriodMs, () => this.#ask());
@@ -99,6 +123,7 @@ export class Export {
       else {
         // An earlier release names no limit. The smallest window fits any query buffer.
         this.window.limitBytes = Number(reply.text.split(' ')[1]) || 0;
+        this.window.open(this.link.roundTripMs);
         this.#step({ is: 'accepted', hasKeys: this.#hasKeys });
       }
     });
@@ -109,7 +134,7 @@ export class Export {
   }
 
   get phase(): HandoverSource['phase'] {
-    return this.#handover.phase;
+    return this.#batch.handover.phase;
   }
 
   get #hasKeys(): boolean {
@@ -118,12 +143,12 @@ export class Export {
   }
 
   #step(event: SourceEvent): void {
-    const effect = this.#handover.step(this.#leader.state, event);
+    const effect = this.#batch.handover.step(this.#leader.state, event);
     if (effect?.do === 'copy') this.#start();
     else if (effect?.do === 'freeze') this.#freeze(effect.state);
     else if (effect?.do === 'take') this.#take();
     else if (effect?.do === 'end') {
-      this.#copy.close();
+      this.#batch.copy.close();
       this.#leader.moves.ended(this, effect.problem);
     }
   }
@@ -133,17 +158,17 @@ export class Export {
     // The changes of a slow script reach only the streams that existed when it began.
     if (gates.busy !== undefined) this.end('a script is running');
     else if (this.phase === 'copying')
-      this.#copy.start(slicedThreads(this.#leader.server.platform));
-    else this.#copy.collectChanges();
+      this.#batch.copy.start(slicedThreads(this.#leader.server.platform));
+    else this.#batch.copy.collectChanges();
     this.#advance();
   }
 
   tick(): void {
     const { map } = this.#leader;
     const isFrozen = this.phase === 'frozen' || this.phase === 'taking';
-    const isWanted = !map.plan.isPaused && givesAll(map.plan.goals, this.ranges, this.target);
+    const isWanted = !map.plan.isPaused && givesAll(map.plan.goals, this.#batch.ranges, this.target);
     this.link.followLeader();
-    if (this.#copy.changedBytes > changedBytesMax) this.end('its keys change too quickly');
+    if (this.#batch.copy.changedBytes > changedBytesMax) this.end('its keys change too quickly');
     else if (this.#delaysSnapshot) this.end('the target does not answer');
     else if (isFrozen && this.pausedMs > this.#timeoutMs) this.end('timed out');
     else if (isFrozen || isWanted) this.#advance();
@@ -204,7 +229,7 @@ export class Export {
       if (reply.is === 'simple') this.#advance();
       else this.end(problemOf(reply));
     });
-    if (isOfSnapshot) this.#copy.release(1);
+    if (isOfSnapshot) this.#batch.copy.release(1);
   }
 
   /** Called when the target has committed all that it was sent. */
@@ -220,7 +245,7 @@ export class Export {
     if (this.#rounds === 0 && this.#isThrottled()) return;
     const copied = (why?: string): void => (why ? this.end(why) : this.#advance());
     if (!this.#definitions.isCurrent(this.#leader, this.target, copied)) return;
-    const changes = this.#copy.takeChanges();
+    const changes = this.#batch.copy.takeChanges();
     for (let at = 0; at < changes.length; at += pieceBytes) {
       this.#queue.push({ bytes: changes.subarray(at, at + pieceBytes), isOfSnapshot: false });
     }
@@ -234,10 +259,10 @@ export class Export {
     const { nowMs, server, shard } = this.#leader;
     const { tracking, watched } = server.engine;
     this.#frozenMs = nowMs;
-    this.#copy.close();
+    this.#batch.copy.close();
     // The target could not tell these clients when it changes a key that they cache or watch.
     if (tracking.isOn) tracking.emptied();
-    watched.giveUp((key) => isInRanges(this.ranges, keySlot(key, 0, key.length)));
+    watched.giveUp((key) => isInRanges(this.#batch.ranges, keySlot(key, 0, key.length)));
     shard.change(state, () => this.#step({ is: 'freezeCommitted' }));
   }
 

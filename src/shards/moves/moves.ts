@@ -107,11 +107,10 @@ export class Moves {
       for (const slot of wanted) this.#deferred.delete(slot);
     }
     if (this.#moved?.target !== target) this.#disconnect();
-    const slots = this.#batchOf(
-      wanted.filter((slot) => !this.#deferred.has(slot)),
-      this.#moved?.window,
-    );
-    this.export = new Export(this.#leader, target, slots, this.#moved);
+    const slots = wanted.filter((slot) => !this.#deferred.has(slot));
+    const window = this.#moved?.window;
+    const choose = (roundTripMs: number): number[] => this.#batchOf(slots, roundTripMs, window);
+    this.export = new Export(this.#leader, target, choose, this.#moved);
     this.#moved = undefined;
   }
 
@@ -127,16 +126,17 @@ export class Moves {
   }
 
   /** Takes the highest slots, so that the remaining ones stay in one range. */
-  #batchOf(slots: readonly number[], window: SendWindow | undefined): number[] {
+  #batchOf(slots: readonly number[], roundTripMs: number, window?: SendWindow): number[] {
     const { config, engine } = this.#leader.server;
     const [database] = engine.keyspace.databases;
     const keyBytes = engine.keyspace.arena.usedBytes / Math.max(1, database.size);
     const rate = config.integer('cluster-move-rate') || Number.POSITIVE_INFINITY;
     let bytesLeft = Math.min(batchBytesMax, batchSecondsMax * rate);
     let count = 0;
-    const isDistant = window !== undefined && this.#slotsMax === batchSlotsMax;
+    const isSlow = window !== undefined || (roundTripMs >= slowRoundTripMs && this.#failures === 0);
+    const isDistant = isSlow && this.#slotsMax === batchSlotsMax;
     const slotsMax = isDistant ? slots.length : Math.min(slots.length, this.#slotsMax);
-    if (isDistant) bytesLeft = Math.min(bytesLeft, batchWindowsMax * window.bytes);
+    if (isDistant && window) bytesLeft = Math.min(bytesLeft, batchWindowsMax * window.bytes);
     while (count < slotsMax && bytesLeft > 0) {
       bytesLeft -= keyBytes * database.sizeOfSlot(slots[slots.length - ++count]);
     }

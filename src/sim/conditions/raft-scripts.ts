@@ -120,14 +120,18 @@ export const raftScripts = {
     settle(stage, target, founding);
     stage.within('joining', founding, () => moves?.export !== undefined);
     const budget = { ms: 4000, roundTrips: 30 * size, syncs: 50, lookups: 8, bytes: 0.7 * bytes };
-    const links = new Set<object>();
+    const [links, batches] = [new Set<object>(), new Set<object>()];
     stage.within('the move', budget, () => {
-      if (moves?.export?.sentBytes) links.add(moves.export.link);
+      if (moves?.export?.sentBytes) {
+        links.add(moves.export.link);
+        batches.add(moves.export);
+      }
       return imbalanceOf([...source, ...target]) === undefined;
     });
     const failures = leader.server?.shard?.moveTotals.failures ?? 0;
     const isNear = stage.scenario.conditions.roundTripMs < 100;
     stage.check(isNear || links.size <= 1 + failures, `the move used ${links.size} connections`);
+    stage.check(isNear || failures > 0 || batches.size === 1, `it took ${batches.size} batches`);
     const [kept, moved] = [source, target].map(([one]) => Number(stage.ask(one, ['DBSIZE'])));
     stage.check(moved > 0 && kept + moved === keys, `${kept} + ${moved} of ${keys} keys are left`);
   },
