@@ -25,13 +25,14 @@ const rows: Readonly<Record<string, Readonly<Record<string, Trial>>>> = {
   'dead-name': besideEtcd(deadName),
   'slow-disk': besideEtcd((hosts, store) => failover(hosts, store, true)),
   failover: besideEtcd((hosts, store) => failover(hosts, store, false)),
+  'idle-failover': { starling: idleFailovers },
   'large-value': { starling: largeValue },
   'slot-migration': {
     starling: slotMigration,
     redis: (hosts) => slotMigration(hosts, [redisProgram]),
   },
   snapshot: besideEtcd(snapshot),
-  'shard-move': { starling: shardMove },
+  'shard-move': { starling: shardMove, redis: plainTransfer },
   idle: besideEtcd(idle),
 };
 
@@ -78,6 +79,29 @@ async function failover(hosts: Hosts, store: Store, isSlow: boolean): Promise<st
   if (isSlow) hosts.slowDisks(false);
   const terms = (await store.term(other)) - term;
   return `first write after ${time} and ${terms} terms (fsync +${isSlow ? slowSyncMs : 0} ms)`;
+}
+
+/** Repeats the failover of an idle group, because election timeouts are random. */
+async function idleFailovers(hosts: Hosts): Promise<string> {
+  const members = raft.start(hosts.all);
+  const medians: string[] = [];
+  for (const signal of ['SIGSTOP', 'SIGKILL'] as const) {
+    const timesMs: number[] = [];
+    while (timesMs.length < 9 * scale) {
+      const [leader, other] = await leaderFirst(raft, members);
+      await sleep(1000 + 20 * timesMs.length);
+      const startMs = performance.now();
+      if (signal === 'SIGKILL') await leader.stop();
+      else leader.signal(signal);
+      assert(await raft.put(other, 'key', 1), 'a write has failed');
+      timesMs.push(performance.now() - startMs);
+      if (signal === 'SIGKILL') leader.start();
+      else leader.signal('SIGCONT');
+    }
+    const medianMs = timesMs.sort((a, b) => a - b)[timesMs.length >> 1];
+    medians.push(`${medianMs.toFixed(0)} ms after ${signal}`);
+  }
+  return `median first write ${medians.join(', ')}`;
 }
 
 async function largeValue(hosts: Hosts): Promise<string> {
@@ -157,6 +181,20 @@ async function shardMove(hosts: Hosts): Promise<string> {
   return `${(Number(await ask(target, 'DBSIZE')) * valueBytes) / 1e6} MB in ${time}`;
 }
 
+/** What the link allows: as many bytes as the shard move has, on a new TCP connection. */
+async function plainTransfer(hosts: Hosts): Promise<string> {
+  const [source, target] = hosts.all.slice(0, 2).map((host) => startServer(host, [], [redisProgram]));
+  const bytes = 30e6 * scale;
+  await until('the target', () => raft.put(target, 'other', 1));
+  await until('the source', () => raft.put(source, 'key', bytes));
+  await ask(source, 'CONFIG', 'SET', 'rdbcompression', 'no');
+  hosts.shape(150, 1000);
+  const startMs = performance.now();
+  const request = ['MIGRATE', target.host.address, `${target.port}`, 'key', '0', `${waitMsMax}`];
+  assert.equal(await ask(source, ...request), 'OK');
+  return `MIGRATE of one value of ${bytes / 1e6} MB in ${since(startMs)}`;
+}
+
 /** etcd stays empty. */
 async function idle(hosts: Hosts, store: Store): Promise<string> {
   const members = await leaderFirst(store, store.start(hosts.all));
@@ -164,7 +202,7 @@ async function idle(hosts: Hosts, store: Store): Promise<string> {
   if (store === raft) await ask(members[0], 'MSET', ...pairs.flat());
   await sleep((store === raft ? 180_000 : 4000) * scale);
   const used = (): number => members.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0);
-  const [before, seconds] = [used(), 16 * scale];
+  const [before, seconds] = [used(), (store === raft ? 60 : 16) * scale];
   await sleep(1000 * seconds);
   return `${((100 * (used() - before)) / seconds).toFixed(1)} % of a core for three members`;
 }
