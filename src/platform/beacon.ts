@@ -4,8 +4,8 @@
  *
  * (1) It signals only while the process computes. A process that is suspended, or that waits for
  *     its disk, stays silent.
- * (2) It connects when the event loop has been busy for two periods, and disconnects when the event
- *     loop continues or `busyMsMax` has passed.
+ * (2) It connects when a check-in is about two periods late, and disconnects when the event loop
+ *     continues or `busyMsMax` has passed.
  */
 import type { Failure } from './failure.ts';
 import type { TcpEndpoint } from './network.ts';
@@ -13,6 +13,8 @@ import type { TcpEndpoint } from './network.ts';
 export interface Beacon {
   /** Replaces the plan. `failed` is called at most once per process, if the beacon cannot run. */
   follow(plan: BeaconPlan, failed: (why: Failure) => void): void;
+  /** Shows that the event loop is running. The next call is due in `nextMs`. */
+  checkIn(nextMs: number): void;
 }
 
 export interface BeaconPlan {

@@ -298,7 +298,10 @@ export class Raft implements LocalMember {
   readonly #handlers: Handlers = {
     requestVote: this.#toCore,
     requestVoteReply: this.#toCore,
-    appendEntries: this.#toCore,
+    appendEntries: (channel, message) => {
+      if (channel.id === this.consensus.leader) this.ticker.heartbeat();
+      if (!channel.isClosed) this.#toCore(channel, message);
+    },
     appendEntriesReply: this.#toCore,
     timeoutNow: this.#toCore,
     ping: (channel, ping) => {
@@ -359,7 +362,8 @@ export class Raft implements LocalMember {
     const { engine } = this.host;
     const startUs = engine.monotonicUs();
     const isSaved = this.storage.save(this.consensus.hardState, change);
-    this.transport.latencies.saved((engine.monotonicUs() - startUs) / 1000);
+    const tookMs = (engine.monotonicUs() - startUs) / 1000;
+    this.transport.latencies.saved(tookMs, this.consensus.leader === undefined);
     return isSaved;
   }
 
@@ -424,7 +428,7 @@ export class Raft implements LocalMember {
       !leaderRole.transfer.isRunning &&
       !this.hasChanges;
     if (!isSettled) return undefined;
-    return consensus.term + log.appendedBytes + host.engine.stats.commandsRun + router.forwarded;
+    return consensus.term + log.changes + host.engine.stats.commandsRun + router.forwarded;
   }
 
   #tick(elapsedMs: number): void {

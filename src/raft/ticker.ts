@@ -5,12 +5,19 @@
  * (1) Time in which this process was stalled does not count toward timeouts, because the messages
  *     that arrived meanwhile have not been read yet.
  * (2) Any activity restores the short period at the end of its turn.
+ * (3) An idle follower ticks when a heartbeat arrives. That saves a wake-up, and its election
+ *     timeout counts from the right moment. If the heartbeat is overdue, the short period returns.
  */
 import type { Timer } from '../platform/clock.ts';
 import type { LocalMember } from './local-member.ts';
 
 const tickMs = 20;
-const idleTickMsMax = 120;
+const idleTickMsMax = 180;
+const heartbeatsPerIdleTick = 3;
+/** See (3). */
+const overdueHeartbeats = 4;
+/** A follower's idle tick may be this much shorter or longer, to coincide with a heartbeat. */
+const followerSlack = 1.5;
 const idleAfterMs = 500;
 
 export interface TickerHost extends LocalMember {
@@ -23,6 +30,7 @@ export class Ticker {
   readonly #run: (elapsedMs: number) => void;
   #timer: Timer | undefined;
   #tickedUs = 0;
+  #heartbeatUs = 0;
   #periodMs = tickMs;
   #isResting = false;
   #activity: number | undefined;
@@ -54,8 +62,23 @@ export class Ticker {
     this.#schedule(tickMs);
   }
 
+  /** Call before a follower handles its leader's entries or heartbeat; see (3). */
+  heartbeat(): void {
+    this.#heartbeatUs = this.#raft.host.engine.monotonicUs();
+    const sinceMs = (this.#heartbeatUs - this.#tickedUs) / 1000;
+    if (!this.#isResting || sinceMs < this.#idleTickMs / followerSlack) return;
+    this.#timer?.cancel();
+    this.#tick();
+  }
+
+  get #idleTickMs(): number {
+    return Math.min(heartbeatsPerIdleTick * this.#raft.consensus.heartbeatMs, idleTickMsMax);
+  }
+
   #schedule(delayMs: number): void {
-    this.#timer = this.#raft.host.platform.clock.after(delayMs, this.#tick);
+    const { beacon, clock } = this.#raft.host.platform;
+    this.#timer = clock.after(delayMs, this.#tick);
+    beacon?.checkIn(delayMs);
   }
 
   readonly #tick = (): void => {
@@ -69,8 +92,11 @@ export class Ticker {
     const isSame = activity !== undefined && activity === this.#activity;
     this.#activity = activity;
     this.#idleMs = isSame ? this.#idleMs + elapsedMs : 0;
-    this.#isResting = this.#idleMs >= idleAfterMs;
-    this.#periodMs = this.#isResting ? Math.min(2 * consensus.heartbeatMs, idleTickMsMax) : tickMs;
+    const isFollower = consensus.role === 'follower';
+    const isOverdue = nowUs - this.#heartbeatUs > 1000 * overdueHeartbeats * consensus.heartbeatMs;
+    this.#isResting = this.#idleMs >= idleAfterMs && !(isFollower && isOverdue);
+    const restMs = Math.ceil((isFollower ? followerSlack : 1) * this.#idleTickMs);
+    this.#periodMs = this.#isResting ? restMs : tickMs;
     this.#schedule(this.#periodMs);
   };
 }

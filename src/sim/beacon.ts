@@ -14,6 +14,9 @@ export class SimBeacon implements Beacon {
     this.#plan = plan;
   }
 
+  /** The machine knows when it computes. */
+  checkIn(): void {}
+
   /** Signals until `thread` ends. */
   run(thread: SimProcess): void {
     if (this.#plan === undefined) return;

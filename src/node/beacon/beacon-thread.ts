@@ -12,7 +12,7 @@ import type { BeaconPlan, BeaconTarget } from '../../platform/beacon.ts';
 import type { TcpEndpoint } from '../../platform/network.ts';
 import { builtin } from '../builtin.ts';
 import { clientChecks } from '../network/tls-client.ts';
-import { clearInterval, monotonicMs, setInterval } from '../timers.ts';
+import { clearTimeout, dateNow, monotonicMs, setTimeout } from '../timers.ts';
 
 export interface BeaconOrder {
   readonly plan: BeaconPlan;
@@ -21,12 +21,13 @@ export interface BeaconOrder {
 
 type Dial = (to: TcpEndpoint) => Socket;
 
-const stalledPeriodsMin = 2;
+/** Limits the sleep if the wall clock is set back. */
+const sleepPeriodsMax = 5;
 /** The share of a core that counts as computing. It is low, because the machine may be busy. */
 const computingShare = 0.05;
 
-function runBeacon(turns: Int32Array): void {
-  const watch = new StallWatch(turns);
+function runBeacon(dueMs: Int32Array): void {
+  const watch = new StallWatch(dueMs);
   const signalers = new Map<BeaconTarget, Signaler>();
   let timer: NodeJS.Timeout | undefined;
   const stop = (): void => {
@@ -37,10 +38,11 @@ function runBeacon(turns: Int32Array): void {
     const { busyMsMax, periodMs, targets } = order.plan;
     const dial = dialer(order);
     stop();
-    clearInterval(timer);
-    timer = setInterval(() => {
-      const { isComputing, periods, stalledMs } = watch.sample();
-      if (periods < stalledPeriodsMin || stalledMs > busyMsMax) stop();
+    clearTimeout(timer);
+    const check = (): void => {
+      const { isComputing, sleepMs, stalledMs } = watch.sample(periodMs);
+      timer = setTimeout(check, sleepMs);
+      if (stalledMs === 0 || stalledMs > busyMsMax) stop();
       else if (isComputing) {
         for (const target of targets) {
           const signaler = signalers.get(target) ?? new Signaler(target, dial);
@@ -48,35 +50,41 @@ function runBeacon(turns: Int32Array): void {
           signaler.signal();
         }
       }
-    }, periodMs);
+    };
+    timer = setTimeout(check, periodMs);
   });
 }
 
 class StallWatch {
-  readonly #turns: Int32Array;
-  #seenTurns = 0;
-  #periods = 0;
-  #movedMs = monotonicMs();
+  readonly #dueMs: Int32Array;
+  #seenDueMs = 0;
+  /** When the check-in was found to be late, if it is. */
+  #lateSinceMs: number | undefined;
   #sampledMs = 0;
   #cpuMs = 0;
 
-  constructor(turns: Int32Array) {
-    this.#turns = turns;
+  constructor(dueMs: Int32Array) {
+    this.#dueMs = dueMs;
   }
 
-  /** Returns for how long the counter has stood still, and whether the last period used the CPU. */
-  sample(): { isComputing: boolean; periods: number; stalledMs: number } {
+  /** Returns for how long a check-in has been missed, and whether the last period used the CPU. */
+  sample(periodMs: number): { isComputing: boolean; sleepMs: number; stalledMs: number } {
+    const dueMs = Atomics.load(this.#dueMs, 0);
+    if (dueMs !== this.#seenDueMs) {
+      const leftMs = ((dueMs - dateNow()) | 0) + periodMs / 2;
+      const sleepMs = Math.min(Math.max(leftMs, periodMs), sleepPeriodsMax * periodMs);
+      this.#seenDueMs = dueMs;
+      this.#lateSinceMs = undefined;
+      if (leftMs > 0) return { isComputing: false, sleepMs, stalledMs: 0 };
+    }
     const nowMs = monotonicMs();
-    const turns = Atomics.load(this.#turns, 0);
     const { system, user } = process.cpuUsage();
     const cpuMs = (system + user) / 1000;
     const isComputing = cpuMs - this.#cpuMs >= computingShare * (nowMs - this.#sampledMs);
-    this.#periods = turns === this.#seenTurns ? this.#periods + 1 : 0;
-    if (this.#periods === 0) this.#movedMs = nowMs;
-    this.#seenTurns = turns;
+    this.#lateSinceMs ??= nowMs;
     this.#sampledMs = nowMs;
     this.#cpuMs = cpuMs;
-    return { isComputing, periods: this.#periods, stalledMs: nowMs - this.#movedMs };
+    return { isComputing, sleepMs: periodMs, stalledMs: nowMs - this.#lateSinceMs };
   }
 }
 
@@ -120,4 +128,4 @@ function dialer({ plan, tls }: BeaconOrder): Dial {
   };
 }
 
-runBeacon(workerData.turns);
+runBeacon(workerData.dueMs);

@@ -1,7 +1,7 @@
 /**
  * Implements `Beacon` with a worker thread (`beacon-thread.ts`), which starts with the first plan
- * that has a target. A timer of the main thread increments a shared counter, and the worker notices
- * when that counter stands still.
+ * that has a target. The main thread stores when its next check-in is due, and the worker sleeps
+ * until then. The time is the low 32 bits of the wall clock, which all runtimes share among threads.
  */
 import type { Worker } from 'node:worker_threads';
 import type { Beacon, BeaconPlan } from '../../platform/beacon.ts';
@@ -10,26 +10,25 @@ import { attempt } from '../failures.ts';
 import { startBeacon } from '../job-code.ts';
 import type { Tls } from '../network/tls.ts';
 import { threadLimits } from '../thread-limits.ts';
-import { clearInterval, setImmediate, setInterval } from '../timers.ts';
+import { dateNow, setImmediate } from '../timers.ts';
 import type { BeaconOrder } from './beacon-thread.ts';
 
 export class NodeBeacon implements Beacon {
-  readonly #turns = new Int32Array(new SharedArrayBuffer(4));
+  readonly #dueMs = new Int32Array(new SharedArrayBuffer(4));
   #plan: BeaconPlan | undefined;
   #tls: Tls | undefined;
   #worker: Worker | undefined;
-  #timer: NodeJS.Timeout | undefined;
   #hasFailed = false;
 
   follow(plan: BeaconPlan, failed: (why: Failure) => void): void {
     if (this.#hasFailed || (this.#worker === undefined && plan.targets.length === 0)) return;
     this.#worker ??= this.#start(failed);
-    if (plan.periodMs !== this.#plan?.periodMs) {
-      clearInterval(this.#timer);
-      this.#timer = setInterval(() => Atomics.add(this.#turns, 0, 1), plan.periodMs).unref();
-    }
     this.#plan = plan;
     this.#post();
+  }
+
+  checkIn(nextMs: number): void {
+    Atomics.store(this.#dueMs, 0, dateNow() + nextMs);
   }
 
   /** Sets the TLS settings of later connections. */
@@ -49,7 +48,7 @@ export class NodeBeacon implements Beacon {
       if (!this.#hasFailed) setImmediate(() => failed(new Failure('EJOB', message)));
       this.#hasFailed = true;
     };
-    const workerData = { turns: this.#turns };
+    const workerData = { dueMs: this.#dueMs };
     const worker = attempt(() => startBeacon({ ...threadLimits(), workerData }));
     if (worker instanceof Failure) {
       fail(worker.message);

@@ -4,7 +4,8 @@
  *
  * (1) The request is sent before any later entry, so a member has not passed that index yet.
  * (2) Rounds take at most 1% of the time, except during RAFT COMPARE. They take far less while
- *     nothing has been written since a pass that found all members equal.
+ *     nothing has been written since a pass that found all members equal, except those that are
+ *     still down.
  * (3) Subjects that differ are part of every round until all their parties agree on them.
  * (4) A member that has missed a round's deadline is not asked again until it has stored that
  *     round's entry. Otherwise, one with a full disk would delay every round until its deadline.
@@ -52,6 +53,8 @@ interface Pass {
   readonly subjects: Generator<Subject, void>;
   next: Subject | undefined;
   readonly firstIndex: number;
+  /** The log's count of changes when the pass began. */
+  readonly changes: number;
   hasDifference: boolean;
   keys: number;
   /** The members that have not given a checksum for every subject. */
@@ -89,6 +92,8 @@ export class Rounds {
   /** True while members that could not run a command have no verdict; see (5). */
   #isContested = false;
   #confirmedIndex = 0;
+  /** The latest complete pass, if it found no difference. */
+  #cleanPass: Pass | undefined;
   #restUntilMs: number;
   #idleRestUntilMs = 0;
   readonly #waiters: ((outcome: Outcome) => void)[] = [];
@@ -123,9 +128,15 @@ export class Rounds {
 
   /** See (2). */
   get #isResting(): boolean {
-    const { consensus, log } = this.#raft;
-    const isIdle = this.#confirmedIndex === log.lastIndex && !this.isUnresolved;
-    return consensus.nowMs < Math.max(this.#restUntilMs, isIdle ? this.#idleRestUntilMs : 0);
+    const { consensus, log, transport } = this.#raft;
+    const clean = this.#cleanPass;
+    if (consensus.nowMs < this.#restUntilMs) return true;
+    if (clean?.changes !== log.changes || this.isUnresolved) return false;
+    for (const id of consensus.leadership?.peers.keys() ?? []) {
+      if (!transport.isResponsive(id)) clean.absent.add(id);
+      else if (clean.absent.has(id)) return false;
+    }
+    return consensus.nowMs < this.#idleRestUntilMs;
   }
 
   #newPass(): Pass {
@@ -141,6 +152,7 @@ export class Rounds {
       subjects,
       next: subjects.next().value ?? undefined,
       firstIndex: log.lastIndex,
+      changes: log.changes,
       hasDifference: false,
       keys: 0,
       absent: new Set(),
@@ -265,6 +277,7 @@ export class Rounds {
     const absence =
       absent.size === 0 ? '' : `Can't compare all data of ${names}: down, loading or behind`;
     this.#pass = undefined;
+    this.#cleanPass = next === undefined && !hasDifference ? ended : undefined;
     if (next === undefined && absent.size + 1 < log.membership.members.length) this.#owner.passes++;
     if (next === undefined && absent.size === 0 && !hasDifference) {
       this.#confirmedIndex = firstIndex;

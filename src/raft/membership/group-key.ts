@@ -28,6 +28,8 @@ export class GroupKey implements SettingOwner {
   readonly #raft: MembersHost;
   #isRequested = false;
   readonly #proofs = new WeakMap<Channel, string>();
+  /** Cached, because every ping carries one. */
+  readonly #ownProofs = new WeakMap<Channel, { readonly key: string; readonly proof: string }>();
 
   constructor(raft: MembersHost) {
     this.#raft = raft;
@@ -45,9 +47,14 @@ export class GroupKey implements SettingOwner {
   }
 
   /** Shows the other end of the channel which key is this member's current one. */
-  proofOn({ token }: Channel): string {
+  proofOn(channel: Channel): string {
     const { key, keyGeneration } = this.#raft.state;
-    return keyGeneration === undefined ? '' : hmacSha256Hex(latin1Bytes(key), token);
+    if (keyGeneration === undefined) return '';
+    const known = this.#ownProofs.get(channel);
+    if (known?.key === key) return known.proof;
+    const proof = hmacSha256Hex(latin1Bytes(key), channel.token);
+    this.#ownProofs.set(channel, { key, proof });
+    return proof;
   }
 
   pinged(channel: Channel, proof: string): void {

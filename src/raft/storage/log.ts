@@ -29,6 +29,8 @@ const cacheBytesMin = 256 * 1024;
 const periodTicks = 100;
 const entryOverheadBytes = 256;
 const compactedTermsMax = 1024;
+/** Every write command is longer. */
+const pingBytes = '*1\r\n$4\r\nPING\r\n'.length;
 
 export const noBase: LogBase = { index: 0, term: 0, offset: 0, membership: noMembers };
 
@@ -43,6 +45,8 @@ export class RaftLog implements Log {
   lastOffset = 0;
   /** The size of all entries that were appended or found at start-up, each with a checkpoint. */
   appendedBytes = 0;
+  /** The number of those entries, except for the leader's periodic PINGs to replicas. */
+  changes = 0;
   files: LogFiles;
   /** The changes of users and directives since the snapshot, in order. */
   configurationEntries: { readonly index: number; readonly settings: SettingChange[] }[] = [];
@@ -93,6 +97,7 @@ export class RaftLog implements Log {
     }
     this.lastIndex = index;
     this.lastTerm = term;
+    if (entry.offset - this.lastOffset !== pingBytes) this.changes++;
     this.lastOffset = entry.offset;
     this.appendedBytes += entry.record.length + recordBytesMin;
   }

@@ -41,6 +41,8 @@ export class Channel implements ConnectionHandler {
   isClosed = false;
   /** For how long nothing has arrived. */
   silentMs = 0;
+  /** When the latest ping arrived, on the monotonic clock. */
+  pingedUs = Number.NEGATIVE_INFINITY;
   readonly #owner: ChannelOwner;
   readonly #input = new ByteQueue();
   readonly #output = new FieldWriter();

@@ -3,6 +3,8 @@
  *
  * (1) Each figure is the minimum of recent samples, so one stall does not delay the next failover.
  * (2) Each figure has a limit, beyond which a link or a disk counts as failed and not as slow.
+ * (3) The samples of an idle group are old, so a slow save during an election counts at once. It
+ *     may have been a single stall, so it counts only for as long as that election should take.
  */
 import type { Latency } from '../core/election-timer.ts';
 import type { Channel } from './channel.ts';
@@ -11,6 +13,8 @@ import type { MessageOf } from './messages.ts';
 const roundTripSamples = 8;
 const syncSamples = 3;
 const latencyMsMax = 1000;
+/** See (3). */
+const syncsPerElection = 8;
 
 type Timing = Pick<MessageOf<'ping'>, 'echoMs' | 'sentMs' | 'syncMs'>;
 
@@ -25,7 +29,9 @@ interface Measured {
 export class Latencies {
   readonly #nowMs: () => number;
   readonly #channels = new WeakMap<Channel, Measured>();
-  #syncsMs = [0];
+  readonly #syncsMs = [0];
+  /** See (3). */
+  #election = { syncMs: 0, untilMs: 0 };
 
   constructor(monotonicUs: () => number) {
     this.#nowMs = () => Math.floor(monotonicUs() / 1000);
@@ -33,17 +39,21 @@ export class Latencies {
 
   /** Called after a write to the log. */
   synced(tookMs: number): void {
+    this.#election.syncMs = Math.min(this.#election.syncMs, tookMs);
     this.#syncsMs.push(tookMs);
     if (this.#syncsMs.length > syncSamples) this.#syncsMs.shift();
   }
 
-  /** A save takes two fsyncs. It replaces the other samples, which are old in an idle group. */
-  saved(tookMs: number): void {
-    this.#syncsMs = [tookMs / 2];
+  /** A save takes two fsyncs. */
+  saved(tookMs: number, isElection: boolean): void {
+    const syncMs = Math.min(tookMs / 2, latencyMsMax);
+    this.synced(syncMs);
+    if (isElection) this.#election = { syncMs, untilMs: this.#nowMs() + syncsPerElection * syncMs };
   }
 
   get #syncMs(): number {
-    return Math.floor(Math.min(...this.#syncsMs));
+    const { syncMs, untilMs } = this.#election;
+    return Math.floor(Math.max(Math.min(...this.#syncsMs), this.#nowMs() < untilMs ? syncMs : 0));
   }
 
   timingFor(channel: Channel): Timing {

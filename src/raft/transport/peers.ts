@@ -29,6 +29,8 @@ import type { Transport, TransportHost } from './transport.ts';
 const redialMs = 200;
 /** An address that led to this server is checked again, because its DNS record may be stale. */
 const selfRedialMs = 2000;
+/** While all other members are connected, a stale record hides none, and the check can wait. */
+const selfRedialDelayMs = 60_000;
 /** See (2). */
 const doublingsMax = 4;
 const handshakesMax = 64;
@@ -125,8 +127,10 @@ export class Peers implements ChannelOwner {
 
   tick(elapsedMs: number): void {
     const addresses = this.#transport.addresses();
+    const nowUs = this.#raft.host.engine.monotonicUs();
     for (const channel of [...this.#channels]) {
-      channel.silentMs += elapsedMs;
+      // The ticks of an idle member are long, and a ping may have arrived at the end of one.
+      channel.silentMs = Math.min(channel.silentMs + elapsedMs, (nowUs - channel.pingedUs) / 1000);
       this.#check(channel);
     }
     for (const [address, dial] of this.#dials) {
@@ -138,8 +142,16 @@ export class Peers implements ChannelOwner {
       const dial = this.#dials.get(address) ?? new Dial();
       this.#dials.set(address, dial);
       dial.waitMs -= elapsedMs;
-      if (dial.channel === undefined && dial.waitMs <= 0) this.#dial(address, dial);
+      if (dial.channel !== undefined || dial.waitMs > 0) continue;
+      const canWait = dial.isSelf && -dial.waitMs < selfRedialDelayMs && this.#reachesAll(addresses);
+      if (!canWait) this.#dial(address, dial);
     }
+  }
+
+  /** True if each address but one leads to another member, and no member is missing. */
+  #reachesAll(addresses: ReadonlySet<string>): boolean {
+    const { length } = this.#raft.log.membership.members;
+    return addresses.size === length && this.outbound.size === length - 1;
   }
 
   #check(channel: Channel): void {

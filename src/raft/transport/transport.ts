@@ -34,7 +34,7 @@ import { Peers } from './peers.ts';
 
 const passwordsMax = 8;
 const pingsPerTimeout = 5;
-/** Slightly less than two, so that every tick of an idle member sends a ping. */
+/** Slightly less than two, so that an early tick does not skip a ping. */
 const heartbeatsPerPing = 1.9;
 /** A member whose event loop is busy for this many election timeouts counts as failed. */
 const busyTimeoutsMax = 50;
@@ -202,6 +202,7 @@ export class Transport {
     const skewedPings =
       Math.abs(skewMs) > skewMsMax ? (previous?.skewedPings ?? 0) + Number(isNew) : 0;
     this.#contacts.set(id, { ping, skewMs, skewedPings, atMs: consensus.nowMs });
+    channel.pingedUs = host.engine.monotonicUs();
     this.#saw(id, ping.ownIndex);
     this.latencies.pinged(channel, ping, consensus.nowMs);
     // See (3). Without the other channel, no heartbeat is on its way.
