@@ -183,7 +183,9 @@ async function shardMove(hosts: Hosts): Promise<string> {
 
 /** What the link allows: as many bytes as the shard move has, on a new TCP connection. */
 async function plainTransfer(hosts: Hosts): Promise<string> {
-  const [source, target] = hosts.all.slice(0, 2).map((host) => startServer(host, [], [redisProgram]));
+  const [source, target] = hosts.all
+    .slice(0, 2)
+    .map((host) => startServer(host, [], [redisProgram]));
   const bytes = 30e6 * scale;
   await until('the target', () => raft.put(target, 'other', 1));
   await until('the source', () => raft.put(source, 'key', bytes));

@@ -42,7 +42,8 @@ export class SendWindow {
 
   /** Sizes the first window for a link, so that it does not prolong TCP's own slow start. */
   open(roundTripMs: number): void {
-    if (this.roundTripMs === 0) this.#bytes = Math.min(firstBytesPerMs * roundTripMs, firstBytesMax);
+    if (this.roundTripMs === 0)
+      this.#bytes = Math.min(firstBytesPerMs * roundTripMs, firstBytesMax);
   }
 
   sent(bytes: number): void {

@@ -1,7 +1,7 @@
 /**
  * Implements `Beacon` with a worker thread (`beacon-thread.ts`), which starts with the first plan
  * that has a target. The main thread stores when its next check-in is due, and the worker sleeps
- * until then. The time is the low 32 bits of the wall clock, which all runtimes share among threads.
+ * until then. The time is the low 32 bits of the wall clock, which all threads share.
  */
 import type { Worker } from 'node:worker_threads';
 import type { Beacon, BeaconPlan } from '../../platform/beacon.ts';

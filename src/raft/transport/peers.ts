@@ -143,7 +143,8 @@ export class Peers implements ChannelOwner {
       this.#dials.set(address, dial);
       dial.waitMs -= elapsedMs;
       if (dial.channel !== undefined || dial.waitMs > 0) continue;
-      const canWait = dial.isSelf && -dial.waitMs < selfRedialDelayMs && this.#reachesAll(addresses);
+      const canWait =
+        dial.isSelf && -dial.waitMs < selfRedialDelayMs && this.#reachesAll(addresses);
       if (!canWait) this.#dial(address, dial);
     }
   }

@@ -166,7 +166,8 @@ export class Export {
   tick(): void {
     const { map } = this.#leader;
     const isFrozen = this.phase === 'frozen' || this.phase === 'taking';
-    const isWanted = !map.plan.isPaused && givesAll(map.plan.goals, this.#batch.ranges, this.target);
+    const isWanted =
+      !map.plan.isPaused && givesAll(map.plan.goals, this.#batch.ranges, this.target);
     this.link.followLeader();
     if (this.#batch.copy.changedBytes > changedBytesMax) this.end('its keys change too quickly');
     else if (this.#delaysSnapshot) this.end('the target does not answer');
