@@ -55,9 +55,11 @@ test('a move that does not fit leaves the target room for its own writes', () =>
 
 test('no slot leaves during CLIENT PAUSE', () => {
   const [cluster, source] = oneShard();
+  const endUs = cluster.world.nowUs + 5_000_000;
   assert.equal(cluster.ask('CLIENT', 'PAUSE', 5000, 'WRITE'), 'OK');
   cluster.add();
-  source.advance(4000);
+  source.advance(Math.floor((endUs - cluster.world.nowUs) / 1000) - 1);
+  assert.equal(cluster.shardOf(source).leader?.moves.export?.phase, 'catching-up');
   assert.deepEqual(cluster.slotCounts, [16_384, 0]);
   cluster.balance();
 });
