@@ -88,6 +88,10 @@ export class Export {
     return this.#batch.slots;
   }
 
+  get ranges(): SlotRanges {
+    return this.#batch.ranges;
+  }
+
   #newBatch(): Batch {
     const leader = this.#leader;
     const slots = this.#choose(this.link.roundTripMs);
