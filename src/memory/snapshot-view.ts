@@ -16,8 +16,8 @@
  *     have been copied since its last use.
  */
 import { assert } from '../base/assert.ts';
-import { chunkPages, pageBytes, pageOf, tablePages } from './page-runs.ts';
 import { type Memory, memoryOf, PageReader } from './page-reader.ts';
+import { chunkPages, pageBytes, pageOf, tablePages } from './page-runs.ts';
 import type { SnapshotMemory } from './pages.ts';
 import { classBytes } from './size-classes.ts';
 import { type Lead, preparedMax, type View } from './view.ts';
