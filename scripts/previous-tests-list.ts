@@ -28,4 +28,10 @@ export const omitted = [
  * For each file, the tests that expect a wrong result which has since been corrected, each with the
  * correction. Empty this after a release.
  */
-export const expectedFailures: Readonly<Record<string, Readonly<Record<string, string>>>> = {};
+export const expectedFailures: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'test/drop-in/runners.test.ts': {
+    'node:test: ES modules, mock timers, and startServer without a socket': 'It runs the next test',
+    "node-redis's other ways to create a client connect in memory or throw":
+      'createMultiDbClient no longer throws without interceptClients(), which broke programs for 0.2.0',
+  },
+};

@@ -102,11 +102,14 @@ function passes(tree: string, file: string): Promise<boolean> {
   });
 }
 
-/** Returns the violations of (2) in the TAP output of one file. */
+/**
+ * Returns the violations of (2) in the TAP output of one file. If a failure quotes the output of
+ * another test run, the failures in that count too.
+ */
 export function problemsIn(output: string, expected: readonly string[]): string[] {
   if (!/^# (?:pass|fail) [1-9]/m.test(output)) return ['no test ran, or the run did not finish'];
-  const failed = [...output.matchAll(/^ *not ok \d+ - (.*)\n[\s\S]*?^ *\.\.\.$/gm)]
-    .filter(([report]) => !report.includes("failureType: 'subtestsFailed'"))
+  const failed = [...output.matchAll(/^ *not ok \d+ - (.*)(?=([\s\S]*?)^ *\.\.\.$)/gm)]
+    .filter(([, , report]) => !report.includes("failureType: 'subtestsFailed'"))
     .map(([, name]) => name);
   return [
     ...failed.filter((name) => !expected.includes(name)),
