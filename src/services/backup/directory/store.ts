@@ -163,7 +163,7 @@ export class DirectoryStore implements BackupStore {
         if (unmade === undefined || unmade.code === 'EEXIST')
           this.#mount.call('create', { path }, done);
         else if (!isMissing(unmade)) done(unmade);
-        else done(new Failure('ENOENT', `The backup directory ${this.#root} does not exist`));
+        else done(new Failure('ENOENT', `${unmade.message}: ${this.#root} does not exist`));
       });
     });
   }
