@@ -108,6 +108,8 @@ export class Session implements HeapUser {
   scriptRestriction: ((command: Command, first?: string) => string | undefined) | undefined;
   /** The peer is this server's primary, which has already executed the commands. */
   isPrimary = false;
+  /** False if the session's writes cannot wait for a snapshot, because it has no client. */
+  isPaced = true;
   /** The client is connected to another Raft member, which counts its connection and traffic. */
   isForwarded = false;
   /** The session runs a script's commands. */

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../src/base/prng.ts';
+import { ClientConnection } from '../../src/server/clients/connection.ts';
+import { OwnRequests } from '../../src/server/own-requests.ts';
 import { digestOfRdb } from '../../src/sim/snapshots/testing.ts';
 import type { Client } from './client.ts';
 import { raftGroup } from './cluster-states.ts';
@@ -95,9 +97,59 @@ for (const [job, [start, success]] of Object.entries(jobs)) {
     stage.until('the job runs', () => node.server.snapshots.keysSeen > 0);
     finish(stage, overwriteAll(node, 'b'));
     assert.match(node.ask('INFO persistence'), /snapshot_memory_cancellations:1\s/);
+    stage.until('the job has stopped', () => job !== 'save' || !node.server.saving.isRunning);
+    if (job === 'save') assert.match(node.ask('INFO persistence'), /rdb_bgsave_in_progress:1/);
     node.order('CONFIG SET rdb-key-save-delay 0');
     stage.until('it succeeds', () => node.machine.lines.some((line) => line.includes(success)));
     stage.world.advance(2000);
+    assert.equal(new Set(stage.nodes.map((one) => one.ask('DEBUG DIGEST'))).size, 1);
+  });
+}
+
+/** Returns a server whose writers have just begun to wait for 2 seconds. */
+function waitingServer(stage: Stage, role = 'a primary'): Node {
+  const [node] = roles[role](stage);
+  finish(stage, overwriteAll(node, 'a'));
+  limitMemory(node, 100_000_000);
+  node.order('BGSAVE');
+  overwriteAll(node, 'b');
+  stage.until('writers wait', () => node.server.writePace.isWaiting);
+  return node;
+}
+
+test('while writers wait, BLPOP times out, and takes nothing for a client that has left', () => {
+  const stage = new Stage(1);
+  const node = waitingServer(stage);
+  const gone = node.send([['BLPOP', 'jobs', '0']]);
+  const timed = node.send([['BLPOP', 'jobs', '0.1']]);
+  stage.world.advance(200);
+  stage.wallMs += 200;
+  stage.world.advance(300);
+  assert.ok(timed.isDone);
+  gone.close();
+  stage.world.advance(100);
+  node.ask('RPUSH jobs one');
+  assert.equal(node.ask('LLEN jobs'), '1');
+});
+
+test("the server's own writes, which restore an image, do not wait", () => {
+  const node = waitingServer(new Stage(1));
+  node.server.event(() => new OwnRequests(node.server).run('SET', 'own', '1'));
+  assert.equal(node.ask('GET own'), '1');
+});
+
+for (const role of ['a primary', 'a Raft leader']) {
+  test(`${role} runs the waiting writes of a connection that is reset`, () => {
+    const stage = new Stage(1);
+    const node = waitingServer(stage, role);
+    node.send(Array(3).fill(['INCR', 'count']));
+    stage.world.advance(300);
+    const sessions = [...node.server.engine.sessions.values()];
+    const carrier = sessions.find((one) => one.blocked?.command.command.name === 'incr')?.carrier;
+    assert.ok(carrier instanceof ClientConnection);
+    carrier.closed('Connection reset by peer');
+    assert.equal(node.ask('GET count'), '3');
+    stage.world.advance(8000);
     assert.equal(new Set(stage.nodes.map((one) => one.ask('DEBUG DIGEST'))).size, 1);
   });
 }

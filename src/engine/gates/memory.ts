@@ -3,7 +3,7 @@ import { commandFlags } from '../command.ts';
 import { replyErrors } from '../reply-error.ts';
 import { flagsOf, flagsWithin, type Gate, isExec, kept } from './gate.ts';
 
-const { denyOom, mayReplicate, write } = commandFlags;
+const { blocking, denyOom, mayReplicate, write } = commandFlags;
 /** These commands end a transaction, so they are never queued. */
 const endsTransaction = new Set(['exec', 'discard', 'quit', 'reset']);
 
@@ -28,12 +28,18 @@ export const memoryQueueGate: Gate = {
   },
 };
 
-/** Postpones writes while a snapshot has no memory for more copies (persistence/copy-budget.ts). */
+/**
+ * Postpones writes while a snapshot has no memory for more copies (persistence/copy-budget.ts).
+ * Blocking commands are exempt. They would lose their deadline and their place in the queue, and
+ * could take an element for a client that has left meanwhile.
+ */
 export const snapshotGate: Gate = {
-  concerns: (command) => command.isWrite || command.group === 'scripting' || isExec(command),
+  concerns: (command) =>
+    (command.flags & blocking) === 0 &&
+    (command.isWrite || command.group === 'scripting' || isExec(command)),
   stop(engine, session, command) {
     const isQueued = session.transaction !== undefined && !isExec(command);
-    if (session.isPrimary || isQueued) return undefined;
+    if (session.isPrimary || !session.isPaced || isQueued) return undefined;
     const flags = flagsWithin(engine, session, command);
     if ((flags & (write | mayReplicate)) === 0) return undefined;
     engine.blocking.awaitWork(session, command, engine.context.args);

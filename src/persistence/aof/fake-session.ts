@@ -9,5 +9,6 @@ export function fakeSession(nowMs: number): Session {
   session.isAuthenticated = true;
   session.replyMode = 'off';
   session.deniesBlocking = true;
+  session.isPaced = false;
   return session;
 }

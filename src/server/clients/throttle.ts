@@ -4,7 +4,8 @@
  *
  * (1) Requests that only read may wait indefinitely. Any other request is called a write here.
  * (2) If the client stops reading and a write waits, its requests run while memory allows it.
- * (3) If the client disconnects, its waiting writes run without replies.
+ * (3) If the client disconnects, its waiting writes run without replies. So do those that wait for
+ *     a snapshot (persistence/write-pace.ts).
  */
 import type { QueryBuffer } from '../../engine/clients/query-buffer.ts';
 import { commandFlags } from '../../engine/command.ts';
@@ -73,7 +74,9 @@ export class Throttle {
   /** See (3). `run` runs one request. Reads are skipped, because their replies could be huge. */
   clientLeft(run: (bytes: Uint8Array, start: number, end: number) => void): void {
     const { route, session } = this.#connection;
-    if (!this.isOn || route?.isDirect === false) return;
+    if (route?.isDirect === false) return;
+    session.isPaced = false;
+    if (!this.#runPacedWrite() && !this.isOn) return;
     for (const { end, isWrite, start } of this.#waiting(0)) {
       this.isOn = false;
       if (!this.#connection.mayRun()) return;
@@ -82,6 +85,18 @@ export class Throttle {
       if (isWrite || session.transaction !== undefined) run(this.#query.bytes, start, end);
     }
     this.isOn = false;
+  }
+
+  /** Returns false if the client has no write that waits for a snapshot. */
+  #runPacedWrite(): boolean {
+    const { blocking, gates } = this.#server.engine;
+    const { session } = this.#connection;
+    const isWaiting = session.blocked?.awaitsWork === true && gates.isOn('snapshot');
+    if (!isWaiting || session.isClosing || gates.busy !== undefined) return false;
+    session.replyMode = 'off';
+    blocking.resumePaused();
+    blocking.serve();
+    return true;
   }
 
   #hasWrite(): boolean {

@@ -91,6 +91,11 @@ export class Saving {
     server.config.watch(['save', 'stop-writes-on-bgsave-error'], () => this.#refuseWrites());
   }
 
+  /** Includes the pause before a save that lacked memory is repeated, which is no success. */
+  get isInProgress(): boolean {
+    return this.isRunning || (this.isScheduled && this.#restUntilSeconds > 0);
+  }
+
   /** True unless the last save failed. */
   get isOk(): boolean {
     return this.failuresInARow === 0;
@@ -149,6 +154,7 @@ export class Saving {
     if (this.isRunning) return 'saving';
     if (!snapshots.makeWay('rdb')) return 'rewriting';
     this.saves++;
+    this.#restUntilSeconds = 0;
     this.#triedAtSeconds = this.#monotonicSeconds;
     const { pid } = platform.host;
     const temporary = this.#server.directory.temporaryName('backgroundSave', ++this.#jobs);
