@@ -61,6 +61,9 @@ async function watch(
   const child = spawn(command[0], [...command.slice(1), file], { cwd: directory });
   t.after(() => child.kill('SIGKILL'));
   const sentinel = await Peer.of(command[0], child, directory);
+  // On a loaded host, TILT mode or one aborted attempt would outlast the replica's wait.
+  await sentinel.text('SENTINEL', 'DEBUG', 'tilt-trigger', '600000');
+  await sentinel.text('SENTINEL', 'SET', 'ours', 'failover-timeout', '10000');
   await until('the Sentinel has reached the replica', async () => {
     const [raw] = await sentinel.run(['SENTINEL', 'REPLICAS', 'ours']);
     return raw.includes('master-link-status\r\n$2\r\nok');
