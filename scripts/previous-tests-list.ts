@@ -35,6 +35,10 @@ export const expectedFailures: Readonly<Record<string, Readonly<Record<string, s
   'src/types/probabilistic/formats.property.test.ts': {
     'defragmentation moves the blocks and keeps the values': 'Internal: it calls the allocator',
   },
+  'test/compat/manual/deployment.test.ts': {
+    'the Windows commands name the current package, valid options and the service account':
+      'Internal: the old manual names the old version',
+  },
   'test/compat/rollback.test.ts': {
     'is replaced under Sentinel if it is an older Redis': 'The failover could undo a restore',
     'is replaced in a cluster if it is an older Redis': 'The failover could undo a restore',
