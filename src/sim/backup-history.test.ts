@@ -5,6 +5,7 @@ import { type Done, Failure } from '../platform/failure.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { Server } from '../server/server.ts';
 import { backupFiles, recoveryPointMs } from '../services/backup/catalog.ts';
+import { archivedName } from '../services/backup/directory/archive.ts';
 import { brokenChains } from '../services/backup/gaps.ts';
 import { listAll } from '../services/backup/listing.ts';
 import { changesName, snapshotName } from '../services/backup/names.ts';
@@ -189,6 +190,36 @@ test('a listing has each change file once while the files move, or if one is in 
   assert(!site.namesIn('').includes(history[0]));
   const hour = history[0].slice(0, 13).replace('T', '/');
   assert(!site.namesIn(`/changes/${hour}`).includes(history[0]));
+});
+
+test('a stream whose changes are all archived gets the handover file that 0.3.0 needs', () => {
+  const site = new Site('/backups');
+  site.addHistory(3, 4);
+  const other = { atMs: Math.floor(site.world.wallMs) - 50 * 60_000, number: 1, keys: 1 };
+  const marked = () => site.namesIn('').filter((name) => name.endsWith(`${stream}-0.handover`));
+  site.add(snapshotName({ ...other, stream: 'bbbbbbbb' }));
+  site.backUp();
+  assert.deepEqual(marked(), []);
+  site.advance(35 * 60_000);
+  for (let i = 0; i < 2; i++) {
+    site.ask('BGBACKUP');
+    site.advance(5000);
+    assert(!site.namesIn('').some((name) => name.includes(stream) && name.endsWith('.aof')));
+    assert.equal(marked().length, 1);
+  }
+});
+
+test('a directory that was copied to a bucket is read with its archive', () => {
+  const site = new Site('s3://bucket');
+  const history = site.addHistory(2, 4);
+  for (const name of history.slice(0, 4))
+    site.bucket.files.set(`one/${archivedName(name)}`, new Uint8Array([7]));
+  for (const name of history.slice(0, 3)) site.bucket.files.delete(`one/${name}`);
+  assert.deepEqual(site.history(), history);
+  const { store } = site;
+  site.call<readonly StoredFile[]>((done) => listAll({ store, directory: 'one' }, done));
+  const part = { at: 0, bytesMax: 1 };
+  assert.equal(site.call<Uint8Array>((done) => store.readAt('one', history[0], part, done))[0], 7);
 });
 
 test('archived changes are restored, and the latest data needs none of them', () => {

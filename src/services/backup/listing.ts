@@ -85,7 +85,9 @@ export function listAll({ directory, store }: BackupDirectory, done: Listed): vo
     next();
   };
   const scan = { after: '', visit, atOnce: readerScansAtOnce, isForReading: true };
-  store.scan(directory, scan, (failed) => done(failed ?? all.sort(byName)));
+  // A copy of a directory can have a change file both in the archive and outside it.
+  const isFirst = ({ name }: StoredFile, i: number): boolean => name !== all[i - 1]?.name;
+  store.scan(directory, scan, (failed) => done(failed ?? all.sort(byName).filter(isFirst)));
 }
 
 export function byName(one: StoredFile, other: StoredFile): number {

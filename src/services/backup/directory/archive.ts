@@ -86,7 +86,8 @@ export class Archive {
         if (last === undefined) done([extend(files, range, visited)]);
         else {
           const rest = this.#batches({ ...listing, range: { ...range, after: last } }, extend);
-          done([extend(files, { ...range, before: last }, visited), rest]);
+          // The range includes `last`, which may have been moved since its name was read.
+          done([extend(files, { ...range, before: `${last}\0` }, visited), rest]);
         }
       }),
     );

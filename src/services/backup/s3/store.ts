@@ -7,12 +7,14 @@
  * (2) A status code alone never counts as proof that a file is stored. The size of each snapshot is
  *     confirmed with a listing, which needs no permission to read objects and works for archived
  *     objects.
+ * (3) A backup that was copied from a directory has its old change files in subdirectories.
  */
 
 import { latin1Bytes } from '../../../base/bytes.ts';
 import type { File } from '../../../platform/disk.ts';
 import { type Done, Failure, failure } from '../../../platform/failure.ts';
 import type { Platform } from '../../../platform/platform.ts';
+import { archivedName } from '../directory/archive.ts';
 import type { BackupStore, Scan, StoredFile } from '../store.ts';
 import { S3Client } from './client.ts';
 import { element, elements, partBytesOf, textOf } from './responses.ts';
@@ -42,6 +44,8 @@ export class S3Store implements BackupStore {
   readonly #settings: S3Settings;
   /** The prefix of all object keys. It is either empty or ends with a slash. */
   readonly #prefix: string;
+  /** The usual keys of the files that were listed for reading in a subdirectory; see (3). */
+  readonly #archived = new Set<string>();
 
   /** `destination` is the part of the URL after `s3://`. */
   constructor(platform: Platform, settings: S3Settings, destination: string) {
@@ -66,7 +70,16 @@ export class S3Store implements BackupStore {
 
   scan(directory: string, scan: Scan, done: Done<undefined>): void {
     const nowMs = this.#platform.clock.nowMs();
-    scanBucket({ client: this.#client, prefix: this.#key(directory, ''), nowMs }, scan, done);
+    const prefix = this.#key(directory, '');
+    const shown = (file: StoredFile): StoredFile[] => {
+      const name = file.name.slice(file.name.lastIndexOf('/') + 1);
+      if (name === file.name) return [file];
+      if (!scan.isForReading || archivedName(name) !== file.name) return [];
+      this.#archived.add(prefix + name);
+      return [{ ...file, name }];
+    };
+    const visit: Scan['visit'] = (files, next) => scan.visit(files.flatMap(shown), next);
+    scanBucket({ client: this.#client, prefix, nowMs }, { ...scan, visit }, done);
   }
 
   /** Collects the elements with this name from all pages of a listing. */
@@ -259,7 +272,8 @@ export class S3Store implements BackupStore {
     done: Done<Uint8Array>,
   ): void {
     const headers = { range: `bytes=${at}-${at + bytesMax - 1}` };
-    const key = this.#key(directory, name);
+    const moved = this.#archived.has(this.#key(directory, name)) ? archivedName(name) : undefined;
+    const key = this.#key(directory, moved ?? name);
     this.#client.send({ method: 'GET', key, headers }, (answer) => {
       if (!(answer instanceof Failure)) {
         // Status 200 means that the server ignored the range.
