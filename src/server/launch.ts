@@ -68,7 +68,7 @@ export abstract class Launch<Node extends Runtime> {
     this.log = new LogLines(log, clock, host.pid);
     this.config = new Config({
       directory: host.currentDirectory(),
-      memoryLimitBytes: host.memoryLimitBytes(),
+      memoryLimitBytes: () => host.memoryLimitBytes(),
       changeDirectory: (path) => {
         const failed = host.changeDirectory(path);
         return failed === undefined

@@ -23,3 +23,23 @@ test('a percentage for maxmemory follows the limit, and a number of bytes does n
   server.ask('CONFIG', 'SET', 'maxmemory', '50%');
   assert.match(resized(50e6), /maxmemory:25000000\r/);
 });
+
+test('without maxmemory, the limit is read only when a percentage is set', (t) => {
+  let limit = 100e6;
+  const memoryLimitBytes = t.mock.fn(() => limit);
+  const server = new SimServer(1);
+  server.start([], (platform) => {
+    Object.assign(platform.host, { memoryLimitBytes });
+    return platform;
+  });
+  assert(server.isReady());
+  const reads = memoryLimitBytes.mock.callCount();
+  limit = 200e6;
+  server.advance(3000);
+  assert.equal(memoryLimitBytes.mock.callCount(), reads);
+  server.ask('CONFIG', 'SET', 'maxmemory', '50%');
+  assert.match(String(server.ask('INFO')), /maxmemory:100000000\r/);
+  limit = 100e6;
+  server.advance(300);
+  assert.match(String(server.ask('INFO')), /maxmemory:50000000\r/);
+});

@@ -108,6 +108,8 @@ export abstract class Runtime {
   #turnEnds = false;
   /** True if an event of the current turn has read the wall clock. */
   #isTimed = false;
+  /** The limit that `followMemoryLimit` last adapted to. */
+  #memoryLimitBytes: number | undefined;
 
   constructor(options: RuntimeOptions) {
     const { config, platform } = options;
@@ -152,6 +154,7 @@ export abstract class Runtime {
       (message) => this.log.write('warning', message),
     );
     config.watch(['maxmemory', 'maxmemory-clients'], () => {
+      if (!this.clientMemory.isOn) this.#memoryLimitBytes = config.memoryLimitBytes?.();
       const limits = [config.integer('maxmemory'), config.integer('maxmemory-clients')];
       this.clientMemory.isOn = limits.some((limit) => limit !== 0);
       this.clientMemory.limitBytes = config.integer('maxmemory');
@@ -170,11 +173,13 @@ export abstract class Runtime {
 
   /** Adapts to a container that was resized. */
   followMemoryLimit(): void {
+    // The limit comes from several files, so it is read only while a directive depends on it.
+    if (!this.clientMemory.isOn) return;
     const { config } = this;
-    const before = config.memoryLimitBytes;
+    const before = this.#memoryLimitBytes;
     const bytes = this.platform.host.memoryLimitBytes();
     if (before === undefined || bytes === before) return;
-    config.memoryLimitBytes = bytes;
+    this.#memoryLimitBytes = bytes;
     this.#spareForClients();
     // The members of a Raft group share one number of bytes.
     if (this.raft !== undefined || !config.renewShare('maxmemory')) return;

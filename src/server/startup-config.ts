@@ -83,7 +83,7 @@ export function readConfiguration(
     const resolved = (path: string): string => absolutePath(next.directory(), path);
     const next: Config = new Config({
       directory: startDirectory,
-      memoryLimitBytes: host.memoryLimitBytes(),
+      memoryLimitBytes: () => host.memoryLimitBytes(),
       changeDirectory: (path) => ({ path: resolved(path) }),
       log: () => {},
     });

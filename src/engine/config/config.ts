@@ -57,7 +57,7 @@ export interface ConfigOptions {
   readonly changeDirectory: ChangeDirectory;
   readonly log: (level: LogLevel, text: string) => void;
   readonly isSentinel?: boolean;
-  readonly memoryLimitBytes?: number;
+  readonly memoryLimitBytes?: () => number;
 }
 
 /** An accepted name for a directive: its own or an alias. */
@@ -72,7 +72,7 @@ export interface Entry {
 export class Config implements CheckContext {
   readonly isSentinel: boolean;
   /** What a percentage of memory refers to. */
-  memoryLimitBytes: number | undefined;
+  readonly memoryLimitBytes: (() => number) | undefined;
   readonly log: ConfigOptions['log'];
 
   readonly #bools = new Map<string, BoolSlot>();

@@ -34,7 +34,7 @@ export interface CheckContext {
   textOf(directive: string): string;
   readonly isSentinel: boolean;
   /** The memory of the container or machine, if known. */
-  readonly memoryLimitBytes?: number | undefined;
+  readonly memoryLimitBytes?: (() => number) | undefined;
 }
 
 /** Returns undefined for a valid value, or Redis's error message. */

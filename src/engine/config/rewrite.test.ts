@@ -13,7 +13,7 @@ function configOf(text: string, isSentinel = false): Config {
     changeDirectory: (path) => ({ path }),
     log: () => {},
     isSentinel,
-    memoryLimitBytes: 1000,
+    memoryLimitBytes: () => 1000,
   });
   const texts = { configFile: '', standardInput: undefined, options: text };
   const result = loadConfig(config, texts, {

@@ -53,7 +53,7 @@ export class IntegerSlot implements Slot {
     const parsed =
       share === undefined
         ? this.#parse(args[0])
-        : (BigInt(checkContext.memoryLimitBytes ?? 0) * share) / 100n;
+        : (BigInt(checkContext.memoryLimitBytes?.() ?? 0) * share) / 100n;
     if (parsed === undefined) return { wrong: this.#unreadable() };
     const value = BigInt.asIntN(64, parsed);
     const wrong = this.#outOfBounds(value) ?? this.row.check?.(Number(value), checkContext);
