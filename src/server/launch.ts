@@ -33,6 +33,8 @@ import { fatal, runSteps, type Step } from './steps.ts';
 import { notifySystemd, type Supervisor, superviseBy } from './supervised.ts';
 import { warnOfBacklog, warnOfMaxmemory, warnOfSystem } from './system-checks.ts';
 
+const noListener = 'Configured to not listen anywhere, exiting.';
+
 export interface LaunchOptions {
   readonly platform: Platform;
   /** The arguments after the program name. */
@@ -99,11 +101,17 @@ export abstract class Launch<Node extends Runtime> {
   /** Writes no file and opens no port, so it is safe while a server runs with the same files. */
   #checkOnly(): void {
     const { host, log } = this.options.platform;
-    const failure = this.configure() ?? this.#checkUsersAndTls();
+    const failure = this.configure() ?? this.#checkUsersAndTls() ?? this.#checkListeners();
     if (failure === undefined) {
       log.write('The configuration is valid.');
       host.exit(0);
     } else this.abort(failure);
+  }
+
+  #checkListeners(): Failure | undefined {
+    const { config } = this;
+    const hasPort = config.integer('port') !== 0 || config.integer('tls-port') !== 0;
+    return hasPort || config.text('unixsocket') !== '' ? undefined : fatal(noListener);
   }
 
   #checkUsersAndTls(): Failure | undefined {
@@ -302,7 +310,7 @@ export abstract class Launch<Node extends Runtime> {
     this.#showLogo();
     warnOfBacklog(node);
     if (node.listeners.tcpCount === 0 && !node.listeners.hasUnixSocket) {
-      return fatal('Configured to not listen anywhere, exiting.');
+      return fatal(noListener);
     }
     const { platform, service } = this.options;
     if (service !== undefined) awaitStop(platform, this.log, service, () => this.end(node));

@@ -62,6 +62,8 @@ test('--check-config checks a file, its users and its certificates, and writes n
   assert.match(await check(`sentinel monitor a 127.0.0.1 ${port} 1`, '--sentinel'), valid);
   assert.match(await check('sentinel a\nsentinel b', '--sentinel'), /^1 .*line 5.*line 6/s);
   assert.match(await check('aclfile none\ntls-port 1'), /^1 .*ACL errors.*No tls-cert-file/s);
+  assert.match(await check('port 0'), /^1 .*not listen anywhere/s);
+  assert.match(await check('port 0\nunixsocket socket'), valid);
   assert.match(await check('logfile none/log'), /^1 .*Can't open the log file/s);
 });
 
