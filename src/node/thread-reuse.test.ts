@@ -58,6 +58,7 @@ test('the next job reuses the thread, out of reach of the previous owner', { ski
   assert.deepEqual([first.results, second.results], [[undefined], [undefined]]);
 
   const urgent = start({ ...reuseJob, isUrgent: true }, dataFor('releases'));
+  assert.equal(await nextEvent(), 'exit', 'the idle thread makes room');
   assert.equal(await nextEvent(), 'exit');
   assert.notDeepEqual(urgent.reports, first.reports);
 });

@@ -76,6 +76,8 @@ export function nodeThreads({ idleMs, keepsProcess }: ThreadOptions): Threads {
     run({ isUrgent = false, module, name }, data, owner, done) {
       // A thread cannot raise its priority again, as an urgent job would require.
       const reuses = idleMs !== undefined && !isUrgent && !systemMemory.isLimited;
+      // Memory may be too short for a second thread.
+      if (!reuses) takeIdle()?.stop();
       const thread = reuses ? (takeIdle() ?? startThread(keep)) : startThread(undefined);
       if (thread instanceof Failure) return thread;
       const start: JobStart = {

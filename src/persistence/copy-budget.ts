@@ -24,8 +24,8 @@ export interface Reading {
 }
 
 const mebibyte = 1024 * 1024;
-/** Left for the job's thread, the JavaScript heap and whatever is not paced. */
-const reserve = { share: 1 / 32, bytesMin: 16 * mebibyte, bytesMax: 512 * mebibyte };
+/** Left for the job's thread, the pages of the executable and whatever is not paced. */
+const reserve = { share: 1 / 32, bytesMin: 48 * mebibyte, bytesMax: 512 * mebibyte };
 /** What is granted without any free memory. */
 const grace = { share: 1 / 64, bytesMin: 2 * mebibyte };
 /** A job reads some blocks twice, so it is assumed always to have this share of the data left. */
@@ -35,6 +35,8 @@ const waitUsMax = 2_000_000;
 export class CopyBudget {
   /** False while a copy of all data would fit. */
   isTight = false;
+  /** True if not even half of that copy would fit, so that writers are likely to wait. */
+  isNearLimit = false;
   readonly #dataBytes: number;
   readonly #graceBytes: number;
   #last: Reading;
@@ -56,6 +58,7 @@ export class CopyBudget {
     if (now.freeBytes < reserveBytes / 4 && now.heldBytes > 2 * this.#graceBytes) return 'cancel';
     const roomBytes = now.freeBytes - reserveBytes;
     this.isTight = roomBytes < this.#dataBytes - now.heldBytes;
+    this.isNearLimit = roomBytes < (this.#dataBytes - now.heldBytes) / 2;
     this.#settle(now, roomBytes);
     if (this.isTight && this.#creditBytes < 0 && now.readBytes !== this.#stuckAtBytes) {
       this.#waitStart ??= now;

@@ -33,7 +33,7 @@ export interface SnapshotHost {
   /** Runs `work` as a separate server event, like the handling of a socket read or a timer. */
   event(work: () => void): void;
   /** Is told when a snapshot begins and ends. */
-  readonly pace: { begin(progress: JobProgress): void; end(): void };
+  readonly pace: { readonly isNearLimit: boolean; begin(progress: JobProgress): void; end(): void };
 }
 
 /** All that a job needs to read the snapshot. */
@@ -80,7 +80,7 @@ export class SnapshotJobs {
   readonly #host: SnapshotHost;
   readonly #copies: PageCopies;
   #running: Running | undefined;
-  /** A thread cannot raise its priority, so it is the next job that runs at normal priority. */
+  /** True if writers waited for the previous job. */
   #wasHurried = false;
   readonly #whenIdle: (() => void)[] = [];
 
@@ -181,7 +181,9 @@ export class SnapshotJobs {
     const owner = {
       reported: (message: ThreadData) => void (running.isCancelled || take(message)),
     };
-    const chosen = this.#wasHurried ? { ...kind, isUrgent: true } : kind;
+    // A thread cannot raise its priority later, when writers wait for it.
+    const isUrgent = this.#wasHurried || this.#host.pace.isNearLimit;
+    const chosen = isUrgent ? { ...kind, isUrgent } : kind;
     const job = threads.run(chosen, data(snapshot), owner, (result) =>
       event(() => {
         this.#running = undefined;

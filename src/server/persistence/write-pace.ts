@@ -39,6 +39,10 @@ export class WritePace {
     return this.#server.engine.gates.isOn('snapshot');
   }
 
+  get isNearLimit(): boolean {
+    return this.#job?.budget.isNearLimit === true;
+  }
+
   /** Returns true if writers must wait. `resume` is then called once, when they may continue. */
   holds(resume: () => void): boolean {
     if (this.isWaiting) this.#waiters.add(resume);
