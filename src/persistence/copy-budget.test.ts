@@ -73,3 +73,11 @@ test('writers wait out a short stall, and a long one cancels the job before memo
   const end = simulate({ ...conditions, stallMs: 60_000 });
   assert.ok(end.isCancelled && end.freeBytes > 0 && end.waitMsMax <= 2000);
 });
+
+test('a job with few copies is not cancelled because something else has taken the memory', () => {
+  const first = { nowUs: 0, limitBytes: 256 * MB, heldBytes: 0, readBytes: 0, streamBytes: 0 };
+  const budget = new CopyBudget(140 * MB, { ...first, freeBytes: 50 * MB });
+  const judge = (held: number, free: number) =>
+    budget.judge({ ...first, heldBytes: held * MB, freeBytes: free * MB });
+  assert.deepEqual([judge(6, 44), judge(7, 11), judge(11, 7)], ['wait', 'wait', 'cancel']);
+});

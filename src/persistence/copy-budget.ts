@@ -7,7 +7,8 @@
  * - Without any free memory, a small share of the data is granted all the same. Otherwise a
  *   neighbor that fills the machine would stop all writes, or all saves.
  * - No wait exceeds `waitUsMax`. If the job has not advanced by then, nobody waits until it does.
- * - The job is cancelled only when the memory has really run out, and cancelling frees some.
+ * - The job is cancelled only when the memory has really run out, and its copies are large or
+ *   keep growing.
  */
 
 export type Verdict = 'run' | 'wait' | 'cancel';
@@ -41,6 +42,8 @@ export class CopyBudget {
   readonly #graceBytes: number;
   #last: Reading;
   #creditBytes = Number.POSITIVE_INFINITY;
+  /** What the snapshot held before memory ran out. */
+  #fittingBytes = 0;
   /** The reading at which the current wait began. */
   #waitStart: Reading | undefined;
   /** The position at which the job was found to be stuck. */
@@ -55,7 +58,12 @@ export class CopyBudget {
   judge(now: Reading): Verdict {
     const { bytesMax, bytesMin, share } = reserve;
     const reserveBytes = Math.min(Math.max(share * now.limitBytes, bytesMin), bytesMax);
-    if (now.freeBytes < reserveBytes / 4 && now.heldBytes > 2 * this.#graceBytes) return 'cancel';
+    if (now.freeBytes >= reserveBytes / 4) this.#fittingBytes = now.heldBytes;
+    else {
+      const toleratedBytes = 2 * this.#graceBytes;
+      const isLarge = now.heldBytes > Math.max(reserveBytes, toleratedBytes);
+      if (isLarge || now.heldBytes - this.#fittingBytes > toleratedBytes) return 'cancel';
+    }
     const roomBytes = now.freeBytes - reserveBytes;
     this.isTight = roomBytes < this.#dataBytes - now.heldBytes;
     this.isNearLimit = roomBytes < (this.#dataBytes - now.heldBytes) / 2;

@@ -13,7 +13,7 @@ const MB = 2 ** 20;
 const keys = 1000;
 const valueBytes = 8000;
 /** This is within the reserve, so a snapshot gets only the minimum of 2 MB. */
-const freeBytes = 17 * MB;
+const freeBytes = 13 * MB;
 
 function overwriteAll(node: Node, letter: string): Client {
   const value = letter.repeat(valueBytes);
