@@ -27,11 +27,15 @@ function provideServers(directory: string): void {
   const releases = { STARLING_RELEASED: [], STARLING_RELEASED_0_2: ['1410a7c0'] };
   for (const [name, commit] of Object.entries(releases)) {
     if (env[name]) continue;
-    execFileSync('.ci/build-released.sh', [join(directory, name), ...commit], options);
+    execFileSync(
+      join(options.cwd, '.ci/build-released.sh'),
+      [join(directory, name), ...commit],
+      options,
+    );
     env[name] = join(directory, name, 'dist/package/bin/starling-server.js');
   }
   if (env.STARLING_REDIS_LATEST && env.STARLING_REDIS && env.STARLING_VALKEY) return;
-  execFileSync('.ci/get-peers.sh', [directory], options);
+  execFileSync(join(options.cwd, '.ci/get-peers.sh'), [directory], options);
   env.STARLING_REDIS_LATEST ||= join(directory, 'latest/bin/redis-server');
   env.STARLING_REDIS ||= join(directory, 'bin/redis-server');
   env.STARLING_VALKEY ||= join(directory, 'bin/valkey-server');
