@@ -79,5 +79,6 @@ test('a job with few copies is not cancelled because something else has taken th
   const budget = new CopyBudget(140 * MB, { ...first, freeBytes: 50 * MB });
   const judge = (held: number, free: number) =>
     budget.judge({ ...first, heldBytes: held * MB, freeBytes: free * MB });
+  assert.equal(judge(0, 50), 'run');
   assert.deepEqual([judge(6, 44), judge(7, 11), judge(11, 7)], ['wait', 'wait', 'cancel']);
 });
