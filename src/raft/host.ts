@@ -51,8 +51,7 @@ export interface Sharding {
   found(group: string): SettingChange | string;
   /** Called when `Raft.leader` has changed, before any client is affected. */
   leaderChanged(): void;
-  /** `redirectClients` is called when a subscriber's session has been re-created here. */
-  readonly leader: { readonly changes: ClusterSettingsHooks; redirectClients(): void } | undefined;
+  readonly leader: ShardLeaderHooks | undefined;
   /** True once the cluster has taken this process's edits, even if they were changed again. */
   readonly hasTakenEdits: boolean;
   /** True until the cluster's key has been replaced after the group's. */
@@ -60,6 +59,14 @@ export interface Sharding {
   /** The number of connections from other shards without TLS. */
   readonly clearTextLinks: number;
   tick(): void;
+}
+
+interface ShardLeaderHooks {
+  readonly changes: ClusterSettingsHooks;
+  /** Clients wait while the shard is starting. */
+  readonly identity: { readonly isStarting: boolean };
+  /** Called when a subscriber's session has been re-created here. */
+  redirectClients(): void;
 }
 
 interface ClusterSettingsHooks {

@@ -424,6 +424,7 @@ export class Raft implements LocalMember {
       consensus.leader !== undefined &&
       consensus.mayLead &&
       router.hasLeader &&
+      this.sharding?.leader?.identity.isStarting !== true &&
       !leaderRole.eligibility.isLeaving &&
       !leaderRole.transfer.isRunning &&
       !this.hasChanges;
@@ -462,6 +463,7 @@ export class Raft implements LocalMember {
     this.journal.tick();
     if (this.storage.unsaved !== undefined) this.saveState();
     if (log.lastIndex > 0) log.tick();
+    log.age(this.consensus.nowMs);
     const isDelayed = this.snapshots.transfers.isReceiving || this.comparison.repair.isDelayed;
     if (applier.state === 'broken' && !isDelayed) {
       channel?.send({ type: 'wantSnapshot', index: applier.neededIndex });

@@ -26,7 +26,7 @@ import type { Segment } from './segment.ts';
 const cacheBytesMax = 16 * 1024 * 1024;
 /** Beyond this size, entries leave it after one or two periods, so slow writes do not fill it. */
 const cacheBytesMin = 256 * 1024;
-const periodTicks = 100;
+const periodMs = 10_000;
 const entryOverheadBytes = 256;
 const compactedTermsMax = 1024;
 /** Every write command is longer. */
@@ -58,7 +58,7 @@ export class RaftLog implements Log {
   #cache: Entry[] = [];
   #cacheBytes = 0;
   #base = noBase;
-  #ticks = 0;
+  #trimmedMs = 0;
   /** The last entry when the period began. */
   #agedIndex = 0;
 
@@ -212,10 +212,15 @@ export class RaftLog implements Log {
     this.append(controlEntry(at, membership));
   }
 
-  /** Retries a failed write, and drops old entries from the cache. */
+  /** Retries a failed write. */
   tick(): void {
     this.files.tick();
-    if (++this.#ticks % periodTicks !== 0) return;
+  }
+
+  /** Drops old entries from the cache. */
+  age(nowMs: number): void {
+    if (nowMs - this.#trimmedMs < periodMs) return;
+    this.#trimmedMs = nowMs;
     this.#trimCache(cacheBytesMin, Math.min(this.#agedIndex, this.durableIndex));
     this.#agedIndex = this.lastIndex;
   }

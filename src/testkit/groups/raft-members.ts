@@ -34,6 +34,7 @@ export function hasLeader(nodes: readonly RaftMember[]): boolean {
   const voters = raft.log.membership.members.filter(({ isVoter }) => isVoter);
   return (
     canWrite(leader) &&
+    !raft.leaderRole.transfer.isRunning &&
     2 * (reached.length + 1) > voters.length &&
     reached.every(({ server }) => {
       return (
