@@ -95,6 +95,8 @@ async function measureRows(server: string, shape: string): Promise<void> {
     const situation = situationOf(name);
     const members = name.startsWith('raft') ? Number(options.members) : 0;
     if (members > 0 && usualPeers.has(server)) continue;
+    // The Valkey that CI installs is built without active defragmentation.
+    if (name === 'growth-defrag' && server === 'Valkey') continue;
     if (cache === undefined || !isReusable || members > 0 || !(await settles(cache))) {
       await cache?.stop();
       cache = await Cache.start({ program, flags, limitBytes, shape: shapes[shape], members });
