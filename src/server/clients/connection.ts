@@ -48,8 +48,6 @@ import { Throttle } from './throttle.ts';
 import type { TurnRequests } from './turn-requests.ts';
 
 const droppedBytesMin = 4 * 1024 * 1024;
-/** With this much input behind a write that waits for memory, the link is not read. */
-const pacedQueryBytesMax = 256 * 1024;
 
 /** Output that follows a connection's replies: a replica's RDB payload and command stream. */
 export interface Outflow {
@@ -80,7 +78,6 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
   #inflow: Inflow | undefined;
   #isRunning = false;
   #isHeld = false;
-  #isReading = true;
   /** The bytes that had left the server when `stalledMs` last saw progress, and when that was. */
   #progressBytes = 0;
   #progressMs: number;
@@ -144,18 +141,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
       if (server.clients.allowsQuery(this)) this.#runTail();
     }
     server.clients.allowsQuery(this);
-    if (this.#isHeld) this.#paceInput();
-  }
-
-  #paceInput(): void {
-    const isReading =
-      this.#query.length < pacedQueryBytesMax ||
-      this.session.blocked?.awaitsWork !== true ||
-      !this.#server.engine.gates.isOn('snapshot');
-    if ((isReading && this.#isReading) || this.#isDestroyed) return;
-    this.#isReading = isReading;
-    if (isReading) this.#link.resume();
-    else this.#link.pause();
+    if (this.#isHeld) this.throttle.paceInput();
   }
 
   /**
@@ -373,7 +359,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
       if (this.#query.length > 0) this.#runTail();
       else this.#runner.afterRun?.();
     }
-    this.#paceInput();
+    this.throttle.paceInput();
     this.route?.resumed();
   }
 

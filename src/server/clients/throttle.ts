@@ -15,6 +15,8 @@ import type { ClientConnection } from './connection.ts';
 
 /** Keeps (2) well below the absolute limit of an output buffer. */
 const outputBytesMax = 512 * 1024 * 1024;
+/** With this much input behind a write that waits for memory, the link is not read. */
+const pacedQueryBytesMax = 256 * 1024;
 
 interface WaitingRequest {
   readonly start: number;
@@ -30,6 +32,7 @@ export class Throttle {
   readonly #connection: ClientConnection;
   readonly #query: QueryBuffer;
   #isLifted = false;
+  #isReading = true;
   /** The length of the waiting input that is known to have no write. */
   #readOnlyBytes = 0;
 
@@ -56,6 +59,19 @@ export class Throttle {
       route?.isDirect !== false &&
       this.#query.length < Math.min(outputBytes, clients.queryBufferMax / 2) &&
       !(this.#isLifted && this.#hasRoom);
+  }
+
+  /** Stops reading while input piles up behind a write that waits for a snapshot. */
+  paceInput(): void {
+    const { isDestroyed, link, session } = this.#connection;
+    const isReading =
+      this.#query.length < pacedQueryBytesMax ||
+      session.blocked?.awaitsWork !== true ||
+      !this.#server.engine.gates.isOn('snapshot');
+    if ((isReading && this.#isReading) || isDestroyed) return;
+    this.#isReading = isReading;
+    if (isReading) link.resume();
+    else link.pause();
   }
 
   get #hasRoom(): boolean {
