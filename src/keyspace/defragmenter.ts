@@ -11,9 +11,10 @@
  * (2) Blocks are moved with the arena's copy-on-write methods, so a snapshot does not see the
  *     moves.
  */
-import type { PageUse } from '../memory/allocator.ts';
+
 import type { Arena } from '../memory/arena.ts';
 import { beginEvacuation } from '../memory/evacuation.ts';
+import type { PageUse } from '../memory/paged-chunks.ts';
 import { bytesPerWork, Relocator, type Walk } from '../memory/relocator.ts';
 import { relocateTable } from '../structures/relocation.ts';
 import type { Tables } from '../structures/table.ts';
@@ -110,9 +111,9 @@ export class Defragmenter {
       this.#walkWork = 0;
       compaction.endEvacuations();
     }
-    const takenBytes = arena.memory.map((_, chunk) => compaction.pageUse(chunk).takenBytes);
+    const takenBytes = arena.memory.map((_, chunk) => compaction.paged.pageUse(chunk).takenBytes);
     for (const chunk of [...takenBytes.keys()].sort((a, b) => takenBytes[a] - takenBytes[b])) {
-      const use = compaction.pageUse(chunk);
+      const use = compaction.paged.pageUse(chunk);
       if (use.idleBytes > 0 && returnsPages(use)) yield* this.#returnPages(chunk);
     }
   }
@@ -180,7 +181,7 @@ export class Defragmenter {
 
   *#returnPages(chunk: number): Walk {
     const { arena } = this.#host;
-    const { renewals } = arena.compaction;
+    const { renewals } = arena.compaction.paged;
     // The arena may already be copying another chunk to new memory (memory/renewals.ts).
     yield* this.#finishRenewal();
     renewals.begin(chunk);
@@ -190,7 +191,7 @@ export class Defragmenter {
 
   *#finishRenewal(): Walk {
     const { arena } = this.#host;
-    while (arena.compaction.renewals.isActive) {
+    while (arena.compaction.paged.renewals.isActive) {
       arena.decaySlice(() => true);
       yield;
     }

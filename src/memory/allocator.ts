@@ -1,6 +1,6 @@
 /**
  * Allocates blocks in the arena, the memory that holds the data set. The arena consists of large
- * buffers (chunks), which are divided into 4 KiB pages.
+ * buffers (chunks), which are divided into 4 KiB pages (paged-chunks.ts).
  *
  *   up to 32 KiB     a block in a slab (adjacent pages that hold blocks of one size class)
  *   up to 32 MiB     a dedicated run (a range of adjacent pages)
@@ -9,16 +9,8 @@
  * A slab's free list is linked through the first word of each free block. Blocks that were never
  * used are not on the list (see `#slabFresh`), so a new slab touches no memory. Each size class has
  * a list of its slabs that have a free block. A slab releases its pages when its last block is
- * freed. Empty chunks are kept until `trim`, because new memory costs a page fault per page.
- *
- * There are three kinds of paged chunks. *Regular* chunks align blocks to 16 bytes, and *fine*
- * chunks align them to 8 (arena.ts). *Kernel* chunks can be read by WebAssembly code
- * (kernel-memory.ts), and hold only the blocks allocated by `allocForKernels`.
- *
- * Single pages cannot be returned to the system. Instead, a chunk with many free pages is
- * *renewed*: its allocated pages are copied to new memory (renewals.ts). To free the pages of
- * partly empty slabs, defragmentation *evacuates* them: the data structures that own their blocks
- * move the blocks to other slabs (evacuation.ts).
+ * freed. To free the pages of partly empty slabs, defragmentation *evacuates* them: the data
+ * structures that own their blocks move the blocks to other slabs (evacuation.ts).
  *
  * Free pages that are resident are used before untouched ones, even if that puts a slab of 16-byte
  * aligned blocks in a fine chunk.
@@ -30,19 +22,10 @@
  */
 import { assert } from '../base/assert.ts';
 import type { Arena } from './arena.ts';
-import { newKernelChunk } from './kernel-memory.ts';
-import { copyTaken } from './new-memory.ts';
 import { OwnChunks } from './own-chunks.ts';
-import {
-  chunkPages,
-  isFine,
-  type PageRuns,
-  pageBytes,
-  pageOf,
-  runsOf,
-  tablePages,
-} from './page-runs.ts';
-import { pageTableOf, Renewals } from './renewals.ts';
+import { chunkPages, isFine, pageBytes, pageOf, tablePages } from './page-runs.ts';
+import { fine, kernel, PagedChunks, regular } from './paged-chunks.ts';
+import { pageTableOf } from './renewals.ts';
 import {
   classBytes,
   classCount,
@@ -56,19 +39,12 @@ import type { SpareChunks } from './spare-chunks.ts';
 import { copied, grown } from './word-arrays.ts';
 
 const chunkShift = 22;
-const chunkBytes = 1 << 26;
 const pageUnitShift = 8;
 const chunkPageShift = chunkShift - pageUnitShift;
 const chunkPageMask = chunkPages - 1;
 /** Blocks above this many bytes get a chunk of their own. */
 const runBytesMax = 32 * 1024 * 1024;
-/** A slab of small blocks has 2^slabBin pages. */
-const slabBin = 3;
 const none = -1;
-/** The kinds of paged chunks. */
-const regular = 0;
-const fine = 1;
-const kernel = 2;
 /**
  * Initial capacity of the slab arrays. V8 treats a field that was never reassigned as constant, so
  * the first replacement of these arrays deoptimises all code that allocates blocks. A small
@@ -89,9 +65,6 @@ const slabBlocksOf = classBytes.map((bytes, c) => Math.floor((slabPagesOf[c] * p
 /** The number of chunks that `#slabOf` covers initially. The last of them is a fine chunk. */
 const chunksFirst = 4;
 
-/** References have 10 bits for the chunk. */
-const chunkNumbers = 1024;
-
 /** The number of lists of slabs that have a free block; see `#open`. */
 export const slabLists: number = 2 * classCount + 1;
 const evacuatingList = 2 * classCount;
@@ -107,19 +80,11 @@ export interface SlabUse {
   readonly usedBytes: number;
 }
 
-/** The resident pages of one chunk: those that are allocated, and those that are free. */
-export interface PageUse {
-  readonly takenBytes: number;
-  readonly idleBytes: number;
-}
-
 export class Allocator {
   /** The total size of the slabs that became empty under evacuation. */
   evacuatedBytes = 0;
-  readonly renewals: Renewals;
+  readonly paged: PagedChunks;
   readonly #arena: Arena;
-  readonly #spares: SpareChunks | undefined;
-  readonly #runs: (PageRuns | undefined)[] = [];
   readonly #ownChunks: OwnChunks;
   /** The slab of each page, by global page number. */
   #slabOf = new Int32Array(0);
@@ -141,23 +106,12 @@ export class Allocator {
    * last for all slabs under evacuation, which `alloc` ignores.
    */
   readonly #open = new Int32Array(slabLists).fill(none);
-  readonly #kinds = new Uint8Array(chunkNumbers);
-  /** For each kind of chunk, the chunk from which pages were most recently allocated. */
-  readonly #lastChunks = new Int32Array(3);
-  /** For each kind of chunk, a bound on the length of resident free runs, which saves searches. */
-  readonly #residentRunsMax = new Int32Array(3);
-  /** True if the fine chunks ran out of room and no page has been freed in them since. */
-  #isFineFull = false;
   #usedBytes = 0;
-  #activePages = 0;
 
   constructor(arena: Arena, spares?: SpareChunks) {
     this.#arena = arena;
-    this.#spares = spares;
     this.#ownChunks = new OwnChunks(arena);
-    this.renewals = new Renewals(arena, this.#runs, (chunk) => this.#removeChunk(chunk));
-    // Chunk 0 starts with a page table, so reference 0 is never allocated.
-    this.#addChunk(regular);
+    this.paged = new PagedChunks(arena, spares, (chunk) => this.#coverChunk(chunk));
   }
 
   get usedBytes(): number {
@@ -165,19 +119,12 @@ export class Allocator {
   }
 
   get activeBytes(): number {
-    return this.#activePages * pageBytes + this.#ownChunks.bytes;
+    return this.paged.activeBytes + this.#ownChunks.bytes;
   }
 
   /** Bytes backed by physical memory: all pages that were ever written to. */
   get residentBytes(): number {
-    let pages = this.renewals.touchedPages;
-    for (const runs of this.#runs) if (runs !== undefined) pages += tablePages + runs.touchedPages;
-    return pages * pageBytes + this.#ownChunks.bytes;
-  }
-
-  get freeRegularBytes(): number {
-    const free = (chunk: number) => this.#usableRuns(chunk, regular)?.freePages ?? 0;
-    return this.#runs.reduce((pages, _, chunk) => pages + free(chunk), 0) * pageBytes;
+    return this.paged.residentBytes + this.#ownChunks.bytes;
   }
 
   sizeFor(length: number): number {
@@ -202,10 +149,6 @@ export class Allocator {
     const sizeClass = usualClassFor(length);
     const slab = this.#open[sizeClass + classCount];
     return this.#takeBlock(slab === none ? this.#addSlab(sizeClass, kernel) : slab, sizeClass);
-  }
-
-  isKernelChunk(chunk: number): boolean {
-    return this.#kinds[chunk] === kernel;
   }
 
   #takeBlock(slab: number, sizeClass: number): number {
@@ -247,16 +190,7 @@ export class Allocator {
   #classFor(length: number): number {
     const sizeClass = classFor(length);
     if (!isFineClass(sizeClass) || this.#open[sizeClass] !== none) return sizeClass;
-    return this.#hasFineRoom() ? sizeClass : usualClassFor(length);
-  }
-
-  /** Returns true if the fine chunks have room for another slab of small blocks. */
-  #hasFineRoom(): boolean {
-    if (this.#arena.hasFineChunks) return true;
-    if (this.#isFineFull) return false;
-    const hasRoom = this.#runs.some((_, chunk) => this.#usableRuns(chunk, fine)?.has(slabBin));
-    this.#isFineFull = !hasRoom;
-    return hasRoom;
+    return this.paged.hasFineRoom() ? sizeClass : usualClassFor(length);
   }
 
   // Large blocks.
@@ -266,7 +200,7 @@ export class Allocator {
     const bytes = pages * pageBytes;
     this.#usedBytes += bytes;
     if (bytes > runBytesMax) return this.#covered(this.#ownChunks.add(bytes));
-    const page = this.#takeResident(pages, kind) || this.#takePages(pages, kind);
+    const page = this.paged.takeResident(pages, kind) || this.paged.take(pages, kind);
     this.#setTableWord(page, -pages);
     return page << pageUnitShift;
   }
@@ -298,16 +232,16 @@ export class Allocator {
     assert(pages > 0, 'allocator: only an allocated block is freed');
     this.#setTableWord(page, 0);
     this.#usedBytes -= pages * pageBytes;
-    this.#givePages(page, pages);
+    this.paged.give(page, pages);
   }
 
   // Slabs.
 
   #addSlab(sizeClass: number, kind: number): number {
     const pages = slabPagesOf[sizeClass];
-    let page = this.#takeResident(pages, kind);
-    if (kind === regular) page ||= this.#takeResident(pages, fine);
-    page ||= this.#takePages(pages, kind);
+    let page = this.paged.takeResident(pages, kind);
+    if (kind === regular) page ||= this.paged.takeResident(pages, fine);
+    page ||= this.paged.take(pages, kind);
     const slab = this.#newSlabNumber();
     const chunk = page >>> chunkPageShift;
     const unit = (page & chunkPageMask) << (isFine(chunk) ? pageUnitShift + 1 : pageUnitShift);
@@ -339,7 +273,7 @@ export class Allocator {
     this.#slabList[slab] = none;
     this.#slabNext[slab] = this.#spareSlab;
     this.#spareSlab = slab;
-    this.#givePages(page, pages);
+    this.paged.give(page, pages);
   }
 
   /** Removes a slab from its size class's list of slabs that have a free block. */
@@ -361,7 +295,7 @@ export class Allocator {
   }
 
   #usualList(slab: number): number {
-    const isKernel = this.isKernelChunk(this.#slabFirst[slab] >>> chunkShift);
+    const isKernel = this.paged.isKernelChunk(this.#slabFirst[slab] >>> chunkShift);
     return this.#slabClass[slab] + (isKernel ? classCount : 0);
   }
 
@@ -389,99 +323,11 @@ export class Allocator {
     this.#slabPrevious = grown(this.#slabPrevious, length);
   }
 
-  // Pages and chunks.
-
-  /** Returns the first of `pages` free pages that are resident already, or 0 if there are none. */
-  #takeResident(pages: number, kind: number): number {
-    if (pages > this.#residentRunsMax[kind]) return 0;
-    for (let chunk = 0; chunk < this.#runs.length; chunk++) {
-      const page = this.#usableRuns(chunk, kind)?.takeTouched(pages) ?? -1;
-      if (page < 0) continue;
-      this.#activePages += pages;
-      return this.#taken(chunk, page, pages);
-    }
-    this.#residentRunsMax[kind] = pages - 1;
-    return 0;
-  }
-
-  #takePages(pages: number, kind: number): number {
-    this.#activePages += pages;
-    const lastChunk = this.#lastChunks[kind];
-    let page = this.#usableRuns(lastChunk, kind)?.take(pages) ?? -1;
-    if (page >= 0) return this.#taken(lastChunk, page, pages);
-    for (let chunk = 0; chunk < this.#runs.length; chunk++) {
-      page = this.#usableRuns(chunk, kind)?.take(pages) ?? -1;
-      if (page < 0) continue;
-      this.#lastChunks[kind] = chunk;
-      return this.#taken(chunk, page, pages);
-    }
-    const chunk = this.#addChunk(kind);
-    return (chunk << chunkPageShift) + this.#runs[chunk]!.take(pages);
-  }
-
-  #taken(chunk: number, page: number, pages: number): number {
-    this.renewals.taken(chunk, page, pages);
-    this.#arena.barrier?.pagesTaken?.(chunk, page, pages);
-    return (chunk << chunkPageShift) + page;
-  }
-
-  #usableRuns(chunk: number, kind: number): PageRuns | undefined {
-    return this.#kinds[chunk] === kind ? this.#runs[chunk] : undefined;
-  }
-
-  #addChunk(kind: number): number {
-    const spare = this.#spares?.take(kind === kernel);
-    const memory = spare?.memory ?? newMemory(kind);
-    const chunk =
-      kind === fine
-        ? this.#arena.addFineChunk(chunkBytes, memory)
-        : this.#arena.addChunk(chunkBytes, memory);
-    this.#coverChunk(chunk);
-    while (this.#runs.length < chunk) this.#runs.push(undefined);
-    this.#runs[chunk] = runsOf(chunk, spare);
-    this.#arena.hugePages.chunkAdded(chunk, this.#runs);
-    if (spare !== undefined) pageTableOf(this.#arena, chunk).fill(0);
-    this.#kinds[chunk] = kind;
-    this.#lastChunks[kind] = chunk;
-    return chunk;
-  }
-
-  #givePages(page: number, pages: number): void {
-    this.#activePages -= pages;
-    const chunk = page >>> chunkPageShift;
-    if (isFine(chunk)) this.#isFineFull = false;
-    this.#residentRunsMax[this.#kinds[chunk]] = chunkPages;
-    const runs = this.#runs[chunk];
-    assert(runs !== undefined, 'allocator: pages belong to a chunk with runs');
-    runs.give(page & chunkPageMask, pages);
-    this.#arena.barrier?.pagesFreed?.(chunk, page & chunkPageMask, pages);
-  }
-
-  /** Releases empty chunks until `kept` are left. Returns the number released. */
-  trim(kept: number): number {
-    let left = this.emptyChunks - kept;
-    let gone = 0;
-    for (let chunk = this.#runs.length - 1; chunk > 0 && left > 0; chunk--) {
-      if (this.#runs[chunk]?.isEmpty !== true) continue;
-      this.#removeChunk(chunk);
-      left--;
-      gone++;
-    }
-    return gone;
-  }
-
-  #removeChunk(chunk: number): void {
-    const touched = tablePages + this.#runs[chunk]!.touchedPages;
-    this.#runs[chunk] = undefined;
-    this.#kinds[chunk] = regular;
-    this.#arena.removeChunk(chunk, touched * pageBytes);
-  }
-
   // Evacuation.
 
   /** Resident bytes that hold no block. */
   get wastedBytes(): number {
-    return this.residentBytes - this.renewals.touchedPages * pageBytes - this.#usedBytes;
+    return this.residentBytes - this.paged.renewals.touchedPages * pageBytes - this.#usedBytes;
   }
 
   /** Returns true if the block is in a slab that is being evacuated. */
@@ -516,15 +362,9 @@ export class Allocator {
     return { slab, list: this.#usualList(slab), bytes, blocks, usedBytes };
   }
 
-  pageUse(chunk: number): PageUse {
-    const { takenPages = 0, touchedPages = 0 } = this.#runs[chunk] ?? {};
-    const takenBytes = takenPages * pageBytes;
-    return { takenBytes, idleBytes: touchedPages * pageBytes - takenBytes };
-  }
-
   slabsIn(chunk: number): SlabUse[] {
     const slabs: SlabUse[] = [];
-    const runs = this.#runs[chunk];
+    const runs = this.paged.runsIn(chunk);
     if (runs === undefined) return slabs;
     const table = pageTableOf(this.#arena, chunk);
     for (let at = tablePages; at < chunkPages; ) {
@@ -540,11 +380,8 @@ export class Allocator {
 
   /** Makes this allocator a copy of `other`, with the same blocks at the same references. */
   become(other: Allocator): void {
-    this.renewals.drop();
-    const chunks = Math.max(this.#arena.memory.length, other.#arena.memory.length);
-    for (let chunk = 0; chunk < chunks; chunk++) this.#copyChunk(chunk, other);
+    this.paged.become(other.paged);
     this.#ownChunks.become(other.#ownChunks);
-    this.#kinds.set(other.#kinds);
     const pages = other.#arena.memory.length << chunkPageShift;
     this.#slabOf = copied(other.#slabOf, this.#slabOf, pages);
     const slabs = other.#slabCount;
@@ -559,63 +396,8 @@ export class Allocator {
     this.#slabCount = slabs;
     this.#spareSlab = other.#spareSlab;
     this.#open.set(other.#open);
-    this.#lastChunks.set(other.#lastChunks);
-    this.#isFineFull = other.#isFineFull;
     this.#usedBytes = other.#usedBytes;
-    this.#activePages = other.#activePages;
-    this.#residentRunsMax.set(other.#residentRunsMax);
     this.endEvacuations();
-  }
-
-  #copyChunk(chunk: number, other: Allocator): void {
-    const theirs = other.#arena.memory[chunk];
-    const runs = other.#runs[chunk];
-    const had = this.#arena.memory[chunk];
-    const kind = other.#kinds[chunk];
-    // Paged chunks of one kind have the same size, so the memory can be reused.
-    const isKept =
-      runs !== undefined && this.#runs[chunk] !== undefined && this.#kinds[chunk] === kind;
-    if (had !== undefined && !isKept) this.#dropChunk(chunk, had);
-    if (theirs === undefined) return;
-    const from = other.#arena.bytesOf(chunk);
-    if (runs === undefined) {
-      this.#arena.putChunk(chunk, new SharedArrayBuffer(theirs.byteLength));
-      this.#arena.bytesOf(chunk).set(from);
-      return;
-    }
-    if (!isKept) {
-      const spare = this.#spares?.take(kind === kernel);
-      this.#arena.putChunk(chunk, spare?.memory ?? newMemory(kind));
-      this.#runs[chunk] = runsOf(chunk, spare);
-    }
-    const own = this.#runs[chunk]!;
-    copyTaken(from, pageTableOf(other.#arena, chunk), this.#arena.bytesOf(chunk), (page) =>
-      own.touch(page),
-    );
-    own.become(runs);
-  }
-
-  #dropChunk(chunk: number, { byteLength }: SharedArrayBuffer): void {
-    if (this.#runs[chunk] === undefined) this.#arena.removeChunk(chunk, byteLength);
-    else this.#removeChunk(chunk);
-  }
-
-  /** Releases all chunks. No block may be used afterwards. */
-  end(): void {
-    this.renewals.drop();
-    this.#arena.memory.forEach((memory, chunk) => {
-      if (memory === undefined) return;
-      const runs = this.#runs[chunk];
-      if (runs !== undefined) this.#spares?.give(runs.spare(memory));
-      this.#runs[chunk] = undefined;
-      this.#arena.removeChunk(chunk, 0);
-    });
-  }
-
-  get emptyChunks(): number {
-    let empty = 0;
-    for (const runs of this.#runs) if (runs?.isEmpty === true) empty++;
-    return empty;
   }
 
   /** Extends the page-to-slab map to cover the chunk. */
@@ -638,8 +420,4 @@ export class Allocator {
   #setTableWord(page: number, value: number): void {
     this.#arena.setI32((page >>> chunkPageShift) << chunkShift, page & chunkPageMask, value);
   }
-}
-
-function newMemory(kind: number): SharedArrayBuffer {
-  return kind === kernel ? newKernelChunk() : new SharedArrayBuffer(chunkBytes);
 }

@@ -56,13 +56,9 @@ export type Compaction = Pick<
   | 'endEvacuations'
   | 'evacuate'
   | 'evacuatedBytes'
-  | 'freeRegularBytes'
-  | 'isKernelChunk'
   | 'mustMove'
-  | 'pageUse'
-  | 'renewals'
+  | 'paged'
   | 'slabsIn'
-  | 'trim'
   | 'wastedBytes'
 >;
 
@@ -137,7 +133,7 @@ export class Arena implements View {
 
   /** Releases the memory for reuse by other arenas. The arena must not be used afterwards. */
   end(): void {
-    this.#allocator.end();
+    this.#allocator.paged.end();
     this.putChunk(0, new SharedArrayBuffer(ownChunkBytes));
   }
 
@@ -156,7 +152,7 @@ export class Arena implements View {
   /** Returns a copy of the block, in the same kind of chunk. */
   duplicate(ref: number): number {
     const size = this.sizeOf(ref);
-    const isForKernels = this.#allocator.isKernelChunk(ref >>> chunkShift);
+    const isForKernels = this.#allocator.paged.isKernelChunk(ref >>> chunkShift);
     const copy = isForKernels ? this.allocForKernels(size) : this.alloc(size);
     this.copyBlock(ref, 0, copy, 0, size);
     return copy;
@@ -252,20 +248,20 @@ export class Arena implements View {
   decay(isBusy = false): void {
     systemMemory.measure();
     this.#ready.decay();
-    const empty = this.#allocator.emptyChunks;
-    if (empty > 1) this.#allocator.trim(empty >>> 1);
-    this.#allocator.renewals.beginIdle(isBusy);
+    const empty = this.#allocator.paged.emptyChunks;
+    if (empty > 1) this.#allocator.paged.trim(empty >>> 1);
+    this.#allocator.paged.renewals.beginIdle(isBusy);
   }
 
   /** Continues the work that `decay` started, until `isOver` returns true. Call this often. */
   decaySlice(isOver: () => boolean = () => false): void {
-    if (!this.#hasSnapshot) this.#allocator.renewals.slice(isOver);
+    if (!this.#hasSnapshot) this.#allocator.paged.renewals.slice(isOver);
   }
 
   /** Releases all unused memory that can be released with little copying. */
   purge(): void {
-    this.#allocator.trim(0);
-    if (!this.#hasSnapshot) this.#allocator.renewals.renewAll();
+    this.#allocator.paged.trim(0);
+    if (!this.#hasSnapshot) this.#allocator.paged.renewals.renewAll();
   }
 
   /**
@@ -484,7 +480,7 @@ export class Arena implements View {
 
   /** Installs a barrier that is notified before every write. Pass null to remove it. */
   setBarrier(barrier: WriteBarrier | null): void {
-    if (barrier !== null) this.#allocator.renewals.snapshotBegins();
+    if (barrier !== null) this.#allocator.paged.renewals.snapshotBegins();
     this.#hasSnapshot = barrier !== null;
     this.#barrier = barrier;
     this.droppedBytes += this.#keptBytes;

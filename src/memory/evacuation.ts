@@ -25,7 +25,7 @@ export function* beginEvacuation(arena: Arena, freedBytesMin: number): Generator
   const chunks: { chunk: number; density: number }[] = [];
   const plan = { blocks: 0, movedBytes: 0, freedBytes: 0 };
   for (let chunk = 0; chunk < arena.memory.length; chunk++) {
-    const { takenBytes, idleBytes } = compaction.pageUse(chunk);
+    const { takenBytes, idleBytes } = compaction.paged.pageUse(chunk);
     if (takenBytes === 0) continue;
     let holeBytes = 0;
     for (const { blocks, bytes, list, usedBytes } of compaction.slabsIn(chunk)) {

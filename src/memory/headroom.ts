@@ -54,7 +54,7 @@ export class Headroom {
   /** Returns true if the system has the memory for a write that allocates up to `bytes`. */
   has(bytes: number): boolean {
     if (this.#fits(bytes)) return true;
-    if (bytes > smallWriteBytesMax) this.#arena.compaction.trim(0);
+    if (bytes > smallWriteBytesMax) this.#arena.compaction.paged.trim(0);
     return systemMemory.obtains(bytes, reserveBytes) || this.#fits(bytes);
   }
 
@@ -63,7 +63,7 @@ export class Headroom {
     return (
       bytes <= smallWriteBytesMax &&
       systemMemory.allows(bytes, reserveBytesMin) &&
-      this.#arena.compaction.freeRegularBytes >= freePageBytesMin
+      this.#arena.compaction.paged.freeRegularBytes >= freePageBytesMin
     );
   }
 }

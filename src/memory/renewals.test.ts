@@ -20,8 +20,8 @@ function renewing(): { arena: Arena; blocks: Map<number, Uint8Array> } {
     if (i % 2 === 0) arena.free(ref);
     else blocks.set(ref, new Uint8Array(blockBytes).fill(i));
   }
-  arena.compaction.renewals.isIncremental = true;
-  arena.compaction.renewals.begin(0);
+  arena.compaction.paged.renewals.isIncremental = true;
+  arena.compaction.paged.renewals.begin(0);
   return { arena, blocks };
 }
 
@@ -30,7 +30,7 @@ test('an incremental renewal keeps what is written and allocated between its sli
   const [memory] = arena.memory;
   const random = new Prng(3);
   let slices = 0;
-  for (; arena.compaction.renewals.isActive; slices++) {
+  for (; arena.compaction.paged.renewals.isActive; slices++) {
     arena.decaySlice(() => true);
     if (slices % 10 === 0) {
       const ref = arena.alloc(blockBytes);
@@ -55,5 +55,5 @@ test('a snapshot ends an incremental renewal, which cannot see its writes', () =
   const { arena } = renewing();
   arena.decaySlice(() => true);
   new PageCopies(arena).begin();
-  assert.equal(arena.compaction.renewals.isActive, false);
+  assert.equal(arena.compaction.paged.renewals.isActive, false);
 });

@@ -116,7 +116,7 @@ export class Renewals {
   }
 
   #newMemory(chunk: number): NewMemory {
-    return new NewMemory(this.#arena.compaction.isKernelChunk(chunk));
+    return new NewMemory(this.#arena.compaction.paged.isKernelChunk(chunk));
   }
 
   /** Runs one bounded step of the renewal. Must not be called while a snapshot is active. */

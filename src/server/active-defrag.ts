@@ -12,8 +12,9 @@
  * (2) Compaction takes at most half of the time unless configured otherwise. If that is too little,
  *     the arena grows: no key is evicted and no write is refused for its sake.
  */
-import type { PageUse } from '../memory/allocator.ts';
+
 import type { Arena } from '../memory/arena.ts';
+import type { PageUse } from '../memory/paged-chunks.ts';
 import type { Server } from './server.ts';
 
 /** The minimum length of a slice, which also applies if `active-defrag-cycle-us` is 0. */
@@ -78,7 +79,7 @@ export class ActiveDefrag {
       this.#remainingBytes = 0;
       this.#remainingIdleBytes = 0;
       this.#isUnfinished = false;
-      this.#arena.compaction.renewals.isIncremental = this.#isOn;
+      this.#arena.compaction.paged.renewals.isIncremental = this.#isOn;
       if (!this.#isOn && !this.#keepsLimit) this.#end();
     });
   }

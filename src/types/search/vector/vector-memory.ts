@@ -140,10 +140,10 @@ export class VectorMemory {
     yield* beginEvacuation(arena, 0);
     for (const owner of [...this.#owners]) yield* this.#evacuate(owner);
     compaction.endEvacuations();
-    compaction.renewals.isIncremental = true;
+    compaction.paged.renewals.isIncremental = true;
     for (let chunk = 0; chunk < arena.memory.length; chunk++) {
-      compaction.renewals.begin(chunk);
-      for (; compaction.renewals.isActive; yield) arena.decaySlice(() => true);
+      compaction.paged.renewals.begin(chunk);
+      for (; compaction.paged.renewals.isActive; yield) arena.decaySlice(() => true);
     }
     this.#wasteLeft = compaction.wastedBytes;
   }
