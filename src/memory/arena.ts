@@ -494,14 +494,22 @@ export class Arena implements View {
   warmUpBarrier(barrier: WriteBarrier): void {
     const current = this.#barrier;
     this.#barrier = barrier;
-    for (let i = 0; i < warmUpCalls; i++) this.willWrite(0, 0, 0);
+    for (let i = 0; i < warmUpCalls; i++) {
+      this.willWrite(0, 0, 0);
+      this.pagesTaken(0, 0, 0);
+      this.pagesFreed(0, 0, 0);
+    }
     this.#barrier = current;
   }
 
   // Chunks, for the allocator.
 
-  get barrier(): WriteBarrier | null {
-    return this.#barrier;
+  pagesTaken(chunk: number, first: number, count: number): void {
+    this.#barrier?.pagesTaken?.(chunk, first, count);
+  }
+
+  pagesFreed(chunk: number, first: number, count: number): void {
+    this.#barrier?.pagesFreed?.(chunk, first, count);
   }
 
   /** Sets the barrier used while a chunk is copied to new memory. Ignored during a snapshot. */

@@ -4,7 +4,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { copyShared } from '../base/shared-copy.ts';
-import type { GuardedChunk, SnapshotMemory } from './pages.ts';
+import { emptyChunk, type GuardedChunk, type SnapshotMemory } from './pages.ts';
 import { PassedBlocks } from './passed-blocks.ts';
 import { preparedMax } from './view.ts';
 
@@ -69,10 +69,8 @@ export class PageReader {
   }
 
   release(): void {
-    const empty = new SharedArrayBuffer(0);
-    const passed = { area: empty, at: 0, flags: empty, chunk: 0 };
     // With no object of this shape left, V8 would discard the code that reads chunks.
-    this.#chunks.fill(readChunk({ memory: empty, copyOf: empty, passed }));
+    this.#chunks.fill(readChunk(emptyChunk()));
     this.#words.fill(nothing);
     this.#areas.length = 0;
   }

@@ -130,7 +130,7 @@ export class PagedChunks {
 
   #taken(chunk: number, page: number, pages: number): number {
     this.renewals.taken(chunk, page, pages);
-    this.#arena.barrier?.pagesTaken?.(chunk, page, pages);
+    this.#arena.pagesTaken(chunk, page, pages);
     return (chunk << chunkPageShift) + page;
   }
 
@@ -163,7 +163,7 @@ export class PagedChunks {
     const runs = this.#runs[chunk];
     assert(runs !== undefined, 'allocator: pages belong to a chunk with runs');
     runs.give(page & chunkPageMask, pages);
-    this.#arena.barrier?.pagesFreed?.(chunk, page & chunkPageMask, pages);
+    this.#arena.pagesFreed(chunk, page & chunkPageMask, pages);
   }
 
   /** Releases empty chunks until `kept` are left. Returns the number released. */

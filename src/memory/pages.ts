@@ -82,6 +82,8 @@ interface Watched {
 }
 
 export class PageCopies implements WriteBarrier {
+  /** With no object of these shapes left, V8 would discard the barrier's code between snapshots. */
+  static shapes: Watched | undefined;
   readonly #arena: Arena;
   /** By chunk number. Undefined if the chunk's writes are not tracked. */
   #watched: (Watched | undefined)[] = [];
@@ -141,6 +143,7 @@ export class PageCopies implements WriteBarrier {
     this.#nextSlot = this.#firstSlot;
     this.#unreportedSlot = this.#firstSlot;
     this.#watched = chunks.map((chunk) => chunk && watch(chunk));
+    PageCopies.shapes ??= watch(emptyChunk());
     this.#arena.setBarrier(this);
     this.#isChanging[0] = 0;
     return { chunks, areas, firstCopy: this.#firstCopy, isChanging: this.#isChanging.buffer };
@@ -252,6 +255,11 @@ export class PageCopies implements WriteBarrier {
     this.#areas = areas.map((area) => new Int32Array(area));
     return areas;
   }
+}
+
+export function emptyChunk(): GuardedChunk {
+  const empty = new SharedArrayBuffer(0);
+  return { memory: empty, copyOf: empty, passed: { area: empty, at: 0, flags: empty, chunk: 0 } };
 }
 
 /** The size of a chunk is a whole number of pages. */

@@ -38,7 +38,7 @@ export class CopyBudget {
   isTight = false;
   /** True if not even half of that copy would fit, so that writers are likely to wait. */
   isNearLimit = false;
-  readonly #dataBytes: number;
+  readonly dataBytes: number;
   readonly #graceBytes: number;
   #last: Reading;
   #creditBytes = Number.POSITIVE_INFINITY;
@@ -50,7 +50,7 @@ export class CopyBudget {
   #stuckAtBytes = -1;
 
   constructor(dataBytes: number, first: Reading) {
-    this.#dataBytes = Math.max(1, dataBytes);
+    this.dataBytes = Math.max(1, dataBytes);
     this.#graceBytes = Math.max(grace.bytesMin, grace.share * dataBytes);
     this.#last = first;
   }
@@ -65,8 +65,8 @@ export class CopyBudget {
       if (isLarge || now.heldBytes - this.#fittingBytes > toleratedBytes) return 'cancel';
     }
     const roomBytes = now.freeBytes - reserveBytes;
-    this.isTight = roomBytes < this.#dataBytes - now.heldBytes;
-    this.isNearLimit = roomBytes < (this.#dataBytes - now.heldBytes) / 2;
+    this.isTight = roomBytes < this.dataBytes - now.heldBytes;
+    this.isNearLimit = roomBytes < (this.dataBytes - now.heldBytes) / 2;
     this.#settle(now, roomBytes);
     if (this.isTight && this.#creditBytes < 0 && now.readBytes !== this.#stuckAtBytes) {
       this.#waitStart ??= now;
@@ -82,9 +82,9 @@ export class CopyBudget {
   #settle(now: Reading, roomBytes: number): void {
     const last = this.#last;
     this.#last = now;
-    const unreadShare = Math.max(1 - last.readBytes / this.#dataBytes, unreadShareMin);
+    const unreadShare = Math.max(1 - last.readBytes / this.dataBytes, unreadShareMin);
     const grantableBytes = Math.max(roomBytes, this.#graceBytes * unreadShare);
-    const advance = (now.readBytes - last.readBytes) / this.#dataBytes;
+    const advance = (now.readBytes - last.readBytes) / this.dataBytes;
     const earned = (grantableBytes * advance) / unreadShare;
     const spent = now.heldBytes - last.heldBytes + now.streamBytes - last.streamBytes;
     this.#creditBytes = Math.min(this.#creditBytes + earned - spent, grantableBytes / 2);

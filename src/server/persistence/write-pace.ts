@@ -13,6 +13,11 @@ import type { Server } from '../server.ts';
 /** The periods of checks while writers wait, and while they might have to. */
 const waitingMs = 1;
 const tightMs = 10;
+/**
+ * A check reads files of the kernel, which delays a client. With room for a copy of all data, it is
+ * repeated only when the copies have grown by this share of the data.
+ */
+const uncheckedShare = 1 / 32;
 
 export class WritePace {
   /** The number of jobs that were cancelled for lack of memory. */
@@ -22,6 +27,8 @@ export class WritePace {
   readonly #server: Server;
   #job: { readonly budget: CopyBudget; readonly progress: JobProgress } | undefined;
   #heldBytes = 0;
+  /** The value of `#heldBytes` at which the next check is due. */
+  #dueBytes = 0;
   #waitingSinceUs = 0;
   /** The periods of the timers that are pending. */
   readonly #timers = new Set<number>();
@@ -31,7 +38,7 @@ export class WritePace {
     this.#server = server;
     server.engine.keyspace.arena.onSnapshotGrowth = (bytes) => {
       this.#heldBytes += bytes;
-      this.#check();
+      if (this.#heldBytes >= this.#dueBytes) this.#check();
     };
   }
 
@@ -84,6 +91,7 @@ export class WritePace {
       log.write('notice', 'Memory is near its limit. Slowing writes until the snapshot is written');
     }
     this.#setWaiting(verdict === 'wait');
+    this.#dueBytes = budget.isTight ? 0 : this.#heldBytes + uncheckedShare * budget.dataBytes;
     if (budget.isTight) this.#checkAfter(verdict === 'wait' ? waitingMs : tightMs);
   }
 
