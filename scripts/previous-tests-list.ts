@@ -32,6 +32,10 @@ export const expectedFailures: Readonly<Record<string, Readonly<Record<string, s
   'src/engine/config/defaults.test.ts': {
     'every hidden directive is in the list above': 'Internal: it counts them, and there are more',
   },
+  'src/engine/config/rewrite.test.ts': {
+    'maxmemory as a percentage is shown in bytes, and rewritten as a percentage':
+      'Internal: it constructs the configuration with a fixed memory limit',
+  },
   'src/types/probabilistic/formats.property.test.ts': {
     'defragmentation moves the blocks and keeps the values': 'Internal: it calls the allocator',
   },

@@ -97,7 +97,7 @@ groups:
       - alert: MemoryNearLimit
         # A full cache is healthy while it has keys that its policy can evict.
         expr: >-
-          redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
+          (redis_memory_used_bytes - redis_mem_not_counted_for_eviction_bytes) / (redis_memory_max_bytes > 0) > 0.9
           unless on (instance, job) (
             redis_instance_info{maxmemory_policy=~"allkeys-.*"}
             or redis_instance_info{maxmemory_policy=~"volatile-.*"} and on (instance, job)

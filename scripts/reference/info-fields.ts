@@ -23,6 +23,14 @@ const server: Field[] = [
 
 const memory: Field[] = [
   [
+    'mem_backup_buffers',
+    'The changes that are kept in memory for backups. No key is evicted for them',
+  ],
+  [
+    'mem_raft_buffers',
+    'The cached Raft log, uncommitted requests, and data for other members and shards. No key is evicted for them',
+  ],
+  [
     'memory_limit_bytes',
     "The [limit that the kernel enforces](../operations/running.md#memory): that of the container or service, or else the machine's memory",
   ],

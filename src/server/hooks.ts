@@ -65,9 +65,9 @@ function tooManyClients({ config, platform }: Server): string | undefined {
   );
 }
 
-function warnOfMemory({ config, log, memory }: Server): void {
+function warnOfMemory({ config, engine, log, memory }: Server): void {
   const limit = config.integer('maxmemory');
-  const used = memory.usedBytes;
+  const used = memory.usedBytes - engine.account.exemptBytes;
   if (limit === 0 || limit >= used) return;
   log.write(
     'warning',

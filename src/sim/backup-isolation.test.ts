@@ -130,6 +130,30 @@ test('writes that outrun the upload are dropped at a limit, which is reported', 
   site.assertRestores();
 });
 
+test('unsent changes count as memory in use, evict no key, and give way at the memory limit', () => {
+  const site = new Site('/backups');
+  const mebibyte = 1024 * 1024;
+  site.write(3);
+  site.ask('CONFIG', 'SET', 'maxmemory', '16mb', 'maxmemory-policy', 'allkeys-lru');
+  site.delay(5000);
+  for (let i = 0; i < 20; i++) {
+    site.ask('EVAL', "redis.call('SET', 'long', string.rep('x', 1024):rep(1024))", 0);
+    site.advance(100);
+  }
+  for (const field of ['mem_backup_buffers', 'mem_not_counted_for_evict', 'used_memory']) {
+    assert(Number(site.info(field)) > 20 * mebibyte, field);
+  }
+  assert.equal(site.info('evicted_keys'), '0');
+  assert.doesNotMatch(site.machine.lines.join('\n'), /too many changes are waiting/);
+  const { host } = site.server!.platform;
+  host.memoryChargedBytes = () => host.memoryLimitBytes() - 30 * mebibyte;
+  site.advance(200);
+  assert.match(site.machine.lines.join('\n'), /too many changes are waiting/);
+  site.delay(0);
+  site.advance(130_000);
+  site.assertRestores();
+});
+
 test('a shutdown waits for a long upload to a destination that still responds', () => {
   const site = new Site('/backups');
   site.write(3);

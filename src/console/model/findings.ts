@@ -96,7 +96,7 @@ function link(info: Info): Finding[] {
 
 function limits({ history, info }: Observed): Finding[] {
   const found: Finding[] = [];
-  const used = info.number('used_memory');
+  const used = info.number('used_memory') - (info.number('mem_not_counted_for_evict') || 0);
   const limit = info.number('maxmemory');
   const evicted = history.recent('evicted', rowsOfInterest);
   if (limit > 0 && used > limit * nearly) {

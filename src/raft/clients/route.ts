@@ -115,6 +115,10 @@ export class ClientRoute implements InputRoute {
     return this.#input.length > 0 || this.#state.blocked !== undefined;
   }
 
+  get inputBytes(): number {
+    return this.#input.length;
+  }
+
   /** Keeps the input buffer between requests, for a connection that sends only large ones. */
   expectBulkInput(): void {
     this.#input.queue.idleBytesMax = 16 * messageBytesMax;

@@ -117,6 +117,13 @@ export class Router implements CommitPolicy {
     return this.isAttached || this.raft.isLeading;
   }
 
+  /** The requests that are kept so that they can be repeated on another leader. */
+  get inputBytes(): number {
+    let bytes = 0;
+    for (const route of this.#routes.values()) bytes += route.inputBytes;
+    return bytes;
+  }
+
   routeOf(session: Session): ClientRoute | undefined {
     const route = this.#routes.get(session.id);
     return route?.session === session ? route : undefined;

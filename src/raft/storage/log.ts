@@ -107,6 +107,10 @@ export class RaftLog implements Log {
     this.files = new LogFiles(this.#host, segments, this.lastIndex);
   }
 
+  get cacheBytes(): number {
+    return this.#cacheBytes;
+  }
+
   get durableIndex(): number {
     return this.files.durableIndex;
   }

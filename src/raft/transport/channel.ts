@@ -58,8 +58,16 @@ export class Channel implements ConnectionHandler {
     return this.peer?.id ?? '';
   }
 
+  get heldBytes(): number {
+    return this.#input.length + this.#unsentBytes;
+  }
+
+  get #unsentBytes(): number {
+    return this.#output.length + (this.connection?.pendingBytes ?? 0);
+  }
+
   get isCongested(): boolean {
-    return this.#output.length + (this.connection?.pendingBytes ?? 0) > congestedBytes;
+    return this.#unsentBytes > congestedBytes;
   }
 
   send(message: Message): void {

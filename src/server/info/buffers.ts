@@ -30,10 +30,23 @@ export function registerBuffers(server: Server): void {
   account.register({ bytes: () => server.replication.link?.syncBuffer.length ?? 0 });
   const { functions, scripts } = server.scripting;
   account.register({ bytes: () => scripts.cache.textBytes + functions.functions.textBytes });
+  account.register({ bytes: () => backupBufferBytes(server) });
+  account.register({ bytes: () => raftBufferBytes(server) });
   const { cluster } = server;
   if (cluster === undefined) return;
   account.register({ bytes: () => cluster.bus.heldBytes });
   account.register({ bytes: () => cluster.ends.buffers.input + cluster.ends.buffers.output });
+}
+
+export function backupBufferBytes({ backups }: Server): number {
+  return backups.bufferedBytes + (backups.sender?.unsentBytes ?? 0);
+}
+
+export function raftBufferBytes({ raft, shard }: Server): number {
+  if (raft === undefined) return 0;
+  let bytes = raft.log.cacheBytes + raft.router.inputBytes;
+  for (const channel of raft.transport.peers.channels) bytes += channel.heldBytes;
+  return bytes + (shard?.outbox.bytes ?? 0) + (shard?.leader?.moves.export?.heldBytes ?? 0);
 }
 
 /** The part of the replication buffer that is kept only because replicas have not read it. */

@@ -12,7 +12,7 @@ import {
 } from '../../engine/info/info.ts';
 import type { MemoryMetrics } from '../../engine/stats/memory-stats.ts';
 import type { Server } from '../server.ts';
-import { replicaOutputBytes } from './buffers.ts';
+import { backupBufferBytes, raftBufferBytes, replicaOutputBytes } from './buffers.ts';
 
 export function memorySection(server: Server): InfoSection {
   return {
@@ -27,6 +27,8 @@ export function memorySection(server: Server): InfoSection {
         ...limits(server),
         ...fragmentation(figures),
         ...buffers(server, figures),
+        ['mem_backup_buffers', backupBufferBytes(server)],
+        ['mem_raft_buffers', raftBufferBytes(server)],
         ['memory_limit_bytes', server.platform.host.memoryLimitBytes()],
         ['memory_limit_used_bytes', server.platform.host.memoryChargedBytes()],
       ];

@@ -24,6 +24,8 @@ import type { StreamTime } from './stream-time.ts';
 import { SegmentQueue, segmentBytes } from './transfer/segment-queue.ts';
 
 const unsentBytesMax = 256 * 1024 * 1024;
+/** More unsent changes than this are dropped if the process has less than twice this left. */
+const shortageBytes = 16 * 1024 * 1024;
 /** Changes can be lost until they are uploaded, so the backoff stays short. */
 const backoffMsMax = 30_000;
 /** A segment that should end at a mark is closed without one after this many upload intervals. */
@@ -46,6 +48,8 @@ export class ChangeSender {
   /** True once the stream's first snapshot is in the store. */
   hasBase = false;
   isPaused = false;
+  /** See (2). */
+  isOverfull = false;
   /** The reason why the stream cannot continue, if any. */
   broken: string | undefined;
   /** All changes up to this time are in the store. */
@@ -122,9 +126,12 @@ export class ChangeSender {
     return this.#openBytes + this.#queue.changedBytes;
   }
 
-  /** See (2). */
-  get isOverfull(): boolean {
-    return this.unsentBytes > unsentBytesMax;
+  #holdsTooMuch(): boolean {
+    const { unsentBytes } = this;
+    if (unsentBytes <= shortageBytes) return false;
+    const { host } = this.#options.server.platform;
+    const freeBytes = host.memoryLimitBytes() - host.memoryChargedBytes();
+    return unsentBytes > unsentBytesMax || freeBytes < 2 * shortageBytes;
   }
 
   /** The size of the open segment. */
@@ -148,6 +155,7 @@ export class ChangeSender {
   tick(everyUs: number): void {
     const { engine } = this.#options.server;
     const { nowMs } = this.#options.time;
+    this.isOverfull ||= this.#holdsTooMuch();
     if (nowMs < Math.max(this.#atMs, this.#changedMs) - skewMsMax)
       this.broken = 'the clock was set back';
     else if (this.isOverfull) this.broken = 'too many changes are waiting to be uploaded';

@@ -47,7 +47,7 @@ allocator_frag_ratio Active memory divided by allocated memory
 allocator_frag_bytes Active memory minus allocated memory
 allocator_rss_ratio Resident allocator memory divided by active memory
 allocator_rss_bytes Resident allocator memory minus active memory
-memory_used_bytes Memory in use; maxmemory limits this value
+memory_used_bytes Memory in use for data and buffers
 memory_used_rss_bytes Resident set size of the process
 memory_used_peak_bytes Peak memory in use
 memory_used_lua_bytes Memory of the Lua interpreter for EVAL

@@ -92,6 +92,13 @@ export class Export {
     return this.#batch.ranges;
   }
 
+  get heldBytes(): number {
+    return this.#queue.reduce(
+      (sum, { bytes }) => sum + bytes.length,
+      this.#batch.copy.changedBytes,
+    );
+  }
+
   #newBatch(): Batch {
     const leader = this.#leader;
     const slots = this.#choose(this.link.roundTripMs);

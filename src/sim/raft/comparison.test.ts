@@ -365,8 +365,7 @@ test('expiry, eviction, encodings, clock skew and restarts raise no alarm', () =
   const [early, restarted] = group.followers;
   early.machine.clockSkewMs = 1900;
   run(group, ...data, `SREM set ${many((i) => `m${i + 3}`)}`, 'SORT_RO zset ALPHA');
-  const used = /used_memory:(\d+)/.exec(String(group.ask(group.leader, 'INFO', 'memory')));
-  run(group, `CONFIG SET maxmemory ${Number(used?.[1]) + 900_000}`);
+  run(group, `CONFIG SET maxmemory ${group.countedBytes(group.leader) + 900_000}`);
   for (let round = 0; round < 12; round++) {
     const writes = Array.from({ length: 40 }, (_, i) => [
       `HSET doc${round}:${i} t word u ${'x'.repeat(4000)}`,

@@ -87,6 +87,12 @@ export class Group {
     return client.replies.splice(0, count);
   }
 
+  /** Returns the memory that counts toward `maxmemory`. */
+  countedBytes(member: RaftMember): number {
+    const { memory, engine } = member.server!;
+    return memory.usedBytes - engine.account.exemptBytes;
+  }
+
   /** Returns the fields of INFO raft. */
   info(member: RaftMember): Record<string, string> {
     const fields = member.raft?.infoFields ?? [];

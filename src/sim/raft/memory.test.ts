@@ -19,6 +19,22 @@ function fill(group: Group): void {
   group.settle();
 }
 
+test('the cached log counts as memory in use until it ages, and evicts no key', () => {
+  const group = new Group(3, { args: ['--maxmemory', '5mb', '--maxmemory-policy', 'allkeys-lru'] });
+  const info = (member: RaftMember, field: string) =>
+    Number(new RegExp(`^${field}:(\\d+)`, 'm').exec(String(group.ask(member, 'INFO')))?.[1]);
+  for (let i = 0; i < 60; i++) group.ask(group.leader, 'SET', 'key', 'x'.repeat(100_000));
+  group.settle();
+  for (const member of group.members) {
+    for (const field of ['mem_raft_buffers', 'mem_not_counted_for_evict', 'used_memory']) {
+      assert.ok(info(member, field) > 6_000_000, field);
+    }
+    assert.equal(info(member, 'evicted_keys'), 0);
+  }
+  group.advance(25_000);
+  assert.ok(info(group.leader, 'mem_raft_buffers') < megabyte);
+});
+
 test('data that is deleted during a snapshot does not pile up on any member', () => {
   const group = new Group(1, { args: ['--rdb-key-save-delay', '100000'] });
   fill(group);

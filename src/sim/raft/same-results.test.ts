@@ -162,8 +162,7 @@ for (const policy of ['allkeys-lru', 'allkeys-lfu']) {
     group.advance(2000);
     for (let i = 0; i < 5; i++) all(300, (n) => ['STRLEN', `hot${n}`]);
     handOver(group, next);
-    const used = /used_memory:(\d+)/.exec(String(group.ask(next, 'INFO', 'memory')));
-    ask(group, `CONFIG SET maxmemory ${Number(used?.[1]) - 1_500_000}`);
+    ask(group, `CONFIG SET maxmemory ${group.countedBytes(next) - 1_500_000}`);
     group.advance(1000);
     assert(Number(ask(group, 'DBSIZE')) < 2300, 'keys were evicted');
     assert.equal(all(300, (i) => ['EXISTS', `hot${i}`]).filter((one) => one === 1).length, 300);

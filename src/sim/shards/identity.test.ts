@@ -152,7 +152,7 @@ test('a slot that does not fit evicts nothing, and does not block the others', (
     for (let i = 0; i < 40; i++) cluster.ask('SETRANGE', `{${tag}}${i}`, 100_000, 'x');
   }
   cluster.ask('SET', `{${low}}session`, 'x', 'EX', 9999);
-  const used = Number(/used_memory:(\d+)/.exec(ask(a, 'INFO', 'memory'))?.[1]);
+  const used = a.countedBytes(a.leader);
   ask(a, 'CONFIG', 'SET', 'maxmemory-policy', 'volatile-lru', 'maxmemory', `${used + 2_000_000}`);
   ask(a, 'SHARD', 'REMOVE', cluster.idOf(b));
   a.advance(15_000);

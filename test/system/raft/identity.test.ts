@@ -187,7 +187,7 @@ test('a slot that does not fit evicts nothing, and moves once there is room', as
     Array.from({ length: 100 }, (_, i) => line(i));
   await a.run(...lines((i) => `SET {${low}}session${i} x EX 9999`));
   await b.run(...lines((i) => `SETRANGE {${high}}${i} 60000 x`));
-  const [, used] = await a.replies('INFO memory', /used_memory:(\d+)/);
+  const [, used] = await a.replies('INFO memory', /allocator_allocated:(\d+)/);
   const limit = `maxmemory-policy volatile-lru maxmemory ${Number(used) + 3_000_000}`;
   assert.equal(await a.run(`CONFIG SET ${limit}`), 'OK');
   assert.equal(await a.run(`SHARD REMOVE ${b.address}`), 'OK');
