@@ -52,4 +52,8 @@ export const expectedFailures: Readonly<Record<string, Readonly<Record<string, s
     "node-redis's other ways to create a client connect in memory or throw":
       'createMultiDbClient no longer throws without interceptClients(), which broke programs for 0.2.0',
   },
+  'test/package/runners.test.ts': {
+    'the global installation of the manual provides the programs':
+      "Internal: the old manual names the old version's tarball",
+  },
 };
