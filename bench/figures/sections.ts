@@ -157,10 +157,7 @@ spare, so Starling does not [slow the writes](../operations/persistence.md#near-
   {
     id: 'peak-memory-large',
     title: 'Peak memory with 10 GB',
-    program: [
-      ...['peak-memory', '--megabytes', sized('10000', '40')],
-      ...['--situations', 'save@30000', '--servers', 'starling,redis'],
-    ],
+    program: ['peak-memory', '--megabytes', sized('10000', '40'), '--situations', 'save@30000'],
     runsOnce: true,
     isAbsolute: true,
     text: `One of the rows above, at ten times the size.`,
