@@ -28,7 +28,7 @@ const scenarios: Record<string, (site: Machines) => Promise<void>> = {
     const pages = readdirSync(new URL('runbooks', docs));
     const all = pages.flatMap((name) => instructionsOf(`runbooks/${name}`));
     for (const { shown, text } of all.filter(({ section }) => section === 'Check')) {
-      const output = await site.run([1], `{ ${text}; } 2>/dev/null || true`);
+      const output = await site.run([1], `! { ${text}; } 2>/dev/null`);
       assert.doesNotMatch(output, patternOf(shown), text);
     }
   },
