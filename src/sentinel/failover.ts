@@ -34,6 +34,7 @@ import {
   type HandoverStep,
   handoverRequest,
   seekHandover,
+  watchCancellation,
   watchCatchUp,
   watchHandover,
 } from './handover.ts';
@@ -258,7 +259,8 @@ function isEpochOutdated({ currentEpoch, myId }: State, primary: Primary): boole
 
 function selectReplica(state: State, primary: Primary): void {
   if (primary.handover !== 'none') {
-    perform(state, primary, seekHandover(state, primary));
+    const decide = primary.handover === 'cancelled' ? watchCancellation : seekHandover;
+    perform(state, primary, decide(state, primary));
     return;
   }
   if (isSemiSync(primary)) keepFence(state, primary);
@@ -380,6 +382,14 @@ function perform(state: State, primary: Primary, step: HandoverStep): void {
       enter(state, primary, 'wait_promotion');
       if (step.hangs) promotionSeen(state, primary, step.leader);
       return;
+    case 'cancel':
+      state.ask(primary, 'none', 'FAILOVER', 'ABORT');
+      primary.handover = 'cancelled';
+      primary.promisedMs = state.nowMs;
+      // The replica may still promote itself although the primary accepts writes again.
+      primary.promoted = undefined;
+      enter(state, primary, 'select_slave');
+      return;
     case 'skipHandover':
       state.event('warning', '+failover-without-handover', primary, ` ${step.reason}`);
       primary.handover = 'none';
@@ -389,7 +399,6 @@ function perform(state: State, primary: Primary, step: HandoverStep): void {
       return;
     case 'abort':
       state.event('warning', `-failover-abort-${step.reason}`, primary);
-      if (primary.handover === 'promised') state.ask(primary, 'none', 'FAILOVER', 'ABORT');
       abortFailover(state, primary);
       return;
   }

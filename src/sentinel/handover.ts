@@ -18,6 +18,8 @@
  *     deadline, it refuses to hand over.
  * (3) If another failover is already in progress on the primary, this Sentinel adopts the result of
  *     that failover.
+ * (4) FAILOVER ABORT can arrive after the handover has completed. A promised handover that takes
+ *     too long is therefore `cancelled` until the primary has reported which role it has.
  */
 import { chooseReplica, isCandidate } from './choose-replica.ts';
 import { askInfoNow } from './health.ts';
@@ -59,6 +61,8 @@ export type HandoverStep =
    * result. `hangs` is true if `leader` is silent and has not confirmed its promotion.
    */
   | { readonly do: 'join'; readonly leader: Replica; readonly hangs: boolean }
+  /** See (4). */
+  | { readonly do: 'cancel' }
   /** Fall back to an ordinary failover. */
   | { readonly do: 'skipHandover'; readonly reason: string }
   | { readonly do: 'abort'; readonly reason: string };
@@ -99,11 +103,8 @@ export function seekHandover(state: State, primary: Primary): HandoverStep {
   const report = readInfo(primary.info ?? '');
   if (report.isFailingOver) return isLate ? { do: 'abort', reason: 'other-failover' } : wait;
   if (report.role === 'slave') {
-    const leader = swappedPrimary(state, primary);
-    if (leader !== undefined) return { do: 'join', leader, hangs: false };
-    const silent = silentLeader(state, primary);
-    if (silent !== undefined) return { do: 'join', leader: silent, hangs: true };
-    return isLate ? { do: 'skipHandover', reason: 'it is a replica itself' } : wait;
+    const join = joinSuccessor(state, primary);
+    return join ?? (isLate ? { do: 'skipHandover', reason: 'it is a replica itself' } : wait);
   }
   if (state.nowMs - primary.refusedMs < askMs) return wait;
   if (awaitsReplicas(state, primary)) return wait;
@@ -121,6 +122,26 @@ export function seekHandover(state: State, primary: Primary): HandoverStep {
   }
   if (!primary.isStarling) return { do: 'skipHandover', reason: 'no replica is in sync' };
   return isLate ? { do: 'abort', reason: 'no-good-slave' } : wait;
+}
+
+/** Returns the step that adopts a completed handover, if the primary has reported one. */
+function joinSuccessor(state: State, primary: Primary): HandoverStep | undefined {
+  const leader = swappedPrimary(state, primary);
+  if (leader !== undefined) return { do: 'join', leader, hangs: false };
+  const silent = silentLeader(state, primary);
+  return silent && { do: 'join', leader: silent, hangs: true };
+}
+
+/** See (4). */
+export function watchCancellation(state: State, primary: Primary): HandoverStep {
+  const isKnown = isFresh(primary);
+  const isLate = state.nowMs - primary.failoverStateMs > handoverMsMax(state, primary);
+  if (isLate || primary.isDown || (isKnown && reportedPrimary(state, primary) === undefined)) {
+    return { do: 'abort', reason: 'slave-timeout' };
+  }
+  const join = isKnown ? joinSuccessor(state, primary) : undefined;
+  if (join === undefined) askAgain(state, primary);
+  return join ?? wait;
 }
 
 function awaitsReplicas(state: State, { attemptSinceMs, replicas }: Primary): boolean {
@@ -163,7 +184,7 @@ export function watchHandover(state: State, primary: Primary): HandoverStep {
     return { do: 'join', leader: promoted, hangs: true };
   }
   const isLate = state.nowMs - failoverStateMs > 2 * handoverMsMax(state, primary);
-  if (isSilent || isLate) return { do: 'abort', reason: 'slave-timeout' };
+  if (isSilent || isLate) return { do: 'cancel' };
   if (!isFresh(primary)) return wait;
   const { failoverError, isFailingOver, role } = readInfo(primary.info ?? '');
   if (failoverError !== undefined) return { do: 'failed', reason: failoverError, isStuck: false };
@@ -235,7 +256,7 @@ function silenceOf({ nowMs, resumedMs }: State, primary: Primary): HandoverStep 
   return { do: 'skipHandover', reason: `no answer within ${silenceMsMax} ms` };
 }
 
-/** Returns true if the latest INFO was requested after the primary agreed. */
+/** Returns true if the latest INFO was requested after the agreement or its cancellation. */
 function isFresh(primary: Primary): boolean {
   return primary.infoAskedMs > primary.promisedMs && hasAnswered(primary);
 }

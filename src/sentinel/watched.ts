@@ -179,11 +179,12 @@ export class Primary extends DataServer {
    * primary passes its role to a replica with the FAILOVER command (handover.ts), or is `paused`
    * until the replica has caught up (write-pause.ts).
    */
-  handover: 'none' | 'wanted' | 'asked' | 'promised' | 'paused' = 'none';
+  handover: 'none' | 'wanted' | 'asked' | 'promised' | 'cancelled' | 'paused' = 'none';
   /** Set while this Sentinel keeps the primary's writes paused. */
   pause: WritePause | undefined;
   /** Start of this Sentinel's latest failover. */
   attemptSinceMs = 0;
+  /** When the handover was promised, or cancelled. */
   promisedMs = 0;
   /** The error with which the primary last refused a handover. */
   refusal = '';

@@ -124,6 +124,31 @@ for (const method of ['FAILOVER', 'CLIENT PAUSE']) {
   });
 }
 
+for (const isCompleted of [true, false]) {
+  const when = isCompleted ? 'after' : 'before';
+  test(`Sentinel names the real primary if its cancellation arrives ${when} the handover`, () => {
+    const group = pairWith([]);
+    const [old, successor] = group.servers;
+    const writer = startWriter(group);
+    requestFailover(group);
+    group.until(() => old.server?.replication.link?.hasSentPsync === true);
+    successor.machine.pause();
+    group.world.wire.cut(successor.machine, group.sentinels[0].machine);
+    group.advance(isCompleted ? 550 : 850);
+    old.machine.pause();
+    successor.machine.resume();
+    group.advance(400);
+    old.machine.resume();
+    group.world.wire.healAll();
+    group.until(() => /-failover-abort|\+switch-master/.test(logOf(group)), 3_000_000);
+    group.advance(100);
+    assert.equal(old.isPrimary, !isCompleted);
+    assert.equal(logOf(group).includes('+switch-master'), isCompleted);
+    const keys = (isCompleted ? successor : old).server?.engine.keyspace.databases[0].size ?? 0;
+    assert.ok(keys >= writer.acknowledged);
+  });
+}
+
 test('a Sentinel does not mistake its own stall for a hung primary', () => {
   const group = pairWith([noFailover]);
   const [{ machine }] = group.sentinels;
