@@ -17,7 +17,7 @@ import { startWorker } from './job-code.ts';
 import { threadLimits } from './thread-limits.ts';
 import { clearTimeout, setTimeout } from './timers.ts';
 import { closeGate } from './work-gate.ts';
-import { type KnownDirectory, knownDirectory } from './working-directory.ts';
+import { isDirectoryDeleted, type KnownDirectory, knownDirectory } from './working-directory.ts';
 
 export interface JobStart {
   readonly says: 'start';
@@ -97,6 +97,7 @@ type OnIdle = ((thread: JobThread) => void) | undefined;
 
 /** The system, a container limit or Node's permission model can prevent new threads. */
 function startThread(onIdle: OnIdle): JobThread | Failure {
+  if (isDirectoryDeleted()) return failure('ENOENT');
   const channel = new MessageChannel();
   const thread = attempt(() => new JobThread(channel, onIdle));
   if (!(thread instanceof Failure)) return thread;

@@ -8,7 +8,15 @@
  * (3) A working directory is a directory, not a name. If it is deleted or moved and another takes
  *     its name, no path leads into the other one, which may hold another database.
  */
-import { type BigIntStats, closeSync, openSync, readlinkSync, statfsSync, statSync } from 'node:fs';
+import {
+  type BigIntStats,
+  closeSync,
+  openSync,
+  readlinkSync,
+  realpathSync,
+  statfsSync,
+  statSync,
+} from 'node:fs';
 import { isAbsolute, join, relative, resolve, sep, toNamespacedPath } from 'node:path';
 import { byteText, isUnicode, unicodeText } from '../base/byte-text.ts';
 import { Failure, failure } from '../platform/failure.ts';
@@ -47,6 +55,12 @@ export const processDirectory: WorkingDirectory = {
 export function currentDirectory(): string {
   const path = attempt(() => process.cwd());
   return typeof path === 'string' ? path : '';
+}
+
+/** Unlike `process.cwd`, this does not rely on a cached name. */
+export function isDirectoryDeleted(): boolean {
+  const path = attempt(() => realpathSync.native('.'));
+  return path instanceof Failure && path.code === 'ENOENT' && !onWindows;
 }
 
 /** The working directory as one thread knows it. Each thread caches the name that it first saw. */

@@ -8,6 +8,20 @@ import { stepUnits, type ThreadData, type Threads } from '../platform/threads.ts
 
 const sliceUs = 2000;
 
+/**
+ * The platform's threads, or slices once the working directory is deleted. A full sync is then the
+ * only way to rescue the data.
+ */
+export function snapshotThreads(platform: Platform): Threads {
+  return {
+    run(...job) {
+      const started = platform.threads.run(...job);
+      const isDeleted = started instanceof Failure && started.code === 'ENOENT';
+      return isDeleted ? slicedThreads(platform).run(...job) : started;
+    },
+  };
+}
+
 export function slicedThreads({ clock, disk }: Platform): Threads {
   return {
     run(kind, data, owner, done) {

@@ -11,7 +11,8 @@
  *     finished, that is, if `step` returned true. It gets `ECANCELED` after `cancel`, and `EJOB`
  *     with the error message if the job threw.
  * (3) A SharedArrayBuffer in the data or in a message is shared. Everything else is copied.
- * (4) If no thread can be started, `run` returns the Failure and nothing else happens.
+ * (4) If no thread can be started, `run` returns the Failure and nothing else happens. It is
+ *     `ENOENT` if the process's working directory was deleted, which Node's threads do not survive.
  * (5) Once `done` has run, a cancelled job has no further effects, not even on disk.
  */
 import type { Disk, File, OpenHow } from './disk.ts';

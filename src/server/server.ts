@@ -22,6 +22,7 @@ import { GroupCommit } from '../persistence/group-commit.ts';
 import { Loading } from '../persistence/loading.ts';
 import type { RdbReceiver, RdbWriterOptions } from '../persistence/rdb/rdb-writer.ts';
 import { WriteRefusals } from '../persistence/refusals.ts';
+import { snapshotThreads } from '../persistence/sliced-threads.ts';
 import { SnapshotJobs } from '../persistence/snapshot-jobs.ts';
 import { Replication } from '../replication/replication.ts';
 import { positionMark } from '../replication/restart/data-position.ts';
@@ -119,7 +120,7 @@ export class Server extends Runtime {
     this.snapshots = new SnapshotJobs({
       pace: this.writePace,
       keyspace: engine.keyspace,
-      threads: platform.threads,
+      threads: snapshotThreads(platform),
       monotonicUs: engine.monotonicUs,
       event: (work) => this.event(work),
     });

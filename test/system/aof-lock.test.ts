@@ -1,7 +1,15 @@
 /** Tests that two server processes cannot write one AOF. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
@@ -106,6 +114,18 @@ test('a server whose directory is only renamed keeps its lock and its AOF', onUn
   assert(!readdirSync(moved).some((name) => name.endsWith('.lock')));
   const next = await startServer(t, on, { directory: moved });
   assert.equal(await (await Client.connect(t, next.port)).run('INCR', 'a'), '3');
+});
+
+test('the data can be downloaded from a server whose directory was deleted', onUnix, async (t) => {
+  const [directory, rescue] = [join(scratchDirectory(t), 'data'), scratchDirectory(t)];
+  mkdirSync(directory);
+  const { port } = await startServer(t, [...on, '--repl-diskless-sync-delay', '0'], { directory });
+  await (await Client.connect(t, port)).run('SETRANGE', 'a', '9999999', 'x');
+  rmSync(directory, { recursive: true });
+  const args = [await shippedProgram('starling-cli'), '-p', String(port), '--rdb', 'dump.rdb'];
+  assert.equal(spawnSync(process.execPath, args, { cwd: rescue, timeout: 60_000 }).status, 0);
+  const next = await startServer(t, [], { directory: rescue });
+  assert.equal(await (await Client.connect(t, next.port)).run('STRLEN', 'a'), '10000000');
 });
 
 test('a Raft member that loses its directory exits, and leaves no socket', onUnix, async (t) => {
