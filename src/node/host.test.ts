@@ -14,6 +14,17 @@ test('information about the process and the machine is available', () => {
   assert.equal(host.currentDirectory(), process.cwd());
 });
 
+test('the peak stands in for a resident size that cannot be read', async (t) => {
+  const { mock } = t.mock.method(process.memoryUsage, 'rss', () => {
+    throw new Error('ENOENT: no such file or directory, uv_resident_set_memory');
+  });
+  // An earlier reading may still be cached.
+  while (mock.callCount() === 0) {
+    assert.ok(nodeHost().memory().rssBytes > 1 << 20);
+    await new Promise(setImmediate);
+  }
+});
+
 test('memory is resident, and the heap lies within its limit', () => {
   const { rssBytes, heapUsedBytes, heapTotalBytes, heapLimitBytes } = nodeHost().memory();
   assert.ok(rssBytes > 1 << 20);

@@ -279,7 +279,14 @@ function recent<T>(read: () => T, forMs = recentMs): () => T {
   };
 }
 
-const residentBytes = recent(() => process.memoryUsage.rss());
+const residentBytes = recent(() => {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    // Without /proc or a free file descriptor, Linux reports only the peak.
+    return process.resourceUsage().maxRSS * 1024;
+  }
+});
 const processTimes = recent(() => timesOf('/proc/self/stat'));
 const mainThreadTimes = recent(() => timesOf(`/proc/self/task/${process.pid}/stat`));
 
