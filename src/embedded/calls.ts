@@ -70,8 +70,10 @@ const blocking = /^\*\d+\s+\$\d+\s+(?:b[lrz]|wait|xread.*\nblock\r)/is;
 
 const aborted = 'The transaction was aborted by a restart';
 
-/** How long `drain` waits, because a command may block forever. */
-const drainMsMax = 1000;
+/** How long `drain` waits for a command that may block forever. */
+const blockedMsMax = 1000;
+/** How long it waits for other commands, which a snapshot near the memory limit can delay. */
+const drainMsMax = 10_000;
 
 /** The start of a request that holds its command and options. */
 const headBytes = 65_536;
@@ -174,15 +176,19 @@ export class Calls {
     });
   }
 
-  /** Resolves when every call has its reply, or after `drainMsMax`. Call it only before `close`. */
+  /** Resolves when every call has its reply, or after a timeout. Call it only before `close`. */
   async drain(): Promise<void> {
     if (this.#first === undefined) return;
     this.#drained ??= new Promise((resolve) => {
-      const timer = setTimeout(resolve, drainMsMax);
-      this.#idle = () => {
-        clearTimeout(timer);
+      const end = (): void => {
+        for (const timer of timers) clearTimeout(timer);
         resolve();
       };
+      const timers = [
+        setTimeout(() => void this.settled().then(end), blockedMsMax),
+        setTimeout(end, drainMsMax),
+      ];
+      this.#idle = end;
     });
     await this.#drained;
   }

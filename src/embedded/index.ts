@@ -117,7 +117,10 @@ export interface Connection {
   transactionBuffer<Result = Reply<Uint8Array>[]>(
     commands: readonly Command[],
   ): Promise<Result | null>;
-  /** Waits up to a second for pending calls, and rejects those that still have no reply. */
+  /**
+   * Waits up to 10 seconds for pending calls, or 1 second for a blocking command, and rejects those
+   * that still have no reply.
+   */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }

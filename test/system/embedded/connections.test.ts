@@ -57,6 +57,13 @@ test('a private connection watches and blocks alone, and ends with the database'
   await assert.rejects(db.connection().call('PING'), /database is closed/);
 });
 
+test('close waits for a write that the server has postponed for more than a second', async () => {
+  const db = await open(':memory:', { inline });
+  await db.call('CLIENT', 'PAUSE', 1300, 'WRITE');
+  const [count] = await Promise.all([db.call('INCR', 'n'), db.close()]);
+  assert.equal(count, 1);
+});
+
 test('a takeover runs a waiting transaction once, unless it depends on WATCH', async (t) => {
   const directory = scratchDirectory(t);
   const code = `const db = await open(directory, { inline: true });
