@@ -209,6 +209,8 @@ export class Blocking {
 
   /** Blocks the session until the pause ends. */
   postpone(session: Session, command: Command, args: Args): void {
+    // The command passes the gates again, and the first pass has used up its ASKING.
+    session.isAsking ||= session.hasAsked;
     this.#paused.add(session);
     this.#block(session, {
       command: keepArgs(command, args),

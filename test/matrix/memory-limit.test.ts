@@ -153,3 +153,42 @@ for (const role of ['a primary', 'a Raft leader']) {
     assert.equal(new Set(stage.nodes.map((one) => one.ask('DEBUG DIGEST'))).size, 1);
   });
 }
+
+test('a Raft follower completes the waiting pipeline of a client that has closed its side', () => {
+  const stage = new Stage(1);
+  const leader = waitingServer(stage, 'a Raft leader');
+  const follower = stage.nodes.find((node) => node !== leader)!;
+  const client = follower.send([['INCR', 'count'], ['PING'], ['INCR', 'count']]);
+  stage.world.advance(300);
+  const { carrier } = [...follower.server.engine.sessions.values()].at(-1)!;
+  assert.ok(carrier instanceof ClientConnection && !client.isDone);
+  carrier.finished();
+  stage.until('the connection is closed', () => carrier.session.isClosed && client.isDone);
+  assert.equal(leader.ask('GET count'), '2');
+  assert.equal(client.replies.length, 3);
+});
+
+test('a write that waits keeps its ASKING, which does not extend to the next write', () => {
+  const stage = new Stage(1);
+  const [source, target] = ['a', 'b'].map((name) => {
+    return stage.add(name, '--cluster-enabled', 'yes').boot();
+  });
+  source.order('CLUSTER ADDSLOTSRANGE 0 16383');
+  source.order(`CLUSTER MEET ${target.machine.address} 6379`);
+  target.await('GET count', /MOVED/);
+  const slot = source.ask('CLUSTER KEYSLOT count');
+  target.order(`CLUSTER SETSLOT ${slot} IMPORTING ${source.ask('CLUSTER MYID')}`);
+  target.server.engine.gates.set('snapshot', true);
+  const incr = ['INCR', 'count'];
+  const clients = [[incr], [['MULTI'], incr, ['EXEC']]].map((commands) => {
+    return target.send([['ASKING'], ...commands, incr]);
+  });
+  stage.world.advance(300);
+  assert.ok(clients.every(({ isDone }) => !isDone));
+  target.server.event(() => target.server.writePace.end());
+  stage.until('the writes are done', () => clients.every(({ isDone }) => isDone));
+  for (const { replies } of clients) {
+    const refusedAt = replies.findIndex(({ is }) => is === 'error');
+    assert.equal(refusedAt, replies.length - 1);
+  }
+});

@@ -314,6 +314,7 @@ export class ClientRoute implements InputRoute {
     }
     this.#send();
     if (this.#intake !== 'finished' || session.isClosing) return;
+    if (this.#state.blocked !== undefined && this.#state.modes.awaitsWork === true) return;
     const isAnswered = input.routedBytes === 0 && (isIncomplete || input.length === 0);
     const isBlocked = this.#state.blocked !== undefined || session.blocked !== undefined;
     if (isAnswered || isBlocked) this.close();
@@ -525,6 +526,8 @@ export class ClientRoute implements InputRoute {
     this.#flow.isOutputPaused = false;
     this.#input.markSent(0);
     state.blocked = undefined;
+    // A leader of an earlier release would never clear this.
+    if (state.modes.awaitsWork === true) state.modes = { ...state.modes, awaitsWork: false };
     this.#connection.wake();
     if (hasLostReply || blocked?.words.length === 0) {
       this.#router.abandoned++;

@@ -96,6 +96,7 @@ export class SessionRecorder {
       modes.isMonitor === session.isMonitor &&
       (modes.isRedirectTarget ?? false) === this.#engine.tracking.isTarget(session) &&
       (modes.hasFieldSets ?? false) === hasFieldSets(session) &&
+      (modes.awaitsWork ?? false) === (session.blocked?.awaitsWork ?? false) &&
       this.#tracking === session.tracking &&
       modes.tracking?.isAfterClientCaching === session.tracking?.isAfterClientCaching
     );
@@ -157,6 +158,7 @@ function modesOf(engine: Engine, session: Session): Modes {
     isMonitor,
     isRedirectTarget: engine.tracking.isTarget(session),
     hasFieldSets: hasFieldSets(session),
+    awaitsWork: session.blocked?.awaitsWork === true,
   };
   if (tracking === undefined) return modes;
   return { ...modes, tracking: { ...tracking, prefixes: [...tracking.prefixes] } };

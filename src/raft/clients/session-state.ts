@@ -75,6 +75,8 @@ export const isModes = shape({
   isRedirectTarget: optional(isFlag),
   /** HIMPORT PREPARE has stored field names, which do not move to the next leader. */
   hasFieldSets: optional(isFlag),
+  /** The blocked command waits only for the leader's own work, such as a snapshot. */
+  awaitsWork: optional(isFlag),
   tracking: optional(isTracking),
 });
 
