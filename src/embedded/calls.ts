@@ -72,7 +72,7 @@ const aborted = 'The transaction was aborted by a restart';
 
 /** How long `drain` waits for a command that may block forever. */
 const blockedMsMax = 1000;
-/** How long it waits for other commands, which a snapshot near the memory limit can delay. */
+/** It gives up on other commands, which a snapshot can slow, after this long without a reply. */
 const drainMsMax = 10_000;
 
 /** The start of a request that holds its command and options. */
@@ -184,9 +184,14 @@ export class Calls {
         for (const timer of timers) clearTimeout(timer);
         resolve();
       };
-      const timers = [
+      const endIfStuck = (first: Pending | undefined): ReturnType<typeof setTimeout> =>
+        setTimeout(() => {
+          if (this.#first === first) end();
+          else timers.push(endIfStuck(this.#first));
+        }, drainMsMax);
+      const timers: ReturnType<typeof setTimeout>[] = [
         setTimeout(() => void this.settled().then(end), blockedMsMax),
-        setTimeout(end, drainMsMax),
+        endIfStuck(this.#first),
       ];
       this.#idle = end;
     });

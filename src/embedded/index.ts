@@ -118,8 +118,8 @@ export interface Connection {
     commands: readonly Command[],
   ): Promise<Result | null>;
   /**
-   * Waits up to 10 seconds for pending calls, or 1 second for a blocking command, and rejects those
-   * that still have no reply.
+   * Waits for pending calls while the server keeps replying, but only a second for a blocking
+   * command. Rejects the calls that still have no reply.
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
