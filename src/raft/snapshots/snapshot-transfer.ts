@@ -39,6 +39,7 @@ interface Transfer {
 
 interface Sending extends Transfer {
   readonly window: SendWindow;
+  isReading: boolean;
 }
 
 export class SnapshotTransfers {
@@ -109,7 +110,8 @@ export class SnapshotTransfers {
       snapshot,
       file,
       position: 0,
-      window: new SendWindow(host.platform.clock),
+      window: new SendWindow(host.platform.clock, () => log.appendedBytes),
+      isReading: false,
     };
     const { bytes, index } = snapshot;
     host.log.write(
@@ -129,28 +131,40 @@ export class SnapshotTransfers {
     return this.#raft.consensus.nowMs < (this.#retryAtMs.get(id) ?? 0);
   }
 
+  /** Only one read completes in each turn of the event loop, so it takes all pieces that fit. */
   #fill(to: MemberId, transfer: Sending): void {
-    const { snapshot, window } = transfer;
-    while (window.hasRoom && transfer.position < snapshot.bytes) this.#sendPiece(to, transfer);
-    if (window.isEmpty) this.#endSending(to);
+    const { position, snapshot, window } = transfer;
+    if (transfer.isReading) return;
+    while (window.hasRoom && transfer.position < snapshot.bytes) {
+      const length = Math.min(pieceBytes, snapshot.bytes - transfer.position);
+      transfer.position += length;
+      window.sent(length);
+    }
+    if (transfer.position > position) this.#sendFrom(to, transfer, position);
+    else if (window.isEmpty) this.#endSending(to);
   }
 
-  #sendPiece(to: MemberId, transfer: Sending): void {
-    const { consensus } = this.#raft;
-    const { channel, file, position, snapshot } = transfer;
+  #sendFrom(to: MemberId, transfer: Sending, start: number): void {
+    const { channel, file, snapshot } = transfer;
     assert(!this.#isSuspect, 'raft: a member whose data differs sends no snapshot');
-    const bytes = new Uint8Array(Math.min(pieceBytes, snapshot.bytes - position));
-    transfer.position += bytes.length;
-    transfer.window.sent(bytes.length);
-    file.readAt(position, bytes, 0, bytes.length, (count) => {
+    const pieces = new Uint8Array(transfer.position - start);
+    transfer.isReading = true;
+    file.readAt(start, pieces, 0, pieces.length, (count) => {
+      transfer.isReading = false;
       if (this.#sending.get(to) !== transfer) return;
-      if (count !== bytes.length) {
+      if (count !== pieces.length) {
         this.#snapshots.want(snapshot.index);
         this.#endSending(to);
         return;
       }
-      const description = position === 0 ? encodeSnapshot(snapshot) : noBytes;
-      channel.send({ type: 'installSnapshot', term: consensus.term, description, position, bytes });
+      const { term } = this.#raft.consensus;
+      for (let at = 0; at < pieces.length; at += pieceBytes) {
+        const position = start + at;
+        const description = position === 0 ? encodeSnapshot(snapshot) : noBytes;
+        const bytes = pieces.subarray(at, at + pieceBytes);
+        channel.send({ type: 'installSnapshot', term, description, position, bytes });
+      }
+      if (this.#sending.get(to) === transfer && !this.#isSuspect) this.#fill(to, transfer);
     });
   }
 
