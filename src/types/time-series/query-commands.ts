@@ -165,7 +165,8 @@ function collect({ heapUse, keyspace }: Engine, scope: KeyScope, collection: Col
     budget.spendOnSeries(bytes);
     meter(foundBytes + bytes);
     const samples = read?.({ db, keyspace }, root, budget).pack();
-    found.push({ name, labels: labels.filter(keeps), samples: samples ?? noSamples });
+    // The copy has no spare capacity, which would take more memory than a few labels.
+    found.push({ name, labels: labels.filter(keeps).slice(), samples: samples ?? noSamples });
   }
   return found;
 }
