@@ -450,14 +450,19 @@ export class Replication {
     this.link?.wallClockChanged();
   }
 
+  /** Ends the effects of a rollback if this server is in sync with another. */
+  checkFollowed(): void {
+    const hasReplica = this.#role.is === 'primary' && this.replicas.countAt(0) > 0;
+    if (hasReplica) this.startupData.followed();
+    if (hasReplica || this.link?.state === 'connected') this.rollback.inSync();
+  }
+
   tick(): void {
     this.handover.advance();
     this.logSynced();
     this.link?.poll();
     this.restart.updateResumePoint();
-    const hasReplica = this.#role.is === 'primary' && this.replicas.countAt(0) > 0;
-    if (hasReplica) this.startupData.followed();
-    if (hasReplica || this.link?.state === 'connected') this.rollback.inSync();
+    this.checkFollowed();
     const nowUs = this.#server.engine.monotonicUs();
     if (nowUs < this.#nextSecondUs) return;
     this.#nextSecondUs = nowUs + secondUs - 1;

@@ -158,6 +158,7 @@ export class Replicas {
   #loaded(replica: Replica): void {
     replica.isLoaded = true;
     if (!replica.isOld) this.fullSyncs.payloadLoaded(replica);
+    this.#replication.checkFollowed();
     const what = replica.isOld
       ? 'finished: the replica does not report whether it loaded the data'
       : 'succeeded';

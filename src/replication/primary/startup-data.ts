@@ -102,7 +102,9 @@ export class StartupData {
 
   /** Called while a replica is in sync, which shows that no failover has happened. */
   followed(): void {
-    if (!this.awaitsFailover) this.#failoverUntilUs = 0;
+    if (!this.wasRolledBack || this.awaitsFailover) return;
+    this.#failoverUntilUs = 0;
+    this.#replication.updateGuard();
   }
 
   /** Refuses writes from a request for a failover until the demotion is overdue; see (2). */

@@ -97,6 +97,19 @@ test('without a quorum, the replicas follow after a minute', () => {
   assert.deepEqual(keysOf(group), [0, 0, 0]);
 });
 
+test('a primary that is not replaced takes writes as soon as a replica has synced', () => {
+  const group = groupOf(5, 'empty');
+  const [old] = group.servers;
+  for (const { machine } of group.sentinels) machine.stop();
+  restart(group, old);
+  const isRefusing = () => old.server?.engine.role?.writeRefusal !== undefined;
+  group.until(isRefusing);
+  const syncs = () => old.machine.lines.filter((line) => /Synchronization .* succeeded/.test(line));
+  const before = syncs().length;
+  group.until(() => syncs().length > before, 90_000_000);
+  assert.equal(isRefusing(), false);
+});
+
 test('confirmed writes outlast the wait, and the Sentinels adopt a manual promotion', () => {
   const group = groupOf(6, 'empty', 'repl-sync-replicas 1');
   const [old, , chosen] = group.servers;
