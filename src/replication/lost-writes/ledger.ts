@@ -250,6 +250,11 @@ export class Ledger {
     return lost !== undefined && lost.commands > 0 && lost.firstOffset <= lost.divergedAt;
   }
 
+  /** The size of the ledgers that wait in memory for the disk. */
+  get heldBytes(): number {
+    return this.#unsavedFiles.sizeBytes + (this.#unsavedText?.length ?? 0);
+  }
+
   get #preparedPath(): string {
     return this.#server.directory.temporaryPath('lostWrites');
   }

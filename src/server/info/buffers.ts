@@ -28,6 +28,7 @@ export function registerBuffers(server: Server): void {
   });
   account.register({ bytes: () => server.aof.bufferBytes });
   account.register({ bytes: () => server.replication.link?.syncBuffer.length ?? 0 });
+  account.register({ bytes: () => server.replication.ledger.heldBytes });
   const { functions, scripts } = server.scripting;
   account.register({ bytes: () => scripts.cache.textBytes + functions.functions.textBytes });
   account.register({ bytes: () => backupBufferBytes(server) });
