@@ -76,7 +76,7 @@ test('writers wait out a short stall, and a long one cancels the job before memo
 
 test('a job with few copies is not cancelled because something else has taken the memory', () => {
   const first = { nowUs: 0, limitBytes: 256 * MB, heldBytes: 0, readBytes: 0, streamBytes: 0 };
-  const budget = new CopyBudget(140 * MB, { ...first, freeBytes: 50 * MB });
+  const budget = new CopyBudget(140 * MB, first);
   const judge = (held: number, free: number) =>
     budget.judge({ ...first, heldBytes: held * MB, freeBytes: free * MB });
   assert.equal(judge(0, 50), 'run');

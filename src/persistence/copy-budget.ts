@@ -13,15 +13,18 @@
 
 export type Verdict = 'run' | 'wait' | 'cancel';
 
-export interface Reading {
-  readonly nowUs: number;
-  readonly limitBytes: number;
-  readonly freeBytes: number;
+export interface Progress {
   /** What the snapshot holds, and what the job has read. Neither decreases. */
   readonly heldBytes: number;
   readonly readBytes: number;
   /** The replication stream in memory, which the same writes add to. */
   readonly streamBytes: number;
+}
+
+export interface Reading extends Progress {
+  readonly nowUs: number;
+  readonly limitBytes: number;
+  readonly freeBytes: number;
 }
 
 const mebibyte = 1024 * 1024;
@@ -38,9 +41,9 @@ export class CopyBudget {
   isTight = false;
   /** True if not even half of that copy would fit, so that writers are likely to wait. */
   isNearLimit = false;
-  readonly dataBytes: number;
-  readonly #graceBytes: number;
-  #last: Reading;
+  readonly #dataBytes: number;
+  readonly graceBytes: number;
+  #last: Progress;
   #creditBytes = Number.POSITIVE_INFINITY;
   /** What the snapshot held before memory ran out. */
   #fittingBytes = 0;
@@ -49,24 +52,26 @@ export class CopyBudget {
   /** The position at which the job was found to be stuck. */
   #stuckAtBytes = -1;
 
-  constructor(dataBytes: number, first: Reading) {
-    this.dataBytes = Math.max(1, dataBytes);
-    this.#graceBytes = Math.max(grace.bytesMin, grace.share * dataBytes);
+  constructor(dataBytes: number, first: Progress) {
+    this.#dataBytes = Math.max(1, dataBytes);
+    this.graceBytes = Math.max(grace.bytesMin, grace.share * dataBytes);
     this.#last = first;
   }
 
   judge(now: Reading): Verdict {
     const { bytesMax, bytesMin, share } = reserve;
     const reserveBytes = Math.min(Math.max(share * now.limitBytes, bytesMin), bytesMax);
-    if (now.freeBytes >= reserveBytes / 4) this.#fittingBytes = now.heldBytes;
-    else {
-      const toleratedBytes = 2 * this.#graceBytes;
+    const fits = now.freeBytes >= reserveBytes / 4;
+    // Nothing was paced before memory was found to be tight.
+    if (fits || !this.isTight) this.#fittingBytes = now.heldBytes;
+    if (!fits) {
+      const toleratedBytes = 2 * this.graceBytes;
       const isLarge = now.heldBytes > Math.max(reserveBytes, toleratedBytes);
       if (isLarge || now.heldBytes - this.#fittingBytes > toleratedBytes) return 'cancel';
     }
     const roomBytes = now.freeBytes - reserveBytes;
-    this.isTight = roomBytes < this.dataBytes - now.heldBytes;
-    this.isNearLimit = roomBytes < (this.dataBytes - now.heldBytes) / 2;
+    this.isTight = roomBytes < this.#dataBytes - now.heldBytes;
+    this.isNearLimit = roomBytes < (this.#dataBytes - now.heldBytes) / 2;
     this.#settle(now, roomBytes);
     if (this.isTight && this.#creditBytes < 0 && now.readBytes !== this.#stuckAtBytes) {
       this.#waitStart ??= now;
@@ -82,9 +87,9 @@ export class CopyBudget {
   #settle(now: Reading, roomBytes: number): void {
     const last = this.#last;
     this.#last = now;
-    const unreadShare = Math.max(1 - last.readBytes / this.dataBytes, unreadShareMin);
-    const grantableBytes = Math.max(roomBytes, this.#graceBytes * unreadShare);
-    const advance = (now.readBytes - last.readBytes) / this.dataBytes;
+    const unreadShare = Math.max(1 - last.readBytes / this.#dataBytes, unreadShareMin);
+    const grantableBytes = Math.max(roomBytes, this.graceBytes * unreadShare);
+    const advance = (now.readBytes - last.readBytes) / this.#dataBytes;
     const earned = (grantableBytes * advance) / unreadShare;
     const spent = now.heldBytes - last.heldBytes + now.streamBytes - last.streamBytes;
     this.#creditBytes = Math.min(this.#creditBytes + earned - spent, grantableBytes / 2);

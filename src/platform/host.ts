@@ -44,9 +44,10 @@ export interface Host {
   memory(): HostMemory;
   /**
    * The usage at which the kernel kills or throttles the process: the lowest limit of its cgroups,
-   * or else `systemMemoryBytes`. The value is at most a second old.
+   * or else `systemMemoryBytes`. The value is at most a second old. With `known`, an earlier result
+   * is returned however old it is, which avoids reading several files.
    */
-  memoryLimitBytes(): number;
+  memoryLimitBytes(age?: 'known'): number;
   /**
    * The memory that counts against that limit and that the kernel cannot drop. It includes other
    * processes under the same limit, but no page cache. It follows the growth of this process

@@ -78,6 +78,20 @@ for (const [role, form] of Object.entries(roles)) {
   });
 }
 
+test('a small server completes its save on a machine that others have filled', () => {
+  const stage = new Stage(1);
+  const node = stage.add('primary').boot();
+  finish(stage, overwriteAll(node, 'a'));
+  const { platform, writePace } = node.server;
+  platform.host.memoryChargedBytes = () => platform.host.memoryLimitBytes();
+  node.order('CONFIG SET rdb-key-save-delay 6000');
+  node.order('BGSAVE');
+  finish(stage, overwriteAll(node, 'b'));
+  node.await('INFO persistence', /rdb_bgsave_in_progress:0/);
+  assert.ok(writePace.waitedUs > 0);
+  assert.equal(writePace.cancellations, 0);
+});
+
 const jobs: Record<string, [start: (node: Node, stage: Stage) => void, success: string]> = {
   save: [(node) => node.order('BGSAVE'), 'Background saving terminated with success'],
   rewrite: [(node) => node.order('BGREWRITEAOF'), 'Background AOF rewrite finished successfully'],

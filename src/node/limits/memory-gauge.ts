@@ -40,7 +40,7 @@ export class MemoryGauge {
   #groups: readonly LimitedGroup[] = [];
   readonly #ownBytes: () => number;
   readonly #otherBytes: () => number;
-  readonly limitBytes: () => number;
+  readonly limitBytes: (age?: 'known') => number;
   readonly usedBytes = (): number => this.#otherBytes() + this.#ownBytes();
 
   constructor(sources: GaugeSources) {
@@ -50,12 +50,12 @@ export class MemoryGauge {
     this.#ownBytes = this.#sampled(ownPeriodMs, 0, () => this.#own());
   }
 
-  #sampled(periodMs: number, initial: number, measure: () => number): () => number {
+  #sampled(periodMs: number, initial: number, measure: () => number): (age?: 'known') => number {
     let value = initial;
     let dueMs = Number.NEGATIVE_INFINITY;
-    return () => {
+    return (age) => {
       const nowMs = this.#sources.nowMs();
-      if (nowMs < dueMs) return value;
+      if (nowMs < dueMs || (age === 'known' && Number.isFinite(dueMs))) return value;
       dueMs = nowMs + periodMs;
       try {
         value = measure();

@@ -4,20 +4,20 @@
  * follower's log also check it. Reads and heartbeats continue.
  *
  * (1) The gate is on only while a snapshot is active, and a timer then checks it again.
+ * (2) A check reads files of the kernel, which delays clients. If a copy of all data would fit, or
+ *     the data is a small share of the limit, the next check waits until the copies have grown by
+ *     what the budget grants in any case.
  */
 import { assert } from '../../base/assert.ts';
-import { CopyBudget, type Reading } from '../../persistence/copy-budget.ts';
+import { CopyBudget, type Progress, type Reading } from '../../persistence/copy-budget.ts';
 import type { JobProgress } from '../../persistence/job-progress.ts';
 import type { Server } from '../server.ts';
 
 /** The periods of checks while writers wait, and while they might have to. */
 const waitingMs = 1;
 const tightMs = 10;
-/**
- * A check reads files of the kernel, which delays a client. With room for a copy of all data, it is
- * repeated only when the copies have grown by this share of the data.
- */
-const uncheckedShare = 1 / 32;
+/** See (2). */
+const smallDataShare = 1 / 64;
 
 export class WritePace {
   /** The number of jobs that were cancelled for lack of memory. */
@@ -60,9 +60,12 @@ export class WritePace {
     assert(!this.isWaiting, 'pace: writers wait only for an active snapshot');
     const { arena, auxiliary } = this.#server.engine.keyspace;
     this.#heldBytes = 0;
-    const budget = new CopyBudget(arena.usedBytes + auxiliary.heapBytes, this.#read(progress));
+    const dataBytes = arena.usedBytes + auxiliary.heapBytes;
+    const budget = new CopyBudget(dataBytes, this.#progressOf(progress));
     this.#job = { budget, progress };
-    this.#check();
+    this.#dueBytes = budget.graceBytes;
+    const limitBytes = this.#server.platform.host.memoryLimitBytes('known');
+    if (dataBytes > smallDataShare * limitBytes) this.#check();
   }
 
   end(): void {
@@ -91,22 +94,21 @@ export class WritePace {
       log.write('notice', 'Memory is near its limit. Slowing writes until the snapshot is written');
     }
     this.#setWaiting(verdict === 'wait');
-    this.#dueBytes = budget.isTight ? 0 : this.#heldBytes + uncheckedShare * budget.dataBytes;
+    this.#dueBytes = budget.isTight ? 0 : this.#heldBytes + budget.graceBytes;
     if (budget.isTight) this.#checkAfter(verdict === 'wait' ? waitingMs : tightMs);
   }
 
-  #read({ readBytes }: JobProgress): Reading {
-    const { engine, platform, replication, snapshots } = this.#server;
-    const { backlog } = replication.history;
+  #progressOf({ readBytes }: JobProgress): Progress {
+    const { backlog } = this.#server.replication.history;
+    const streamBytes = backlog === undefined ? 0 : backlog.end - backlog.start;
+    return { heldBytes: this.#heldBytes, readBytes, streamBytes };
+  }
+
+  #read(progress: JobProgress): Reading {
+    const { engine, platform, snapshots } = this.#server;
     const limitBytes = platform.host.memoryLimitBytes();
-    return {
-      nowUs: engine.monotonicUs(),
-      limitBytes,
-      freeBytes: limitBytes - platform.host.memoryChargedBytes() + snapshots.reusableBytes,
-      heldBytes: this.#heldBytes,
-      readBytes,
-      streamBytes: backlog === undefined ? 0 : backlog.end - backlog.start,
-    };
+    const freeBytes = limitBytes - platform.host.memoryChargedBytes() + snapshots.reusableBytes;
+    return { nowUs: engine.monotonicUs(), limitBytes, freeBytes, ...this.#progressOf(progress) };
   }
 
   #setWaiting(isWaiting: boolean): void {
