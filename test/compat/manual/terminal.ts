@@ -194,6 +194,9 @@ export class Terminal {
   }
 }
 
+/** Leaves out the elapsed time, which the client prints after a reply that took half a second. */
 function read(log: string): string {
-  return stripVTControlCharacters(readFileSync(log, 'utf8')).replaceAll('\r', '');
+  return stripVTControlCharacters(readFileSync(log, 'utf8'))
+    .replaceAll('\r', '')
+    .replace(/^\(\d+\.\d\ds\)\n/gm, '');
 }
