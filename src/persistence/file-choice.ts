@@ -10,6 +10,8 @@
  */
 import { assert } from '../base/assert.ts';
 
+const unrecordedMs = -1;
+
 /** How far an AOF has come: the sequence numbers of its base and its last file, and its size. */
 export type AofExtent = readonly [base: number, increment: number, bytes: number];
 
@@ -97,7 +99,9 @@ function withAofEnabled(found: FoundFiles): FileChoice {
     return { loads: 'rdb', because: 'there is no AOF with data', isOtherUnique: false };
   }
   const growth = record === undefined ? -1 : compare(aof.extent, record.aof);
-  if (record?.newer === 'rdb' && growth === 0) {
+  // Release 0.3.0 also saved when it replayed a FLUSHALL from the AOF.
+  const mayBeReplayed = rdb.isEmpty && record?.rdbChangedMs === unrecordedMs;
+  if (record?.newer === 'rdb' && growth === 0 && !mayBeReplayed) {
     const because = 'it was saved after the AOF had stopped';
     return { loads: 'rdb', because, isOtherUnique: !aof.isUnused };
   }
@@ -145,6 +149,6 @@ export function parseRecord(text: string): FilesRecord | undefined {
     newer: found[5] as FilesRecord['newer'],
     isSwitchedOn: found[6] === '1',
     // Release 0.3.0 wrote no such line, and let `switched-on` outlive its run.
-    rdbChangedMs: Number(found[7] ?? -1),
+    rdbChangedMs: Number(found[7] ?? unrecordedMs),
   };
 }

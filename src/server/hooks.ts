@@ -22,7 +22,9 @@ export function installHooks(server: Server): void {
       server.aof.rewrite.beginAgain();
     },
     ended: () => {
-      if (config.savePoints().length > 0 && server.raft === undefined) saving.save();
+      // A save in the middle of a replay would pass for newer than the AOF.
+      if (engine.isLoading || server.raft !== undefined) return;
+      if (config.savePoints().length > 0) saving.save();
     },
   };
   warnOfIgnoredSettings(config, log);

@@ -1,6 +1,7 @@
 /** Which file a server starts from, and that it destroys no data set that it has not loaded. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import { Failure, failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { FaultyDisk } from '../faulty-disk.ts';
@@ -94,6 +95,26 @@ test('an RDB file wins over an unused AOF, but not over one whose keys were dele
   node.ask('BGREWRITEAOF');
   node.advance(2000);
   assert.equal(node.restart('yes'), 0);
+});
+
+test('replaying a FLUSHALL from the AOF leaves the RDB file alone', () => {
+  const node = nodeWith(10, 'yes');
+  node.ask('FLUSHALL');
+  node.fill(3);
+  node.ask('SHUTDOWN');
+  assert.deepEqual([node.restart('yes'), node.restart('yes'), node.restart('no')], [3, 3, 3]);
+});
+
+test('the empty RDB file that 0.3.0 saved during such a replay does not win over the AOF', () => {
+  const node = nodeWith(3, 'yes');
+  node.setAof('no');
+  node.ask('FLUSHALL');
+  const bytes = node.content('/.dump.rdb.state');
+  const record = latin1(bytes, 0, bytes.length).replace(/rdb-changed.*\n/, '');
+  assert.match(record, /newer rdb/);
+  const downgrade = (platform: Platform) =>
+    putFile(platform, '/.dump.rdb.state', latin1Bytes(record));
+  assert.equal(node.restart('yes', downgrade), 3);
 });
 
 test('ordinary restarts cause no warning and no copy', () => {
