@@ -176,6 +176,7 @@ export class Replication {
 
   /** Promotes a replica to primary. */
   promote(): void {
+    if (this.isReplica) this.startupData.promoted();
     this.#change(becomePrimary(this.#role));
   }
 

@@ -44,6 +44,7 @@ export class StartupData {
   /** The counts of writes at start-up, or when the writes so far were given up for a failover. */
   #before = { changes: 0, acknowledged: 0 };
   #wasEmpty = false;
+  #wasFollowed = false;
   #reportedUs: number | undefined;
   #failoverUntilUs = 0;
   #wasReportedEarly = false;
@@ -102,9 +103,18 @@ export class StartupData {
 
   /** Called while a replica is in sync, which shows that no failover has happened. */
   followed(): void {
+    this.#wasFollowed = true;
     if (!this.wasRolledBack || this.awaitsFailover) return;
     this.#failoverUntilUs = 0;
     this.#replication.updateGuard();
+  }
+
+  /**
+   * If this server has already served as a primary without any dispute, whatever it lacks now was
+   * not lost in its restart.
+   */
+  promoted(): void {
+    if (this.#wasFollowed && this.#reportedUs === undefined) this.superseded();
   }
 
   /** Refuses writes from a request for a failover until the demotion is overdue; see (2). */

@@ -110,6 +110,15 @@ test('a primary that is not replaced takes writes as soon as a replica has synce
   assert.equal(isRefusing(), false);
 });
 
+test('a primary that is demoted and promoted without a sync no longer counts as restarted', () => {
+  const group = groupOf(5, 'empty');
+  const [old] = group.servers;
+  assert.notEqual(old.server?.replication.startupData.report, undefined);
+  send(group, old, 'REPLICAOF', old.machine.address, '1');
+  send(group, old, 'REPLICAOF', 'NO', 'ONE');
+  assert.equal(old.server?.replication.startupData.report, undefined);
+});
+
 test('confirmed writes outlast the wait, and the Sentinels adopt a manual promotion', () => {
   const group = groupOf(6, 'empty', 'repl-sync-replicas 1');
   const [old, , chosen] = group.servers;
