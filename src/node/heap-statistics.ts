@@ -1,4 +1,5 @@
 /** The size of the JavaScript heap, and the size at which the runtime ends the process. */
+import { totalmem } from 'node:os';
 import { getHeapStatistics, type HeapInfo } from 'node:v8';
 import { resourceLimits } from 'node:worker_threads';
 import { monotonicMs } from './timers.ts';
@@ -9,6 +10,8 @@ const mebibyte = 1024 * 1024;
  * milliseconds. Bun's heap has no hard limit, so slightly stale values are safe.
  */
 const cachedMs = process.versions.bun === undefined ? 0 : 100;
+/** The heap limit on Bun, which is about Node's default: half of the memory, up to this size. */
+const bunLimitBytesMax = 4096 * mebibyte;
 
 let cached: HeapInfo | undefined;
 let cachedAtMs = 0;
@@ -16,10 +19,26 @@ let cachedAtMs = 0;
 export function heapStatistics(): HeapInfo {
   if (cachedMs === 0) return getHeapStatistics();
   if (cached === undefined || monotonicMs() - cachedAtMs >= cachedMs) {
-    cached = getHeapStatistics();
+    cached = bunStatistics();
     cachedAtMs = monotonicMs();
   }
   return cached;
+}
+
+/**
+ * Gives Bun's figures the meaning that they have in V8. Bun counts buffers as heap, which includes
+ * the data set, and reports ten times the peak resident size as the limit.
+ */
+function bunStatistics(): HeapInfo {
+  const heap = getHeapStatistics();
+  const bufferBytes = Math.min(process.memoryUsage().arrayBuffers, heap.external_memory);
+  const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || totalmem());
+  return {
+    ...heap,
+    used_heap_size: heap.used_heap_size - bufferBytes,
+    total_heap_size: heap.total_heap_size - bufferBytes,
+    heap_size_limit: Math.min(bunLimitBytesMax, memoryBytes / 2),
+  };
 }
 
 /** Discards the cached statistics. Call this after a garbage collection. */

@@ -32,6 +32,17 @@ test('memory is resident, and the heap lies within its limit', () => {
   assert.ok(heapTotalBytes <= heapLimitBytes);
 });
 
+test('buffers change neither the size of the heap nor its limit', () => {
+  const host = nodeHost();
+  host.releaseMemory();
+  const before = host.memory();
+  const data = new Uint8Array(new SharedArrayBuffer(128 << 20)).fill(1);
+  host.releaseMemory();
+  const after = host.memory();
+  assert.ok(after.heapUsedBytes - before.heapUsedBytes < data.length / 2);
+  assert.equal(after.heapLimitBytes, before.heapLimitBytes);
+});
+
 test('an unreferenced shared buffer is collected when memory is released', async () => {
   const host = nodeHost();
   const buffers = Array.from({ length: 8 }, () => new WeakRef(new SharedArrayBuffer(1 << 20)));
