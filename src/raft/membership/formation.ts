@@ -14,6 +14,7 @@ import { hasFeature } from '../features.ts';
 import type { InitialData } from '../host.ts';
 import { versionSetting } from '../settings/names.ts';
 import type { SettingChange } from '../storage/record.ts';
+import type { MemberState } from '../storage/state-file.ts';
 import { listedAddresses } from '../transport/address.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { Identity, MessageOf } from '../transport/messages.ts';
@@ -36,7 +37,10 @@ export class Formation {
   readonly #raft: MembersHost;
   readonly #members: Members;
   #isFounding = false;
-  /** Offers from groups that this server has not yet found itself; see (3). */
+  /**
+   * A leader makes its offer once per connection. The offer is kept here until this server has
+   * found the group itself (3) and has been able to save the key.
+   */
   readonly #offers = new Map<Channel, MessageOf<'adopt'>>();
   #joinedMs = Number.NEGATIVE_INFINITY;
   #groupSeenMs = Number.NEGATIVE_INFINITY;
@@ -169,7 +173,7 @@ export class Formation {
         snapshots.publish(written, (snapshot) => {
           state.version = version;
           if (typeof snapshot !== 'object') failed(snapshot);
-          else if (!this.#enter(group, newKey(this.#raft))) failed('see above');
+          else if (!this.#enter({ group, key: newKey(this.#raft) })) failed('see above');
           else {
             host.log.write('notice', `Founded the Raft group ${state.group}`);
             this.#isFounding = false;
@@ -187,16 +191,18 @@ export class Formation {
     const { consensus, host, state } = this.#raft;
     if (channel.isMember || this.#isFounding || group !== channel.peer?.group) return;
     if (!/^[0-9a-f]{40}$/.test(group) || !/^(\d{32})?$/.test(keyGeneration)) return;
-    if (state.group === group) this.#members.key.take(channel.seal(sealedKey), keyGeneration);
+    const key = channel.seal(sealedKey);
+    if (state.group === group && !this.#members.key.take(key, keyGeneration)) {
+      this.#offers.set(channel, offer);
+    }
     if (state.group !== '') return;
-    if (!isOrdered && !this.#listedPeers.some((peer) => peer.group === group)) {
+    const { hasData } = this;
+    const mayJoin = isOrdered || this.#listedPeers.some((peer) => peer.group === group);
+    const entry = { group, key, keyGeneration: keyGeneration || undefined };
+    if (!mayJoin || !consensus.join((hardState) => this.#enter(entry, hardState))) {
       this.#offers.set(channel, offer);
       return;
     }
-    state.keyGeneration = keyGeneration || undefined;
-    const { hasData } = this;
-    const key = channel.seal(sealedKey);
-    if (!consensus.join((hardState) => this.#enter(group, key, hardState))) return;
     host.log.write('notice', `Joining the Raft group ${group}`);
     if (host.config.text('restore-from') !== '') {
       const why = "only a group's founder restores a backup, and this server gets the group's data";
@@ -211,10 +217,13 @@ export class Formation {
   }
 
   /** Saves the group's ID and key. Returns false if that failed. */
-  #enter(group: string, key: string, hardState = this.#raft.consensus.hardState): boolean {
+  #enter(
+    entry: Pick<MemberState, 'group' | 'key' | 'keyGeneration'>,
+    hardState = this.#raft.consensus.hardState,
+  ): boolean {
     const { settings, storage, transport } = this.#raft;
     const configured = settings.ownConfiguration.digests;
-    if (!storage.save(hardState, { group, key, configured })) return false;
+    if (!storage.save(hardState, { ...entry, configured })) return false;
     transport.peers.reconnect();
     return true;
   }

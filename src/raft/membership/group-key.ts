@@ -76,12 +76,13 @@ export class GroupKey implements SettingOwner {
     this.#isRequested ||= group !== this.#raft.state.group || latest <= generation;
   }
 
-  /** Makes a key the current one, unless it is older; see (2). */
-  take(key: string, keyGeneration = ''): void {
-    if (keyGeneration <= (this.#raft.state.keyGeneration ?? '')) return;
+  /** Makes a key the current one, unless it is older; see (2). Returns false if saving failed. */
+  take(key: string, keyGeneration = ''): boolean {
+    if (keyGeneration <= (this.#raft.state.keyGeneration ?? '')) return true;
     const formerKeys = this.accepted.slice(0, formerKeysMax);
-    if (!this.#raft.saveState({ key, keyGeneration, formerKeys })) return;
+    if (!this.#raft.saveState({ key, keyGeneration, formerKeys })) return false;
     this.#raft.transport.peers.reconnect(({ isMember }) => !isMember);
+    return true;
   }
 
   #replaceIfDue(lastRemoved: string | undefined): void {

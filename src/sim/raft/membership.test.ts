@@ -245,3 +245,32 @@ test('a member whose directory is from before a change of the key gets the new k
   group.settle();
   assert.equal(restored.raft?.state.key, group.leader.raft?.state.key);
 });
+
+/** Starts the member, and leaves it no disk space for two seconds. */
+function bootOnFullDisk(group: Group, member: RaftMember): void {
+  const { disk } = member.machine;
+  member.boot();
+  disk.quotaBytes = disk.usedBytes;
+  group.advance(2000);
+  assert.match(member.machine.lines.join(), /Can't save the Raft state/);
+  disk.quotaBytes = Number.POSITIVE_INFINITY;
+  group.advance(5000);
+}
+
+test('a server whose disk is full when it is invited joins once it has space', () => {
+  const group = new Group(14);
+  bootOnFullDisk(group, new RaftMember(group.world.addMachine('m4'), [...names, 'm4'], []));
+  assert.deepEqual(votersOf(group), [...names, 'm4']);
+});
+
+test('a member whose disk is full when it is sent a new key takes it once it has space', () => {
+  const group = new Group(15);
+  const [restored] = group.followers;
+  const copy = restored.files();
+  assert.equal(group.ask(group.leader, 'RAFT', 'REKEY'), 'OK');
+  group.advance(2000);
+  restored.machine.stop();
+  restored.restore(copy);
+  bootOnFullDisk(group, restored);
+  assert.equal(restored.raft?.state.key, group.leader.raft?.state.key);
+});
