@@ -50,6 +50,8 @@ const semiSync = { isSemiSync: true };
 const inexact = { ...semiSync, data: { ...data, lastWrite: { offset: 500, isExact: false } } };
 const crashed = { claim: 'unplaced', policy: 'refuse' } as const;
 const found = { ...semiSync, earlier: { seconds: 70, awaitsFailover: false } };
+const justRefused = { ...semiSync, earlier: { seconds: 1, awaitsFailover: false } };
+const justAsked = { earlier: { seconds: 1, awaitsFailover: true } };
 
 const cases: readonly (readonly [string, Fields, Partial<RollbackCase>, string])[] = [
   ['loaded nothing', empty, {}, 'rollback failover'],
@@ -71,6 +73,8 @@ const cases: readonly (readonly [string, Fields, Partial<RollbackCase>, string])
   ['has a file and meets a crashed primary', from(ours, 499), crashed, 'none follow'],
   ['was chosen by an operator', empty, { claim: 'none', policy: 'refuse' }, 'none follow'],
   ['has saved and restarted again', from(successor, 450), found, 'rollback refused'],
+  ['has saved a restore and restarted', from(successor, 450), justRefused, 'rollback refused'],
+  ['restarts while it is being replaced', from(successor, 450), justAsked, 'rollback failover'],
   ['is an empty Redis', redis, {}, 'rollback failover'],
   ['is a Redis with an AOF', { ...redis, aof_enabled: 1, db0: 'keys=1' }, semiSync, 'doubt follow'],
 ];

@@ -124,6 +124,8 @@ function mayDisplace(facts: RollbackCase): boolean {
   const { startup } = primary;
   if (startup === undefined || startup.source === 'other') return false;
   if (failover === 'impossible' || claim === 'leftover') return false;
+  // A second restart starts no failover: the files that the primary saved may hold a restore.
+  if (!isRolledBack(facts) && earlier?.awaitsFailover !== true) return false;
   const seconds = isRolledBack(facts) ? startup.seconds : (earlier?.seconds ?? 0);
   if (seconds >= (failover === 'possible' ? failoverWindowSeconds : reconnectSeconds)) return false;
   if (!startup.hasNewWrites || earlier?.awaitsFailover === true) return true;

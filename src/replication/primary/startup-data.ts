@@ -76,7 +76,8 @@ export class StartupData {
     }
     if (restart.hasLoadedRdb) return found.rdb === 'own' ? 'own' : 'other';
     if (hasPosition) return found.aof === 'own' ? 'own' : 'other';
-    if (!isEmpty) return 'other';
+    // A restored snapshot without keys is not loaded in place of the AOF.
+    if (!isEmpty || found.rdb === 'other') return 'other';
     const { directory, manifest, state } = aof.log;
     return state === 'off' || surveyAof(directory, manifest)?.isUnused === true ? 'none' : 'other';
   }

@@ -39,3 +39,10 @@ test('the seeds that break an invariant in 0.3.0 break none', () => {
     );
   }
 });
+
+test('no failover undoes a restore that is empty, or that a second restart follows', () => {
+  for (const seed of [771230015, 771230106, 771230297]) {
+    const { violations } = playSeed(operations, seed);
+    assert.deepEqual(violations, [], `npm run sim -- ${seed} --operations`);
+  }
+});
