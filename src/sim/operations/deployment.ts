@@ -138,7 +138,9 @@ export class Deployment {
   /** Sends a pipeline once. */
   *ask(instance: Instance, commands: readonly Command[]): Task<Answer[]> {
     const needsLogin = this.settings.login !== 'none' && this.servers.includes(instance);
-    const login = needsLogin ? [['AUTH', 'default', password]] : [];
+    // Redis omits the error of a failed AUTH if an earlier reply is still pending.
+    const logsIn = this.site.kind === 'redis' && commands[0][0] === 'AUTH';
+    const login = needsLogin && !logsIn ? [['AUTH', 'default', password]] : [];
     let answers: Answer[] = [];
     if (!instance.isUp) return answers;
     yield (resume) =>
