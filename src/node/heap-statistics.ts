@@ -10,7 +10,7 @@ const mebibyte = 1024 * 1024;
  * milliseconds. Bun's heap has no hard limit, so slightly stale values are safe.
  */
 const cachedMs = process.versions.bun === undefined ? 0 : 100;
-/** The heap limit on Bun, which is about Node's default: half of the memory, up to this size. */
+/** The default heap limit on Bun is about that of Node: half of the memory, up to this size. */
 const bunLimitBytesMax = 4096 * mebibyte;
 
 let cached: HeapInfo | undefined;
@@ -32,13 +32,19 @@ export function heapStatistics(): HeapInfo {
 function bunStatistics(): HeapInfo {
   const heap = getHeapStatistics();
   const bufferBytes = Math.min(process.memoryUsage().arrayBuffers, heap.external_memory);
-  const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || totalmem());
   return {
     ...heap,
     used_heap_size: heap.used_heap_size - bufferBytes,
     total_heap_size: heap.total_heap_size - bufferBytes,
-    heap_size_limit: Math.min(bunLimitBytesMax, memoryBytes / 2),
+    heap_size_limit: bunLimitBytes(),
   };
+}
+
+function bunLimitBytes(): number {
+  const configured = oldGenerationBytesMax();
+  if (Number.isFinite(configured)) return configured;
+  const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || totalmem());
+  return Math.min(bunLimitBytesMax, memoryBytes / 2);
 }
 
 /** Discards the cached statistics. Call this after a garbage collection. */
