@@ -61,6 +61,8 @@ async function connected(
   const redis = createClient({
     RESP: version,
     socket: { port, host: '127.0.0.1', reconnectStrategy: triesOnce ? false : 10 },
+    // On a busy host, a long pipeline outlasts the default of 5 seconds.
+    commandOptions: { timeout: 60_000 },
     scripts: { take: takeScript },
     functions: { shop: { take } },
     ...options,
