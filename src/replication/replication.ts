@@ -176,7 +176,7 @@ export class Replication {
 
   /** Promotes a replica to primary. */
   promote(): void {
-    if (this.isReplica) this.startupData.promoted();
+    if (this.isReplica) this.startupData.superseded();
     this.#change(becomePrimary(this.#role));
   }
 

@@ -38,13 +38,12 @@ export class StartupData {
   wasReplaced = false;
   readonly #server: ReplicationHost;
   readonly #replication: Replication;
-  /** Undefined once the server has synced with a primary. */
+  /** Undefined once the server has synced with a primary or was promoted. */
   #sinceUs: number | undefined;
   #loaded: Pick<StartupReport, 'position' | 'source'> = { source: 'other', position: undefined };
   /** The counts of writes at start-up, or when the writes so far were given up for a failover. */
   #before = { changes: 0, acknowledged: 0 };
   #wasEmpty = false;
-  #wasFollowed = false;
   #reportedUs: number | undefined;
   #failoverUntilUs = 0;
   #wasReportedEarly = false;
@@ -104,18 +103,9 @@ export class StartupData {
 
   /** Called while a replica is in sync, which shows that no failover has happened. */
   followed(): void {
-    this.#wasFollowed = true;
     if (!this.wasRolledBack || this.awaitsFailover) return;
     this.#failoverUntilUs = 0;
     this.#replication.updateGuard();
-  }
-
-  /**
-   * If this server has already served as a primary without any dispute, whatever it lacks now was
-   * not lost in its restart.
-   */
-  promoted(): void {
-    if (this.#wasFollowed && this.#reportedUs === undefined) this.superseded();
   }
 
   /** Refuses writes from a request for a failover until the demotion is overdue; see (2). */
@@ -127,7 +117,7 @@ export class StartupData {
     return { primary: undefined, readRefusal: undefined, writeRefusal };
   }
 
-  /** Called when the server is in sync with a primary, or is given another history. */
+  /** Called when the server is in sync with a primary, is promoted, or is given another history. */
   superseded(): void {
     this.#sinceUs = undefined;
     this.#reportedUs = undefined;

@@ -30,19 +30,19 @@ test('the sequences make replicas ask for a failover, and refuse to sync', () =>
   }
 });
 
-test('the seeds that break an invariant in 0.3.0 break none', () => {
-  for (const seed of [204, 393, 661, 3988, 5856]) {
-    assert.deepEqual(
-      playSeed(operations, seed).violations,
-      [],
-      `npm run sim -- ${seed} --operations`,
-    );
-  }
-});
+const regressions = {
+  'the seeds that break an invariant in 0.3.0 break none': [204, 393, 661, 3988, 5856],
+  'no failover undoes a restore that is empty, or that a second restart follows': [
+    771230015, 771230106, 771230297,
+  ],
+  'a replica that is promoted after its restart is not rolled back': [880100153, 880100227],
+};
 
-test('no failover undoes a restore that is empty, or that a second restart follows', () => {
-  for (const seed of [771230015, 771230106, 771230297]) {
-    const { violations } = playSeed(operations, seed);
-    assert.deepEqual(violations, [], `npm run sim -- ${seed} --operations`);
-  }
-});
+for (const [name, seeds] of Object.entries(regressions)) {
+  test(name, () => {
+    for (const seed of seeds) {
+      const { violations } = playSeed(operations, seed);
+      assert.deepEqual(violations, [], `npm run sim -- ${seed} --operations`);
+    }
+  });
+}
