@@ -2,7 +2,7 @@
  * Optional files live in the space that necessary files do not need, and give it back in this
  * order:
  *
- *   holders (the spill, a copy in progress) ──▶ the stream's tail ──▶ kept files
+ *   holders (the spill, a copy in progress) ──▶ the stream's tail ──▶ kept files ──▶ a new ledger
  *
  * A kept file is deleted only after a write to its volume has failed, never because of an estimate.
  *
@@ -48,6 +48,8 @@ const copyCauses: readonly KeptCause[] = ['raft-divergence', 'replaced-data'];
 export class Budget {
   /** The number of kept files that were deleted for lack of space, or could not be written. */
   dropped = 0;
+  /** Moves the ledger of the running full sync into memory. Returns false if that is impossible. */
+  releaseLedger = (): boolean => false;
   readonly #host: BudgetHost;
   readonly #directory: KeptFiles;
   readonly #holders = new Set<Holder>();
@@ -102,6 +104,7 @@ export class Budget {
     if (mayHelp(this.#directory.path) && disk.unlinkNow(tail) === undefined) return true;
     if (writer !== undefined) return false;
     if (this.#candidates(path).some((file) => this.#delete(file, path))) return true;
+    if (mayHelp(this.#directory.path) && this.releaseLedger()) return true;
     this.#searchAtUs = monotonicUs() + checkPeriodUs;
     return false;
   }

@@ -14,7 +14,7 @@
  *   data replaced     ──▶ keep: rename the file
  *
  * (1) The file is on disk before the data is dropped, and before the incoming RDB payload can use
- *     up the disk space.
+ *     up the disk space. If the payload then does not fit, the file moves into memory.
  * (2) If the directory is full or not writable, files are kept in memory (`unsaved-files.ts`).
  * (3) For a diskless load, `store` writes the file instead, unless the disk is stalled.
  */
@@ -86,6 +86,7 @@ export class Ledger {
     this.#server = server;
     this.#replication = replication;
     this.#diskCheck = new DiskCheck(server);
+    server.directory.budget.releaseLedger = () => this.#moveIntoMemory();
     this.#slotFiles = new SlotFiles(server, this.#unsavedFiles, (commands) => {
       const { offset } = replication.history;
       return this.#nameOf({ commands, divergedAt: offset, firstOffset: offset, endOffset: offset });
@@ -208,11 +209,12 @@ export class Ledger {
     if (lost === undefined || lost.commands === 0) return undefined;
     const { disk, path } = this.#server.directory;
     const text = ledgerText(lost);
-    const needsDisk = this.#server.config.enumeration('replica-on-rollback') === 'refuse';
+    const needsDisk = this.#needsDisk;
     this.isDeferred = isDiskless && !needsDisk && this.#unsavedFiles.hasRoomFor(text);
     if (this.isDeferred) this.#unsavedText = text;
     const failed = this.isDeferred ? undefined : disk.replaceTextNow(this.#preparedPath, text);
     if (failed === undefined) {
+      this.#server.directory.budget.keptFileAdded();
       this.unsavedCommands = 0;
       return undefined;
     }
@@ -229,6 +231,21 @@ export class Ledger {
       `${commands} commands that exist only on this server cannot be saved (${text.length} ` +
       `bytes in ${path}): ${failed.message}`
     );
+  }
+
+  get #needsDisk(): boolean {
+    return this.#server.config.enumeration('replica-on-rollback') === 'refuse';
+  }
+
+  /** Frees the space of the prepared file; see (1). Returns false if it cannot. */
+  #moveIntoMemory(): boolean {
+    if (this.#lost === undefined || this.#needsDisk) return false;
+    const { disk } = this.#server.platform;
+    const text = disk.loadTextNow(this.#preparedPath);
+    if (text instanceof Failure || !this.#unsavedFiles.hasRoomFor(text)) return false;
+    if (disk.unlinkNow(this.#preparedPath) !== undefined) return false;
+    this.#unsavedText = text;
+    return true;
   }
 
   /** Writes a deferred file, and calls `done`; see (3). Returns a function that cancels both. */

@@ -36,6 +36,7 @@ const regressions = {
     771230015, 771230106, 771230297,
   ],
   'a replica that is promoted after its restart is not rolled back': [880100153, 880100227],
+  'a ledger gives way to the full sync for which it was written': [880101924],
 };
 
 for (const [name, seeds] of Object.entries(regressions)) {
