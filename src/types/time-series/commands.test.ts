@@ -280,3 +280,20 @@ test('a late sample in a large bucket decodes few chunks, and gives the result o
     }
   }
 });
+
+test('a query fails once its result has outgrown a full heap, and a small one still works', () => {
+  const text = 'x'.repeat(50_000);
+  const lines = Array.from({ length: 30 }, (_, i) => `TS.CREATE s${i} LABELS a b text ${text}`);
+  const { ask, engine, show } = after(...lines);
+  const memory = { rssBytes: 0, heapUsedBytes: 0, heapLimitBytes: 100 << 20 };
+  engine.heapUse.measureWith({ memory: () => memory, releaseMemory() {} });
+  const count = (line: string): number => (ask(line) as unknown[]).length;
+  for (const command of ['TS.MGET', 'TS.MRANGE - +']) {
+    const large = `${command} WITHLABELS FILTER a=b`;
+    memory.heapUsedBytes = 80 << 20;
+    assert.equal(count(large), 30);
+    memory.heapUsedBytes = 90 << 20;
+    assert.match(show(large), /^ERR the JavaScript heap has no room for the result/);
+    assert.equal(count(`${command} SELECTED_LABELS a FILTER a=b`), 30);
+  }
+});
