@@ -16,8 +16,6 @@ function heapWith(live: number, cache: number, garbage: number) {
   heap.measureWith({
     memory: () => ({
       rssBytes: 0,
-      heapTotalBytes: 0,
-      externalBytes: 0,
       heapLimitBytes: 100 * unit,
       heapUsedBytes: (state.live + state.cache + state.garbage) * unit,
     }),

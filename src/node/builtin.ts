@@ -8,6 +8,7 @@
 import { createRequire } from 'node:module';
 
 interface Builtins {
+  'bun:jsc': { heapSize(): number };
   'node:child_process': typeof import('node:child_process');
   'node:crypto': typeof import('node:crypto');
   'node:http': typeof import('node:http');

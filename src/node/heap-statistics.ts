@@ -2,21 +2,24 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics, type HeapInfo } from 'node:v8';
 import { resourceLimits } from 'node:worker_threads';
+import { builtin } from './builtin.ts';
 import { monotonicMs } from './timers.ts';
+
+type HeapSize = Pick<HeapInfo, 'used_heap_size' | 'heap_size_limit'>;
 
 const mebibyte = 1024 * 1024;
 /**
- * How long the statistics are cached. Bun walks the whole heap to compute them, which takes
- * milliseconds. Bun's heap has no hard limit, so slightly stale values are safe.
+ * How long the statistics are cached. On Bun, computing them can take milliseconds. Bun's heap has
+ * no hard limit, so slightly stale values are safe.
  */
 const cachedMs = process.versions.bun === undefined ? 0 : 100;
 /** The default heap limit on Bun is about that of Node: half of the memory, up to this size. */
 const bunLimitBytesMax = 4096 * mebibyte;
 
-let cached: HeapInfo | undefined;
+let cached: HeapSize | undefined;
 let cachedAtMs = 0;
 
-export function heapStatistics(): HeapInfo {
+export function heapStatistics(): HeapSize {
   if (cachedMs === 0) return getHeapStatistics();
   if (cached === undefined || monotonicMs() - cachedAtMs >= cachedMs) {
     cached = bunStatistics();
@@ -27,17 +30,21 @@ export function heapStatistics(): HeapInfo {
 
 /**
  * Gives Bun's figures the meaning that they have in V8. Bun counts buffers as heap, which includes
- * the data set, and reports ten times the peak resident size as the limit.
+ * the data set. Its `getHeapStatistics` reports ten times the peak resident size as the limit, and
+ * visits every object, which takes 100 ms for a million.
  */
-function bunStatistics(): HeapInfo {
-  const heap = getHeapStatistics();
-  const bufferBytes = Math.min(process.memoryUsage().arrayBuffers, heap.external_memory);
-  return {
-    ...heap,
-    used_heap_size: heap.used_heap_size - bufferBytes,
-    total_heap_size: heap.total_heap_size - bufferBytes,
-    heap_size_limit: bunLimitBytes(),
-  };
+function bunStatistics(): HeapSize {
+  const usedBytes = Math.max(0, builtin('bun:jsc').heapSize() - bunBufferBytes());
+  return { used_heap_size: usedBytes, heap_size_limit: bunLimitBytes() };
+}
+
+function bunBufferBytes(): number {
+  try {
+    return process.memoryUsage().arrayBuffers;
+  } catch {
+    // No file descriptor is free. This figure needs none, but also includes the text of strings.
+    return getHeapStatistics().external_memory;
+  }
 }
 
 function bunLimitBytes(): number {

@@ -26,10 +26,20 @@ test('the peak stands in for a resident size that cannot be read', async (t) => 
 });
 
 test('memory is resident, and the heap lies within its limit', () => {
-  const { rssBytes, heapUsedBytes, heapTotalBytes, heapLimitBytes } = nodeHost().memory();
+  // Bun measures its heap only during a collection.
+  nodeHost().releaseMemory();
+  const { rssBytes, heapUsedBytes, heapLimitBytes } = nodeHost().memory();
   assert.ok(rssBytes > 1 << 20);
-  assert.ok(heapUsedBytes > 0 && heapUsedBytes <= heapTotalBytes);
-  assert.ok(heapTotalBytes <= heapLimitBytes);
+  assert.ok(heapUsedBytes > 0 && heapUsedBytes <= heapLimitBytes);
+});
+
+test('the heap can be measured without a free file descriptor', (t) => {
+  t.mock.method(process, 'memoryUsage', () => {
+    throw new Error('Failed to get memory usage');
+  });
+  const host = nodeHost();
+  host.releaseMemory();
+  assert.ok(host.memory().heapUsedBytes > 0);
 });
 
 test('buffers change neither the size of the heap nor its limit', () => {

@@ -300,9 +300,7 @@ function memory(): HostMemory {
       return residentBytes();
     },
     heapUsedBytes: heap.used_heap_size,
-    heapTotalBytes: heap.total_heap_size,
     heapLimitBytes: Math.min(heap.heap_size_limit, oldBytesMax),
-    externalBytes: heap.external_memory,
   };
 }
 

@@ -156,15 +156,9 @@ export type KernelSetting =
 export interface HostMemory {
   /** The resident set size of the whole process. */
   readonly rssBytes: number;
-  /** The JavaScript heap: bytes in use, bytes allocated from the system, and the limit. */
+  /** The JavaScript heap: bytes in use, and the limit. */
   readonly heapUsedBytes: number;
-  readonly heapTotalBytes: number;
   readonly heapLimitBytes: number;
-  /**
-   * Off-heap buffers that are referenced from the heap. This excludes the shared buffers that hold
-   * the data set (the arena).
-   */
-  readonly externalBytes: number;
 }
 
 /** CPU time since the process started, in seconds. */

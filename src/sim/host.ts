@@ -77,9 +77,7 @@ export class SimHost implements Host {
     return {
       rssBytes: 64 * mebibyte,
       heapUsedBytes: 16 * mebibyte,
-      heapTotalBytes: 32 * mebibyte,
       heapLimitBytes: 1024 * mebibyte,
-      externalBytes: 0,
     };
   }
 
