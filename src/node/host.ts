@@ -24,6 +24,7 @@ import type {
 } from '../platform/host.ts';
 import { builtin } from './builtin.ts';
 import { collation } from './collation.ts';
+import { trimCHeap } from './direct/system.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { garbageCollector } from './garbage-collector.ts';
 import { forgetHeapStatistics, heapStatistics, oldGenerationBytesMax } from './heap-statistics.ts';
@@ -231,9 +232,14 @@ export function useGarbageCollector(collector: () => void): void {
   collect = collector;
 }
 
-function releaseMemory(): void {
+function releaseMemory(trims = false): void {
   collect ??= garbageCollector();
   collect();
+  if (trims) {
+    // V8 frees dead buffers on another thread. A second collection waits for that.
+    collect();
+    trimCHeap();
+  }
   forgetHeapStatistics();
 }
 

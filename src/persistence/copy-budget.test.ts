@@ -82,3 +82,18 @@ test('a job with few copies is not cancelled because something else has taken th
   assert.equal(judge(0, 50), 'run');
   assert.deepEqual([judge(6, 44), judge(7, 11), judge(11, 7)], ['wait', 'wait', 'cancel']);
 });
+
+test('garbage is collected once the reserve is in use, and writers do not get what it frees', () => {
+  const start = { nowUs: 0, limitBytes, heldBytes: 0, readBytes: 0, streamBytes: 0 };
+  for (const [free, collects, verdict] of [
+    [60, false, 'run'],
+    [40, true, 'wait'],
+  ] as const) {
+    const budget = new CopyBudget(dataBytes, start);
+    budget.judge({ ...start, freeBytes: free * MB });
+    assert.equal(budget.needsCollection, collects);
+    const later = { freeBytes: 160 * MB, heldBytes: 40 * MB, readBytes: dataBytes / 2 };
+    assert.equal(budget.judge({ ...start, ...later }), verdict);
+    assert.equal(budget.needsCollection, false);
+  }
+});

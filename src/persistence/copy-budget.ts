@@ -6,6 +6,8 @@
  * - The rest is granted in proportion to the job's progress, so the waits are short and even.
  * - Without any free memory, a small share of the data is granted all the same. Otherwise a
  *   neighbor that fills the machine would stop all writes, or all saves.
+ * - If the reserve is in use, the runtime's garbage is collected. What that frees is not granted,
+ *   because the garbage will return.
  * - No wait exceeds `waitUsMax`. If the job has not advanced by then, nobody waits until it does.
  * - The job is cancelled only when the memory has really run out, and its copies are large or
  *   keep growing.
@@ -34,6 +36,8 @@ const reserve = { share: 1 / 32, bytesMin: 48 * mebibyte, bytesMax: 512 * mebiby
 const grace = { share: 1 / 64, bytesMin: 2 * mebibyte };
 /** A job reads some blocks twice, so it is assumed always to have this share of the data left. */
 const unreadShareMin = 1 / 16;
+/** About how much memory unreferenced buffers take before V8 collects them. */
+const garbageBytesMax = 128 * mebibyte;
 const waitUsMax = 2_000_000;
 
 export class CopyBudget {
@@ -41,10 +45,13 @@ export class CopyBudget {
   isTight = false;
   /** True if not even half of that copy would fit, so that writers are likely to wait. */
   isNearLimit = false;
+  /** True while more than a quarter of the reserve is in use. */
+  needsCollection = false;
   readonly #dataBytes: number;
   readonly graceBytes: number;
   #last: Progress;
   #creditBytes = Number.POSITIVE_INFINITY;
+  #garbageBytes = 0;
   /** What the snapshot held before memory ran out. */
   #fittingBytes = 0;
   /** The reading at which the current wait began. */
@@ -69,7 +76,9 @@ export class CopyBudget {
       const isLarge = now.heldBytes > Math.max(reserveBytes, toleratedBytes);
       if (isLarge || now.heldBytes - this.#fittingBytes > toleratedBytes) return 'cancel';
     }
-    const roomBytes = now.freeBytes - reserveBytes;
+    this.needsCollection = now.freeBytes < 0.75 * reserveBytes;
+    if (this.needsCollection) this.#garbageBytes = Math.min(garbageBytesMax, now.limitBytes / 8);
+    const roomBytes = now.freeBytes - reserveBytes - this.#garbageBytes;
     this.isTight = roomBytes < this.#dataBytes - now.heldBytes;
     this.isNearLimit = roomBytes < (this.#dataBytes - now.heldBytes) / 2;
     this.#settle(now, roomBytes);

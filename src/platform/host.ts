@@ -58,9 +58,10 @@ export interface Host {
    * Runs the garbage collector to return unreferenced memory to the system. The runtime collects
    * automatically only when its own heap grows, and shared buffers do not count as growth. Without
    * this call, shared buffers might never be freed. The call takes a few milliseconds, or longer
-   * with a large heap.
+   * with a large heap. `trims` also returns the free memory of the C heap where that is possible,
+   * and takes about twice as long.
    */
-  releaseMemory(): void;
+  releaseMemory(trims?: boolean): void;
   /**
    * Like `releaseMemory`, but the collection happens within about a second, and is incremental if
    * the runtime supports that.

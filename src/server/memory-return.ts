@@ -34,6 +34,9 @@ const quietCollections = 2;
  * long, and the heap might belong to an application that embeds the server.
  */
 const quietHeapBytesMax = 64 * 1024 * 1024;
+/** The same limit for collections near the memory limit, which are worth a longer pause. */
+const reliefHeapBytesMax = 256 * 1024 * 1024;
+const reliefPauseUs = 500_000;
 
 export class MemoryReturn {
   readonly #engine: Engine;
@@ -42,6 +45,7 @@ export class MemoryReturn {
   /** When the last collection ended, and how long it took. */
   #lastUs = Number.NEGATIVE_INFINITY;
   #tookUs = 0;
+  #reliefDueUs = Number.NEGATIVE_INFINITY;
   #quietSinceUs: number;
   #commandsBefore = 0;
   /** The number of collections still to run once the server is idle. */
@@ -82,6 +86,18 @@ export class MemoryReturn {
     const { arena } = this.#engine.keyspace;
     arena.purge();
     if (arena.droppedBytes + arena.spareBytes > 0) this.#collect(true);
+  }
+
+  /**
+   * Returns the runtime's garbage when memory is about to run out. Under fast writes, buffers that
+   * were sent or written take more than 100 MB. Can be called in the middle of a command.
+   */
+  relieve(): void {
+    const { monotonicUs } = this.#engine;
+    const startUs = monotonicUs();
+    if (startUs < this.#reliefDueUs) return;
+    if (this.#host.memory().heapUsedBytes < reliefHeapBytesMax) this.#host.releaseMemory(true);
+    this.#reliefDueUs = startUs + Math.max(reliefPauseUs, shareMin * (monotonicUs() - startUs));
   }
 
   #collectWhenQuiet(): void {

@@ -84,11 +84,15 @@ test('a small server completes its save on a machine that others have filled', (
   finish(stage, overwriteAll(node, 'a'));
   const { platform, writePace } = node.server;
   platform.host.memoryChargedBytes = () => platform.host.memoryLimitBytes();
+  let hasTrimmed = false;
+  platform.host.releaseMemory = (trims) => {
+    hasTrimmed ||= trims === true;
+  };
   node.order('CONFIG SET rdb-key-save-delay 6000');
   node.order('BGSAVE');
   finish(stage, overwriteAll(node, 'b'));
   node.await('INFO persistence', /rdb_bgsave_in_progress:0/);
-  assert.ok(writePace.waitedUs > 0);
+  assert.ok(writePace.waitedUs > 0 && hasTrimmed);
   assert.equal(writePace.cancellations, 0);
 });
 

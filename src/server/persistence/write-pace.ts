@@ -89,6 +89,7 @@ export class WritePace {
       snapshots.cancelForMemory();
       return;
     }
+    if (budget.needsCollection) this.#server.memoryReturn.relieve();
     if (verdict === 'wait' && !progress.isHurried) {
       progress.hurry();
       log.write('notice', 'Memory is near its limit. Slowing writes until the snapshot is written');
