@@ -292,7 +292,8 @@ export class Shutdown {
   }
 
   #exit(): void {
-    const { log, platform } = this.#server;
+    const { log, platform, replication } = this.#server;
+    replication.ledger.exiting();
     this.#removePidFile();
     this.#closeListeners();
     this.#server.aof.log.lock.release();

@@ -278,7 +278,7 @@ test('with replica-on-rollback refuse, data is kept until its lost writes are on
   }
 });
 
-test('by default, a ledger that does not fit waits in memory while the server follows', () => {
+function withLedgerInMemory() {
   const shard = new Shard(7, ['one', 'two'], []);
   const [former, promoted] = shard.machines;
   shard.promote(promoted);
@@ -288,6 +288,26 @@ test('by default, a ledger that does not fit waits in memory while the server fo
   shard.until('the former primary follows', () => shard.isLinked(former));
   const { directory } = shard.server(former);
   assert.equal(directory.kept().length, 0);
+  return { directory, former, shard };
+}
+
+test('a shutdown saves a ledger that is in memory, or reports its loss', () => {
+  for (const [moreBytes, outcome] of [
+    [31_000, /has been saved/],
+    [0, /is discarded/],
+  ] as const) {
+    const { former, shard } = withLedgerInMemory();
+    former.disk.quotaBytes += moreBytes;
+    shard.advance(2000);
+    assert.doesNotMatch(former.lines.join(), outcome);
+    former.signal('SIGTERM');
+    shard.advance(2000);
+    assert.match(former.lines.join(), outcome);
+  }
+});
+
+test('by default, a ledger that does not fit waits in memory while the server follows', () => {
+  const { directory, former, shard } = withLedgerInMemory();
   former.disk.quotaBytes = Number.POSITIVE_INFINITY;
   shard.advance(2000);
   assert.equal(directory.kept()[0].cause, 'lost-writes');

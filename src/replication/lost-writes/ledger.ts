@@ -406,7 +406,7 @@ export class Ledger {
     this.#warn(
       `Lost writes: ${commands} commands that the new primary does not have are kept in ` +
         `memory because ${this.#server.directory.path} is ${state}. They ` +
-        `will be lost when this server exits. REPLICATION LEDGER ${name} shows them. They are ` +
+        `may be lost when this server exits. REPLICATION LEDGER ${name} shows them. They are ` +
         'saved as soon as the directory accepts them.',
     );
     this.#server.cluster?.note('writes-lost', `commands=${commands} file=${name} in=memory`);
@@ -421,6 +421,14 @@ export class Ledger {
       this.#isAskingForRoom = false;
       if (refusal === undefined) this.#server.event(() => this.#saveUnsavedFiles());
     });
+  }
+
+  /** Makes a last attempt to save the files held in memory. No snapshot needs the space now. */
+  exiting(): void {
+    this.#saveUnsavedFiles();
+    for (const name of this.#unsavedFiles.names) {
+      this.#warn(`Lost writes: ${name} could not be saved, and is discarded at this shutdown.`);
+    }
   }
 
   /** Tries to write the files held in memory, in case the directory has become writable. */
