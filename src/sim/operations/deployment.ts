@@ -178,7 +178,8 @@ export class Deployment {
   /** Reads the state of all servers, and finds out whether another one has become the primary. */
   *survey(): Task {
     const commands = [['INFO', 'server', 'replication', 'persistence']];
-    if (this.settings.layout === 'cluster') commands.push(['CLUSTER', 'INFO']);
+    // The epoch comes first, because a primary that is demoted in between reports its successor's.
+    if (this.settings.layout === 'cluster') commands.unshift(['CLUSTER', 'INFO']);
     for (const server of this.running) {
       const lines = (yield* this.ask(server, commands)).join('\r\n').split('\r\n');
       const info = new Map(lines.map((line) => line.split(':', 2) as [string, string]));
