@@ -24,7 +24,7 @@ export function installHooks(server: Server): void {
     ended: () => {
       // A save in the middle of a replay would pass for newer than the AOF.
       if (engine.isLoading || server.raft !== undefined) return;
-      if (config.savePoints().length > 0) saving.save();
+      if (config.savePoints().length > 0) saving.save('flushed');
     },
   };
   warnOfIgnoredSettings(config, log);

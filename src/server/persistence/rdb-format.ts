@@ -14,10 +14,16 @@ import type { Server } from '../server.ts';
  */
 const sentCompressedBytesMin = 256;
 
+/**
+ * `flushed` is the file that FLUSHALL saves. The replication offset does not include that command
+ * yet, so the file must not allow a partial resync with a server that still has the keys.
+ */
+export type FileUse = 'file' | 'flushed';
+
 /** Returns the writer options for an RDB file, an AOF base or a diskless full sync. */
 export function rdbFormat(
   server: Server,
-  use: 'file' | 'base' | 'replicas',
+  use: FileUse | 'base' | 'replicas',
   receiver?: RdbReceiver,
 ): RdbWriterOptions {
   const versionMax = receiver?.rdbVersion ?? rdbVersions.redis88;
@@ -43,7 +49,7 @@ export function rdbFormat(
     ['redis-bits', String(platform.host.archBits)],
     ['ctime', String(Math.floor(nowMs / 1000))],
     ['used-mem', String(memory.usedBytes)],
-    ...(use === 'base' ? [] : historyFields(server)),
+    ...(use === 'base' || use === 'flushed' ? [] : historyFields(server)),
     ...server.replication.restart.auxFields(),
     ['aof-base', use === 'base' ? '1' : '0'],
     ...(server.cluster?.slotImports ?? []).map((text): [string, string] => [slotImportField, text]),

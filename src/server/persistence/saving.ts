@@ -29,7 +29,7 @@ import { lackOfMemory, rootsOf } from '../../persistence/snapshot-jobs.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
 import type { AofRelation } from './data-files.ts';
-import { rdbFormat } from './rdb-format.ts';
+import { type FileUse, rdbFormat } from './rdb-format.ts';
 import { cancelled, writeSnapshot, writeSnapshotNow } from './snapshot-files.ts';
 
 /** The delay before retrying a failed save (CONFIG_BGSAVE_RETRY_DELAY). */
@@ -131,9 +131,9 @@ export class Saving {
   }
 
   /** Saves synchronously. */
-  save(): Failure | undefined {
+  save(use: FileUse = 'file'): Failure | undefined {
     const { directory, engine } = this.#server;
-    const plan = this.#plan(directory.temporaryName('save'));
+    const plan = this.#plan(directory.temporaryName('save'), undefined, use);
     const failed =
       writeSnapshotNow(this.#server, plan, { keyDelayUs: this.#keyDelayUs }) ??
       this.#dropIfDisowned(plan) ??
@@ -378,14 +378,14 @@ export class Saving {
 
   // Helpers.
 
-  #plan(temporary: string, receiver?: RdbReceiver): RdbFilePlan {
+  #plan(temporary: string, receiver?: RdbReceiver, use: FileUse = 'file'): RdbFilePlan {
     const { config, engine, platform } = this.#server;
     return {
       directory: platform.host.currentDirectory(),
       temporary,
       target: config.text('dbfilename'),
       databases: rootsOf(engine.keyspace),
-      format: rdbFormat(this.#server, 'file', receiver),
+      format: rdbFormat(this.#server, use, receiver),
       syncsOften: config.bool('rdb-save-incremental-fsync'),
     };
   }

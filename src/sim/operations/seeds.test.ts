@@ -37,6 +37,7 @@ const regressions = {
   ],
   'a replica that is promoted after its restart is not rolled back': [880100153, 880100227],
   'a ledger gives way to the full sync for which it was written': [880101924],
+  'the file that FLUSHALL saves allows no partial resync with older data': [990201776],
 };
 
 for (const [name, seeds] of Object.entries(regressions)) {
