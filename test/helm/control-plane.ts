@@ -71,7 +71,9 @@ export async function startControlPlane(pods: Pods, nodes: number): Promise<void
   );
   const client = ['--kubeconfig=config', '--leader-elect=false', '--secure-port=0'];
   start('kube-controller-manager', ...client, `--controllers=${controllers}`);
-  start('kube-scheduler', ...client);
+  // The scheduler sometimes misses that a pod's claim was bound. By default, it looks at that pod
+  // again after five minutes. With this option it does so at its next sweep, every 30 seconds.
+  start('kube-scheduler', ...client, '--pod-max-in-unschedulable-pods-duration=1s');
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
   await api('POST', '/api/v1/namespaces', { metadata: { name: 'db', labels } });
   for (let i = 0; i < nodes; i++) {
