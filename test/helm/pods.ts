@@ -35,6 +35,7 @@ export class Pods {
       const text = `#!/bin/sh\nexec "${process.execPath}" "${script}" "$@"\n`;
       writeFileSync(join(directory, `redis-${name}`), text, { mode: 0o755 });
     }
+    writeFileSync(join(directory, 'hosts'), '');
     this.publishNames([]);
     execFileSync('mount', ['--bind', join(directory, 'hosts'), '/etc/hosts']);
     execFileSync('mount', ['-t', 'tmpfs', 'none', '/run']);
@@ -62,8 +63,10 @@ export class Pods {
 
   publishNames(names: readonly (readonly [name: string, address: string])[]): void {
     const lines = names.map(([name, address]) => `${address} ${name}\n`);
-    const hosts = `127.0.0.1 localhost\n${lines.join('')}`;
-    if (hosts !== this.#hosts) writeFileSync(join(this.#directory, 'hosts'), hosts);
+    const hosts = `127.0.0.1 localhost\n${lines.join('')}`.padEnd(this.#hosts.length, '\n');
+    if (hosts === this.#hosts) return;
+    // A mounted file cannot be replaced by renaming, and truncating it would make lookups fail.
+    writeFileSync(join(this.#directory, 'hosts'), hosts, { flag: 'r+' });
     this.#hosts = hosts;
   }
 
