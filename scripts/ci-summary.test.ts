@@ -25,6 +25,13 @@ describe('the totals of node --test', () => {
     assert.deepEqual(countTests(spec, 1).notes, ['failed: second (7ms)']);
   });
 
+  test("name the error in a program's output", () => {
+    const output = '    starting\n    TypeError [ERR_X]: no pod\n    Error: later\n';
+    const tap = `not ok 1 - chart\n  ---\n  error: |-\n${output}  ...\n# fail 1\n`;
+    const notes = ['failed: chart: starting: TypeError [ERR_X]: no pod'];
+    assert.deepEqual(countTests(tap, 1).notes, notes);
+  });
+
   test('of a run that died are a failure even when no test failed', () => {
     assert.equal(countTests('# pass 3\n# fail 0\n', 124).failed, 1);
     assert.equal(countTests('tsc: error\n', 2).failed, 1);

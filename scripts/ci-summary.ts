@@ -94,14 +94,19 @@ export function countSeeds(log: string, status: number): Count {
   return status === 0 || failed > 0 ? count : withFailure(count, exitNote(status));
 }
 
-/** The names of failed tests, each with the first line of its error if the log has one. */
+/**
+ * The names of failed tests, each with the first line of its error if the log has one. An error
+ * that quotes the output of a program is followed by that program's first error.
+ */
 function failedTests(log: string): string[] {
   const blocks = log.split(/^(?= *(?:not ok \d+|ok \d+|✖|✔|#|ℹ) )/m);
   const names = blocks.flatMap((block) => {
     const name = /^ *(?:not ok \d+ -|✖) (.+)$/m.exec(block)?.[1];
     if (name === undefined || name === 'failing tests:') return [];
     const error = /^ *error: (?:[|>]-?\s+)?(.+)$/m.exec(block)?.[1];
-    return [`failed: ${name}${error === undefined ? '' : `: ${error}`}`];
+    const quoted = error && /^ +(\w*Error(?: \[\w+\])?: .+)$/m.exec(block)?.[1];
+    const reasons = [...new Set([error, quoted])].filter((reason) => reason !== undefined);
+    return [['failed', name, ...reasons].join(': ')];
   });
   return [...new Set(names)];
 }

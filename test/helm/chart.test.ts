@@ -15,5 +15,5 @@ test('a group from the chart survives drains, a lost volume, scaling and upgrade
   const alone = ['--net', '--mount', '--mount-proc', '--pid', '--fork', '--kill-child'];
   const words = [...alone, process.execPath, script, scratchDirectory(t), tools];
   const { status, stderr, stdout } = spawnSync('unshare', words, { encoding: 'utf8' });
-  assert.equal(status, 0, `${stdout}\n${stderr}`);
+  assert.equal(status, 0, `${stderr}\n${stdout}`);
 });
