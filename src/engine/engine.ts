@@ -593,6 +593,16 @@ export class Engine implements KeyspaceListener {
   }
 
   /**
+   * Ends the unit of the running command, whose handler has propagated all of its changes. Returns
+   * false in a transaction or a script, whose unit must stay whole.
+   */
+  endUnitEarly(): boolean {
+    if (this.context.session.deniesBlocking) return false;
+    if (this.feed !== undefined) this.#unitEnds(this.feed);
+    return true;
+  }
+
+  /**
    * Ends the current unit, which is a group of changes that replicas and the AOF apply atomically.
    * If the command touches arbitrary keys, as SCAN does when it deletes expired keys, its changes
    * are not wrapped in MULTI.

@@ -24,7 +24,10 @@ export function installHooks(server: Server): void {
     ended: () => {
       // A save in the middle of a replay would pass for newer than the AOF.
       if (engine.isLoading || server.raft !== undefined) return;
-      if (config.savePoints().length > 0) saving.save('flushed');
+      if (config.savePoints().length === 0) return;
+      // With an offset from before the command, replicas would take a restart for a rollback.
+      const isInOffset = !server.replication.isReplica && engine.endUnitEarly();
+      saving.save(isInOffset ? 'file' : 'flushed');
     },
   };
   warnOfIgnoredSettings(config, log);

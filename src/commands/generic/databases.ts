@@ -23,9 +23,9 @@ export function flushall(ctx: Context): void {
   const isLazy = isLazyFlush(ctx);
   engine.flushing?.begins();
   ctx.dirty(keyspace.emptyAll(isLazy));
-  engine.flushing?.ended();
   engine.cluster?.flushed();
   propagateAlways(ctx);
+  engine.flushing?.ended();
   ctx.reply.ok();
 }
 

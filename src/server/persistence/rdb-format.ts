@@ -15,8 +15,8 @@ import type { Server } from '../server.ts';
 const sentCompressedBytesMin = 256;
 
 /**
- * `flushed` is the file that FLUSHALL saves. The replication offset does not include that command
- * yet, so the file must not allow a partial resync with a server that still has the keys.
+ * `flushed` is the file that FLUSHALL saves on a replica, in a transaction or in a script. The
+ * replication offset does not match the data then, so the file must not allow a partial resync.
  */
 export type FileUse = 'file' | 'flushed';
 

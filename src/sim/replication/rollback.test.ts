@@ -99,6 +99,29 @@ for (const from of ['empty', 'older'] as const) {
   });
 }
 
+for (const [flush, source] of [
+  [['FLUSHALL'], 'rdb'],
+  [['EVAL', "return redis.call('FLUSHALL')", '0'], undefined],
+] as const) {
+  test(`a restart from the file that ${flush.join(' ')} saves is no rollback`, () => {
+    const { ask, primary, restart, shard, state } = pairOf('empty', semiSync);
+    // After this restart, the two servers also share a former replication ID.
+    ask(primary, 'SAVE');
+    restart(['save 3600', '1']);
+    assert.equal(ask(primary, ...flush), 'OK');
+    restart();
+    assert.deepEqual(state(), { ...untroubled, keys: 0 });
+    assert.equal(shard.server(primary).replication.restart.source, source);
+  });
+}
+
+test('a FLUSHALL that saves a file still waits for its confirmation', () => {
+  const { ask, primary, replica } = pairOf('empty', semiSync);
+  ask(primary, 'CONFIG', 'SET', 'save', '3600 1', 'repl-sync-timeout-ms', '100');
+  replica.stop();
+  assert.match(JSON.stringify(ask(primary, 'FLUSHALL')), /UNCONFIRMED/);
+});
+
 test('a replica that has restarted too keeps its confirmed writes', () => {
   const { ask, primary, replica, restart, shard, state } = pairOf('empty', semiSync);
   ask(replica, 'SAVE');
