@@ -270,6 +270,8 @@ export class Replication {
     const { link } = this;
     const unsaved = link?.hasOwnData === true ? this.ledger.keep() : undefined;
     if (unsaved !== undefined) return unsaved;
+    // If the load is interrupted, a sync with another primary must not report these writes again.
+    this.ledger.settle();
     link?.disown();
     this.dataSource = 'none';
     this.#server.engine.keyspace.ownKeys?.clear();

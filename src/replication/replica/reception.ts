@@ -116,8 +116,11 @@ export class FileReception implements Reception {
 
   static begin(server: ReplicationHost): FileReception | Failure {
     const { disk } = server.directory;
-    const seconds = Math.floor(server.engine.keyspace.nowMs / 1000);
-    const path = server.directory.temporaryPath('sync', seconds);
+    let seconds = Math.floor(server.engine.keyspace.nowMs / 1000);
+    let path: string;
+    // A load that was cancelled in this second may not have deleted its file yet.
+    do path = server.directory.temporaryPath('sync', seconds++);
+    while (!(disk.statNow(path) instanceof Failure));
     const file = disk.openNow(path, 'write');
     return file instanceof Failure ? file : new FileReception(server, file, path);
   }

@@ -46,3 +46,7 @@ test('a replica that resumes at offset 0 knows later which writes of a former pr
     { missesBacklog: true },
   );
 });
+
+test('a failover while a replica loads its payload does not disturb the next full sync', () => {
+  assert.deepEqual(playSeed(maintenance, 424_907_914, 'cluster').violations, []);
+});

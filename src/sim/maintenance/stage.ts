@@ -7,6 +7,7 @@
  *   M2  no server reports lost writes
  *   M3  a server exits after one SIGTERM
  *   M4  in the end, all servers have the same data
+ *   M5  no full sync loses its temporary file
  *   L   the deployment recovers after each round
  */
 import { assert } from '../../base/assert.ts';
@@ -82,6 +83,7 @@ class MaintenanceStage extends Stage<MaintenanceScenario> {
 
   protected override logged(_member: Member, line: string): void {
     if (line.includes('Lost writes')) this.observer.report('M2', line);
+    if (/Can't open .*temp-/.test(line)) this.observer.report('M5', line);
   }
 
   protected finish(): void {
