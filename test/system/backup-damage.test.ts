@@ -60,7 +60,7 @@ async function tool(...args: string[]): Promise<Result> {
  */
 async function makeBackup(t: TestContext, destination: string): Promise<readonly number[]> {
   mkdirSync(destination);
-  const directives = { 'backup-name': 'one', 'backup-changes-every': 2, 'backup-schedule': '10s' };
+  const directives = { 'backup-name': 'one', 'backup-changes-every': 2, 'backup-schedule': '1h' };
   const server = await startServer({
     directives: { ...directives, 'enable-protected-configs': 'yes', dir: scratchDirectory(t) },
   });
@@ -76,8 +76,17 @@ async function makeBackup(t: TestContext, destination: string): Promise<readonly
   const snapshots = (): number =>
     readdirSync(join(destination, 'one')).filter((name) => name.endsWith('.rdb')).length;
   const seconds: number[] = [];
-  while (seconds.length < 7 || snapshots() < 2) {
+  while (seconds.length < 7) {
     while (!(await isSettled())) await server.clock.advance(100);
+    // The clock runs ahead of a slow disk, so a fixed schedule could put a snapshot anywhere.
+    if (seconds.length === 5) {
+      await client.run('CONFIG', 'SET', 'backup-schedule', '10s');
+      const isRunning = async (): Promise<boolean> =>
+        (await client.run('INFO', 'persistence')).includes('backup_in_progress:1');
+      while (snapshots() < 2 && !(await isRunning())) await server.clock.advance(100);
+      await client.run('CONFIG', 'SET', 'backup-schedule', '1h');
+      while (snapshots() < 2) await server.clock.advance(100);
+    }
     seconds.push(Math.floor(server.clock.now().getTime() / 1000));
     await client.run('RPUSH', 'seconds', String(seconds.at(-1)));
     await server.clock.advance(1000);
