@@ -32,8 +32,10 @@ export const layers: readonly Layer[] = [
   { layer: 12, directories: ['sim'], pure: true },
   { layer: 12, directories: ['node', 'tools', 'options'], pure: false },
   { layer: 1, directories: ['local-socket', 'in-process'], pure: false },
-  // The console runs in a browser, so it may import only the lowest layer.
-  { layer: 1, directories: ['console'], pure: false },
+  // These run in a browser, so they have to stay below the engine.
+  { layer: 1, directories: ['replies'], pure: false },
+  { layer: 2, directories: ['doctor'], pure: false },
+  { layer: 3, directories: ['console'], pure: false },
   { layer: 13, directories: ['testkit', 'embedded'], pure: false },
   { layer: 14, directories: ['programs'], pure: false },
   { layer: 15, directories: ['bin'], pure: false },

@@ -37,8 +37,7 @@ const unitPaths = [
     'src',
     `base cluster commands console embedded engine in-process keyspace link local-socket lua memory
      node options persistence platform programs raft replication resp scripting sentinel server
-     shards
-     services structures testkit/live values`,
+     replies shards services structures testkit/live values`,
   ),
 ];
 

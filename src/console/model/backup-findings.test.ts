@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Info } from '../../replies/info.ts';
 import { findingsOf } from './findings.ts';
 import { History } from './history.ts';
-import { Info } from './info.ts';
 
 function findings(...fields: string[]): string[] {
   const info = new Info(fields.map((field) => `backup_${field}`).join('\r\n'));

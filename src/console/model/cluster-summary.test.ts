@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Info } from '../../replies/info.ts';
 import { clusterSummary } from './cluster-summary.ts';
 import { findingsOf } from './findings.ts';
 import { History } from './history.ts';
-import { Info } from './info.ts';
 import type { Topology, TopologyNode } from './topology.ts';
 
 function shard(keys: number, health?: string, ageSeconds = 0): string {

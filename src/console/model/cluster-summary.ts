@@ -2,11 +2,11 @@
  * Sums up the keys and the backups of a cluster. Each shard is represented by its primary, which
  * also knows the state of the backups that one of its replicas makes.
  */
-import { backupFindings, backupText } from './backup-findings.ts';
-import type { Finding } from './findings.ts';
-import { Info } from './info.ts';
+import { backupFindings, backupText } from '../../doctor/backup-findings.ts';
+import type { Finding } from '../../doctor/health-findings.ts';
+import { Info } from '../../replies/info.ts';
+import { counted, grouped, unknown } from '../../replies/units.ts';
 import { ownersOf, type Topology } from './topology.ts';
-import { counted, grouped, unknown } from './units.ts';
 
 /** `own` is the INFO of the node that serves the console. */
 export function clusterSummary({ nodes }: Topology, own: Info): { keys: string; backups: string } {

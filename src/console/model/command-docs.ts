@@ -1,7 +1,7 @@
 /** Command completion and argument hints for the prompt, based on COMMAND DOCS. */
 import { type DocArgument, describeArguments, describeRest } from '../../base/argument-hints.ts';
 import { splitWords } from '../../base/words.ts';
-import { bytesOf, fieldsOf, listOf, pairsOf, type Reply } from './reply.ts';
+import { bytesOf, fieldsOf, listOf, pairsOf, type Reply } from '../../replies/reply.ts';
 
 export interface CommandDoc {
   /** In upper case, such as `CONFIG GET`. */

@@ -2,7 +2,7 @@
  * Computes the time spent per command between two INFO replies. If there is only one reply, the
  * time is counted from the start of the server.
  */
-import type { Info } from './info.ts';
+import type { Info } from '../../replies/info.ts';
 
 export interface CommandTime {
   /** The name as in INFO, such as `config|get`. */

@@ -8,9 +8,17 @@
  *     other order, renaming the only element would delete the key and its TTL.
  */
 import { byteText } from '../../base/byte-text.ts';
+import {
+  bytesOf,
+  errorOf,
+  isTruncated,
+  listOf,
+  numberOf,
+  pairsOf,
+  type Reply,
+} from '../../replies/reply.ts';
+import { micros, unknown } from '../../replies/units.ts';
 import type { Change, Words } from './edits.ts';
-import { bytesOf, errorOf, isTruncated, listOf, numberOf, pairsOf, type Reply } from './reply.ts';
-import { micros, unknown } from './units.ts';
 
 export interface Element {
   /** Unique among the elements of a value. */

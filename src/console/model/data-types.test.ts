@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Reply } from '../../replies/reply.ts';
 import type { Words } from './edits.ts';
 import {
   isWritten,
@@ -11,7 +12,6 @@ import {
   type TreeNode,
 } from './json-tree.ts';
 import { infoFacts } from './key-types.ts';
-import type { Reply } from './reply.ts';
 import { indexInfo, ownerOf, readResults } from './search.ts';
 import { lastPeriod, readPoints, seriesInfo, timestampText } from './series.ts';
 

@@ -2,23 +2,15 @@
  * Computes findings: the problems that an operator should look at, most severe first. Each finding
  * quotes the relevant metric and links to the console view that has the details.
  */
-import { diskFailures } from '../../base/promotion.ts';
-import { backupFindings } from './backup-findings.ts';
+import { backupFindings } from '../../doctor/backup-findings.ts';
+import { type Finding, healthFindings } from '../../doctor/health-findings.ts';
+import type { Info } from '../../replies/info.ts';
+import { bytes, count, counted, micros } from '../../replies/units.ts';
 import { shardBackupFindings } from './cluster-summary.ts';
 import type { History } from './history.ts';
-import type { Info } from './info.ts';
-import { memberFindings } from './raft.ts';
 import type { SlowCommand } from './slow-log.ts';
 import type { Topology } from './topology.ts';
 import { topologyFindings } from './topology-findings.ts';
-import { bytes, count, counted, micros, span } from './units.ts';
-
-export interface Finding {
-  readonly level: 'bad' | 'warn';
-  readonly text: string;
-  /** The console view that has the details, such as `commands?tab=slow`. */
-  readonly view?: string;
-}
 
 export interface Observed {
   readonly info: Info;
@@ -43,55 +35,6 @@ export function findingsOf(observed: Observed): Finding[] {
     speed(observed),
   ].flat();
   return found.sort((a, b) => Number(b.level === 'bad') - Number(a.level === 'bad'));
-}
-
-/** The failures that one node's INFO shows. */
-export function healthFindings(info: Info): Finding[] {
-  return [...data(info), ...link(info), ...memberFindings(info)];
-}
-
-function data(info: Info): Finding[] {
-  const found: Finding[] = [];
-  const bad = (text: string, view = 'events'): void => {
-    found.push({ level: 'bad', text, view });
-  };
-  if (info.text('loading') === '1')
-    bad('The server is loading its data set and rejects most commands.');
-  const failures = diskFailures((name) => info.text(name));
-  if (failures.includes('rdb_last_bgsave_status')) {
-    bad('The last RDB save failed. See the server log for the cause.');
-  }
-  if (info.text('aof_last_bgrewrite_status') === 'err') {
-    bad('The last AOF rewrite failed. See the server log for the cause.');
-  }
-  if (info.text('sentinel_tilt') === '1') bad('Sentinel is in TILT mode and starts no failovers.');
-  if (failures.includes('aof_last_write_status')) {
-    bad('The append-only file cannot be written, so writes are rejected.');
-  }
-  if (info.text('cluster_state') === 'fail') {
-    bad('The cluster is down: some slots are not served by any node.', 'topology');
-  }
-  for (const [, group] of info.rows('master')) {
-    const [name, status] = [group.get('name'), group.get('status')];
-    const isDown = status !== undefined && status !== 'ok';
-    if (isDown) bad(`The primary of ${name} is not responding (${status}).`, 'topology');
-  }
-  return found;
-}
-
-function link(info: Info): Finding[] {
-  if (info.text('role') === 'slave' && info.text('master_link_status') === 'down') {
-    const seconds = info.number('master_link_down_since_seconds');
-    const since = seconds > 0 ? ` for ${span(seconds)}` : '';
-    const primary = `${info.text('master_host')}:${info.text('master_port')}`;
-    return [{ level: 'bad', text: `No link to the primary ${primary}${since}.`, view: 'topology' }];
-  }
-  const late = [...info.rows('slave')].filter(([, row]) => row.get('state') !== 'online');
-  return late.map(([, row]) => ({
-    level: 'warn',
-    text: `The replica ${row.get('ip')}:${row.get('port')} is not in sync yet.`,
-    view: 'topology',
-  }));
 }
 
 function limits({ history, info }: Observed): Finding[] {

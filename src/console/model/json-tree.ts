@@ -5,8 +5,9 @@
  * (2) Each value is requested by its own path. A wildcard would attach values to the wrong names if
  *     another client changed the document between two commands.
  */
+
+import { bytesOf, isTruncated, listOf, numberOf, type Reply } from '../../replies/reply.ts';
 import type { Basis, Change, Words } from './edits.ts';
-import { bytesOf, isTruncated, listOf, numberOf, type Reply } from './reply.ts';
 
 /** One segment of a JSON path: a member name as a byte string, or an array index. */
 export type Step = string | number;

@@ -1,6 +1,6 @@
 /** Display names of the module types, and formatting of the replies to commands such as BF.INFO. */
-import { bytesOf, numberOf, pairsOf, type Reply } from './reply.ts';
-import { bytes, grouped, unknown } from './units.ts';
+import { bytesOf, numberOf, pairsOf, type Reply } from '../../replies/reply.ts';
+import { bytes, grouped, unknown } from '../../replies/units.ts';
 
 export const jsonType = 'ReJSON-RL';
 export const seriesType = 'TSDB-TYPE';

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Info } from '../../replies/info.ts';
+import { redirectionOf, replyLines } from '../../replies/reply.ts';
+import { bytes, count, micros, span } from '../../replies/units.ts';
+import { readRefusals, readUsers } from '../../replies/users.ts';
 import { commandTimes } from './command-time.ts';
 import { containers } from './containers.ts';
 import { commandsOf } from './edits.ts';
 import { findingsOf } from './findings.ts';
 import { grouped } from './groups.ts';
 import { History } from './history.ts';
-import { Info } from './info.ts';
-import { redirectionOf, replyLines } from './reply.ts';
 import { isCut } from './slow-log.ts';
 import { hexLines, indentedJson } from './string-forms.ts';
 import { bucketsOf } from './time-line.ts';
-import { bytes, count, micros, span } from './units.ts';
-import { readRefusals, readUsers } from './users.ts';
 
 test('numbers have units and three digits', () => {
   assert.deepEqual([0, 7.126, 99.96, 9999, 12_345, 1e6, 2.5e9].map(count), [

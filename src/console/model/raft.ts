@@ -1,9 +1,9 @@
 /** Findings and plans for a Raft group. */
 import { unicodeText } from '../../base/byte-text.ts';
-import type { Finding } from './findings.ts';
-import type { Info } from './info.ts';
+import type { Finding } from '../../doctor/health-findings.ts';
+import type { Info } from '../../replies/info.ts';
+import { bytes, counted } from '../../replies/units.ts';
 import type { Plan, Topology, TopologyNode } from './topology.ts';
-import { bytes, counted } from './units.ts';
 
 /** Describes this member for the Overview. Returns undefined outside Raft mode. */
 export function memberFacts(info: Info): Record<'role' | 'log' | 'forwarding', string> | undefined {
@@ -23,13 +23,6 @@ export function memberFacts(info: Info): Record<'role' | 'log' | 'forwarding', s
     log,
     forwarding: `${commands} sent to the leader, whose charts count them`,
   };
-}
-
-/** Returns the problems that this member's INFO shows. */
-export function memberFindings(info: Info): Finding[] {
-  if (info.text('raft_disk_status') !== 'err') return [];
-  const text = 'This member cannot write its Raft log or snapshot. See the server log.';
-  return [{ level: 'bad', text, view: 'events' }];
 }
 
 /** Returns the problems of the group, apart from members that are down. */

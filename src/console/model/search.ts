@@ -1,6 +1,5 @@
 /** Reads search indexes, their indexing failures and pages of query results. */
 import { keySlot } from '../../base/crc16.ts';
-import type { Words } from './edits.ts';
 import {
   bytesOf,
   errorOf,
@@ -10,9 +9,10 @@ import {
   numberOf,
   pairsOf,
   type Reply,
-} from './reply.ts';
+} from '../../replies/reply.ts';
+import { unknown } from '../../replies/units.ts';
+import type { Words } from './edits.ts';
 import type { TopologyNode } from './topology.ts';
-import { unknown } from './units.ts';
 
 export const resultsPerPage = 20;
 const returnedFieldsMax = 12;

@@ -6,9 +6,10 @@
  * (2) Timestamps have 63 bits, so they are bigints.
  * (3) An empty bucket or a NaN value is represented as null, which is drawn as a gap.
  */
+
+import { bytesOf, fieldsOf, listOf, numberOf, pairsOf, type Reply } from '../../replies/reply.ts';
+import { day, span, timeOfDay, unknown } from '../../replies/units.ts';
 import type { Words } from './edits.ts';
-import { bytesOf, fieldsOf, listOf, numberOf, pairsOf, type Reply } from './reply.ts';
-import { day, span, timeOfDay, unknown } from './units.ts';
 
 const pointsMax = 500;
 

@@ -1,5 +1,5 @@
 /** Entries of the slow log. */
-import { bytesOf, listOf, numberOf, type Reply } from './reply.ts';
+import { bytesOf, listOf, numberOf, type Reply } from '../../replies/reply.ts';
 
 export interface SlowCommand {
   readonly id: number;

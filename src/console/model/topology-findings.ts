@@ -1,11 +1,10 @@
 /** Detects problems (findings) that involve other nodes and that one node's INFO does not show. */
 import { unicodeText } from '../../base/byte-text.ts';
-import type { Finding } from './findings.ts';
+import type { Finding } from '../../doctor/health-findings.ts';
+import { counted, listed } from '../../replies/units.ts';
 import { groupFindings } from './raft.ts';
 import { slotCount, stateText, type Topology, type TopologyNode } from './topology.ts';
-import { counted } from './units.ts';
 
-const namedMax = 3;
 const view = 'topology';
 
 type NodeState = Pick<TopologyNode, 'address' | 'state'>;
@@ -37,7 +36,7 @@ export function topologyFindings(topology: Topology): Finding[] {
   return found;
 }
 
-export function downFindings(nodes: readonly NodeState[]): Finding[] {
+function downFindings(nodes: readonly NodeState[]): Finding[] {
   const of = (state: NodeState['state'], level: Finding['level']): Finding[] => {
     const some = nodes.filter((node) => node.state === state);
     if (some.length === 0) return [];
@@ -46,16 +45,10 @@ export function downFindings(nodes: readonly NodeState[]): Finding[] {
   return [...of('failed', 'bad'), ...of('suspected', 'warn')];
 }
 
-export function noReplicaFindings(primaries: readonly { address: string }[]): Finding[] {
+function noReplicaFindings(primaries: readonly { address: string }[]): Finding[] {
   if (primaries.length === 0) return [];
   const text = `${subject('Primary', primaries, 'has', 'have')} no replica to fail over to.`;
   return [{ level: 'warn', text, view }];
-}
-
-/** Joins names: `a, b`, or `a, b, c and 2 more`. */
-export function listed(names: readonly string[], max = namedMax): string {
-  const more = names.length > max ? ` and ${names.length - max} more` : '';
-  return names.slice(0, max).join(', ') + more;
 }
 
 /** Returns the start of a sentence: `Node a:1 is`, or `Nodes a:1, b:1, c:1 and 2 more are`. */

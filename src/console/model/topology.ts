@@ -5,7 +5,7 @@
  * (1) A plan is based on the last known topology. If the topology has changed since then, the
  *     plan's commands fail on the server.
  */
-import { bytes, counted } from './units.ts';
+import { bytes, counted } from '../../replies/units.ts';
 
 export type SlotRange = readonly [number, number];
 

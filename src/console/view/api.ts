@@ -6,8 +6,9 @@
  * (2) If a response shows that the login session has ended, `sessionEnded` is called once and the
  *     page returns to the login form.
  */
+
+import { errorOf, type Reply } from '../../replies/reply.ts';
 import type { HistoryPart } from '../model/history.ts';
-import { errorOf, type Reply } from '../model/reply.ts';
 import type { Kind, Missing, Topology } from '../model/topology.ts';
 
 export class ApiError extends Error {

@@ -5,7 +5,7 @@
  */
 import type { ComponentType, VNode } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { shownText } from '../model/text.ts';
+import { shownText } from '../../replies/text.ts';
 import { logOut, type Session } from './api.ts';
 import { Commands } from './commands.tsx';
 import { Events } from './events.tsx';

@@ -1,6 +1,7 @@
 /** Applies a user's edit to the value of a key. The edit is applied completely or not at all. */
+
+import { bytesOf, errorOf, listOf, numberOf, type Reply } from '../../replies/reply.ts';
 import { type Change, changedText, commandsOf } from '../model/edits.ts';
-import { bytesOf, errorOf, listOf, numberOf, type Reply } from '../model/reply.ts';
 import { ApiError, type CommandTarget, run, runAll, runOne } from './api.ts';
 import type { May } from './may.ts';
 

@@ -5,7 +5,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import { shown, timeOfDay, type Unit } from '../model/units.ts';
+import { shown, timeOfDay, type Unit } from '../../replies/units.ts';
 
 export interface Line {
   readonly name: string;

@@ -1,9 +1,9 @@
 /** The list of connected clients, and a short MONITOR session for one of them. */
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
+import { bytesOf } from '../../replies/reply.ts';
+import { bytes, counted, span, timeOfDay } from '../../replies/units.ts';
 import { type ClientRow, readClients } from '../model/client-list.ts';
-import { bytesOf } from '../model/reply.ts';
-import { bytes, counted, span, timeOfDay } from '../model/units.ts';
 import { readWatched, runOne, type WatchedCommand, watch } from './api.ts';
 import { textOf, useLoaded } from './hooks.ts';
 import { useMay } from './may.ts';

@@ -2,10 +2,10 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { unicodeText } from '../../base/byte-text.ts';
-import { bytesOf, fieldsOf, numberOf } from '../model/reply.ts';
+import { bytesOf, fieldsOf, numberOf } from '../../replies/reply.ts';
+import { promptCommand, shellCommand, shownText } from '../../replies/text.ts';
+import { micros, moment, momentWidth } from '../../replies/units.ts';
 import { isCut, readSlowLog, type SlowCommand } from '../model/slow-log.ts';
-import { promptCommand, shellCommand, shownText } from '../model/text.ts';
-import { micros, moment, momentWidth } from '../model/units.ts';
 import { runOne, type Session } from './api.ts';
 import type { ViewProps } from './app.tsx';
 import { Clients } from './clients.tsx';

@@ -1,11 +1,11 @@
 /** Runs the checks of `starling doctor` through the console's server, and shows the report. */
 import type { VNode } from 'preact';
-import { diagnose } from '../model/doctor/diagnosis.ts';
-import type { Transport } from '../model/doctor/node.ts';
-import { eventTitles } from '../model/doctor/report.ts';
-import { survey } from '../model/doctor/survey.ts';
-import { errorOf } from '../model/reply.ts';
-import { listed } from '../model/topology-findings.ts';
+import { diagnose } from '../../doctor/diagnosis.ts';
+import type { Transport } from '../../doctor/node.ts';
+import { eventTitles } from '../../doctor/report.ts';
+import { survey } from '../../doctor/survey.ts';
+import { errorOf } from '../../replies/reply.ts';
+import { listed } from '../../replies/units.ts';
 import { ApiError, run } from './api.ts';
 import { useLoaded } from './hooks.ts';
 import { Failure, Loading } from './parts.tsx';

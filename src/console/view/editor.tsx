@@ -1,11 +1,11 @@
 /**
  * Input fields for byte strings. A value that contains bytes that cannot be typed is shown with
- * escape sequences (see model/text.ts). The user can also turn on escape sequences for any field.
+ * escape sequences (see replies/text.ts). The user can also turn on escape sequences for any field.
  */
 import type { VNode } from 'preact';
 import { useId, useState } from 'preact/hooks';
 import { quoteText } from '../../base/words.ts';
-import { bytesOfDraft, type Draft, draftOf } from '../model/text.ts';
+import { bytesOfDraft, type Draft, draftOf } from '../../replies/text.ts';
 import { Action, Dialog } from './parts.tsx';
 
 export interface BytesFieldProps {

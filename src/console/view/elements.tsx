@@ -4,9 +4,9 @@
  */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { count } from '../../replies/units.ts';
 import type { Container, Element, Page } from '../model/containers.ts';
 import type { Change } from '../model/edits.ts';
-import { count } from '../model/units.ts';
 import { run, runOne } from './api.ts';
 import { makeChange } from './changes.ts';
 import { Editor } from './editor.tsx';

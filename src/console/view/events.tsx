@@ -4,9 +4,9 @@
  */
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { counted, moment, momentWidth, span } from '../../replies/units.ts';
 import { type Bucket, bucketsOf, kinds } from '../model/time-line.ts';
 import type { Missing } from '../model/topology.ts';
-import { counted, moment, momentWidth, span } from '../model/units.ts';
 import { readEvents, type ServerEvent } from './api.ts';
 import type { ViewProps } from './app.tsx';
 import { linkTo, noteInLink, useLoaded } from './hooks.ts';

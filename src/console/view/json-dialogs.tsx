@@ -1,5 +1,7 @@
 /** The dialogs that show, replace, add and remove one value of a JSON document. */
 import type { VNode } from 'preact';
+import { shownText } from '../../replies/text.ts';
+import { bytes } from '../../replies/units.ts';
 import type { Change } from '../model/edits.ts';
 import {
   addition,
@@ -12,8 +14,6 @@ import {
   type TreeNode,
 } from '../model/json-tree.ts';
 import { indentedJson } from '../model/string-forms.ts';
-import { shownText } from '../model/text.ts';
-import { bytes } from '../model/units.ts';
 import { runAll } from './api.ts';
 import { makeChange } from './changes.ts';
 import { Editor } from './editor.tsx';

@@ -2,6 +2,8 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { byteText } from '../../base/byte-text.ts';
+import { shownText } from '../../replies/text.ts';
+import { bytes, counted, grouped, unknown } from '../../replies/units.ts';
 import {
   isContainer,
   memberNames,
@@ -10,8 +12,6 @@ import {
   type Step,
   type TreeNode,
 } from '../model/json-tree.ts';
-import { shownText } from '../model/text.ts';
-import { bytes, counted, grouped, unknown } from '../model/units.ts';
 import { runAll, runOne } from './api.ts';
 import { type Loaded, useLoaded } from './hooks.ts';
 import { JsonDialog, type JsonEdit } from './json-dialogs.tsx';

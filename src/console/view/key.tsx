@@ -1,11 +1,11 @@
 /** The panel for the selected key: its metadata, value and actions. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { bytesOf, fieldsOf, numberOf } from '../../replies/reply.ts';
+import { promptCommand, shellCommand, shownText } from '../../replies/text.ts';
+import { bytes, count, counted, span, unknown } from '../../replies/units.ts';
 import { containers } from '../model/containers.ts';
 import { infoFacts, jsonType, moduleTypes, seriesType, typeLabel } from '../model/key-types.ts';
-import { bytesOf, fieldsOf, numberOf } from '../model/reply.ts';
-import { promptCommand, shellCommand, shownText } from '../model/text.ts';
-import { bytes, count, counted, span, unknown } from '../model/units.ts';
 import { type CommandTarget, run, runOne } from './api.ts';
 import { Editor } from './editor.tsx';
 import { ElementsOf } from './elements.tsx';

@@ -2,12 +2,12 @@
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { byteText } from '../../base/byte-text.ts';
+import { bytesOf } from '../../replies/reply.ts';
+import { prefixPattern, shownText } from '../../replies/text.ts';
+import { bytes, count, counted, micros } from '../../replies/units.ts';
 import { containers } from '../model/containers.ts';
 import { type Group, grouped } from '../model/groups.ts';
 import { moduleTypes, typeLabel } from '../model/key-types.ts';
-import { bytesOf } from '../model/reply.ts';
-import { prefixPattern, shownText } from '../model/text.ts';
-import { bytes, count, counted, micros } from '../model/units.ts';
 import { readTopology, runOne } from './api.ts';
 import type { ViewProps } from './app.tsx';
 import { noteInLink, readRoute, useLoaded } from './hooks.ts';

@@ -4,10 +4,10 @@
  */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { bytesOf, fieldsOf, listOf, numberOf, pairsOf, type Reply } from '../../replies/reply.ts';
+import { bytes, count, counted, micros } from '../../replies/units.ts';
 import { typeLabel } from '../model/key-types.ts';
-import { bytesOf, fieldsOf, listOf, numberOf, pairsOf, type Reply } from '../model/reply.ts';
 import type { Missing } from '../model/topology.ts';
-import { bytes, count, counted, micros } from '../model/units.ts';
 import { runOne } from './api.ts';
 import { textOf, useLoaded } from './hooks.ts';
 import type { KeyScope } from './keys.tsx';

@@ -6,9 +6,9 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { unicodeText } from '../../base/byte-text.ts';
-import { bytesOf, fieldsOf, listOf } from '../model/reply.ts';
+import { bytesOf, fieldsOf, listOf } from '../../replies/reply.ts';
+import { counted } from '../../replies/units.ts';
 import { type SlotRange, slotCount, type TopologyNode } from '../model/topology.ts';
-import { counted } from '../model/units.ts';
 import { runOne } from './api.ts';
 import { useLoaded } from './hooks.ts';
 import { Failure } from './parts.tsx';

@@ -5,9 +5,9 @@
  */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { errorOf } from '../../replies/reply.ts';
+import { shellCommand } from '../../replies/text.ts';
 import { additionPlan } from '../model/raft.ts';
-import { errorOf } from '../model/reply.ts';
-import { shellCommand } from '../model/text.ts';
 import { managedAs, reachablePrimaries, type Topology } from '../model/topology.ts';
 import { readTopology, run, runOne, type Session } from './api.ts';
 import { Action, CopyButton, Dialog } from './parts.tsx';

@@ -2,8 +2,9 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { unicodeText } from '../../base/byte-text.ts';
+import { bytesOf, fieldsOf, listOf } from '../../replies/reply.ts';
+import { bytes, count, counted, grouped, timeOfDay } from '../../replies/units.ts';
 import { transferPlan } from '../model/raft.ts';
-import { bytesOf, fieldsOf, listOf } from '../model/reply.ts';
 import {
   failoverPlan,
   lastSlots,
@@ -17,7 +18,6 @@ import {
   type Topology,
   type TopologyNode,
 } from '../model/topology.ts';
-import { bytes, count, counted, grouped, timeOfDay } from '../model/units.ts';
 import { runOne, type Session } from './api.ts';
 import { useLoaded } from './hooks.ts';
 import { useMay } from './may.ts';

@@ -3,18 +3,19 @@
  */
 import type { VNode } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
-import { backupText } from '../model/backup-findings.ts';
+import { backupText } from '../../doctor/backup-findings.ts';
+import type { Finding } from '../../doctor/health-findings.ts';
+import { Info } from '../../replies/info.ts';
+import { bytesOf, errorOf } from '../../replies/reply.ts';
+import { shownText } from '../../replies/text.ts';
+import { bytes, count, counted, grouped, micros, span, type Unit } from '../../replies/units.ts';
 import { clusterSummary } from '../model/cluster-summary.ts';
 import { type CommandTime, commandTimes } from '../model/command-time.ts';
-import { type Finding, findingsOf } from '../model/findings.ts';
+import { findingsOf } from '../model/findings.ts';
 import { History, secondsMs } from '../model/history.ts';
-import { Info } from '../model/info.ts';
 import { memberFacts } from '../model/raft.ts';
-import { bytesOf, errorOf } from '../model/reply.ts';
 import { readSlowLog, type SlowCommand } from '../model/slow-log.ts';
-import { shownText } from '../model/text.ts';
 import type { Topology } from '../model/topology.ts';
-import { bytes, count, counted, grouped, micros, span, type Unit } from '../model/units.ts';
 import { readHistory, readTopology, run } from './api.ts';
 import type { ViewProps } from './app.tsx';
 import { Chart } from './chart.tsx';

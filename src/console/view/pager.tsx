@@ -1,6 +1,6 @@
 /** The controls for moving between the pages of a long list. */
 import type { VNode } from 'preact';
-import { grouped } from '../model/units.ts';
+import { grouped } from '../../replies/units.ts';
 
 interface PagerProps {
   readonly label: string;

@@ -6,7 +6,7 @@
  */
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import { piecesOf } from '../model/text.ts';
+import { piecesOf } from '../../replies/text.ts';
 import type { Missing } from '../model/topology.ts';
 import { linkTo, textOf } from './hooks.ts';
 

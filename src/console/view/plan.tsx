@@ -4,7 +4,7 @@
  */
 import type { VNode } from 'preact';
 import { unicodeText } from '../../base/byte-text.ts';
-import { promptCommand, shellCommand } from '../model/text.ts';
+import { promptCommand, shellCommand } from '../../replies/text.ts';
 import type { Plan, Step } from '../model/topology.ts';
 import { runOne, type Session } from './api.ts';
 import { Action, CopyButton } from './parts.tsx';

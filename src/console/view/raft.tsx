@@ -1,9 +1,9 @@
 /** The parts of the Topology view that only a Raft group has: its state and its elections. */
 import type { VNode } from 'preact';
 import { unicodeText } from '../../base/byte-text.ts';
-import { bytesOf, fieldsOf, listOf } from '../model/reply.ts';
+import { bytesOf, fieldsOf, listOf } from '../../replies/reply.ts';
+import { grouped, timeOfDay } from '../../replies/units.ts';
 import type { Group } from '../model/topology.ts';
-import { grouped, timeOfDay } from '../model/units.ts';
 import { runOne } from './api.ts';
 import { useLoaded } from './hooks.ts';
 import { Bytes } from './parts.tsx';

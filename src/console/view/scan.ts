@@ -6,7 +6,7 @@
  * (2) The search reports how many keys it has scanned, because the result may be partial.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { bytesOf, listOf, numberOf } from '../model/reply.ts';
+import { bytesOf, listOf, numberOf } from '../../replies/reply.ts';
 import type { Missing } from '../model/topology.ts';
 import { type CommandTarget, run, runOne } from './api.ts';
 import { textOf } from './hooks.ts';

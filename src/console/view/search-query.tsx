@@ -2,9 +2,9 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { byteText, unicodeText } from '../../base/byte-text.ts';
+import { shownText } from '../../replies/text.ts';
+import { grouped, unknown } from '../../replies/units.ts';
 import { type IndexInfo, type Query, readResults, resultsPerPage } from '../model/search.ts';
-import { shownText } from '../model/text.ts';
-import { grouped, unknown } from '../model/units.ts';
 import { runOne } from './api.ts';
 import { noteInLink, readRoute, useLoaded } from './hooks.ts';
 import { Pager } from './pager.tsx';

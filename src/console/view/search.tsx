@@ -5,9 +5,9 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { byteText } from '../../base/byte-text.ts';
-import { bytesOf, listOf } from '../model/reply.ts';
+import { bytesOf, listOf } from '../../replies/reply.ts';
+import { bytes, count, grouped } from '../../replies/units.ts';
 import { failuresOf, type IndexInfo, indexInfo, ownerOf } from '../model/search.ts';
-import { bytes, count, grouped } from '../model/units.ts';
 import { readTopology, run, runOne } from './api.ts';
 import type { ViewProps } from './app.tsx';
 import { noteInLink, useLoaded } from './hooks.ts';

@@ -5,8 +5,8 @@
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
+import { unknown } from '../../replies/units.ts';
 import { isDate, type Period, type Points, tickText, timestampText } from '../model/series.ts';
-import { unknown } from '../model/units.ts';
 
 const height = 260;
 

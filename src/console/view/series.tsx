@@ -4,6 +4,7 @@
  */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { counted, grouped } from '../../replies/units.ts';
 import {
   durationText,
   lastPeriod,
@@ -13,7 +14,6 @@ import {
   seriesInfo,
   timestampText,
 } from '../model/series.ts';
-import { counted, grouped } from '../model/units.ts';
 import { runOne } from './api.ts';
 import { useLoaded } from './hooks.ts';
 import type { OpenKey } from './key.tsx';

@@ -1,7 +1,7 @@
 /** The part of the Topology view that shows the shards of a cluster of Raft groups. */
 import type { VNode } from 'preact';
-import { bytesOf, fieldsOf, listOf } from '../model/reply.ts';
-import { grouped } from '../model/units.ts';
+import { bytesOf, fieldsOf, listOf } from '../../replies/reply.ts';
+import { grouped } from '../../replies/units.ts';
 import { runOne } from './api.ts';
 import { useLoaded } from './hooks.ts';
 import { Bytes } from './parts.tsx';

@@ -1,8 +1,8 @@
 /** The consumer groups of a stream, and the consumers of one group. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { bytesOf, fieldsOf, listOf, numberOf, type Reply } from '../model/reply.ts';
-import { count, span } from '../model/units.ts';
+import { bytesOf, fieldsOf, listOf, numberOf, type Reply } from '../../replies/reply.ts';
+import { count, span } from '../../replies/units.ts';
 import { type Command, runOne } from './api.ts';
 import { type Loaded, useLoaded } from './hooks.ts';
 import type { OpenKey } from './key.tsx';

@@ -2,9 +2,9 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { isUnicode, unicodeText } from '../../base/byte-text.ts';
-import { bytesOf } from '../model/reply.ts';
+import { bytesOf } from '../../replies/reply.ts';
+import { bytes } from '../../replies/units.ts';
 import { hexLines, indentedJson } from '../model/string-forms.ts';
-import { bytes } from '../model/units.ts';
 import { runOne } from './api.ts';
 import { makeChange } from './changes.ts';
 import { Editor } from './editor.tsx';

@@ -1,6 +1,7 @@
 /** The Topology view: each primary with its replicas, updated live. Role changes are animated. */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { bytes, count, counted } from '../../replies/units.ts';
 import {
   type Branch,
   branchesOf,
@@ -17,7 +18,6 @@ import {
   type Topology,
   type TopologyNode,
 } from '../model/topology.ts';
-import { bytes, count, counted } from '../model/units.ts';
 import { readTopology } from './api.ts';
 import type { ViewProps } from './app.tsx';
 import { Doctor } from './doctor.tsx';

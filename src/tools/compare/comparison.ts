@@ -6,8 +6,8 @@
  *     `stableReadsMin` further reads. Otherwise it is undecided.
  * (2) Memory does not depend on the number of keys: the scan waits while the suspects are full.
  */
-import type { Info } from '../../console/model/info.ts';
-import { shownText } from '../../console/model/text.ts';
+import type { Info } from '../../replies/info.ts';
+import { shownText } from '../../replies/text.ts';
 import { absent, keyExists, type Mismatch, mismatchOf, type Reading, readKey } from './reading.ts';
 import type { Side } from './side.ts';
 

@@ -1,12 +1,5 @@
 /** Reads the core types in pieces, in a form that does not depend on their encoding. */
-import {
-  bytesOf,
-  fieldsOf,
-  listOf,
-  numberOf,
-  pairsOf,
-  type Reply,
-} from '../../console/model/reply.ts';
+import { bytesOf, fieldsOf, listOf, numberOf, pairsOf, type Reply } from '../../replies/reply.ts';
 import type { Digest } from './digest.ts';
 import { registersOf } from './hyperloglog.ts';
 import {

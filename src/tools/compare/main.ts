@@ -1,5 +1,5 @@
 /** `starling compare`: its options, progress and output. */
-import { grouped } from '../../console/model/units.ts';
+import { grouped } from '../../replies/units.ts';
 import { exactVariable } from '../cli/exact-words.ts';
 import { UsageError } from '../cli/usage-error.ts';
 import { type CommandLine, inspect, type Result } from '../inspection/command-line.ts';

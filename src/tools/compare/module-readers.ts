@@ -1,12 +1,5 @@
 /** Reads arrays and the types of the modules of Redis 8. */
-import {
-  bytesOf,
-  fieldsOf,
-  listOf,
-  numberOf,
-  pairsOf,
-  type Reply,
-} from '../../console/model/reply.ts';
+import { bytesOf, fieldsOf, listOf, numberOf, pairsOf, type Reply } from '../../replies/reply.ts';
 import { readJson } from './json-reader.ts';
 import { addRange, ask, askIfKnown, canonicalNumber, checked, type Reader } from './steps.ts';
 

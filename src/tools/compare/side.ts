@@ -7,8 +7,8 @@
  * (2) A lost connection throws. A scan cannot continue on another server.
  */
 import { keySlot } from '../../base/crc16.ts';
-import { Info } from '../../console/model/info.ts';
-import { bytesOf, errorOf, listOf, type Reply, redirectionOf } from '../../console/model/reply.ts';
+import { Info } from '../../replies/info.ts';
+import { bytesOf, errorOf, listOf, type Reply, redirectionOf } from '../../replies/reply.ts';
 import { isPrimary, readNodes } from '../cluster/node.ts';
 import { Client, type Words } from '../inspection/client.ts';
 import type { Target } from '../inspection/command-line.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readNode, type Transport } from '../../console/model/doctor/node.ts';
-import type { Reply } from '../../console/model/reply.ts';
+import { readNode, type Transport } from '../../doctor/node.ts';
+import type { Reply } from '../../replies/reply.ts';
 import { checkMigration } from './migration.ts';
 
 /** A Redis server with a module that Starling lacks. No such module is available to the tests. */

@@ -10,13 +10,13 @@ import {
   setting,
   type Transport,
   upstreamOf,
-} from '../../console/model/doctor/node.ts';
-import { merged, type Risk, type Unchecked } from '../../console/model/doctor/report.ts';
-import { bytesOf, errorOf, listOf } from '../../console/model/reply.ts';
-import { listed } from '../../console/model/topology-findings.ts';
+} from '../../doctor/node.ts';
+import { merged, type Risk, type Unchecked } from '../../doctor/report.ts';
 import { Config } from '../../engine/config/config.ts';
 import { argumentsOf } from '../../engine/config/config-set.ts';
 import { moduleCommands } from '../../engine/modules.ts';
+import { bytesOf, errorOf, listOf } from '../../replies/reply.ts';
+import { listed } from '../../replies/units.ts';
 import { adminFamilies, families } from '../../server/families.ts';
 import { registeredTypes } from '../../types/registry.ts';
 

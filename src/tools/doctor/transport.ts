@@ -1,8 +1,8 @@
 /** The doctor's connections from the command line. Each request has a connection of its own. */
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import type { Peer, Transport } from '../../console/model/doctor/node.ts';
-import { bytesOf, errorOf, listOf } from '../../console/model/reply.ts';
+import type { Peer, Transport } from '../../doctor/node.ts';
+import { bytesOf, errorOf, listOf } from '../../replies/reply.ts';
 import type { Login } from '../cluster/link.ts';
 import { Client } from '../inspection/client.ts';
 

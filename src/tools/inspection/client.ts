@@ -5,7 +5,7 @@
  * (1) A lost connection and a timeout throw an Error. Error replies are returned.
  * (2) The caller must wait for one call to finish before it makes the next.
  */
-import { errorOf, type Reply } from '../../console/model/reply.ts';
+import { errorOf, type Reply } from '../../replies/reply.ts';
 import type { Reply as WireReply } from '../../resp/reply.ts';
 import { Connection, ConnectionLost } from '../cli/connection.ts';
 import { exactVariable } from '../cli/exact-words.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { startCluster, startRaft, startReplicas, startSentinel, startServer } from 'starling';
 import { extent } from '../../../src/base/extent.conformance.ts';
-import { errorOf, type Reply } from '../../../src/console/model/reply.ts';
+import { errorOf, type Reply } from '../../../src/replies/reply.ts';
 import { Comparison } from '../../../src/tools/compare/comparison.ts';
 import { readKey } from '../../../src/tools/compare/reading.ts';
 import { Side } from '../../../src/tools/compare/side.ts';

@@ -3,9 +3,9 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { diagnose } from '../../../src/console/model/doctor/diagnosis.ts';
-import type { Report, Rule } from '../../../src/console/model/doctor/report.ts';
-import { survey } from '../../../src/console/model/doctor/survey.ts';
+import { diagnose } from '../../../src/doctor/diagnosis.ts';
+import type { Report, Rule } from '../../../src/doctor/report.ts';
+import { survey } from '../../../src/doctor/survey.ts';
 import { addressAt, password, Site } from './site.ts';
 
 const replica = 'replicaof 10.0.0.1 6379;';

@@ -2,13 +2,13 @@
  * Simulated machines with configuration files, on which a test runs the doctor and then a fault.
  */
 import assert from 'node:assert/strict';
-import { diagnose } from '../../../src/console/model/doctor/diagnosis.ts';
-import type { Transport } from '../../../src/console/model/doctor/node.ts';
-import type { Report } from '../../../src/console/model/doctor/report.ts';
-import { survey } from '../../../src/console/model/doctor/survey.ts';
-import { Info } from '../../../src/console/model/info.ts';
-import { bytesOf, listOf } from '../../../src/console/model/reply.ts';
+import { diagnose } from '../../../src/doctor/diagnosis.ts';
+import type { Transport } from '../../../src/doctor/node.ts';
+import type { Report } from '../../../src/doctor/report.ts';
+import { survey } from '../../../src/doctor/survey.ts';
 import type { Platform } from '../../../src/platform/platform.ts';
+import { Info } from '../../../src/replies/info.ts';
+import { bytesOf, listOf } from '../../../src/replies/reply.ts';
 import { start } from '../../../src/server/startup.ts';
 import type { Answer } from '../../../src/sim/answer.ts';
 import type { Machine } from '../../../src/sim/machine.ts';

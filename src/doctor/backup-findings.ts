@@ -1,9 +1,10 @@
 /**
  * Detects backup problems (findings) to show in the console, from the `backup_*` fields of INFO.
  */
-import type { Finding } from './findings.ts';
-import type { Info } from './info.ts';
-import { span } from './units.ts';
+
+import type { Info } from '../replies/info.ts';
+import { span } from '../replies/units.ts';
+import type { Finding } from './health-findings.ts';
 
 export function backupFindings(info: Info): Finding[] {
   const found: Finding[] = [];

@@ -4,9 +4,17 @@
  * (1) Only commands that change nothing are sent, and Redis and Valkey have all of them.
  * (2) `config` and `users` contain secrets. No finding may quote a value that can be one.
  */
-import { Info } from '../info.ts';
-import { bytesOf, errorOf, isTruncated, listOf, numberOf, pairsOf, type Reply } from '../reply.ts';
-import { type AclUser, readUsers } from '../users.ts';
+import { Info } from '../replies/info.ts';
+import {
+  bytesOf,
+  errorOf,
+  isTruncated,
+  listOf,
+  numberOf,
+  pairsOf,
+  type Reply,
+} from '../replies/reply.ts';
+import { type AclUser, readUsers } from '../replies/users.ts';
 
 /** How the doctor reaches the nodes: from the command line, or through the console's server. */
 export interface Transport {

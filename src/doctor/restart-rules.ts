@@ -1,6 +1,5 @@
 /** The rules about what a server has after a restart: its data and its configuration. */
-import { listed } from '../topology-findings.ts';
-import { counted, span } from '../units.ts';
+import { counted, listed, span } from '../replies/units.ts';
 import { isRaftMember, isSentinel, isStarling, type Node, setting, upstreamOf } from './node.ts';
 import type { Risk } from './report.ts';
 import type { Shard } from './shards.ts';

@@ -2,8 +2,7 @@
  * Predicts what the failure of a node, a machine or a zone does to a shard, by counting the votes
  * and the replicas that remain. An outage that the deployment is meant to survive is also a risk.
  */
-import { noReplicaFindings } from '../topology-findings.ts';
-import { counted } from '../units.ts';
+import { counted } from '../replies/units.ts';
 import { machineOf, type Node, setting } from './node.ts';
 import type { Risk } from './report.ts';
 import type { Shard, Watcher } from './shards.ts';
@@ -125,13 +124,8 @@ function noSuccessor({ candidates, manager, primary, replicas }: Shard, lost: Do
   const eligible =
     manager === 'cluster' ? 'cluster-replica-no-failover no' : 'a replica-priority above 0';
   const fix = `Give it a replica that is in sync, is reachable, and has ${eligible}.`;
-  return noReplicaFindings([primary]).map(({ level, text }) => ({
-    rule: 'no-replica',
-    level,
-    nodes: [primary.address],
-    text,
-    fix,
-  }));
+  const text = `Primary ${primary.address} has no replica to fail over to.`;
+  return [{ rule: 'no-replica', level: 'warn', nodes: [primary.address], text, fix }];
 }
 
 function writeRefusal(primary: Node, replicas: number): Risk | undefined {

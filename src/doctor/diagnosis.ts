@@ -3,7 +3,7 @@
  *
  * (1) A rule that lacks its input reports nothing, and `notChecked` says so.
  */
-import { counted } from '../units.ts';
+import { counted } from '../replies/units.ts';
 import { promotionRisks, reconnectionRisks } from './failover-rules.ts';
 import { isRaftMember, isSentinel, machineOf, type Node, setting } from './node.ts';
 import { nodeRisks } from './node-rules.ts';

@@ -1,5 +1,5 @@
 /** The doctor's result, which is also its JSON output. The manual describes each rule. */
-import type { Finding } from '../findings.ts';
+import type { Finding } from './health-findings.ts';
 
 export const rules = [
   ...(['health', 'address', 'no-replica', 'placement', 'quorum', 'min-replicas'] as const),

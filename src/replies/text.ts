@@ -9,8 +9,8 @@
  * (3) A copied command represents the same bytes wherever it is pasted, and is always a single
  *     command.
  */
-import { byteText, isUnicode, unicodeText, utf8Of } from '../../base/byte-text.ts';
-import { quoteText, unquoteWord } from '../../base/words.ts';
+import { byteText, isUnicode, unicodeText, utf8Of } from '../base/byte-text.ts';
+import { quoteText, unquoteWord } from '../base/words.ts';
 
 export interface Piece {
   readonly text: string;

@@ -3,8 +3,6 @@
  *
  * (1) A node that has several addresses appears once, under one that another node has reported.
  */
-import { Info } from '../info.ts';
-import { bytesOf } from '../reply.ts';
 import {
   addressOf,
   helloChannel,
@@ -16,6 +14,7 @@ import {
   type Transport,
   upstreamOf,
 } from './node.ts';
+import { observe } from './observation.ts';
 
 export interface Survey {
   readonly nodes: readonly Node[];
@@ -31,7 +30,6 @@ export const addressesMax = 2000;
 const readsAtOnce = 16;
 /** A Sentinel announces itself to each server every 2 seconds. */
 const helloMs = 3000;
-const sampleMs = 1000;
 
 /** Throws if the first address cannot be read. */
 export async function survey(transport: Transport, first: string): Promise<Survey> {
@@ -65,7 +63,7 @@ export async function survey(transport: Transport, first: string): Promise<Surve
   const nodes = [...byRun.values()]
     .filter((node) => !(isSentinel(node) && members.has(node.info.text('run_id'))))
     .sort((a, b) => rankOf(a) - rankOf(b) || (a.address < b.address ? -1 : 1));
-  await measureWrites(transport, nodes);
+  await observe(transport, nodes);
   const peers = nodes.flatMap(({ watches = [] }) => watches.flatMap((watch) => watch.sentinels));
   const named = new Set([...announced, ...peers.map(addressOf)]);
   const sentinels = nodes.filter((node) => isSentinel(node) || named.has(node.address));
@@ -98,16 +96,4 @@ function neighborsOf(node: Node): string[] {
   if (isRaftMember(node)) return [...members, ...replicaRows(node).map(addressOf)];
   const watched = watches.flatMap((one) => [one.primary, ...one.replicas, ...one.sentinels]);
   return [[...watched, ...replicaRows(node)].map(addressOf), upstreamOf(node) ?? []].flat();
-}
-
-async function measureWrites(transport: Transport, nodes: readonly Node[]): Promise<void> {
-  const sources = nodes.filter((node) => !isRaftMember(node) && replicaRows(node).length > 0);
-  if (sources.length > 0) await transport.pause(sampleMs);
-  for (const node of sources) {
-    const [reply] = await transport.ask(node.address, [['INFO']]).catch(() => []);
-    const later = new Info(bytesOf(reply));
-    const growth = (name: string): number => later.number(name) - node.info.number(name);
-    const seconds = growth('server_time_usec') / 1e6 || growth('uptime_in_seconds');
-    if (seconds > 0) node.bytesPerSecond = growth('master_repl_offset') / seconds;
-  }
 }

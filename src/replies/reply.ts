@@ -6,7 +6,7 @@
  * (2) These functions never throw. They treat an unexpected reply as empty, because it may come
  *     from a server of another version.
  */
-import { unicodeText } from '../../base/byte-text.ts';
+import { unicodeText } from '../base/byte-text.ts';
 import { quotedText } from './text.ts';
 
 export type Reply =

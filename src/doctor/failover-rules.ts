@@ -1,14 +1,8 @@
 /** The rules that compare a primary with the replicas that could replace it. */
-import {
-  admitsTooFewClients,
-  lacksAof,
-  memoryShortfall,
-  missingUsers,
-} from '../../../base/promotion.ts';
-import { messageBytes, sha256Hex } from '../../../base/sha256.ts';
-import { shownText } from '../text.ts';
-import { listed } from '../topology-findings.ts';
-import { bytes, span } from '../units.ts';
+import { admitsTooFewClients, lacksAof, memoryShortfall, missingUsers } from '../base/promotion.ts';
+import { messageBytes, sha256Hex } from '../base/sha256.ts';
+import { shownText } from '../replies/text.ts';
+import { bytes, listed, span } from '../replies/units.ts';
 import { type Node, setting, type User } from './node.ts';
 import type { Risk } from './report.ts';
 import type { Shard } from './shards.ts';

@@ -125,3 +125,9 @@ export function momentWidth(oldestMs: number | undefined, nowMs = Date.now()): s
 export function moment(ms: number, nowMs = Date.now()): string {
   return day(ms) === day(nowMs) ? timeOfDay(ms) : `${day(ms)} ${timeOfDay(ms)}`;
 }
+
+/** Joins names: `a, b`, or `a, b, c and 2 more`. */
+export function listed(names: readonly string[], max = 3): string {
+  const more = names.length > max ? ` and ${names.length - max} more` : '';
+  return names.slice(0, max).join(', ') + more;
+}

@@ -1,8 +1,8 @@
 /** The rules about the present state of nodes and machines, including the Overview's findings. */
-import { backupFindings } from '../backup-findings.ts';
-import { type Finding, healthFindings } from '../findings.ts';
-import { downFindings } from '../topology-findings.ts';
-import { bytes, span } from '../units.ts';
+
+import { bytes, span } from '../replies/units.ts';
+import { backupFindings } from './backup-findings.ts';
+import { type Finding, healthFindings } from './health-findings.ts';
 import {
   addressOf,
   type Fields,
@@ -32,7 +32,7 @@ export function nodeRisks(survey: Survey): Risk[] {
       const fix =
         'Start it, or remove it from the deployment. If it is running, check the network ' +
         `and the address that it announces. (${error})`;
-      return adopt('health', downFindings([{ address, state: 'suspected' }]), fix);
+      return adopt('health', [{ level: 'warn', text: `Node ${address} is not responding.` }], fix);
     }
     return [
       ...adopt('health', healthFindings(info), 'If this persists, read the log of that node.'),

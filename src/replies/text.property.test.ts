@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
-import { byteText } from '../../base/byte-text.ts';
-import { fc } from '../../base/fast-check.conformance.ts';
-import { splitWords } from '../../base/words.ts';
+import { byteText } from '../base/byte-text.ts';
+import { fc } from '../base/fast-check.conformance.ts';
+import { splitWords } from '../base/words.ts';
 import { bytesOfDraft, draftOf, piecesOf, promptCommand, shellCommand, shownText } from './text.ts';
 
 const bytes = fc.uint8Array({ maxLength: 30 }).map((part) => Buffer.from(part).toString('latin1'));
