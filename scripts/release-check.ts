@@ -24,7 +24,11 @@ const steps: Readonly<Record<string, readonly string[]>> = {
 /** Builds and downloads the servers to compare with, unless the environment names them. */
 function provideServers(directory: string): void {
   const { env } = process;
-  const releases = { STARLING_RELEASED: [], STARLING_RELEASED_0_2: ['1410a7c0'] };
+  const releases = {
+    STARLING_RELEASED: [],
+    STARLING_RELEASED_0_3: ['348d2c59'],
+    STARLING_RELEASED_0_2: ['1410a7c0'],
+  };
   for (const [name, commit] of Object.entries(releases)) {
     if (env[name]) continue;
     execFileSync(

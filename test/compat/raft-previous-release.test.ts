@@ -19,7 +19,11 @@ import { until } from '../until.ts';
 const current = undefined;
 const writePauseMs = 30;
 
-const releases = { '0.3.0': 'STARLING_RELEASED', '0.2.0': 'STARLING_RELEASED_0_2' };
+const releases = {
+  '0.4.0': 'STARLING_RELEASED',
+  '0.3.0': 'STARLING_RELEASED_0_3',
+  '0.2.0': 'STARLING_RELEASED_0_2',
+};
 
 function testFrom(
   version: keyof typeof releases,
@@ -77,7 +81,11 @@ class Writer {
   }
 }
 
-testFrom('0.3.0', 'a group is upgraded and taken back under writes', async (t, released) => {
+for (const version of ['0.4.0', '0.3.0'] as const) {
+  testFrom(version, 'a group is upgraded and taken back under writes', upgradeGroup);
+}
+
+async function upgradeGroup(t: TestContext, released: string): Promise<void> {
   const members = await installGroup(t, 3);
   // Members take snapshots all the time, so each release reads those of the other.
   configure(members, { 'raft-log-size': '16kb' });
@@ -98,9 +106,9 @@ testFrom('0.3.0', 'a group is upgraded and taken back under writes', async (t, r
     if (release === current) await members[0].replies('RAFT REKEY', /^OK/);
   }
   await writer.verify();
-});
+}
 
-for (const version of ['0.3.0', '0.2.0'] as const) {
+for (const version of ['0.4.0', '0.3.0', '0.2.0'] as const) {
   testFrom(version, 'a cluster is upgraded and taken back in the middle of moves', upgradeCluster);
 }
 
