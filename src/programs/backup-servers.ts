@@ -11,9 +11,9 @@ import { start } from '../server/startup.ts';
 import { end, live, type NodeRun, onFreePorts, planOf, shutDown } from '../testkit/live/launch.ts';
 import { World } from '../testkit/live/world.ts';
 import type { LocalServer, LocalServerPlan } from '../tools/backup/context.ts';
-import { socketOfAddress } from '../tools/cli/database-directory.ts';
-import * as deferredTls from '../tools/cli/tls.ts';
-import type { TlsOptions } from '../tools/cli/tls-options.ts';
+import { socketOfAddress } from '../tools/client/database-directory.ts';
+import * as deferredTls from '../tools/client/tls.ts';
+import type { TlsOptions } from '../tools/client/tls-options.ts';
 
 export async function startLocalServer(plan: LocalServerPlan): Promise<LocalServer> {
   const connect = plan.tls?.isOn === true ? tlsConnector(plan.tls) : undefined;

@@ -8,7 +8,7 @@ import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { diagnose } from '../../src/doctor/diagnosis.ts';
 import { survey } from '../../src/doctor/survey.ts';
-import { defaultTlsOptions } from '../../src/tools/cli/tls-options.ts';
+import { defaultTlsOptions } from '../../src/tools/client/tls-options.ts';
 import { socketTransport } from '../../src/tools/doctor/transport.ts';
 import { compare, equal, runStarling, urlOf } from '../system/inspection/program.ts';
 import { freePort } from '../system/ports.ts';

@@ -16,7 +16,7 @@ import { check } from '../../src/tools/backup/check.ts';
 import { parseOptions } from '../../src/tools/backup/options.ts';
 import { Report } from '../../src/tools/backup/report.ts';
 import { restore } from '../../src/tools/backup/restore.ts';
-import { NodeClient, textsOf } from '../../src/tools/cluster/link.ts';
+import { NodeClient, textsOf } from '../../src/tools/client/node-client.ts';
 import { Client, scratchDirectory } from './program.ts';
 
 const platform = nodePlatform();

@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import type { Reply } from '../../src/resp/reply.ts';
-import { Connection } from '../../src/tools/cli/connection.ts';
+import { Connection } from '../../src/tools/client/connection.ts';
 import { freePort } from './ports.ts';
 
 const serverPath = await shippedProgram('starling-server');

@@ -4,9 +4,9 @@
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { Transfer } from '../../replication/replica/transfer.ts';
-import { Connection, ConnectionLost } from '../../tools/cli/connection.ts';
-import { defaultTlsOptions } from '../../tools/cli/tls-options.ts';
-import { parseUri } from '../../tools/cli/uri.ts';
+import { Connection, ConnectionLost } from '../../tools/client/connection.ts';
+import { defaultTlsOptions } from '../../tools/client/tls-options.ts';
+import { parseUri } from '../../tools/client/uri.ts';
 
 const portDefault = 6379;
 const filePieceBytes = 2 * 1024 * 1024;

@@ -18,9 +18,10 @@ import { slotsName, stamp } from '../../services/backup/names.ts';
 import { nameLine } from '../../services/backup/segment.ts';
 import { accessOf, openStore } from '../../services/backup/stores.ts';
 import { noStream } from '../../services/backup/target.ts';
-import { textsOf } from '../cluster/link.ts';
+import { addressText } from '../client/address.ts';
+import type { Deployment, Primary } from '../client/deployment.ts';
+import { textsOf } from '../client/node-client.ts';
 import type { Context, LocalServer } from './context.ts';
-import { addressText, type Deployment, infoField, type Primary } from './deployment.ts';
 import { outcome, refusal, required } from './outcome.ts';
 
 export interface ReplicaPlan {
@@ -129,11 +130,11 @@ export class BackupReplica {
     const { replication } = this.#local.server;
     if (replication.link?.state !== 'connected') return;
     const info = await deployment.info(this.primary, 'server');
-    if (info === '') return;
+    if (info === undefined) return;
     // SHUTDOWN waits for all replicas to acknowledge their offsets. On Valkey and Starling, a slot
     // migration may wait for them too.
-    const isShuttingDown = infoField(info, 'shutdown_in_milliseconds') !== '';
-    const isRedis = infoField(info, '(?:valkey|starling)_version') === '';
+    const isShuttingDown = info.text('shutdown_in_milliseconds') !== '';
+    const isRedis = info.text('valkey_version') + info.text('starling_version') === '';
     const wasWithholding = replication.withholdsAcks;
     replication.withholdsAcks = !isShuttingDown && (deployment.kind !== 'cluster' || isRedis);
     const isAwaited = wasWithholding && !replication.withholdsAcks;

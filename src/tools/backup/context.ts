@@ -8,7 +8,7 @@ import type { Platform } from '../../platform/platform.ts';
 import type { Server } from '../../server/server.ts';
 import { type BackupSource, findSources } from '../../services/backup/source.ts';
 import { identitiesIn } from '../../services/backup/stores.ts';
-import type { TlsOptions } from '../cli/tls-options.ts';
+import type { TlsOptions } from '../client/tls-options.ts';
 import type { Options } from './options.ts';
 import { outcome, refusal, required } from './outcome.ts';
 import type { Report } from './report.ts';

@@ -12,8 +12,9 @@ import { type RdbVersion, rdbVersions } from '../../persistence/rdb/types.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { BackLengthForm } from '../../structures/listpack-boundary.ts';
 import { replyText } from '../cli/format.ts';
-import { errorOf, NodeClient, numberOf, textsOf } from '../cluster/link.ts';
-import { addressText, Deployment, infoField, type Primary } from './deployment.ts';
+import { addressText } from '../client/address.ts';
+import { Deployment, type Primary } from '../client/deployment.ts';
+import { errorOf, infoOf, NodeClient, numberOf, textsOf } from '../client/node-client.ts';
 import { slotOf } from './key-selection.ts';
 import type { Options } from './options.ts';
 import { refusal } from './outcome.ts';
@@ -71,14 +72,14 @@ export class LiveTarget implements TargetLimits {
     for (const node of this.#nodes) {
       const slots = node.slots ?? Array.from({ length: slotCount }, (_, slot) => slot);
       for (const slot of slots) this.#owners[slot] = node;
-      const info = replyText(await ask(node, 'INFO')) ?? '';
-      if (infoField(info, 'role') !== 'master') {
+      const info = infoOf(await ask(node, 'INFO'));
+      if (info.text('role') !== 'master') {
         throw refusal(`${addressText(node)} is a replica. Nothing was restored.`);
       }
-      const version = infoField(info, 'redis_version');
+      const version = info.text('redis_version');
       if (version.startsWith('7.0.')) this.rdbVersion = rdbVersions.redis70;
-      const valkey = infoField(info, 'valkey_version');
-      if (infoField(info, 'starling_version') === '') {
+      const valkey = info.text('valkey_version');
+      if (info.text('starling_version') === '') {
         this.backLength = backLengthOf(valkey === '' ? 'redis' : 'valkey', valkey || version);
       }
       // This request can fail, because CONFIG may be denied or renamed on the target.
@@ -92,8 +93,7 @@ export class LiveTarget implements TargetLimits {
 
   async requireEmpty(): Promise<void> {
     for (const node of this.#nodes) {
-      if (!/^db\d+:keys=[1-9]/m.test(replyText(await ask(node, 'INFO', 'keyspace')) ?? ''))
-        continue;
+      if (infoOf(await ask(node, 'INFO', 'keyspace')).keyCount === 0) continue;
       const hint = 'Use --only or --match to restore keys into a server that has data.';
       throw refusal(`${addressText(node)} is not empty. Nothing was restored. ${hint}`);
     }

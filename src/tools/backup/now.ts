@@ -2,14 +2,16 @@
  * `starling-backup now`: asks a server, or each shard of a cluster, to store a snapshot, and waits
  * for the result.
  */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
 import { Failure } from '../../platform/failure.ts';
+import { Info } from '../../replies/info.ts';
 import { secondText } from '../../services/backup/source.ts';
-import { replyText } from '../cli/format.ts';
-import type { NodeAddress } from '../cluster/node.ts';
+import { addressText, type NodeAddress } from '../client/address.ts';
+import { Deployment } from '../client/deployment.ts';
+import { infoOf } from '../client/node-client.ts';
 import type { Context } from './context.ts';
-import { addressText, Deployment, infoField } from './deployment.ts';
 import { refusal, required } from './outcome.ts';
 import { sizeText } from './report.ts';
 
@@ -52,14 +54,14 @@ async function takeSnapshot(deployment: Deployment, start: NodeAddress): Promise
   const server = addressText(node);
   required(await deployment.ask(node, 'BGBACKUP'));
   for (;;) {
-    const info = replyText(required(await deployment.ask(node, 'INFO', 'persistence'))) ?? '';
-    const status = infoField(info, 'backup_request_status');
+    const info = infoOf(required(await deployment.ask(node, 'INFO', 'persistence')));
+    const status = info.text('backup_request_status');
     if (status === 'ok') {
-      const time = secondText(Number(infoField(info, 'backup_last_time')));
-      return { server, time, sizeBytes: Number(infoField(info, 'backup_last_size')) };
+      const time = secondText(Number(info.text('backup_last_time')));
+      return { server, time, sizeBytes: Number(info.text('backup_last_size')) };
     }
     if (status !== 'pending') {
-      const why = infoField(info, 'backup_error') || "see the server's log";
+      const why = info.text('backup_error') || "see the server's log";
       throw refusal(`The backup on ${server} failed: ${why}`);
     }
     await delay(pollMs);
@@ -73,8 +75,8 @@ async function findActive(deployment: Deployment, start: NodeAddress): Promise<N
   for (const node of nodes.values()) {
     const reply = await deployment.ask(node, 'INFO');
     if (reply instanceof Failure) errors.push(reply.message);
-    const info = reply instanceof Failure ? '' : (replyText(reply) ?? '');
-    if (infoField(info, 'backup_role') === 'active') return node;
+    const info = reply instanceof Failure ? new Info('') : infoOf(reply);
+    if (info.text('backup_role') === 'active') return node;
     for (const other of neighboursOf(info)) {
       if (nodes.size < nodesMax) nodes.set(addressText(other), other);
     }
@@ -84,13 +86,13 @@ async function findActive(deployment: Deployment, start: NodeAddress): Promise<N
   throw refusal([none, ...(errors.length > 0 ? errors : [advice])].join('\n'));
 }
 
-function neighboursOf(info: string): NodeAddress[] {
-  const replicas = [...info.matchAll(/^slave\d+:ip=([^,]*),port=(\d+)/gm)];
-  const leader = parseMemberAddress(infoField(info, 'raft_leader'));
+function neighboursOf(info: Info): NodeAddress[] {
+  const replicas = [...info.rows('slave').values()];
+  const leader = parseMemberAddress(info.text('raft_leader'));
   const all = [
     ...(leader === undefined ? [] : [leader]),
-    ...replicas.map(([, host, port]) => ({ host, port: Number(port) })),
-    { host: infoField(info, 'master_host'), port: Number(infoField(info, 'master_port')) },
+    ...replicas.map((row) => ({ host: row.get('ip') ?? '', port: Number(row.get('port')) })),
+    { host: info.text('master_host'), port: Number(info.text('master_port')) },
   ];
   // Skip the replica that `starling-backup run` starts, which announces port 0.
   return all.filter(({ port }) => port > 0);

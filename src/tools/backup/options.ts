@@ -1,6 +1,6 @@
 /** Parses the command line of `starling-backup`. All values hold one character per byte. */
 import { isChangeId } from '../../services/backup/change-search.ts';
-import { defaultTlsOptions, type TlsOptions, tlsRows } from '../cli/tls-options.ts';
+import { defaultTlsOptions, type TlsOptions, tlsRows } from '../client/tls-options.ts';
 import { optionHint } from '../option-hint.ts';
 import { refusal } from './outcome.ts';
 

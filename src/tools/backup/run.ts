@@ -13,9 +13,10 @@ import { absolutePath } from '../../base/paths.ts';
 import { Failure } from '../../platform/failure.ts';
 import { replyText } from '../cli/format.ts';
 import { print } from '../cli/output.ts';
+import { addressText } from '../client/address.ts';
+import { Deployment, type Primary } from '../client/deployment.ts';
 import { BackupReplica } from './backup-replica.ts';
 import { type Context, stopSignals, withScratch } from './context.ts';
-import { addressText, Deployment, type Primary } from './deployment.ts';
 import { refusal } from './outcome.ts';
 import { matchShards } from './shard-matching.ts';
 

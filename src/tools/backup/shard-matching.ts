@@ -1,5 +1,5 @@
 /** Matches the running backups to the primaries after the topology has changed. */
-import type { Primary } from './deployment.ts';
+import type { Primary } from '../client/deployment.ts';
 
 /**
  * A primary that matches no backup belongs to a new shard. If a backup matches no primary, its

@@ -14,7 +14,7 @@ import type { Reply } from '../../resp/reply.ts';
 import type { BackLengthForm } from '../../structures/listpack-boundary.ts';
 import { expiryOf, isNoEvict } from '../../values/value.ts';
 import { replyText } from '../cli/format.ts';
-import { errorOf, NodeClient, numberOf, textsOf } from '../cluster/link.ts';
+import { errorOf, NodeClient, numberOf, textsOf } from '../client/node-client.ts';
 import type { Context, LocalServer } from './context.ts';
 import { refusal } from './outcome.ts';
 

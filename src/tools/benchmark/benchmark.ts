@@ -6,10 +6,12 @@
  *     Transient cluster errors such as MOVED are the exception. Each batch of requests picks a
  *     random hash tag, so the next batch normally goes to another slot.
  */
+
 import { performance } from 'node:perf_hooks';
 import type { Prng } from '../../base/prng.ts';
 import { encodeRequests } from '../../resp/request-writer.ts';
 import { Exit, failure, print } from '../cli/output.ts';
+import { authCommand } from '../client/login.ts';
 import { Client, type Run } from './client.ts';
 import { Histogram } from './histogram.ts';
 import type { BenchmarkOptions } from './options.ts';
@@ -158,11 +160,9 @@ export class Benchmark implements Run {
 
 /** Returns the commands that set up a connection before its first request. */
 function preparationOf(options: BenchmarkOptions): string[][] {
-  const { user, password, database, isTracking, isCluster, resp3 } = options;
-  const commands: string[][] = [];
-  if (password !== undefined) {
-    commands.push(['AUTH', ...(user === undefined ? [] : [user]), password]);
-  }
+  const { database, isTracking, isCluster, resp3 } = options;
+  const auth = authCommand(options);
+  const commands = auth === undefined ? [] : [auth];
   if (isTracking) commands.push(['CLIENT', 'TRACKING', 'on']);
   if (database !== 0 && !isCluster) commands.push(['SELECT', String(database)]);
   if (resp3) commands.push(['HELLO', '3']);

@@ -1,6 +1,7 @@
 /** The command line of `starling-benchmark`: redis-benchmark's options and an optional command. */
-import { parseUri } from '../cli/uri.ts';
+
 import { UsageError } from '../cli/usage-error.ts';
+import { parseUri } from '../client/uri.ts';
 import { optionHint } from '../option-hint.ts';
 
 export interface BenchmarkOptions {

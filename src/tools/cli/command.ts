@@ -11,7 +11,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Reply } from '../../resp/reply.ts';
-import { ConnectionLost } from './connection.ts';
+import { ConnectionLost } from '../client/connection.ts';
 import { formatRaw, formatReply, replyText } from './format.ts';
 import { Exit, print, printError } from './output.ts';
 import type { Session } from './session.ts';

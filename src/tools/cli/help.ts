@@ -6,8 +6,8 @@
 import { describeRest } from '../../base/argument-hints.ts';
 import { isSpace, splitWords } from '../../base/words.ts';
 import type { Reply } from '../../resp/reply.ts';
+import { ConnectionLost } from '../client/connection.ts';
 import { type DocEntry, readCommandDocs, readCommandTable, sortEntries } from './command-docs.ts';
-import { ConnectionLost } from './connection.ts';
 import { print } from './output.ts';
 import type { Session } from './session.ts';
 

@@ -5,11 +5,11 @@
  */
 
 import { unquoteWord } from '../../base/words.ts';
+import { socketOfDirectory } from '../client/database-directory.ts';
+import { tlsRows } from '../client/tls-options.ts';
+import { parseUri } from '../client/uri.ts';
 import { clusterRows } from './cluster-options.ts';
-import { socketOfDirectory } from './database-directory.ts';
 import type { Mode, Options } from './options.ts';
-import { tlsRows } from './tls-options.ts';
-import { parseUri } from './uri.ts';
 import { UsageError } from './usage-error.ts';
 
 export interface OptionRow {

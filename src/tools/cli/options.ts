@@ -15,10 +15,10 @@
  * No library is used, because none rejects forms such as `--port=6379` and `-xe`, as (1) requires.
  */
 
+import { defaultTlsOptions, type TlsOptions } from '../client/tls-options.ts';
 import { optionHint } from '../option-hint.ts';
 import { type ClusterOptions, defaultClusterOptions } from './cluster-options.ts';
 import { optionRows, optionTable } from './option-table.ts';
-import { defaultTlsOptions, type TlsOptions } from './tls-options.ts';
 import { UsageError } from './usage-error.ts';
 
 export type OutputFormat = 'standard' | 'raw' | 'csv' | 'json' | 'quoted-json';

@@ -5,7 +5,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Reply } from '../../resp/reply.ts';
-import { ConnectionLost } from './connection.ts';
+import { ConnectionLost } from '../client/connection.ts';
 import { print } from './output.ts';
 import type { Session } from './session.ts';
 

@@ -19,7 +19,8 @@
  */
 
 import type { Reply } from '../../resp/reply.ts';
-import { Connection, ConnectionLost } from './connection.ts';
+import { Connection, ConnectionLost } from '../client/connection.ts';
+import { authCommand } from '../client/login.ts';
 import { Debugging } from './debugging.ts';
 import { formatReply, replyText } from './format.ts';
 import type { CommandHelp } from './help.ts';
@@ -184,9 +185,9 @@ export class Session {
   }
 
   async #authenticate(): Promise<boolean> {
-    const { user, password } = this.options;
-    if (password === undefined) return true;
-    const reply = await this.command('AUTH', ...(user === undefined ? [] : [user]), password);
+    const auth = authCommand(this.options);
+    if (auth === undefined) return true;
+    const reply = await this.command(...auth);
     if (reply.is === 'error') printError(`AUTH failed: ${reply.text}`);
     return reply.is !== 'error';
   }

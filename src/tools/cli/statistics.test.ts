@@ -1,9 +1,10 @@
 /** Tests the output lines of the statistics modes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Info } from '../../replies/info.ts';
 import { addSample, type LatencySummary, latencyLine } from './modes/latency.ts';
 import { spectrumLine } from './modes/latency-spectrum.ts';
-import { humanBytes, Info, statLine } from './modes/stat.ts';
+import { humanBytes, statLine } from './modes/stat.ts';
 import { padFixed } from './printf.ts';
 
 test('a stat line is aligned with its headings', () => {

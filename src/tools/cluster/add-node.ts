@@ -1,11 +1,12 @@
 /** `add-node` and `del-node`: add a node to a cluster, or remove one. */
 import type { Reply } from '../../resp/reply.ts';
 import { replyText } from '../cli/format.ts';
+import { isPrimary } from '../client/cluster-node.ts';
+import { errorOf, numberOf } from '../client/node-client.ts';
 import { checkCluster } from './check.ts';
 import { address } from './description.ts';
 import { requireEmpty } from './emptiness.ts';
 import { meet, replicateFrom, waitForAgreement } from './joining.ts';
-import { errorOf, numberOf } from './link.ts';
 import {
   findMembers,
   type Member,
@@ -14,7 +15,6 @@ import {
   replicaCountOf,
   succeeded,
 } from './members.ts';
-import { isPrimary } from './node.ts';
 import { printLine, stop } from './screen.ts';
 import { addressOf, type ToolContext } from './tool-context.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
+import type { NodeAddress } from '../client/address.ts';
 import { type Assignment, allocate, hostConflicts, separateHosts } from './allocation.ts';
-import type { NodeAddress } from './node.ts';
 
 /** `a1` is port 1 of host a. */
 function positions(text: string): NodeAddress[] {

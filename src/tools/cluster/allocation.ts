@@ -14,7 +14,7 @@
 
 import { slotCount } from '../../base/crc16.ts';
 import type { Prng } from '../../base/prng.ts';
-import type { NodeAddress } from './node.ts';
+import type { NodeAddress } from '../client/address.ts';
 
 export interface Share<N> {
   readonly node: N;

@@ -1,10 +1,10 @@
 /** `call` and `set-timeout`: run a command on every node. */
 import { formatRaw } from '../cli/format.ts';
 import { print } from '../cli/output.ts';
+import { isReplica } from '../client/cluster-node.ts';
+import { errorOf } from '../client/node-client.ts';
 import { address } from './description.ts';
-import { errorOf } from './link.ts';
 import { findMembers } from './members.ts';
-import { isReplica } from './node.ts';
 import { printLine, stop } from './screen.ts';
 import { addressOf, type ToolContext } from './tool-context.ts';
 

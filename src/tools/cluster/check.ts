@@ -4,8 +4,8 @@
  * planned by `repair.ts`.
  */
 import { slotCount } from '../../base/crc16.ts';
+import { errorOf, numberOf } from '../client/node-client.ts';
 import { address, describeNode } from './description.ts';
-import { errorOf, numberOf } from './link.ts';
 import {
   agree,
   findMembers,

@@ -5,7 +5,7 @@
  */
 import type { Reply } from '../../resp/reply.ts';
 import { replyText } from '../cli/format.ts';
-import { textsOf } from './link.ts';
+import { textsOf } from '../client/node-client.ts';
 import { type Member, succeeded } from './members.ts';
 
 /** The digest of a missing key. */

@@ -4,6 +4,8 @@
  */
 import { Prng } from '../../base/prng.ts';
 import { SlotSet } from '../../cluster/slot-set.ts';
+import { readAddress } from '../client/cluster-node.ts';
+import { errorOf } from '../client/node-client.ts';
 import {
   type Allocation,
   type Assignment,
@@ -17,9 +19,7 @@ import { checkCluster } from './check.ts';
 import { address, slotText } from './description.ts';
 import { requireEmpty } from './emptiness.ts';
 import { meet, replicateFrom, waitForAgreement, waitForService } from './joining.ts';
-import { errorOf } from './link.ts';
 import { findMembers, type Member, openNode, succeeded } from './members.ts';
-import { readAddress } from './node.ts';
 import { printLine, stop } from './screen.ts';
 import type { ToolContext } from './tool-context.ts';
 

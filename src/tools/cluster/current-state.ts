@@ -2,9 +2,11 @@
  * Prints the current state of each server after the event timeline of `--cluster journal`. The
  * state includes the server's role, its primary, and advice on writes that were lost in a failover.
  */
+import { Info } from '../../replies/info.ts';
 import { replyText } from '../cli/format.ts';
-import { errorOf, type Login, NodeClient } from './link.ts';
-import type { NodeAddress } from './node.ts';
+import type { NodeAddress } from '../client/address.ts';
+import type { Login } from '../client/login.ts';
+import { errorOf, NodeClient } from '../client/node-client.ts';
 import { printLine } from './screen.ts';
 
 /** A server's INFO reply, or the error that occurred while connecting or querying. */
@@ -13,8 +15,6 @@ export interface Answer {
   readonly info?: string;
   readonly error?: string;
 }
-
-type Field = (name: string) => string;
 
 /** Queries all servers concurrently and prints their state. */
 export async function printCurrentState(
@@ -42,12 +42,14 @@ async function answerOf(endpoint: NodeAddress, login: Login): Promise<Answer> {
  * writes. Performs no I/O.
  */
 export function present(answers: readonly Answer[]): string[] {
-  const known = new Map(answers.map(({ address, info }) => [address, fieldsOf(info ?? '')]));
+  const known = new Map(answers.map(({ address, info }) => [address, new Info(info ?? '')]));
   const lines = answers.map(({ address, error, info = '' }) => {
-    const state = error === undefined ? stateOf(fieldsOf(info), known) : `UNREACHABLE: ${error}`;
+    const state = error === undefined ? stateOf(new Info(info), known) : `UNREACHABLE: ${error}`;
     return `${address}  ${state}`;
   });
-  const keepers = [...known.values()].filter((field) => Number(field('lost_writes_commands')) > 0);
+  const keepers = [...known.values()].filter(
+    (info) => Number(info.text('lost_writes_commands')) > 0,
+  );
   if (keepers.length === 0) return lines.sort();
   return [
     ...lines.sort(),
@@ -59,16 +61,14 @@ export function present(answers: readonly Answer[]): string[] {
   ];
 }
 
-function fieldsOf(info: string): Field {
-  return (name) => new RegExp(`^${name}:(.*)$`, 'm').exec(info)?.[1].trim() ?? '';
-}
-
-function stateOf(field: Field, known: ReadonlyMap<string, Field>): string {
-  const [unsaved, lost] = [field('lost_writes_unsaved'), field('lost_writes_commands')].map(Number);
-  const isReplica = field('role') === 'slave';
+function stateOf(info: Info, known: ReadonlyMap<string, Info>): string {
+  const [unsaved, lost] = [info.text('lost_writes_unsaved'), info.text('lost_writes_commands')].map(
+    Number,
+  );
+  const isReplica = info.text('role') === 'slave';
   return [
-    isReplica ? following(field, known) : leading(Number(field('connected_slaves'))),
-    isReplica ? '' : confirming(field),
+    isReplica ? following(info, known) : leading(Number(info.text('connected_slaves'))),
+    isReplica ? '' : confirming(info),
     unsaved > 0
       ? `${unsaved} writes that no other node has CANNOT BE SAVED: do not restart it; see its log`
       : '',
@@ -84,16 +84,16 @@ function leading(replicas: number): string {
 }
 
 /** Returns a warning if synchronous replication is configured but not working. */
-function confirming(field: Field): string {
-  const state = field('sync_writes_state');
+function confirming(info: Info): string {
+  const state = info.text('sync_writes_state');
   if (state === 'fallback') return 'it acknowledges writes WITHOUT WAITING for replicas';
-  const isAlone = state === 'on' && field('connected_slaves') === '0';
+  const isAlone = state === 'on' && info.text('connected_slaves') === '0';
   return isAlone ? 'no replica can confirm its writes (repl-sync-replicas)' : '';
 }
 
-function following(field: Field, known: ReadonlyMap<string, Field>): string {
-  const primary = `${field('master_host')}:${field('master_port')}`;
-  const isLinked = field('master_link_status') === 'up';
-  const chain = known.get(primary)?.('role') === 'slave' ? ', WHICH IS A REPLICA itself' : '';
+function following(info: Info, known: ReadonlyMap<string, Info>): string {
+  const primary = `${info.text('master_host')}:${info.text('master_port')}`;
+  const isLinked = info.text('master_link_status') === 'up';
+  const chain = known.get(primary)?.text('role') === 'slave' ? ', WHICH IS A REPLICA itself' : '';
   return `replica of ${primary}${chain}${isLinked ? '' : ', WITHOUT A LINK to it'}`;
 }

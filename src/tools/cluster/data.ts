@@ -2,18 +2,19 @@
 import { writeFileSync } from 'node:fs';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { keySlot } from '../../base/crc16.ts';
+import { Info } from '../../replies/info.ts';
 import { askPassword } from '../cli/ask-password.ts';
 import { replyText } from '../cli/format.ts';
 import { saveDataSet } from '../cli/modes/rdb.ts';
-import { Info } from '../cli/modes/stat.ts';
 import { print } from '../cli/output.ts';
 import { fileName } from '../cli/words.ts';
+import type { NodeAddress } from '../client/address.ts';
+import { isReplica, readAddress } from '../client/cluster-node.ts';
+import { errorOf, NodeClient, numberOf, textsOf } from '../client/node-client.ts';
 import { messageOf } from '../failure.ts';
 import { checkCluster } from './check.ts';
 import { address, nodeJson } from './description.ts';
-import { errorOf, NodeClient, numberOf, textsOf } from './link.ts';
 import { findMembers, type Member, primariesOf } from './members.ts';
-import { isReplica, type NodeAddress, readAddress } from './node.ts';
 import { printLine, stop } from './screen.ts';
 import { migrateLogin } from './slot-mover.ts';
 import { addressOf, type ToolContext } from './tool-context.ts';
@@ -66,7 +67,7 @@ async function openSource({ options }: ToolContext, endpoint: NodeAddress): Prom
   const info = await link.ask('INFO', 'cluster');
   const error = errorOf(info);
   if (error !== undefined) throw sourceError(endpoint, error);
-  if (new Info(replyText(info) ?? '').number('cluster_enabled') === 0) return link;
+  if (new Info(replyText(info) ?? '').number('cluster_enabled') !== 1) return link;
   throw stop('[ERR] The source node should not be a cluster node.');
 }
 

@@ -1,6 +1,7 @@
 /** Formats nodes and slots as redis-cli does in its output and backups. */
 import type { SlotSet } from '../../cluster/slot-set.ts';
-import { type ClusterNode, isReplica, type NodeAddress } from './node.ts';
+import type { NodeAddress } from '../client/address.ts';
+import { type ClusterNode, isReplica } from '../client/cluster-node.ts';
 
 export function address({ host, port }: NodeAddress): string {
   return `${host}:${port}`;

@@ -1,8 +1,9 @@
 /** Checks that a node can join a cluster: it must have no keys and know no other node. */
+
+import { Info } from '../../replies/info.ts';
 import { replyText } from '../cli/format.ts';
-import { Info } from '../cli/modes/stat.ts';
+import { errorOf } from '../client/node-client.ts';
 import { address } from './description.ts';
-import { errorOf } from './link.ts';
 import type { Member } from './members.ts';
 import { stop } from './screen.ts';
 

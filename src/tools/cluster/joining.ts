@@ -4,10 +4,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { replyText } from '../cli/format.ts';
 import { print } from '../cli/output.ts';
 import { textToUtf8 } from '../cli/words.ts';
+import type { NodeAddress } from '../client/address.ts';
+import type { ClusterNode } from '../client/cluster-node.ts';
+import { errorOf } from '../client/node-client.ts';
 import { address } from './description.ts';
-import { errorOf } from './link.ts';
 import { agree, askNodes, type Member, succeeded } from './members.ts';
-import type { ClusterNode, NodeAddress } from './node.ts';
 import { printLine, stop } from './screen.ts';
 
 const agreementEveryMs = 100;

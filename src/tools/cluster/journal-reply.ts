@@ -2,7 +2,7 @@
 import type { Reply } from '../../resp/reply.ts';
 import type { ObservedEvent } from '../../services/journal/timeline.ts';
 import { replyText } from '../cli/format.ts';
-import { errorOf, numberOf } from './link.ts';
+import { errorOf, numberOf } from '../client/node-client.ts';
 import { printLine } from './screen.ts';
 
 /** Returns the events, oldest first. Warns and returns undefined if the server has sent none. */

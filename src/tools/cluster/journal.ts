@@ -2,11 +2,10 @@
  * `--cluster journal`: fetches each node's journal, which is its event log of failures and
  * elections, and merges the journals into one timeline.
  */
-import { replyText } from '../cli/format.ts';
+import { infoOf, NodeClient } from '../client/node-client.ts';
 import { printCurrentState } from './current-state.ts';
 import { address } from './description.ts';
 import { printEvents, readJournal } from './journal-reply.ts';
-import { NodeClient } from './link.ts';
 import { askNodes, findMembers } from './members.ts';
 import { printRaftJournal } from './raft-journal.ts';
 import { stop } from './screen.ts';
@@ -18,11 +17,11 @@ export async function runJournal({ options, login, isVerbose }: ToolContext): Pr
   const endpoint = addressOf(options.words);
   const link = await NodeClient.open(endpoint, login);
   if (typeof link === 'string') throw stop(link);
-  if (/^redis_mode:sentinel/m.test(replyText(await link.askSoon('INFO', 'server')) ?? '')) {
+  if (infoOf(await link.askSoon('INFO', 'server')).text('redis_mode') === 'sentinel') {
     return printSentinelJournal(endpoint, link, login, isVerbose);
   }
-  const raft = replyText(await link.askSoon('INFO', 'raft')) ?? '';
-  if (/^raft_enabled:1/m.test(raft)) return printRaftJournal(link, raft, login);
+  const raft = infoOf(await link.askSoon('INFO', 'raft'));
+  if (raft.text('raft_enabled') === '1') return printRaftJournal(link, raft, login);
   link.close();
   const { all } = await findMembers(endpoint, login);
   const nodes = await askNodes(all[0].link);

@@ -6,13 +6,13 @@
 import { likelyName } from '../../base/likely-name.ts';
 import type { ClusterOptions } from '../cli/cluster-options.ts';
 import { print, printError } from '../cli/output.ts';
+import type { Login } from '../client/login.ts';
 import { runAddNode, runDeleteNode } from './add-node.ts';
 import { runCall, runSetTimeout } from './call.ts';
 import { runCheck, runFix, runInfo } from './check.ts';
 import { runCreate } from './create.ts';
 import { runBackup, runImport } from './data.ts';
 import { runJournal } from './journal.ts';
-import type { Login } from './link.ts';
 import { runRebalance, runReshard } from './reshard.ts';
 import { ToolContext } from './tool-context.ts';
 

@@ -7,20 +7,22 @@
  *     uncovered. A primary that was replaced in a failover is not counted, because it will return
  *     as a replica.
  */
+
+import { Info } from '../../replies/info.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { replyText } from '../cli/format.ts';
-import { Info } from '../cli/modes/stat.ts';
 import { printError } from '../cli/output.ts';
-import { address } from './description.ts';
-import { errorOf, type Login, NodeClient, textsOf } from './link.ts';
+import type { NodeAddress } from '../client/address.ts';
 import {
   type ClusterNode,
   isPrimary,
   isReplica,
-  type NodeAddress,
   readNodes,
   slotView,
-} from './node.ts';
+} from '../client/cluster-node.ts';
+import type { Login } from '../client/login.ts';
+import { errorOf, NodeClient, textsOf } from '../client/node-client.ts';
+import { address } from './description.ts';
 import { printLine, stop } from './screen.ts';
 
 export interface Member extends ClusterNode {

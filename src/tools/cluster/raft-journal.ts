@@ -2,22 +2,25 @@
  * `--cluster journal` for a Raft group: merges the journals of all members into one timeline, and
  * prints the state of the group as the given member sees it.
  */
+
 import { hostAndPort } from '../../raft/transport/address.ts';
+import type { Info } from '../../replies/info.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { ObservedEvent } from '../../services/journal/timeline.ts';
+import type { Login } from '../client/login.ts';
+import { errorOf, NodeClient, textsOf } from '../client/node-client.ts';
 import { printEvents, readJournal } from './journal-reply.ts';
-import { errorOf, type Login, NodeClient, textsOf } from './link.ts';
 import { printLine } from './screen.ts';
 import { timeline } from './timeline.ts';
 
 /** `info` is the reply to INFO raft on `link`. Returns false if no member has sent a journal. */
 export async function printRaftJournal(
   link: NodeClient,
-  info: string,
+  info: Info,
   login: Login,
 ): Promise<boolean> {
-  const own = /^raft_address:(\S+)/m.exec(info)?.[1] ?? 'this server';
-  const listed = [...info.matchAll(/^raft_member\d+:.*\baddress=([^,]+)/gm)].map((one) => one[1]);
+  const own = info.text('raft_address') || 'this server';
+  const listed = [...info.rows('raft_member').values()].flatMap((row) => row.get('address') ?? []);
   const addresses = [...new Set([own, ...listed])];
   const replies = await Promise.all(
     addresses.map((address) => (address === own ? journalOf(link) : journalAt(address, login))),

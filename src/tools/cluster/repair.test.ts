@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
-import type { ClusterNode } from './node.ts';
+import type { ClusterNode } from '../client/cluster-node.ts';
 import { coverSlots, type Holder, repairOpenSlot, type Step, takeSlot } from './repair.ts';
 import { nodeOf } from './testing.ts';
 

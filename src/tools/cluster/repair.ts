@@ -13,8 +13,9 @@
  *     claims the slot. Otherwise the node that holds the keys would delete them on learning of the
  *     new owner.
  */
+
+import type { ClusterNode } from '../client/cluster-node.ts';
 import { address } from './description.ts';
-import type { ClusterNode } from './node.ts';
 
 /** A primary and the number of keys that it holds in the slot. */
 export interface Holder<N> {

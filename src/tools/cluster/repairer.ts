@@ -2,8 +2,8 @@
 
 import { SlotSet } from '../../cluster/slot-set.ts';
 import { Exit } from '../cli/output.ts';
+import { errorOf, numberOf } from '../client/node-client.ts';
 import { address, slotText } from './description.ts';
-import { errorOf, numberOf } from './link.ts';
 import { type Member, type Members, primariesOf, succeeded } from './members.ts';
 import {
   type Cover,

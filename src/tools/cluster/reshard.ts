@@ -1,10 +1,10 @@
 /** `reshard` and `rebalance`: migrate slots and their keys while the cluster serves clients. */
 import { slotCount } from '../../base/crc16.ts';
 import { print } from '../cli/output.ts';
+import { isReplica } from '../client/cluster-node.ts';
 import { checkCluster } from './check.ts';
 import { address, describeNode } from './description.ts';
 import { findMembers, type Member, primariesOf, replicaCountOf } from './members.ts';
-import { isReplica } from './node.ts';
 import { chooseSlots, planBalance, type SlotMove, type Weighted } from './resharding.ts';
 import { Progress, printLine, stop } from './screen.ts';
 import { SlotMover } from './slot-mover.ts';

@@ -6,11 +6,12 @@ import type { Reply } from '../../resp/reply.ts';
 import { observedEvent, sentinelTimeline } from '../../services/journal/sentinel-timeline.ts';
 import type { ObservedEvent } from '../../services/journal/timeline.ts';
 import { replyText } from '../cli/format.ts';
+import type { NodeAddress } from '../client/address.ts';
+import type { Login } from '../client/login.ts';
+import { errorOf, fieldsOf, NodeClient } from '../client/node-client.ts';
 import { printCurrentState } from './current-state.ts';
 import { address } from './description.ts';
 import { printEvents, readJournal } from './journal-reply.ts';
-import { errorOf, type Login, NodeClient, textsOf } from './link.ts';
-import type { NodeAddress } from './node.ts';
 import { printLine } from './screen.ts';
 import { timeline } from './timeline.ts';
 
@@ -125,9 +126,4 @@ function addressOf(fields: Fields): NodeAddress {
 
 function itemsOf(reply: Reply): readonly Reply[] {
   return reply.is === 'array' ? reply.items : [];
-}
-
-function fieldsOf(reply: Reply): Fields {
-  const texts = textsOf(reply);
-  return new Map(texts.flatMap((name, i) => (i % 2 === 0 ? [[name, texts[i + 1]] as const] : [])));
 }

@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { Connection, ConnectionLost } from '../cli/connection.ts';
-import { defaultTlsOptions } from '../cli/tls-options.ts';
+import { Connection, ConnectionLost } from '../client/connection.ts';
+import { defaultTlsOptions } from '../client/tls-options.ts';
 
 const program = fileURLToPath(new URL('../../bin/starling-cli.js', import.meta.url));
 const [nearId, silentId] = ['a', 'b'].map((letter) => letter.repeat(40));

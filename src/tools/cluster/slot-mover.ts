@@ -16,9 +16,10 @@
  *     until `--cluster fix` repairs it.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import type { Login } from '../client/login.ts';
+import { errorOf, textsOf } from '../client/node-client.ts';
 import { findDifferences } from './comparison.ts';
 import { address } from './description.ts';
-import { errorOf, type Login, textsOf } from './link.ts';
 import { type Member, primariesOf, succeeded } from './members.ts';
 import { Pace } from './pace.ts';
 import type { SlotMove } from './resharding.ts';

@@ -1,6 +1,6 @@
 /** Builds fake cluster nodes for the tests of the cluster tool. */
 import { SlotSet } from '../../cluster/slot-set.ts';
-import type { ClusterNode } from './node.ts';
+import type { ClusterNode } from '../client/cluster-node.ts';
 
 export interface NodeState {
   readonly host?: string;

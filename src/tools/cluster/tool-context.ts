@@ -1,7 +1,8 @@
 /** The context of a cluster tool command: its options, credentials and user prompts. */
 import type { ClusterOptions } from '../cli/cluster-options.ts';
-import type { Login } from './link.ts';
-import { type NodeAddress, readAddress } from './node.ts';
+import type { NodeAddress } from '../client/address.ts';
+import { readAddress } from '../client/cluster-node.ts';
+import type { Login } from '../client/login.ts';
 import { Answers, stop } from './screen.ts';
 import type { MoverSettings } from './slot-mover.ts';
 

@@ -5,7 +5,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Reply } from '../../resp/reply.ts';
-import { errorOf, numberOf, textsOf } from './link.ts';
+import { errorOf, numberOf, textsOf } from '../client/node-client.ts';
 import { type Member, succeeded } from './members.ts';
 
 const checkIntervalMs = 50;

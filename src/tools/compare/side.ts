@@ -9,7 +9,7 @@
 import { keySlot } from '../../base/crc16.ts';
 import { Info } from '../../replies/info.ts';
 import { bytesOf, errorOf, listOf, type Reply, redirectionOf } from '../../replies/reply.ts';
-import { isPrimary, readNodes } from '../cluster/node.ts';
+import { isPrimary, readNodes } from '../client/cluster-node.ts';
 import { Client, type Words } from '../inspection/client.ts';
 import type { Target } from '../inspection/command-line.ts';
 import { isUnknownCommand, type Steps, sizeOf } from './steps.ts';

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { Peer, Transport } from '../../doctor/node.ts';
 import { bytesOf, errorOf, listOf } from '../../replies/reply.ts';
-import type { Login } from '../cluster/link.ts';
+import type { Login } from '../client/login.ts';
 import { Client } from '../inspection/client.ts';
 
 const silenceMsMax = 5000;

@@ -7,9 +7,9 @@
  */
 import { errorOf, type Reply } from '../../replies/reply.ts';
 import type { Reply as WireReply } from '../../resp/reply.ts';
-import { Connection, ConnectionLost } from '../cli/connection.ts';
 import { exactVariable } from '../cli/exact-words.ts';
-import type { Login } from '../cluster/link.ts';
+import { Connection, ConnectionLost } from '../client/connection.ts';
+import type { Login } from '../client/login.ts';
 
 export type Words = readonly string[];
 

@@ -6,10 +6,10 @@
 import { byteText } from '../../base/byte-text.ts';
 import { cliVariable } from '../cli/exact-words.ts';
 import { Exit, print, printError } from '../cli/output.ts';
-import { defaultTlsOptions, type TlsOptions, tlsRows } from '../cli/tls-options.ts';
-import { parseUri } from '../cli/uri.ts';
 import { UsageError } from '../cli/usage-error.ts';
-import type { Login } from '../cluster/link.ts';
+import type { Login } from '../client/login.ts';
+import { defaultTlsOptions, type TlsOptions, tlsRows } from '../client/tls-options.ts';
+import { parseUri } from '../client/uri.ts';
 import { optionHint } from '../option-hint.ts';
 
 export interface OptionRow {

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { type Answer, answerOf } from '../../../src/sim/answer.ts';
-import type { Connection } from '../../../src/tools/cli/connection.ts';
+import type { Connection } from '../../../src/tools/client/connection.ts';
 import { until } from '../../until.ts';
 import { testApart } from './apart.ts';
 import { ask, connectTo, Daemon, infoOf, settled, starling, startGroup } from './group.ts';

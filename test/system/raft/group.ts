@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { shippedProgram } from '../../../scripts/bundle.ts';
 import { type Answer, answerOf } from '../../../src/sim/answer.ts';
-import { Connection } from '../../../src/tools/cli/connection.ts';
-import type { TlsOptions } from '../../../src/tools/cli/tls-options.ts';
+import { Connection } from '../../../src/tools/client/connection.ts';
+import type { TlsOptions } from '../../../src/tools/client/tls-options.ts';
 import { until } from '../../until.ts';
 import type { Host } from './network.ts';
 

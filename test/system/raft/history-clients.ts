@@ -13,7 +13,7 @@ import { type Answer, answerOf } from '../../../src/sim/answer.ts';
 import { checkHistory, describeAnomaly } from '../../../src/sim/history/checker.ts';
 import type { Operation } from '../../../src/sim/history/operation.ts';
 import { commandsToSend, type Request, Workload } from '../../../src/sim/history/workload.ts';
-import { type Connection, ConnectionLost } from '../../../src/tools/cli/connection.ts';
+import { type Connection, ConnectionLost } from '../../../src/tools/client/connection.ts';
 import { connectTo, type Endpoint } from './group.ts';
 
 const timeoutsMs = [30_000, 30_000, 400];

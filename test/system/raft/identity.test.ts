@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { defaultTlsOptions } from '../../../src/tools/cli/tls-options.ts';
+import { defaultTlsOptions } from '../../../src/tools/client/tls-options.ts';
 import { until } from '../../until.ts';
 import { freePort } from '../ports.ts';
 import {

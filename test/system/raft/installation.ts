@@ -3,7 +3,7 @@ import { cpSync, lstatSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { answerOf } from '../../../src/sim/answer.ts';
-import { Connection, type Target } from '../../../src/tools/cli/connection.ts';
+import { Connection, type Target } from '../../../src/tools/client/connection.ts';
 import { until } from '../../until.ts';
 import { freePort } from '../ports.ts';
 import { Program, scratchDirectory } from '../program.ts';

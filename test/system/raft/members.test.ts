@@ -7,7 +7,7 @@ import { statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { defaultTlsOptions } from '../../../src/tools/cli/tls-options.ts';
+import { defaultTlsOptions } from '../../../src/tools/client/tls-options.ts';
 import { until } from '../../until.ts';
 import { testApart } from './apart.ts';
 import {

@@ -4,7 +4,7 @@
  * eviction policy retains frequently used keys.
  */
 
-import { ConnectionLost } from '../connection.ts';
+import { ConnectionLost } from '../../client/connection.ts';
 import { failure, print, printError } from '../output.ts';
 import { padFixed } from '../printf.ts';
 import type { Session } from '../session.ts';

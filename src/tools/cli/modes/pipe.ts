@@ -14,7 +14,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { latin1, latin1Bytes } from '../../../base/bytes.ts';
-import { ConnectionLost } from '../connection.ts';
+import { ConnectionLost } from '../../client/connection.ts';
 import { replyText } from '../format.ts';
 import { Exit, print, printError } from '../output.ts';
 import type { Session } from '../session.ts';

@@ -3,9 +3,9 @@
  * only when the transfer starts, so an existing file survives if the server refuses.
  */
 import { closeSync, writeSync } from 'node:fs';
+import type { Connection } from '../../client/connection.ts';
 import { messageOf } from '../../failure.ts';
 import { openOutput, syncOutput } from '../../file-output.ts';
-import type { Connection } from '../connection.ts';
 import { failure, printError } from '../output.ts';
 import type { Session } from '../session.ts';
 import { fileName } from '../words.ts';

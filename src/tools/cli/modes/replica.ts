@@ -4,7 +4,7 @@
  */
 import { trimEnds } from '../../../base/ascii.ts';
 import { latin1 } from '../../../base/bytes.ts';
-import { type Connection, ConnectionLost } from '../connection.ts';
+import { type Connection, ConnectionLost } from '../../client/connection.ts';
 import { formatCsv } from '../format.ts';
 import { failure, print, printError } from '../output.ts';
 import type { Session } from '../session.ts';

@@ -1,12 +1,13 @@
 /** Stat mode: prints one line of INFO statistics per interval, and a heading every 20 lines. */
+
 import { setTimeout as pause } from 'node:timers/promises';
+import { Info } from '../../../replies/info.ts';
 import { replyText } from '../format.ts';
 import { print, printError } from '../output.ts';
 import { persistentQuery } from '../persistent-query.ts';
 import type { Session } from '../session.ts';
 
 const headingEveryLines = 20;
-const databasesMax = 20;
 const intervalDefaultSeconds = 1;
 
 const heading =
@@ -25,7 +26,7 @@ export async function runStat(session: Session): Promise<number> {
     const info = new Info(replyText(reply) ?? '');
     if (line % headingEveryLines === 0) print(heading);
     print(statLine(info, requests));
-    requests = info.number('total_commands_processed');
+    requests = count(info, 'total_commands_processed');
     await pause(intervalMs);
   }
 }
@@ -35,53 +36,32 @@ export async function runStat(session: Session): Promise<number> {
  * line, or 0 for the first line.
  */
 export function statLine(info: Info, requestsBefore: number): string {
-  const requests = info.number('total_commands_processed');
+  const requests = count(info, 'total_commands_processed');
   const more = requestsBefore === 0 ? 0 : requests - requestsBefore;
   return [
-    String(info.keys).padEnd(11),
-    humanBytes(info.number('used_memory')).padEnd(8),
-    ` ${String(info.number('connected_clients')).padEnd(8)}`,
-    String(info.number('blocked_clients')).padEnd(8),
+    String(info.keyCount).padEnd(11),
+    humanBytes(count(info, 'used_memory')).padEnd(8),
+    ` ${String(count(info, 'connected_clients')).padEnd(8)}`,
+    String(count(info, 'blocked_clients')).padEnd(8),
     `${requests} (+${more})`.padEnd(19),
-    ` ${String(info.number('total_connections_received')).padEnd(12)}`,
+    ` ${String(count(info, 'total_connections_received')).padEnd(12)}`,
     childName(info),
     '\n',
   ].join('');
 }
 
-/** The fields of an INFO reply. */
-export class Info {
-  readonly #fields = new Map<string, string>();
-
-  constructor(text: string) {
-    for (const line of text.split('\r\n')) {
-      const colon = line.indexOf(':');
-      if (colon > 0) this.#fields.set(line.slice(0, colon), line.slice(colon + 1));
-    }
-  }
-
-  /** Returns the field's value as an integer, or 0 if there is no such field. */
-  number(name: string): number {
-    return Number.parseInt(this.#fields.get(name) ?? '0', 10) || 0;
-  }
-
-  get keys(): number {
-    let keys = 0;
-    for (let db = 0; db < databasesMax; db++) {
-      const counts = this.#fields.get(`db${db}`);
-      if (counts !== undefined) keys += Number.parseInt(counts.slice('keys='.length), 10) || 0;
-    }
-    return keys;
-  }
+/** A missing field counts as 0. */
+function count(info: Info, name: string): number {
+  return info.number(name) || 0;
 }
 
 function childName(info: Info): string {
-  const saving = info.number('rdb_bgsave_in_progress') !== 0;
-  const rewriting = info.number('aof_rewrite_in_progress') !== 0;
+  const saving = count(info, 'rdb_bgsave_in_progress') !== 0;
+  const rewriting = count(info, 'aof_rewrite_in_progress') !== 0;
   if (saving && rewriting) return 'SAVE+AOF';
   if (saving) return 'SAVE';
   if (rewriting) return 'AOF';
-  return info.number('loading') !== 0 ? 'LOAD' : '';
+  return count(info, 'loading') !== 0 ? 'LOAD' : '';
 }
 
 /** Formats a byte count, for example as 100B, 1.50K, 2.00M or 1.00G. */

@@ -5,7 +5,7 @@
  *   REPLCONF capa eof ▶ … ▶ SYNC ▶ header ▶ payload ▶ replication stream
  */
 import { Transfer, type TransferSink } from '../../../replication/replica/transfer.ts';
-import { type Connection, ConnectionLost } from '../connection.ts';
+import { type Connection, ConnectionLost } from '../../client/connection.ts';
 import { failure, printError } from '../output.ts';
 import type { Session } from '../session.ts';
 

@@ -1,22 +1,17 @@
 /**
- * A connection to one cluster node. Several callers may use it concurrently: requests are sent
- * immediately and replies are matched in order.
+ * A connection to one server or Sentinel. Several callers may use it concurrently: requests are
+ * sent immediately and replies are matched in order.
  *
  * (1) A lost connection produces an error reply, so callers handle only one kind of failure.
  * (2) Queries about a node's state time out after `answerMsMax`. Other commands have no timeout.
  */
+import { Info } from '../../replies/info.ts';
 import type { Reply } from '../../resp/reply.ts';
-import { Connection, ConnectionLost } from '../cli/connection.ts';
-import { socketOfAddress } from '../cli/database-directory.ts';
 import { replyText } from '../cli/format.ts';
-import type { TlsOptions } from '../cli/tls-options.ts';
-import type { NodeAddress } from './node.ts';
-
-export interface Login {
-  readonly user: string | undefined;
-  readonly password: string | undefined;
-  readonly tls?: TlsOptions;
-}
+import type { NodeAddress } from './address.ts';
+import { Connection, ConnectionLost } from './connection.ts';
+import { socketOfAddress } from './database-directory.ts';
+import { authCommand, type Login } from './login.ts';
 
 /**
  * This timeout is ample for a healthy node. Without it, the tool would wait indefinitely for a host
@@ -113,9 +108,9 @@ export class NodeClient {
     }
   }
 
-  async #authenticate({ user, password }: Login): Promise<Reply> {
-    if (password === undefined) return { is: 'null' };
-    return this.askSoon('AUTH', ...(user === undefined ? [] : [user]), password);
+  async #authenticate(login: Login): Promise<Reply> {
+    const auth = authCommand(login);
+    return auth === undefined ? { is: 'null' } : this.askSoon(...auth);
   }
 }
 
@@ -131,4 +126,15 @@ export function numberOf(reply: Reply): number {
 /** Returns the strings of an array reply. */
 export function textsOf(reply: Reply): string[] {
   return reply.is === 'array' ? reply.items.map((item) => replyText(item) ?? '') : [];
+}
+
+/** Parses a reply to INFO or CLUSTER INFO. */
+export function infoOf(reply: Reply): Info {
+  return new Info(replyText(reply) ?? '');
+}
+
+/** Parses an array of alternating names and values. */
+export function fieldsOf(reply: Reply): ReadonlyMap<string, string> {
+  const texts = textsOf(reply);
+  return new Map(texts.flatMap((name, i) => (i % 2 === 0 ? [[name, texts[i + 1]] as const] : [])));
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readAddress, readNodes, slotView } from './node.ts';
+import { readAddress, readNodes, slotView } from './cluster-node.ts';
 
 const [a, b, c] = ['a', 'b', 'c'].map((letter) => letter.repeat(40));
 

@@ -15,8 +15,8 @@ import { connect, type Socket } from 'node:net';
 import type { Reply } from '../../resp/reply.ts';
 import { ReplyParser } from '../../resp/reply-parser.ts';
 import { encodeRequest } from '../../resp/request-writer.ts';
+import { textToUtf8 } from '../cli/words.ts';
 import type { TlsOptions } from './tls-options.ts';
-import { textToUtf8 } from './words.ts';
 
 /**
  * The address to connect to. The strings hold one character per byte. A socket path takes

@@ -8,7 +8,7 @@
  * The user and password are percent-decoded, and the host is not. An IPv6 address must be in
  * brackets.
  */
-import { UsageError } from './usage-error.ts';
+import { UsageError } from '../cli/usage-error.ts';
 
 export interface ParsedUri {
   readonly tls?: boolean;

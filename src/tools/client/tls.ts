@@ -7,9 +7,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import { UsageError } from '../cli/usage-error.ts';
+import { textToUtf8 } from '../cli/words.ts';
 import type { TlsOptions } from './tls-options.ts';
-import { UsageError } from './usage-error.ts';
-import { textToUtf8 } from './words.ts';
 
 const suitesDefault = 'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { UsageError } from '../cli/usage-error.ts';
 import { parseUri } from './uri.ts';
-import { UsageError } from './usage-error.ts';
 
 test('a URI gives login, address and database', () => {
   assert.deepEqual(parseUri('redis://me:p%40ss@example.org:7000/3'), {

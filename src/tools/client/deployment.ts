@@ -5,19 +5,23 @@
  *     so a partitioned node cannot hide a failover. A view is ignored if its epoch is lower than
  *     that of a view already seen.
  */
+
 import { resolve } from 'node:path';
 import { byteText, unicodeText } from '../../base/byte-text.ts';
 import { slotsOfRanges } from '../../cluster/slot-migration/slot-ranges.ts';
 import { Failure } from '../../platform/failure.ts';
+import type { Info } from '../../replies/info.ts';
 import type { Reply } from '../../resp/reply.ts';
-import { socketOfDirectory } from '../cli/database-directory.ts';
+import type { Options } from '../backup/options.ts';
+import { refusal, required } from '../backup/outcome.ts';
 import { exactVariable } from '../cli/exact-words.ts';
 import { replyText } from '../cli/format.ts';
-import { parseUri } from '../cli/uri.ts';
-import { errorOf, type Login, NodeClient, textsOf } from '../cluster/link.ts';
-import { isPrimary, type NodeAddress, readAddress, readNodes } from '../cluster/node.ts';
-import type { Options } from './options.ts';
-import { refusal, required } from './outcome.ts';
+import { addressText, type NodeAddress } from './address.ts';
+import { isPrimary, readAddress, readNodes } from './cluster-node.ts';
+import { socketOfDirectory } from './database-directory.ts';
+import type { Login } from './login.ts';
+import { errorOf, fieldsOf, infoOf, NodeClient, textsOf } from './node-client.ts';
+import { parseUri } from './uri.ts';
 
 export interface Primary extends NodeAddress {
   /** The node id in a cluster; otherwise empty. */
@@ -90,11 +94,11 @@ export class Deployment {
       0,
       replies.findIndex((reply) => !(reply instanceof Failure)),
     );
-    const info = replyText(required(replies[at])) ?? '';
-    if (infoField(info, 'cluster_enabled') === '1') this.kind = 'cluster';
-    if (infoField(info, '(?:redis|server)_mode') !== 'sentinel') return;
+    const info = infoOf(required(replies[at]));
+    if (info.text('cluster_enabled') === '1') this.kind = 'cluster';
+    if (info.text('sentinel_masters') === '') return;
     this.kind = 'sentinel';
-    const groups = [...info.matchAll(/^master\d+:name=([^,]*),/gm)].map(([, name]) => name);
+    const groups = [...info.rows('master').values()].map((row) => row.get('name') ?? '');
     if (groups.length !== 1) {
       const names = groups.join(', ') || 'none';
       throw refusal(`Choose a group with --sentinel. This Sentinel monitors: ${names}`);
@@ -141,7 +145,7 @@ export class Deployment {
     const current = this.#view?.primaries[0] ?? this.seeds[0];
     let chosen: NodeAddress = current;
     for (const node of this.seeds.length > 1 ? [current, ...this.seeds] : []) {
-      if (infoField(await this.info(node, 'replication'), 'role') !== 'master') continue;
+      if ((await this.info(node, 'replication'))?.text('role') !== 'master') continue;
       chosen = node;
       break;
     }
@@ -189,17 +193,17 @@ export class Deployment {
     if (others instanceof Failure) return others;
     const [host, port] = textsOf(address);
     const peers = (others.is === 'array' ? others.items : []).map((other) => ({
-      host: fieldOf(other, 'ip'),
-      port: Number(fieldOf(other, 'port')),
+      host: fieldsOf(other).get('ip') ?? '',
+      port: Number(fieldsOf(other).get('port')),
     }));
     const primaries = [plainPrimary({ host, port: Number(port) })];
-    return { epoch: Number(fieldOf(state, 'config-epoch')) || 0, primaries, peers };
+    return { epoch: Number(fieldsOf(state).get('config-epoch')) || 0, primaries, peers };
   }
 
-  /** A section of a data node's INFO; empty if the node does not respond. */
-  async info(node: NodeAddress, section: string): Promise<string> {
+  /** A section of a data node's INFO; undefined if the node does not respond. */
+  async info(node: NodeAddress, section: string): Promise<Info | undefined> {
     const reply = await this.ask(node, 'INFO', section);
-    return reply instanceof Failure ? '' : (replyText(reply) ?? '');
+    return reply instanceof Failure ? undefined : infoOf(reply);
   }
 
   /** Sends a command to a data node. An error reply becomes a Failure that names the node. */
@@ -266,22 +270,4 @@ function plainPrimary(address: NodeAddress): Primary {
 
 function addressOf({ host, port }: NodeAddress): NodeAddress {
   return { host, port };
-}
-
-export function addressText({ host, port }: NodeAddress): string {
-  return port === 0 ? host : `${host}:${port}`;
-}
-
-/**
- * Returns the value of the INFO field that matches the regular expression `name`, or an empty
- * string if there is none.
- */
-export function infoField(info: string, name: string): string {
-  return new RegExp(`^${name}:([^\r\n]*)`, 'm').exec(info)?.[1] ?? '';
-}
-
-/** Returns the value of the field `name` in a flat array of alternating names and values. */
-function fieldOf(reply: Reply, name: string): string {
-  const words = textsOf(reply);
-  return words.find((_, i) => i % 2 === 1 && words[i - 1] === name) ?? '';
 }

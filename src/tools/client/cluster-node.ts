@@ -6,14 +6,10 @@
  * (1) Open slots (those in the migrating or importing state) appear only in the line of the node
  *     that sent the reply.
  */
+
 import { slotCount } from '../../base/crc16.ts';
 import { SlotSet } from '../../cluster/slot-set.ts';
-
-/** Where a node listens. */
-export interface NodeAddress {
-  readonly host: string;
-  readonly port: number;
-}
+import type { NodeAddress } from './address.ts';
 
 export interface ClusterNode extends NodeAddress {
   readonly id: string;
