@@ -140,6 +140,11 @@ export class Blocking {
     return count;
   }
 
+  /** True while a command runs again because one of its keys is ready. */
+  get isServingKey(): boolean {
+    return this.#keptDeadlineMs !== undefined;
+  }
+
   get hasReady(): boolean {
     return this.#ready.size > 0 || this.#resumes;
   }

@@ -69,6 +69,7 @@ export function nodeHost(directory: WorkingDirectory = processDirectory): Host {
     memory,
     memoryLimitBytes: gauge().limitBytes,
     memoryChargedBytes: gauge().usedBytes,
+    swapFreeBytes: gauge().swapBytes,
     releaseMemory,
     releaseMemorySoon,
     cpu,
@@ -145,7 +146,7 @@ const gauge = once(
     new MemoryGauge({
       textOf: process.platform === 'linux' ? currentTextOf : () => undefined,
       nowMs: monotonicMs,
-      physicalBytes: () => identity().systemMemoryBytes,
+      physicalBytes: () => totalmem(),
       residentBytes: () => process.memoryUsage.rss(),
     }),
 );

@@ -8,9 +8,12 @@
  *   neighbor that fills the machine would stop all writes, or all saves.
  * - If the reserve is in use, the runtime's garbage is collected. What that frees is not granted,
  *   because the garbage will return.
- * - No wait exceeds `waitUsMax`. If the job has not advanced by then, nobody waits until it does.
- * - The job is cancelled only when the memory has really run out, and its copies are large or
+ * - No such wait exceeds `waitUsMax`. If the job has not advanced by then, nobody waits until it
+ *   does.
+ * - The job is cancelled only when memory and swap space have run out, and its copies are large or
  *   keep growing.
+ * - After a cancellation, the next job also *stops* the writers before that point, for as long as
+ *   it advances. Each cancellation doubles the distance from that point and the longest stop.
  */
 
 export type Verdict = 'run' | 'wait' | 'cancel';
@@ -27,6 +30,7 @@ export interface Reading extends Progress {
   readonly nowUs: number;
   readonly limitBytes: number;
   readonly freeBytes: number;
+  readonly swapBytes?: number;
 }
 
 const mebibyte = 1024 * 1024;
@@ -39,6 +43,8 @@ const unreadShareMin = 1 / 16;
 /** About how much memory unreferenced buffers take before V8 collects them. */
 const garbageBytesMax = 128 * mebibyte;
 const waitUsMax = 2_000_000;
+/** The longest stop is then 32 seconds, which is within the default `repl-timeout`. */
+const doublingsMax = 4;
 
 export class CopyBudget {
   /** False while a copy of all data would fit. */
@@ -58,8 +64,14 @@ export class CopyBudget {
   #waitStart: Reading | undefined;
   /** The position at which the job was found to be stuck. */
   #stuckAtBytes = -1;
+  /** The factor for the distance and the length of the stop, or 1 for a job without one. */
+  readonly #caution: number;
+  #stopStartUs: number | undefined;
+  #advancedUs: number | undefined;
 
-  constructor(dataBytes: number, first: Progress) {
+  /** `cancellations` is the number of earlier attempts at this job that ran out of memory. */
+  constructor(dataBytes: number, first: Progress, cancellations = 0) {
+    this.#caution = 2 ** Math.min(cancellations, doublingsMax);
     this.#dataBytes = Math.max(1, dataBytes);
     this.graceBytes = Math.max(grace.bytesMin, grace.share * dataBytes);
     this.#last = first;
@@ -68,7 +80,8 @@ export class CopyBudget {
   judge(now: Reading): Verdict {
     const { bytesMax, bytesMin, share } = reserve;
     const reserveBytes = Math.min(Math.max(share * now.limitBytes, bytesMin), bytesMax);
-    const fits = now.freeBytes >= reserveBytes / 4;
+    const leftBytes = now.freeBytes + (now.swapBytes ?? 0);
+    const fits = leftBytes >= reserveBytes / 4;
     // Nothing was paced before memory was found to be tight.
     if (fits || !this.isTight) this.#fittingBytes = now.heldBytes;
     if (!fits) {
@@ -81,7 +94,9 @@ export class CopyBudget {
     const roomBytes = now.freeBytes - reserveBytes - this.#garbageBytes;
     this.isTight = roomBytes < this.#dataBytes - now.heldBytes;
     this.isNearLimit = roomBytes < (this.#dataBytes - now.heldBytes) / 2;
+    const stops = this.#stops(now, leftBytes < (this.#caution * reserveBytes) / 4);
     this.#settle(now, roomBytes);
+    if (stops) return 'wait';
     if (this.isTight && this.#creditBytes < 0 && now.readBytes !== this.#stuckAtBytes) {
       this.#waitStart ??= now;
       if (now.nowUs - this.#waitStart.nowUs < waitUsMax) return 'wait';
@@ -91,6 +106,15 @@ export class CopyBudget {
     this.#creditBytes = Math.max(0, this.#creditBytes);
     this.#waitStart = undefined;
     return 'run';
+  }
+
+  #stops({ nowUs, readBytes }: Reading, isClose: boolean): boolean {
+    if (readBytes !== this.#last.readBytes) this.#advancedUs = nowUs;
+    this.#advancedUs ??= nowUs;
+    if (this.#caution === 1 || !isClose || !this.isTight) return false;
+    this.#stopStartUs ??= nowUs;
+    const isAdvancing = nowUs - this.#advancedUs < waitUsMax;
+    return isAdvancing && nowUs - this.#stopStartUs < this.#caution * waitUsMax;
   }
 
   #settle(now: Reading, roomBytes: number): void {

@@ -33,7 +33,11 @@ export interface SnapshotHost {
   /** Runs `work` as a separate server event, like the handling of a socket read or a timer. */
   event(work: () => void): void;
   /** Is told when a snapshot begins and ends. */
-  readonly pace: { readonly isNearLimit: boolean; begin(progress: JobProgress): void; end(): void };
+  readonly pace: {
+    readonly isNearLimit: boolean;
+    begin(progress: JobProgress, cancellations: number): void;
+    end(): void;
+  };
 }
 
 /** All that a job needs to read the snapshot. */
@@ -82,6 +86,7 @@ export class SnapshotJobs {
   #running: Running | undefined;
   /** True if writers waited for the previous job. */
   #wasHurried = false;
+  readonly #cancellations = new Map<SnapshotPurpose, number>();
   readonly #whenIdle: (() => void)[] = [];
 
   constructor(host: SnapshotHost) {
@@ -108,6 +113,11 @@ export class SnapshotJobs {
     const running = this.#running;
     if (running?.isCancelled === false && running.yieldsTo?.(purpose) === true) this.cancel();
     return running === undefined;
+  }
+
+  /** Returns how many such jobs have run out of memory since one was completed. */
+  cancellationsInARow(purpose: SnapshotPurpose): number {
+    return this.#cancellations.get(purpose) ?? 0;
   }
 
   /** The number of keys in the running job's snapshot. */
@@ -171,7 +181,7 @@ export class SnapshotJobs {
     };
     this.#running = running;
     const snapshot: Snapshot = {
-      memory: this.#begin(progress),
+      memory: this.#begin(running),
       databases: rootsOf(keyspace),
       freezeAuxiliary: () => keyspace.auxiliary.freeze(),
       progress: progress.memory,
@@ -189,6 +199,7 @@ export class SnapshotJobs {
         this.#running = undefined;
         this.#wasHurried = progress.isHurried;
         if (!running.isCancelled) this.#end();
+        if (!running.isCancelled && result === undefined) this.#cancellations.delete(purpose);
         done(outcomeOf(running, result));
         for (const run of this.#whenIdle.splice(0)) run();
       }),
@@ -229,6 +240,7 @@ export class SnapshotJobs {
     assert(running?.isCancelled === false, 'snapshot: only an active snapshot lacks memory');
     this.cancel();
     running.lacksMemory = true;
+    this.#cancellations.set(running.purpose, this.cancellationsInARow(running.purpose) + 1);
   }
 
   /** Calls `run` as soon as no job is running, which may be immediately. */
@@ -237,14 +249,14 @@ export class SnapshotJobs {
     else this.#whenIdle.push(run);
   }
 
-  #begin(progress: JobProgress): SnapshotMemory {
+  #begin({ progress, purpose }: Running): SnapshotMemory {
     const { keyspace, monotonicUs } = this.#host;
     const startUs = monotonicUs();
     keyspace.isKept = true;
     const memory = this.#copies.begin();
     this.latestBeginUs = monotonicUs() - startUs;
     this.begun++;
-    this.#host.pace.begin(progress);
+    this.#host.pace.begin(progress, this.cancellationsInARow(purpose));
     return memory;
   }
 

@@ -44,8 +44,8 @@ export interface Host {
   memory(): HostMemory;
   /**
    * The usage at which the kernel kills or throttles the process: the lowest limit of its cgroups,
-   * or else `systemMemoryBytes`. The value is at most a second old. With `known`, an earlier result
-   * is returned however old it is, which avoids reading several files.
+   * or else the machine's memory. The value is at most a second old. With `known`, an earlier
+   * result is returned however old it is, which avoids reading several files.
    */
   memoryLimitBytes(age?: 'known'): number;
   /**
@@ -54,6 +54,8 @@ export interface Host {
    * within 5 ms, and most calls only read the clock.
    */
   memoryChargedBytes(): number;
+  /** How much more the kernel can swap out at that limit, instead of killing a process. */
+  swapFreeBytes(): number;
   /**
    * Runs the garbage collector to return unreferenced memory to the system. The runtime collects
    * automatically only when its own heap grows, and shared buffers do not count as growth. Without

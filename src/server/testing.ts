@@ -300,6 +300,7 @@ export class TestServer {
         releaseMemorySoon: () => {},
         systemMemoryBytes: 0,
         memoryLimitBytes: () => 0,
+        swapFreeBytes: () => 0,
         memoryChargedBytes: () => 0,
         stall: (us: number) => {
           this.#us += us;

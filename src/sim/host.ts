@@ -30,9 +30,10 @@ export class SimHost implements Host {
   readonly processors = 2;
   readonly userId = 1000;
   readonly systemMemoryBytes = 4096 * mebibyte;
-  /** Tests replace these two functions to simulate a container. */
+  /** Tests replace these functions to simulate a container. */
   memoryLimitBytes = (): number => this.systemMemoryBytes;
   memoryChargedBytes = (): number => this.memory().rssBytes;
+  swapFreeBytes = (): number => 0;
   readonly isTerminal = false;
   readonly isDaemon = false;
   readonly endsAfterHangup = false;

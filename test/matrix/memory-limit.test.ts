@@ -124,6 +124,70 @@ for (const [job, [start, success]] of Object.entries(jobs)) {
   });
 }
 
+/** Starts a save with 10 MB free. The result replaces 6 MB, and lets half a second pass. */
+function saveBesideNeighbor(stage: Stage, node: Node, keyDelayUs: number): () => void {
+  finish(stage, overwriteAll(node, 'a'));
+  node.ask(`SETRANGE large ${6 * MB} x`);
+  const { host } = node.server.platform;
+  host.memoryChargedBytes = () =>
+    host.memoryLimitBytes() - 10 * MB + node.server.snapshots.reusableBytes;
+  host.memoryLimitBytes = () => 200 * MB;
+  node.order(`CONFIG SET rdb-key-save-delay ${keyDelayUs}`);
+  node.order('BGSAVE');
+  const script = `redis.call('SETRANGE', 'large', 0, string.rep('y', ${6 * MB}))`;
+  return () => {
+    const client = node.send([['EVAL', script, '0']]);
+    stage.until('the value is replaced', () => client.isDone);
+    stage.world.advance(500);
+  };
+}
+
+for (const [title, swapBytes, cancellations] of [
+  ['with swap space, a save is not cancelled', 1800 * MB, 0],
+  ['without swap space, the second attempt at a save succeeds', 0, 1],
+] as const) {
+  test(`${title} while a large value keeps changing`, () => {
+    const stage = new Stage(1);
+    const node = stage.add('primary').boot();
+    const { platform, saving, writePace } = node.server;
+    platform.host.swapFreeBytes = () => swapBytes;
+    const write = saveBesideNeighbor(stage, node, 2500);
+    for (let i = 0; i < 30 && saving.isInProgress; i++) write();
+    assert.equal(writePace.cancellations, cancellations);
+    assert.ok(node.machine.disk.contentOf('/dump.rdb'));
+  });
+}
+
+test('a save that is cancelled three times has failed, until a retry succeeds', () => {
+  const stage = new Stage(1);
+  const node = stage.add('primary', '--save', '3600', '1').boot();
+  const write = saveBesideNeighbor(stage, node, 100_000_000);
+  for (let i = 0; i < 50 && node.server.saving.isOk; i++) write();
+  assert.equal(node.server.writePace.cancellations, 3);
+  assert.match(node.ask('INFO persistence'), /rdb_last_bgsave_status:err/);
+  assert.match(node.ask('SET a 1'), /MISCONF/);
+  node.order('CONFIG SET rdb-key-save-delay 0');
+  node.await('SET a 1', /^OK/);
+  assert.equal(node.server.snapshots.cancellationsInARow('rdb'), 0);
+});
+
+test('BLMOVE waits like other writes if it finds an element, and otherwise keeps its place', () => {
+  const stage = new Stage(1);
+  const node = stage.add('primary').boot();
+  node.ask('RPUSH full a b');
+  const { server } = node;
+  server.engine.gates.set('snapshot', true);
+  const [moving, blocked] = ['full', 'empty'].map((source) =>
+    node.send([['BLMOVE', source, 'full', 'LEFT', 'RIGHT', '0']]),
+  );
+  stage.world.advance(300);
+  server.event(() => new OwnRequests(server).run('RPUSH', 'empty', 'c'));
+  stage.world.advance(300);
+  assert.deepEqual([moving.isDone, blocked.isDone], [false, true]);
+  server.event(() => server.writePace.end());
+  stage.until('the element is moved', () => moving.isDone);
+});
+
 /** Returns a server whose writers have just begun to wait for 2 seconds. */
 function waitingServer(stage: Stage, role = 'a primary'): Node {
   const [node] = roles[role](stage);

@@ -1,6 +1,9 @@
 /** Gates (checks that run before a command) that enforce `maxmemory` and the memory limit. */
-import { commandFlags } from '../command.ts';
+import { type Command, commandFlags } from '../command.ts';
+import type { Engine } from '../engine.ts';
+import { findKeys, KeyPositions, keyFlags } from '../registry/key-specs.ts';
 import { replyErrors } from '../reply-error.ts';
+import type { Session } from '../session.ts';
 import { flagsOf, flagsWithin, type Gate, isExec, kept } from './gate.ts';
 
 const { blocking, denyOom, mayReplicate, write } = commandFlags;
@@ -30,19 +33,33 @@ export const memoryQueueGate: Gate = {
 
 /**
  * Postpones writes while a snapshot has no memory for more copies (persistence/copy-budget.ts).
- * Blocking commands are exempt. They would lose their deadline and their place in the queue, and
- * could take an element for a client that has left meanwhile.
+ * A blocking command waits only if it finds data on arrival. Otherwise it would lose its deadline
+ * and its place in the queue. The writes that serve it later are slowed themselves.
  */
 export const snapshotGate: Gate = {
-  concerns: (command) =>
-    (command.flags & blocking) === 0 &&
-    (command.isWrite || command.group === 'scripting' || isExec(command)),
+  concerns: (command) => command.isWrite || command.group === 'scripting' || isExec(command),
   stop(engine, session, command) {
     const isQueued = session.transaction !== undefined && !isExec(command);
     if (session.isPrimary || !session.isPaced || isQueued) return undefined;
     const flags = flagsWithin(engine, session, command);
     if ((flags & (write | mayReplicate)) === 0) return undefined;
+    if ((command.flags & blocking) !== 0 && !findsData(engine, session, command)) return undefined;
     engine.blocking.awaitWork(session, command, engine.context.args);
     return kept;
   },
 };
+
+const keys = new KeyPositions();
+
+function findsData(engine: Engine, session: Session, command: Command): boolean {
+  if (engine.blocking.isServingKey) return false;
+  const { args } = engine.context;
+  const db = engine.keyspace.databases[session.database];
+  findKeys(command, args, keys);
+  for (let i = 0; i < keys.count; i++) {
+    const at = keys.indexes[i];
+    const isSource = (keys.flags[i] & keyFlags.insert) === 0;
+    if (isSource && db.find(args.bytes, args.start(at), args.end(at)) !== 0) return true;
+  }
+  return false;
+}

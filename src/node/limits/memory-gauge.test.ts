@@ -31,7 +31,7 @@ function machine(t: TestContext, groups: string) {
     state.nowMs += ms;
     return [gauge.limitBytes(), gauge.usedBytes()];
   };
-  return { state, after };
+  return { state, after, gauge };
 }
 
 test('the limit of cgroup v2 follows memory.max and memory.high of all ancestors', (t) => {
@@ -83,4 +83,27 @@ test('the limit stays while the process is out of file descriptors', (t) => {
   after({ 'memory.max': '500', 'memory.stat': 'anon 100' });
   state.hasDescriptors = false;
   assert.deepEqual(after({}), [500, 100]);
+});
+
+test('swap space counts as far as the machine and every cgroup allow it', (t) => {
+  const { after, gauge } = machine(t, '0::/a');
+  const swap = (files: Files): number => after(files) && gauge.swapBytes();
+  assert.deepEqual(after({ 'a/memory.max': '500', 'a/memory.stat': 'anon 490' }), [500, 490]);
+  assert.equal(swap({ 'a/memory.swap.max': 'max' }), 0);
+  assert.equal(swap({ '/proc/meminfo': 'SwapFree: 2 kB' }), 2048);
+  assert.equal(swap({ 'memory.swap.max': '300', 'memory.swap.current': '100' }), 200);
+  assert.equal(gauge.usedBytes(), 290);
+  assert.equal(swap({ 'a/memory.swap.max': '0' }), 0);
+  assert.equal(swap({ 'a/memory.swap.max': 'max', '/proc/sys/vm/swappiness': '0' }), 0);
+});
+
+test('the swap space of cgroup v1 is the difference between its two limits', (t) => {
+  const { after, gauge } = machine(t, '4:memory:/');
+  after({ 'memory/memory.limit_in_bytes': '500', '/proc/meminfo': 'SwapFree: 2 kB' });
+  const swap = ['500', '900', unlimitedV1].map((sum) => {
+    const stat = `hierarchical_memory_limit 500\nhierarchical_memsw_limit ${sum}\ntotal_swap 50`;
+    after({ 'memory/memory.stat': stat });
+    return gauge.swapBytes();
+  });
+  assert.deepEqual(swap, [0, 350, 2048]);
 });

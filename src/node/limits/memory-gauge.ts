@@ -41,11 +41,13 @@ export class MemoryGauge {
   readonly #ownBytes: () => number;
   readonly #otherBytes: () => number;
   readonly limitBytes: (age?: 'known') => number;
+  readonly swapBytes: () => number;
   readonly usedBytes = (): number => this.#otherBytes() + this.#ownBytes();
 
   constructor(sources: GaugeSources) {
     this.#sources = sources;
     this.limitBytes = this.#sampled(limitPeriodMs, sources.physicalBytes(), () => this.#limit());
+    this.swapBytes = this.#sampled(othersPeriodMs, 0, () => this.#swap());
     this.#otherBytes = this.#sampled(othersPeriodMs, 0, () => this.#others());
     this.#ownBytes = this.#sampled(ownPeriodMs, 0, () => this.#own());
   }
@@ -93,13 +95,28 @@ export class MemoryGauge {
     return kibibytes === undefined ? this.#sources.residentBytes() : kibibytes * 1024;
   }
 
-  /** An ancestor with a higher limit can have less room, if other processes fill it. */
+  #swap(): number {
+    const { textOf } = this.#sources;
+    const bytes = 1024 * (field(textOf('/proc/meminfo'), 'SwapFree:') ?? 0);
+    if (bytes === 0) return 0;
+    this.limitBytes();
+    // With a swappiness of 0, a full machine still swaps, but a full cgroup does not.
+    const neverSwaps = ({ read }: LimitedGroup): boolean =>
+      Number(read('memory.swappiness') ?? textOf('/proc/sys/vm/swappiness')) === 0;
+    if (this.#groups.some(neverSwaps)) return 0;
+    return Math.max(0, Math.min(bytes, ...cgroups(textOf, 'memory').map(swapInGroup)));
+  }
+
+  /**
+   * An ancestor with a higher limit can have less room, if other processes fill it. They can move
+   * to swap space.
+   */
   #others(): number {
     const limit = this.limitBytes();
     const free =
       this.#groups.length === 0
         ? freeInMachine(this.#sources.textOf)
-        : Math.min(...this.#groups.map(freeInGroup));
+        : Math.min(...this.#groups.map(freeInGroup)) + this.swapBytes();
     return Math.max(0, limit - free - this.#own());
   }
 }
@@ -110,7 +127,20 @@ function freeInGroup({ limitBytes, read }: LimitedGroup): number {
   return names.reduce((free, name) => free - (field(text, name) ?? 0), limitBytes);
 }
 
-/** Other processes can move to swap space. ZFS shrinks its cache, which Linux counts as in use. */
+/** Cgroup v1 limits the sum of memory and swap space. */
+function swapInGroup(read: TextOf): number {
+  const max = read('memory.swap.max');
+  if (max !== undefined) {
+    const bytes = Number(max) - Number(read('memory.swap.current') ?? 0);
+    return Number.isNaN(bytes) ? Number.POSITIVE_INFINITY : bytes;
+  }
+  const text = read('memory.stat');
+  const sum = field(text, 'hierarchical_memsw_limit') ?? Number.POSITIVE_INFINITY;
+  if (sum > Number.MAX_SAFE_INTEGER) return Number.POSITIVE_INFINITY;
+  return sum - (field(text, 'hierarchical_memory_limit') ?? sum) - (field(text, 'total_swap') ?? 0);
+}
+
+/** ZFS shrinks its cache, which Linux counts as in use. */
 function freeInMachine(textOf: TextOf): number {
   const text = textOf('/proc/meminfo');
   const available = field(text, 'MemAvailable:') ?? Number.POSITIVE_INFINITY;

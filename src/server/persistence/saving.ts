@@ -35,6 +35,10 @@ import { cancelled, writeSnapshot, writeSnapshotNow } from './snapshot-files.ts'
 /** The delay before retrying a failed save (CONFIG_BGSAVE_RETRY_DELAY). */
 const retrySeconds = 5;
 /**
+ * A save that runs out of memory this many times in a row has failed, which can stop all writes.
+ */
+const cancellationsMax = 3;
+/**
  * Up to this size, saving the data set on the main thread takes less time than starting a thread.
  */
 export const smallBytesMax = 4 * 1024 * 1024;
@@ -313,14 +317,14 @@ export class Saving {
       this.#log('warning', cancelledLine);
       return;
     }
-    if (failed?.message === lackOfMemory) {
-      // A failed save would stop all writes.
+    const lacksMemory = failed?.message === lackOfMemory;
+    if (lacksMemory) this.isScheduled = true;
+    if (lacksMemory && this.#server.snapshots.cancellationsInARow('rdb') < cancellationsMax) {
       this.#log(
         'warning',
         `${lackOfMemory}. Saving again in ${retrySeconds} seconds`,
         'saveFailure',
       );
-      this.isScheduled = true;
       this.#restUntilSeconds = this.#monotonicSeconds + retrySeconds;
       return;
     }

@@ -56,16 +56,16 @@ export class WritePace {
     return this.isWaiting;
   }
 
-  begin(progress: JobProgress): void {
+  begin(progress: JobProgress, cancellations: number): void {
     assert(!this.isWaiting, 'pace: writers wait only for an active snapshot');
     const { arena, auxiliary } = this.#server.engine.keyspace;
     this.#heldBytes = 0;
     const dataBytes = arena.usedBytes + auxiliary.heapBytes;
-    const budget = new CopyBudget(dataBytes, this.#progressOf(progress));
+    const budget = new CopyBudget(dataBytes, this.#progressOf(progress), cancellations);
     this.#job = { budget, progress };
     this.#dueBytes = budget.graceBytes;
     const limitBytes = this.#server.platform.host.memoryLimitBytes('known');
-    if (dataBytes > smallDataShare * limitBytes) this.#check();
+    if (cancellations > 0 || dataBytes > smallDataShare * limitBytes) this.#check();
   }
 
   end(): void {
@@ -109,7 +109,8 @@ export class WritePace {
     const { engine, platform, snapshots } = this.#server;
     const limitBytes = platform.host.memoryLimitBytes();
     const freeBytes = limitBytes - platform.host.memoryChargedBytes() + snapshots.reusableBytes;
-    return { nowUs: engine.monotonicUs(), limitBytes, freeBytes, ...this.#progressOf(progress) };
+    const memory = { limitBytes, freeBytes, swapBytes: platform.host.swapFreeBytes() };
+    return { nowUs: engine.monotonicUs(), ...memory, ...this.#progressOf(progress) };
   }
 
   #setWaiting(isWaiting: boolean): void {
