@@ -4,9 +4,10 @@
  * all others.
  *
  * (1) At most one lookup is in flight for each name.
- * (2) While DNS is healthy, every connection uses a new answer. The last good addresses serve only
- *     if the lookup is slow or fails. A name that is known not to exist has no addresses.
- * (3) A caller that got old addresses is told if the late answer has none of them.
+ * (2) An old address may belong to another server by now, so a caller gets the resolver's answer.
+ * (3) Only a caller whose peer must prove its identity gets the last good addresses, if the lookup
+ *     is slow or fails. It is told if the late answer has none of them. A name that is known not to
+ *     exist has no addresses.
  */
 import type { Clock } from './clock.ts';
 import { type Done, Failure, failure } from './failure.ts';
@@ -26,7 +27,7 @@ interface Name {
   waiters: Done<Addresses>[] | undefined;
   /** Until when callers wait for that lookup although there are addresses. */
   awaitedUntilMs: number;
-  /** A slow answer is reused for as long as it took. */
+  /** Under (3), a slow answer is reused for as long as it took. */
   freshUntilMs: number;
 }
 
@@ -40,11 +41,13 @@ export class NameCache {
     this.#resolve = resolve;
   }
 
-  /** `outdated` may be called once after `done`; see (3). */
+  /** Passing `outdated` selects (3). It may be called once after `done`. */
   lookUp(text: string, done: Done<Addresses>, outdated?: () => void): void {
     const name = this.#entryOf(text);
-    if (name.waiters === undefined && this.#nowMs >= name.freshUntilMs) this.#ask(text, name);
-    const { addresses, awaitedUntilMs, waiters } = name;
+    const addresses = outdated === undefined ? undefined : name.addresses;
+    const isFresh = addresses !== undefined && this.#nowMs < name.freshUntilMs;
+    if (name.waiters === undefined && !isFresh) this.#ask(text, name);
+    const { awaitedUntilMs, waiters } = name;
     if (waiters === undefined || waiters.length >= waitersMax) {
       this.#clock.soon(() => done(addresses ?? failure('ETIMEDOUT')));
       return;
@@ -58,7 +61,8 @@ export class NameCache {
       isAnswered = true;
       done(addresses);
     });
-    waiters.push((result) => {
+    waiters.push((answer) => {
+      const result = name.addresses ?? answer;
       timer.cancel();
       if (!isAnswered) done(result);
       else if (result instanceof Failure || !result.some((one) => addresses.includes(one))) {
@@ -96,7 +100,7 @@ export class NameCache {
         name.addresses = result;
         if (tookMs > slowMs) name.freshUntilMs = this.#nowMs + tookMs;
       } else if (result.code === 'ENOTFOUND') name.addresses = undefined;
-      for (const waiter of waiters) waiter(name.addresses ?? result);
+      for (const waiter of waiters) waiter(result);
     });
     name.waiters = waiters;
     name.awaitedUntilMs = askedMs + slowMs;

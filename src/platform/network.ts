@@ -167,6 +167,11 @@ export interface TcpEndpoint {
   readonly isTls?: boolean;
   /** The source address. By default the system chooses it. */
   readonly from?: string;
+  /**
+   * True if the peer must prove its identity before it gets a secret or changes anything. Only then
+   * may the host's previous address be used while DNS is slow or down.
+   */
+  readonly provesIdentity?: boolean;
 }
 
 export type ConnectTo = TcpEndpoint | { readonly path: string };

@@ -35,8 +35,10 @@ export function reconnect(state: State, about: AnyWatched): void {
   // that those servers are not marked as down.
   const retryMs = Math.min(periods.pingMs, about.downAfterMs / triesWithinDownAfter);
   if (contact.triedMs !== 0 && nowMs - contact.triedMs < retryMs) return;
-  contact.triedMs = nowMs;
   const address = state.addressOf(host, port);
+  // Another server may have the previous address. Like Redis, use that only if DNS fails.
+  if (state.environment.isResolving?.(host, about.downAfterMs / triesWithinDownAfter)) return;
+  contact.triedMs = nowMs;
   if (address !== undefined && address.ip !== '') about.address = address;
   if (contact.openedMs.commands === 0) {
     open(state, about, 'commands');

@@ -35,6 +35,8 @@ export class Periods {
 export interface SentinelEnvironment {
   /** Returns the IP address of a host name, if it has already been resolved. */
   readonly resolve: (host: string) => string | undefined;
+  /** Returns true if `resolve` awaits a new answer, and has done so for less than `ms`. */
+  readonly isResolving?: (host: string, ms: number) => boolean;
   readonly isExecutable: (path: string) => boolean;
   /** Returns a random integer n with 0 <= n < limit. */
   readonly below: (limit: number) => number;

@@ -315,9 +315,8 @@ export class Wire {
       if (result instanceof Failure) answer(result);
       else attempt = this.#connect(simProcess, { ...to, host: result[0] }, handler, answer);
     };
-    names.lookUp(to.host, found, () =>
-      outcome instanceof SimConnection ? outcome.destroy() : cancel(),
-    );
+    const close = (): void => (outcome instanceof SimConnection ? outcome.destroy() : cancel());
+    names.lookUp(to.host, found, to.provesIdentity === true ? close : undefined);
     return { cancel };
   }
 

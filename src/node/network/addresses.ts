@@ -24,7 +24,7 @@ export const names = new NameCache(nodeClock(), (name, done) => {
   );
 });
 
-/** Options for a socket. `outdated` is called if it turns out to have been given an old address. */
+/** Options for a socket. See `NameCache.lookUp` for `outdated`. */
 export function connectDefaults(outdated?: () => void) {
   const cached: LookupFunction = (name, options, done) => {
     const found = (result: readonly string[] | Failure): void => {

@@ -82,8 +82,8 @@ interface Attempt {
   announce(connection: Connection): void;
   failed(why: Failure): void;
   reached(): void;
-  /** The host name no longer has the address that was used. */
-  outdated(): void;
+  /** The host name no longer has the address that was used. Absent if no old one may be. */
+  readonly outdated: (() => void) | undefined;
 }
 
 const queueMin = 4096;
@@ -351,7 +351,8 @@ class NodeNetwork implements Network {
       giveUp();
       this.#turn.soon(() => answer(failure('ECANCELED')));
     };
-    const outdated = (): void => (opened === undefined ? cancel() : opened.destroy());
+    const close = (): void => (opened === undefined ? cancel() : opened.destroy());
+    const outdated = 'host' in to && to.provesIdentity === true ? close : undefined;
     const attempt = { announce, failed: answer, outdated, reached };
     const giveUp =
       'isTls' in to && to.isTls === true

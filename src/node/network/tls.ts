@@ -100,7 +100,7 @@ export class Tls {
   connect(
     to: { readonly host: string; readonly port: number; readonly from?: string },
     done: () => void,
-    outdated: () => void,
+    outdated?: () => void,
   ): TLSSocket {
     const { from, host, port } = to;
     return connect(

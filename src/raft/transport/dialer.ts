@@ -24,7 +24,7 @@ export class Dialer {
     const { host, port } = hostAndPort(address);
     const guess = this.#isTls.get(address) ?? port !== config.integer('port');
     const isTls = config.enumeration('raft-tls') === 'optional' ? guess : usesTls(config);
-    return from === '' ? { host, port, isTls } : { host, port, isTls, from };
+    return { host, port, isTls, provesIdentity: true, ...(from !== '' && { from }) };
   }
 
   unanswered(address: string, tried: TcpEndpoint): void {

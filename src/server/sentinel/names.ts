@@ -12,6 +12,7 @@ const namesMax = 1024;
 
 interface Known {
   ip: string | undefined;
+  /** When the refresh began, or when it ended. */
   askedMs: number;
   isAsked: boolean;
 }
@@ -25,7 +26,7 @@ export class Names {
   }
 
   resolve(name: string): string | undefined {
-    const nowMs = this.#platform.clock.monotonicUs() / 1000;
+    const nowMs = this.#nowMs;
     const known = this.#known.get(name) ?? { ip: undefined, askedMs: -freshMs, isAsked: false };
     if (!known.isAsked && nowMs - known.askedMs >= freshMs) {
       if (!this.#known.has(name)) this.#keep(name, known);
@@ -33,9 +34,20 @@ export class Names {
       known.isAsked = true;
       this.lookUp(name, () => {
         known.isAsked = false;
+        known.askedMs = this.#nowMs;
       });
     }
     return known.ip;
+  }
+
+  /** Returns true if a refresh is in flight, and began less than `ms` ago. */
+  isResolving(name: string, ms: number): boolean {
+    const known = this.#known.get(name);
+    return known?.isAsked === true && this.#nowMs - known.askedMs < ms;
+  }
+
+  get #nowMs(): number {
+    return this.#platform.clock.monotonicUs() / 1000;
   }
 
   /** Looks the name up and caches the result for `resolve`. */

@@ -22,6 +22,7 @@ export function watchOn(platform: Platform): Watch {
   });
   const sentinel = new Sentinel({
     resolve: (host) => names.resolve(host),
+    isResolving: (host, ms) => names.isResolving(host, ms),
     isExecutable: (path) => {
       const found = disk.statNow(path);
       return 'mode' in found && found.kind === 'file' && (found.mode & 0o111) !== 0;

@@ -19,7 +19,7 @@ function arrange() {
   };
   cache.lookUp('name', () => {});
   asked.pop()?.(['old']);
-  return { asked, events, lookUp };
+  return { asked, cache, events, lookUp };
 }
 
 test('with healthy DNS, a changed address is used at once', () => {
@@ -46,4 +46,16 @@ test('an address outlives a DNS failure, but not the deletion of its name', () =
     asked.pop()?.(new Failure(code, ''));
   }
   assert.deepEqual(events, ['old', 'ENOTFOUND', 'EAI_AGAIN']);
+});
+
+test('a caller that cannot identify its peer gets no address from an earlier lookup', () => {
+  const { asked, cache, lookUp } = arrange();
+  const answers = [['slow'], new Failure('EAI_AGAIN', ''), ['new']];
+  const results: unknown[] = [];
+  for (const answer of answers) {
+    cache.lookUp('name', (found) => results.push(found));
+    lookUp(1000);
+    asked.pop()?.(answer);
+  }
+  assert.deepEqual(results, answers);
 });

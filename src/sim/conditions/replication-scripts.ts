@@ -19,7 +19,7 @@ export const replicationScripts = {
     const replicas = ['r1', 'r2'].map((name) =>
       startServer(stage, name, ['--replicaof', primary.name, `${serverPort}`]),
     );
-    for (const name of ['s1', 's2', 's3']) startMonitor(stage, name, primary);
+    for (const name of ['s1', 's2', 's3']) startMonitor(stage, name, primary.machine.address);
     stage.within('the full sync', fullSync, () => replicas.every(isSynced));
     // Sentinels find replicas in INFO, which they ask for every 10 s.
     stage.advance(15_000_000);
@@ -72,16 +72,22 @@ export const replicationScripts = {
   },
 } satisfies Record<string, Script>;
 
-function startServer(stage: ConditionsStage, name: string, args: readonly string[]): ServerMember {
+export function startServer(
+  stage: ConditionsStage,
+  name: string,
+  args: readonly string[],
+): ServerMember {
   const member = stage.start(new ServerMember(stage.world.addMachine(name), args));
   stage.within('starting', { ms: 500, syncs: 10 }, () => member.server?.engine.isLoading === false);
   return member;
 }
 
-function startMonitor(stage: ConditionsStage, name: string, primary: ServerMember): void {
+export function startMonitor(stage: ConditionsStage, name: string, host: string): void {
   const machine = stage.world.addMachine(name);
   const file = '/sentinel.conf';
-  const text = `bind 0.0.0.0\nsentinel monitor main ${primary.machine.address} ${serverPort} 2\n`;
+  const text =
+    'bind 0.0.0.0\nsentinel resolve-hostnames yes\n' +
+    `sentinel monitor main ${host} ${serverPort} 2\n`;
   const boot = (): void => {
     const platform = machine.boot();
     platform.disk.replaceTextNow(file, text);
