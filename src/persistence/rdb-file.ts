@@ -8,25 +8,19 @@
  *
  * (1) In a job, the incremental syncs are asynchronous, so that encoding continues. The system
  *     reports a disk error to only one sync, so the file is not complete until all have returned.
- * (2) While a job waits for room on a full disk, it holds the output of one step and encodes no
- *     more.
+ * (2) While a job waits for room on a full disk, it encodes no more.
  */
 
 import { assert } from '../base/assert.ts';
 import type { BulkItem } from '../keyspace/auxiliary.ts';
 import type { DatabaseRoots } from '../keyspace/key-walk.ts';
 import type { View } from '../memory/view.ts';
-import { Failure, failure } from '../platform/failure.ts';
+import { Failure } from '../platform/failure.ts';
 import type { JobDisk, JobFile } from '../platform/threads.ts';
 import { BaseCommands, type BaseCommandsOptions } from './aof/base-commands.ts';
-import { isOutOfSpace, type PublishFailure } from './directory/publish.ts';
-import type { ByteSink } from './rdb/byte-sink.ts';
+import { FileSink, type RoomAnswer, type SinkOptions } from './directory/file-sink.ts';
+import type { PublishFailure } from './directory/publish.ts';
 import { RdbWriter, type RdbWriterOptions } from './rdb/rdb-writer.ts';
-
-/** Bytes written between incremental syncs (REDIS_AUTOSYNC_BYTES). */
-const syncedBytes = 4 * 1024 * 1024;
-/** Writing waits for a disk that is this far behind, which bounds the delay of other syncs. */
-const unsyncedBytesMax = 4 * syncedBytes;
 
 /** The options for one of two formats: RDB, or the commands of an AOF base file. */
 export type SnapshotFormat = RdbWriterOptions | BaseCommandsOptions;
@@ -43,79 +37,14 @@ export interface RdbFilePlan {
   readonly syncsOften: boolean;
 }
 
-interface WritingPlan extends RdbFilePlan {
+interface WritingPlan extends RdbFilePlan, SinkOptions {
   readonly bulk?: Iterator<BulkItem>;
-  /** True if callbacks can run between the steps; see (1). */
-  readonly isJob?: boolean;
-  /** Called when the disk is full. Writing then waits for `resume`; see (2). */
-  readonly askForRoom?: (() => void) | undefined;
-}
-
-/** A sink that writes to a file and discards all data after the first failure. */
-class FileSink implements ByteSink {
-  failure: Failure | undefined;
-  isSyncing = false;
-  /** Set while the sink waits for room. */
-  held: { readonly cause: Failure; readonly pieces: Uint8Array[] } | undefined;
-  readonly #file: JobFile;
-  readonly #plan: WritingPlan;
-  #unsynced = 0;
-
-  constructor(file: JobFile, plan: WritingPlan) {
-    this.#file = file;
-    this.#plan = plan;
-  }
-
-  write(bytes: Uint8Array, start: number, end: number): void {
-    for (let at = start; at < end && this.failure === undefined; ) {
-      if (this.held !== undefined) {
-        this.held.pieces.push(new Uint8Array(bytes.subarray(at, end)));
-        return;
-      }
-      const written = this.#file.writeNow(bytes, at, end) || failure('ENOSPC');
-      if (written instanceof Failure) this.#stop(written);
-      else at += written;
-    }
-    this.#unsynced += end - start;
-    const isDue = this.#unsynced >= (this.isSyncing ? unsyncedBytesMax : syncedBytes);
-    if (isDue && this.#plan.syncsOften && this.failure === undefined) this.#sync();
-  }
-
-  #stop(cause: Failure): void {
-    assert(this.held === undefined, 'RDB file: nothing is written while it waits for room');
-    const { askForRoom } = this.#plan;
-    if (askForRoom === undefined || !isOutOfSpace(cause)) this.failure = cause;
-    else {
-      this.held = { cause, pieces: [] };
-      askForRoom();
-    }
-  }
-
-  resume(hasRoom: boolean): void {
-    const { held } = this;
-    assert(held !== undefined, 'RDB file: only a request for room is answered');
-    this.held = undefined;
-    if (!hasRoom) this.failure ??= held.cause;
-    for (const piece of held.pieces) this.write(piece, 0, piece.length);
-  }
-
-  #sync(): void {
-    this.#unsynced = 0;
-    if (this.isSyncing || this.#plan.isJob !== true) {
-      this.failure = this.#file.datasyncNow();
-      return;
-    }
-    this.isSyncing = true;
-    this.#file.datasync((failed) => {
-      this.isSyncing = false;
-      this.failure ??= failed;
-    });
-  }
 }
 
 export class RdbFile {
   /** The error message for the log, or undefined if nothing has failed. */
   error: string | undefined;
+  readonly openFailure: Failure | undefined;
   readonly #disk: JobDisk;
   readonly #plan: RdbFilePlan;
   readonly #file: JobFile | undefined;
@@ -128,6 +57,7 @@ export class RdbFile {
     this.#plan = plan;
     const file = disk.openNow(temporaryPath(plan), 'write');
     if (file instanceof Failure) {
+      this.openFailure = file;
       this.error =
         `Failed opening the temp RDB file ${plan.temporary} ` +
         `(in server root dir ${plan.directory}) ` +
@@ -151,12 +81,12 @@ export class RdbFile {
 
   /** True if `step` can do nothing until a sync returns, or until `resume`. */
   get isWaiting(): boolean {
-    return this.#sink?.held !== undefined || (this.#hasStopped && this.#sink?.isSyncing === true);
+    return this.#sink?.asked !== undefined || (this.#hasStopped && this.#sink?.isSyncing === true);
   }
 
   /** Answers `askForRoom`. */
-  resume(hasRoom: boolean): void {
-    this.#sink?.resume(hasRoom);
+  resume(answer: RoomAnswer): void {
+    this.#sink?.resume(answer);
   }
 
   /**
@@ -169,6 +99,7 @@ export class RdbFile {
     if (sink === undefined || writer === undefined) return true;
     if (this.isWaiting) return false;
     this.#hasStopped ||= writer.step(units) || sink.failure !== undefined;
+    if (this.#hasStopped && sink.failure === undefined) sink.end();
     if (!this.#hasStopped || this.isWaiting) return false;
     if (sink.failure !== undefined) this.#failed('rdbSaveRio', sink.failure);
     else this.#complete();

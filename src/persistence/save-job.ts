@@ -8,13 +8,15 @@ import { type FrozenAuxiliary, frozenBulk } from '../keyspace/auxiliary.ts';
 import type { SnapshotMemory } from '../memory/pages.ts';
 import { SnapshotView } from '../memory/snapshot-view.ts';
 import type { Job, JobKind, ThreadData } from '../platform/threads.ts';
+import type { RoomAnswer, Shortage } from './directory/file-sink.ts';
 import { JobProgress } from './job-progress.ts';
 import { KeyPace } from './key-pace.ts';
 import { RdbFile, type RdbFilePlan } from './rdb-file.ts';
 
 const syncWaitUs = 500;
-/** The report of a job whose disk is full. The owner replies with true if it has made room. */
-export const roomRequest = 0;
+
+/** The report of a job whose disk is full. The owner replies with a `RoomAnswer`. */
+export type RoomRequest = Plain<Shortage> & { readonly readBytes: number };
 
 /** Maps an interface to a plain object type, which can be passed to a thread. */
 export type Plain<Type> = { readonly [Name in keyof Type]: Type[Name] };
@@ -28,7 +30,7 @@ export interface SaveJobData {
   readonly memory: SnapshotMemory;
   readonly auxiliary?: readonly FrozenAuxiliary[];
   readonly plan: ThreadPlan;
-  /** True if the owner answers `roomRequest`. */
+  /** True if the owner answers a `RoomRequest`. */
   readonly asksForRoom?: boolean;
   /** The memory of a `JobProgress`. */
   readonly progress: SharedArrayBuffer;
@@ -47,7 +49,9 @@ export const saveJob: JobKind<SaveJobData> = {
     const counters = new JobProgress(progress);
     const bulk = counters.counting(frozenBulk(auxiliary));
     const view = new SnapshotView(memory, { passes: true });
-    const askForRoom = asksForRoom === true ? (): void => report(roomRequest) : undefined;
+    const ask = (shortage: Shortage): undefined =>
+      void report({ ...shortage, readBytes: view.readBytes });
+    const askForRoom = asksForRoom === true ? ask : undefined;
     const file = new RdbFile(view, disk, { ...plan, askForRoom, bulk, isJob: true });
     const pace = new KeyPace(keyDelay, pause);
     let isWritten = false;
@@ -63,7 +67,7 @@ export const saveJob: JobKind<SaveJobData> = {
         if (isWritten && file.error !== undefined) report(file.error);
         return isWritten && !pace.isSlow;
       },
-      receive: (hasRoom) => file.resume(hasRoom === true),
+      receive: (answer) => file.resume(answer as RoomAnswer),
       isHurried: () => counters.isHurried,
       release: () => view.release(),
     };

@@ -5,6 +5,7 @@
  *   holders (the spill, a copy in progress) ──▶ the stream's tail ──▶ kept files ──▶ a new ledger
  *
  * A kept file is deleted only after a write to its volume has failed, never because of an estimate.
+ * None is deleted for a snapshot that would still not fit.
  *
  * Data that is given up is always logged and counted.
  *
@@ -14,6 +15,7 @@ import { assert } from '../../base/assert.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
+import type { RoomAnswer } from './file-sink.ts';
 import { evictionOrder, type KeptFile } from './kept-copies.ts';
 import { damagedSuffix, type KeptCause, streamTailName } from './names.ts';
 import { directoryOf } from './publish.ts';
@@ -69,8 +71,13 @@ export class Budget {
 
   /** Asks whether `bytes` more of optional files leave room for a snapshot. Reserves nothing. */
   request(bytes: number, done: Done<undefined>): void {
+    this.requestFree(bytes + this.#host.engine.keyspace.arena.usedBytes, done);
+  }
+
+  /** Like `request`, but `bytes` includes the room for a snapshot. */
+  requestFree(bytes: number, done: Done<undefined>): void {
     this.#measure((freeBytes) => {
-      const neededBytes = bytes + this.#host.engine.keyspace.arena.usedBytes + this.#marginBytes;
+      const neededBytes = bytes + this.#marginBytes;
       const why = `the disk has ${freeBytes} bytes free, of ${neededBytes} required`;
       done(freeBytes < neededBytes ? new Failure('ENOSPC', why) : undefined);
     });
@@ -92,21 +99,45 @@ export class Budget {
     const { monotonicUs } = this.#host.engine;
     // The copy of one damaged file must not displace the others.
     if (path.endsWith(damagedSuffix)) return false;
-    const mayHelp = (optional: string): boolean => this.#isSameVolume(optional, directoryOf(path));
+    if (this.#releaseTransient(path, writer)) return true;
+    if (writer !== undefined || monotonicUs() < this.#searchAtUs) return false;
+    if (this.#candidates(path).some((file) => this.#delete(file, path))) return true;
+    if (this.#isInVolume(path) && this.releaseLedger()) return true;
+    this.#searchAtUs = monotonicUs() + checkPeriodUs;
+    return false;
+  }
+
+  /** Like `makeRoom`, for a file whose writer can find out how much room it lacks. */
+  makeRoomFor(
+    path: string,
+    lack?: { readonly bytes: number; readonly isExact: boolean },
+  ): RoomAnswer {
+    if (this.#releaseTransient(path)) return 'retry';
+    const files = this.#candidates(path);
+    if (files.length > 0 && lack === undefined) return 'measure';
+    if (lack !== undefined && sizeOf(files) >= lack.bytes) {
+      // An estimate may be too high, so it costs one file at a time.
+      if (this.#free(files, path, lack.isExact ? lack.bytes : 1)) return 'retry';
+    }
+    if (this.#isInVolume(path) && this.releaseLedger()) return 'retry';
+    return lack?.isExact === false ? 'measure' : 'fail';
+  }
+
+  /** Releases a holder or the stream's tail. */
+  #releaseTransient(path: string, writer?: Holder): boolean {
+    const { engine, platform } = this.#host;
     const holders = [...new Set([...this.#expendable, ...this.#holders])].filter(
       (holder) => holder !== writer && holder.sizeBytes > 0,
     );
-    if (holders.length > 0 && mayHelp(this.#directory.path) && releaseOne(holders)) return true;
-    if (monotonicUs() < this.#searchAtUs) return false;
+    if (holders.length > 0 && this.#isInVolume(path) && releaseOne(holders)) return true;
+    if (engine.monotonicUs() < this.#searchAtUs) return false;
     // Once the server has started, that file only serves a second restart without writes.
     const tail = this.#directory.pathOf(streamTailName);
-    const { disk } = this.#host.platform;
-    if (mayHelp(this.#directory.path) && disk.unlinkNow(tail) === undefined) return true;
-    if (writer !== undefined) return false;
-    if (this.#candidates(path).some((file) => this.#delete(file, path))) return true;
-    if (mayHelp(this.#directory.path) && this.releaseLedger()) return true;
-    this.#searchAtUs = monotonicUs() + checkPeriodUs;
-    return false;
+    return this.#isInVolume(path) && platform.disk.unlinkNow(tail) === undefined;
+  }
+
+  #isInVolume(path: string): boolean {
+    return this.#isSameVolume(this.#directory.path, directoryOf(path));
   }
 
   /** Returns the files that a new copy at `path` may displace. */
@@ -117,12 +148,18 @@ export class Budget {
   /** Frees `bytes` for a new copy. Deletes nothing and returns false if that is impossible. */
   displaceCopies(path: string, bytes: number): boolean {
     const copies = this.olderCopies(path);
-    if (copies.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) < bytes) return false;
+    if (sizeOf(copies) < bytes) return false;
+    this.#free(copies, path, bytes);
+    return true;
+  }
+
+  /** Returns true if a file was deleted. */
+  #free(files: readonly KeptFile[], path: string, bytes: number): boolean {
     let freedBytes = 0;
-    for (const file of copies) {
+    for (const file of files) {
       if (freedBytes < bytes && this.#delete(file, path)) freedBytes += file.sizeBytes;
     }
-    return true;
+    return freedBytes > 0;
   }
 
   #candidates(path: string): KeptFile[] {
@@ -175,6 +212,10 @@ export class Budget {
         done(free instanceof Failure ? unknown : free),
       );
   }
+}
+
+function sizeOf(files: readonly KeptFile[]): number {
+  return files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 
 function releaseOne(holders: readonly Holder[]): boolean {

@@ -4,8 +4,11 @@
  *
  * A job's file is left only if it is complete and synced.
  */
+
+import type { RoomAnswer, Shortage } from '../../persistence/directory/file-sink.ts';
+import { isOutOfSpace } from '../../persistence/directory/publish.ts';
 import { RdbFile, type RdbFilePlan, temporaryPath } from '../../persistence/rdb-file.ts';
-import { roomRequest, saveJob, threadPlan } from '../../persistence/save-job.ts';
+import { type RoomRequest, saveJob, threadPlan } from '../../persistence/save-job.ts';
 import type { SnapshotPurpose } from '../../persistence/snapshot-jobs.ts';
 import { pieceMemory, pieceOf, streamJob } from '../../persistence/stream-job.ts';
 import { type Done, Failure, failure } from '../../platform/failure.ts';
@@ -22,17 +25,33 @@ export function writeSnapshotNow(
   { isOptional = false, keyDelayUs = 0 } = {},
 ): Failure | undefined {
   const { arena, auxiliary } = engine.keyspace;
-  const bulk = 'version' in plan.format ? { bulk: auxiliary.bulk() } : {};
-  const file = new RdbFile(arena, isOptional ? platform.disk : directory.disk, {
-    ...plan,
-    ...bulk,
-  });
-  for (let isDone = false; !isDone; ) {
-    const { keys } = file;
-    isDone = file.step(keyDelayUs >= 1 ? 1 : unitsAtOnce);
-    if (keyDelayUs > 0) platform.host.stall(Math.round((file.keys - keys) * keyDelayUs));
+  const { budget } = directory;
+  const path = temporaryPath(plan);
+  for (;;) {
+    let hasNewRoom = false;
+    // The data cannot change, so a second attempt replaces an estimate.
+    const ask = ({ measured, unwrittenBytes: bytes }: Shortage): RoomAnswer => {
+      if (measured === 'some') return 'measure';
+      const answer = budget.makeRoomFor(
+        path,
+        measured === 'all' ? { bytes, isExact: true } : undefined,
+      );
+      hasNewRoom = answer === 'retry';
+      return answer;
+    };
+    const bulk = 'version' in plan.format ? { bulk: auxiliary.bulk() } : {};
+    const askForRoom = isOptional ? undefined : ask;
+    const file = new RdbFile(arena, platform.disk, { ...plan, ...bulk, askForRoom });
+    // Some file systems cannot even create a file when they are full.
+    if (!isOptional && isOutOfSpace(file.openFailure)) hasNewRoom = budget.makeRoom(path);
+    for (let isDone = false; !isDone; ) {
+      const { keys } = file;
+      isDone = file.step(keyDelayUs >= 1 ? 1 : unitsAtOnce);
+      if (keyDelayUs > 0) platform.host.stall(Math.round((file.keys - keys) * keyDelayUs));
+    }
+    if (file.error === undefined) return undefined;
+    if (!hasNewRoom) return new Failure('EIO', file.error);
   }
-  return file.error === undefined ? undefined : new Failure('EIO', file.error);
 }
 
 interface SnapshotOrder {
@@ -50,6 +69,11 @@ export function writeSnapshot(
 ): Failure | undefined {
   const { directory, snapshots } = server;
   const path = temporaryPath(plan);
+  const { usedBytes } = server.engine.keyspace.arena;
+  const answer = (request: RoomRequest): RoomAnswer => {
+    if (makeRoom !== undefined) return makeRoom() ? 'retry' : 'fail';
+    return directory.budget.makeRoomFor(path, lackOf(request, usedBytes));
+  };
   let failed: Failure | undefined;
   return snapshots.run(purpose, {
     kind: saveJob,
@@ -58,8 +82,8 @@ export function writeSnapshot(
       return { auxiliary, keyDelay, memory, progress, plan: threadPlan(plan), asksForRoom: true };
     },
     reported: (message) => {
-      if (message !== roomRequest) failed = new Failure('EIO', String(message));
-      else server.event(() => snapshots.sendToJob(makeRoom?.() ?? directory.budget.makeRoom(path)));
+      if (typeof message === 'string') failed = new Failure('EIO', message);
+      else server.event(() => snapshots.sendToJob(answer(message as RoomRequest)));
     },
     done: (outcome) => {
       if (outcome.is === 'cancelled') failed = cancelled;
@@ -68,6 +92,17 @@ export function writeSnapshot(
       done(failed);
     },
   });
+}
+
+/** Extrapolates the size of an unfinished file from the share of the arena that has been read. */
+function lackOf(
+  { measured, readBytes, unwrittenBytes, writtenBytes }: RoomRequest,
+  usedBytes: number,
+) {
+  if (measured === 'none') return undefined;
+  const isExact = measured === 'all';
+  const factor = isExact ? 1 : Math.max(1, usedBytes / Math.max(1, readBytes));
+  return { bytes: factor * (writtenBytes + unwrittenBytes) - writtenBytes, isExact };
 }
 
 /** Encodes the data set without writing it. `done` receives the size that the file would have. */

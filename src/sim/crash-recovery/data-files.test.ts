@@ -298,6 +298,31 @@ for (const [name, write] of Object.entries(writers)) {
   });
 }
 
+for (const command of ['SAVE', 'BGSAVE', 'BGREWRITEAOF']) {
+  // Only the smaller file's missing part can be held in memory.
+  for (const valueBytes of [50, 3000]) {
+    test(`${command} deletes a kept copy only if it then fits (${valueBytes}-byte values)`, () => {
+      const node = new Node(1);
+      const { disk } = node.machine;
+      node.start(['--enable-debug-command', 'yes', '--rdbcompression', 'no', '--save', '']);
+      assert(node.isReady());
+      node.ask('DEBUG', 'POPULATE', 5000, 'key', valueBytes);
+      node.ask('SAVE');
+      const { length } = node.content('/dump.rdb');
+      const copy = new Uint8Array(Math.floor(0.8 * length));
+      putFile(node.platform as Platform, '/dump.rdb.previous-20200101T000000.000Z', copy);
+      for (const fits of [false, true]) {
+        const logAt = node.log.length;
+        disk.quotaBytes = disk.usedBytes + Math.floor((fits ? 0.3 : 0.1) * length);
+        node.ask(command);
+        node.advance(3000);
+        assert.equal(node.names(/previous/).length, fits ? 0 : 1);
+        assert.equal(node.log.includes('No space left', logAt), !fits);
+      }
+    });
+  }
+}
+
 test('a copy is kept if it just fits, and displaces no ledger if it does not', () => {
   for (const share of [1.1, 0.1]) {
     const node = nodeWith(12_000, 'no');
