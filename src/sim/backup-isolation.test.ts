@@ -9,6 +9,7 @@ import { findSources } from '../services/backup/source.ts';
 import { accessOf } from '../services/backup/stores.ts';
 import { SimBucket } from './bucket.ts';
 import { FaultyDisk } from './faulty-disk.ts';
+import type { Inode } from './inode.ts';
 import { SimMount } from './mount.ts';
 import { digestOf, SimServer, startOnMachine } from './testing.ts';
 
@@ -226,6 +227,44 @@ test('a server whose directory is read-only streams its snapshots', () => {
   site.advance(5000);
   assert.equal(site.info('backup_request_status'), 'ok');
   assert.match(site.machine.lines.join('\n'), /is streamed/);
+  assert.equal(site.info('backup_last_verify_status'), 'ok');
+  site.assertRestores();
+});
+
+for (const [check, freeBytes] of [
+  ['loading', 1_000_000],
+  ['its checksum', 40_000],
+] as const) {
+  test(`on a volume smaller than the data in memory, a snapshot is verified by ${check}`, () => {
+    const site = new Site('/backups');
+    const { disk } = site.machine;
+    site.ask('SETRANGE', 'long', 2_000_000, 'x');
+    site.advance(5000);
+    site.delay(100);
+    for (const isDamaged of [false, true]) {
+      disk.quotaBytes = disk.usedBytes + freeBytes;
+      site.ask('BGBACKUP');
+      assert(site.world.runUntil(() => site.server?.backups.snapshotter.isVerifying === true, 9e6));
+      const names = disk.readDirectory('/backups/one') as string[];
+      const latest = `/backups/one/${names.sort().findLast((name) => name.endsWith('.rdb'))}`;
+      if (isDamaged) (disk.open(latest, 'append') as Inode).write(9000, Uint8Array.of(7), 0, 1);
+      const hasCopy = () => `${disk.readDirectory('/')}`.includes('temp-');
+      assert.equal(site.world.runUntil(hasCopy, 1e6), check === 'loading');
+      site.advance(1000);
+      assert.equal(site.info('backup_last_verify_status'), isDamaged ? 'err' : 'ok');
+    }
+  });
+}
+
+test('a bucket that lists in another order is restored whole', () => {
+  const site = new Site('s3://bucket');
+  site.bucket.keysOnPage = 10;
+  site.bucket.sortKeyOf = (key) => [...key].reverse().join('');
+  site.write(150);
+  site.ask('BGBACKUP');
+  site.write(150);
+  site.advance(3000);
+  assert.equal(site.info('backup_health'), 'ok');
   site.assertRestores();
 });
 

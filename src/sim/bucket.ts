@@ -25,6 +25,8 @@ export class SimBucket {
   damages = 0;
   /** Page size of listings. S3 uses 1000. */
   keysOnPage = 3;
+  /** Listings are sorted by this function of the key. */
+  sortKeyOf = (key: string): string => key;
   /** If true, uploads fail because the storage is full. */
   isFull = false;
   /** How far the bucket's clock is ahead of the server's clock. */
@@ -114,7 +116,10 @@ export class SimBucket {
     const after = query.get('continuation-token') ?? query.get('start-after') ?? '';
     const prefix = query.get('prefix') ?? '';
     const [from, start] = [after, prefix].map(decodeURIComponent);
-    const keys = [...this.files.keys()].filter((key) => key > from && key.startsWith(start)).sort();
+    const { sortKeyOf } = this;
+    const keys = [...this.files.keys()]
+      .filter((key) => key.startsWith(start) && (from === '' || sortKeyOf(key) > sortKeyOf(from)))
+      .sort((one, other) => (sortKeyOf(one) < sortKeyOf(other) ? -1 : 1));
     const page = keys.slice(
       0,
       Math.min(this.keysOnPage, Number(query.get('max-keys') ?? this.keysOnPage)),

@@ -7,8 +7,9 @@ import { isoText } from '../base/calendar.ts';
 import { type Done, Failure } from '../platform/failure.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { WebAnswer, WebRequest } from '../platform/web.ts';
-import { listAll } from '../services/backup/listing.ts';
-import type { BackupStore } from '../services/backup/store.ts';
+import { listAll, listSome } from '../services/backup/listing.ts';
+import { changesName } from '../services/backup/names.ts';
+import type { BackupStore, StoredFile } from '../services/backup/store.ts';
 import { openStore } from '../services/backup/stores.ts';
 import { SimBucket } from './bucket.ts';
 import { putFile } from './testing.ts';
@@ -262,3 +263,35 @@ test("a container's credentials are requested only on demand, and never through 
   const [{ proxy, url }] = fixture.requests;
   assert.deepEqual([url, proxy], ['http://agent.test/keys', undefined]);
 });
+
+for (const [count, sorted] of [
+  [5, 0],
+  [400, 0],
+  [400, 50],
+  [400, 400],
+]) {
+  test(`listings are complete if a store sorts ${sorted} of ${count} names`, () => {
+    const fixture = new Fixture(keys);
+    const { bucket, world } = fixture;
+    const names = Array.from({ length: count }, (_, number) =>
+      changesName({ atMs: world.wallMs - 1000 * (1000 - number), stream: 'aaaaaaaa', number }),
+    );
+    for (const name of names) bucket.files.set(`one/${name}`, new Uint8Array(0));
+    bucket.keysOnPage = 20;
+    bucket.sortKeyOf = (key) =>
+      key < `one/${names[sorted] ?? '~'}` ? key : `~${[...key].reverse().join('').slice(5)}`;
+    const listings: string[][] = [];
+    const range = { after: names[1], before: names[count - 1] };
+    fixture.run((store, done) => {
+      const where = { store, directory: 'one' };
+      listAll(where, (all) =>
+        listSome(where, range, (some) => {
+          for (const files of [all, some] as StoredFile[][])
+            listings.push(files.map((it) => it.name));
+          done(undefined);
+        }),
+      );
+    });
+    assert.deepEqual(listings, [names, names.slice(2, -1)]);
+  });
+}

@@ -31,7 +31,7 @@ export interface BackupHost extends ServiceHost {
   /** `isRunning` is true while the server is writing its own RDB file. */
   readonly saving: { readonly isRunning: boolean };
 
-  readonly directory: { readonly budget: Pick<Budget, 'addHolder' | 'request'> };
+  readonly directory: { readonly budget: Pick<Budget, 'addHolder' | 'requestFree'> };
 
   readonly feed: ChangeFeed;
   /** Must be called after a consumer of changes (a `FeedStream`) is added to `feed` or removed. */

@@ -5,7 +5,7 @@
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { NameRange } from '../../platform/mount.ts';
 import { stamp } from './names.ts';
-import type { BackupStore, Scan, StoredFile } from './store.ts';
+import { type BackupStore, type Scan, type StoredFile, unsorted } from './store.ts';
 
 export interface BackupDirectory {
   readonly store: BackupStore;
@@ -52,9 +52,10 @@ export function listSome(
     next();
   };
   const atOnce = except?.until === afterAllNames ? serverScansAtOnce : 1;
-  store.scan(directory, { ...query, atOnce, visit }, (failed) =>
-    done(failed ?? [...others, ...changes].sort(byName)),
-  );
+  store.scan(directory, { ...query, atOnce, visit }, (failed) => {
+    if (failed === unsorted) listSome({ directory, store }, query, done);
+    else done(failed ?? [...others, ...changes].sort(byName));
+  });
 }
 
 interface BackwardQuery extends Omit<ListingQuery, 'after'> {
@@ -87,7 +88,10 @@ export function listAll({ directory, store }: BackupDirectory, done: Listed): vo
   const scan = { after: '', visit, atOnce: readerScansAtOnce, isForReading: true };
   // A copy of a directory can have a change file both in the archive and outside it.
   const isFirst = ({ name }: StoredFile, i: number): boolean => name !== all[i - 1]?.name;
-  store.scan(directory, scan, (failed) => done(failed ?? all.sort(byName).filter(isFirst)));
+  store.scan(directory, scan, (failed) => {
+    if (failed === unsorted) listAll({ directory, store }, done);
+    else done(failed ?? all.sort(byName).filter(isFirst));
+  });
 }
 
 export function byName(one: StoredFile, other: StoredFile): number {

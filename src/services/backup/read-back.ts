@@ -3,6 +3,7 @@
  * found while the server can still take another snapshot.
  */
 
+import { assert } from '../../base/assert.ts';
 import { loadSettings } from '../../persistence/load-options.ts';
 import { trialLoadJob } from '../../persistence/trial-load-job.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
@@ -36,10 +37,24 @@ export function readBack(
     store.getFile(directory, name, path, copied);
     return;
   }
+  restoreOf(server, stored).toFile(path, copied);
+}
+
+/** Verifies only the checksum, which needs no local copy. */
+export function checkStored(
+  server: BackupHost,
+  stored: StoredSnapshot,
+  done: Done<undefined>,
+): void {
+  restoreOf(server, stored).check(done);
+}
+
+function restoreOf({ platform }: BackupHost, stored: StoredSnapshot): Restore {
+  const { directory, store } = stored;
   const [snapshot] = backupFiles([stored]);
-  if (snapshot?.is !== 'snapshot') return;
+  assert(snapshot?.is === 'snapshot', 'backup: only a snapshot is read back');
   const plan = { snapshot, changes: [], toSecond: undefined };
-  new Restore(server.platform.disk, { store, directory, plan, aheadBytes }).toFile(path, copied);
+  return new Restore(platform.disk, { store, directory, plan, aheadBytes });
 }
 
 function load({ engine, platform }: BackupHost, path: string, done: Done<undefined>): void {

@@ -84,6 +84,11 @@ export class Restore {
     this.#copySnapshot(temporary, ended, () => begun?.(temporary));
   }
 
+  /** Reads and checks the snapshot, but writes nothing. */
+  check(done: Done<undefined>): void {
+    copySnapshot(this.#source, undefined, { begun: () => {}, end: done });
+  }
+
   /** Writes an append-only directory, which must be empty or absent. */
   toLog(directory: string, logName: string, done: Done<RestoredLog>): void {
     const disk = this.#disk;
@@ -188,7 +193,11 @@ interface CopyEvents {
   readonly end: Done<undefined>;
 }
 
-function copySnapshot(source: RestoreSource, file: File, { begun, end }: CopyEvents): void {
+function copySnapshot(
+  source: RestoreSource,
+  file: File | undefined,
+  { begun, end }: CopyEvents,
+): void {
   const { aheadBytes, directory, files = [], plan, store } = source;
   const { name, sizeBytes } = plan.snapshot;
   const check = new SnapshotCheck(plan.snapshot, files);
@@ -211,11 +220,13 @@ function copySnapshot(source: RestoreSource, file: File, { begun, end }: CopyEve
         end(fault);
         return;
       }
-      append(file, bytes, end, () => {
+      const next = (): void => {
         if (index === 0) begun();
         if (isLast) end(undefined);
         else copy(index + 1);
-      });
+      };
+      if (file === undefined) next();
+      else append(file, bytes, end, next);
     });
   copy(0);
 }

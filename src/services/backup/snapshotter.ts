@@ -198,8 +198,8 @@ export class Snapshotter {
       done: (result) => server.event(() => this.#uploaded(running, result)),
     };
     if (streamed !== undefined) {
-      const why = 'The data directory cannot hold a copy of the snapshot';
-      server.log.write('notice', `${why}, so the backup is streamed and not verified`, 'save');
+      const why = 'The data directory may be unable to hold a copy of the snapshot';
+      server.log.write('notice', `${why}, so the backup is streamed`, 'save');
       return streamSnapshot(server, streamed, upload);
     }
     const putFile = (path: string, done: Done<undefined>): void =>
@@ -238,8 +238,7 @@ export class Snapshotter {
   #verify(running: RunningSnapshot, sizeBytes: number): void {
     const { directory, store } = running.target;
     const isEncrypted = running.recipients !== '' || this.#recipients !== '';
-    const lacksRoom = store.upload !== undefined && !this.staging.isAvailable;
-    if (!this.verification.isWanted(!isEncrypted && !lacksRoom)) {
+    if (!this.verification.isWanted(!isEncrypted)) {
       this.#succeed(running, sizeBytes);
       return;
     }

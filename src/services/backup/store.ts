@@ -5,7 +5,7 @@
  * (2) Callbacks are always called asynchronously.
  * (3) No method blocks or reveals a path, so a destination that hangs stops nothing but backups.
  */
-import type { Done, Failure } from '../../platform/failure.ts';
+import { type Done, Failure } from '../../platform/failure.ts';
 import type { NameRange } from '../../platform/mount.ts';
 
 export interface StoredFile {
@@ -23,6 +23,9 @@ export interface Scan extends NameRange {
   /** True if the files may be read afterwards. The store may then use memory for each of them. */
   readonly isForReading?: boolean;
 }
+
+/** Ends a scan that has wrongly relied on the order of a listing. The next one does not. */
+export const unsorted = new Failure('EAGAIN', 'the destination does not list files in order');
 
 /** A file that is stored piece by piece, with one call at a time. */
 export interface Upload {
@@ -54,7 +57,7 @@ export interface BackupStore {
   tidy(directory: string, done: Done<undefined>): void;
   /**
    * Moves old change files to where they add nothing to `namesPerScan`. They are listed, read and
-   * removed as before. Absent if a scan reads only its range.
+   * removed as before. Absent if the store cannot move files.
    */
   readonly archive?:
     | ((directory: string, archiving: Archiving, done: Done<undefined>) => void)

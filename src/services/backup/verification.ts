@@ -4,11 +4,13 @@
  * (1) Only a snapshot that is missing or damaged counts as a failed backup. A snapshot that cannot
  *     be read, for example for lack of permission, is still stored, and uploading it again would
  *     not help.
+ * (2) If the data directory cannot hold a copy to load, the checksum is verified instead.
  */
 
+import { isOutOfSpace } from '../../persistence/directory/publish.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { BackupHost } from './host.ts';
-import { damaged, readBack, type StoredSnapshot } from './read-back.ts';
+import { checkStored, damaged, readBack, type StoredSnapshot } from './read-back.ts';
 import type { Staging } from './transfer/staging.ts';
 
 /** Objects of these S3 storage classes have to be restored before they can be read. */
@@ -34,7 +36,7 @@ export class Verification {
 
   /**
    * Returns true if the snapshot should be verified. Must be called once for each stored snapshot.
-   * It is not readable if it is encrypted, or if there is no room for a local copy.
+   * It is not readable if it is encrypted.
    */
   isWanted(isReadable: boolean): boolean {
     const { config } = this.#server;
@@ -57,7 +59,7 @@ export class Verification {
         done(undefined);
         return;
       }
-      if (staging.isReleased || !lostCodes.includes(wrong.code)) {
+      if (!lostCodes.includes(wrong.code)) {
         const line = `The backup was stored but could not be verified: ${wrong.message}`;
         this.#server.log.write('warning', line);
         done(undefined);
@@ -69,7 +71,14 @@ export class Verification {
       if (wrong.code === damaged) snapshot.store.remove(snapshot.directory, snapshot, fail);
       else fail();
     };
-    const path = staging.begin();
-    readBack(this.#server, { ...snapshot, path }, (wrong) => staging.end(() => judge(wrong)));
+    const check = (): void => checkStored(this.#server, snapshot, judge);
+    const loaded: Done<undefined> = (wrong) =>
+      wrong !== undefined && (staging.isReleased || isOutOfSpace(wrong)) ? check() : judge(wrong);
+    const load = (): void => {
+      const path = staging.begin(snapshot.sizeBytes);
+      readBack(this.#server, { ...snapshot, path }, (wrong) => staging.end(() => loaded(wrong)));
+    };
+    if (staging.isAvailable) load();
+    else staging.canHold(snapshot.sizeBytes, (hasRoom) => (hasRoom ? load() : check()));
   }
 }

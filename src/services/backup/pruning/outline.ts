@@ -108,7 +108,7 @@ export function updateIndex(
   });
 }
 
-/** A store that archives its change files needs no index. */
+/** An index helps only if a scan reads no more than its range. */
 function indexOf({ directory, store }: BackupDirectory): BackupDirectory | undefined {
-  return store.archive === undefined ? { store, directory: `${directory}/.index` } : undefined;
+  return store.namesPerScan === undefined ? { store, directory: `${directory}/.index` } : undefined;
 }

@@ -1,12 +1,17 @@
 /**
  * Lists a range of a bucket one page at a time. Each page costs a round trip, so a long range is
  * divided by the times in its names if the caller accepts any order.
+ *
+ * (1) That needs a store that lists in alphabetical order, which Storj, for example, does not.
+ *     Until a store has shown that it does, a scan reads the whole directory and sorts the range.
+ * (2) Every page is checked, and one name out of order counts for good.
  */
 import { latin1, latin1Bytes } from '../../../base/bytes.ts';
 import { type Done, Failure } from '../../../platform/failure.ts';
 import { isInRange, type NameRange } from '../../../platform/mount.ts';
+import { byName } from '../listing.ts';
 import { stamp, timeOfName } from '../names.ts';
-import type { Scan, StoredFile } from '../store.ts';
+import { type Scan, type StoredFile, unsorted } from '../store.ts';
 import type { S3Client } from './client.ts';
 import { element, elements, textOf } from './responses.ts';
 
@@ -18,7 +23,15 @@ interface Page {
   readonly following: Query | undefined;
 }
 
+/** What the listings of a store have shown. */
+export interface ListingOrder {
+  is: 'unknown' | 'sorted' | 'unsorted';
+  /** The number of names in the latest listing of a whole directory. */
+  names: number;
+}
+
 interface Bucket {
+  readonly order: ListingOrder;
   readonly client: S3Client;
   readonly prefix: string;
   readonly nowMs: number;
@@ -30,6 +43,8 @@ const objectBytesMax = 5 * 2 ** 40;
 const dividedPagesMin = 6;
 const pageKeysMin = 8;
 const pageKeysMax = 1000;
+/** So many ascending names are no accident. They span two pages, in case only pages are sorted. */
+const proofKeys = 24;
 
 export function listPage(client: S3Client, query: Query, done: Done<Page>): void {
   const all = { 'list-type': '2', ...query };
@@ -50,11 +65,42 @@ export function listPage(client: S3Client, query: Query, done: Done<Page>): void
   });
 }
 
-export function scanBucket(
-  { client, nowMs, prefix }: Bucket,
-  scan: Scan,
-  done: Done<undefined>,
-): void {
+export function scanBucket(bucket: Bucket, scan: Scan, done: Done<undefined>): void {
+  const { client, order, prefix } = bucket;
+  const found: StoredFile[] = [];
+  let names = 0;
+  const visit: Done<undefined> = (failed) => {
+    if (failed !== undefined || found.length === 0) done(failed);
+    else scan.visit(found.splice(0, pageKeysMax), visit);
+  };
+  const list = (query: Query, previous: string): void => {
+    if (order.is === 'sorted') {
+      scanSorted(bucket, scan, done);
+      return;
+    }
+    const limit = order.is === 'unknown' ? { 'max-keys': String(proofKeys / 2) } : {};
+    listPage(client, { ...query, ...limit }, (page) => {
+      if (page instanceof Failure) {
+        done(page);
+        return;
+      }
+      const { count, files, last } = readPage(page.xml, bucket, { range: scan, previous });
+      for (const file of files) found.push(file);
+      names += count;
+      if (order.is === 'unknown' && previous !== '' && names >= proofKeys) order.is = 'sorted';
+      if (page.following !== undefined) list(page.following, last);
+      else {
+        order.names = names;
+        found.sort(byName);
+        visit(undefined);
+      }
+    });
+  };
+  list({ prefix }, '');
+}
+
+function scanSorted(bucket: Bucket, scan: Scan, done: Done<undefined>): void {
+  const { client, nowMs, order, prefix } = bucket;
   let running = 0;
   let failure: Failure | undefined;
   const end: Done<undefined> = (failed) => {
@@ -64,15 +110,19 @@ export function scanBucket(
   const begin = (range: NameRange): void => {
     running++;
     const start = range.after === '' ? {} : { 'start-after': prefix + range.after };
-    list(range, { prefix, ...start, ...firstPageLimit(range) });
+    list(range, { prefix, ...start, ...firstPageLimit(range) }, range.after);
   };
-  const list = (range: NameRange, query: Query): void =>
+  const list = (range: NameRange, query: Query, previous: string): void =>
     listPage(client, query, (page) => {
       if (page instanceof Failure) {
         end(page);
         return;
       }
-      const { files, first, last } = readPage(page.xml, prefix, range);
+      const { files, first, last } = readPage(page.xml, bucket, { range, previous });
+      if (order.is === 'unsorted') {
+        end(unsorted);
+        return;
+      }
       const { following } = page;
       scan.visit(files, (failed) => {
         const isPast = range.before !== undefined && last >= range.before;
@@ -86,8 +136,8 @@ export function scanBucket(
         if (running < (scan.atOnce ?? 1) && restMs > dividedPagesMin * pageMs) {
           const middle = stamp(lastMs + Math.floor(restMs / 2));
           begin({ ...range, after: middle });
-          list({ ...range, before: middle }, following);
-        } else list(range, following);
+          list({ ...range, before: middle }, following, last);
+        } else list(range, following, last);
       });
     });
   begin(scan);
@@ -100,22 +150,25 @@ function firstPageLimit({ after, before = '' }: NameRange): Query {
   return keys < pageKeysMax ? { 'max-keys': String(keys) } : {};
 }
 
-/** Returns the page's files that are in the range, and its first and last name. */
+/** Returns the page's files that are in the range, and its first and last name. Applies (2). */
 function readPage(
   xml: string,
-  prefix: string,
-  range: NameRange,
-): { files: StoredFile[]; first: string; last: string } {
+  { order, prefix }: Bucket,
+  { previous, range }: { readonly previous: string; readonly range: NameRange },
+): { files: StoredFile[]; count: number; first: string; last: string } {
   const files: StoredFile[] = [];
+  const objects = elements(xml, 'Contents');
   let first = '';
-  let last = '';
-  for (const object of elements(xml, 'Contents')) {
-    last = element(object, 'Key').slice(prefix.length);
+  let last = previous;
+  for (const object of objects) {
+    const key = element(object, 'Key').slice(prefix.length);
+    if (key < last) order.is = 'unsorted';
+    last = key;
     first ||= last;
     if (!isInRange(last, range)) continue;
     // A substring would keep the whole page in memory.
     const name = latin1(latin1Bytes(last), 0, last.length);
     files.push({ name, sizeBytes: Math.min(objectBytesMax, Number(element(object, 'Size')) || 0) });
   }
-  return { files, first, last };
+  return { files, count: objects.length, first, last };
 }

@@ -18,7 +18,7 @@ import { archivedName } from '../directory/archive.ts';
 import type { BackupStore, Scan, StoredFile } from '../store.ts';
 import { S3Client } from './client.ts';
 import { element, elements, partBytesOf, textOf } from './responses.ts';
-import { listPage, scanBucket } from './scan.ts';
+import { type ListingOrder, listPage, scanBucket } from './scan.ts';
 import type { S3Settings } from './settings.ts';
 
 interface Upload {
@@ -46,6 +46,7 @@ export class S3Store implements BackupStore {
   readonly #prefix: string;
   /** The usual keys of the files that were listed for reading in a subdirectory; see (3). */
   readonly #archived = new Set<string>();
+  readonly #order: ListingOrder = { is: 'unknown', names: 0 };
 
   /** `destination` is the part of the URL after `s3://`. */
   constructor(platform: Platform, settings: S3Settings, destination: string) {
@@ -68,6 +69,10 @@ export class S3Store implements BackupStore {
     return this.#client.silence.ms;
   }
 
+  get namesPerScan(): number | undefined {
+    return this.#order.is === 'unsorted' ? this.#order.names : undefined;
+  }
+
   scan(directory: string, scan: Scan, done: Done<undefined>): void {
     const nowMs = this.#platform.clock.nowMs();
     const prefix = this.#key(directory, '');
@@ -79,7 +84,11 @@ export class S3Store implements BackupStore {
       return [{ ...file, name }];
     };
     const visit: Scan['visit'] = (files, next) => scan.visit(files.flatMap(shown), next);
-    scanBucket({ client: this.#client, prefix, nowMs }, { ...scan, visit }, done);
+    scanBucket(
+      { client: this.#client, order: this.#order, prefix, nowMs },
+      { ...scan, visit },
+      done,
+    );
   }
 
   /** Collects the elements with this name from all pages of a listing. */

@@ -34,13 +34,17 @@ export class Staging {
 
   /** Updates `isAvailable`. It must precede a snapshot. */
   measure(done: () => void): void {
-    const { directory, engine, platform } = this.#server;
-    const { disk, host } = platform;
-    const end = (hasRoom: boolean): void => {
+    this.canHold(this.#server.engine.keyspace.arena.usedBytes, (hasRoom) => {
       this.#hasRoom = hasRoom;
       done();
-    };
-    directory.budget.request(engine.keyspace.arena.usedBytes, (refused) => {
+    });
+  }
+
+  /** Finds out whether a copy of this size can be written, and leaves room for a save. */
+  canHold(sizeBytes: number, end: (hasRoom: boolean) => void): void {
+    const { directory, platform } = this.#server;
+    const { disk, host } = platform;
+    directory.budget.requestFree(2 * sizeBytes, (refused) => {
       if (refused !== undefined || this.#isHolder) {
         end(refused === undefined);
         return;
@@ -55,12 +59,12 @@ export class Staging {
   }
 
   /** Returns the path for a new copy. */
-  begin(): string {
-    const { directory, engine, platform } = this.#server;
+  begin(sizeBytes = this.#server.engine.keyspace.arena.usedBytes): string {
+    const { directory, platform } = this.#server;
     if (!this.#isHolder) directory.budget.addHolder(this);
     this.#isHolder = true;
     this.isReleased = false;
-    this.sizeBytes = Math.max(1, engine.keyspace.arena.usedBytes);
+    this.sizeBytes = Math.max(1, sizeBytes);
     this.#path = pathIn(platform.host.currentDirectory(), this.name);
     return this.#path;
   }
