@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
+import { Teardown } from '../system/teardown.ts';
 import { Wire, type Words } from './differential/wire.ts';
 
 const serverPath = await shippedProgram('starling-server');
@@ -42,8 +43,11 @@ export class Peer {
     const child = script.endsWith('.js')
       ? spawn(process.execPath, [script, ...all], { cwd: directory })
       : spawn(program, all, { cwd: directory });
-    t.after(() => child.kill('SIGKILL'));
-    return Peer.of(program, child, directory);
+    Teardown.of(t).watch(child);
+    return Peer.of(program, child, directory).catch((error) => {
+      Teardown.of(t).excuse(child);
+      throw error;
+    });
   }
 
   /** Connects to a server that was started in `directory`, through its Unix socket there. */

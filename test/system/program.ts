@@ -3,7 +3,8 @@
  * output and exit status, and connect clients to it.
  *
  * (1) Nothing sleeps. A test waits for a log line, a reply or an exit, each with a timeout.
- * (2) Processes that are still running are killed when the test ends.
+ * (2) Processes that are still running are killed when the test ends. One that has failed
+ *     fails the test, unless the test has waited for that with `end`.
  * (3) If STARLING_IO_THREADS is set, every server uses its value as `io-threads`.
  * (4) If STARLING_DIRECT_SOCKETS is set, servers must use direct sockets, which bypass libuv. A
  *     server that has fallen back to libuv fails the test.
@@ -18,6 +19,7 @@ import { shippedProgram } from '../../scripts/bundle.ts';
 import type { Reply } from '../../src/resp/reply.ts';
 import { Connection } from '../../src/tools/client/connection.ts';
 import { freePort } from './ports.ts';
+import { Teardown } from './teardown.ts';
 
 const serverPath = await shippedProgram('starling-server');
 /** The limit only ends a wait that would never end. */
@@ -29,6 +31,8 @@ export const expectsDirectSockets = process.env.STARLING_DIRECT_SOCKETS !== unde
 /** Creates a directory that is removed after the test. */
 export function scratchDirectory(t: TestContext): string {
   const directory = mkdtempSync(join(tmpdir(), 'starling-'));
+  // A server may exit when it loses its directory, so the teardown must begin before that.
+  Teardown.of(t);
   t.after(() => {
     // Retry, because servers are stopped by later hooks and can create a file during the removal.
     for (let attempt = 1; ; attempt++) {
@@ -68,6 +72,8 @@ export class Program {
   readonly pid: number;
   readonly #child: ChildProcess;
   readonly #mustBeDirect: boolean;
+  readonly #teardown: Teardown;
+  #isKilled = false;
   #end: End | undefined;
   #output = '';
   #complaints = '';
@@ -104,7 +110,8 @@ export class Program {
       this.#end = { code, signal };
       for (const look of [...this.#waiting]) look();
     });
-    t.after(() => this.#child.kill('SIGKILL'));
+    this.#teardown = Teardown.of(t);
+    this.#teardown.watch(this.#child);
   }
 
   /** Its standard output so far. */
@@ -133,6 +140,7 @@ export class Program {
   }
 
   signal(name: NodeJS.Signals): void {
+    this.#isKilled ||= name === 'SIGKILL';
     this.#child.kill(name);
   }
 
@@ -140,6 +148,7 @@ export class Program {
   async end(): Promise<End> {
     await this.#within('its end', () => this.#end !== undefined);
     assert(this.#end !== undefined);
+    if (!this.#isKilled) this.#teardown.excuse(this.#child);
     return this.#end;
   }
 
@@ -154,6 +163,7 @@ export class Program {
         if (!isDone() && !isLost) return;
         clearTimeout(timer);
         this.#waiting.delete(look);
+        if (isLost) this.#teardown.excuse(this.#child);
         if (isLost) failed(new Error(`no ${what} before the end; output:\n${this.#output}`));
         else done();
       };
