@@ -16,6 +16,8 @@ import type { World } from '../../sim/world.ts';
 const textMax = 100;
 const partiesWidth = 24;
 const latestMax = 10;
+/** An effect's time and machine, and then the PID and role with which a log line begins. */
+const logLine = /^\S+ \S+ \d+:[XCSM] /;
 
 /** Server log lines about roles and failover, and the text that is shown for each. */
 const turns: readonly (readonly [line: RegExp, told: string])[] = [
@@ -75,7 +77,7 @@ export class Journal {
   }
 
   #effect(effect: string): void {
-    if (!effect.includes(' 2024 ')) return;
+    if (!logLine.test(effect)) return;
     const [, who] = effect.split(' ', 2);
     for (const [line, told] of turns) {
       const found = line.exec(effect);
