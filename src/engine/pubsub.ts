@@ -74,6 +74,10 @@ export class PubSub {
     return this.#topics[kind].get(name)?.sessions.size ?? 0;
   }
 
+  subscribersOf(kind: SubscriptionKind, name: string): Iterable<Session> {
+    return this.#topics[kind].get(name)?.sessions ?? [];
+  }
+
   names(kind: SubscriptionKind): IterableIterator<string> {
     return this.#topics[kind].keys();
   }

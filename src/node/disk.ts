@@ -161,6 +161,7 @@ function statOf(stats: fs.Stats): FileStat {
     mode,
     modifiedMs: Math.floor(mtimeMs),
     changedMs,
+    createdMs: Math.floor(stats.birthtimeMs),
     device: stats.dev,
   };
 }

@@ -6,7 +6,8 @@
  * (1) File times never decide against a file that has data, because copying a file changes them.
  * (2) A record applies only to the files that it identifies. If it is lost or stale, `appendonly`
  *     decides, and the other file counts as unique.
- * (3) An RDB file that someone has put back never yields to a disabled AOF.
+ * (3) If someone has put back the file that `appendonly` selects, it is loaded. A file was put back
+ *     if it was created or written after the record. Its owner, mode and links do not matter.
  */
 import { assert } from '../base/assert.ts';
 
@@ -23,7 +24,7 @@ export interface FilesRecord {
   readonly newer: 'rdb' | 'aof' | 'same';
   /** True if CONFIG SET enabled the AOF in the last run, which had started without it. */
   readonly isSwitchedOn: boolean;
-  /** Tells the RDB file from a copy of it; see (3). 0 if there was no file. */
+  /** A file time that tells the recorded files from later copies; see (3). */
   readonly rdbChangedMs: number;
 }
 
@@ -31,6 +32,8 @@ export interface FoundRdb {
   readonly fingerprint: string;
   readonly isEmpty: boolean;
   readonly modifiedMs: number;
+  /** When it was created or last written, whichever is later. */
+  readonly placedMs: number;
   readonly changedMs: number;
 }
 
@@ -39,6 +42,7 @@ export interface FoundAof {
   /** True if nothing was ever written to it. */
   readonly isUnused: boolean;
   readonly modifiedMs: number;
+  readonly placedMs: number;
 }
 
 export interface FoundFiles {
@@ -65,8 +69,10 @@ export function chooseFile(found: FoundFiles, appendOnly: boolean): FileChoice {
       record !== undefined,
       'file choice: only a valid record decides between files with data',
     );
-    const isPutBack = record.rdbChangedMs !== (found.rdb?.changedMs ?? 0);
-    assert(appendOnly || !isPutBack, 'file choice: a restored RDB file wins over a disabled AOF');
+    assert(
+      appendOnly || !isPutBack(found.rdb, record),
+      'file choice: a restored RDB file wins over a disabled AOF',
+    );
   }
   return choice;
 }
@@ -88,6 +94,11 @@ function validRecord({ rdb, record }: FoundFiles): FilesRecord | undefined {
   return record?.rdb === (rdb?.fingerprint ?? '') ? record : undefined;
 }
 
+/** See (3). A record without a time is followed, as by the release that wrote it. */
+function isPutBack(file: FoundRdb | FoundAof | undefined, { rdbChangedMs }: FilesRecord): boolean {
+  return file !== undefined && rdbChangedMs !== unrecordedMs && file.placedMs > rdbChangedMs;
+}
+
 function withAofEnabled(found: FoundFiles): FileChoice {
   const { aof, rdb } = found;
   const record = validRecord(found);
@@ -101,7 +112,9 @@ function withAofEnabled(found: FoundFiles): FileChoice {
   const growth = record === undefined ? -1 : compare(aof.extent, record.aof);
   // Release 0.3.0 also saved when it replayed a FLUSHALL from the AOF.
   const mayBeReplayed = rdb.isEmpty && record?.rdbChangedMs === unrecordedMs;
-  if (record?.newer === 'rdb' && growth === 0 && !mayBeReplayed) {
+  // If both files are new, the whole directory has been copied.
+  const isRestored = record !== undefined && isPutBack(aof, record) && !isPutBack(rdb, record);
+  if (record?.newer === 'rdb' && growth === 0 && !mayBeReplayed && !isRestored) {
     const because = 'it was saved after the AOF had stopped';
     return { loads: 'rdb', because, isOtherUnique: !aof.isUnused };
   }
@@ -115,8 +128,7 @@ function withAofDisabled(found: FoundFiles): FileChoice {
   if (aof === undefined || aof.isUnused) return { loads: 'rdb', isOtherUnique: false };
   const growth = record === undefined ? -1 : compare(aof.extent, record.aof);
   if (record?.newer !== 'aof' && growth === 0) return { loads: 'rdb', isOtherUnique: false };
-  const isUntouched = record?.rdbChangedMs === (rdb?.changedMs ?? 0);
-  if (record?.isSwitchedOn === true && isUntouched && growth >= 0) {
+  if (record?.isSwitchedOn === true && !isPutBack(rdb, record) && growth >= 0) {
     const because = 'CONFIG SET had enabled it, and it is newer than the RDB file';
     return { loads: 'aof', because, isOtherUnique: true };
   }
@@ -132,7 +144,7 @@ export function formatRecord(record: FilesRecord): string {
   const { aof, isSwitchedOn, newer, rdb, rdbChangedMs } = record;
   return (
     `rdb ${rdb}\naof ${aof.join(' ')}\nnewer ${newer}\nswitched-on ${Number(isSwitchedOn)}\n` +
-    `rdb-changed ${rdbChangedMs}\n`
+    (rdbChangedMs === unrecordedMs ? '' : `rdb-changed ${rdbChangedMs}\n`)
   );
 }
 
@@ -148,7 +160,7 @@ export function parseRecord(text: string): FilesRecord | undefined {
     aof: [Number(found[2]), Number(found[3]), Number(found[4])],
     newer: found[5] as FilesRecord['newer'],
     isSwitchedOn: found[6] === '1',
-    // Release 0.3.0 wrote no such line, and let `switched-on` outlive its run.
+    // Release 0.3.0 wrote no such line.
     rdbChangedMs: Number(found[7] ?? unrecordedMs),
   };
 }

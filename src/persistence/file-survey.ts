@@ -1,7 +1,7 @@
 /** Identifies an RDB file or an AOF without loading it. */
 import { latin1 } from '../base/bytes.ts';
 import { Checksum } from '../base/checksum.ts';
-import type { Disk } from '../platform/disk.ts';
+import type { Disk, FileStat } from '../platform/disk.ts';
 import { Failure } from '../platform/failure.ts';
 import { type AofDirectory, isMissing } from './aof/directory.ts';
 import { isEmpty, lastIncrement, loadedFiles, type Manifest } from './aof/manifest.ts';
@@ -23,7 +23,7 @@ export function surveyRdb(disk: Disk, path: string): FoundRdb | undefined {
   if (stat instanceof Failure) {
     return isMissing(stat)
       ? undefined
-      : { fingerprint: stat.code, isEmpty: false, modifiedMs: 0, changedMs: 0 };
+      : { fingerprint: stat.code, isEmpty: false, modifiedMs: 0, placedMs: 0, changedMs: 0 };
   }
   if (stat.kind !== 'file') return undefined;
   const { modifiedMs, sizeBytes } = stat;
@@ -38,6 +38,7 @@ export function surveyRdb(disk: Disk, path: string): FoundRdb | undefined {
     fingerprint: `${sizeBytes} ${sum}`,
     isEmpty: sizeBytes === 0 || (head.length === sizeBytes && emptyRdbPattern.test(head)),
     modifiedMs,
+    placedMs: placedMsOf(stat),
     changedMs: stat.changedMs ?? modifiedMs,
   };
 }
@@ -50,6 +51,7 @@ export function surveyAof(directory: AofDirectory, manifest: Manifest): FoundAof
   const paths = files.length === 0 ? [logName] : files.map(({ name }) => directory.pathOf(name));
   let bytes = 0;
   let modifiedMs = 0;
+  let placedMs = 0;
   // An AOF that is empty after a rewrite records that the data was deleted.
   let isUnused = files.length === 2 && files.every(({ sequence }) => sequence === 1);
   for (const path of paths) {
@@ -57,11 +59,21 @@ export function surveyAof(directory: AofDirectory, manifest: Manifest): FoundAof
     if (!(stat instanceof Failure)) {
       bytes += stat.sizeBytes;
       modifiedMs = Math.max(modifiedMs, stat.modifiedMs);
+      placedMs = Math.max(placedMs, placedMsOf(stat));
     }
     isUnused &&= !(stat instanceof Failure) && hasNoData(disk, path, stat.sizeBytes);
   }
   const increment = lastIncrement(manifest)?.sequence ?? 0;
-  return { extent: [manifest.base?.sequence ?? 0, increment, bytes], isUnused, modifiedMs };
+  return {
+    extent: [manifest.base?.sequence ?? 0, increment, bytes],
+    isUnused,
+    modifiedMs,
+    placedMs,
+  };
+}
+
+function placedMsOf({ createdMs = 0, modifiedMs }: FileStat): number {
+  return Math.max(createdMs, modifiedMs);
 }
 
 function hasNoData(disk: Disk, path: string, sizeBytes: number): boolean {

@@ -78,6 +78,8 @@ export interface FileStat {
   readonly modifiedMs: number;
   /** When the file or its metadata last changed, if known. No copy can preserve this time. */
   readonly changedMs?: number;
+  /** When the file was created. If the system does not record that, it is 0 or `changedMs`. */
+  readonly createdMs?: number;
   /** Identifies the file system, if there can be several. */
   readonly device?: number;
 }

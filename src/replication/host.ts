@@ -88,8 +88,8 @@ interface HostDataFiles {
   readonly rdbPath: string;
   /** Renames a snapshot of the current data to the server's RDB file. */
   rdbMove(from: string, to: string): Move;
-  /** Has the RDB file kept as a copy when it is replaced. */
-  disownRdb(): void;
+  /** Has the file that start-up loaded kept as a copy when it is replaced. */
+  keepLoaded(): void;
 }
 
 interface HostSaving {

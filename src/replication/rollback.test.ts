@@ -30,6 +30,7 @@ function verdictOn(fields: Fields, facts: Partial<RollbackCase>): string {
     failover: 'possible',
     isSemiSync: false,
     linkDownSeconds: 2,
+    askedSeconds: Number.POSITIVE_INFINITY,
     earlier: undefined,
     ...facts,
   });

@@ -46,11 +46,13 @@ export interface RollbackCase {
    * an operator has chosen the primary, or the data has no replication history.
    */
   readonly claim: 'live' | 'persisted' | 'leftover' | 'unplaced' | 'none';
-  /** `expected`: the Sentinels are not connected now, or only other replicas can be promoted. */
+  /** `expected`: the Sentinels have no quorum now, or only other replicas can be promoted. */
   readonly failover: 'possible' | 'expected' | 'impossible';
   readonly isSemiSync: boolean;
   /** The time since the link to this primary was last up. Infinite if it never was. */
   readonly linkDownSeconds: number;
+  /** The time since the replica last asked for a failover that was possible. */
+  readonly askedSeconds: number;
   /** Set if an earlier handshake found a rollback, and the replica has not synced since. */
   readonly earlier: { readonly seconds: number; readonly awaitsFailover: boolean } | undefined;
 }
@@ -100,7 +102,7 @@ function hasRestarted({ data, primary }: RollbackCase): boolean {
 }
 
 /** See (1). */
-function isRolledBack({ data, linkDownSeconds, primary }: RollbackCase): boolean {
+function isRolledBack({ data, isSemiSync, linkDownSeconds, primary }: RollbackCase): boolean {
   const { lineage, startup } = primary;
   if (startup === undefined) return false;
   const ours = wholeLineage(data);
@@ -111,7 +113,7 @@ function isRolledBack({ data, linkDownSeconds, primary }: RollbackCase): boolean
   if (position === undefined) {
     // A snapshot has no position if it is older than the stream that the primary has just sent.
     const wasJustLinked = linkDownSeconds - startup.seconds < failoverWindowSeconds;
-    return startup.source === 'own' && wasJustLinked && hasWriteAfter(0);
+    return (startup.source === 'own' || isSemiSync) && wasJustLinked && hasWriteAfter(0);
   }
   const end = endOf(ours, position.id);
   const isPrefix = end !== undefined && position.lastWrite.offset <= end;
@@ -120,14 +122,15 @@ function isRolledBack({ data, linkDownSeconds, primary }: RollbackCase): boolean
 
 /** See (2). */
 function mayDisplace(facts: RollbackCase): boolean {
-  const { claim, earlier, failover, primary } = facts;
+  const { askedSeconds, claim, earlier, failover, primary } = facts;
   const { startup } = primary;
   if (startup === undefined || startup.source === 'other') return false;
   if (failover === 'impossible' || claim === 'leftover') return false;
   // A second restart starts no failover: the files that the primary saved may hold a restore.
   if (!isRolledBack(facts) && earlier?.awaitsFailover !== true) return false;
   const seconds = isRolledBack(facts) ? startup.seconds : (earlier?.seconds ?? 0);
-  if (seconds >= (failover === 'possible' ? failoverWindowSeconds : reconnectSeconds)) return false;
+  if (seconds >= failoverWindowSeconds) return false;
+  if (failover === 'expected' && Math.min(seconds, askedSeconds) >= reconnectSeconds) return false;
   if (!startup.hasNewWrites || earlier?.awaitsFailover === true) return true;
   return claim === 'live' && seconds < reconnectSeconds;
 }

@@ -72,6 +72,15 @@ export function isSplit(state: State, primary: Primary): boolean {
   return Math.max(...votes.values()) + open < needed;
 }
 
+/** Returns true if enough Sentinels respond for an election. It does not wait for `down-after`. */
+export function canElect({ nowMs, periods }: State, primary: Primary): boolean {
+  const responds = (peer: Peer): boolean =>
+    !isDisconnected(peer) &&
+    !peer.contact.isConnecting.commands &&
+    nowMs - peer.contact.availableMs <= periods.pingMs * answerPeriods;
+  return [...primary.peers.values()].filter(responds).length + 1 >= votesNeeded(primary);
+}
+
 /** Returns the majority of all known Sentinels, or `quorum` if that is larger. */
 function votesNeeded({ peers, quorum }: Primary): number {
   const voters = peers.size + 1;

@@ -58,6 +58,8 @@ const deferToPeersMs = 5000;
 const promotionInfoMs = 100;
 /** How long the primary stays paused while the selected replica does not confirm its promotion. */
 const promotionPauseMsMax = 5000;
+/** The replicas of a rolled-back primary wait for only a minute, which must allow for retries. */
+const rollbackTimeoutMs = 5000;
 const beforePromotion: ReadonlySet<FailoverState> = new Set([
   'select_slave',
   'send_slaveof_noone',
@@ -67,8 +69,8 @@ const beforePromotion: ReadonlySet<FailoverState> = new Set([
 /** Starts a failover if the primary is ODOWN and enough time has passed since the last attempt. */
 export function startIfNeeded(state: State, primary: Primary): void {
   if (!primary.isObjectivelyDown || primary.isFailingOver) return;
-  const { failoverStartMs, failoverTimeoutMs } = primary;
-  const nextMs = failoverStartMs + attemptPeriods * failoverTimeoutMs;
+  const { failoverStartMs } = primary;
+  const nextMs = failoverStartMs + attemptPeriods * timeoutMsOf(primary);
   if (failoverStartMs === 0 || state.nowMs >= nextMs || hasReplicaAgain(state, primary)) {
     if (shouldSkipElection(state, primary)) return;
     if (wouldWasteVotes(state, primary)) {
@@ -82,6 +84,12 @@ export function startIfNeeded(state: State, primary: Primary): void {
   if (primary.delayLoggedMs === failoverStartMs) return;
   primary.delayLoggedMs = failoverStartMs;
   state.act({ do: 'logDelay', ms: nextMs - state.nowMs });
+}
+
+/** Returns the `failover-timeout` that applies until a replica is promoted. */
+function timeoutMsOf({ failoverTimeoutMs, replicas }: Primary): number {
+  const isUrgent = [...replicas.values()].some(({ rollback }) => rollback === 'failover');
+  return isUrgent ? Math.min(failoverTimeoutMs, rollbackTimeoutMs) : failoverTimeoutMs;
 }
 
 /**
@@ -227,7 +235,7 @@ function abortIfFenceExpired(state: State, primary: Primary): boolean {
 
 function waitForStart(state: State, primary: Primary): void {
   if (!primary.isForced && !isElected(state, primary)) {
-    const timeoutMs = Math.min(state.periods.electionTimeoutMs, primary.failoverTimeoutMs);
+    const timeoutMs = Math.min(state.periods.electionTimeoutMs, timeoutMsOf(primary));
     if (state.nowMs - primary.failoverStartMs > timeoutMs) {
       state.event('warning', '-failover-abort-not-elected', primary);
       abortFailover(state, primary);
@@ -236,7 +244,7 @@ function waitForStart(state: State, primary: Primary): void {
       state.event('warning', '-failover-abort-not-elected', primary, '', reason);
       abortFailover(state, primary);
       const nextMs = state.nowMs + state.environment.below(desyncMsMax);
-      primary.failoverStartMs = nextMs - attemptPeriods * primary.failoverTimeoutMs;
+      primary.failoverStartMs = nextMs - attemptPeriods * timeoutMsOf(primary);
     } else if (isEpochOutdated(state, primary)) {
       startElection(state, primary);
     }
@@ -340,7 +348,7 @@ function promote(state: State, primary: Primary): void {
 
 function sendPromotion(state: State, primary: Primary, promoted: Replica): void {
   if (isDisconnected(promoted)) {
-    abortIfTimedOut(state, primary, primary.failoverTimeoutMs);
+    abortIfTimedOut(state, primary, timeoutMsOf(primary));
     return;
   }
   sendTransaction(state, promoted, ['NO', 'ONE'], 'promotion');
@@ -440,7 +448,7 @@ function waitForPromotion(state: State, primary: Primary): void {
   const isDue = state.nowMs - promoted.infoAskedMs >= promotionInfoMs;
   const hasAnswered = promoted.infoMs >= promoted.infoAskedMs;
   if (isDue && hasAnswered && !isDisconnected(promoted)) askInfoNow(state, promoted);
-  abortIfTimedOut(state, primary, primary.failoverTimeoutMs);
+  abortIfTimedOut(state, primary, timeoutMsOf(primary));
 }
 
 /** Called when the selected replica reports that it is a primary. */

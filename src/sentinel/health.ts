@@ -54,8 +54,7 @@ function open(state: State, about: AnyWatched, channel: Channel): void {
   contact.isConnecting[channel] = true;
   const renamed = (name: string): string =>
     about.primary.renames.get(asciiLower(name))?.[1] ?? name;
-  const kind = channel === 'commands' ? 'cmd' : 'pubsub';
-  const setup = [[renamed('CLIENT'), 'SETNAME', `sentinel-${state.myId.slice(0, 8)}-${kind}`]];
+  const setup = [[renamed('CLIENT'), 'SETNAME', clientName(state, channel)]];
   const { password, user } = credentials(state, about);
   if (password !== '') {
     setup.unshift([renamed('AUTH'), ...(user === '' ? [password] : [user, password])]);
@@ -63,6 +62,10 @@ function open(state: State, about: AnyWatched, channel: Channel): void {
   const opening = { do: 'open', contact, channel, to: about.address, greeting: setup } as const;
   const isHeard = channel === 'messages';
   state.act(isHeard ? { ...opening, subscription: [renamed('SUBSCRIBE'), helloChannel] } : opening);
+}
+
+export function clientName({ myId }: State, channel: Channel): string {
+  return `sentinel-${myId.slice(0, 8)}-${channel === 'commands' ? 'cmd' : 'pubsub'}`;
 }
 
 function credentials(state: State, about: AnyWatched): { user: string; password: string } {

@@ -9,10 +9,12 @@
  *     has confirmed its role again. Otherwise the two servers could end up replicating from each
  *     other.
  */
+
 import { asciiLower } from '../base/ascii.ts';
 import { isHost, isPort } from './address.ts';
+import { canElect } from './election.ts';
 import { promotionSeen } from './failover.ts';
-import { askInfoNow } from './health.ts';
+import { askInfoNow, clientName } from './health.ts';
 import { type Report, readInfo } from './info-text.ts';
 import { addReplica } from './members.ts';
 import { dropClients, sendReplicaOf } from './orders.ts';
@@ -173,8 +175,15 @@ function noteReplica(state: State, replica: Replica, report: Report): void {
     state.event('warning', '+master-rollback', replica);
   }
   replica.rollback = rollback;
+  if (rollback === 'failover') reportQuorum(state, replica);
   replica.offset = report.offset ?? replica.offset;
   replica.isAnnounced = report.isAnnounced ?? replica.isAnnounced;
+}
+
+/** Lets a waiting replica know if a failover can happen; see `replica/sentinel-quorum.ts`. */
+function reportQuorum(state: State, replica: Replica): void {
+  const answer = canElect(state, replica.primary) ? '-quorum' : '-noquorum';
+  state.ask(replica, 'none', 'CLIENT', 'SETNAME', clientName(state, 'commands') + answer);
 }
 
 function noteRole(state: State, about: Primary | Replica, role: 'master' | 'slave'): void {

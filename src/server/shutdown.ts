@@ -18,6 +18,7 @@
 
 import type { ShutdownOptions } from '../commands/server/shutdown.ts';
 import type { SignalName } from '../platform/host.ts';
+import type { RunEnd } from '../replication/restart/own-files.ts';
 import { requestFailover } from './cluster/shutdown-failover.ts';
 import { onOtherSignals } from './other-signals.ts';
 import type { Server } from './server.ts';
@@ -272,9 +273,11 @@ export class Shutdown {
     const { aof, config, engine, log, replication, saving } = this.#server;
     replication.restart.writeFinalResumePoint();
     if (aof.log.state !== 'off') aof.log.flushNow();
+    const withoutSnapshot = aof.log.state === 'on' ? 'saved' : 'unsaved';
     const wants = save || (!nosave && replication.hasData && config.savePoints().length > 0);
     if (!wants || engine.isLoading || this.#server.raft?.applier.isReadable === false) {
-      this.#exit();
+      // The `nosave` of a signal comes from the configuration, and says nothing about this stop.
+      this.#exit(nosave && this.#asked === undefined ? 'nosave' : withoutSnapshot);
       return;
     }
     log.write('notice', 'Saving the final RDB snapshot before exiting.');
@@ -286,13 +289,16 @@ export class Shutdown {
       } else {
         replication.restart.tailFile.save();
       }
-      if (failed === undefined || force) this.#exit();
+      if (failed === undefined) this.#exit('saved');
+      else if (force) this.#exit(withoutSnapshot);
       else this.#stay();
     });
   }
 
-  #exit(): void {
-    const { log, platform, replication } = this.#server;
+  #exit(end: RunEnd): void {
+    const { dataFiles, log, platform, replication } = this.#server;
+    if (end === 'nosave') dataFiles.preferRdb();
+    replication.restart.ownFiles.exiting(end);
     replication.ledger.exiting();
     this.#removePidFile();
     this.#closeListeners();

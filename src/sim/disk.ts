@@ -187,8 +187,8 @@ export class SimDisk {
       return { kind: 'directory', sizeBytes: 4096, mode: 0o755, modifiedMs: 0 };
     }
     if (!(found instanceof Inode)) return found;
-    const { size, modifiedMs } = found;
-    return { kind: 'file', sizeBytes: size, mode: 0o644, modifiedMs };
+    const { createdMs, size, modifiedMs } = found;
+    return { kind: 'file', sizeBytes: size, mode: 0o644, modifiedMs, createdMs };
   }
 
   readDirectory(path: string): readonly string[] | Failure {

@@ -23,6 +23,7 @@ type Change =
 export type CrashResidue = 'nothing' | 'zeros' | 'later';
 
 export class Inode {
+  readonly createdMs: number;
   modifiedMs: number;
   #bytes = new Uint8Array(64);
   #size = 0;
@@ -33,6 +34,7 @@ export class Inode {
   #durable: Uint8Array | undefined;
 
   constructor(nowMs: number) {
+    this.createdMs = nowMs;
     this.modifiedMs = nowMs;
   }
 

@@ -54,7 +54,7 @@ export interface RewriteHost extends AofHost {
   readonly bases: BaseWriter;
   readonly pid: number;
   /**
-   * Returns true if the files on disk were never loaded, so that a rewrite must not delete them.
+   * Returns true if the files on disk may have other data, so that a rewrite must not delete them.
    */
   keepsOldLog(): boolean;
   /** Called when a rewrite has replaced an AOF that was not being written. */
@@ -314,7 +314,9 @@ export class LogRewrite {
       return incrementFailure;
     }
     manifest = withRewritten(manifest, state === 'off' ? 0 : 1);
-    if (this.#host.keepsOldLog()) manifest = { ...manifest, history: old.history };
+    if (state !== 'on' && this.#host.keepsOldLog()) {
+      manifest = { ...manifest, history: old.history };
+    }
     const unlisted = log.persist(manifest);
     if (unlisted !== undefined) {
       if (unlisted.step === 'syncDirectory') {

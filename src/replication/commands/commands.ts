@@ -78,7 +78,7 @@ export interface ReplicationMachine {
   /** The reply to REPLCONF INFO, from a replica that may not run INFO. */
   info(): string;
   /** Handles REPLCONF ROLLBACK, from a replica that has more data than this server. */
-  rollbackReported(state: RollbackState): void;
+  rollbackReported(session: Session, state: RollbackState): void;
   /** Handles REPLCONF GETACK from our primary. */
   acknowledge(isSemiSync: boolean): void;
   /**
@@ -274,7 +274,8 @@ function replconf(ctx: Context, machine: ReplicationMachine): void {
     }
     if (args.is(i, 'set-cluster-node-id')) setNodeId(ctx, i + 1, machine);
     else if (args.is(i, 'expect-cluster-node-id')) expectNodeId(args, i + 1, machine);
-    else if (args.is(i, 'rollback')) machine.rollbackReported(rollbackStateAt(args, i + 1));
+    else if (args.is(i, 'rollback'))
+      machine.rollbackReported(session, rollbackStateAt(args, i + 1));
     else readPreferences(args, i, machine.preferences(session));
   }
   reply.ok();

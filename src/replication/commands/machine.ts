@@ -140,6 +140,7 @@ export class ServerReplication implements ReplicationMachine {
     session: Session,
     wanted: { readonly id: string; readonly offset: number } | undefined,
   ): void {
+    this.#replication.startupData.syncRequested(session);
     this.#replication.replicas.requests.handle(session, wanted);
   }
 
@@ -163,8 +164,8 @@ export class ServerReplication implements ReplicationMachine {
     return this.#server().replicationInfo();
   }
 
-  rollbackReported(state: RollbackState): void {
-    this.#replication.startupData.rollbackReported(state);
+  rollbackReported(session: Session, state: RollbackState): void {
+    this.#replication.startupData.rollbackReported(session, state);
   }
 
   acknowledge(isSemiSync: boolean): void {

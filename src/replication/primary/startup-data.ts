@@ -13,6 +13,7 @@
  */
 
 import type { LogTopic, RoleGuard } from '../../engine/engine.ts';
+import type { Session } from '../../engine/session.ts';
 import { BaseCommands } from '../../persistence/aof/base-commands.ts';
 import { surveyAof } from '../../persistence/file-survey.ts';
 import type { ReplicationHost } from '../host.ts';
@@ -31,11 +32,14 @@ const beingReplaced = 'This master has lost writes in a restart, and a replica i
 const retentionUs = 120 * secondUs;
 /** The most that the ledger examines. */
 const retainedBytesMax = 64 * 1024 * 1024;
+const replicasMax = 128;
 const earlyBytesMax = 16 * 1024 * 1024;
 
 export class StartupData {
   /** True if a failover has made this server a replica. */
   wasReplaced = false;
+  /** True if a replica has reported a rollback, and this server has not been in sync since. */
+  wasRolledBack = false;
   readonly #server: ReplicationHost;
   readonly #replication: Replication;
   /** Undefined once the server has synced with a primary or was promoted. */
@@ -45,7 +49,8 @@ export class StartupData {
   #before = { changes: 0, acknowledged: 0 };
   #wasEmpty = false;
   #reportedUs: number | undefined;
-  #failoverUntilUs = 0;
+  /** When each replica last asked for a failover, unless it has withdrawn the request since. */
+  readonly #requestsUs = new Map<string, number>();
   #wasReportedEarly = false;
 
   constructor(server: ReplicationHost, replication: Replication) {
@@ -94,17 +99,21 @@ export class StartupData {
     return { ...this.#loaded, hasNewWrites, seconds: this.seconds };
   }
 
-  /** Called before a full sync. If no operator chose it, it must not destroy a restored file. */
-  keepRestoredFile(): void {
+  /** Called before a full sync. Some restores look like a crash, and must not lose their file. */
+  keepLoadedFile(): void {
     const { hasLoadedRdb, ownFiles } = this.#replication.restart;
-    const isRestored = this.#sinceUs !== undefined && hasLoadedRdb && ownFiles.hasRestoredRdb;
-    if (isRestored && this.wasReplaced) this.#server.dataFiles.disownRdb();
+    const { source } = this.#loaded;
+    if (this.#sinceUs === undefined || !this.wasReplaced || source === 'none') return;
+    const isFinalSnapshot = source === 'own' && ownFiles.lastEnd === 'saved';
+    const mayBeRestored = hasLoadedRdb && !isFinalSnapshot;
+    if (mayBeRestored || this.wasRolledBack) this.#server.dataFiles.keepLoaded();
   }
 
   /** Called while a replica is in sync, which shows that no failover has happened. */
   followed(): void {
     if (!this.wasRolledBack || this.awaitsFailover) return;
-    this.#failoverUntilUs = 0;
+    this.wasRolledBack = false;
+    this.#requestsUs.clear();
     this.#replication.updateGuard();
   }
 
@@ -121,7 +130,8 @@ export class StartupData {
   superseded(): void {
     this.#sinceUs = undefined;
     this.#reportedUs = undefined;
-    this.#failoverUntilUs = 0;
+    this.wasRolledBack = false;
+    this.#requestsUs.clear();
   }
 
   /** The time since the data was loaded, or -1 if it has been superseded. */
@@ -135,13 +145,9 @@ export class StartupData {
   }
 
   #wasAskedWithin(extraUs: number): boolean {
-    if (this.#failoverUntilUs === 0 || this.#replication.isReplica) return false;
-    return this.#nowUs < this.#failoverUntilUs + extraUs && this.seconds < failoverWindowSeconds;
-  }
-
-  /** True if a replica has asked to replace this server, which has not been in sync since. */
-  get wasRolledBack(): boolean {
-    return this.#failoverUntilUs !== 0;
+    if (this.#requestsUs.size === 0 || this.#replication.isReplica) return false;
+    const untilUs = Math.max(...this.#requestsUs.values()) + requestUs + extraUs;
+    return this.#nowUs < untilUs && this.seconds < failoverWindowSeconds;
   }
 
   /** See (3). */
@@ -160,8 +166,20 @@ export class StartupData {
     return Math.max(0, this.#replication.history.offset - retainedBytesMax);
   }
 
+  /** Called when a replica begins to sync. */
+  syncRequested(session: Session): void {
+    if (this.#requestsUs.delete(this.#nameOf(session))) this.#replication.updateGuard();
+  }
+
+  /** Identifies a replica across its connections. */
+  #nameOf(session: Session): string {
+    const address = this.#server.clients.connectionOf(session)?.remoteAddress ?? '';
+    const { port } = this.#replication.replicas.preferencesOf(session);
+    return `${address.replace(/:\d+$/, '')}:${port}`;
+  }
+
   /** Handles REPLCONF ROLLBACK. */
-  rollbackReported(state: RollbackState): void {
+  rollbackReported(session: Session, state: RollbackState): void {
     const replication = this.#replication;
     if (this.#sinceUs === undefined || replication.role.is !== 'primary') return;
     if (this.#reportedUs === undefined) {
@@ -172,7 +190,12 @@ export class StartupData {
     }
     this.#reportedUs = this.#nowUs;
     this.#wasReportedEarly ||= this.seconds < failoverWindowSeconds;
-    if (state === 'failover') this.#failoverUntilUs = this.#nowUs + requestUs;
+    this.wasRolledBack = true;
+    const name = this.#nameOf(session);
+    this.#requestsUs.delete(name);
+    if (state === 'failover' && this.#requestsUs.size < replicasMax) {
+      this.#requestsUs.set(name, this.#nowUs);
+    }
     if (this.awaitsFailover) {
       replication.replicas.disconnectAll();
       this.#before = this.#writes;

@@ -283,7 +283,7 @@ export class PrimaryLink extends UpstreamLink {
 
   #beginTransfer(point: SyncPoint): void {
     const { engine, replication } = this.#server;
-    replication.startupData.keepRestoredFile();
+    replication.startupData.keepLoadedFile();
     const shortfall = this.rollback.shortfallOf(this.lineage ?? lineageAt(point));
     this.#lesserData = shortfall && `the ${shortfall} data of primary ${this.host}:${this.port}`;
     const isDiskless = loadsFromSocket(this.#server);

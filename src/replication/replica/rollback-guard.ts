@@ -14,9 +14,9 @@ import {
   shortfallOf,
   type Verdict,
 } from '../rollback.ts';
+import { countSentinels, hasSentinelQuorum } from './sentinel-quorum.ts';
 
 const secondUs = 1_000_000;
-const helloChannel = '__sentinel__:hello';
 /** Sentinels that stay away for this long while replication works have been retired. */
 const retiredSeconds = 600;
 /** A Sentinel that sends REPLICAOF also disconnects all Sentinels. They return within this time. */
@@ -43,6 +43,8 @@ export class RollbackGuard {
   #ruling: Ruling | undefined;
   #linkedUs = Number.NEGATIVE_INFINITY;
   #monitoredUs = 0;
+  /** When this replica last asked its primary to stop taking writes. */
+  #askedUs = Number.NEGATIVE_INFINITY;
   #reconfiguredUs = Number.NEGATIVE_INFINITY;
 
   constructor(server: ReplicationHost) {
@@ -55,6 +57,11 @@ export class RollbackGuard {
     const { atUs, response } = this.#ruling;
     // A primary that has been out of reach for so long may have new writes.
     return this.#secondsSince(atUs) < failoverWindowSeconds ? response : 'refused';
+  }
+
+  /** True if the replica waits for a failover that can happen, and has told its primary so. */
+  get isAsking(): boolean {
+    return this.state === 'failover' && this.#askedUs === this.#ruling?.atUs;
   }
 
   /** Called at start-up. */
@@ -73,10 +80,11 @@ export class RollbackGuard {
     this.#claim = 'live';
     this.#ruling = undefined;
     if (isReplica) this.#linkedUs = this.#nowUs;
-    if (this.#hasSentinel) {
+    const sentinels = countSentinels(this.#server.engine);
+    if (sentinels >= ownFiles.sentinels || this.#secondsSince(this.#monitoredUs) > retiredSeconds) {
       this.#monitoredUs = this.#nowUs;
-      ownFiles.isMonitored = true;
-    } else if (this.#secondsSince(this.#monitoredUs) > retiredSeconds) ownFiles.isMonitored = false;
+      ownFiles.sentinels = sentinels;
+    }
     ownFiles.update();
   }
 
@@ -85,7 +93,7 @@ export class RollbackGuard {
     this.#ruling = undefined;
     this.#linkedUs = Number.NEGATIVE_INFINITY;
     if (cause === 'failover') {
-      if (this.#hasSentinel) this.#reconfiguredUs = this.#nowUs;
+      if (countSentinels(this.#server.engine) > 0) this.#reconfiguredUs = this.#nowUs;
       return;
     }
     this.confirmsWrites = false;
@@ -100,7 +108,8 @@ export class RollbackGuard {
 
   /** Decides whether to sync with the primary at `address`. Returns what to tell it instead. */
   judge(report: PrimaryReport, address: string): RollbackState | undefined {
-    const verdict = judgeRestart(this.#caseOf(report));
+    const facts = this.#caseOf(report);
+    const verdict = judgeRestart(facts);
     const last = this.#ruling;
     const atUs = this.#nowUs;
     const isSame = last?.finding === verdict.finding;
@@ -110,9 +119,11 @@ export class RollbackGuard {
       const line = `${describe(verdict, report, address)} ${explanations[verdict.response]}`;
       this.#server.log.write('warning', line);
     }
-    const { state } = this;
-    // A replica that cannot be promoted waits for the others, but does not hold up the primary.
-    return state !== undefined && this.#isBarred ? 'refused' : state;
+    if (this.state === undefined) return undefined;
+    // While it cannot be promoted, a replica may wait, but does not stop the primary's writes.
+    if (this.state === 'refused' || facts.failover !== 'possible') return 'refused';
+    this.#askedUs = atUs;
+    return 'failover';
   }
 
   /** Returns undefined if replacing our data with that of `theirs` loses nothing. */
@@ -132,6 +143,7 @@ export class RollbackGuard {
       failover: this.#failover,
       isSemiSync: (this.confirmsWrites || isConfigured) && !replication.withholdsAcks,
       linkDownSeconds: this.#secondsSince(this.#linkedUs),
+      askedSeconds: this.#secondsSince(this.#askedUs),
       earlier:
         last?.finding === 'rollback'
           ? { seconds: this.#secondsSince(last.sinceUs), awaitsFailover: this.state === 'failover' }
@@ -150,21 +162,19 @@ export class RollbackGuard {
   }
 
   get #failover(): RollbackCase['failover'] {
-    const { cluster, replication } = this.#server;
-    const hasSentinel =
-      this.#hasSentinel || this.#secondsSince(this.#reconfiguredUs) < resubscribeSeconds;
-    if (cluster?.canFailOver ?? hasSentinel) return this.#isBarred ? 'expected' : 'possible';
-    return replication.restart.ownFiles.isMonitored ? 'expected' : 'impossible';
+    const { cluster, engine, replication } = this.#server;
+    const { sentinels } = replication.restart.ownFiles;
+    const hasQuorum =
+      hasSentinelQuorum(engine, sentinels) ||
+      this.#secondsSince(this.#reconfiguredUs) < resubscribeSeconds;
+    if (cluster?.canFailOver ?? hasQuorum) return this.#isBarred ? 'expected' : 'possible';
+    return sentinels + countSentinels(engine) > 0 ? 'expected' : 'impossible';
   }
 
   get #isBarred(): boolean {
     const { cluster, config } = this.#server;
     if (cluster !== undefined) return config.bool('cluster-replica-no-failover');
     return config.integer('replica-priority') === 0;
-  }
-
-  get #hasSentinel(): boolean {
-    return this.#server.engine.pubsub.subscribers('channels', helloChannel) > 0;
   }
 
   #secondsSince(us: number): number {

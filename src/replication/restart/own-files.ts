@@ -1,35 +1,51 @@
 /**
- * Tells the data files that this server wrote from those that someone has put there, so that a
- * restore is not mistaken for an accident. A server that takes part in replication records a stamp
- * of each file; see docs/formats/ledger.md.
+ * Records which data files this server wrote and how its run ended, so that a restore is not
+ * mistaken for a failure. Only a server that takes part in replication writes the record; see
+ * docs/formats/ledger.md.
  *
- * (1) A stamp includes the inode's change time, which no copy preserves.
- * (2) A file without a matching stamp is not the server's own. A lost or torn record therefore
- *     only makes the replicas behave as in Redis, and no client waits for the record's fsync.
- * (3) The AOF has no stamp after a shutdown. It was complete then, so if it lacks a write at the
- *     next start, it has been edited.
+ * (1) A file is the server's own if it has the recorded contents and modification time. Its owner,
+ *     mode and links do not matter.
+ * (2) After SHUTDOWN NOSAVE, the operator wants the files as they are, so they count as restored.
+ *     So does the AOF after any shutdown: it was complete, and lacks a write only if it was edited.
+ * (3) The record contains its own creation time, which no copy preserves. A record that was
+ *     restored together with the files is therefore ignored.
+ * (4) A lost or torn record only makes the replicas behave as in Redis, so no client waits for the
+ *     record's fsync.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { type Manifest, manifestName } from '../../persistence/aof/manifest.ts';
-import { readPart } from '../../persistence/file-survey.ts';
+import { readPart, surveyRdb } from '../../persistence/file-survey.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ReplicationHost } from '../host.ts';
 
 type FileOrigin = 'none' | 'own' | 'other';
 
-const recordPattern = /^rdb (.*)\naof (.*)\nsentinel ([01])\n$/;
+/** `saved` and `unsaved` are shutdowns with and without a complete file. */
+export type RunEnd = 'crash' | 'saved' | 'unsaved' | 'nosave';
+
+/** Release 0.4.0 wrote only the first three lines. */
+const recordPattern =
+  /^rdb (.*)\naof (.*)\nsentinel (\d+)\n(?:replicas (\d+)\nend (crash|saved|unsaved|nosave)\ncreated (\d+)\n)?$/;
 const recordBytesMax = 256;
 
 export class OwnFiles {
   /** What was there at start-up. */
   found: { readonly rdb: FileOrigin; readonly aof: FileOrigin } = { rdb: 'none', aof: 'none' };
-  /** True if Sentinels monitor this server. After a restart, they may take a while to connect. */
-  isMonitored = false;
+  /** How the previous run ended, if that is recorded. */
+  lastEnd: RunEnd | undefined;
+  /** How many Sentinels monitor this server. After a restart, they may take a while to connect. */
+  sentinels = 0;
+  /** How many replicas this server had when it was last in sync with another. */
+  replicas = 0;
   readonly #server: ReplicationHost;
   #rdb = '';
   #aof = '';
+  /** That of the previous run until this one is in sync, so that a restore outlasts a restart. */
+  #end: RunEnd = 'crash';
+  #wasInSync = false;
+  #hasExited = false;
   #stampedManifest: Manifest | undefined;
-  /** The record on disk, or empty if there is none. */
+  /** The record on disk without its creation time, or empty if there is none. */
   #text = '';
 
   constructor(server: ReplicationHost) {
@@ -40,22 +56,32 @@ export class OwnFiles {
   survey(): void {
     const { dataFiles, platform } = this.#server;
     this.#text = readPart(platform.disk, this.#path, [0, recordBytesMax]);
-    const [, rdb = '', aof = '', sentinel] = recordPattern.exec(this.#text) ?? [];
-    const originOf = (path: string, recorded: string): FileOrigin => {
-      const stamp = this.#stampOf(path);
-      if (stamp === '') return 'none';
-      return stamp === recorded ? 'own' : 'other';
+    const [, rdb, aof, sentinels = 0, replicas = 0, end, createdMs = '0'] =
+      recordPattern.exec(this.#text) ?? [];
+    const isCopy = createdMs !== '0' && Number(createdMs) !== this.#createdMs;
+    this.sentinels = Number(sentinels);
+    this.replicas = Number(replicas);
+    this.lastEnd = isCopy ? undefined : (end as RunEnd | undefined);
+    this.#end = this.lastEnd ?? 'crash';
+    this.#rdb = isCopy ? '' : this.#verified(dataFiles.rdbPath, rdb);
+    this.#aof = isCopy ? '' : this.#verified(this.#manifestPath, aof);
+    const originOf = (path: string, isOwn: boolean): FileOrigin => {
+      if (isOwn) return 'own';
+      return platform.disk.statNow(path) instanceof Failure ? 'none' : 'other';
     };
-    this.found = { rdb: originOf(dataFiles.rdbPath, rdb), aof: originOf(this.#manifestPath, aof) };
-    this.#rdb = rdb;
-    this.#aof = aof;
-    this.isMonitored = sentinel === '1';
+    this.found = {
+      rdb: originOf(dataFiles.rdbPath, this.#rdb !== '' && this.#end !== 'nosave'),
+      aof: originOf(this.#manifestPath, this.#aof !== '' && this.#end === 'crash'),
+    };
   }
 
-  /** True while the RDB file is one that someone else put there before the start. */
-  get hasRestoredRdb(): boolean {
-    const stamp = this.#stampOf(this.#server.dataFiles.rdbPath);
-    return this.found.rdb === 'other' && stamp !== this.#rdb;
+  /** Returns the file's stamp if it is the recorded one, and otherwise an empty string. */
+  #verified(path: string, recorded: string | undefined): string {
+    const stat = this.#server.platform.disk.statNow(path);
+    if (recorded === undefined || stat instanceof Failure) return '';
+    const stamp = this.#stampOf(path);
+    const stampOf040 = `${stat.sizeBytes} ${stat.changedMs}`;
+    return recorded === stamp || recorded === stampOf040 ? stamp : '';
   }
 
   /** Called when the server has replaced its RDB file. */
@@ -66,41 +92,63 @@ export class OwnFiles {
 
   /** Called regularly while the server is in sync with a primary or a replica. */
   update(): void {
-    const { manifest, state } = this.#server.aof.log;
+    if (this.#hasExited) return;
+    const { aof, replication } = this.#server;
+    const { manifest, state } = aof.log;
     if (state === 'on' && manifest !== this.#stampedManifest) {
       this.#stampedManifest = manifest;
       this.#aof = this.#stampOf(this.#manifestPath);
     }
+    this.replicas = replication.replicas.countAt(0);
+    this.#end = 'crash';
+    this.#wasInSync = true;
     this.#record();
   }
 
-  /** See (3). */
-  shuttingDown(): void {
-    const { manifest, state } = this.#server.aof.log;
-    if (state !== 'on' || manifest !== this.#stampedManifest) return;
-    this.#aof = '';
+  /** Called just before the process exits. */
+  exiting(end: RunEnd): void {
+    // Until the replicas have judged what this run loaded, a shutdown does not change its origin.
+    if (end === 'nosave' || this.#wasInSync) this.#end = end;
+    this.#hasExited = true;
     this.#record();
   }
 
   #record(): void {
     const { platform, replication } = this.#server;
     const isReplicated = replication.isReplica || replication.history.backlog !== undefined;
-    const isNeeded = isReplicated && !replication.isRaftMember && this.#rdb + this.#aof !== '';
-    if (!isNeeded && this.#text === '') return;
-    const text = `rdb ${this.#rdb}\naof ${this.#aof}\nsentinel ${Number(this.isMonitored)}\n`;
+    const hasFacts = this.#rdb + this.#aof !== '' || this.sentinels > 0;
+    if (this.#text === '' && !(isReplicated && hasFacts && !replication.isRaftMember)) return;
+    const text =
+      `rdb ${this.#rdb}\naof ${this.#aof}\nsentinel ${this.sentinels}\n` +
+      `replicas ${this.replicas}\nend ${this.#end}\n`;
     if (text === this.#text) return;
     this.#text = text;
+    // A new file has a new creation time, even if a copy of the old one is then written over it.
+    if (this.#end !== 'crash') platform.disk.unlinkNow(this.#path);
     const file = platform.disk.openNow(this.#path, 'write');
     if (file instanceof Failure) return;
-    file.writeNow(latin1Bytes(text), 0, text.length);
+    const bytes = latin1Bytes(`${text}created ${this.#hasCreationTimes ? this.#createdMs : 0}\n`);
+    file.writeNow(bytes, 0, bytes.length);
     file.sync(() => file.close(() => {}));
     platform.disk.syncDirectory(platform.host.currentDirectory(), () => {});
   }
 
-  /** Returns an empty string if the file does not exist. */
+  /** Returns an empty string if the file does not exist. A manifest has a fingerprint too. */
   #stampOf(path: string): string {
-    const stat = this.#server.platform.disk.statNow(path);
-    return stat instanceof Failure ? '' : `${stat.sizeBytes} ${stat.changedMs ?? stat.modifiedMs}`;
+    const found = surveyRdb(this.#server.platform.disk, path);
+    return found === undefined ? '' : `${found.fingerprint} ${found.modifiedMs}`;
+  }
+
+  get #createdMs(): number {
+    const stat = this.#server.platform.disk.statNow(this.#path);
+    return stat instanceof Failure ? 0 : (stat.createdMs ?? 0);
+  }
+
+  /** A system without creation times reports the change time instead, as the directory shows. */
+  get #hasCreationTimes(): boolean {
+    const { disk, host } = this.#server.platform;
+    const stat = disk.statNow(host.currentDirectory());
+    return !(stat instanceof Failure) && (stat.createdMs ?? -1) !== stat.changedMs;
   }
 
   get #manifestPath(): string {

@@ -128,7 +128,6 @@ export class Restart {
   /** Called at shutdown, before the AOF is synced for the last time. */
   writeFinalResumePoint(): void {
     const { history, link, role } = this.#replication;
-    this.ownFiles.shuttingDown();
     const hasPosition = role.is === 'primary' || link?.hasUsablePosition === true;
     if (hasPosition && history.backlog !== undefined) this.#writeResumePoint();
   }

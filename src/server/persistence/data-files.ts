@@ -41,6 +41,8 @@ export class DataFiles {
   readonly #server: Server;
   /** The fingerprints of the RDB files that may be overwritten, by path. */
   readonly #own = new Map<string, string>();
+  /** The fingerprint of the RDB file at start-up. Undefined if the AOF was loaded. */
+  #loadedRdb: string | undefined = '';
   #descendsFromAof = true;
   #startedWithoutAof = false;
   /** True if another server is writing the AOF and the record. */
@@ -94,6 +96,7 @@ export class DataFiles {
     }
     const { because, isOtherUnique, loads } = choice;
     if (loads === 'aof' && isOtherUnique) this.#own.clear();
+    this.#loadedRdb = loads === 'rdb' ? (this.rdb?.fingerprint ?? '') : undefined;
     this.keepsAof = loads === 'rdb' && isOtherUnique;
     this.#descendsFromAof = !this.keepsAof || because !== undefined;
     if (because !== undefined || isOtherUnique) log.write('warning', this.#explain(choice));
@@ -131,9 +134,10 @@ export class DataFiles {
     if (found !== undefined) this.#own.set(path, found.fingerprint);
   }
 
-  /** Has the RDB file kept as a copy when it is replaced. */
-  disownRdb(): void {
-    this.#own.delete(this.rdbPath);
+  /** Has the file that start-up loaded kept when it is replaced, unless that has happened. */
+  keepLoaded(): void {
+    if (this.#loadedRdb === undefined) this.keepsAof = true;
+    else if (this.#own.get(this.rdbPath) === this.#loadedRdb) this.#own.delete(this.rdbPath);
   }
 
   /** The relation of a snapshot that is taken now. */
@@ -181,6 +185,11 @@ export class DataFiles {
     if (record?.isSwitchedOn === true) this.#writeRecord({ ...record, isSwitchedOn: false }, true);
   }
 
+  /** Called for SHUTDOWN NOSAVE, which asks for the last snapshot if there is one. */
+  preferRdb(): void {
+    if (this.#isSwitchedOn && this.rdb?.isEmpty === false) this.forgetSwitch();
+  }
+
   get #isSwitchedOn(): boolean {
     return this.#startedWithoutAof && this.#server.aof.log.state === 'on';
   }
@@ -193,7 +202,10 @@ export class DataFiles {
   // The record.
 
   #record(relation: NonNullable<AofRelation>): void {
-    const { changedMs: rdbChangedMs = 0, fingerprint: rdb = '' } = this.rdb ?? {};
+    const { changedMs = 0, fingerprint: rdb = '', placedMs = 0 } = this.rdb ?? {};
+    // The clock may have been set back since the files were written.
+    const aofMs = relation.newer === 'rdb' ? (this.#aof?.placedMs ?? 0) : 0;
+    const rdbChangedMs = Math.max(changedMs, placedMs, aofMs);
     const isSwitchedOn = this.#isSwitchedOn;
     const overrules = relation.newer === 'rdb' || isSwitchedOn;
     this.#writeRecord({ ...relation, rdb, rdbChangedMs, isSwitchedOn }, overrules);

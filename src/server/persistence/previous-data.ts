@@ -1,6 +1,6 @@
 /**
  * Keeps a data set that is about to be replaced: the one in memory before a full sync, or a file
- * that the server has not loaded. The copies are named and limited by `persistence/directory/`.
+ * that may have other data. The copies are named and limited by `persistence/directory/`.
  *
  * A job writes the copy while the caller keeps the data unchanged. A copy never stops a replica: if
  * it cannot be written, the sync goes ahead with a warning. Older copies give way only to one that
@@ -205,7 +205,7 @@ export class PreviousData {
     if (this.#copiesMax === 0) return directory.disk.renameNow(temporary, path);
     const copy = directory.replaceAndKeep(temporary, path);
     if (typeof copy !== 'string') return copy;
-    this.#announce(copy, `${path}, which this server has not loaded, is replaced`);
+    this.#announce(copy, `${path}, which may have other data, is replaced`);
     return undefined;
   }
 
@@ -220,7 +220,7 @@ export class PreviousData {
         ? `Its files (${names.join(', ')}) are kept, but cannot be moved: ${copy.message}`
         : `It is kept in ${copy}. To bring it back, stop the server, replace ` +
           `${aof.log.directory.path} with that directory, and start the server with appendonly yes.`;
-    log.write('warning', `The AOF, which this server has not loaded, is replaced. ${outcome}`);
+    log.write('warning', `The AOF, which may have other data, is replaced. ${outcome}`);
   }
 
   get #copiesMax(): number {

@@ -109,12 +109,53 @@ test('the empty RDB file that 0.3.0 saved during such a replay does not win over
   const node = nodeWith(3, 'yes');
   node.setAof('no');
   node.ask('FLUSHALL');
+  assert.equal(node.restart('yes', recordOf030(node, /newer rdb/)), 3);
+});
+
+/** Rewrites the state file in the format of release 0.3.0. */
+function recordOf030(node: Node, expected: RegExp): (platform: Platform) => undefined {
   const bytes = node.content('/.dump.rdb.state');
   const record = latin1(bytes, 0, bytes.length).replace(/rdb-changed.*\n/, '');
-  assert.match(record, /newer rdb/);
-  const downgrade = (platform: Platform) =>
-    putFile(platform, '/.dump.rdb.state', latin1Bytes(record));
-  assert.equal(node.restart('yes', downgrade), 3);
+  assert.match(record, expected);
+  return (platform) => putFile(platform, '/.dump.rdb.state', latin1Bytes(record));
+}
+
+test('an AOF that CONFIG SET enabled in 0.3.0 is loaded, with or without an RDB file', () => {
+  for (const command of ['PING', 'SAVE']) {
+    const node = nodeWith(3, 'no');
+    node.ask(command);
+    node.setAof('yes');
+    node.fill(10);
+    assert.equal(node.restart('no', recordOf030(node, /switched-on 1/)), 10);
+  }
+});
+
+test('SHUTDOWN NOSAVE prefers a snapshot, if there is one, to an AOF that CONFIG SET enabled', () => {
+  for (const command of ['PING', 'SAVE']) {
+    const node = nodeWith(3, 'no');
+    node.ask(command);
+    node.setAof('yes');
+    node.fill(10);
+    node.ask('SHUTDOWN', 'NOSAVE');
+    assert.equal(node.restart('no'), command === 'SAVE' ? 3 : 10);
+  }
+});
+
+test('an AOF that is put back wins over a newer RDB file, unless both were copied', () => {
+  const aof = '/appendonlydir/appendonly.aof.1.incr.aof';
+  for (const paths of [[aof], ['/dump.rdb', aof]]) {
+    const node = nodeWith(10, 'yes');
+    node.setAof('no');
+    node.fill(20);
+    node.ask('SHUTDOWN');
+    node.advance(10);
+    const keys = node.restart('yes', (platform) => {
+      for (const path of paths) putFile(platform, path, node.content(path));
+    });
+    assert.equal(keys, paths.length === 1 ? 10 : 20);
+    node.ask('SAVE');
+    assert.equal(node.names().length, 1);
+  }
 });
 
 test('ordinary restarts cause no warning and no copy', () => {

@@ -90,6 +90,10 @@ export class RuleObserver extends Observer<ServerMember> {
     }
     const state = server.replication.link?.rollback.state;
     if (state === run.state) {
+      if (run.request !== undefined && !server.replication.rollback.isAsking) {
+        const { primary, run: primaryRun } = run.request;
+        run.request = { primary, run: primaryRun, sinceMs: this.#operator.deployment.site.nowMs };
+      }
       this.#checkWrites(run);
       return;
     }

@@ -87,27 +87,45 @@ test('a replica that returns long after the restart causes no failover', () => {
   assert.deepEqual(keysOf(group), [1, 1, 1]);
 });
 
-test('without a quorum, the replicas follow after a minute', () => {
-  const group = groupOf(5, 'empty');
-  for (const { machine } of group.sentinels.slice(1)) machine.stop();
-  restart(group, group.primary);
-  group.advance(55_000);
-  assert.deepEqual(keysOf(group), [0, 2, 2]);
-  group.advance(10_000);
-  assert.deepEqual(keysOf(group), [0, 0, 0]);
-});
+const takesWrites = ({ server }: DataMember) => server?.engine.role?.writeRefusal === undefined;
 
-test('a primary that is not replaced takes writes as soon as a replica has synced', () => {
+for (const [stopped, quorum, sinceMs] of [
+  [3, '2', 0],
+  [2, '2', 0],
+  [2, '2', 610_000],
+  [1, '3', 0],
+] as const) {
+  test(`writes go on with quorum ${quorum} and ${stopped} Sentinels down for ${sinceMs} ms`, () => {
+    const group = groupOf(5, 'empty');
+    const old = group.primary;
+    for (const { node } of group.sentinels) {
+      for (const each of node?.sentinel.state.primaries.values() ?? [])
+        each.quorum = Number(quorum);
+    }
+    for (const { machine } of group.sentinels.slice(0, stopped)) machine.stop();
+    group.advance(sinceMs);
+    restart(group, old);
+    group.advance(3500);
+    send(group, old, 'SET', 'new', '1');
+    assert.deepEqual(keysOf(group), [1, 2, 2]);
+    for (let second = 0; second < 15; second++) {
+      assert.ok(takesWrites(old));
+      group.advance(1000);
+    }
+    assert.deepEqual(keysOf(group), [1, 1, 1]);
+  });
+}
+
+test('a failover that is aborted is repeated while the replicas still wait', () => {
   const group = groupOf(5, 'empty');
-  const [old] = group.servers;
-  for (const { machine } of group.sentinels) machine.stop();
+  const [old, ...replicas] = group.servers;
+  for (const replica of replicas) send(group, replica, 'ACL', 'SETUSER', 'default', '-slaveof');
   restart(group, old);
-  const isRefusing = () => old.server?.engine.role?.writeRefusal !== undefined;
-  group.until(isRefusing);
-  const syncs = () => old.machine.lines.filter((line) => /Synchronization .* succeeded/.test(line));
-  const before = syncs().length;
-  group.until(() => syncs().length > before, 90_000_000);
-  assert.equal(isRefusing(), false);
+  group.advance(8000);
+  assert.ok(!replicas.some(({ isPrimary }) => isPrimary));
+  for (const replica of replicas) send(group, replica, 'ACL', 'SETUSER', 'default', '+slaveof');
+  awaitSuccessor(group, old, 20_000);
+  assert.deepEqual(keysOf(group), [2, 2, 2]);
 });
 
 test('a primary that is demoted and promoted without a sync no longer counts as restarted', () => {
@@ -202,6 +220,34 @@ for (const how of ['SAVE', 'NOSAVE'] as const) {
     group.advance(5000);
     assert.equal(group.primary, primary);
     assert.deepEqual(keysOf(group), [1, 1, 1]);
+  });
+}
+
+test('SHUTDOWN NOSAVE goes back to the last snapshot, but a later crash does not', () => {
+  const group = groupOf(9, 'older');
+  const old = group.primary;
+  shutDown(group, old, 'NOSAVE');
+  old.boot();
+  group.advance(5000);
+  assert.deepEqual(keysOf(group), [1, 1, 1]);
+  send(group, old, 'SET', 'new', '1');
+  restart(group, old);
+  awaitSuccessor(group, old, 10_000);
+  assert.deepEqual(keysOf(group), [2, 2, 2]);
+});
+
+for (const appendonly of ['no', 'yes']) {
+  test(`a displaced primary keeps the file that it loaded (appendonly ${appendonly})`, () => {
+    const group = groupOf(9, 'older', `appendonly ${appendonly}`);
+    const old = group.primary;
+    send(group, old, 'CONFIG', 'SET', 'appendonly', 'no');
+    send(group, old, 'FLUSHDB');
+    restart(group, old);
+    awaitSuccessor(group, old, 10_000);
+    assert.deepEqual(keysOf(group), [0, 0, 0]);
+    const kept = old.server?.directory.kept().flatMap(({ files }) => files) ?? [];
+    const bytes = kept.flatMap((path) => [...(old.machine.disk.contentOf(path) ?? [])]);
+    assert.match(String.fromCharCode(...bytes), /saved/);
   });
 }
 
