@@ -66,6 +66,9 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
+      # On the other systems, the tests that use redis-py are skipped.
+      - run: sudo apt-get update && sudo apt-get install -y python3-pytest python3-redis
+        if: runner.os == 'Linux'
       - run: npm ci
       - run: npm test
       - run: npm run system-test

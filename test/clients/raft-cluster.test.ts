@@ -18,7 +18,7 @@ import { until } from '../until.ts';
 const python = '/usr/bin/python3';
 const script = new URL('../../../test/clients/raft-cluster/writer.py', import.meta.url);
 const hasRedisPy = spawnSync(python, ['-c', 'import redis.cluster']).status === 0;
-const skip = !hasRedisPy && process.env.CI === undefined && 'needs python3-redis';
+const skip = !hasRedisPy && 'needs python3-redis';
 const keys = 100;
 const port = 6379;
 /** Leaves the servers most of the CPU time. */
