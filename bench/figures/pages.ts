@@ -7,7 +7,15 @@ import type { Measurement } from './measurement.ts';
 import type { Result, Run, Setting } from './results.ts';
 import { type Section, sections } from './sections.ts';
 import { publishedRows } from './slowest.ts';
-import { ownText, ratiosOf, ratioText, summaryOf, summaryText } from './summary.ts';
+import {
+  amountText,
+  ownText,
+  ratiosOf,
+  ratioText,
+  summaryOf,
+  summaryText,
+  withUnit,
+} from './summary.ts';
 
 export function performancePage(run: Run): string {
   const { setting } = resultOf(run, sections[0].id);
@@ -19,7 +27,7 @@ ${settingText(setting)}
 
 The Starling column gives Starling's own result. Every other column is a ratio to that server, and
 **a ratio above 1 means that Starling is better**. The servers take turns in short rounds. Unless it
-says otherwise, a section is measured three times, with new processes.
+says otherwise, a section was measured ${passesText(sections[0], setting)}.
 A cell gives the median of all rounds and, in
 parentheses, their spread: the 10th to 90th percentile, or the whole range if there are fewer than
 10 rounds. The machine is shared, so trust ratios more than absolute values. The spread does not
@@ -52,6 +60,12 @@ function settingText({ commit, date, isTiny, machine, software }: Setting): stri
   return `Measured on ${date} at commit \`${commit}\`, with ${software},\non ${machine}.${warning}`;
 }
 
+function passesText({ runsOnce }: Section, { isOnePass }: Setting): string {
+  return runsOnce || isOnePass
+    ? 'once, so its spread omits the variation between processes'
+    : 'three times, with new processes';
+}
+
 /** A section states its own setting if it was measured apart from the others. */
 function sectionText(section: Section, { measurements, setting }: Result, usual: Setting): string {
   const peers = [...new Set(measurements.flatMap((one) => Object.keys(one.peers ?? {})))];
@@ -60,10 +74,11 @@ function sectionText(section: Section, { measurements, setting }: Result, usual:
     return [section.titles?.[one.name] ?? callTitle(one.name), ...cells];
   });
   const note = settingText(setting) === settingText(usual) ? '' : `\n${settingText(setting)}`;
-  const isOnce = section.runsOnce || setting.isOnePass;
-  const once = isOnce ? '\nThis section is measured only once, so it is less exact.' : '';
+  const passes = passesText(section, setting);
+  const unusual =
+    passes === passesText(sections[0], usual) ? '' : `\nThis section was measured ${passes}.`;
   const heads = ['Measurement', 'Starling', ...peers];
-  return `## ${section.title}\n\n${section.text}${once}${note}\n\n${table(heads, rows)}`;
+  return `## ${section.title}\n\n${section.text}${unusual}${note}\n\n${table(heads, rows)}`;
 }
 
 function ratioCells(one: Measurement, peers: readonly string[]): string[] {
@@ -82,26 +97,18 @@ function table(heads: readonly string[], rows: readonly (readonly string[])[]): 
   return lines.map((cells) => `| ${cells.join(' | ')} |`.replace(/ {2}/g, ' ')).join('\n');
 }
 
-/** The rows of the README's table. Each covers the measurements of a section that match. */
-const headlines: readonly (readonly [title: string, section: string, names: RegExp])[] = [
-  ['CPU time: cache, web and session traffic at full load', 'traffic', /mix(?:$|, pipeline)/],
-  ['CPU time: BullMQ jobs', 'traffic', /^BullMQ/],
-  ['CPU time: SET with the AOF', 'aof', /^SET/],
-  ['CPU time: 100 KB values, TLS and new connections', 'traffic', /100 KB$|TLS$|^Connect/],
-  ['CPU time: the median command on small values', 'commands', /^Median, small$/],
-  ['CPU time: the median command on large values', 'commands', /^Median, large$/],
-  ['CPU time: the ten commands that compare worst', 'commands', /^(?!Median)/],
-  ['CPU time: the first requests after a start, at full load', 'cold', /first/],
-  ['CPU time: a short job on a new server', 'light', /^Short job/],
-  ['CPU time: a light load of 150 requests a second', 'light', /a second/],
-  ['CPU time: an idle server, Sentinel group or cluster', 'light', /^Idle/],
-  ['Time to save 500 MB with BGSAVE', 'operations', /^BGSAVE/],
-  ['Time to restart with 500 MB, from an RDB file or the AOF', 'operations', /^Restart|^AOF/],
-  ['Time for a full sync of 500 MB', 'operations', /^Full sync/],
-  ['Latency (p99) during BGSAVE', 'tail', /BGSAVE.*p99$/],
-  ['Memory per key, by data type', 'memory', /^(?!Empty|CPU)/],
-  ['Peak memory during a save or full sync under writes', 'peak-memory', /^BGSAVE|^Full sync/],
-  ['Peak memory of a cache whose values grow', 'peak-memory', /^Values grow/],
+/** The rows of the README's table. Each is one measurement, in which lower is better. */
+const headlines: readonly (readonly [title: string, section: string, name: RegExp])[] = [
+  ['Memory per key, for 64-byte strings', 'memory', /^String of 64/],
+  ['Peak memory during BGSAVE, at 30,000 writes/s', 'peak-memory', /^BGSAVE, 30,000.*strings/],
+  ['Restart with 500 MB of JSON strings', 'operations', /^Restart, JSON/],
+  ['Full sync of the same data', 'operations', /^Full sync, JSON/],
+  ['p99 latency while a million keys expire', 'tail', /expire at once, p99$/],
+  ['p99 latency at 20,000 requests/s', 'tail', /^No background work, p99$/],
+  ['p99 latency during the first BGSAVE', 'tail', /^The first BGSAVE, p99$/],
+  ['CPU time per request at full load', 'traffic', /^Web mix$/],
+  ['CPU time for 200 BullMQ jobs on a new server', 'light', /^Short job.*BullMQ/],
+  ['Memory of an empty server', 'memory', /^Empty/],
 ];
 
 /** Returns the README with the figures of this run. */
@@ -128,36 +135,23 @@ function ownIn(run: Run, id: string, names: RegExp): string {
 
 function readmeFigures(run: Run): string {
   const own = (id: string, names: RegExp): string => ownIn(run, id, names);
-  const peers = ['Redis', 'Valkey'];
   const rows = headlines
     .filter(([, id]) => run.has(id))
-    .map(([title, id, names]) => [
-      title,
-      ...peers.map((peer) => rangeText(findIn(run, id, names), peer)),
-    ]);
+    .map(([title, id, name]) => {
+      const [{ own, peers, unit }] = findIn(run, id, name);
+      const cell = (samples: readonly number[] | undefined): string =>
+        samples ? withUnit(amountText(summaryOf(samples).median), unit) : 'not measured';
+      return [title, ...[own, peers?.Redis, peers?.Valkey].map(cell)];
+    });
   const { machine, software } = resultOf(run, sections[0].id).setting;
-  return unwrapped(`Each figure is the other server's result divided by Starling's, so **above 1×
-means that Starling is better**, and 0.5× that it needs twice as much. A range covers several
-workloads. Measured with
-${software}, on ${machine}. A slower processor gives lower ratios.
+  return unwrapped(`${table(['Lower is better', 'Starling', 'Redis', 'Valkey'], rows)}
 
-${table(['Measurement', ...peers], rows)}
+These are medians, measured with ${software}, on ${machine}. Starling compares less well on a slower
+processor.
 
-- An empty server uses ${own('memory', /^Empty/)} of memory, and its start takes
-${own('memory', /^CPU/)} of CPU time.
-- In a warm test process, \`startServer()\` takes ${own('test-kit', /^`startServer/)}, and a
-Sentinel failover ${own('test-kit', /^Sentinel failover/)}.
-- Importing the package and calling \`open()\` takes ${own('embedded', /^open$/)}.`);
-}
-
-function rangeText(measurements: readonly Measurement[], peer: string): string {
-  const ratios = measurements.flatMap((one) => ratiosOf(one).get(peer) ?? []);
-  if (ratios.length === 0) return 'not measured';
-  const medians = ratios.map(({ median }) => median);
-  const ends = [Math.min(...medians), Math.max(...medians)].map(
-    (end) => `${end.toFixed(end < 0.1 ? 2 : 1)}×`,
-  );
-  return [...new Set(ends)].join(' to ');
+In a warm test process, \`startServer()\` takes ${own('test-kit', /^`startServer/)}, and a Sentinel
+failover ${own('test-kit', /^Sentinel failover/)}. Importing the package and calling \`open()\` takes
+${own('embedded', /^open$/)}.`);
 }
 
 /** Replaces the text between `<!-- NAME:begin -->` and `<!-- NAME:end -->`. */

@@ -33,7 +33,7 @@ export function amountText(value: number): string {
   return value.toLocaleString('en-US', { maximumSignificantDigits: Math.abs(value) < 10 ? 2 : 3 });
 }
 
-function withUnit(text: string, unit: string): string {
+export function withUnit(text: string, unit: string): string {
   return /^[a-zµ]/i.test(unit) ? `${text} ${unit}` : text + unit;
 }
 

@@ -38,7 +38,7 @@ test('each command of the README works', { skip: process.platform === 'win32' },
 
   const clone = join(scratch, 'clone');
   await run('git', ['clone', '--quiet', root, clone]);
-  /** The path of the tarball that the first command creates. */
+  /** The path of the tarball that `npm pack` creates. */
   let packed = '';
   const placeFor = async (note: string, name: string): Promise<string> => {
     if (note.startsWith('in a clone')) return clone;
@@ -65,7 +65,8 @@ test('each command of the README works', { skip: process.platform === 'win32' },
   const commands = blocks.filter(([, language]) => language === '');
   const lines = commands.flatMap(([, , block]) => block.trim().split('\n'));
   for (const [i, line] of lines.entries()) {
-    if (line.includes('git+ssh:')) continue;
+    // The unit tests are a step of their own in CI.
+    if (line.includes('git+ssh:') || line.startsWith('npm test ')) continue;
     const [written, note = ''] = line.split(/ +# /);
     // The first command has installed the clone's dependencies.
     const needed = i === 0 ? written : written.replace(/^npm ci && /, '');
