@@ -4,7 +4,8 @@
  *   npm run executables linux-x64 && npm run deb
  *
  * (1) The package has no path in common with the packages of Redis or Valkey.
- * (2) It contains nothing below /etc or /var, so dpkg never replaces or deletes a server's files.
+ * (2) It contains nothing below /etc/starling or /var, so dpkg never replaces or deletes a server's
+ *     files.
  */
 import { execFileSync } from 'node:child_process';
 import {
@@ -13,6 +14,7 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  readFileSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -21,6 +23,7 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
 import { starlingVersion } from '../src/engine/version.ts';
 import { programNames } from '../src/programs/joint-program.ts';
 
@@ -33,6 +36,7 @@ const version = starlingVersion.replace('-', '~');
 /** A directory of the package, the mode of its files, and their sources in `packaging/`. */
 const contents: readonly (readonly [string, number, ...string[]])[] = [
   ['DEBIAN', 0o755, 'debian/postinst', 'debian/prerm', 'debian/postrm'],
+  ['DEBIAN', 0o644, 'debian/conffiles'],
   ['usr/lib/starling', 0o755, 'systemd/check-limits'],
   ['usr/lib/systemd/system', 0o644, 'systemd/starling@.service'],
   ['usr/share/starling', 0o644, 'debian/server.conf', 'debian/sentinel.conf'],
@@ -53,6 +57,11 @@ export function makeDeb(directory: string, platform: Platform): string {
     const executable = join(directory, `starling-${platform}`);
     add(executable, 'usr/bin/starling', 0o755);
     add(join(directory, `LICENSE-${platform}.txt`), 'usr/share/doc/starling/copyright', 0o644);
+    const changelog = gzipSync(readFileSync(join(root, 'CHANGELOG.md')), { level: 9 });
+    writeFileSync(join(tree, 'usr/share/doc/starling/changelog.gz'), changelog);
+    const debian = join(root, 'packaging/debian');
+    add(join(debian, 'needrestart.conf'), 'etc/needrestart/conf.d/starling.conf', 0o644);
+    add(join(debian, 'lintian-overrides'), 'usr/share/lintian/overrides/starling', 0o644);
     for (const [to, mode, ...files] of contents) {
       for (const file of files) add(join(root, 'packaging', file), join(to, basename(file)), mode);
     }

@@ -16,7 +16,7 @@ test('systemd accepts the packaged units, and dpkg owns no file of a server', { 
   writeFileSync(join(root, 'starling-linux-x64'), '#!/bin/sh\n');
   writeFileSync(join(root, 'LICENSE-linux-x64.txt'), '');
   execFileSync('dpkg-deb', ['--extract', makeDeb(root, 'linux-x64'), root]);
-  for (const path of ['etc', 'var', 'usr/bin/redis-server']) {
+  for (const path of ['etc/starling', 'var', 'usr/bin/redis-server']) {
     assert.ok(!existsSync(join(root, path)), path);
   }
 
