@@ -138,6 +138,9 @@ export const ownDirectives: Descriptions = {
 export const differences: Descriptions = {
   'io-threads':
     'If this directive is not set, I/O threads start automatically under load on machines with four or more cores.',
+  'json-auto-create-deep-paths':
+    '`yes` lets JSON commands [create missing paths](../data-types/json.md#creating-missing-paths).',
+  'search-on-timeout': '`return-strict` means `return`.',
   'propagation-error-behavior':
     'Only Starling has the value `stop`, which halts replication or the loading of the AOF at the first command that fails. Redis defaults to `ignore`.',
   'preload-file':

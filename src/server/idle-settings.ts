@@ -99,7 +99,6 @@ const rows: Rows = {
   'hotkeys-sampling-percentage': [],
   'hotkeys-top-k': [],
   'hotkeys-window-seconds': [],
-  'json-auto-create-deep-paths': [],
   'json-legacy-rdb-depth-limit': [],
   'maxclients-reserved': [],
   'maxmemory-scripts': [],

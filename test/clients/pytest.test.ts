@@ -11,8 +11,7 @@ import { manualSamples } from '../package/manual-samples.ts';
 
 const python = '/usr/bin/python3';
 const isInstalled = spawnSync(python, ['-c', 'import pytest, redis']).status === 0;
-const skip =
-  !isInstalled && 'needs python3-pytest and python3-redis';
+const skip = !isInstalled && 'needs python3-pytest and python3-redis';
 
 async function pytest(directory: string): Promise<string> {
   const lab = [await shippedProgram('starling-lab'), 'run', '--sentinel', '--'];

@@ -147,21 +147,25 @@ function mix(word: number): number {
 
 /**
  * Calls `edit` with an up-to-date node for each match that `isWanted` accepts, and returns the
- * results in the order of the matches.
+ * results in the order of the matches. `addMembers` runs before the first edit, once nothing can
+ * fail.
  */
 export function editEach<T>(
   editor: JsonEditor,
   matches: Matches,
   isWanted: (match: JsonNode) => boolean,
   edit: (node: JsonNode, match: number) => T,
+  addMembers?: () => void,
 ): (T | undefined)[] {
   const { only } = matches;
-  if (only !== undefined) return [isWanted(only) ? edit(only, 0) : undefined];
+  if (only !== undefined && addMembers === undefined)
+    return [isWanted(only) ? edit(only, 0) : undefined];
   const results = new Array<T | undefined>(matches.length).fill(undefined);
   const wanted = matches.map(isWanted);
   const locations = new Locations(matches);
   if (locations.ofMatches.some((at) => locations.repeats(at) > repeatsMax))
     fail(limitErrors.repeats);
+  addMembers?.();
   locations.deepestFirst((location, match) => {
     if (wanted[match]) results[match] = edit(locations.find(editor, location), match);
   });

@@ -1,6 +1,6 @@
 /**
  * Directives that Redis 8.10, Redis 8.12 and Valkey 9.2 added. They are accepted so that the
- * configuration files of those servers load, and have no effect (`server/idle-settings.ts`).
+ * configuration files of those servers load, and most have no effect (`server/idle-settings.ts`).
  *
  * (1) A directive is refused unless it is empty, if ignoring it would load other data or skip a
  *     security check.
@@ -35,6 +35,7 @@ export const newestDirectives = {
   'hotkeys-sampling-percentage': { ...count, default: 1, min: 1, max: 100 },
   'hotkeys-top-k': count,
   'hotkeys-window-seconds': { ...count, default: 1, min: 1, max: 300 },
+  /** Text, because 0.4.0 accepted any value. */
   'json-auto-create-deep-paths': noText,
   'json-legacy-rdb-depth-limit': noText,
   'maxclients-reserved': count,

@@ -13,7 +13,12 @@ const scorer = /^(?:BM25(?:STD(?:\.TANH|\.NORM)?)?|TFIDF(?:\.DOCNORM)?|DISMAX|DO
 export const searchDirectives = {
   'search-default-dialect': { ...positive, default: 1, max: 4 },
   'search-timeout': { ...positive, default: 500, min: 0 },
-  'search-on-timeout': { kind: 'enum', default: 'fail', choices: ['return', 'fail'] },
+  'search-on-timeout': {
+    kind: 'enum',
+    default: 'fail',
+    choices: ['return', 'fail', 'return-strict'],
+    sameAs: { 'return-strict': 'return' },
+  },
   'search-default-scorer': {
     kind: 'text',
     default: 'BM25STD',

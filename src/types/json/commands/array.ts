@@ -10,6 +10,7 @@ import { JsonNode } from '../node.ts';
 import { writeNode } from '../serializer.ts';
 import { chars } from '../text.ts';
 import { reusedBytes, TextBuffer } from '../text-buffer.ts';
+import { createsPaths, planCreation } from './missing-paths.ts';
 import { formatErrors, type ReplyFormat, replyFormat, replyFormatted } from './replies.ts';
 import {
   changed,
@@ -57,7 +58,16 @@ function insert(ctx: Context, index: number | undefined, event: string): void {
   const { bytes, end } = out.take();
   const list = { bytes, start: 0, end, marks: 0, count };
   const { editor, matches, path } = targetsOf(ctx, pathAt(ctx, 2));
-  let growth = 0;
+  const newArray = () => {
+    const array = new TextBuffer();
+    array.byte(chars.openArray);
+    array.append(bytes, 0, end - 1);
+    array.byte(chars.closeArray);
+    return { ...array.take(), depth: depth + 1 };
+  };
+  const creates = (index ?? 0) === 0 && createsPaths(ctx);
+  const creation = creates ? planCreation(ctx, { editor, path }, newArray) : undefined;
+  let growth = creation?.growth ?? 0;
   matches.visit((array) => {
     if (!isArray(array)) return;
     if (index !== undefined && Math.abs(index) > array.count()) fail('ERR index out of bounds');
@@ -66,16 +76,18 @@ function insert(ctx: Context, index: number | undefined, event: string): void {
   });
   checkGrowth(ctx, editor, growth);
   const reported = path.isLegacy && index !== undefined ? reportedMatch(matches) : undefined;
-  const lengths = editEach(editor, matches, isArray, (array) => {
+  const add = (array: JsonNode): number => {
     const length = array.count();
     editor.insert(array, index === undefined ? length : index < 0 ? index + length : index, list);
     return length + count;
-  });
+  };
+  const lengths = editEach(editor, matches, isArray, add, creation?.create);
+  creation?.propagate();
   if (growth > 0) changed(ctx, event);
   replyIntegers(
     ctx,
     path,
-    reported === undefined ? lengths : [lengths[reported]],
+    reported === undefined ? (creation?.results(lengths, count) ?? lengths) : [lengths[reported]],
     jsonErrors.notArray,
   );
 }

@@ -3,17 +3,16 @@ import { power } from '../../../base/portable-math/power.ts';
 import { requireRoom } from '../../../engine/allocation-guard.ts';
 import type { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
-import { PayloadWriter } from '../../../persistence/rdb/payload.ts';
 import type { ReplyWriter } from '../../../resp/reply-writer.ts';
-import { exactExpiryOf, expires } from '../../../values/value.ts';
 import { exactInteger, isNumeric } from '../comparison.ts';
 import { sizeOf, textOf } from '../editor.ts';
 import { floatText, roundFloat } from '../floats.ts';
 import { editEach, Locations } from '../locations.ts';
 import { JsonNode } from '../node.ts';
 import type { Matches } from '../selection.ts';
-import { chars, decodeString } from '../text.ts';
+import { chars, decodeString, type JsonText } from '../text.ts';
 import { TextBuffer } from '../text-buffer.ts';
+import { createsPaths, planCreation } from './missing-paths.ts';
 import {
   changed,
   checkGrowth,
@@ -23,6 +22,7 @@ import {
   lastResult,
   legacyRoot,
   pathAt,
+  propagateDocument,
   replyEach,
   replyIntegers,
   shownTargetsOf,
@@ -40,6 +40,8 @@ interface Arithmetic {
   floats(a: number, b: number): number;
   /** Set if another server might compute a different last bit. */
   readonly propagatesFloats?: true;
+  /** Set if a missing number can be created. */
+  readonly startsAtZero?: true;
 }
 
 /** The maximum length of a number when it is written as text. */
@@ -51,6 +53,7 @@ export const numincrby = arithmetic({
   event: 'json.numincrby',
   integers: (a, b) => a + b,
   floats: (a, b) => a + b,
+  startsAtZero: true,
 });
 
 export const nummultby = arithmetic({
@@ -78,17 +81,22 @@ function arithmetic(operation: Arithmetic): (ctx: Context) => void {
     const { editor, matches, path } = shownTargetsOf(ctx, pathAt(ctx, 2));
     const isNumber = (node: JsonNode) => isNumeric(node.kind);
     let results: (Operand | undefined)[] = new Array(matches.length).fill(undefined);
-    if (matches.map(isNumber).includes(true)) {
-      const argument = JsonNode.ofText(storeOf(ctx).host, jsonAt(ctx, 3, 'ERR '));
-      if (!isNumber(argument)) fail('bad input number');
-      results = calculateAll(matches, operation, operandOf(argument));
-      checkGrowth(ctx, editor, matches.length * numberBytesMax);
+    const initial = () => ({ ...textOf(numberText(addedToZero(operandAt(ctx)))), depth: 0 });
+    const creates = operation.startsAtZero && createsPaths(ctx);
+    const creation = creates ? planCreation(ctx, { editor, path }, initial) : undefined;
+    if (creation !== undefined || matches.map(isNumber).includes(true)) {
+      const operand = operandAt(ctx);
+      results = calculateAll(matches, operation, operand);
+      checkGrowth(ctx, editor, matches.length * numberBytesMax + (creation?.growth ?? 0));
       const isSettable = matches.only !== undefined && !matches.only.parent?.floatFormat;
-      editEach(editor, matches, isNumber, (node, match) => {
+      const store = (node: JsonNode, match: number): void => {
         const result = results[match]!;
         if (node.parent?.floatFormat) editor.replaceFloat(node, Number(result));
         else editor.replace(node, textOf(numberText(result)));
-      });
+      };
+      editEach(editor, matches, isNumber, store, creation?.create);
+      results = creation?.results(results, addedToZero(operand)) ?? results;
+      creation?.propagate();
       if (operation.propagatesFloats && results.some((one) => typeof one === 'number'))
         propagateResult(ctx, isSettable ? results[0] : undefined);
       changed(ctx, operation.event);
@@ -102,18 +110,18 @@ function arithmetic(operation: Arithmetic): (ctx: Context) => void {
 
 /** JSON.SET takes only one value and would widen a float array. Such documents are sent whole. */
 function propagateResult(ctx: Context, only: Operand | undefined): void {
-  if (!ctx.isFed) return;
-  const { args, db, keyspace } = ctx;
-  if (only !== undefined) {
-    ctx.propagateAs('JSON.SET', args.slice(1), args.slice(2), numberText(only));
-    return;
-  }
-  const ref = db.find(args.bytes, args.start(1), args.end(1));
-  const writer = new PayloadWriter(keyspace);
-  writer.write(ref);
-  const payload = writer.bytes.subarray(0, writer.length);
-  const atMs = expires(keyspace.arena, ref) ? `${exactExpiryOf(keyspace.arena, ref)}` : 0;
-  ctx.propagateAs('RESTORE', args.slice(1), atMs, payload, 'REPLACE', 'ABSTTL');
+  const { args } = ctx;
+  if (only === undefined) propagateDocument(ctx, 1);
+  else ctx.propagateAs('JSON.SET', args.slice(1), args.slice(2), numberText(only));
+}
+
+function operandAt(ctx: Context): Operand {
+  const argument = JsonNode.ofText(storeOf(ctx).host, jsonAt(ctx, 3, 'ERR '));
+  return isNumeric(argument.kind) ? operandOf(argument) : fail('bad input number');
+}
+
+function addedToZero(operand: Operand): Operand {
+  return typeof operand === 'bigint' && isSigned(operand) ? operand : 0 + Number(operand);
 }
 
 /**
@@ -201,21 +209,30 @@ export function strappend(ctx: Context): void {
     longest = Math.max(longest, match.textBytes);
   });
   let results: (number | undefined)[] = new Array(matches.length).fill(undefined);
-  if (strings > 0) {
-    const suffix = jsonAt(ctx, hasPath ? 3 : 2, 'ERR ');
+  const argument = () => jsonAt(ctx, hasPath ? 3 : 2, 'ERR ');
+  const creation = createsPaths(ctx) ? planCreation(ctx, { editor, path }, argument) : undefined;
+  if (strings > 0 || creation !== undefined) {
+    const suffix = creation?.value ?? argument();
     if (suffix.bytes[suffix.start] !== chars.quote) fail(jsonErrors.expectedString);
-    checkGrowth(ctx, editor, strings * sizeOf(suffix));
+    checkGrowth(ctx, editor, strings * sizeOf(suffix) + (creation?.growth ?? 0));
     // Each string is rebuilt.
     requireRoom(ctx, 3 * longest);
-    results = editEach(editor, matches, isString, (node) => {
+    const append = (node: JsonNode): number => {
       const out = new TextBuffer(node.textBytes + sizeOf(suffix) + numberBytesMax);
       out.append(node.bytes, node.start, node.end - 1);
       out.append(suffix.bytes, suffix.start + 1, suffix.end);
       const text = out.take();
       editor.replace(node, text);
-      return decodeString(text.bytes, text.start, text.end).length;
-    });
+      return stringLength(text);
+    };
+    results = editEach(editor, matches, isString, append, creation?.create);
+    results = creation?.results(results, stringLength(suffix)) ?? results;
+    creation?.propagate();
     changed(ctx, 'json.strappend');
   }
   replyIntegers(ctx, path, results, jsonErrors.notString);
+}
+
+function stringLength({ bytes, end, start }: JsonText): number {
+  return decodeString(bytes, start, end).length;
 }

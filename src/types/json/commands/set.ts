@@ -15,11 +15,13 @@ import type { ParsedText } from '../parser.ts';
 import { isStaticPath, type JsonPath } from '../path.ts';
 import { selectAll, selectFirst } from '../selection.ts';
 import { jsonTag } from '../tag.ts';
+import { createsPaths, documentWith, planCreation } from './missing-paths.ts';
 import {
   changed,
   checkGrowth,
   jsonAt,
   pathAt,
+  propagateDocument,
   refusePackedElements,
   storeOf,
   wideningBytes,
@@ -39,9 +41,9 @@ interface Assignment {
 
 /**
  * The result of checking an assignment: a function that performs the assignment, an error message,
- * or undefined if there is nothing to do.
+ * or undefined if there is nothing to do. If `sendsDocument` is set, the document is propagated.
  */
-type Plan = (() => void) | string | undefined;
+type Plan = { (): void; readonly sendsDocument?: boolean } | string | undefined;
 
 export function set(ctx: Context): void {
   const { args } = ctx;
@@ -73,7 +75,8 @@ export function merge(ctx: Context): void {
 }
 
 export function mset(ctx: Context): void {
-  const { count } = ctx.args;
+  const { args } = ctx;
+  const { count } = args;
   if (count % 3 !== 1) fail(wrongArity('json.mset'));
   // A command from a primary or an AOF succeeded where it first ran, whatever the limits were
   // there.
@@ -90,18 +93,21 @@ export function mset(ctx: Context): void {
   }
   // Each assignment is planned again, because an earlier one may have changed the same document.
   budget = newBudget();
+  const creates = createsPaths(ctx);
   let at = 1;
   try {
     for (; at < count; at += 3) {
       const planned = planAt(at);
       if (typeof planned !== 'function') continue;
       planned();
+      if (planned.sendsDocument) propagateDocument(ctx, at);
+      else if (creates) ctx.propagateAs('JSON.SET', ...[0, 1, 2].map((i) => args.slice(at + i)));
       changed(ctx, 'json.mset', at);
     }
   } catch (error) {
     // An assignment that passed the first check can still exceed a limit, because the earlier
     // assignments may have changed its document. Propagate only the assignments that were made.
-    RequestBuilder.of().addRange(ctx.args, 0, at).propagate(ctx);
+    if (!creates) RequestBuilder.of().addRange(args, 0, at).propagate(ctx);
     throw error;
   }
   ctx.reply.ok();
@@ -131,6 +137,7 @@ function assign(ctx: Context, assignment: Assignment, event: string): void {
     return;
   }
   planned();
+  if (planned.sendsDocument) propagateDocument(ctx, 1);
   changed(ctx, event);
   ctx.reply.ok();
 }
@@ -141,7 +148,7 @@ function plan(ctx: Context, assignment: Assignment): Plan {
   const ref = writeRecord(ctx, keyIndex, path);
   if (ref === 0) {
     if (condition === 'xx') return undefined;
-    if (path.steps.length > 0) return 'ERR new objects must be created at the root';
+    if (path.steps.length > 0) return planDocument(ctx, assignment);
     return () => createDocument(ctx, keyIndex, store.builder.block(value));
   }
   const editor = store.editor(ref);
@@ -150,11 +157,13 @@ function plan(ctx: Context, assignment: Assignment): Plan {
   }
   const matches = condition === 'nx' ? undefined : selectAll(editor.root(), path, budget);
   if (matches === undefined || matches.length === 0)
-    return condition === 'xx' ? undefined : planMember(ctx, editor, assignment);
+    return condition === 'xx' ? undefined : planMissing(ctx, editor, assignment);
+  const creates = condition !== 'xx' && createsPaths(ctx) && !isStaticPath(path);
+  const creation = creates ? planCreation(ctx, { editor, path }, () => value, budget) : undefined;
   if (isMerge) refusePackedElements(ctx, matches);
   const isTarget = (match: JsonNode): boolean => match.depth + value.depth <= depthMax;
   let previous: JsonNode | undefined;
-  let growth = 0;
+  let growth = creation?.growth ?? 0;
   matches.visit((match) => {
     if (!isTarget(match)) return;
     const { parent, textBytes } = match;
@@ -163,12 +172,13 @@ function plan(ctx: Context, assignment: Assignment): Plan {
     if (parent !== undefined && parent !== previous?.parent) growth += wideningBytes(parent);
     previous = match;
   });
-  if (previous === undefined) return undefined;
+  if (previous === undefined && creation === undefined) return undefined;
   checkGrowth(ctx, editor, growth);
   const { only } = matches;
-  if (!isMerge && only !== undefined) return () => editor.replace(only, value);
-  return () => {
+  if (!isMerge && only !== undefined && !creation) return () => editor.replace(only, value);
+  const apply = (): void => {
     const targets = new Locations(matches, isTarget);
+    creation?.create();
     const isDone = new Uint8Array(targets.count);
     targets.deepestFirst((location) => {
       if (isDone[location] === 1) return;
@@ -178,6 +188,29 @@ function plan(ctx: Context, assignment: Assignment): Plan {
       else editor.replace(find(), value);
     });
   };
+  return Object.assign(apply, { sendsDocument: creation !== undefined });
+}
+
+function planDocument(ctx: Context, { keyIndex, path, value }: Assignment): Plan {
+  const document = createsPaths(ctx) ? documentWith(path, value) : undefined;
+  if (document === undefined) return 'ERR new objects must be created at the root';
+  if (sizeOf(document) > documentBytesMax) fail(limitErrors.document);
+  const create = () => createDocument(ctx, keyIndex, storeOf(ctx).builder.block(document));
+  return Object.assign(create, { sendsDocument: true });
+}
+
+/** Plans an assignment that replaces nothing. See (1) of missing-paths.ts. */
+function planMissing(ctx: Context, editor: JsonEditor, assignment: Assignment): Plan {
+  const { budget, path, value } = assignment;
+  const planned = planMember(ctx, editor, assignment);
+  if (typeof planned === 'function') return planned;
+  // JSON.MSET is propagated with the assignments that it skipped.
+  const hasSucceeded = ctx.session.repeats && ctx.command.name !== 'json.mset';
+  if (!createsPaths(ctx) && !(hasSucceeded && isStaticPath(path))) return planned;
+  const creation = planCreation(ctx, { editor, path }, () => value, budget);
+  if (creation === undefined) return planned;
+  checkGrowth(ctx, editor, creation.growth);
+  return Object.assign(creation.create, { sendsDocument: !isStaticPath(path) });
 }
 
 /**

@@ -6,7 +6,8 @@ import { requireRoom } from '../../../engine/allocation-guard.ts';
 import type { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import { eventClasses } from '../../../keyspace/events.ts';
-import { typeOf } from '../../../values/value.ts';
+import { PayloadWriter } from '../../../persistence/rdb/payload.ts';
+import { exactExpiryOf, expires, typeOf } from '../../../values/value.ts';
 import { checkAccess } from '../../key-access.ts';
 import { isNumeric } from '../comparison.ts';
 import type { JsonEditor } from '../editor.ts';
@@ -163,6 +164,18 @@ export function isPacked(array: JsonNode): boolean {
 
 export function changed(ctx: Context, event: string, index = 1): void {
   ctx.changed(index, eventClasses.module, event);
+}
+
+/** Propagates the document whose key is argument `index`, instead of the command. */
+export function propagateDocument(ctx: Context, index: number): void {
+  if (!ctx.isFed) return;
+  const { args, db, keyspace } = ctx;
+  const ref = db.find(args.bytes, args.start(index), args.end(index));
+  const writer = new PayloadWriter(keyspace);
+  writer.write(ref);
+  const payload = writer.bytes.subarray(0, writer.length);
+  const atMs = expires(keyspace.arena, ref) ? `${exactExpiryOf(keyspace.arena, ref)}` : 0;
+  ctx.propagateAs('RESTORE', args.slice(index), atMs, payload, 'REPLACE', 'ABSTTL');
 }
 
 export function replyMatches(

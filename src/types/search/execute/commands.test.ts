@@ -107,7 +107,9 @@ test('a pattern with too many expansions is an error unless partial results are 
     /^SEARCH_LIMIT_OVER Max prefix expansions limit was reached \('sai'/,
   );
   assert.deepEqual(keys('sai*', 'PARTIAL').sort(), ['a:1', 'a:2']);
-  run('FT.CONFIG', 'SET', 'ON_TIMEOUT', 'return');
+  for (const policy of ['return', 'return-strict']) {
+    assert.equal(run('FT.CONFIG', 'SET', 'ON_TIMEOUT', policy), 'OK');
+  }
   const reply = server.session(3).wire('FT.SEARCH', 'idx', 'sai*');
   assert.match(reply, /\+warning\r\n\*1\r\n\+Max prefix expansions limit was reached\r\n$/);
 });
