@@ -150,8 +150,8 @@ These are medians, measured with ${software}, on ${machine}. Starling compares l
 processor.
 
 In a warm test process, \`startServer()\` takes ${own('test-kit', /^`startServer/)}, and a Sentinel
-failover ${own('test-kit', /^Sentinel failover/)}. Importing the package and calling \`open()\` takes
-${own('embedded', /^open$/)}.`);
+failover ${own('test-kit', /^Sentinel failover/)}. Importing the package and calling \`open()\`
+takes ${own('embedded', /^open$/)}.`);
 }
 
 /** Replaces the text between `<!-- NAME:begin -->` and `<!-- NAME:end -->`. */
