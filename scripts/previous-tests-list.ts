@@ -28,4 +28,12 @@ export const omitted = [
  * For each file, the tests that expect a wrong result which has since been corrected, or that
  * depend on internals, each with the reason. Empty this after a release.
  */
-export const expectedFailures: Readonly<Record<string, Readonly<Record<string, string>>>> = {};
+export const expectedFailures: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'src/commands/list/list.test.ts': {
+    'LSET uses only the low 32 bits of the index': 'It overwrote the wrong element',
+  },
+  'test/drop-in/runners.test.ts': {
+    "clients of a test's own real server keep using it beside the drop-in":
+      'createMultiDbClient now warns when it connects to a real server',
+  },
+};
