@@ -21,6 +21,7 @@ import type { Platform } from '../platform/platform.ts';
 import { awaitStop } from '../services/windows-service/service.ts';
 import { loadUsers } from './acl-file.ts';
 import { startNetwork } from './clients/io-threads.ts';
+import { checkListeners, noListener } from './clients/listener-check.ts';
 import { applyTlsConfig } from './clients/tls.ts';
 import { reloadTlsPeriodically } from './clients/tls-reload.ts';
 import { createHttp, type NodeView } from './http.ts';
@@ -32,8 +33,6 @@ import { checkOption, readConfiguration, type StartConfiguration } from './start
 import { fatal, runSteps, type Step } from './steps.ts';
 import { notifySystemd, type Supervisor, superviseBy } from './supervised.ts';
 import { warnOfBacklog, warnOfMaxmemory, warnOfSystem } from './system-checks.ts';
-
-const noListener = 'Configured to not listen anywhere, exiting.';
 
 export interface LaunchOptions {
   readonly platform: Platform;
@@ -100,21 +99,18 @@ export abstract class Launch<Node extends Runtime> {
 
   /** Writes no file and opens no port, so it is safe while a server runs with the same files. */
   #checkOnly(): void {
-    const { host, log } = this.options.platform;
-    const failure = this.configure() ?? this.#checkUsersAndTls() ?? this.#checkListeners();
+    const { disk, host, log } = this.options.platform;
+    const failure =
+      this.configure() ?? checkListeners(this.config, disk) ?? this.#checkUsersAndTls();
     if (failure === undefined) {
       log.write('The configuration is valid.');
       host.exit(0);
     } else this.abort(failure);
   }
 
-  #checkListeners(): Failure | undefined {
-    const { config } = this;
-    const hasPort = config.integer('port') !== 0 || config.integer('tls-port') !== 0;
-    return hasPort || config.text('unixsocket') !== '' ? undefined : fatal(noListener);
-  }
-
   #checkUsersAndTls(): Failure | undefined {
+    // Opening the destination would save the backup's name, and start a helper process.
+    this.config.decide('backup-to', '');
     const node = this.#newNode();
     this.log.level = 'warning';
     const hasUsers = loadUsers(node, this.#users);

@@ -122,7 +122,7 @@ function namesIn(disk: Disk, path: string): readonly string[] {
 }
 
 /** A check does not open the log: one that it created as root would be closed to the server. */
-function missingDirectory(disk: Disk, file: string): string | undefined {
+export function missingDirectory(disk: Disk, file: string): string | undefined {
   const found = disk.statNow(file.replace(/[^\\/]*$/, '.'));
   return found instanceof Failure ? found.message : undefined;
 }

@@ -64,6 +64,11 @@ test('--check-config checks a file, its users and its certificates, and writes n
   assert.match(await check('aclfile none\ntls-port 1'), /^1 .*ACL errors.*No tls-cert-file/s);
   assert.match(await check('port 0'), /^1 .*not listen anywhere/s);
   assert.match(await check('port 0\nunixsocket socket'), valid);
+  assert.match(await check('backup-to backups'), valid);
+  assert.match(await check(`tls-port ${port}`), /^1 .*port and tls-port are both/s);
+  assert.match(await check(`http-port ${port}`), /^1 .*port and http-port are both/s);
+  assert.match(await check('port 60000\ncluster-enabled yes'), /^1 .*cluster-port would be/s);
+  assert.match(await check('unixsocket none/socket'), /^1 .*Unix socket .*No such file/s);
   assert.match(await check('logfile none/log'), /^1 .*Can't open the log file/s);
 });
 
