@@ -51,6 +51,7 @@ const config: Field[] = [
     'The names of the directives that a restart would change, separated by commas',
   ],
   ['config_unsaved_users', '1 if a restart would change the ACL users or roles'],
+  ['config_stale_sentinel_logins', 'Connected Sentinels whose password is no longer valid'],
 ];
 
 const snapshots: Field[] = [

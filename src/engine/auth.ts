@@ -12,11 +12,13 @@ export function authenticate(
   const { acl, context } = engine;
   const isLenient = acl.acceptsAnyLogin && acl.allowsUnauthenticated;
   const user = acl.users.get(name) ?? (isLenient ? acl.users.default : undefined);
-  if (user?.knows(password) !== true) {
+  const digest = user?.acceptedDigest(password);
+  if (digest === undefined) {
     acl.note(engine, session, { reason: 'auth', object: context.args.text(0) }, { user: name });
     return false;
   }
   session.isAuthenticated = true;
   session.user = user;
+  session.loginDigest = digest;
   return true;
 }

@@ -93,6 +93,8 @@ export class Session implements HeapUser {
   heldOutput: HeldOutput | undefined;
   database = 0;
   name = '';
+  /** The digest of the password of the latest login, or empty if it needed none. */
+  loginDigest = '';
   libName = '';
   libVersion = '';
   readonly createdMs: number;

@@ -152,14 +152,18 @@ export class User {
     return this.selectors.some(({ isFree }) => isFree);
   }
 
-  /** Verifies a password. The comparison takes constant time. */
   knows(password: Uint8Array): boolean {
-    if (!this.isEnabled) return false;
-    if (this.needsNoPassword) return true;
+    return this.acceptedDigest(password) !== undefined;
+  }
+
+  /** Verifies a password in constant time. Returns its digest, which is empty if none is needed. */
+  acceptedDigest(password: Uint8Array): string | undefined {
+    if (!this.isEnabled) return undefined;
+    if (this.needsNoPassword) return '';
     const given = sha256Hex(password);
-    let isKnown = false;
-    for (const digest of this.passwords) if (isSameDigest(digest, given)) isKnown = true;
-    return isKnown;
+    let accepted: string | undefined;
+    for (const digest of this.passwords) if (isSameDigest(digest, given)) accepted = digest;
+    return accepted;
   }
 
   // Permission checks.

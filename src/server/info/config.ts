@@ -21,9 +21,19 @@ export function configSection(server: Runtime): InfoSection {
     shown: 'named',
     fields: () => [
       ['config_memory_limit', server.platform.host.memoryLimitBytes()],
+      ['config_stale_sentinel_logins', staleSentinelLogins(server)],
       ...differences(server),
     ],
   };
+}
+
+/** A connection outlives its password, so a Sentinel notices the change only when it reconnects. */
+function staleSentinelLogins({ config, engine }: Runtime): number {
+  const takesCertificates = config.enumeration('tls-auth-clients-user') !== 'off';
+  return [...engine.sessions.values()].filter(({ loginDigest, name, user }) => {
+    if (!/^sentinel-\w{8}-cmd$/.test(name) || user?.needsNoPassword !== false) return false;
+    return loginDigest === '' ? !takesCertificates : !user.passwords.includes(loginDigest);
+  }).length;
 }
 
 function differences(server: Runtime): InfoField[] {
