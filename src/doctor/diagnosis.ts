@@ -5,20 +5,18 @@
  */
 import { counted } from '../replies/units.ts';
 import { promotionRisks, reconnectionRisks } from './failover-rules.ts';
-import { isRaftMember, isSentinel, machineOf, type Node, setting } from './node.ts';
+import { type Evidence, isRaftMember, isSentinel, machineOf, type Node, setting } from './node.ts';
 import { nodeRisks } from './node-rules.ts';
-import { domainsOf, outcomeOf } from './outages.ts';
-import {
-  merged,
-  type Prediction,
-  type Report,
-  type Risk,
-  type Rule,
-  type Unchecked,
-} from './report.ts';
-import { configRisks, isConfigUnknown, persistenceRisks, restartOutcome } from './restart-rules.ts';
-import { type Shard, shardsOf } from './shards.ts';
+import { domainsOf } from './outages.ts';
+import { afterFailure, afterRestart } from './predictions.ts';
+import { presentOf, writeRisks } from './present.ts';
+import { merged, type Prediction, type Report, type Rule, type Unchecked } from './report.ts';
+import { configRisks, isConfigUnknown, persistenceRisks } from './restart-rules.ts';
+import { sentinelRisks } from './sentinel-rules.ts';
+import { isUnlisted, type Shard, shardsOf } from './shards.ts';
 import { addressesMax, type Survey } from './survey.ts';
+
+const presentRules: readonly Rule[] = ['writes', 'health', 'address', 'sentinel'];
 
 export function diagnose(survey: Survey, ignored: readonly Rule[] = []): Report {
   const shards = shardsOf(survey);
@@ -28,50 +26,58 @@ export function diagnose(survey: Survey, ignored: readonly Rule[] = []): Report 
       shard.candidates.map((node) => [node, promotionRisks(shard, node)] as const),
     ),
   );
+  const reconnections = replicated.flatMap(reconnectionRisks);
   const risks = [
+    ...writeRisks(survey, shards),
     ...nodeRisks(survey),
+    ...sentinelRisks(survey, shards),
     ...[...promotions.values()].flat(),
-    ...replicated.flatMap((shard) => [...reconnectionRisks(shard), ...persistenceRisks(shard)]),
+    ...reconnections,
+    ...replicated.flatMap(persistenceRisks),
   ];
-  const isWanted = (rule: Rule): boolean => !ignored.includes(rule);
-  const caveat = (some: readonly Risk[]): string => {
-    const names = [...new Set(some.map(({ rule }) => rule))].filter(isWanted);
-    return names.length === 0 ? '' : ` But see the findings: ${names.join(', ')}.`;
-  };
+  const troubles = risks.filter(({ rule }) => presentRules.includes(rule));
+  const now = presentOf(survey, shards, troubles);
+  const gaps = notChecked(survey, shards);
+  if (now.status === 'unknown' && gaps.length === 0) {
+    const nodes = survey.nodes.map(({ address }) => address);
+    gaps.push({
+      rules: ['writes'],
+      nodes,
+      reason: 'No primary was found on which to try a write.',
+    });
+  }
+  const known = { now, shards, troubles, promotions, gaps: [...gaps], ignored };
   const predictions: Prediction[] = [];
   for (const domain of shards.length === 0 ? [] : domainsOf(survey.nodes)) {
-    const outcomes = shards.flatMap((shard) => outcomeOf(shard, domain, shards) ?? []);
-    risks.push(...outcomes.flatMap((outcome) => outcome.risks ?? []));
-    const texts = [...new Set(outcomes.map(({ text }) => text))].join(' In another shard: ');
-    const isUnread = domain.nodes.some(({ state }) => state === 'refused');
-    const successors = outcomes.flatMap((outcome) => outcome.successors ?? []);
-    const text =
-      (texts || (isUnread ? 'Not checked.' : 'Service continues.')) +
-      caveat(successors.flatMap((node) => promotions.get(node) ?? []));
-    predictions.push({ event: 'failure', subjects: [domain.name], text });
+    const forecast = afterFailure(domain, known);
+    risks.push(...forecast.risks);
+    gaps.push(...forecast.gaps);
+    predictions.push({ event: 'failure', subjects: [domain.name], text: forecast.text });
   }
   const isManaged = shards.some(({ manager }) => manager !== 'operator');
   for (const node of survey.nodes.filter(({ state }) => state === 'read')) {
     const unsaved = configRisks(node, isManaged);
     risks.push(...unsaved);
-    predictions.push({
-      event: 'restart',
-      subjects: [node.address],
-      text: restartOutcome(node) + caveat(unsaved),
-    });
+    const logins = reconnections.filter(
+      ({ nodes, rule }) => rule === 'replication-login' && nodes.includes(node.address),
+    );
+    const text = afterRestart(node, [...unsaved, ...logins], known);
+    predictions.push({ event: 'restart', subjects: [node.address], text });
   }
+  const isWanted = (rule: Rule): boolean => !ignored.includes(rule);
   const findings = merged(
     risks.filter(({ rule }) => isWanted(rule)),
     'nodes',
   );
-  const gaps = notChecked(survey, shards).filter(
-    ({ rules }) => rules.length === 0 || rules.some(isWanted),
-  );
   return {
+    now,
     summary: summaryOf(survey),
     predictions: merged(predictions, 'subjects'),
     findings: findings.sort((a, b) => Number(b.level === 'bad') - Number(a.level === 'bad')),
-    notChecked: merged(gaps, 'nodes'),
+    notChecked: merged(
+      gaps.filter(({ rules }) => rules.length === 0 || rules.some(isWanted)),
+      'nodes',
+    ),
   };
 }
 
@@ -82,8 +88,12 @@ function summaryOf({ nodes, sentinels: { length: sentinels } }: Survey): string 
 }
 
 function notChecked({ isComplete, nodes }: Survey, shards: readonly Shard[]): Unchecked[] {
-  const found = nodes.flatMap(gapsOf);
-  for (const { manager, primary } of shards) {
+  const found = nodes.flatMap((node) => [...gapsOf(node), ...openQuestions(node)]);
+  for (const { candidates, manager, primary } of shards) {
+    for (const { address } of manager === 'sentinel' ? candidates.filter(isUnlisted) : []) {
+      const reason = 'With replica-announced no, Sentinel does not report whether it reaches it.';
+      found.push({ rules: ['sentinel'], nodes: [address], reason });
+    }
     if (manager !== 'unknown' || primary.sentinelCount === 0) continue;
     const reason = 'No Sentinel could be read. If you use Sentinel, run the check on one.';
     found.push({ rules: ['quorum'], nodes: [primary.address], reason });
@@ -91,6 +101,18 @@ function notChecked({ isComplete, nodes }: Survey, shards: readonly Shard[]): Un
   if (!isComplete)
     found.push({ rules: [], nodes: [], reason: `Only ${addressesMax} addresses were read.` });
   return found;
+}
+
+function openQuestions({ address, obeys, syncs, writes }: Node): Unchecked[] {
+  const open = (rule: Rule, answers: Iterable<Evidence> = []): Unchecked[] =>
+    [...answers]
+      .filter(({ is }) => is === 'unknown')
+      .map(({ reason }) => ({ rules: [rule], nodes: [address], reason }));
+  return [
+    ...open('writes', writes && [writes]),
+    ...open('sentinel', obeys?.values()),
+    ...open('replication-login', syncs?.values()),
+  ];
 }
 
 function gapsOf(node: Node): Unchecked[] {

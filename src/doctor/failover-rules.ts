@@ -3,7 +3,7 @@ import { admitsTooFewClients, lacksAof, memoryShortfall, missingUsers } from '..
 import { messageBytes, sha256Hex } from '../base/sha256.ts';
 import { shownText } from '../replies/text.ts';
 import { bytes, listed, span } from '../replies/units.ts';
-import { type Node, setting, type User } from './node.ts';
+import { type Node, replicationUser, setting, type User } from './node.ts';
 import type { Risk } from './report.ts';
 import type { Shard } from './shards.ts';
 
@@ -57,7 +57,9 @@ function loginFailure(replica: Node, primary: Node): string | undefined {
   if (replica.config === undefined || primary.users === undefined) return undefined;
   const password = setting(replica, 'masterauth');
   const name = password === '' ? '' : setting(replica, 'masteruser');
-  const user = primary.users.find((one) => one.name === (name || 'default'));
+  const user = primary.users.find((one) => one.name === replicationUser(replica));
+  const sync = primary.syncs?.get(replicationUser(replica));
+  if (sync?.is === 'no') return `${sync.reason} on ${primary.address}`;
   const isOpen = user?.rules.includes('nopass') === true;
   if (password === '') {
     const takesCertificates = !['', 'off'].includes(setting(primary, 'tls-auth-clients-user'));
@@ -139,7 +141,6 @@ const isLower: IsWorse = (own, primary) => Number(own) < Number(primary);
 
 /** The directives whose change clients would notice. None of them is secret. */
 const comparedSettings: Readonly<Record<string, IsWorse>> = {
-  databases: isLower,
   'maxmemory-policy': differs,
   'min-replicas-to-write': isLower,
   'notify-keyspace-events': (own, primary) => [...primary].some((flag) => !own.includes(flag)),
@@ -152,6 +153,8 @@ function settingRisks(primary: Node, { address, config, info }: Node): Risk[] {
   const compared: Record<string, IsWorse> = {
     // A replica turns its AOF off during a full sync.
     appendonly: (own) => own === 'no' && lacksAof(primary.info, info),
+    // A cluster ignores this directive, and only some servers then report it as 1.
+    databases: (own, before) => info.text('cluster_enabled') !== '1' && isLower(own, before),
     ...comparedSettings,
     maxclients: () => admitsTooFewClients(primary.info, info),
   };

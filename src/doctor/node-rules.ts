@@ -1,20 +1,25 @@
 /** The rules about the present state of nodes and machines, including the Overview's findings. */
 
+import { diskFailures } from '../base/promotion.ts';
 import { bytes, span } from '../replies/units.ts';
 import { backupFindings } from './backup-findings.ts';
 import { type Finding, healthFindings } from './health-findings.ts';
 import {
   addressOf,
   type Fields,
+  helloChannel,
+  isFlaggedDown,
   isRaftMember,
   machineOf,
+  membersIn,
   type Node,
   replicaRows,
   upstreamOf,
+  watchedRows,
 } from './node.ts';
+import { lagSecondsMax } from './observation.ts';
 import type { Risk, Rule } from './report.ts';
 import { storageOf } from './restart-rules.ts';
-import { isFlaggedDown } from './shards.ts';
 import type { Survey } from './survey.ts';
 
 const certificateWarningMs = 30 * 86_400_000;
@@ -45,12 +50,43 @@ export function nodeRisks(survey: Survey): Risk[] {
     ];
   });
   return [
-    ...addresses,
     ...own,
+    ...lagRisks(survey),
+    ...addresses,
+    ...membershipRisks(survey),
     ...slotRisks(survey),
     ...roleRisks(survey),
     ...saveMemoryRisks(survey.nodes),
   ];
+}
+
+function lagRisks({ at, nodes }: Survey): Risk[] {
+  const unacknowledged = nodes
+    .flatMap(replicaRows)
+    .filter((row) => row.get('state') === 'online' && Number(row.get('lag')) > lagSecondsMax)
+    .map((row) => at.get(addressOf(row)));
+  const text =
+    `It is more than ${lagSecondsMax} seconds behind its primary. ` +
+    'A failover to it could lose the writes of that time.';
+  const fix = 'Check its load, and the network to its primary.';
+  return nodes
+    .filter((node) => node.isBehind || (node.state === 'read' && unacknowledged.includes(node)))
+    .map(({ address }) => ({ rule: 'health', level: 'bad', nodes: [address], text, fix }));
+}
+
+/** A cluster node votes only for a replica that it knows as one. */
+function membershipRisks({ at, nodes }: Survey): Risk[] {
+  const members = nodes.filter((node) => node.cluster !== undefined && !isRaftMember(node));
+  const views = members.map(
+    ({ cluster = [] }) => new Map(cluster.map((one) => [at.get(one.address), one.primary ?? ''])),
+  );
+  const text = 'Some nodes of the cluster do not know it, or disagree about its role.';
+  const fix = 'If this persists, check the address that it announces, and run CLUSTER MEET.';
+  const roleIn = (view: (typeof views)[number], node: Node) =>
+    view.has(node) && at.get(view.get(node) ?? '');
+  return members
+    .filter((node) => views.some((view) => roleIn(view, node) !== roleIn(views[0], node)))
+    .map(({ address }) => ({ rule: 'health', level: 'bad', nodes: [address], text, fix }));
 }
 
 /** Finds dead shards. With Raft, or without full coverage, `cluster_state` stays `ok`. */
@@ -59,7 +95,7 @@ function slotRisks({ at, nodes }: Survey): Risk[] {
   const fix = "Start the shard's nodes. If their data is lost, restore the shard from a backup.";
   return nodes
     .filter(({ info }) => info.number('cluster_slots_fail') > 0)
-    .flatMap(({ cluster = [] }) => cluster.filter((one) => one.hasSlots && one.isUnreachable))
+    .flatMap(({ cluster = [] }) => cluster.filter((one) => one.slots && one.isUnreachable))
     .filter(({ address }) => at.get(address)?.state === 'silent')
     .map(({ address }) => ({ rule: 'health', level: 'bad', nodes: [address], text, fix }));
 }
@@ -97,19 +133,30 @@ function partitionRisks({ at, nodes }: Survey): Risk[] {
     addresses
       .filter((address) => at.get(address)?.state === 'read')
       .map((address) => ({ rule: 'address', level: 'bad', nodes: [address], text, fix }));
-  return nodes.flatMap(({ address, cluster = [], watches = [] }) => [
+  // These nodes reply to Sentinel's PING with an error, or not at all, and have their own finding.
+  const isUnwell = (node: Node | undefined): boolean =>
+    node !== undefined &&
+    (diskFailures((name) => node.info.text(name)).length > 0 ||
+      /paused/.test(node.writes?.reason ?? ''));
+  return nodes.flatMap((node) => [
     ...running(
-      watches
-        .flatMap((one) => [one.primary, ...one.replicas, ...one.sentinels])
+      watchedRows(node)
         .filter(isFlaggedDown)
-        .map(addressOf),
-      `It is running, but the Sentinel ${address} considers it down.`,
-      "Check the firewall, and that Sentinel's auth-user, auth-pass and sentinel-pass.",
+        .map(addressOf)
+        .filter((address) => !isUnwell(at.get(address))),
+      'It is running, but a Sentinel has no working connection to it.',
+      "Check the firewall, the Sentinels' auth-user, auth-pass and sentinel-pass, and that " +
+        `their user may use the channel ${helloChannel}.`,
     ),
     ...running(
-      cluster.filter((one) => one.isUnreachable).map((one) => one.address),
+      (node.cluster ?? []).filter((one) => one.isUnreachable).map((one) => one.address),
       'It is running, but other nodes cannot reach it on the cluster bus.',
       'Check the firewall between the nodes, cluster-announce-ip and cluster-announce-bus-port.',
+    ),
+    ...running(
+      membersIn(node, 'down'),
+      'It is running, but another member of its Raft group cannot reach it.',
+      'Check the firewall between the members, and their passwords and TLS settings.',
     ),
   ]);
 }

@@ -47,7 +47,8 @@ export interface ClusterEntry {
   /** True if the reporting node cannot reach this one on the cluster bus. */
   readonly isUnreachable: boolean;
   readonly primary: string | undefined;
-  readonly hasSlots: boolean;
+  /** The first and the last slot of one of its ranges. */
+  readonly slots: readonly number[] | undefined;
 }
 
 /** An enabled user. */
@@ -56,13 +57,19 @@ export interface User extends AclUser {
   readonly hashes: readonly string[];
 }
 
+/** The answer to a question. The reason is a clause for `no`, and a sentence for `unknown`. */
+export interface Evidence {
+  readonly is: 'yes' | 'no' | 'unknown';
+  readonly reason: string;
+}
+
 /** An optional field is undefined if it does not apply, or if the node refused the command. */
 export interface Node {
   address: string;
-  /** A node that has `refused` is running, but did not accept the login or INFO. */
-  readonly state: 'read' | 'refused' | 'silent';
+  /** A node that has `refused` is running, but did not accept the connection, login or INFO. */
+  state: 'read' | 'refused' | 'silent';
   /** Why the node was not read. */
-  readonly error: string;
+  error: string;
   readonly info: Info;
   readonly peer?: Peer | undefined;
   readonly config?: Fields | undefined;
@@ -73,6 +80,14 @@ export interface Node {
   readonly sentinelCount?: number | undefined;
   /** The growth of the replication stream. */
   bytesPerSecond?: number;
+  readonly sentinelId?: string;
+  /** Whether a primary accepts writes, or a replica applies them. */
+  writes?: Evidence | undefined;
+  isBehind?: boolean;
+  /** Whether it would run the commands of each Sentinel that reaches it. */
+  obeys?: Map<Node, Evidence>;
+  /** Whether replicas could sync from it as each of these restricted users. */
+  syncs?: Map<string, Evidence>;
 }
 
 export const helloChannel = '__sentinel__:hello';
@@ -82,6 +97,31 @@ export const isRaftMember = ({ info }: Node): boolean => info.text('raft_enabled
 export const isStarling = ({ info }: Node): boolean => info.text('starling_version') !== '';
 export const addressOf = (row: Fields): string => `${row.get('ip')}:${row.get('port')}`;
 export const setting = ({ config }: Node, name: string): string => config?.get(name) ?? '';
+
+export const isFlaggedDown = (row: Fields): boolean =>
+  /s_down|disconnected/.test(row.get('flags') ?? '') ||
+  Number(row.get('last-ping-sent')) > pingMsMax;
+
+/** The servers and Sentinels that a Sentinel knows. */
+export function watchedRows({ watches = [] }: Node): Fields[] {
+  return watches.flatMap((one) => [one.primary, ...one.replicas, ...one.sentinels]);
+}
+
+/** The addresses of the members that a Raft member sees in this state. */
+export function membersIn({ info }: Node, state: string): string[] {
+  const rows = [...info.rows('raft_member').values()];
+  return rows.filter((row) => row.get('state') === state).map((row) => row.get('address') ?? '');
+}
+
+/** True if the command has succeeded since the server's start or CONFIG RESETSTAT. */
+export function hasRun({ info }: Node, command: string): boolean {
+  const row = info.rows('cmdstat_').get(command.toLowerCase().replace(' ', '|'));
+  return Number(row?.get('calls')) > Number(row?.get('failed_calls') ?? 0);
+}
+
+export function replicationUser(node: Node): string {
+  return (setting(node, 'masterauth') !== '' && setting(node, 'masteruser')) || 'default';
+}
 
 /** Nodes with the same IP address count as one machine. */
 export function machineOf({ address, peer }: Node): string {
@@ -113,7 +153,10 @@ export async function readNode(transport: Transport, address: string): Promise<N
     const info = new Info(bytesOf(reply));
     const node: Node = { address, state, error, info, peer: transport.peer?.(address) };
     if (state === 'refused') return node;
-    if (isSentinel(node)) return { ...node, watches: await readWatches(ask) };
+    if (isSentinel(node)) {
+      const [id] = await ask(['SENTINEL', 'MYID']);
+      return { ...node, sentinelId: bytesOf(id), watches: await readWatches(ask) };
+    }
     return { ...node, ...(await readServer(ask, node, reply)) };
   } catch (error) {
     if (!(error instanceof Error)) throw error;
@@ -191,6 +234,9 @@ function clusterEntries(text: string, { address: own, info }: Node): ClusterEntr
     address: endpoint(words[1]),
     isUnreachable: /\bfail\b/.test(words[2]) || isLate(Number(words[4])),
     primary: addresses.get(words[3]),
-    hasSlots: /^\d/.test(words[8] ?? ''),
+    slots: /^(?=(\d+))(?:\d+-)?(\d+)$/
+      .exec(words[8] ?? '')
+      ?.slice(1)
+      .map(Number),
   }));
 }

@@ -1,18 +1,155 @@
-/** Reads the nodes again, for the evidence that one reading cannot give. */
+/**
+ * Collects the evidence that needs the whole survey: whether writes are accepted, whether replicas
+ * keep up, and what the nodes may do to each other. It is added to the nodes.
+ */
+import { latin1Bytes } from '../base/bytes.ts';
+import { keySlot } from '../base/crc16.ts';
 import { Info } from '../replies/info.ts';
-import { bytesOf } from '../replies/reply.ts';
-import { isRaftMember, type Node, replicaRows, type Transport } from './node.ts';
+import { bytesOf, errorOf } from '../replies/reply.ts';
+import {
+  addressOf,
+  type Evidence,
+  isFlaggedDown,
+  isRaftMember,
+  isSentinel,
+  membersIn,
+  type Node,
+  replicaRows,
+  setting,
+  type Transport,
+  upstreamOf,
+  watchedRows,
+} from './node.ts';
+import { readPermissions } from './permissions.ts';
+import type { Survey } from './survey.ts';
 
+export const lagSecondsMax = 5;
 const sampleMs = 1000;
+const nodesAtOnce = 16;
+/** Enough for a key in every slot. */
+const keyTriesMax = 1_000_000;
 
-export async function observe(transport: Transport, nodes: readonly Node[]): Promise<void> {
-  const sources = nodes.filter((node) => !isRaftMember(node) && replicaRows(node).length > 0);
-  if (sources.length > 0) await transport.pause(sampleMs);
-  for (const node of sources) {
-    const [reply] = await transport.ask(node.address, [['INFO']]).catch(() => []);
-    const later = new Info(bytesOf(reply));
+type Found = Pick<Survey, 'at' | 'nodes'>;
+
+export async function observe(transport: Transport, found: Found): Promise<void> {
+  excuseUnreached(found);
+  const read = found.nodes.filter(({ state }) => state === 'read');
+  await forEach(read, async (node) => {
+    await readPermissions(transport, node, found);
+    if (!isSentinel(node)) node.writes = await tryWrite(transport, node, found);
+  });
+  await measureReplication(transport, found);
+}
+
+async function forEach(nodes: readonly Node[], run: (node: Node) => Promise<void>): Promise<void> {
+  for (let i = 0; i < nodes.length; i += nodesAtOnce) {
+    await Promise.all(nodes.slice(i, i + nodesAtOnce).map(run));
+  }
+}
+
+/** Silence alone proves nothing: the doctor may be behind a port forward, or speak only TLS. */
+function excuseUnreached({ at, nodes }: Found): void {
+  const missed = new Set(nodes.flatMap(missedBy).map((address) => at.get(address)));
+  const hasPlainPeers = nodes.some(
+    (node) => node.peer?.certificates.length && setting(node, 'tls-replication') === 'no',
+  );
+  const advice = hasPlainPeers
+    ? 'The nodes announce their ports without TLS, so run the check on such a port too.'
+    : "Run the check from the nodes' network. If you did, check the address that it announces.";
+  for (const node of nodes.filter((one) => one.state === 'silent' && !missed.has(one))) {
+    node.state = 'refused';
+    node.error = `It does not respond here (${node.error}), but no node reports it down. ${advice}`;
+  }
+}
+
+/** Returns the addresses with which a node has lost contact. */
+function missedBy(node: Node): string[] {
+  const { cluster = [], info } = node;
+  const pingSeconds = Number(setting(node, 'repl-ping-replica-period')) || 10;
+  const hasLostPrimary =
+    info.text('master_link_status') === 'down' ||
+    info.number('master_last_io_seconds_ago') > pingSeconds + 1;
+  return [
+    ...watchedRows(node).filter(isFlaggedDown).map(addressOf),
+    ...replicaRows(node)
+      .filter((row) => row.get('state') === 'online' && Number(row.get('lag')) > 2)
+      .map(addressOf),
+    ...cluster.filter((one) => one.isUnreachable).map(({ address }) => address),
+    ...membersIn(node, 'down'),
+    hasLostPrimary ? (upstreamOf(node) ?? '') : '',
+  ];
+}
+
+/**
+ * SETRANGE with an empty value passes every check that a write must pass, and then changes nothing.
+ * On a replica, the question is only whether writes are paused. Redis does not report that, but it
+ * makes PFCOUNT wait.
+ */
+async function tryWrite(
+  transport: Transport,
+  node: Node,
+  { at }: Found,
+): Promise<Evidence | undefined> {
+  const { address, cluster, info } = node;
+  const paused = info.text('paused_actions');
+  if (paused !== '' && paused !== 'none') return { is: 'no', reason: 'writes are paused' };
+  if (info.text('raft_state') === 'unavailable') return { is: 'no', reason: 'it has no leader' };
+  const upstream = upstreamOf(node);
+  if (upstream !== undefined && paused === 'none') return undefined;
+  const owner = upstream === undefined ? node : at.get(upstream);
+  const slots = cluster?.find((one) => at.get(one.address) === owner)?.slots;
+  if (cluster !== undefined && slots === undefined) return undefined;
+  const key = keyIn(slots);
+  const commands =
+    upstream === undefined
+      ? [['SETRANGE', key, '0', '']]
+      : [...(cluster === undefined ? [] : [['READONLY']]), ['PFCOUNT', key]];
+  const replies = await transport.ask(address, commands).catch(() => undefined);
+  if (replies === undefined) return { is: 'no', reason: 'writes are paused, or it has stalled' };
+  const error = replies.map(errorOf).find((one) => one !== undefined);
+  if (error === undefined) return { is: 'yes', reason: '' };
+  if (/^(?:NOPERM|NOAUTH|WRONG|MOVED|ASK|TRYAGAIN|ERR unknown|ERR max number)/.test(error)) {
+    const names = commands.map(([name]) => name).join(' or ');
+    return { is: 'unknown', reason: `${names} was refused (${error.split(' ')[0]}).` };
+  }
+  // The other errors of a replica are in its INFO too.
+  return upstream === undefined ? { is: 'no', reason: error.split(/\.(?: |$)/)[0] } : undefined;
+}
+
+function keyIn([first, last]: readonly number[] = [0, 16_383]): string {
+  for (let n = 0; ; n++) {
+    const key = `starling-doctor:${n}`;
+    const bytes = latin1Bytes(key);
+    const slot = keySlot(bytes, 0, bytes.length);
+    if ((slot >= first && slot <= last) || n === keyTriesMax) return key;
+  }
+}
+
+/** A replica is behind if it takes too long to reach the offset that its primary had at first. */
+async function measureReplication(transport: Transport, { at, nodes }: Found): Promise<void> {
+  const infoOf = async ({ address }: Node): Promise<Info> =>
+    new Info(bytesOf((await transport.ask(address, [['INFO']]).catch(() => []))[0]));
+  const lacksWrites = (node: Node, info: Info): boolean => {
+    const target = at.get(upstreamOf(node) ?? '')?.info.number('master_repl_offset') ?? 0;
+    return (info.number('master_repl_offset') || 0) < target;
+  };
+  const servers = nodes.filter((node) => !isRaftMember(node));
+  const sources = servers.filter((node) => replicaRows(node).length > 0);
+  for (const node of servers) {
+    node.isBehind = node.info.text('master_link_status') === 'up' && lacksWrites(node, node.info);
+  }
+  for (let second = 0; second < lagSecondsMax; second++) {
+    const behind = servers.filter(({ isBehind }) => isBehind);
+    if (behind.length === 0 && (second > 0 || sources.length === 0)) break;
+    await transport.pause(sampleMs);
+    await forEach(behind, async (node) => {
+      node.isBehind = lacksWrites(node, await infoOf(node));
+    });
+  }
+  await forEach(sources, async (node) => {
+    const later = await infoOf(node);
     const growth = (name: string): number => later.number(name) - node.info.number(name);
     const seconds = growth('server_time_usec') / 1e6 || growth('uptime_in_seconds');
     if (seconds > 0) node.bytesPerSecond = growth('master_repl_offset') / seconds;
-  }
+  });
 }

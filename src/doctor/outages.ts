@@ -1,16 +1,22 @@
 /**
  * Predicts what the failure of a node, a machine or a zone does to a shard, by counting the votes
  * and the replicas that remain. An outage that the deployment is meant to survive is also a risk.
+ * The count is optimistic. `predictions.ts` decides whether the evidence allows a promise.
  */
-import { counted } from '../replies/units.ts';
+import { counted, span } from '../replies/units.ts';
 import { machineOf, type Node, setting } from './node.ts';
 import type { Risk } from './report.ts';
 import type { Shard, Watcher } from './shards.ts';
+
+/** Twice Sentinel's default. */
+const detectionMsMax = 60_000;
 
 /** Nodes that can fail together. */
 export interface Domain {
   readonly name: string;
   readonly nodes: readonly Node[];
+  /** For a zone, the nodes that may be in it too. */
+  readonly unplaced?: readonly Node[];
 }
 
 export interface Outcome {
@@ -18,6 +24,10 @@ export interface Outcome {
   readonly risks?: readonly Risk[];
   /** The replicas that might be promoted. */
   readonly successors?: readonly Node[];
+  /** The nodes on which a good outcome depends. */
+  readonly actors?: readonly Node[];
+  /** Replaces the text if one of the actors has a problem. */
+  readonly hope?: string;
 }
 
 export function domainsOf(all: readonly Node[]): Domain[] {
@@ -29,12 +39,25 @@ export function domainsOf(all: readonly Node[]): Domain[] {
         name: `${kind} ${place}`,
         nodes: running.filter((node) => placeOf(node) === place),
       }));
-  const zones = shared('zone', ({ info }) => info.text('availability_zone'));
+  const ownZone = ({ info }: Node): string => info.text('availability_zone');
+  const machines = shared('machine', machineOf);
+  // Sentinels rarely have a zone of their own.
+  const zoneOf = new Map(
+    machines.flatMap(({ nodes }) => {
+      const names = [...new Set(nodes.map(ownZone))].filter((name) => name !== '');
+      return nodes.map((node) => [node, names.length === 1 ? names[0] : ownZone(node)] as const);
+    }),
+  );
+  const unplaced = running.filter((node) => zoneOf.get(node) === '');
+  const zones = shared('zone', (node) => zoneOf.get(node) ?? '').map((zone) => ({
+    ...zone,
+    unplaced,
+  }));
   // A deployment in one zone is not meant to survive the loss of that zone.
-  const places = [...shared('machine', machineOf), ...(zones.length > 1 ? zones : [])];
+  const places: Domain[] = [...machines, ...(zones.length > 1 ? zones : [])];
   return [
     ...running.map((node) => ({ name: node.address, nodes: [node] })),
-    ...places.filter(({ nodes }) => nodes.length > 1),
+    ...places.filter((place) => place.nodes.length + (place.unplaced?.length ?? 0) > 1),
   ];
 }
 
@@ -52,11 +75,19 @@ export function outcomeOf(
   const refusal = losesReplica && writeRefusal(primary, survivors(synced, lost).length);
   if (refusal) return { text: 'Writes fail, because too few replicas remain.', risks: [refusal] };
   const losesVoter = watchers.some(({ voters }) => voters.some((one) => lost.nodes.includes(one)));
-  if (!losesVoter || canElect(watchers, lost)) return undefined;
-  return {
-    text: 'Service continues, but Sentinel cannot fail over.',
-    risks: [sentinelQuorum(shard)],
-  };
+  if (losesVoter && !canElect(watchers, lost)) {
+    return { text: 'Sentinel can no longer fail over.', risks: [sentinelQuorum(shard)] };
+  }
+  const needsReplicas = primary.config === undefined || unmetMinimum(primary, 0) !== undefined;
+  return losesReplica && needsReplicas
+    ? continued([primary, ...survivors(synced, lost)])
+    : undefined;
+}
+
+export const continues = 'Service continues.';
+
+function continued(actors: readonly Node[]): Outcome {
+  return { text: continues, hope: 'Service may continue.', actors };
 }
 
 function survivors(nodes: readonly Node[], lost: Domain): Node[] {
@@ -90,20 +121,28 @@ function failover(shard: Shard, lost: Domain, shards: readonly Shard[]): Outcome
   const lacksVotes = manager === 'cluster' && clusterQuorum(shards, lost);
   if (lacksVotes)
     return { text: 'Outage: too few primaries remain to elect a replica.', risks: [lacksVotes] };
-  const others = survivors(synced, lost).length - 1;
+  const others = Math.max(0, survivors(synced, lost).length - 1);
   const risks = successors.flatMap((node) => writeRefusal(node, others) ?? []);
   const then = risks.length === 0 ? '' : ' Writes then fail, because too few replicas remain.';
-  return { text: takeoverText(shard, successors) + then, risks, successors };
-}
-
-function takeoverText({ manager }: Shard, successors: readonly Node[]): string {
-  if (manager === 'operator') return 'Outage until you promote a replica.';
-  if (manager === 'unknown')
-    return 'A replica can take over. Whether that happens automatically was not checked.';
-  // Sentinel promotes in a transaction with CONFIG REWRITE, which fails if CONFIG was renamed.
-  if (manager === 'sentinel' && successors.some(({ config }) => config === undefined))
-    return 'A replica takes over only if Sentinel can run CONFIG on it, which was not checked.';
-  return 'A replica takes over automatically.';
+  if (manager === 'operator') {
+    return { text: `Outage until you promote a replica.${then}`, risks, successors };
+  }
+  const voters =
+    manager === 'cluster'
+      ? shards.map(({ primary }) => primary)
+      : watchers.flatMap((watcher) => [...watcher.voters, ...watcher.servers]);
+  const actors = [shard.primary, ...survivors([...shard.replicas, ...voters], lost)];
+  const waitMs = Math.max(
+    ...watchers.map(({ watch }) => Number(watch.primary.get('down-after-milliseconds'))),
+    ...(manager === 'cluster' ? actors : []).map((one) =>
+      Number(setting(one, 'cluster-node-timeout')),
+    ),
+  );
+  const text =
+    waitMs > detectionMsMax
+      ? `Outage of up to ${span(waitMs / 1000)}, until the failure is detected.`
+      : 'A replica takes over automatically.';
+  return { text: text + then, hope: `A replica may take over.${then}`, actors, risks, successors };
 }
 
 function noSuccessor({ candidates, manager, primary, replicas }: Shard, lost: Domain): Risk[] {
@@ -128,11 +167,16 @@ function noSuccessor({ candidates, manager, primary, replicas }: Shard, lost: Do
   return [{ rule: 'no-replica', level: 'warn', nodes: [primary.address], text, fix }];
 }
 
-function writeRefusal(primary: Node, replicas: number): Risk | undefined {
-  const name = [
+/** Returns the directive that requires more replicas than these. */
+export function unmetMinimum(primary: Node, replicas: number): string | undefined {
+  return [
     ...(setting(primary, 'min-replicas-max-lag') === '0' ? [] : ['min-replicas-to-write']),
     ...(setting(primary, 'repl-sync-on-timeout') === 'fallback' ? [] : ['repl-sync-replicas']),
   ].find((one) => Number(setting(primary, one)) > replicas);
+}
+
+function writeRefusal(primary: Node, replicas: number): Risk | undefined {
+  const name = unmetMinimum(primary, replicas);
   if (name === undefined) return undefined;
   return {
     rule: 'min-replicas',
@@ -148,11 +192,11 @@ function sentinelQuorum({ watchers }: Shard): Risk {
   const { known, name, quorum, voters } = watcher;
   const fix =
     voters.length < known
-      ? 'Start the missing Sentinels. If they no longer exist, run SENTINEL RESET ' +
+      ? 'Start the missing Sentinels, or repair them. If they no longer exist, run SENTINEL RESET ' +
         `${name} on each of the others, 30 seconds apart.`
       : quorum > majorityOf(known) && known > 2
         ? `Run SENTINEL SET ${name} quorum ${majorityOf(known)} on each Sentinel.`
-        : 'Run at least 3 Sentinels, each on its own machine.';
+        : 'Run at least 3 Sentinels, with fewer than half of them on any machine or in any zone.';
   const text =
     `A failover of ${name} needs ${votesNeeded(watcher)} of ` +
     `${counted(known, 'Sentinel')}. One failure can leave fewer.`;
@@ -186,9 +230,14 @@ function raftOutcome({ primary, replicas, synced }: Shard, lost: Domain): Outcom
   const nodes = voters.filter((node) => lost.nodes.includes(node)).map(({ address }) => address);
   if (nodes.length === 0) return undefined;
   const needed = majorityOf(voters.length);
-  if (survivors([primary, ...synced], lost).length >= needed) {
-    if (!lost.nodes.includes(primary)) return undefined;
-    return { text: 'Another member becomes the leader, and no acknowledged write is lost.' };
+  const actors = survivors([primary, ...synced], lost).filter(({ state }) => state !== 'silent');
+  if (actors.length >= needed) {
+    if (!lost.nodes.includes(primary)) return continued(actors);
+    return {
+      text: 'Another member becomes the leader, and no acknowledged write is lost.',
+      hope: 'Another member may become the leader.',
+      actors: [primary, ...actors],
+    };
   }
   const text =
     `The group needs ${needed} of ${counted(voters.length, 'voter')}. ` +

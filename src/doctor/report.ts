@@ -1,8 +1,10 @@
 /** The doctor's result, which is also its JSON output. The manual describes each rule. */
+import { counted } from '../replies/units.ts';
 import type { Finding } from './health-findings.ts';
 
 export const rules = [
-  ...(['health', 'address', 'no-replica', 'placement', 'quorum', 'min-replicas'] as const),
+  ...(['writes', 'health', 'address', 'sentinel'] as const),
+  ...(['no-replica', 'placement', 'quorum', 'min-replicas'] as const),
   ...(['replication-login', 'users', 'maxmemory', 'settings', 'backlog'] as const),
   ...(['unsaved-config', 'persistence', 'save-memory', 'backups', 'certificate'] as const),
   'migration',
@@ -30,7 +32,13 @@ export interface Prediction {
   readonly text: string;
 }
 
+export interface Present {
+  readonly status: 'working' | 'degraded' | 'failing' | 'unknown';
+  readonly text: string;
+}
+
 export interface Report {
+  readonly now: Present;
   readonly summary: string;
   readonly predictions: readonly Prediction[];
   readonly findings: readonly Risk[];
@@ -41,6 +49,13 @@ export const eventTitles = {
   failure: 'If one of these fails now',
   restart: 'If one of these restarts now',
 } as const;
+
+export function conclusionOf({ findings, notChecked }: Report): string {
+  const problems = findings.filter(({ level }) => level === 'bad').length;
+  return findings.length > 0
+    ? `${counted(problems, 'problem')}, ${counted(findings.length - problems, 'warning')}.`
+    : `No problems found${notChecked.length > 0 ? ', but not everything was checked' : ''}.`;
+}
 
 /** Merges the items that differ only in the list `field`. */
 export function merged<Field extends string, Item extends Record<Field, readonly string[]>>(

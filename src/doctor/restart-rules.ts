@@ -1,6 +1,14 @@
 /** The rules about what a server has after a restart: its data and its configuration. */
 import { counted, listed, span } from '../replies/units.ts';
-import { isRaftMember, isSentinel, isStarling, type Node, setting, upstreamOf } from './node.ts';
+import {
+  hasRun,
+  isRaftMember,
+  isSentinel,
+  isStarling,
+  type Node,
+  setting,
+  upstreamOf,
+} from './node.ts';
 import type { Risk } from './report.ts';
 import type { Shard } from './shards.ts';
 
@@ -14,13 +22,14 @@ export function storageOf(node: Node): 'Raft log' | 'AOF' | 'RDB file' | 'none' 
   return setting(node, 'save') === '' ? 'none' : 'RDB file';
 }
 
-export function restartOutcome(node: Node): string {
+/** Returns undefined if the outcome is not known. */
+export function restartOutcome(node: Node): string | undefined {
   if (isSentinel(node)) return 'It resumes monitoring from its configuration file.';
   if (node.info.text('config_load_status') === 'err') return 'It does not start.';
   const storage = storageOf(node);
   if (storage === 'Raft log') return 'It loads its Raft log and catches up.';
   if (upstreamOf(node) !== undefined) return 'It syncs with its primary again.';
-  if (storage === undefined) return 'Not checked.';
+  if (storage === undefined) return undefined;
   if (storage === 'none') return 'It loses its data.';
   if (storage === 'AOF') return 'It loads its AOF.';
   const changes = counted(node.info.number('rdb_changes_since_last_save'), 'change');
@@ -110,16 +119,11 @@ function runtimeChanges(
   node: Node,
   isManaged: boolean,
 ): { command: string; maybeSaved: boolean }[] {
-  const stats = node.info.rows('cmdstat_');
-  const hasRun = (command: string): boolean => {
-    const row = stats.get(command.toLowerCase().replace(' ', '|'));
-    return Number(row?.get('calls')) > Number(row?.get('failed_calls') ?? 0);
-  };
   const roleChanges = isManaged ? [] : ['REPLICAOF', 'SLAVEOF', 'FAILOVER'];
   return ['CONFIG SET', 'ACL SETUSER', 'ACL DELUSER', ...roleChanges]
-    .filter(hasRun)
+    .filter((command) => hasRun(node, command))
     .map((command) => {
       const usesAclFile = command.startsWith('ACL') && setting(node, 'aclfile') !== '';
-      return { command, maybeSaved: hasRun(usesAclFile ? 'ACL SAVE' : 'CONFIG REWRITE') };
+      return { command, maybeSaved: hasRun(node, usesAclFile ? 'ACL SAVE' : 'CONFIG REWRITE') };
     });
 }

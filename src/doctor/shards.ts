@@ -2,6 +2,7 @@
 import {
   addressOf,
   type Fields,
+  isFlaggedDown,
   isRaftMember,
   isSentinel,
   isStarling,
@@ -22,7 +23,7 @@ export interface Shard {
   readonly replicas: readonly Node[];
   /** The replicas that are running and in sync. */
   readonly synced: readonly Node[];
-  /** Those of them that could be promoted. */
+  /** The replicas that could be promoted. */
   readonly candidates: readonly Node[];
   readonly watchers: readonly Watcher[];
 }
@@ -30,17 +31,16 @@ export interface Shard {
 /** A Sentinel that monitors a shard. */
 export interface Watcher {
   readonly node: Node;
+  readonly watch: Watch;
   readonly name: string;
   readonly quorum: number;
   /** The number of Sentinels that it knows, including itself and those that no longer exist. */
   readonly known: number;
-  /** The Sentinels that it reaches, including itself. */
+  /** The Sentinels that could vote for it, including itself. */
   readonly voters: readonly Node[];
-  /** The servers that it reaches. */
+  /** The servers that it reaches and may reconfigure. */
   readonly servers: readonly Node[];
 }
-
-export const isFlaggedDown = (row: Fields): boolean => /s_down/.test(row.get('flags') ?? '');
 
 export function shardsOf(survey: Survey): Shard[] {
   const upstream = upstreams(survey);
@@ -53,7 +53,7 @@ export function shardsOf(survey: Survey): Shard[] {
   );
   const entries = survey.nodes.flatMap((node) => (isRaftMember(node) ? [] : (node.cluster ?? [])));
   const owners = new Set(
-    entries.filter((one) => one.hasSlots).map((one) => survey.at.get(one.address)),
+    entries.filter((one) => one.slots !== undefined).map((one) => survey.at.get(one.address)),
   );
   // Redis votes over its own connection to the replica. Starling can use the replica's.
   const unreached = [...owners]
@@ -71,10 +71,11 @@ export function shardsOf(survey: Survey): Shard[] {
       .map(({ node, watch }) => watcherOf(survey, node, watch));
     const manager = owners.size > 0 ? 'cluster' : managerOf(primary, watchers);
     const replicas = survey.nodes.filter((node) => upstream.get(node) === primary);
-    const synced = replicas.filter(
+    const linked = replicas.filter(
       ({ info, state }) => state === 'refused' || info.text('master_link_status') === 'up',
     );
-    const candidates = synced.filter((node) => {
+    const synced = linked.filter(({ isBehind }) => !isBehind);
+    const candidates = linked.filter((node) => {
       if (node.info.text('slave_stalled') === '1') return false;
       if (manager === 'cluster') {
         // Half of the primaries can prevent a majority.
@@ -82,7 +83,9 @@ export function shardsOf(survey: Survey): Shard[] {
         return !isCutOff && setting(node, 'cluster-replica-no-failover') !== 'yes';
       }
       const isSeen =
-        manager !== 'sentinel' || watchers.some(({ servers }) => servers.includes(node));
+        manager !== 'sentinel' ||
+        isUnlisted(node) ||
+        watchers.some(({ servers }) => servers.includes(node));
       return isSeen && node.info.text('slave_priority') !== '0';
     });
     return { manager, primary, replicas, synced, candidates, watchers };
@@ -114,15 +117,25 @@ function upstreams({ at, nodes }: Survey): Map<Node, Node> {
   return found;
 }
 
-function watcherOf({ at }: Survey, node: Node, { primary, replicas, sentinels }: Watch): Watcher {
+/** Sentinel can promote such a replica, but reports nothing about it. */
+export const isUnlisted = ({ info }: Node): boolean => info.text('replica_announced') === '0';
+
+function watcherOf({ at }: Survey, node: Node, watch: Watch): Watcher {
+  const { primary, replicas, sentinels } = watch;
   const reached = (rows: readonly Fields[]): Node[] =>
-    rows.filter((row) => !isFlaggedDown(row)).flatMap((row) => at.get(addressOf(row)) ?? []);
+    rows
+      .filter((row) => !isFlaggedDown(row))
+      .flatMap((row) => at.get(addressOf(row)) ?? [])
+      .filter(({ obeys, state }) => state !== 'silent' && obeys?.get(node)?.is !== 'no');
+  const monitors = ({ watches }: Node): boolean =>
+    watches?.some((one) => at.get(addressOf(one.primary)) === at.get(addressOf(primary))) ?? true;
   return {
     node,
+    watch,
     name: primary.get('name') ?? '',
     quorum: Number(primary.get('quorum')),
     known: sentinels.length + 1,
-    voters: [...new Set([node, ...reached(sentinels)])],
+    voters: [...new Set([node, ...reached(sentinels).filter(monitors)])],
     servers: reached([primary, ...replicas]),
   };
 }

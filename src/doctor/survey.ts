@@ -63,7 +63,7 @@ export async function survey(transport: Transport, first: string): Promise<Surve
   const nodes = [...byRun.values()]
     .filter((node) => !(isSentinel(node) && members.has(node.info.text('run_id'))))
     .sort((a, b) => rankOf(a) - rankOf(b) || (a.address < b.address ? -1 : 1));
-  await observe(transport, nodes);
+  await observe(transport, { at, nodes });
   const peers = nodes.flatMap(({ watches = [] }) => watches.flatMap((watch) => watch.sentinels));
   const named = new Set([...announced, ...peers.map(addressOf)]);
   const sentinels = nodes.filter((node) => isSentinel(node) || named.has(node.address));

@@ -90,6 +90,31 @@ for (const [name, kind, skip] of peers) {
     assert.doesNotMatch(out, /secret|[0-9a-f]{64}/);
   });
 
+  test(`the doctor notices paused writes on ${name}`, { skip }, async (t) => {
+    const primary = await nodeOf(t, kind);
+    const nodes = [primary, await replicaOf(t, primary, kind)];
+    for (const { peer } of nodes) await peer.text('CLIENT', 'PAUSE', '600000', 'WRITE');
+    const { out } = await runStarling('doctor', urlOf(primary));
+    for (const { peer } of nodes) await peer.text('CLIENT', 'UNPAUSE');
+    assert.match(out, /^The deployment does not work now.*Writes fail now.*cannot apply writes/s);
+  });
+
+  test(`a Starling replica in a cluster of ${name} has the same settings`, { skip }, async (t) => {
+    const args = ['--cluster-enabled', 'yes'];
+    const [primary, replica] = [await nodeOf(t, kind, args), await nodeOf(t, starling, args)];
+    await primary.peer.text('CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
+    await replica.peer.text('CLUSTER', 'MEET', '127.0.0.1', `${primary.port}`);
+    const [id] = /\w{40}/.exec(await primary.peer.text('CLUSTER', 'MYID')) ?? assert.fail();
+    await until(async () => (await replica.peer.text('CLUSTER', 'NODES')).includes(id));
+    await replica.peer.text('CLUSTER', 'REPLICATE', id);
+    await linked(replica);
+    await until(async () => (await primary.peer.text('CLUSTER', 'NODES')).includes('slave'));
+    await until(async () => (await primary.peer.text('CLUSTER', 'INFO')).includes('state:ok'));
+    const { out } = await runStarling('doctor', urlOf(primary));
+    assert.match(out, /^The deployment accepts writes now.*\nFound 2 servers/);
+    assert.doesNotMatch(out, /\[settings|\[migration|NOT CHECKED/);
+  });
+
   test(`${name} equals its Starling replica with other encodings, until it changes`, {
     skip,
   }, async (t) => {

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { diagnose } from '../../doctor/diagnosis.ts';
 import type { Transport } from '../../doctor/node.ts';
-import { eventTitles } from '../../doctor/report.ts';
+import { conclusionOf, eventTitles } from '../../doctor/report.ts';
 import { survey } from '../../doctor/survey.ts';
 import { errorOf } from '../../replies/reply.ts';
 import { listed } from '../../replies/units.ts';
@@ -31,11 +31,12 @@ export function Doctor({ address }: { address: string }): VNode {
   );
   if (error !== undefined) return <Failure text={error} again={again} />;
   if (value === undefined) return <Loading what="the settings of all nodes" />;
-  const { findings, notChecked, predictions, summary } = value;
+  const { findings, notChecked, now, predictions, summary } = value;
   return (
     <section class="stack" aria-label="Failover check">
+      <b>{now.text}</b>
       <p class="fine">
-        {summary} {findings.length === 0 && 'No problems found.'}
+        {summary} {conclusionOf(value)}
       </p>
       <ul class="findings">
         {findings.map(({ fix, level, nodes, rule, text }) => (

@@ -1,20 +1,13 @@
 /** The doctor's report as text. */
-import { eventTitles, type Report } from '../../doctor/report.ts';
-import { counted, listed } from '../../replies/units.ts';
+import { conclusionOf, eventTitles, type Report } from '../../doctor/report.ts';
+import { listed } from '../../replies/units.ts';
 
 const namesMax = 8;
 
-export function linesOf(
-  { findings, notChecked, predictions, summary }: Report,
-  notes: readonly string[],
-): string[] {
-  const problems = findings.filter(({ level }) => level === 'bad').length;
-  const total =
-    findings.length > 0
-      ? `${counted(problems, 'problem')}, ${counted(findings.length - problems, 'warning')}.`
-      : `No problems found${notChecked.length > 0 ? ', but not everything was checked' : ''}.`;
+export function linesOf(report: Report, notes: readonly string[]): string[] {
+  const { findings, notChecked, now, predictions, summary } = report;
   const paragraphs = [
-    [summary],
+    [now.text, summary],
     ...Object.entries(eventTitles).map(([event, title]) => [
       `${title}:`,
       ...predictions
@@ -30,7 +23,7 @@ export function linesOf(
       `NOT CHECKED [${names.join(', ') || 'all rules'}] ${listed(nodes, namesMax)}`,
       `  ${reason}`,
     ]),
-    [...notes, total],
+    [...notes, conclusionOf(report)],
   ];
   return paragraphs.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])).slice(1);
 }

@@ -2,10 +2,12 @@
  * Each test makes a mistake, sees the doctor's finding, and causes the failure that it predicts.
  */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { diagnose } from '../../../src/doctor/diagnosis.ts';
 import type { Report, Rule } from '../../../src/doctor/report.ts';
 import { survey } from '../../../src/doctor/survey.ts';
+import { linesOf } from '../../../src/tools/doctor/report-text.ts';
 import { addressAt, password, Site } from './site.ts';
 
 const replica = 'replicaof 10.0.0.1 6379;';
@@ -146,6 +148,14 @@ test('a failover changes the settings that differ', async () => {
   assert.match(site.ask(2, 'SELECT 5'), /out of range/);
 });
 
+const restricted = (rule: string): string => `user default on >${password} ~* &* +@all ${rule};`;
+
+function after(site: Site, at: number | string, ...commands: readonly string[]): Site {
+  for (const command of commands) assert.doesNotMatch(site.ask(at, command), /^-/);
+  site.world.advance(3000);
+  return site;
+}
+
 const obstacles: Record<string, [() => Site, Partial<Record<Rule, RegExp>>]> = {
   'an unreachable announced port': [
     () => watched('', 'replica-announce-port 7000'),
@@ -158,6 +168,18 @@ const obstacles: Record<string, [() => Site, Partial<Record<Rule, RegExp>>]> = {
   'a quorum of 3 of 3': [
     () => watched('', '', sentinel(3)),
     { quorum: /needs 3 of 3 .*SENTINEL SET orders quorum 2/ },
+  ],
+  'a Sentinel that no longer monitors the primary': [
+    () => after(watched(), '10.0.0.3:26379', 'SENTINEL REMOVE orders'),
+    { sentinel: /^10.0.0.3:26379 It does not monitor/, quorum: /needs 2 of 3/ },
+  ],
+  'an ACL that forbids votes': [
+    () => watched('', '', sentinel() + restricted('-sentinel|is-master-down-by-addr')),
+    { sentinel: /may not run SENTINEL IS-MASTER-DOWN-BY-ADDR/, quorum: /needs 2 of 3/ },
+  ],
+  'an ACL that forbids SLAVEOF': [
+    () => watched(restricted('-slaveof'), restricted('-slaveof')),
+    { sentinel: /may not run SLAVEOF/, 'no-replica': /has no replica/ },
   ],
   'two Sentinels': [
     () => new Site(['', sentinel(1)], [replica, sentinel(1)]),
@@ -190,7 +212,7 @@ test('Sentinels that cannot reach the replica do not fail over', async () => {
 
 test('no failover is promised if CONFIG was renamed', async () => {
   const site = watched('', 'rename-command CONFIG HIDDEN');
-  assert.match(predicted(await site.doctor(1), 1), /only if Sentinel can run CONFIG/);
+  assert.match(predicted(await site.doctor(1), 1), /may take over. That was not checked/);
   site.fail(1);
   assert.match(site.ask(2, 'SET k v'), /READONLY/);
 });
@@ -359,7 +381,11 @@ test('a sound Raft group has no findings, and survives one failure but not two',
   assertFinds(await site.doctor(2), { health: /^10.0.0.1:6379 /, quorum: /2 of 3 voters/ });
   site.fail(2);
   assert.match(site.ask(3, 'SET k v'), /^-/);
-  assertFinds(await site.doctor(3), { health: /^10.0.0.2:6379 /m, quorum: /2 of 3 voters/ });
+  assertFinds(await site.doctor(3), {
+    writes: /no leader/,
+    health: /^10.0.0.2:6379 /m,
+    quorum: /2 of 3 voters/,
+  });
 });
 
 test('a Raft group stops with the zone that has its majority', async () => {
@@ -438,7 +464,107 @@ test('what the user may not read is reported as not checked', async () => {
   assert.deepEqual(report.findings, []);
   assert.match(
     report.notChecked.map(({ reason }) => reason).join(),
-    /CONFIG GET.*ACL LIST.*No Sentinel/,
+    /CONFIG GET.*ACL LIST.*SETRANGE.*No Sentinel/,
   );
   assert.match(predicted(report, 1), /not checked/);
+});
+
+for (const [make, reason] of [
+  [() => new Site('maxmemory 1'), /OOM/],
+  [() => new Site('min-replicas-to-write 1'), /NOREPLICAS/],
+  [() => new Site('repl-sync-replicas 1'), /replicas/],
+  [
+    () =>
+      after(
+        new Site('cluster-enabled yes; cluster-require-full-coverage no'),
+        1,
+        'CLUSTER ADDSLOTS 7',
+      ),
+    /no node serves/,
+  ],
+  [() => after(new Site(''), 1, 'CLIENT PAUSE 100000 WRITE'), /paused/],
+] as const) {
+  test(`the report begins with writes that fail: ${reason.source}`, async () => {
+    const report = await make().doctor(1);
+    assertFinds(report, { writes: reason });
+    assert.match(linesOf(report, [])[0], /does not work now: writes fail on 10.0.0.1:6379/);
+  });
+}
+
+test('the trial write changes nothing, even if its key exists', async () => {
+  const site = new Site('');
+  const state = () =>
+    ['rdb_changes_since_last_save', 'aof_current_size'].map((name) => site.info(1, name));
+  for (const command of ['PING', 'SET starling-doctor:0 v']) {
+    after(site, 1, command);
+    const before = state();
+    assert.equal((await site.doctor(1)).now.status, 'working');
+    assert.deepEqual(state(), before);
+  }
+});
+
+test('a replica that is behind is reported', async () => {
+  const site = new Site('', replica);
+  site.world.wire.cut(site.machine(1), site.machine(2));
+  site.ask(1, 'SET k v');
+  const report = await site.doctor(1);
+  assertFinds(report, { health: /^10.0.0.2:6379 .*seconds behind/ });
+  assert.equal(report.now.status, 'degraded');
+});
+
+test('Sentinels are in the zone of their machine', async () => {
+  const [a, b] = ['availability-zone a;', 'availability-zone b;'];
+  const site = new Site(...[a, a + replica, b + replica].map((lines) => [lines, sentinel()]));
+  assert.match(predicted(await site.doctor(1), 'zone a'), /too few Sentinels/);
+  site.fail(1, 2);
+  assert.match(site.ask(3, 'SET k v'), /READONLY/);
+  assert.equal(predicted(await watched(a, b).doctor(1), 'zone a'), 'Not checked.');
+});
+
+test('behind a port forward, the other nodes are not checked', async () => {
+  for (const site of [new Site('', replica), watched(), cluster(3), raft('abc')]) {
+    const direct = site.transport();
+    const forwarded = (address: string): string =>
+      address === 'localhost:1' ? addressAt(1) : '10.0.0.1:7000';
+    const ask: typeof direct.ask = (address, commands) => direct.ask(forwarded(address), commands);
+    const report = diagnose(await survey({ ask, pause: direct.pause }, 'localhost:1'));
+    assert.deepEqual(report.findings, []);
+    assert.match(report.notChecked.map(({ reason }) => reason).join(), /no node reports it down/);
+    assert.doesNotMatch(JSON.stringify(report.predictions), /takes over|becomes|continues/);
+  }
+});
+
+test("a replica's full disk is the first finding, and the network is not blamed", async () => {
+  const site = watched();
+  site.machine(2).disk.quotaBytes = 0;
+  const report = await after(site, 2, 'BGSAVE').doctor(1);
+  assert.match(report.findings[0].text, /RDB save failed/);
+  assert.doesNotMatch(JSON.stringify(report), /firewall|takes over/);
+});
+
+test("a password that Sentinel's open connections no longer have is reported", async () => {
+  const site = watched();
+  const change = 'CONFIG SET requirepass new-secret masterauth new-secret';
+  for (const n of [1, 2]) site.send(n, [change.split(' '), ['CONFIG', 'REWRITE']]);
+  for (const n of [1, 2, 3]) site.ask(`10.0.0.${n}:26379`, 'ACL SETUSER default >new-secret');
+  site.login = ['new-secret'];
+  assertFinds(await site.doctor(1), { sentinel: /password/ });
+  for (const n of [1, 2, 3])
+    after(site, `10.0.0.${n}:26379`, 'SENTINEL SET orders auth-pass new-secret');
+  assertFinds(await site.doctor(1), {});
+});
+
+test("the manual's users may check everything", async () => {
+  const manual = readFileSync(
+    new URL('../../../../docs/operations/doctor.md', import.meta.url),
+    'utf8',
+  );
+  const [onServers, onSentinels] = manual.match(/^user doctor .*/gm) ?? assert.fail();
+  for (const site of [
+    watched(onServers, onServers, sentinel() + onSentinels),
+    cluster(3, () => onServers),
+  ]) {
+    site.login = ['doctor', 'PASSWORD'];
+    assertFinds(await site.doctor(1), {});
+  }
 });

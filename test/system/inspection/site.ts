@@ -26,10 +26,20 @@ type At = number | string;
 
 export const addressAt = (at: At): string => (typeof at === 'number' ? `10.0.0.${at}:6379` : at);
 
+export function configFile(text: string): string {
+  const lines = [
+    ...common,
+    ...(text.startsWith('sentinel') ? [] : serverLines),
+    ...text.split(';'),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
 export class Site {
   readonly world = new World(1);
   /** The arguments of AUTH for the doctor and for `ask`. */
   login = [password];
+  replyMsMax = 30_000;
   readonly #files: readonly (readonly string[])[];
   readonly #platforms: Platform[] = [];
   readonly #operator: Platform;
@@ -64,12 +74,7 @@ export class Site {
   }
 
   configure(number: number, text: string, program = 0): void {
-    const lines = [
-      ...common,
-      ...(text.startsWith('sentinel') ? [] : serverLines),
-      ...text.split(';'),
-    ];
-    this.write(number, `/etc/${program}.conf`, `${lines.join('\n')}\n`);
+    this.write(number, `/etc/${program}.conf`, configFile(text));
   }
 
   write(number: number, path: string, text: string): void {
@@ -89,8 +94,10 @@ export class Site {
     const [host, port] = addressAt(at).split(':');
     const client = new GroupClient(this.#operator, host, Number(port));
     const wait = (isDone: () => boolean): void => {
-      this.world.runUntil(() => client.isLost || isDone(), 30_000_000);
-      if (!isDone()) throw new Error('No reply');
+      this.world.runUntil(() => client.isLost || isDone(), 1000 * this.replyMsMax);
+      if (isDone()) return;
+      client.close();
+      throw new Error('No reply');
     };
     wait(() => client.connection !== undefined);
     client.send(['AUTH', ...this.login]);
