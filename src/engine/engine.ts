@@ -145,6 +145,8 @@ export class Engine implements KeyspaceListener {
   readonly moving = new MovingKeys(this.gates);
   /** Notified before and after all data is deliberately deleted, as by FLUSHALL. */
   flushing: { begins(): void; ended(): void } | undefined;
+  /** Called when a command has succeeded without changing data, before its unit ends. */
+  unchanged: ((command: Command) => void) | undefined;
   /** Bits of the `notify-keyspace-events` directive. */
   notifyFlags = 0;
   /** The longest string that a command may create, in bytes (`proto-max-bulk-len`). */

@@ -136,8 +136,11 @@ function isBatchable(command: Command): boolean {
 /** Each command is its own unit of the stream, as it is outside a row. */
 function runAndPropagate(engine: Engine, session: Session, command: Command): void {
   const { context, stats } = engine;
-  const dirtyBefore = stats.dirty;
+  const { dirty: dirtyBefore, errorReplies } = stats;
   runOne(engine, session, command);
+  if (stats.dirty === dirtyBefore && stats.errorReplies === errorReplies) {
+    engine.unchanged?.(command);
+  }
   engine.running = undefined;
   engine.propagate(session.database, context.args, stats.dirty > dirtyBefore);
   engine.running = session;

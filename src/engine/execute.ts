@@ -163,6 +163,7 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
   if (replyBytes >= engine.logs.replyBytes) engine.logs.replied(session, command, replyBytes);
   const { commands } = stats;
   if (stats.errorReplies > stats.errorsAttributed) commands.failed[command.id]++;
+  else if (engine.unchanged !== undefined && stats.dirty === dirtyBefore) engine.unchanged(command);
   stats.errorsAttributed = stats.errorReplies;
   if (!session.isCounted) {
     // A slow command has stalled this server, wherever it came from.

@@ -93,7 +93,9 @@ export class ChangeFeed implements Feed {
   }
 
   add(stream: FeedStream): void {
-    this.#streams.push(stream);
+    // The other streams copy each command from the first, so one that skips commands stays last.
+    if (this.#streams.at(-1)?.maySkip === true) this.#streams.splice(-1, 0, stream);
+    else this.#streams.push(stream);
   }
 
   remove(stream: FeedStream): void {
@@ -175,6 +177,8 @@ interface HeldUnit {
 
 /** Buffers the feed for one consumer until the consumer takes the bytes. */
 export class FeedStream {
+  /** True if the stream may leave out commands. A feed has at most one such stream. */
+  readonly maySkip: boolean = false;
   bytes = new Uint8Array(bytesMin);
   /** Number of bytes available to the consumer. */
   length = 0;

@@ -2,7 +2,7 @@
  * Client pauses: which commands must wait, and until when. During a pause, expired keys are hidden
  * but not deleted, because deletion would change the data set.
  *
- * Pauses are requested by CLIENT PAUSE, by a shutdown, by a failover and by a late Raft snapshot.
+ * Pauses are requested by CLIENT PAUSE, a shutdown, a failover, a restart and a late Raft snapshot.
  * Each of these reasons has its own pause, and ending one pause does not end the others. A command
  * waits for every pause that applies to it.
  *
@@ -12,7 +12,7 @@
 /** `write` pauses only commands that may write or publish. */
 export type PauseScope = 'write' | 'all';
 
-export type PauseReason = 'client' | 'shutdown' | 'failover' | 'snapshot';
+export type PauseReason = 'client' | 'shutdown' | 'failover' | 'restart' | 'snapshot';
 
 interface Period {
   scope: PauseScope;

@@ -28,6 +28,10 @@ export interface Lineage {
 export interface PrimaryReport {
   readonly lineage: Lineage;
   readonly isReplica?: boolean;
+  /** True for a replica that cannot serve a sync now. */
+  readonly isLinkDown?: boolean;
+  /** For a replica: true if an operator or a failover chose its data. Redis omits this. */
+  readonly isRepointed?: boolean;
   readonly isSemiSync?: boolean;
   /** False if it has synced with another primary since its start. Redis does not report this. */
   readonly isStartupData?: boolean;
@@ -107,10 +111,13 @@ export class LineageReader {
     const { lineage } = this;
     if (lineage === undefined) return undefined;
     const fields = this.#fields;
+    const repointed = fields.get('master_repointed');
     const seconds = Number(fields.get('startup_data_seconds'));
     return {
       lineage,
       isReplica: fields.get('role') === 'slave',
+      isLinkDown: fields.get('master_link_status') === 'down',
+      ...(repointed === undefined ? {} : { isRepointed: repointed === 'yes' }),
       isSemiSync: fields.has('sync_writes_replicas'),
       ...(Number.isSafeInteger(seconds) ? { isStartupData: seconds >= 0 } : {}),
       startup: startupOf(fields, lineage),

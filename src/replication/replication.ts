@@ -21,6 +21,7 @@ import type { Lineage } from './lineage.ts';
 import { DivergenceState } from './lost-writes/divergence-state.ts';
 import { Ledger } from './lost-writes/ledger.ts';
 import type { StreamPosition } from './lost-writes/lost-writes.ts';
+import { FirstWrites } from './primary/first-writes.ts';
 import { Handover } from './primary/handover.ts';
 import { StreamProducer } from './primary/producer.ts';
 import { Replicas } from './primary/replicas.ts';
@@ -65,6 +66,7 @@ export class Replication {
   readonly divergence: DivergenceState;
   readonly restart: Restart;
   readonly startupData: StartupData;
+  readonly firstWrites: FirstWrites;
   readonly rollback: RollbackGuard;
   /** How often this server has found that its primary was rolled back. */
   primaryRollbacks = 0;
@@ -83,6 +85,7 @@ export class Replication {
     this.#server = server;
     const { config, engine } = server;
     this.history = new History(server.randomId());
+    this.firstWrites = new FirstWrites(server);
     this.producer = new StreamProducer(server, this);
     this.replicas = new Replicas(server, this);
     this.waits = new Waits(server, this);
@@ -142,8 +145,10 @@ export class Replication {
     const resumed = { canResume: source !== undefined, startsWithFile: source === 'rdb' };
     this.rollback.loaded();
     this.startupData.loaded();
-    if (primary === undefined) this.restart.startedAsPrimary();
-    else this.#connectTo({ ...primary, ...resumed });
+    if (primary === undefined) {
+      this.restart.startedAsPrimary();
+      this.firstWrites.begin(this.startupData.source);
+    } else this.#connectTo({ ...primary, ...resumed });
     // Semi-synchronous writes need the stream anyway. This way it includes the first write.
     if (this.syncWrites.state !== 'off') this.producer.ensureBacklog();
     // The loaded AOF may not be on disk yet. With this write pending, no ACK claims that it is.
@@ -195,6 +200,7 @@ export class Replication {
   #change({ effects, role }: Transition<PrimaryLink>): void {
     this.#role = role;
     for (const effect of effects) performRoleEffect(this.#server, effect);
+    if (role.is !== 'primary') this.firstWrites.end();
     const hasStream = producesStream(role) && this.history.backlog !== undefined;
     assert(this.producer.isSubscribed === hasStream, 'role: only a producer feeds the stream');
   }
@@ -272,6 +278,8 @@ export class Replication {
     if (unsaved !== undefined) return unsaved;
     // If the load is interrupted, a sync with another primary must not report these writes again.
     this.ledger.settle();
+    this.firstWrites.early.discard();
+    this.firstWrites.early.isIncomplete = false;
     link?.disown();
     this.dataSource = 'none';
     this.#server.engine.keyspace.ownKeys?.clear();
@@ -466,6 +474,7 @@ export class Replication {
     this.link?.poll();
     this.restart.updateResumePoint();
     this.checkFollowed();
+    this.firstWrites.tick(this.startupData.isSettled);
     const nowUs = this.#server.engine.monotonicUs();
     if (nowUs < this.#nextSecondUs) return;
     this.#nextSecondUs = nowUs + secondUs - 1;

@@ -65,7 +65,9 @@ export interface Verdict {
 
 export function judgeRestart(facts: RollbackCase): Verdict {
   const { data, earlier, isSemiSync, policy, primary } = facts;
-  const isSuspect = hasClaim(facts) && hasRestarted(facts);
+  // The file that FLUSHALL saves may have an offset from before that command.
+  const areBothEmpty = data.isEmpty && primary.startup?.isEmpty === true;
+  const isSuspect = hasClaim(facts) && hasRestarted(facts) && !areBothEmpty;
   if (!isSuspect || shortfallOf(data, primary.lineage) === undefined) {
     return { finding: 'none', response: 'follow' };
   }
@@ -93,10 +95,13 @@ function hasClaim(facts: RollbackCase): boolean {
   return primary.startup?.source === 'none' && isRolledBack(facts) && mayDisplace(facts);
 }
 
-function hasRestarted({ data, primary }: RollbackCase): boolean {
+function hasRestarted({ data, policy, primary }: RollbackCase): boolean {
   const { id, offset } = data.lineage;
-  const { isReplica, isStartupData, lineage } = primary;
-  if (isReplica === true || lineage.id === id) return false;
+  const { isReplica, isRepointed, isStartupData, lineage } = primary;
+  if (lineage.id === id) return false;
+  // In a chain, a loss that nobody chose comes from a restart further up.
+  if (isRepointed !== undefined) return !isRepointed;
+  if (isReplica === true && policy !== 'refuse') return false;
   // Redis also takes a new ID when it frees its backlog, but it then keeps its offset.
   return isStartupData ?? (lineage.secondId === id || lineage.offset < Math.max(1, offset));
 }

@@ -17,6 +17,8 @@ export interface StartupReport {
   /** `own`: files that the server wrote itself. `other`: files that it cannot tell are its own. */
   readonly source: 'none' | 'own' | 'other';
   readonly position: DataPosition | undefined;
+  /** True if the primary is known to have loaded no keys and no functions. */
+  readonly isEmpty?: boolean;
   /** True if the primary has acknowledged writes that a failover would lose. */
   readonly hasNewWrites: boolean;
 }
@@ -27,11 +29,12 @@ const inferredSecondsMax = 60;
 /** `report` is undefined if the primary has synced with another one since its start. */
 export function startupInfo(report: StartupReport | undefined): InfoField[] {
   if (report === undefined) return [['startup_data_seconds', -1]];
-  const { hasNewWrites, position, seconds, source } = report;
+  const { hasNewWrites, isEmpty, position, seconds, source } = report;
   return [
     ['startup_data_seconds', seconds],
     ['startup_data_source', source],
     ['startup_data_position', position === undefined ? '' : formatDataPosition(position)],
+    ['startup_data_empty', isEmpty === true ? 'yes' : 'no'],
     ['startup_data_changed', hasNewWrites ? 'yes' : 'no'],
   ];
 }
@@ -41,14 +44,16 @@ export function startupOf(
   fields: ReadonlyMap<string, string>,
   lineage: Lineage,
 ): StartupReport | undefined {
-  // A Raft member gets its data from its group, so an empty start shows no loss.
-  if (fields.get('raft_enabled') === '1') return undefined;
+  // A Raft member or a replica gets its data from others, so an empty start shows no loss.
+  if (fields.get('raft_enabled') === '1' || fields.get('role') === 'slave') return undefined;
   const source = fields.get('startup_data_source');
   const seconds = Number(fields.get('startup_data_seconds') ?? fields.get('uptime_in_seconds'));
   if (!(seconds >= 0)) return undefined;
   if (source === 'none' || source === 'own' || source === 'other') {
     const position = parseDataPosition(fields.get('startup_data_position') ?? '');
-    return { hasNewWrites: fields.get('startup_data_changed') !== 'no', position, seconds, source };
+    const hasNewWrites = fields.get('startup_data_changed') !== 'no';
+    const isEmpty = fields.get('startup_data_empty') === 'yes';
+    return { hasNewWrites, isEmpty, position, seconds, source };
   }
   const { ancestors = [], secondId, secondOffset } = lineage;
   if (secondId !== noId) {

@@ -67,9 +67,10 @@ export const pauseGate: Gate = {
   stop(engine, session, command) {
     const { blocking, context, pause } = engine;
     // PUBLISH on a replica is not propagated, so a write pause lets it run. If PUBLISH had to wait
-    // during a failover, Sentinels would mark the server as down.
-    const staysHere = command.group === 'pubsub' && engine.role?.primary !== undefined;
-    const propagating = staysHere ? write : write | mayReplicate;
+    // during a failover, Sentinels would mark the server as down. The same holds after a restart.
+    const mayPublish =
+      engine.role?.primary !== undefined || pause.strongest(context.nowMs)?.reason === 'restart';
+    const propagating = command.group === 'pubsub' && mayPublish ? write : write | mayReplicate;
     const propagates = (flagsWithin(engine, session, command) & propagating) !== 0;
     if (session.isMonitor || !pause.holdsCommand(context.nowMs, propagates)) return undefined;
     blocking.postpone(session, command, context.args);

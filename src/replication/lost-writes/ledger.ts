@@ -186,7 +186,8 @@ export class Ledger {
    * replica that resumes at offset 0 has nothing to lose, but must learn where its old ID ends.
    */
   get asksLineage(): boolean {
-    return this.#replication.history.offset > 0 || this.#hasBeenReplica || this.#isFromLog;
+    const { history, startupData } = this.#replication;
+    return history.offset > 0 || startupData.isDisplaced || this.#hasBeenReplica || this.#isFromLog;
   }
 
   /**
@@ -204,7 +205,7 @@ export class Ledger {
   prepare(theirs: Lineage | undefined, isDiskless: boolean): string | undefined {
     this.cancel();
     this.#saveUnsavedFiles();
-    const lost = this.#fromLog(theirs) ?? this.#fromBacklog(theirs);
+    const lost = this.#fromLog(theirs) ?? this.#withEarlyWrites(theirs);
     this.#lost = lost;
     if (lost === undefined || lost.commands === 0) return undefined;
     const { disk, path } = this.#server.directory;
@@ -322,6 +323,21 @@ export class Ledger {
       );
     }
     return lost;
+  }
+
+  /** A primary that has synced from this server has the writes that preceded the backlog. */
+  #withEarlyWrites(theirs: Lineage | undefined): LostWrites | undefined {
+    const { firstWrites, id, startupData } = this.#replication;
+    const later = this.#fromBacklog(theirs);
+    if (!startupData.isDisplaced || this.#settledOffset !== undefined) return later;
+    if (theirs !== undefined && endOf(theirs, id) !== undefined) return later;
+    if (firstWrites.early.isIncomplete) {
+      this.#warn(
+        'Lost writes: any writes between the restart and the first contact with a replica cannot ' +
+          'be recovered, because they were too large or the replica came too late.',
+      );
+    }
+    return firstWrites.early.before(later);
   }
 
   #fromBacklog(theirs: Lineage | undefined): LostWrites | undefined {

@@ -6,7 +6,7 @@
  *   changes ──▶ `stream` ──▶ at the end of the turn: backlog ──▶ replicas
  *
  * (1) A primary without a backlog does not encode its writes, so replication costs nothing until
- *     the first replica connects.
+ *     the first replica connects. `first-writes.ts` is the exception.
  * (2) The backlog receives only whole units, in the order in which they were produced.
  * (3) A replica or a follower never adds its own commands to the stream.
  */
@@ -180,6 +180,7 @@ export class StreamProducer {
   ensureBacklog(): void {
     const { backlogBytes, history, ledger } = this.#replication;
     if (history.backlog !== undefined) return;
+    this.#replication.firstWrites.early.end();
     history.begin(this.#server.randomId(), backlogBytes);
     ledger.begins();
     this.updateSubscription();

@@ -12,9 +12,8 @@
  *     nothing.
  */
 
-import type { LogTopic, RoleGuard } from '../../engine/engine.ts';
+import type { RoleGuard } from '../../engine/engine.ts';
 import type { Session } from '../../engine/session.ts';
-import { BaseCommands } from '../../persistence/aof/base-commands.ts';
 import { surveyAof } from '../../persistence/file-survey.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';
@@ -33,7 +32,6 @@ const retentionUs = 120 * secondUs;
 /** The most that the ledger examines. */
 const retainedBytesMax = 64 * 1024 * 1024;
 const replicasMax = 128;
-const earlyBytesMax = 16 * 1024 * 1024;
 
 export class StartupData {
   /** True if a failover has made this server a replica. */
@@ -60,7 +58,7 @@ export class StartupData {
 
   loaded(): void {
     this.#sinceUs = this.#nowUs;
-    this.#wasEmpty = this.#server.engine.keyspace.databases.every(({ size }) => size === 0);
+    this.#wasEmpty = this.#replication.isEmpty;
     const { origin } = this.#replication.restart;
     const fromRedis = origin.isKnown ? `${origin.id}:${origin.offset}` : '';
     const position = parseDataPosition(this.#server.loading.position || fromRedis);
@@ -91,12 +89,22 @@ export class StartupData {
     return { changes: this.#server.engine.stats.changes, acknowledged: confirmed + unconfirmed };
   }
 
+  get source(): StartupReport['source'] {
+    return this.#loaded.source;
+  }
+
+  /** True if no replica disputes the data, and it is too late for a failover. */
+  get isSettled(): boolean {
+    if (this.#sinceUs === undefined) return true;
+    return !this.wasRolledBack && !this.isDisputed && this.seconds >= failoverWindowSeconds;
+  }
+
   /** Undefined if the data has been superseded. */
   get report(): StartupReport | undefined {
     if (this.#sinceUs === undefined) return undefined;
     const counted = this.#replication.syncWrites.state === 'off' ? 'changes' : 'acknowledged';
     const hasNewWrites = this.#writes[counted] !== this.#before[counted];
-    return { ...this.#loaded, hasNewWrites, seconds: this.seconds };
+    return { ...this.#loaded, hasNewWrites, isEmpty: this.#wasEmpty, seconds: this.seconds };
   }
 
   /** Called before a full sync. Some restores look like a crash, and must not lose their file. */
@@ -150,6 +158,11 @@ export class StartupData {
     return this.#nowUs < untilUs && this.seconds < failoverWindowSeconds;
   }
 
+  /** True if a replica has reported a rollback, or a failover has followed the restart closely. */
+  get isDisplaced(): boolean {
+    return this.#reportedUs !== undefined || (this.wasReplaced && !this.isSettled);
+  }
+
   /** See (3). */
   get isDisputed(): boolean {
     const reportedUs = this.#reportedUs;
@@ -169,6 +182,7 @@ export class StartupData {
   /** Called when a replica begins to sync. */
   syncRequested(session: Session): void {
     if (this.#requestsUs.delete(this.#nameOf(session))) this.#replication.updateGuard();
+    this.#replication.firstWrites.accepted();
   }
 
   /** Identifies a replica across its connections. */
@@ -183,7 +197,8 @@ export class StartupData {
     const replication = this.#replication;
     if (this.#sinceUs === undefined || replication.role.is !== 'primary') return;
     if (this.#reportedUs === undefined) {
-      this.#warn(
+      this.#server.log.write(
+        'warning',
         'Primary rolled back: a replica has writes that this server lacks since its restart. ' +
           'The replica keeps its data; see its log.',
       );
@@ -200,44 +215,11 @@ export class StartupData {
       replication.replicas.disconnectAll();
       this.#before = this.#writes;
     }
-    if (replication.history.backlog === undefined) {
-      replication.producer.ensureBacklog();
-      if (this.#wasEmpty) this.#recordEarlyWrites();
-    }
+    replication.producer.ensureBacklog();
+    replication.firstWrites.recordDeletions();
     replication.replicas.noneSinceMs = this.#server.engine.keyspace.nowMs;
     replication.updateGuard();
-  }
-
-  /**
-   * The writes so far were not encoded, because there was no backlog. After an empty start they
-   * are the whole data set, so the new stream begins with commands that recreate it.
-   */
-  #recordEarlyWrites(): void {
-    const { arena, databases } = this.#server.engine.keyspace;
-    const pieces: Uint8Array[] = [];
-    let length = 0;
-    const sink = {
-      write(bytes: Uint8Array, start: number, end: number): void {
-        length += end - start;
-        if (length <= earlyBytesMax) pieces.push(Uint8Array.from(bytes.subarray(start, end)));
-      },
-    };
-    const commands = new BaseCommands(arena, sink, { stampSeconds: 0 });
-    commands.begin(databases.filter(({ size }) => size > 0).map(({ roots }) => roots));
-    while (length <= earlyBytesMax && !commands.step(1));
-    if (length > earlyBytesMax) {
-      this.#warn(
-        'Lost writes: the keys written since the restart are too large for a ledger.',
-        'lostWrites',
-      );
-      return;
-    }
-    for (const piece of pieces) this.#replication.producer.inject(piece);
-    if (length > 0) this.#replication.history.wrote();
-  }
-
-  #warn(line: string, topic?: LogTopic): void {
-    this.#server.log.write('warning', line, topic);
+    if (this.awaitsFailover) replication.firstWrites.release();
   }
 
   get #nowUs(): number {

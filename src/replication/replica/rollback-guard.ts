@@ -38,6 +38,8 @@ type Ruling = Verdict & { readonly atUs: number; readonly sinceUs: number };
 export class RollbackGuard {
   /** True if the primary's writes were semi-synchronous. A restart can lose that setting too. */
   confirmsWrites = false;
+  /** True if an operator or a failover, here or further up a chain, chose this server's data. */
+  isRepointed = false;
   readonly #server: ReplicationHost;
   #claim: RollbackCase['claim'] = 'none';
   #ruling: Ruling | undefined;
@@ -92,6 +94,8 @@ export class RollbackGuard {
   primaryChanged(cause: 'operator' | 'failover'): void {
     this.#ruling = undefined;
     this.#linkedUs = Number.NEGATIVE_INFINITY;
+    // REPLICAOF on a server that has just restarted only repeats its configuration.
+    this.isRepointed ||= cause === 'failover' || this.#claim === 'live';
     if (cause === 'failover') {
       if (countSentinels(this.#server.engine) > 0) this.#reconfiguredUs = this.#nowUs;
       return;
@@ -110,6 +114,13 @@ export class RollbackGuard {
   judge(report: PrimaryReport, address: string): RollbackState | undefined {
     const facts = this.#caseOf(report);
     const verdict = judgeRestart(facts);
+    // Its data proves nothing before it has synced, but it might finish before our PSYNC arrives.
+    if (report.isLinkDown === true && verdict.finding !== 'none') {
+      return verdict.response === 'follow' ? undefined : 'refused';
+    }
+    if (facts.claim === 'live' && this.shortfallOf(report.lineage) !== undefined) {
+      this.isRepointed = verdict.finding === 'none';
+    }
     const last = this.#ruling;
     const atUs = this.#nowUs;
     const isSame = last?.finding === verdict.finding;

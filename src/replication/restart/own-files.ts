@@ -29,6 +29,8 @@ const recordPattern =
 const recordBytesMax = 256;
 
 export class OwnFiles {
+  /** False if the server was told to start empty. */
+  isSurveyed = false;
   /** What was there at start-up. */
   found: { readonly rdb: FileOrigin; readonly aof: FileOrigin } = { rdb: 'none', aof: 'none' };
   /** How the previous run ended, if that is recorded. */
@@ -59,6 +61,7 @@ export class OwnFiles {
     const [, rdb, aof, sentinels = 0, replicas = 0, end, createdMs = '0'] =
       recordPattern.exec(this.#text) ?? [];
     const isCopy = createdMs !== '0' && Number(createdMs) !== this.#createdMs;
+    this.isSurveyed = true;
     this.sentinels = Number(sentinels);
     this.replicas = Number(replicas);
     this.lastEnd = isCopy ? undefined : (end as RunEnd | undefined);

@@ -11,6 +11,7 @@ const pauseReasons: Readonly<Record<PauseReason, string>> = {
   client: 'client_pause',
   shutdown: 'shutdown_in_progress',
   failover: 'failover_in_progress',
+  restart: 'waiting_for_replicas',
   snapshot: 'raft_snapshot_late',
 };
 

@@ -67,6 +67,7 @@ function linkFields({ config, engine, replication }: Server, link: PrimaryLink):
     );
   }
   if (link.rollback.state !== undefined) fields.push(['master_rollback', link.rollback.state]);
+  fields.push(['master_repointed', link.rollback.isRepointed ? 'yes' : 'no']);
   const priority = config.integer('replica-priority');
   // A replica that must not be promoted reports priority 0, which Sentinels never select.
   if (replication.isPromotable) fields.push(['slave_priority', priority]);

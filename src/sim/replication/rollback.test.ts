@@ -102,6 +102,7 @@ for (const from of ['empty', 'older'] as const) {
 for (const [flush, source] of [
   [['FLUSHALL'], 'rdb'],
   [['EVAL', "return redis.call('FLUSHALL')", '0'], undefined],
+  [['EVAL', "redis.call('SET', 'k', 1) return redis.call('FLUSHALL')", '0'], undefined],
 ] as const) {
   test(`a restart from the file that ${flush.join(' ')} saves is no rollback`, () => {
     const { ask, primary, restart, shard, state } = pairOf('empty', semiSync);
@@ -112,6 +113,64 @@ for (const [flush, source] of [
     restart();
     assert.deepEqual(state(), { ...untroubled, keys: 0 });
     assert.equal(shard.server(primary).replication.restart.source, source);
+  });
+}
+
+test('a promoted replica that restarts from its FLUSHALL file was not rolled back', () => {
+  const { ask, primary, replica, shard } = pairOf('empty', refuse, ['save', '3600 1']);
+  ask(primary, 'FLUSHALL');
+  shard.advance(100);
+  shard.promote(replica);
+  shard.replicateFrom(primary, replica);
+  shard.advance(3000);
+  replica.stop();
+  shard.boot(replica);
+  shard.advance(3000);
+  assert.ok(shard.isLinked(primary));
+  assert.equal(shard.server(primary).replication.primaryRollbacks, 0);
+});
+
+for (const restarted of ['first', 'second', 'both']) {
+  test(`the third server of a chain refuses to lose data (restarted: ${restarted})`, () => {
+    const { ask, primary, replica, restart, shard } = pairOf('empty');
+    const third = shard.world.addMachine('third');
+    shard.boot(third, [`replicaof ${replica.address}`, String(serverPort)], refuse);
+    shard.advance(3000);
+    if (restarted !== 'first') replica.stop();
+    if (restarted !== 'second') restart();
+    if (restarted !== 'first') {
+      const upstream = [`replicaof ${primary.address}`, String(serverPort)] as const;
+      shard.boot(replica, upstream, ['dbfilename', 'new.rdb']);
+    }
+    shard.advance(5000);
+    assert.equal(ask(third, 'DBSIZE'), 2);
+    assert.equal(shard.isLinked(third), restarted === 'second');
+    assert.equal(shard.server(third).replication.primaryRollbacks, Number(restarted !== 'second'));
+  });
+}
+
+for (const isTooLarge of [false, true]) {
+  test(`an empty primary's ledger has its first writes (too large: ${isTooLarge})`, () => {
+    const { ask, primary, replica, restart, shard } = pairOf('empty', refuse);
+    replica.pause();
+    restart();
+    const client = shard.connect(primary);
+    for (const line of ['MULTI', 'INCR later', 'DEL saved', 'HDEL later wrongtype', 'EXEC']) {
+      asked(shard, client, ...line.split(' '));
+    }
+    if (isTooLarge) ask(primary, 'EVAL', "redis.call('SET', 'k', string.rep('x', 2^24))", '0');
+    replica.resume();
+    shard.advance(2000);
+    ask(primary, 'INCR', 'later');
+    shard.promote(replica);
+    shard.replicateFrom(primary, replica);
+    shard.until('the former primary syncs', () => shard.isLinked(primary));
+    const ledger = copyOn(shard, primary);
+    const commands = ledger.match(/MULTI|INCR|H?DEL|EXEC/g)?.join(' ');
+    assert.equal(commands, isTooLarge ? 'INCR' : 'MULTI INCR DEL EXEC INCR');
+    assert.equal(primary.lines.join().includes('too large'), isTooLarge);
+    const replay = () => ask(replica, 'REPLICATION', 'REPLAY', 'ALL', ledger);
+    assert.deepEqual([replay(), replay()], [isTooLarge ? 1 : 3, 0]);
   });
 }
 

@@ -49,17 +49,36 @@ for (const from of ['empty', 'older'] as const) {
       send(group, old, 'SET', 'last', '1');
       for (const { machine } of [behind, best]) machine.pause();
       restart(group, old);
+      group.advance(3000);
       send(group, old, 'SET', 'before-the-replicas', '1');
+      send(group, old, 'DEL', 'later');
       for (const { machine } of [behind, best]) machine.resume();
       group.until(() => old.server?.replication.startupData.awaitsFailover === true);
       send(group, old, 'SET', 'after-the-replicas', '1');
       awaitSuccessor(group, old, 10_000);
       assert.equal(group.primary, best);
       assert.deepEqual(keysOf(group), [3, 3, 3]);
-      assert.match(old.ledger, /before-the-replicas/);
+      assert.match(old.ledger, /before-the-replicas.*DEL.*later/s);
       assert.doesNotMatch(old.ledger, /after-the-replicas/, 'the write was refused');
     });
   }
+}
+
+for (const isLost of [true, false]) {
+  test(`the first writes wait until the replicas have decided (data lost: ${isLost})`, () => {
+    const group = groupOf(3, 'older');
+    const [old, ...replicas] = group.servers;
+    if (!isLost) send(group, old, 'SAVE');
+    for (const { machine } of replicas) machine.pause();
+    restart(group, old);
+    send(group, old, 'DEL', 'saved');
+    assert.equal(keysOf(group)[0], isLost ? 1 : 2);
+    for (const { machine } of replicas) machine.resume();
+    group.advance(1500);
+    if (isLost) awaitSuccessor(group, old, 10_000);
+    assert.equal(keysOf(group)[0], isLost ? 2 : 1);
+    assert.equal(old.ledger, '');
+  });
 }
 
 test('a replica that has followed the empty primary is not promoted, despite its priority', () => {

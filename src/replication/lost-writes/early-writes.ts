@@ -1,0 +1,114 @@
+/**
+ * Records the first writes of a primary that has started without a backlog. The primary may have
+ * replicas that it does not know of. If one of them replaces it, these writes begin its ledger.
+ *
+ * (1) The record ends where the replication stream begins, and no replica receives it.
+ * (2) The record is given up before it exceeds `bytesMax`.
+ */
+import type { Args } from '../../engine/args.ts';
+import { type FeedPart, FeedStream } from '../../engine/feed.ts';
+import type { ReplicationHost } from '../host.ts';
+import { Collector, type LostWrites } from './lost-writes.ts';
+import { RequestReader } from './request-reader.ts';
+
+/** Leaves room for framing in a buffer of 16 MiB. */
+const bytesMax = 16_000_000;
+
+export class EarlyWrites {
+  /** True if there may be writes that are in neither this record nor the replication stream. */
+  isIncomplete = false;
+  readonly #server: ReplicationHost;
+  #stream: BoundedStream | undefined;
+  #isRecording = false;
+  #id: string | undefined;
+
+  constructor(server: ReplicationHost) {
+    this.#server = server;
+  }
+
+  get isFull(): boolean {
+    return this.#stream?.isFull === true;
+  }
+
+  begin(): void {
+    this.#stream = new BoundedStream(this.#server.engine.keyspace);
+    this.#isRecording = true;
+    this.#server.feed.add(this.#stream);
+    this.#server.feedChanged();
+  }
+
+  /** Records a command that is not propagated. */
+  add(database: number, args: Args): void {
+    if (this.#isRecording) this.#stream?.add(database, args);
+  }
+
+  /** See (1). */
+  end(): void {
+    if (this.#stream === undefined || !this.#isRecording) return;
+    this.#isRecording = false;
+    this.#stream.unitEnds(true);
+    this.#server.feed.remove(this.#stream);
+    this.#server.feedChanged();
+    if (this.isFull) this.discard();
+  }
+
+  discard(): void {
+    if (this.#stream === undefined) return;
+    this.isIncomplete ||= this.#isRecording || this.#stream.length > 0 || this.isFull;
+    this.end();
+    this.#server.engine.keyspace.arena.droppedBytes += this.#stream?.length ?? 0;
+    this.#stream = undefined;
+  }
+
+  /** Returns the recorded writes followed by `later`, the writes of the replication stream. */
+  before(later: LostWrites | undefined): LostWrites | undefined {
+    if (this.#stream === undefined || this.#stream.length === 0) return later;
+    this.#id ??= this.#server.randomId();
+    const id = this.#id;
+    const collector = new Collector(this.#server.engine.registry, 0);
+    const request = new RequestReader(this.#stream.bytes.subarray(0, this.#stream.length));
+    while (request.next()) collector.pass(request, true, { id, offset: request.end });
+    const { commands, positions, text } = collector.result;
+    return {
+      ...(later ?? { divergedAt: 0, divergedId: id, firstOffset: 0, endOffset: 0 }),
+      commands: commands + (later?.commands ?? 0),
+      positions: positions + (later?.positions ?? ''),
+      text: text + (later?.text ?? ''),
+    };
+  }
+}
+
+class BoundedStream extends FeedStream {
+  override takesMessages = true;
+  override readonly maySkip = true;
+  isFull = false;
+  /** What busy scripts have moved out of the buffer. */
+  #suspendedBytes = 0;
+
+  override add(database: number, args: Args): void {
+    let size = 0;
+    for (let i = 0; i < args.count; i++) size += args.length(i);
+    if (this.#fits(size)) super.add(database, args);
+  }
+
+  override addParts(database: number, parts: readonly FeedPart[]): void {
+    let size = 0;
+    for (const part of parts) size += typeof part === 'number' ? 0 : part.length;
+    if (this.#fits(size)) super.addParts(database, parts);
+  }
+
+  override addEncoded(database: number, source: Uint8Array, start: number, end: number): void {
+    if (this.#fits(end - start)) super.addEncoded(database, source, start, end);
+  }
+
+  override holdUnit(): void {
+    const { length } = this;
+    super.holdUnit();
+    this.#suspendedBytes += length - this.length;
+  }
+
+  #fits(size: number): boolean {
+    this.isFull ||= this.length + this.#suspendedBytes + size > bytesMax;
+    return !this.isFull;
+  }
+}
