@@ -1,12 +1,12 @@
 /** A primary is killed and restarted with less data, in deployments that include Redis. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execSync, spawn } from 'node:child_process';
+import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { freePort } from '../system/ports.ts';
-import { scratchDirectory } from '../system/program.ts';
+import { Client, scratchDirectory } from '../system/program.ts';
 import { until } from '../until.ts';
 import { info, linked, type Node, nodeOf, replicateFrom } from './nodes.ts';
 import { Peer, starling } from './peer.ts';
@@ -29,10 +29,18 @@ function hasKeys(node: Node, count: number): Promise<unknown> {
 }
 
 async function restarted(t: TestContext, node: Node, args: readonly string[] = []): Promise<Node> {
-  const { kind, peer, port } = node;
+  await kill(node);
+  return started(t, node, args);
+}
+
+async function kill({ peer }: Node): Promise<void> {
   peer.kill();
   await peer.end();
-  rmSync(join(peer.directory, 'socket'));
+}
+
+async function started(t: TestContext, node: Node, args: readonly string[] = []): Promise<Node> {
+  const { kind, peer, port } = node;
+  rmSync(join(peer.directory, 'socket'), { force: true });
   const all = [
     '--port',
     `${port}`,
@@ -61,9 +69,11 @@ async function watch(
   const child = spawn(command[0], [...command.slice(1), file], { cwd: directory });
   t.after(() => child.kill('SIGKILL'));
   const sentinel = await Peer.of(command[0], child, directory);
-  // On a loaded host, TILT mode or one aborted attempt would outlast the replica's wait.
-  await sentinel.text('SENTINEL', 'DEBUG', 'tilt-trigger', '600000');
-  await sentinel.text('SENTINEL', 'SET', 'ours', 'failover-timeout', '10000');
+  if (command !== ownSentinel) {
+    // On a loaded host, TILT mode or an aborted attempt of Redis would outlast the replica's wait.
+    await sentinel.text('SENTINEL', 'DEBUG', 'tilt-trigger', '600000');
+    await sentinel.text('SENTINEL', 'SET', 'ours', 'failover-timeout', '10000');
+  }
   await until('the Sentinel has reached the replica', async () => {
     const [raw] = await sentinel.run(['SENTINEL', 'REPLICAS', 'ours']);
     return raw.includes('master-link-status\r\n$2\r\nok');
@@ -137,6 +147,113 @@ describe('a primary that restarts with less data', { concurrency: 2 }, () => {
     await replica.peer.text('CONFIG', 'SET', 'replica-on-rollback', 'auto');
     await hasKeys(replica, 1);
     assert.equal(await info(replica, 'primary_rollbacks'), '1');
+  });
+});
+
+describe('the evidence of a restart', { concurrency: 2 }, () => {
+  const shell = ({ peer }: Node, line: string) =>
+    execSync(line, { cwd: peer.directory, encoding: 'latin1' });
+
+  async function watchedPair(t: TestContext, quorum = 1): Promise<[Node, Node]> {
+    const [primary, replica] = await Promise.all([nodeOf(t, starling), nodeOf(t, starling)]);
+    await replicateFrom(replica, primary);
+    await fill(primary, replica, 'older');
+    await watch(t, ownSentinel, [`sentinel monitor ours 127.0.0.1 ${primary.port} ${quorum}`]);
+    return [primary, replica];
+  }
+
+  test('chown, chmod and a hard link are no restore, and the loaded file is kept', async (t) => {
+    const [primary, replica] = await watchedPair(t);
+    await kill(primary);
+    shell(primary, 'chown -R $(id -u) . && chmod -R g+w . && ln dump.rdb link');
+    const old = await started(t, primary);
+    await isReplaced(old, replica);
+    await linked(old);
+    assert.equal(shell(old, 'cat dump.rdb.previous-*'), shell(old, 'cat link'));
+  });
+
+  test('SHUTDOWN NOSAVE restores a file that nothing has touched', async (t) => {
+    const [primary, replica] = await watchedPair(t);
+    const client = await Client.connect(t, primary.port);
+    await assert.rejects(client.run('SHUTDOWN', 'NOSAVE'));
+    await started(t, primary);
+    await hasKeys(replica, 1);
+  });
+
+  test('a copy of the whole directory is a restore', async (t) => {
+    const [primary, replica] = await watchedPair(t);
+    if (statSync(primary.peer.directory).birthtimeMs === 0) return t.skip('no creation times');
+    shell(primary, 'mkdir backup && cp -p dump.rdb .dump.rdb.own backup');
+    await primary.peer.end();
+    shell(primary, 'cp -pR backup/. .');
+    await started(t, primary);
+    await hasKeys(replica, 1);
+  });
+
+  test('without a quorum, the primary takes writes while the replica still waits', async (t) => {
+    const [primary, replica] = await watchedPair(t, 2);
+    const { peer } = await restarted(t, primary);
+    await until(async () => (await replica.peer.text('CLIENT', 'LIST')).includes('-noquorum'));
+    await until(async () => (await peer.text('MSET', 'a', '1', 'b', '1')) === 'OK');
+    assert.match(await info(replica, 'db0'), /^keys=2,/);
+    await hasKeys(replica, 3);
+  });
+
+  test('a DEL that reaches an empty primary before its replica is in the ledger', async (t) => {
+    const primary = await nodeOf(t, starling);
+    const replica = await nodeOf(t, starling, ['--replica-on-rollback', 'refuse']);
+    await replicateFrom(replica, primary);
+    await fill(primary, replica, 'empty');
+    await replica.peer.text('CONFIG', 'SET', 'masterauth', 'wrong');
+    const empty = await restarted(t, primary);
+    assert.equal(await empty.peer.text('DEL', 'saved'), '0');
+    await replica.peer.text('CONFIG', 'SET', 'masterauth', '');
+    await until(async () => (await info(empty, 'repl_backlog_active')) === '1');
+    await replica.peer.text('REPLICAOF', 'NO', 'ONE');
+    await replicateFrom(empty, replica);
+    await replica.peer.text('REPLICATION', 'REPLAY', 'ALL', shell(empty, 'cat lost-writes-*'));
+    assert.equal(await replica.peer.text('EXISTS', 'saved'), '0');
+  });
+
+  test('the end of a chain keeps its data if the servers above restart empty', async (t) => {
+    const args = ['--replica-on-rollback', 'refuse', '--repl-diskless-load', 'swapdb'];
+    const [first, second, third] = await Promise.all(
+      [1, 2, 3].map(() => nodeOf(t, starling, args)),
+    );
+    await replicateFrom(second, first);
+    await replicateFrom(third, second);
+    await fill(first, third, 'empty');
+    await kill(second);
+    await restarted(t, first, args);
+    await started(t, second, [...args, '--replicaof', '127.0.0.1', `${first.port}`]);
+    await until(async () => (await info(third, 'master_rollback')) === 'refused');
+    assert.match(await info(third, 'db0'), /^keys=2,/);
+  });
+
+  for (const [release, kind] of Object.entries({
+    '0.3.0': process.env.STARLING_RELEASED_0_3,
+    'the last release': process.env.STARLING_RELEASED,
+  })) {
+    test(`an AOF that CONFIG SET enabled in ${release} is loaded`, { skip: !kind }, async (t) => {
+      for (const command of ['PING', 'SAVE']) {
+        const node = await nodeOf(t, kind ?? '');
+        await node.peer.run([command], ['CONFIG', 'SET', 'appendonly', 'yes'], ['SET', 'k', '1']);
+        await node.peer.end();
+        shell(node, 'chown -R $(id -u) .');
+        const { peer } = await started(t, { ...node, kind: starling });
+        assert.equal(await peer.text('DBSIZE'), '1');
+      }
+    });
+  }
+
+  test('a restored AOF wins over the RDB file of a run without the AOF', async (t) => {
+    const node = await nodeOf(t, starling, ['--appendonly', 'yes']);
+    await node.peer.text('SET', 'k', '1');
+    await node.peer.run(['CONFIG', 'SET', 'appendonly', 'no'], ['FLUSHDB'], ['SAVE']);
+    await node.peer.end();
+    shell(node, 'mv appendonlydir backup && cp -R backup appendonlydir');
+    const { peer } = await started(t, node, ['--appendonly', 'yes']);
+    assert.equal(await peer.text('DBSIZE'), '1');
   });
 });
 

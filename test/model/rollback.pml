@@ -1,7 +1,8 @@
 /*
  * A model of the rule in src/replication/rollback.ts, for the Spin model checker. Three servers
  * write, replicate, save, fail over, and restart from their own file, from none, or from a file
- * that an operator has put there. rollback.test.ts sets the bounds of each search.
+ * that an operator has put there or chosen with SHUTDOWN NOSAVE. The Sentinels can lose and regain
+ * their quorum. rollback.test.ts sets the bounds of each search.
  *
  * The rule sees only replication IDs and offsets. The assertions see the set of writes in each
  * data set:
@@ -11,7 +12,9 @@
  *   isRestored    a primary that was restored is not displaced
  *   isTimely      a displaced primary has acknowledged no write since the replicas reconnected
  *   isProtected   a replica that was in sync when its primary stopped syncs only if that loses
- *                 nothing, or after a restore, or if it returns late
+ *                 nothing, or after a restore, or if it or the quorum returns late. With
+ *                 `replica-on-rollback refuse`, only the first applies
+ *   isAvailable   a replica makes its primary refuse writes only if there is a quorum
  *
  * Simplifications:
  *
@@ -19,6 +22,8 @@
  *     simulator. A former primary takes no writes.
  * (2) A replica catches up in one step. Time is one step too: the period for reconnecting ends.
  * (3) Every file records its position, and no replication ID is forgotten.
+ * (4) A restarted primary does not hold its first writes, as if it had lost its directory.
+ * (5) No write deletes data, and there are no chains. Both are tested in the simulator.
  */
 #define SERVERS 3
 #define IDS 6
@@ -38,11 +43,14 @@
 #define LOADED_NOTHING 7
 #define ONLY_STARTUP_DATA 8
 #define OUTLIVE_FAILOVER 9
+#define QUORUM 10
+#define SECOND_RESTART 11
+#define REFUSE_IN_DOUBT 12
 #define RULE(rule) (without != rule)
 
 /* The bounds come from the environment, so that one compiled verifier runs all searches. */
-hidden byte without;
-byte writes, pings, saves, restarts, failovers;   /* how many remain */
+hidden byte without, refuses;
+byte writes, pings, saves, restarts, failovers, outages;   /* how many remain */
 
 c_decl {
   \#define BOUND(name) (getenv(name) ? atoi(getenv(name)) : 0)
@@ -53,9 +61,13 @@ typedef Data { byte id; byte ends[IDS]; byte lastWrite; byte set }
 
 Data memory[SERVERS], disk[SERVERS], loaded, blank;
 byte primary, nextId, source = SUPERSEDED;
-bool hasClaim[SERVERS], isLive[SERVERS], asks[SERVERS], wasInSync[SERVERS];
+bool hasClaim[SERVERS], isLive[SERVERS], wasInSync[SERVERS];
+/* A replica that waits for a failover also asks for it if there is a quorum. */
+bit waits[SERVERS], asks[SERVERS];
+bool hasQuorum = true;
 bool isLate, hasNewWrites, hasLateWrites;
 hidden byte i, shared, reach, isRolledBack, isLossless, isNeeded, isRestored, isTimely, isProtected;
+hidden byte isSuspect, isAvailable;
 
 #define OFFSET(data) data.ends[data.id]
 #define MIN(a, b) (a < b -> a : b)
@@ -81,7 +93,7 @@ inline promote(s) {
   primary = s;
   copy(loaded, blank);
   for (i : 0 .. SERVERS - 1) {
-    wasInSync[i] = false;
+    wasInSync[i] = false; waits[i] = false;
     hasClaim[i] = hasClaim[i] && RULE(OUTLIVE_FAILOVER)
   }
   newStream((RULE(ONLY_STARTUP_DATA) -> SUPERSEDED : NOTHING))
@@ -92,12 +104,13 @@ inline restart(s, origin) {
   if
   :: s == primary ->
     for (i : 0 .. SERVERS - 1) {
-      wasInSync[i] = i != s && isLive[i] && memory[i].set == P.set &&
-        (OFFSET(disk[s]) == 0 || memory[i].ends[disk[s].id] > 0)
+      wasInSync[i] = (wasInSync[i] && waits[i]) ||
+        (i != s && isLive[i] && memory[i].set == P.set &&
+          (refuses || OFFSET(disk[s]) == 0 || memory[i].ends[disk[s].id] > 0))
     }
     copy(P, disk[s]); copy(loaded, disk[s]);
     newStream(origin)
-  :: else -> copy(memory[s], disk[s]); asks[s] = false; wasInSync[s] = false
+  :: else -> copy(memory[s], disk[s]); waits[s] = false; asks[s] = false; wasInSync[s] = false
   fi;
   hasClaim[s] = OFFSET(disk[s]) > 0; isLive[s] = false
 }
@@ -109,6 +122,7 @@ inline judge(R) {
     reach = MIN(R.ends[i], P.ends[i]);
     shared = (reach > shared -> reach : shared)
   }
+  isSuspect = source != SUPERSEDED && R.id != P.id && R.lastWrite > shared;
   reach = (R.ends[loaded.id] == 0 && !RULE(PREFIX_ID) -> 255 : R.ends[loaded.id]);
   if
   :: source == SUPERSEDED || R.id == P.id -> isRolledBack = false
@@ -126,15 +140,22 @@ inline handshake(s) {
   isLossless = !isRolledBack || ((hasNewWrites -> loaded.set : P.set) & ~memory[s].set) == 0;
   isNeeded = !isRolledBack || (memory[s].set & ~P.set) != 0;
   assert(isLossless); assert(isNeeded);
+  isSuspect = isSuspect && hasClaim[s];
+  isRolledBack = isRolledBack || (isSuspect && waits[s] && RULE(SECOND_RESTART));
   if
-  :: isRolledBack && (source != OTHER || !RULE(OWN_FILES)) &&
-      (!hasNewWrites || asks[s] || (isLive[s] && (!isLate || !RULE(RECONNECT_PERIOD)))) ->
-    asks[s] = true
+  /* mayDisplace */
+  :: isRolledBack && (source != OTHER || !RULE(OWN_FILES)) && (hasQuorum || !isLate) &&
+      (!hasNewWrites || waits[s] || (isLive[s] && (!isLate || !RULE(RECONNECT_PERIOD)))) ->
+    waits[s] = true; asks[s] = hasQuorum || !RULE(QUORUM);
+    isAvailable = hasQuorum || !asks[s];
+    assert(isAvailable)
   :: else ->
+    waits[s] = false; asks[s] = false;
     if
-    :: ASKED
+    :: ASKED || (refuses && (RULE(REFUSE_IN_DOUBT) -> isSuspect : isRolledBack))
     :: else ->
-      isProtected = !wasInSync[s] || (memory[s].set & ~P.set) == 0 || source == OTHER || isLate;
+      isProtected = !wasInSync[s] || (memory[s].set & ~P.set) == 0 ||
+        (!refuses && (source == OTHER || isLate));
       assert(isProtected);
       /* A full sync replaces the file too. */
       if
@@ -154,14 +175,18 @@ proctype Server(byte s) {
       writes--; OFFSET(P)++; P.lastWrite = OFFSET(P); P.set = P.set | (1 << writes);
       hasNewWrites = true; hasLateWrites = isLate || ASKED }
   :: d_step { s == primary && pings > 0 -> pings--; OFFSET(P)++ }
-  :: d_step { s == primary && source != SUPERSEDED -> isLate = true }
+  :: d_step { s == primary && source != SUPERSEDED ->
+      for (i : 0 .. SERVERS - 1) { waits[i] = asks[i] }
+      isLate = true }
+  :: d_step { s == primary && hasQuorum && outages > 0 -> outages--; hasQuorum = false }
+  :: d_step { s == primary && !hasQuorum -> hasQuorum = true }
   :: d_step { s != primary -> handshake(s) }
   :: d_step { saves > 0 -> saves--; copy(disk[s], memory[s]) }
   :: d_step { restarts > 0 && OFFSET(disk[s]) > 0 -> restart(s, OWN) }
   :: d_step { restarts > 0 && OFFSET(disk[s]) > 0 && s == primary -> restart(s, OTHER) }
   :: d_step { restarts > 0 -> copy(disk[s], blank); restart(s, NOTHING) }
   :: d_step { s != primary && failovers > 0 -> failovers--; promote(s) }
-  :: d_step { asks[s] && nextId + restarts + failovers < IDS - 1 ->
+  :: d_step { asks[s] && hasQuorum && nextId + restarts + failovers < IDS - 1 ->
       isRestored = source != OTHER; isTimely = !hasLateWrites;
       assert(isRestored); assert(isTimely);
       promote(s) }
@@ -171,7 +196,7 @@ proctype Server(byte s) {
 init {
   atomic {
     c_code {
-      without = BOUND("without");
+      without = BOUND("without"); refuses = BOUND("refuses"); now.outages = BOUND("outages");
       now.writes = BOUND("writes"); now.pings = BOUND("pings"); now.saves = BOUND("saves");
       now.restarts = BOUND("restarts"); now.failovers = BOUND("failovers");
     };

@@ -23,7 +23,17 @@ const searches = [
   {
     name: 'a failover and two restarts',
     bounds: { writes: 2, saves: 1, restarts: 2, failovers: 1 },
-    needs: [],
+    needs: ['SECOND_RESTART'],
+  },
+  {
+    name: 'two restarts and a lost quorum',
+    bounds: { writes: 2, saves: 1, restarts: 2, outages: 1 },
+    needs: ['QUORUM'],
+  },
+  {
+    name: 'replicas that refuse',
+    bounds: { writes: 2, saves: 1, restarts: 2, refuses: 1 },
+    needs: ['REFUSE_IN_DOUBT'],
   },
 ];
 
