@@ -168,6 +168,10 @@ const replication: Field[] = [
     'On a replica that keeps data which its primary lost in a restart: `failover` while it waits for a failover, otherwise `refused`',
   ],
   [
+    'master_repointed',
+    'On a replica: `yes` if an operator or a failover has changed its primary, or that of a replica above it. Its own replicas then do not take missing writes for the result of a restart',
+  ],
+  [
     'startup_data_seconds',
     'On a primary: seconds since it loaded its data, or -1 if it has synced with another primary since. Replicas use it to tell a restart from a failover',
   ],
@@ -179,6 +183,7 @@ const replication: Field[] = [
     'startup_data_position',
     'The replication ID and offset of the data that a primary loaded at start-up, and the offset of the last write in that data, as far as they are known',
   ],
+  ['startup_data_empty', '`yes` if a primary loaded no keys and no functions, otherwise `no`'],
   [
     'startup_data_changed',
     '`yes` if a primary has acknowledged a write since its start-up, otherwise `no`',
@@ -254,6 +259,8 @@ export const textFields: readonly string[] = [
   'startup_data_source',
   'startup_data_position',
   'startup_data_changed',
+  'startup_data_empty',
+  'master_repointed',
   'master_failover_error',
   'master_link_setback',
   'sync_writes_state',

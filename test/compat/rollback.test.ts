@@ -69,9 +69,10 @@ async function watch(
   const child = spawn(command[0], [...command.slice(1), file], { cwd: directory });
   t.after(() => child.kill('SIGKILL'));
   const sentinel = await Peer.of(command[0], child, directory);
+  // A loaded host could keep the Sentinel in TILT mode.
+  await sentinel.text('SENTINEL', 'DEBUG', 'tilt-trigger', '600000');
   if (command !== ownSentinel) {
-    // On a loaded host, TILT mode or an aborted attempt of Redis would outlast the replica's wait.
-    await sentinel.text('SENTINEL', 'DEBUG', 'tilt-trigger', '600000');
+    // Redis would repeat an aborted attempt only after the replica's wait has ended.
     await sentinel.text('SENTINEL', 'SET', 'ours', 'failover-timeout', '10000');
   }
   await until('the Sentinel has reached the replica', async () => {
@@ -194,7 +195,7 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     const [primary, replica] = await watchedPair(t, 2);
     const { peer } = await restarted(t, primary);
     await until(async () => (await replica.peer.text('CLIENT', 'LIST')).includes('-noquorum'));
-    await until(async () => (await peer.text('MSET', 'a', '1', 'b', '1')) === 'OK');
+    await until(async () => (await peer.run(['MSET', 'a', '1', 'b', '1']))[0].startsWith('+OK'));
     assert.match(await info(replica, 'db0'), /^keys=2,/);
     await hasKeys(replica, 3);
   });
