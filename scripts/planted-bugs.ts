@@ -315,7 +315,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'a Sentinel tries again at once',
     about: 'invariant I49',
     file: 'sentinel/failover.ts',
-    text: 'failoverStartMs + attemptPeriods * failoverTimeoutMs',
+    text: 'failoverStartMs + attemptPeriods * timeoutMsOf(primary)',
     by: 'failoverStartMs',
     world: '--sentinels',
   },
