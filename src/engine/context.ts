@@ -8,6 +8,7 @@ import type { Database } from '../keyspace/database.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
 import { encodingOf, encodings, typeOf, type ValueType } from '../values/value.ts';
+import { type KeyRights, keyRightsOf } from './acl/key-rights.ts';
 import type { Args } from './args.ts';
 import type { WaitOptions } from './blocking.ts';
 import type { Command } from './command.ts';
@@ -113,6 +114,11 @@ export class Context {
    */
   dirty(changes: number): void {
     this.engine.stats.dirty += changes;
+  }
+
+  /** The keys on which the user may run this command. Undefined if no restrictions apply. */
+  get keyRights(): KeyRights | undefined {
+    return keyRightsOf(this.session.user, this, this.db.index);
   }
 
   /**

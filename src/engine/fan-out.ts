@@ -4,7 +4,8 @@
  */
 import type { Database } from '../keyspace/database.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
-import type { User } from './acl/user.ts';
+import type { KeyRights } from './acl/key-rights.ts';
+import { access } from './acl/selector.ts';
 import type { Context } from './context.ts';
 
 /**
@@ -12,8 +13,8 @@ import type { Context } from './context.ts';
  */
 export interface KeyScope {
   readonly database: Database;
-  /** The client's user, or undefined if it is unrestricted. */
-  readonly user: User | undefined;
+  /** The client's rights for the query, or undefined if its user is unrestricted. */
+  readonly keyRights: KeyRights | undefined;
   /**
    * Returns true if a key belongs to this part: the key is in the part's slots and the user is
    * allowed to read it. The function is undefined if every key belongs to the part.
@@ -53,18 +54,18 @@ export interface FanOutQuery<Part> {
 export function fanOut<Part>(ctx: Context, query: FanOutQuery<Part>): void {
   const { db, engine, reply, session } = ctx;
   if (engine.cluster === undefined || session.repeats) {
-    query.finish([query.collect(scopeOfUser(db, session.user))], reply);
+    query.finish([query.collect(scopeOfUser(db, ctx.keyRights))], reply);
   } else {
     engine.cluster.fanOut(ctx, query);
   }
 }
 
 /** All keys of a database that the user may read. */
-export function scopeOfUser(database: Database, user: User | undefined): KeyScope {
-  if (user === undefined || user.isFree) return { database, user: undefined, includes: undefined };
+export function scopeOfUser(database: Database, keyRights: KeyRights | undefined): KeyScope {
+  if (keyRights === undefined) return { database, keyRights, includes: undefined };
   return {
     database,
-    user,
-    includes: (key, start, end) => user.mayRead(key.subarray(start, end), database.index),
+    keyRights,
+    includes: (key, start, end) => keyRights.allows(key.subarray(start, end), access.read),
   };
 }

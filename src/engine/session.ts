@@ -214,7 +214,7 @@ export class Session implements HeapUser {
   /**
    * Undefined for internal sessions, such as those that run commands from the primary, a slot
    * migration or the AOF. ACL rules do not restrict these sessions. The session that runs a
-   * script's commands has no user either, but each command is checked against the caller's user.
+   * script's commands has the caller's user.
    */
   get user(): User | undefined {
     return this.#user;

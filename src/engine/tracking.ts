@@ -387,7 +387,7 @@ function readableKeys(changes: ReadonlyMap<string, Change>, user: User | undefin
   const readable: string[] = [];
   for (const [key, { databases }] of changes) {
     const bytes = latin1Bytes(key);
-    if (databases.some((database) => user.mayRead(bytes, database))) readable.push(key);
+    if (databases.some((database) => user.mayTrack(bytes, database))) readable.push(key);
   }
   return readable;
 }

@@ -44,6 +44,8 @@ export class ScriptCalls {
   /** Prepares for a script, which starts in its client's database and with RESP2. */
   begin(caller: Session): void {
     const { session } = this;
+    // Some commands check permissions themselves.
+    if (session.user !== caller.user) session.user = caller.user;
     session.database = caller.database;
     session.reply.resp = 2;
     session.isAsking = caller.hasAsked;

@@ -4,7 +4,9 @@
  * derived. With only the standard ACL check, a read-only user (`%R~*`) could run JSON.SET or
  * TS.DEL.
  */
-import { access, type Selector } from '../engine/acl/selector.ts';
+
+import type { KeyRights } from '../engine/acl/key-rights.ts';
+import { access } from '../engine/acl/selector.ts';
 import type { CommandDefinition } from '../engine/command.ts';
 import type { Context } from '../engine/context.ts';
 import { findRoutedKeys, KeyPositions } from '../engine/registry/key-specs.ts';
@@ -14,18 +16,21 @@ const loggedKeyBytesMax = 1024;
 
 /**
  * Throws NOPERM unless one of the user's selectors both allows the command and grants the `wanted`
- * access to the key in argument `index`. `wanted` is `access.read`, `access.write` or both.
+ * access to the key in argument `index`. `wanted` is `access.read`, `access.write` or both. A
+ * command that moves data between keys passes the result to its next check, so that one selector
+ * must allow all keys.
  */
-export function checkAccess(ctx: Context, index: number, wanted: number): void {
-  const { args, command, db, engine, session } = ctx;
-  const { user } = session;
-  if (user === undefined || user.isFree) return;
-  const key = args.slice(index);
-  const allows = (selector: Selector): boolean =>
-    selector.allowsCommand(command, args) && selector.mayAccess(key, db.index, wanted);
-  if (user.selectors.some(allows)) return;
+export function checkAccess(
+  ctx: Context,
+  index: number,
+  wanted: number,
+  rights = ctx.keyRights,
+): KeyRights | undefined {
+  const { args, engine, session } = ctx;
+  const remaining = rights?.alongWith(args.slice(index), wanted);
+  if (remaining?.isEmpty !== true) return remaining;
   engine.acl.note(engine, session, { reason: 'key', object: args.shown(index, loggedKeyBytesMax) });
-  fail('NOPERM No permissions to access a key');
+  return fail('NOPERM No permissions to access a key');
 }
 
 /** Write commands whose reply contains stored data: counts, or the items that were displaced. */
@@ -52,8 +57,14 @@ function checkKeys(ctx: Context): void {
   const written = revealing.has(command.name) ? access.all : access.write;
   const keys = new KeyPositions();
   findRoutedKeys(command, args, keys);
+  let rights = ctx.keyRights;
   for (let i = 0; i < keys.count; i++) {
     const index = keys.indexes[i];
-    checkAccess(ctx, index, index === 1 && command.isWrite ? written : access.read);
+    rights = checkAccess(
+      ctx,
+      index,
+      index === 1 && command.isWrite ? written : access.read,
+      rights,
+    );
   }
 }

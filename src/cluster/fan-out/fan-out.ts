@@ -5,7 +5,10 @@
  * If the session has sent the internal command SHARDSCOPE, the client is another node that is
  * coordinating the query. This node then replies only with the encoded result of its own shard.
  */
+
+import { keyRightsOf } from '../../engine/acl/key-rights.ts';
 import { access } from '../../engine/acl/selector.ts';
+import { joinRequest } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { replyError } from '../../engine/execute.ts';
@@ -20,7 +23,7 @@ import type { ClusterView } from '../cluster-view.ts';
 import { Coordinator, type Outcome } from './coordinator.ts';
 import { decodeRequest, decodeResult } from './messages.ts';
 import { encodePlain, type Meter } from './plain-data.ts';
-import { answerShard, type ShardRequest, type ShardResult } from './shard.ts';
+import { answerShard, type InvokedQuery, type ShardRequest, type ShardResult } from './shard.ts';
 import {
   type LinkHost,
   type NodeLinks,
@@ -94,17 +97,17 @@ export class FanOut {
   run<Part>(ctx: Context, query: FanOutQuery<Part>): void {
     const { reply, session } = ctx;
     const role = this.shards.roleOf(session);
+    const invoked = { invocation: ctx, query };
     if (role === 'shard') {
       const request = this.#requests.get(session) ?? fail('ERR invalid shard request');
-      // `setScope` checks only key patterns. The user's database rules must allow the query too.
-      if (session.user?.mayAccessAllKeys(request.database, access.read) === false) {
-        fail(needsAllKeys);
-      }
-      const bytes = encodePlain(answerShard(this.#node, request, query));
+      // `setScope` does not know the command, which the same selector must allow.
+      const rights = keyRightsOf(session.user, ctx, request.database);
+      if (rights?.allowsAll(access.read) === false) fail(needsAllKeys);
+      const bytes = encodePlain(answerShard(this.#node, request, invoked));
       if (bytes.length > resultBytesMax) fail('ERR The result of one shard exceeds 256 MB');
       reply.bulk(bytes, 0, bytes.length);
     } else if (role === 'alone') {
-      query.finish([answerShard(this.#node, requestOf(session), query).part], reply);
+      query.finish([answerShard(this.#node, requestOf(session), invoked).part], reply);
     } else if (session.deniesBlocking) {
       fail('ERR A query over several shards cannot run in a transaction or script');
     } else {
@@ -112,11 +115,16 @@ export class FanOut {
     }
   }
 
-  #coordinate<Part>({ args, engine, reply, session }: Context, query: FanOutQuery<Part>): void {
+  #coordinate<Part>(
+    { args, command, engine, reply, session }: Context,
+    query: FanOutQuery<Part>,
+  ): void {
     const { cluster } = this.#node;
     const words = Array.from({ length: args.count }, (_, i) =>
       args.length(i) <= textWordBytesMax ? args.text(i) : args.copy(i),
     );
+    const head = words.slice(0, 2).map((_, i) => args.slice(i));
+    const invocation = { command, args: joinRequest(head) };
     const meter = resultMeter(engine.heapUse);
     const request = requestOf(session);
     let parts: readonly Part[] = [];
@@ -138,7 +146,7 @@ export class FanOut {
       ask: (node, imports, answered) => {
         const asked = { ...request, imports };
         const message = { request: asked, words, isIdempotent: true };
-        if (node === cluster.myself) answered(this.#answerHere(asked, query));
+        if (node === cluster.myself) answered(this.#answerHere(asked, { invocation, query }));
         else this.#links.send(node, message, (result) => answered(resultOf(result, meter)));
       },
       done(outcome) {
@@ -151,7 +159,7 @@ export class FanOut {
     this.#host.platform.clock.soon(() => this.#host.event(() => coordinator.start()));
   }
 
-  #answerHere<Part>(request: ShardRequest, query: FanOutQuery<Part>): Outcome<ShardResult<Part>> {
+  #answerHere<Part>(request: ShardRequest, query: InvokedQuery<Part>): Outcome<ShardResult<Part>> {
     const { gates } = this.#host.engine;
     if (gates.busy !== undefined || (gates.bits & gateBits.loading) !== 0)
       return 'TRYAGAIN This node is busy';

@@ -5,6 +5,7 @@
  */
 import { latin1 } from '../../base/bytes.ts';
 import { keySlot } from '../../base/crc16.ts';
+import { type Invocation, keyRightsOf } from '../../engine/acl/key-rights.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { type FanOutQuery, type KeyScope, scopeOfUser } from '../../engine/fan-out.ts';
 import { fail } from '../../engine/reply-error.ts';
@@ -39,6 +40,12 @@ export interface ShardResult<Part> {
   readonly part: Part;
 }
 
+/** A query, and the command whose permissions apply to it. */
+export interface InvokedQuery<Part> {
+  readonly invocation: Invocation;
+  readonly query: FanOutQuery<Part>;
+}
+
 export const slotsMoving = 'TRYAGAIN The query could not cover all slots, because some are moving';
 
 /**
@@ -51,7 +58,7 @@ const openKeysMax = 200_000;
 export function answerShard<Part>(
   { cluster, engine }: { readonly cluster: ClusterView; readonly engine: Engine },
   request: ShardRequest,
-  query: FanOutQuery<Part>,
+  { invocation, query }: InvokedQuery<Part>,
 ): ShardResult<Part> {
   const { health, myself } = cluster;
   if (!health.isOk && !engine.config.bool('cluster-allow-reads-when-down')) {
@@ -63,7 +70,9 @@ export function answerShard<Part>(
     request.user === undefined
       ? undefined
       : (engine.acl.users.get(request.user) ?? fail('NOPERM The user is missing on a shard'));
-  const allowed = scopeOfUser(database, user);
+  const rights = keyRightsOf(user, invocation, request.database);
+  if (rights?.isEmpty) fail('NOPERM The user has no permissions to run the command on a shard');
+  const allowed = scopeOfUser(database, rights);
   if (request.imports !== undefined) {
     const imported = narrowed(allowed, importedKeys(cluster, request.imports));
     const part = query.collect({ ...imported, isSupplement: true });

@@ -1,4 +1,6 @@
 /** The conditions of EXEC: IFEQ key value, IFNE key value, NX key and XX key. */
+
+import { access } from '../../engine/acl/selector.ts';
 import type { Context } from '../../engine/context.ts';
 import { execKeys } from '../../engine/registry/key-finders.ts';
 import { KeyPositions } from '../../engine/registry/key-specs.ts';
@@ -19,8 +21,10 @@ export function conditionsHold(ctx: Context): boolean {
   return keys.every((key) => holds(ctx, key));
 }
 
-function checkAccess({ args, db, engine, session }: Context, key: number): void {
-  if (session.user?.mayRead(args.slice(key), db.index) !== false) return;
+/** A condition reveals no more than GET, so the permission for either command is enough. */
+function checkAccess({ args, db, engine, keyRights, session }: Context, key: number): void {
+  if (keyRights?.allows(args.slice(key), access.read) !== false) return;
+  if (engine.acl.allows(session.user, ['get', args.slice(key)], db.index)) return;
   const object = args.shown(key, loggedKeyBytesMax);
   engine.acl.note(engine, session, { reason: 'key', object }, { context: 'multi' });
   fail(`${discarded} NOPERM No permissions to access a key`);

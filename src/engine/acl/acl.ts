@@ -4,7 +4,8 @@
  */
 
 import { asciiLower } from '../../base/ascii.ts';
-import { latin1 } from '../../base/bytes.ts';
+import { latin1, latin1Bytes } from '../../base/bytes.ts';
+import { joinRequest } from '../args.ts';
 import { clientLine } from '../client-line.ts';
 import type { Command } from '../command.ts';
 import type { Config } from '../config/config.ts';
@@ -49,11 +50,13 @@ export class Acl implements UserDefaults {
   isDefaultUserDeclared = false;
   /** Called after a change, with `user NAME` or `role NAME` if it concerns only that one. */
   changed: ((subject?: string) => void) | undefined;
+  readonly #registry: Registry;
   readonly #databases: DatabaseContext;
 
   constructor(registry: Registry, config: Config) {
     const hasBus = modeOf(config).hasClusterBus;
     const name = hasBus ? 'cluster-databases' : 'databases';
+    this.#registry = registry;
     this.#databases = { current: 0, count: config.integer(name) };
     config.watch(['acl-pubsub-default'], () => {
       this.hasAllChannels = config.enumeration('acl-pubsub-default') === 'allchannels';
@@ -96,6 +99,17 @@ export class Acl implements UserDefaults {
     }
   }
 
+  /** Returns true if the user may run this request, for features that reveal what it would. */
+  allows(user: User | undefined, words: readonly (string | Uint8Array)[], database = 0): boolean {
+    if (user === undefined || user.isFree) return true;
+    const request = joinRequest(
+      words.map((one) => (typeof one === 'string' ? latin1Bytes(one) : one)),
+    );
+    const { bounds, bytes } = request;
+    const command = this.#registry.findFullName(bytes, bounds[0], bounds[1]);
+    return command !== undefined && this.denied(user, command, request, database) === undefined;
+  }
+
   /** Counts a denial and adds it to the ACL log. */
   note(
     engine: Engine,
@@ -108,7 +122,8 @@ export class Acl implements UserDefaults {
     // case so that repeated denials share one log entry.
     const object = reason === 'database' ? asciiLower(denied.object) : denied.object;
     this.counts[reason]++;
-    const context = about.context ?? (session.transaction === undefined ? 'toplevel' : 'multi');
+    const outer = session.transaction === undefined ? 'toplevel' : 'multi';
+    const context = about.context ?? (session.isScript ? 'lua' : outer);
     const user = about.user ?? session.user?.name ?? '';
     const client = clientLine(engine, engine.running ?? session);
     this.log.add({ reason, object, context, user }, client, engine.keyspace.nowMs);

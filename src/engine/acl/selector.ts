@@ -259,15 +259,31 @@ export class Selector {
     return this.#databases?.has(database) !== false;
   }
 
-  /** Returns true if the selector allows reading the key in `database`. Ignores command rules. */
-  mayRead(key: Uint8Array, database: number): boolean {
-    return this.mayAccess(key, database, access.read);
+  /** Returns true if the key patterns grant the `wanted` access. No other rules are checked. */
+  mayAccess(key: Uint8Array, wanted: number): boolean {
+    return this.#hasAllKeys || this.#allowsKey(key, 0, key.length, wanted);
   }
 
-  /** Like `mayRead`, but checks for the `access` bits in `wanted`. */
-  mayAccess(key: Uint8Array, database: number, wanted: number): boolean {
-    if (!this.allowsDatabase(database)) return false;
-    return this.#hasAllKeys || this.#allowsKey(key, 0, key.length, wanted);
+  /** Like `mayAccess`, for all keys that begin with the prefix. */
+  covers(prefix: string, wanted: number): boolean {
+    const key = latin1Bytes(prefix);
+    return this.#somePattern(wanted, ({ bytes, text }) => {
+      if (prefix === '') return /^\*+$/.test(text);
+      return endsWithStar(text) && globMatch(bytes, 0, bytes.length, key, 0, key.length, false);
+    });
+  }
+
+  /** Returns false if the literal start of each pattern rules out the keys with this prefix. */
+  overlaps(prefix: string, wanted: number): boolean {
+    return this.#somePattern(wanted, ({ text }) => {
+      const [start] = text.split(/[*?[\\]/, 1);
+      return start.startsWith(prefix) || (start !== text && prefix.startsWith(start));
+    });
+  }
+
+  #somePattern(wanted: number, test: (pattern: KeyPattern) => boolean): boolean {
+    if (this.#hasAllKeys) return true;
+    return this.#patterns.some((pattern) => (pattern.access & wanted) === wanted && test(pattern));
   }
 
   /** Returns true if the command rules allow the request. No other rules are checked. */
@@ -317,6 +333,17 @@ export class Selector {
     }
     return true;
   }
+}
+
+/** Returns true if the pattern ends with a `*` that is neither escaped nor in brackets. */
+function endsWithStar(pattern: string): boolean {
+  let isInBrackets = false;
+  for (let i = 0; i < pattern.length; i++) {
+    if (pattern[i] === '\\') i++;
+    else if (pattern[i] === (isInBrackets ? ']' : '[')) isInBrackets = !isInBrackets;
+    else if (i === pattern.length - 1) return pattern[i] === '*' && !isInBrackets;
+  }
+  return false;
 }
 
 /** Converts key spec flags to read and write permissions. */

@@ -13,7 +13,7 @@ import type { DatabaseContext } from './databases.ts';
 import { Permissions } from './permissions.ts';
 import type { Roles } from './roles.ts';
 import { isRoleName, type RuleError } from './rule-errors.ts';
-import { type Denial, denials, type Selector } from './selector.ts';
+import { access, type Denial, denials, type Selector } from './selector.ts';
 
 /** What all users of a server share. */
 export interface UserHost {
@@ -184,14 +184,11 @@ export class User {
     return denial;
   }
 
-  /** Whether any selector grants read access to a key in a database. */
-  mayRead(key: Uint8Array, database: number): boolean {
-    return this.selectors.some((selector) => selector.mayRead(key, database));
-  }
-
-  /** Returns true if a selector grants the `wanted` access to every key in the database. */
-  mayAccessAllKeys(database: number, wanted: number): boolean {
-    return this.selectors.some((one) => one.allowsDatabase(database) && one.hasFullAccess(wanted));
+  /** Whether the user may be told that a key has changed. For its value, see key-rights.ts. */
+  mayTrack(key: Uint8Array, database: number): boolean {
+    return this.selectors.some(
+      (one) => one.allowsDatabase(database) && one.mayAccess(key, access.read),
+    );
   }
 
   /**

@@ -4,6 +4,7 @@
  */
 import { asciiLower } from '../../base/ascii.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
+import { access } from '../../engine/acl/selector.ts';
 import type { Context } from '../../engine/context.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { fanOut, type KeyScope } from '../../engine/fan-out.ts';
@@ -137,7 +138,7 @@ function gather(
 }
 
 function collect({ heapUse, keyspace }: Engine, scope: KeyScope, collection: Collection): Found[] {
-  const { database: db, includes, user } = scope;
+  const { database: db, includes, keyRights } = scope;
   const { groupLabel, labels: choice, matchers, read } = collection;
   const keeps = (label: Label): boolean =>
     groupLabel === undefined ? isChosen(label, choice) : label[0] === groupLabel;
@@ -155,7 +156,7 @@ function collect({ heapUse, keyspace }: Engine, scope: KeyScope, collection: Col
     if (!matches(labels, matchers)) continue;
     // Fail if the user lacks read permission, because skipping the series would silently give a
     // wrong GROUPBY result.
-    if (read !== undefined && user?.mayRead(key, db.index) === false) fail(notReadable);
+    if (read !== undefined && keyRights?.allows(key, access.read) === false) fail(notReadable);
     if (includes?.(key, 0, key.length) === false) continue;
     // Look the key up again so that the eviction policy sees an access.
     if (read !== undefined) keyspace.read(db, key, 0, key.length);

@@ -25,7 +25,7 @@ export function createRule(ctx: Context): void {
     refuse('the source key and destination key should be different');
   }
   // The rule copies the source's data to a key that the user might be able to read.
-  checkAccess(ctx, 1, access.all);
+  checkAccess(ctx, 2, access.write, checkAccess(ctx, 1, access.all));
   requireLinkedKeys(ctx);
   const links = linksToWrite(ctx);
   const source = rootOf(keyspace.arena, seriesToWrite(ctx, 1));

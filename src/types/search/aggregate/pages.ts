@@ -66,6 +66,8 @@ export class BufferedPages implements Pages {
 const recheckedMax = 4096;
 
 export class StreamedPages implements Pages {
+  /** Those of the command that opened the cursor, which can differ from FT.CURSOR's. */
+  readonly #keyRights: Context['keyRights'];
   readonly #index: IndexReader;
   readonly #request: AggregateRequest;
   readonly #budget: Budget;
@@ -102,6 +104,7 @@ export class StreamedPages implements Pages {
     this.#matches = new Int32Array(matches);
     this.#warnings = query.warnings;
     this.#index = index;
+    this.#keyRights = ctx.keyRights;
     this.#request = request;
     const budget = new Budget(query.deadline);
     const { early, late } = ColumnLoader.split(index, plan, budget);
@@ -165,7 +168,9 @@ export class StreamedPages implements Pages {
     const allowed = keys && new Set(keys);
     const changed = [...positions.keys()].map((slot) => documents.key(slot));
     options.keys = changed.filter((key) => allowed?.has(key) ?? true);
-    const query = new Query(ctx, this.#index, { text, options, deadline: this.#budget.deadline });
+    const { db, engine, keyspace } = ctx;
+    const scope = { db, engine, keyspace, keyRights: this.#keyRights };
+    const query = new Query(scope, this.#index, { text, options, deadline: this.#budget.deadline });
     options.keys = keys;
     while (query.next()) matches[positions.get(query.slot)!] = query.id;
   }

@@ -9,13 +9,14 @@ import { searchError } from '../errors.ts';
 import type { QueryContext } from '../execute/query-context.ts';
 import type { FailureCount } from '../index/failures.ts';
 import type { FieldStore } from '../index/field-store.ts';
+import { endId } from '../index/reader.ts';
 import type { SearchIndex } from '../index/search-index.ts';
 import type { Field, IndexDefinition } from '../schema/definition.ts';
 import { searchSettings } from '../settings.ts';
 import { entryOf, immediateKeysMax } from './access.ts';
 import type { IndexEntry } from './catalog.ts';
 import { indexerOf } from './indexer.ts';
-import { includesKey, mayRead } from './permissions.ts';
+import { coversIndex, includesKey } from './permissions.ts';
 
 /**
  * A part of the reply, as plain data that shards can exchange. A string is written as a RESP simple
@@ -99,20 +100,32 @@ function flattened(pairs: Pairs): Item[] {
 export function describe(ctx: QueryContext, entry: IndexEntry, index: SearchIndex): Pairs {
   const { definition, scan } = entry;
   const { dialects, failures } = index;
+  // Statistics and errors depend on the values of all documents.
+  const isCovered = coversIndex(ctx, definition);
+  const shown = (pairs: Pairs): Pairs => (isCovered ? pairs : zeroed(pairs));
+  const readable = isCovered
+    ? []
+    : [...failures.listed.values()].filter(({ key }) => includesKey(ctx, key));
+  const failed = (field?: Field): FailureCount => {
+    if (isCovered) return field === undefined ? failures.total : failures.of(field);
+    const own = readable.filter((one) => field === undefined || one.field === field.name);
+    return { count: own.length, last: own.at(-1) };
+  };
   const progress = scan === undefined ? 1 : Math.min(0.99, scan.visited / Math.max(1, ctx.db.size));
   return {
     index_name: definition.name,
     index_options: optionsOf(definition),
     index_definition: ruleOf(definition),
     attributes: [],
-    ...sizesOf(index),
-    hash_indexing_failures: failures.total.count,
-    total_indexing_time: double(entry.indexingUs / 1000),
+    ...shown(sizesOf(index)),
+    num_docs: isCovered ? index.documents.count : includedCount(ctx, index),
+    hash_indexing_failures: failed().count,
+    total_indexing_time: double(isCovered ? entry.indexingUs / 1000 : 0),
     indexing: scan === undefined ? 0 : 1,
     percent_indexed: double(progress),
     number_of_uses: entry.uses,
     cleaning: 0,
-    gc_stats: definition.idleSecondsMax === undefined ? gcStatsOf(index) : undefined,
+    gc_stats: definition.idleSecondsMax === undefined ? shown(gcStatsOf(index)) : undefined,
     cursor_stats: {
       global_idle: cursorsOf(ctx.keyspace).count(),
       global_total: cursorsOf(ctx.keyspace).count(),
@@ -123,14 +136,32 @@ export function describe(ctx: QueryContext, entry: IndexEntry, index: SearchInde
     dialect_stats: Object.fromEntries(
       [1, 2, 3, 4].map((n) => [`dialect_${n}`, (dialects >> n) & 1]),
     ),
-    'Index Errors': { ...errorsOf(ctx, failures.total), 'background indexing status': 'OK' },
+    'Index Errors': { ...errorsOf(failed()), 'background indexing status': 'OK' },
     'field statistics': index.stores.map(({ field, index: own }) => ({
       identifier: field.path,
       attribute: field.name,
-      'Index Errors': errorsOf(ctx, failures.of(field)),
-      ...(field.type === 'VECTOR' ? { memory: own!.bytes, marked_deleted: own!.markedCount } : {}),
+      'Index Errors': errorsOf(failed(field)),
+      ...(field.type === 'VECTOR'
+        ? shown({ memory: own!.bytes, marked_deleted: own!.markedCount })
+        : {}),
     })),
   };
+}
+
+/** The number of documents that a query can return. */
+export function includedCount(ctx: QueryContext, index: SearchIndex): number {
+  const { documents } = index;
+  let count = 0;
+  for (const cursor = documents.all(); cursor.next() !== endId; ) {
+    if (includesKey(ctx, documents.key(documents.slotOf(cursor.id)))) count++;
+  }
+  return count;
+}
+
+function zeroed(numbers: Pairs): Pairs {
+  return Object.fromEntries(
+    Object.entries(numbers).map(([name, item]) => [name, typeof item === 'number' ? 0 : double(0)]),
+  );
 }
 
 function optionsOf(definition: IndexDefinition): string[] {
@@ -241,13 +272,11 @@ function gcStatsOf({ sweeper }: SearchIndex): Pairs {
   };
 }
 
-function errorsOf(ctx: QueryContext, { count, last }: FailureCount): Pairs {
-  // The error message can quote the key's value, so it is shown only to users who may read the key.
-  const shown = last !== undefined && mayRead(ctx, last.key) ? last : undefined;
+function errorsOf({ count, last }: FailureCount): Pairs {
   return {
     'indexing failures': count,
-    'last indexing error': shown === undefined ? 'N/A' : searchError(shown.code, shown.reason).text,
-    'last indexing error key': bulk(shown?.key ?? 'N/A'),
+    'last indexing error': last === undefined ? 'N/A' : searchError(last.code, last.reason).text,
+    'last indexing error key': bulk(last?.key ?? 'N/A'),
   };
 }
 

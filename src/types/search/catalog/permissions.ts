@@ -1,12 +1,19 @@
 /** ACL checks for commands that reach keys through an index. */
 import { latin1Bytes } from '../../../base/bytes.ts';
 import { access } from '../../../engine/acl/selector.ts';
-import type { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import type { QueryContext } from '../execute/query-context.ts';
+import type { IndexDefinition } from '../schema/definition.ts';
 
-export function mayRead({ db, session: { user } }: QueryContext, key: string): boolean {
-  return user === undefined || user.isFree || user.mayRead(latin1Bytes(key), db.index);
+type Caller = Pick<QueryContext, 'keyRights'>;
+
+export function mayRead({ keyRights }: Caller, key: string): boolean {
+  return keyRights?.allows(latin1Bytes(key), access.read) !== false;
+}
+
+/** True if the user may read every key that the index can ever contain. */
+export function coversIndex({ keyRights }: Caller, { prefixes }: IndexDefinition): boolean {
+  return keyRights === undefined || prefixes.every((one) => keyRights.covers(one, access.read));
 }
 
 /**
@@ -19,9 +26,7 @@ export function includesKey(ctx: QueryContext, key: string): boolean {
 
 export const keyRefused = 'NOPERM No permissions to access a key';
 
-type Writer = Pick<QueryContext, 'db' | 'session'>;
-
-export function checkMayWrite(writer: Writer, keys: readonly string[]): void {
+export function checkMayWrite(writer: Caller, keys: readonly string[]): void {
   const mayWrite = writeTest(writer);
   if (mayWrite !== undefined && !keys.every(mayWrite)) fail(keyRefused);
 }
@@ -30,22 +35,15 @@ export function checkMayWrite(writer: Writer, keys: readonly string[]): void {
  * Returns a function that tests whether the user may write a key. Returns undefined if the user has
  * no ACL restrictions.
  */
-export function writeTest({
-  db,
-  session: { user },
-}: Writer): ((key: string) => boolean) | undefined {
-  if (user === undefined || user.isFree) return undefined;
-  return (key) => {
-    const bytes = latin1Bytes(key);
-    return user.selectors.some((selector) => selector.mayAccess(bytes, db.index, access.write));
-  };
+export function writeTest({ keyRights }: Caller): ((key: string) => boolean) | undefined {
+  return keyRights && ((key) => keyRights.allows(latin1Bytes(key), access.write));
 }
 
 /**
- * Requires write access to all keys. A TEMPORARY index deletes its documents when it expires, and
+ * A TEMPORARY index needs write access to all keys. It deletes its documents when it expires, and
  * their keys are not known in advance.
  */
-export function checkMayWriteAll({ db, session: { user } }: Context): void {
-  if (user === undefined || user.mayAccessAllKeys(db.index, access.write)) return;
+export function checkTemporary({ keyRights }: Caller, { idleSecondsMax }: IndexDefinition): void {
+  if (idleSecondsMax === undefined || keyRights?.allowsAll(access.write) !== false) return;
   fail('NOPERM A TEMPORARY index deletes keys, so it needs write access to all keys');
 }

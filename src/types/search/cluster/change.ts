@@ -16,15 +16,12 @@ import type { Handler } from '../../../engine/command.ts';
 import type { Context } from '../../../engine/context.ts';
 import type { Engine } from '../../../engine/engine.ts';
 import { RequestBuilder } from '../../../engine/large-requests/request-builder.ts';
-import { fail } from '../../../engine/reply-error.ts';
+import { fail, ReplyError } from '../../../engine/reply-error.ts';
 import type { Primary, Shards } from '../../../engine/shards.ts';
 import type { Reply } from '../../../resp/reply.ts';
 import { catalogOf } from '../catalog/catalog.ts';
+import { changeCheckOf } from '../catalog/change-permissions.ts';
 import { deletesDocuments, unknownIndex } from '../catalog/index-commands.ts';
-import { checkMayWriteAll } from '../catalog/permissions.ts';
-import { parseDefinition } from '../schema/index-parser.ts';
-import { Words } from '../schema/words.ts';
-import { parseSchemaDump } from '../storage/schema-dump.ts';
 import { advanceVersion } from './stamp.ts';
 import { building } from './sync-command.ts';
 import { type Synchronizer, synchronizerOf } from './synchronizer.ts';
@@ -54,19 +51,8 @@ export function changeDefinitions(ctx: Context, shards: Shards, local: Handler):
   if (session.deniesBlocking) {
     fail('ERR A change to the indexes of several shards cannot run in a transaction or script');
   }
-  // On the leader, the command runs with the ACL user that nodes use to connect to each other, not
-  // with the client's user. The client's permissions must therefore be checked here.
-  if (session.user?.isFree === false && createsTemporary(ctx)) checkMayWriteAll(ctx);
   const change = new Change(ctx, shards);
   shards.after(0, () => change.start());
-}
-
-function createsTemporary({ args, command: { name } }: Context): boolean {
-  if (!/create|restore/.test(name)) return false;
-  const { idleSecondsMax } = name.includes('create')
-    ? parseDefinition(args.text(1), new Words(args.texts(2)))
-    : parseSchemaDump(args).definition;
-  return idleSecondsMax !== undefined;
 }
 
 class Change {
@@ -75,10 +61,10 @@ class Change {
   readonly #synchronizer: Synchronizer;
   readonly #database: number;
   readonly #words: readonly string[];
-  /**
-   * The name of the client's user if that user has ACL restrictions. Otherwise the array is empty.
-   */
+  /** The client's user, command and first argument. Empty if the user is unrestricted. */
   readonly #user: readonly string[];
+  /** The leader runs the command as the nodes' user, so the client's rights are checked here. */
+  readonly #check: (() => void) | undefined;
   readonly #isDrop: boolean;
   readonly #end: (reply: Reply) => void;
   readonly #isAbandoned: () => boolean;
@@ -91,7 +77,9 @@ class Change {
     this.#synchronizer = synchronizerOf(engine);
     this.#database = db.index;
     this.#words = [command.name, ...args.texts(1)];
-    this.#user = session.user?.isFree === false ? [session.user.name] : [];
+    this.#user =
+      session.user?.isFree === false ? [session.user.name, ...this.#words.slice(0, 2)] : [];
+    this.#check = changeCheckOf(ctx);
     this.#isDrop = command.name.includes('drop');
     this.#end = shards.hold(ctx);
     this.#isAbandoned = () => session.isClosed;
@@ -102,6 +90,12 @@ class Change {
     this.#synchronizer.run(false, (leaders) => {
       if (typeof leaders === 'string') return this.#fail(leaders, again);
       if (leaders.length !== 1) return this.#fail(leaderMoving, again);
+      try {
+        this.#check?.();
+      } catch (error) {
+        if (!(error instanceof ReplyError)) throw error;
+        return this.#end({ is: 'error', text: error.text });
+      }
       if (!this.#isDrop) return this.#runOn(leaders[0], this.#words);
       const [command, name] = this.#words;
       const entry = catalogOf(this.#engine.keyspace).find(this.#database, name);

@@ -1,6 +1,7 @@
 /** Chooses what a search command does in a cluster. Commands that are not listed run locally. */
 import type { CommandDefinition, Handler } from '../../../engine/command.ts';
 import type { Context } from '../../../engine/context.ts';
+import { changeCheckOf } from '../catalog/change-permissions.ts';
 import { parseProfile } from '../execute/profile.ts';
 import { aggregate, hybrid } from './aggregate.ts';
 import { changeDefinitions } from './change.ts';
@@ -33,6 +34,7 @@ export function withCluster(definition: CommandDefinition): CommandDefinition {
     run(ctx) {
       const { engine, session } = ctx;
       const shards = session.repeats ? undefined : engine.cluster?.shards();
+      if (query === undefined && shards?.roleOf(session) !== 'coordinator') changeCheckOf(ctx)?.();
       if (shards === undefined) local(ctx);
       else if (query === undefined) changeDefinitions(ctx, shards, local);
       else if (shards.roleOf(session) === 'alone' && !mayOutliveSlots(ctx)) local(ctx);

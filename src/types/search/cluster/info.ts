@@ -1,16 +1,15 @@
 /** FT.INFO over all shards: counts, sizes and failures are combined. */
 import type { Context } from '../../../engine/context.ts';
-import { keysOf } from '../catalog/indexer.ts';
 import {
   attributesOf,
   describe,
   failuresOf,
   type Item,
+  includedCount,
   listsFailures,
   type Pairs,
   writeItem,
 } from '../catalog/info.ts';
-import { includesKey } from '../catalog/permissions.ts';
 import type { IndexDefinition } from '../schema/definition.ts';
 import { queryShards, type Shard, sumOf } from './query.ts';
 
@@ -59,9 +58,7 @@ export function info(ctx: Context): void {
 }
 
 function collect({ ctx, entry, index, scope }: Shard): Part {
-  const documentCount = scope.includes
-    ? keysOf(index).filter((key) => includesKey(ctx, key)).length
-    : index.documents.count;
+  const documentCount = scope.includes ? includedCount(ctx, index) : index.documents.count;
   const description = scope.isSupplement ? undefined : describe(ctx, entry, index);
   return { definition: entry.definition, documentCount, description };
 }

@@ -52,14 +52,14 @@ export function queryShards<Result>(ctx: Context, query: IndexQuery<Result>): vo
   const { engine, keyspace } = ctx;
   const name = ctx.args.text(1);
   const queryLocally = (scope: KeyScope): Omit<Part<Result>, 'stamp'> => {
-    const { database: db, includes, user } = scope;
+    const { database: db, includes, keyRights } = scope;
     const indexer = indexerOf(engine);
     const entry = indexer.catalog.find(db.index, name) ?? noSuchIndex(name);
     entry.usedMs = keyspace.nowMs;
     const content = indexer.complete(entry, immediateKeysMax);
     if (content === undefined && !query.acceptsIncomplete) return { isBuilding: true };
     if (!scope.isSupplement) entry.uses++;
-    const scoped = { engine, keyspace, db, session: { user }, includes };
+    const scoped = { engine, keyspace, db, keyRights, includes };
     return { result: query.collect({ ctx: scoped, entry, index: entry.content!, scope }) };
   };
   fanOut<Part<Result>>(ctx, {

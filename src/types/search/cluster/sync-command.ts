@@ -3,7 +3,10 @@
  * aliases, synonyms and dictionaries).
  */
 
+import { latin1Bytes } from '../../../base/bytes.ts';
+import { type Invocation, keyRightsOf } from '../../../engine/acl/key-rights.ts';
 import { access } from '../../../engine/acl/selector.ts';
+import { joinRequest } from '../../../engine/args.ts';
 import type { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import { immediateKeysMax } from '../catalog/access.ts';
@@ -27,6 +30,7 @@ export function syncCommand(ctx: Context): void {
   }
   const shards = engine.cluster?.shards();
   if (shards?.roleOf(session) !== 'shard') fail('ERR FT._SYNC is only for the nodes of a cluster');
+  if (ctx.keyRights?.allowsAll(access.read) === false) fail(keyRefused);
   if (action === 'STATE') {
     reply.bulkText(JSON.stringify({ stamp: stampOf(keyspace), firstSlot: shards.firstSlot }));
   } else if (action === 'EXPORT') {
@@ -62,21 +66,21 @@ function repeat(ctx: Context, action: string): void {
 }
 
 /**
- * FT._SYNC CHECK index [user], and FT._SYNC PURGE index [user]. Both check that the user may delete
+ * FT._SYNC <CHECK | PURGE> index [user [command name]]. Both check that the user may delete
  * the index's documents on this shard, and PURGE then deletes the documents. A missing index is not
  * an error here, because the command that drops the index reports that error.
  */
 function purge(ctx: Context, deletes: boolean): void {
-  const { args, db, engine, session } = ctx;
+  const { args, db, engine } = ctx;
   // This checks the user that the other node logged in with. The client's user is checked below.
-  if (session.user?.mayAccessAllKeys(db.index, access.write) === false) fail(keyRefused);
+  if (ctx.keyRights?.allowsAll(access.write) === false) fail(keyRefused);
   const indexer = indexerOf(engine);
   const entry = indexer.catalog.find(db.index, args.text(2));
   const content = entry && (indexer.complete(entry, immediateKeysMax) ?? fail(building));
   const keys = (): string[] => (content === undefined ? [] : keysOf(content));
   if (args.count > 3) {
     const user = engine.acl.users.get(args.text(3)) ?? fail('NOPERM The user is missing');
-    checkMayWrite({ db, session: { user } }, keys());
+    checkMayWrite({ keyRights: keyRightsOf(user, dropOf(ctx), db.index) }, keys());
   }
   // A large index is emptied in the background. The TRYAGAIN error makes the requesting node repeat
   // the request until the deletion has finished.
@@ -86,4 +90,12 @@ function purge(ctx: Context, deletes: boolean): void {
   const index = entry?.definition.name ?? '';
   if (deleted.length > 0) annotatePurge(engine, db.index, { index, isStart: true });
   ctx.reply.integer(indexer.deleteKeys(db.index, deleted));
+}
+
+/** The client's command, which nodes of release 0.4 and earlier do not send. */
+function dropOf({ args, engine }: Context): Invocation {
+  const words =
+    args.count > 5 ? [args.slice(4), args.slice(5)] : [latin1Bytes('ft.dropindex'), args.slice(2)];
+  const command = engine.registry.findFullName(words[0], 0, words[0].length) ?? fail(syntaxError);
+  return { command, args: joinRequest(words) };
 }

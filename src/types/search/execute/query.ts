@@ -155,8 +155,8 @@ export class Query {
   }
 }
 
-export function readsAllKeys({ db, session: { user } }: QueryContext): boolean {
-  return user === undefined || user.isFree || user.mayAccessAllKeys(db.index, access.read);
+export function readsAllKeys({ keyRights }: QueryContext): boolean {
+  return keyRights?.allowsAll(access.read) !== false;
 }
 
 /**
@@ -168,8 +168,7 @@ export function readableSlots(
   { documents }: IndexReader,
   deadline: Deadline,
 ): ((slot: number) => boolean) | undefined {
-  const { db, includes, session } = ctx;
-  const { user } = session;
+  const { includes, keyRights } = ctx;
   if (includes !== undefined) {
     return (slot) => {
       deadline.spend(keyCheckUnits);
@@ -177,9 +176,9 @@ export function readableSlots(
       return includes(key, 0, key.length);
     };
   }
-  if (user === undefined || readsAllKeys(ctx)) return undefined;
+  if (keyRights === undefined || readsAllKeys(ctx)) return undefined;
   return (slot) => {
     deadline.spend(keyCheckUnits);
-    return user.mayRead(latin1Bytes(documents.key(slot)), db.index);
+    return keyRights.allows(latin1Bytes(documents.key(slot)), access.read);
   };
 }

@@ -1,0 +1,58 @@
+/**
+ * Decides who may create, change or drop an index, its aliases and its synonyms. As in Redis, the
+ * user must be able to read all keys with the index's prefixes.
+ */
+import { access } from '../../../engine/acl/selector.ts';
+import type { Context } from '../../../engine/context.ts';
+import { fail } from '../../../engine/reply-error.ts';
+import type { IndexDefinition } from '../schema/definition.ts';
+import { parseDefinition } from '../schema/index-parser.ts';
+import { Words } from '../schema/words.ts';
+import { parseSchemaDump } from '../storage/schema-dump.ts';
+import { catalogOf } from './catalog.ts';
+import { deletesDocuments } from './index-commands.ts';
+import { checkTemporary, coversIndex } from './permissions.ts';
+
+const loggedPrefixBytesMax = 1024;
+
+/**
+ * Returns a function that throws NOPERM unless the running command may make its change. A cluster
+ * node calls it after the handler has returned, when it has the current definitions.
+ */
+export function changeCheckOf(ctx: Context): (() => void) | undefined {
+  const { args, command, db, engine, keyRights, keyspace, session } = ctx;
+  if (keyRights === undefined || command.name.includes('.dict')) return undefined;
+  const restored = command.name.includes('restore') ? parseSchemaDump(args).definition : undefined;
+  const [name, ...rest] = restored === undefined ? args.texts(1) : [restored.name];
+  const database = db.index;
+  const check = (definition: IndexDefinition | undefined): void => {
+    if (definition === undefined || coversIndex({ keyRights }, definition)) return;
+    const prefix = definition.prefixes.find((one) => !keyRights.covers(one, access.read))!;
+    const object = `${prefix.slice(0, loggedPrefixBytesMax)}*`;
+    engine.acl.note(engine, session, { reason: 'key', object });
+    fail('NOPERM User does not have the required permissions to query the index');
+  };
+  return () => {
+    const catalog = catalogOf(keyspace);
+    const entry = catalog.find(database, name);
+    if (/create|restore/.test(command.name)) {
+      // Applications create their index at every start, and expect to be told that it exists.
+      if (catalog.named(database, name) !== undefined) return;
+      const created =
+        restored ?? parseDefinition(name, new Words(rest), command.name !== 'ft.create');
+      checkTemporary({ keyRights }, created);
+      check(created);
+    } else if (command.name.includes('alias')) {
+      check(catalog.aliased(database, name)?.definition);
+      if (rest.length > 0) check(catalog.named(database, rest[0])?.definition);
+    } else if (command.name.includes('drop') && entry !== undefined) {
+      // Each document is checked later. An index that has only the user's documents is the user's.
+      const isShared = entry.definition.prefixes.every((one) =>
+        keyRights.overlaps(one, access.write),
+      );
+      if (isShared && deletesDocuments(entry, command.name, rest) === true) return;
+    }
+    // For a new index, this is the index whose alias it would hide.
+    check(entry?.definition);
+  };
+}
