@@ -17,6 +17,8 @@ export function authenticate(
     acl.note(engine, session, { reason: 'auth', object: context.args.text(0) }, { user: name });
     return false;
   }
+  const { subscriptions } = session;
+  if (subscriptions !== undefined && user !== session.user) subscriptions.hasChangedUser = true;
   session.isAuthenticated = true;
   session.user = user;
   session.loginDigest = digest;

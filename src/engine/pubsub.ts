@@ -16,8 +16,12 @@ import type { Session } from './session.ts';
 
 export type SubscriptionKind = 'channels' | 'patterns' | 'shardChannels';
 
-/** What one session is subscribed to. */
-export type Subscriptions = Readonly<Record<SubscriptionKind, Set<string>>>;
+/** What one session is subscribed to, each with the name of the user who subscribed. */
+export interface Subscriptions
+  extends Readonly<Record<SubscriptionKind, Map<string, string | undefined>>> {
+  /** True if the session has logged in as another user while it was subscribed. */
+  hasChangedUser: boolean;
+}
 
 export type SubscriberFilter = (session: Session, kind: SubscriptionKind) => boolean;
 
@@ -85,13 +89,14 @@ export class PubSub {
   /** Subscribes the session and sends it the confirmation. */
   subscribe(session: Session, kind: SubscriptionKind, name: string): void {
     session.subscriptions ??= {
-      channels: new Set(),
-      patterns: new Set(),
-      shardChannels: new Set(),
+      channels: new Map(),
+      patterns: new Map(),
+      shardChannels: new Map(),
+      hasChangedUser: false,
     };
     const own = session.subscriptions[kind];
     if (!own.has(name)) {
-      own.add(name);
+      own.set(name, session.user?.name);
       this.changed?.(session, kind, name, true);
       this.#heap.keep(session, 1, name.length);
       const topic = this.#topics[kind].get(name);
@@ -116,7 +121,7 @@ export class PubSub {
    * such subscriptions, it gets one confirmation with a null name.
    */
   unsubscribeAll(session: Session, kind: SubscriptionKind): void {
-    const names = [...(session.subscriptions?.[kind] ?? [])];
+    const names = [...(session.subscriptions?.[kind].keys() ?? [])];
     for (const name of names) {
       this.#forget(session, kind, name);
       confirm(session, kind, words[kind].unsubscribed, name);
@@ -128,7 +133,8 @@ export class PubSub {
   /** Removes all subscriptions without confirmations, on disconnect or RESET. */
   forget(session: Session): void {
     for (const kind of ['channels', 'patterns', 'shardChannels'] as const) {
-      for (const name of session.subscriptions?.[kind] ?? []) this.#forget(session, kind, name);
+      for (const name of session.subscriptions?.[kind].keys() ?? [])
+        this.#forget(session, kind, name);
     }
     session.subscriptions = undefined;
   }

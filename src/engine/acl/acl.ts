@@ -16,7 +16,7 @@ import type { Registry } from '../registry/registry.ts';
 import type { Session } from '../session.ts';
 import { AclLog, type DenialContext, type DenialReason } from './acl-log.ts';
 import type { DatabaseContext } from './databases.ts';
-import { allowsChannel, denials } from './selector.ts';
+import { denials } from './selector.ts';
 import type { User } from './user.ts';
 import { type AclFile, type UserDefaults, Users } from './users.ts';
 
@@ -101,13 +101,13 @@ export class Acl implements UserDefaults {
 
   /** Returns true if the user may run this request, for features that reveal what it would. */
   allows(user: User | undefined, words: readonly (string | Uint8Array)[], database = 0): boolean {
-    if (user === undefined || user.isFree) return true;
     const request = joinRequest(
       words.map((one) => (typeof one === 'string' ? latin1Bytes(one) : one)),
     );
     const { bounds, bytes } = request;
     const command = this.#registry.findFullName(bytes, bounds[0], bounds[1]);
-    return command !== undefined && this.denied(user, command, request, database) === undefined;
+    if (command === undefined) return false;
+    return user === undefined || this.denied(user, command, request, database) === undefined;
   }
 
   /** Counts a denial and adds it to the ACL log. */
@@ -141,23 +141,15 @@ export class Acl implements UserDefaults {
    * reply.
    */
   put(sessions: Sessions, like: User, self: Session): void {
-    const present = this.users.get(like.name);
-    const affectedSessions =
-      present === undefined ? [] : sessionsLosingChannels(sessions, present, like);
     this.users.put(like);
     this.refresh(sessions, `user ${like.name}`);
-    for (const session of affectedSessions)
-      session.carrier.close(session === self ? 'afterReplies' : 'now');
+    this.#closeSubscribers(sessions, self, [like]);
   }
 
   /** Like `put`, for the users of a role that has changed. */
   roleChanged(sessions: Sessions, name: string, self: Session): void {
     this.refresh(sessions, `role ${name}`);
-    for (const user of this.users.withRole(name)) {
-      for (const session of sessionsLosingChannels(sessions, user, user)) {
-        session.carrier.close(session === self ? 'afterReplies' : 'now');
-      }
-    }
+    this.#closeSubscribers(sessions, self, this.users.withRole(name));
   }
 
   /**
@@ -172,12 +164,9 @@ export class Acl implements UserDefaults {
         this.expel(sessions, former, self);
         continue;
       }
-      const affectedSessions = sessionsLosingChannels(sessions, former, user);
       for (const session of sessions.values()) if (session.user === former) session.user = user;
-      for (const session of affectedSessions) {
-        session.carrier.close(session === self ? 'afterReplies' : 'now');
-      }
     }
+    this.#closeSubscribers(sessions, self, this.users.all());
     this.refresh(sessions);
   }
 
@@ -202,6 +191,32 @@ export class Acl implements UserDefaults {
       session.isAuthenticated = false;
       session.carrier.close(session === self ? 'afterReplies' : 'now');
     }
+    this.#closeSubscribers(sessions, self, [user]);
+  }
+
+  /**
+   * Closes the sessions in which one of these users made a subscription that is no longer allowed,
+   * even if the session has logged in as another user since.
+   */
+  #closeSubscribers(sessions: Sessions, self: Session | undefined, changed: readonly User[]): void {
+    const users = new Map<string | undefined, User | undefined>();
+    for (const { name } of changed) {
+      const user = this.users.get(name);
+      if (!user?.selectors.some(({ hasAllChannels }) => hasAllChannels)) users.set(name, user);
+    }
+    if (users.size === 0) return;
+    for (const session of sessions.values()) {
+      const { subscriptions } = session;
+      if (subscriptions === undefined) continue;
+      if (!subscriptions.hasChangedUser && !users.has(session.user?.name)) continue;
+      const isRevoked = (['channels', 'patterns', 'shardChannels'] as const).some((kind) =>
+        [...subscriptions[kind]].some(
+          ([name, owner]) =>
+            users.has(owner) && !users.get(owner)?.maySubscribe(name, kind === 'patterns'),
+        ),
+      );
+      if (isRevoked) session.carrier.close(session === self ? 'afterReplies' : 'now');
+    }
   }
 }
 
@@ -209,24 +224,6 @@ export class Acl implements UserDefaults {
 function textOf({ bounds, bytes }: Request, index: number): string {
   const start = bounds[2 * index];
   return latin1(bytes, start, Math.min(bounds[2 * index + 1], start + objectBytesMax));
-}
-
-/** Returns the user's sessions that have subscriptions which the new rules forbid. */
-function sessionsLosingChannels(sessions: Sessions, user: User, next: User): Session[] {
-  if (next.selectors.some(({ hasAllChannels }) => hasAllChannels)) return [];
-  const allowed = next.selectors.flatMap(({ channels }) => channels);
-  const maySubscribe = (name: string, isPattern: boolean): boolean => {
-    const bytes = Uint8Array.from(name, (letter) => letter.charCodeAt(0));
-    return allowsChannel(allowed, bytes, 0, bytes.length, isPattern);
-  };
-  return [...sessions.values()].filter(({ subscriptions, user: own }) => {
-    if (own !== user || subscriptions === undefined) return false;
-    const { channels, patterns, shardChannels } = subscriptions;
-    const maySubscribeToAll =
-      [...patterns].every((name) => maySubscribe(name, true)) &&
-      [...channels, ...shardChannels].every((name) => maySubscribe(name, false));
-    return !maySubscribeToAll;
-  });
 }
 
 /** Returns the NOPERM error for a denial. */

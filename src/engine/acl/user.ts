@@ -13,7 +13,7 @@ import type { DatabaseContext } from './databases.ts';
 import { Permissions } from './permissions.ts';
 import type { Roles } from './roles.ts';
 import { isRoleName, type RuleError } from './rule-errors.ts';
-import { access, type Denial, denials, type Selector } from './selector.ts';
+import { access, allowsChannel, type Denial, denials, type Selector } from './selector.ts';
 
 /** What all users of a server share. */
 export interface UserHost {
@@ -182,6 +182,15 @@ export class User {
       }
     }
     return denial;
+  }
+
+  /** Whether the user may keep a subscription. As in Redis, only the channel rules count. */
+  maySubscribe(name: string, isPattern: boolean): boolean {
+    const bytes = latin1Bytes(name);
+    return this.selectors.some(
+      ({ channels, hasAllChannels }) =>
+        hasAllChannels || allowsChannel(channels, bytes, 0, bytes.length, isPattern),
+    );
   }
 
   /** Whether the user may be told that a key has changed. For its value, see key-rights.ts. */

@@ -38,7 +38,7 @@ import type { Placement } from './placement.ts';
 import type { Router } from './router.ts';
 import { SessionMirror } from './session-mirror.ts';
 import { isListener, isRepeatable, SessionRecorder, withDeadline } from './session-recorder.ts';
-import { noChanges, type SessionState } from './session-state.ts';
+import { credentialsOf, type Modes, noChanges, type SessionState } from './session-state.ts';
 
 const messageBytesMax = 256 * 1024;
 /** A request that blocks each leader for long enough to depose it must not be repeated forever. */
@@ -83,6 +83,7 @@ export class ClientRoute implements InputRoute {
   #repeats = 0;
   /** True if the waiting requests are refused: after too many repeats, or because of (4). */
   #isRefusing = false;
+  #detachedAs: Modes['detachedAs'];
 
   constructor(router: Router, connection: RoutedConnection) {
     this.#router = router;
@@ -334,7 +335,9 @@ export class ClientRoute implements InputRoute {
     if (needsLogin ? placement !== 'login' || !router.isAttached : this.#prefersHere(placement)) {
       if (!isIdle) return 'wait';
       const { isSubscribed, modes, settings } = this.#state;
-      const isBound = modes.transaction !== 'none' || (isSubscribed && settings.protocol === 2);
+      const isBound =
+        modes.transaction !== 'none' ||
+        (isSubscribed && (settings.protocol === 2 || placement === 'login'));
       // A member that is rolling back must not answer PING with a LOADING error.
       const isLoading = router.host.engine.isLoading && router.refusal === undefined;
       const needsData = placement === 'session' && command?.name !== 'select' && !needsLogin;
@@ -375,8 +378,14 @@ export class ClientRoute implements InputRoute {
     queue.drop(end - start);
     this.#deadlineMs = 0;
     if (this.#phase.is === 'forwarded') this.#router.active.add(this);
-    // CLIENT LIST and CLIENT KILL must find a reader even if it never needs the leader.
-    else if (this.#phase === local && this.session.readsReplicas) this.#phase = detached;
+    else if (this.#phase === local && this.#mustBeListed) this.#phase = detached;
+  }
+
+  /** CLIENT LIST and CLIENT KILL must find a reader or a login even if it never needs the leader. */
+  get #mustBeListed(): boolean {
+    const { isAuthenticated, lastCommand, readsReplicas, user } = this.session;
+    if (readsReplicas || (isAuthenticated && lastCommand?.has('login'))) return true;
+    return user !== undefined && user !== this.#router.host.engine.acl.users.default;
   }
 
   /** Tells the leader, which applies the idle timeout, that the client is active. */
@@ -474,6 +483,8 @@ export class ClientRoute implements InputRoute {
     assert(attachment !== undefined, 'route: only an open session is detached');
     this.#phase = { is: 'inDoubt', attachment, recorder: undefined };
     if (recorder !== undefined) this.#leaveEngine(is === 'direct');
+    const { session } = this;
+    this.#detachedAs = { user: session.user?.name ?? '', credentials: credentialsOf(session) };
     const mayHaveWritten =
       recorder === undefined
         ? state.blocked !== undefined || !this.#input.hasSentOnlyReads
@@ -526,13 +537,17 @@ export class ClientRoute implements InputRoute {
     this.#flow.isOutputPaused = false;
     this.#input.markSent(0);
     state.blocked = undefined;
-    // A leader of an earlier release would never clear this.
-    if (state.modes.awaitsWork === true) state.modes = { ...state.modes, awaitsWork: false };
+    // A leader of an earlier release would never clear `awaitsWork`.
+    state.modes = { ...state.modes, awaitsWork: false, detachedAs: this.#detachedAs };
     this.#connection.wake();
     if (hasLostReply || blocked?.words.length === 0) {
       this.#router.abandoned++;
       this.close();
-    } else if ((hasGap && state.isListener) || state.modes.hasFieldSets === true) {
+    } else if (
+      (hasGap && state.isListener) ||
+      state.modes.hasFieldSets ||
+      state.modes.hasChangedUser
+    ) {
       this.#interrupt();
     } else {
       if (blocked !== undefined) {

@@ -96,6 +96,7 @@ export class SessionRecorder {
       modes.isMonitor === session.isMonitor &&
       (modes.isRedirectTarget ?? false) === this.#engine.tracking.isTarget(session) &&
       (modes.hasFieldSets ?? false) === hasFieldSets(session) &&
+      (modes.hasChangedUser ?? false) === (session.subscriptions?.hasChangedUser ?? false) &&
       (modes.awaitsWork ?? false) === (session.blocked?.awaitsWork ?? false) &&
       this.#tracking === session.tracking &&
       modes.tracking?.isAfterClientCaching === session.tracking?.isAfterClientCaching
@@ -158,6 +159,7 @@ function modesOf(engine: Engine, session: Session): Modes {
     isMonitor,
     isRedirectTarget: engine.tracking.isTarget(session),
     hasFieldSets: hasFieldSets(session),
+    hasChangedUser: session.subscriptions?.hasChangedUser === true,
     awaitsWork: session.blocked?.awaitsWork === true,
   };
   if (tracking === undefined) return modes;

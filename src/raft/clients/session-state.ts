@@ -75,6 +75,10 @@ export const isModes = shape({
   isRedirectTarget: optional(isFlag),
   /** HIMPORT PREPARE has stored field names, which do not move to the next leader. */
   hasFieldSets: optional(isFlag),
+  /** Some subscriptions may be an earlier user's, which the next leader would not know. */
+  hasChangedUser: optional(isFlag),
+  /** The user and its credentials when the session lost its previous leader. */
+  detachedAs: optional(shape({ user: isText, credentials: isText })),
   /** The blocked command waits only for the leader's own work, such as a snapshot. */
   awaitsWork: optional(isFlag),
   tracking: optional(isTracking),
@@ -218,11 +222,12 @@ export class SessionState {
 
   /**
    * Gives this state to a plain session on the leader. Watched keys count as changed, because
-   * changes during the failover were not observed. Returns false if the user does not exist.
+   * changes during the failover were not observed. Returns false if access has been revoked.
    */
   restore(engine: Engine, session: Session): boolean {
     const { modes } = this;
     if (!applySettings(engine, session, this.settings, true)) return false;
+    if (this.#isRevoked(session)) return false;
     session.isDirtyByWatch = modes.isWatching;
     if (modes.isMonitor) engine.monitors.add(session);
     if (modes.tracking !== undefined) {
@@ -244,6 +249,22 @@ export class SessionState {
     }
     engine.heapUse.keep(session, 0, transaction.heapBytes);
     return true;
+  }
+
+  /**
+   * CLIENT KILL and ACL changes cannot reach a session that no leader has. Such a session ends if
+   * its user is disabled, or has lost a password or a subscribed channel in the meantime.
+   */
+  #isRevoked({ isAuthenticated, user }: Session): boolean {
+    if (user === undefined || !isAuthenticated) return false;
+    if (!user.isEnabled) return true;
+    for (const key of this.#subscriptions ?? []) {
+      if (!user.maySubscribe(key.slice(1), kinds[Number(key[0])] === 'patterns')) return true;
+    }
+    const { detachedAs } = this.modes;
+    if (detachedAs?.user !== user.name || user.needsNoPassword) return false;
+    const [, neededNoPassword, ...passwords] = detachedAs.credentials.split(',');
+    return neededNoPassword === 'true' || passwords.some((one) => !user.passwords.includes(one));
   }
 }
 

@@ -2,9 +2,8 @@
  * A logged-in console user. The user has a client connection to this server, and one to each other
  * node that the user views.
  */
-import { latin1Bytes } from '../../base/bytes.ts';
 import type { Session } from '../../engine/session.ts';
-import { CommandQueue, type Commands } from './command-queue.ts';
+import { CommandQueue } from './command-queue.ts';
 import { commandOf, forbidden } from './forbidden.ts';
 import type { ConsoleHost } from './host.ts';
 import type { Json } from './json.ts';
@@ -42,7 +41,10 @@ export class ConsoleLogin {
   session: Session | undefined;
   readonly #host: ConsoleHost;
   readonly #options: OwnClientOptions;
-  #client: OwnClient;
+  /** Lasts as long as the login, so that closing it revokes the login. */
+  readonly #client: OwnClient;
+  /** Runs the rest of the current request; see `#clientFor`. */
+  #temporary: OwnClient | undefined;
 
   constructor(host: ConsoleHost, { credentials, subject, ...options }: ConsoleLoginOptions) {
     const { clock } = host.platform;
@@ -51,13 +53,13 @@ export class ConsoleLogin {
     this.#host = host;
     this.credentials = credentials;
     this.#options = options;
-    this.#client = this.#newClient();
+    this.#client = new OwnClient(options);
     this.here = new CommandQueue({
       clock,
       refusal,
-      commander: { send: (...request) => this.#client.send(...request) },
+      commander: { send: (words, ...rest) => this.#clientFor(words).send(words, ...rest) },
       lost: 'ERR The server closed the connection before replying',
-      undo: (commands) => this.#undo(commands),
+      undo: () => this.#undo(),
     });
     this.others = new RemoteNodes(host, credentials, refusal);
     this.watch = new Watch(host);
@@ -94,59 +96,52 @@ export class ConsoleLogin {
 
   /** Returns true if the user's ACL allows a command, such as `slowlog|get`. */
   mayRun(name: string): boolean {
-    const { acl, registry } = this.#host.engine;
-    const bytes = latin1Bytes(name);
-    const command = registry.findFullName(bytes, 0, bytes.length);
-    if (command === undefined || this.session === undefined) return false;
-    const { database, user } = this.session;
-    const request = { bytes, bounds: Int32Array.of(0, bytes.length), count: 1 };
-    return user === undefined || acl.denied(user, command, request, database) === undefined;
+    const { session } = this;
+    return (
+      session !== undefined && this.#host.engine.acl.allows(session.user, [name], session.database)
+    );
   }
 
   leave(): void {
     this.watch.end();
     this.#client.close();
+    this.#temporary?.close();
     this.others.close();
   }
 
-  #newClient(): OwnClient {
-    const ended = (): void => {
-      if (client === this.#client) this.#options.ended();
-    };
-    const client = new OwnClient({ ...this.#options, ended });
-    return client;
-  }
-
-  #undo(commands: Commands): void {
+  #undo(): void {
     const { session } = this;
     const { engine } = this.#host;
-    if (session === undefined || session.isClosed) return;
-    if (!engine.mode.isRaft) {
-      engine.discard(session);
-      session.database = 0;
-      session.resetModes();
-      return;
-    }
-    const names = commands.map((words) => commandOf(engine.registry, words)?.name ?? '');
-    if (session.database !== 0 || names.some((name) => stateful.has(name))) this.#renew(session);
+    this.#temporary?.close();
+    this.#temporary = undefined;
+    if (session === undefined || session.isClosed || engine.mode.isRaft) return;
+    engine.discard(session);
+    session.database = 0;
+    session.resetModes();
   }
 
   /**
-   * Replaces the connection. In a Raft group its state is kept on the leader and restored after a
-   * failover. Closing it ends that state everywhere, and needs neither a leader nor a permission.
+   * In a Raft group, a connection's state is kept on the leader and restored after a failover. A
+   * request that changes this state gets a connection of its own. Closing that ends the state
+   * everywhere, and needs neither a leader nor a permission.
    */
-  #renew(old: Session): void {
-    const { isAuthenticated, name, user } = old;
-    const client = this.#client;
-    this.#client = this.#newClient();
-    client.close();
-    const session = this.#host.accept(this.#client);
-    this.session = session;
-    if (session === undefined) return;
-    session.user = user;
-    session.isAuthenticated = isAuthenticated;
-    session.reply.resp = 3;
-    session.setClientInfo(this.#host.engine.heapUse, 'name', name);
+  #clientFor(words: readonly string[]): OwnClient {
+    const { heapUse, mode, registry } = this.#host.engine;
+    const login = this.session;
+    if (login === undefined || login.isClosing || login.isClosed) return this.#client;
+    if (this.#temporary !== undefined) return this.#temporary;
+    const name = commandOf(registry, words)?.name ?? '';
+    const isStateful = name === 'select' ? words[1] !== '0' : stateful.has(name);
+    if (!mode.isRaft || !isStateful) return this.#client;
+    this.#temporary = new OwnClient({ ...this.#options, ended() {} });
+    const session = this.#host.accept(this.#temporary);
+    if (session !== undefined) {
+      session.user = login.user;
+      session.isAuthenticated = login.isAuthenticated;
+      session.reply.resp = 3;
+      session.setClientInfo(heapUse, 'name', login.name);
+    }
+    return this.#temporary;
   }
 }
 
