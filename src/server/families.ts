@@ -148,8 +148,8 @@ export function adminFamilies(server: () => Server): (readonly CommandDefinition
       sections ??= infoSections(server());
       return sections;
     }),
-    journalFamily((fromMs, toMs) => {
-      return eventsOf(server(), serverJournal(server()), [fromMs, toMs]);
+    journalFamily((query) => {
+      return eventsOf(server(), serverJournal(server()), query);
     }),
     memoryFamily(
       () => server().memory.figures(),

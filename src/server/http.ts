@@ -48,6 +48,6 @@ export function consoleHost(node: Runtime): ConsoleHost {
     ownPort: () => ownPort(node.config),
     peersUseTls: () => peersUseTls(node.config),
     commandsPerSecond: () => node.metrics.commandsPerSecond.value,
-    events: (journal, range) => eventsOf(node, journal, range),
+    events: (journal, query) => eventsOf(node, journal, query),
   };
 }

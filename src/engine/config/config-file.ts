@@ -20,7 +20,7 @@ import type { Config, Entry } from './config.ts';
 import { likelyDirective, obsoleteDirectives, portDirectives } from './likely-directive.ts';
 import { modeOf } from './mode.ts';
 import { hasWildcard, type ListDirectory, matchingPaths } from './path-pattern.ts';
-import { shownLine } from './shown-line.ts';
+import { shownLine, shownName } from './shown-line.ts';
 import type { Origin, SetOutcome } from './slots/slot.ts';
 import { splitArgs } from './split-args.ts';
 
@@ -213,7 +213,7 @@ class Loader {
     if (wrong !== badDirective || meant === asciiLower(name)) {
       return { stderr, reason: `${name}: ${wrong}` };
     }
-    const unknown = `there is no directive '${name}'`;
+    const unknown = `there is no directive '${shownName(name)}'`;
     if (meant === undefined) return { stderr, reason: unknown };
     const question = `Did you mean '${meant}'?`;
     return { stderr: `${stderr}${question}\n`, reason: `${unknown}. ${question}` };

@@ -20,6 +20,7 @@ import {
   defaultUser,
   isAccess,
   isAcl,
+  labelOf,
   requirePass,
   rolePrefix,
   tombstone,
@@ -169,7 +170,7 @@ export class Access {
     const subject = subjectOf(name);
     const rules = line?.split(' ').slice(2) ?? [];
     // The error of a rule may quote a password.
-    const invalid = `the rules of ${name} are invalid`;
+    const invalid = `the rules of ${labelOf(name, host.engine)} are invalid`;
     if (name.startsWith(rolePrefix)) {
       if (line === undefined) acl.users.roles.delete(subject);
       else if (acl.users.roles.replace(subject, rules) !== undefined) return invalid;

@@ -1,6 +1,7 @@
 /** Writes each committed change of a user, a role or a shared directive to the server's log. */
 
-import type { Config } from '../../engine/config/config.ts';
+import { redacted } from '../../base/redacted.ts';
+import type { Engine } from '../../engine/engine.ts';
 import type { LocalMember } from '../local-member.ts';
 import type { LogReader } from '../storage/log.ts';
 import type { SettingChange } from '../storage/record.ts';
@@ -10,7 +11,7 @@ import { configPrefix, isConfiguration, labelOf, printable } from './names.ts';
 export function logChanges({ host, log }: LocalMember, from: number, to: number): void {
   for (const { index, settings } of entriesBetween(log, from, to)) {
     for (const change of settings.filter(([name]) => isConfiguration(name))) {
-      host.log.write('notice', `Raft entry ${index} ${describe(host.config, change)}`);
+      host.log.write('notice', `Raft entry ${index} ${describe(host.engine, change)}`);
     }
   }
 }
@@ -21,10 +22,14 @@ export function entriesBetween({ configurationEntries: all }: LogReader, from: n
   return all.slice(endOf(from), endOf(to));
 }
 
-function describe(config: Config, [name, value, , origin = '']: SettingChange): string {
-  const label = labelOf(name);
-  const by = origin === '' ? '' : `, by order of ${printable(origin)}`;
+function describe(engine: Engine, [name, value, , origin = '']: SettingChange): string {
+  const label = labelOf(name, engine);
+  // A client's address is followed by its user.
+  const who = engine.hidesUserData
+    ? origin.replace(/^(client .*?) \(.*/s, `$1 (${redacted})`)
+    : origin;
+  const by = origin === '' ? '' : `, by order of ${printable(who)}`;
   if (value === undefined) return `deletes ${label}${by}`;
-  const isShown = name.startsWith(configPrefix) && !config.isSensitive(label);
+  const isShown = name.startsWith(configPrefix) && !engine.config.isSensitive(label);
   return isShown ? `sets ${label} to '${printable(value)}'${by}` : `changes ${label}${by}`;
 }

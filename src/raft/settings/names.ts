@@ -1,4 +1,5 @@
 /** The names of the shared settings; see docs/formats/raft.md. */
+import { redacted } from '../../base/redacted.ts';
 
 export const configPrefix = 'config ';
 export const scriptPrefix = 'script ';
@@ -27,7 +28,12 @@ export function isAccess(name: string): boolean {
 }
 
 /** Describes a setting for the server's log, without its value. */
-export function labelOf(name: string): string {
+export function labelOf(
+  name: string,
+  { hidesUserData }: { readonly hidesUserData: boolean },
+): string {
+  const prefix = [userPrefix, rolePrefix, createdPrefix].find((one) => name.startsWith(one));
+  if (hidesUserData && prefix !== undefined) return prefix + redacted;
   return printable(name.replace(configPrefix, ''));
 }
 

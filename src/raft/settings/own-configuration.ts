@@ -149,7 +149,7 @@ export class OwnConfiguration {
     for (const name of this.#stated.keys()) {
       if (!isDeleted(name, this.#settings)) continue;
       const why = 'the Raft group has deleted it. ACL SETUSER creates it again';
-      host.log.write('warning', `Ignoring the configured ${labelOf(name)}: ${why}`);
+      host.log.write('warning', `Ignoring the configured ${labelOf(name, host.engine)}: ${why}`);
     }
     state.configured = { ...digestsOf(defaults), ...state.configured, ...digestsOf(this.#stated) };
     const written = Object.entries(state.written ?? {});
@@ -164,7 +164,7 @@ export class OwnConfiguration {
       return (this.#settings.get(name) ?? (isAcl(name) ? '' : value)) !== value;
     });
     if (overridden.length === 0) return;
-    const list = overridden.map(([name]) => labelOf(name)).join(', ');
+    const list = overridden.map(([name]) => labelOf(name, host.engine)).join(', ');
     host.log.write('notice', `The Raft group overrides this server's settings: ${list}`);
   }
 }

@@ -243,12 +243,12 @@ export class SharedSettings {
     const stated = changes.findLast(([name]) => name === versionSetting)?.[1];
     const current = stated === undefined ? (isSnapshot ? 1 : this.#raft.version) : Number(stated);
     if (!(current >= 1 && current <= storage.supportedVersion))
-      return `version ${labelOf(stated ?? '')}`;
+      return `version ${labelOf(stated ?? '', this.#raft.host.engine)}`;
     // In version 1, a line break in an ACL rule made the rest of the line look like a setting.
     const unknown = hasFeature(current, 'settingRecords')
       ? changes.find(([name]) => !this.#isKnown(name))
       : undefined;
-    return unknown && `'${labelOf(unknown[0])}'`;
+    return unknown && `'${labelOf(unknown[0], this.#raft.host.engine)}'`;
   }
 
   #isKnown(name: string): boolean {
@@ -337,7 +337,7 @@ export class SharedSettings {
       else if (value !== undefined) scripts.take(value.slice(1));
     } catch (error) {
       if (!(error instanceof ReplyError)) throw error;
-      return `${labelOf(name)}: ${error.text}`;
+      return `${labelOf(name, this.#raft.host.engine)}: ${error.text}`;
     }
     return undefined;
   }

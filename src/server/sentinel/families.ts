@@ -44,8 +44,8 @@ export function sentinelFamilies(
       sections ??= sectionsOf(node());
       return sections;
     }),
-    journalFamily((fromMs, toMs) => {
-      return eventsOf(node(), sentinelJournal(node().sentinel.state), [fromMs, toMs]);
+    journalFamily((query) => {
+      return eventsOf(node(), sentinelJournal(node().sentinel.state), query);
     }),
     shutdownFamily({
       shutDown: () => node().end(),

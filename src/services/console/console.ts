@@ -179,7 +179,11 @@ export class Console implements HttpRoutes {
       toMs,
       others: consoleLogin.others,
       nodes: consoleLogin.topology.nodes(here),
-      events: this.#host.events(this.#subject.journal(), [fromMs, toMs]),
+      events: this.#host.events(this.#subject.journal(), {
+        fromMs,
+        toMs,
+        user: consoleLogin.session?.user,
+      }),
       names: this.#subject.knownTopology(here).names,
     };
     askForTimeLine(options, (line) => respond(200, line));

@@ -6,7 +6,7 @@ import type { Session } from '../../engine/session.ts';
 import type { Connection } from '../../platform/network.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { ShardState } from '../../shards/map/shard-state.ts';
-import type { NodeEvent } from '../journal/events.ts';
+import type { EventQuery, NodeEvent } from '../journal/events.ts';
 import type { ObservedEvent } from '../journal/timeline.ts';
 
 export interface ConsoleHost {
@@ -24,10 +24,7 @@ export interface ConsoleHost {
   peersUseTls(): boolean;
   commandsPerSecond(): number;
   /** Returns this node's events in a time range, oldest first. */
-  events(
-    journal: readonly ObservedEvent[],
-    range: readonly [fromMs: number, toMs: number],
-  ): NodeEvent[];
+  events(journal: readonly ObservedEvent[], query: EventQuery): NodeEvent[];
 }
 
 /** The part of a server's state that the console displays. A Sentinel has no such state. */

@@ -2,7 +2,7 @@
 import { type CommandDefinition, family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, wrongArity } from '../../engine/reply-error.ts';
-import type { NodeEvent } from './events.ts';
+import type { EventQuery, NodeEvent } from './events.ts';
 import { journalRows } from './rows.ts';
 
 const countDefault = 10;
@@ -13,7 +13,7 @@ const all = -1;
  * first.
  */
 export function journalFamily(
-  events: (fromMs: number, toMs: number) => readonly NodeEvent[],
+  events: (query: EventQuery) => readonly NodeEvent[],
 ): CommandDefinition[] {
   return family(journalRows, {
     journal(ctx) {
@@ -22,7 +22,8 @@ export function journalFamily(
       if (args.count > 4) fail(wrongArity('journal'));
       const fromMs = args.count > 2 ? args.integer(2) : 0;
       const toMs = args.count > 3 ? args.integer(3) : Number.POSITIVE_INFINITY;
-      const latest = count === 0 ? [] : events(fromMs, toMs).slice(-count).reverse();
+      const query = { fromMs, toMs, user: ctx.session.user };
+      const latest = count === 0 ? [] : events(query).slice(-count).reverse();
       reply.array(latest.length);
       for (const event of latest) replyEvent(ctx, event);
     },

@@ -3,6 +3,8 @@
  * failover journal, the slow log, the latency monitor and the node's notes. The notes record log
  * lines, configuration changes, evictions, pauses and stalls.
  */
+
+import type { User } from '../../engine/acl/user.ts';
 import type { CommandLogEntry } from '../../engine/stats/command-log.ts';
 import type { JournalHost } from './host.ts';
 import { eventOfLogLine } from './log-events.ts';
@@ -27,21 +29,33 @@ const usPerMs = 1000;
 /** Latency events that the slow log already covers. */
 const reportedElsewhere: ReadonlySet<string> = new Set(['command', 'fast-command']);
 
+/** A time range, and the user who asks for its events. */
+export interface EventQuery {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly user: User | undefined;
+}
+
 /** Returns the events of the range, oldest first. */
 export function eventsOf(
   { engine, log }: JournalHost,
   journal: readonly ObservedEvent[],
-  [fromMs, toMs]: readonly [fromMs: number, toMs: number],
+  { fromMs, toMs, user }: EventQuery,
 ): NodeEvent[] {
   const isThen = ({ atMs }: { readonly atMs: number }): boolean => atMs >= fromMs && atMs <= toMs;
   const moments = mergeEvents(journal.filter(isThen));
   const pauses = [...engine.latency.events].flatMap(([name, { samples }]) =>
     reportedElsewhere.has(name) ? [] : samples.map((sample) => heldUp(name, sample)),
   );
+  const readsSlowLog = ['slowlog|get', 'commandlog|get'].some((name) =>
+    engine.acl.allows(user, [name]),
+  );
+  const shown = (entry: CommandLogEntry): CommandLogEntry =>
+    readsSlowLog ? entry : { ...entry, name: '', words: entry.words.slice(0, 1) };
   return [
     ...moments.map((moment) => ({ ...moment, ...describeEvent(moment, new Map()) })),
     ...log.notes.between(fromMs, toMs).flatMap(noted),
-    ...engine.logs.slow.latest(slowMax).map(slow).filter(isThen),
+    ...engine.logs.slow.latest(slowMax).map(shown).map(slow).filter(isThen),
     ...pauses.filter(isThen),
   ].sort((one, other) => one.atMs - other.atMs);
 }
