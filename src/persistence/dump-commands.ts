@@ -59,14 +59,17 @@ class Dumps {
     if (had !== 0 && !options.replaces) fail('BUSYKEY Target key name already exists.');
     const ttl = args.int64(2);
     if (ttl < 0n) fail('ERR Invalid TTL value, must be >= 0');
+    const isFromNow = ttl !== 0n && !options.isAbsolute;
+    const atMs = isFromNow ? BigInt.asIntN(64, ttl + BigInt(ctx.nowMs)) : ttl;
+    if (atMs < 0n && !ctx.session.repeats) {
+      fail(`ERR invalid expire time in '${ctx.command.name}' command`);
+    }
     const made = this.#read(ctx);
     refuseCrossSlotLink(ctx, made);
     const rewritten = hasOlderReplicas(ctx) ? payloadForVersion1(ctx, made) : undefined;
     const isTypeChanged = had !== 0 && typeOf(keyspace.arena, had) !== typeOf(keyspace.arena, made);
     if (had !== 0 && isNoEvict(keyspace.arena, had)) setNoEvict(keyspace.arena, made, true);
     if (had !== 0) keyspace.remove(db, had, false);
-    const isFromNow = ttl !== 0n && !options.isAbsolute;
-    const atMs = isFromNow ? BigInt.asIntN(64, ttl + BigInt(ctx.nowMs)) : ttl;
     if (ttl !== 0n && atMs <= ctx.nowMs && keyspace.deletesPast) {
       keyspace.values.free(made);
       if (had !== 0) announceLoss(ctx);

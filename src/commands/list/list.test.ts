@@ -93,10 +93,16 @@ test('LINDEX and LSET count from either end', () => {
   assert.deepEqual(made.events(), ['lset k', 'keymiss none']);
 });
 
-test('LSET uses only the low 32 bits of the index', () => {
+test('LSET refuses an index beyond 32 bits, except from an older primary', () => {
   const made = engineWith('a', 'b');
-  assert.equal(made.run('LSET', 'k', '4294967297', 'x'), 'OK');
-  assert.equal(made.run('LSET', 'k', '-9223372036854775808', 'y'), 'OK');
+  for (const index of ['4294967296', '-4294967296', '-9223372036854775808']) {
+    assert.match(JSON.stringify(made.run('LSET', 'k', index, 'x')), /ERR index out of range/);
+  }
+  assert.deepEqual(elements(made), ['a', 'b']);
+  const primary = made.session();
+  primary.session.isPrimary = true;
+  assert.equal(primary.run('LSET', 'k', '4294967297', 'x'), 'OK');
+  assert.equal(primary.run('LSET', 'k', '-9223372036854775808', 'y'), 'OK');
   assert.deepEqual(elements(made), ['y', 'x']);
 });
 

@@ -140,9 +140,13 @@ function lset(ctx: Context): void {
   lists.shrink(ref);
 }
 
-/** Parses LSET's index, of which only the low 32 bits are used. */
-function indexArgument({ args }: Context, index: number): number {
+/**
+ * Parses LSET's index. Older servers used only its low 32 bits, and propagated the command if that
+ * succeeded, so a primary's stream or an AOF is still read that way.
+ */
+function indexArgument({ args, session }: Context, index: number): number {
   const value = args.integer(index);
+  if (value !== (value | 0) && !session.repeats) fail(replyErrors.indexOutOfRange);
   if (Number.isSafeInteger(value)) return value | 0;
   return Number(BigInt.asIntN(32, args.int64(index)));
 }

@@ -294,9 +294,16 @@ export const knownDifferences: readonly KnownDifference[] = [
   },
   {
     name: 'LSET with an index beyond 32 bits',
-    reason: 'small lists are listpacks since 7.2, which take the low 32 bits of an index',
-    since: redis72,
+    reason: 'Redis 7.2 to 8.8 take the low 32 bits, and overwrite another element',
+    since: Number.POSITIVE_INFINITY,
     concerns: (words) => /^lset$/i.test(words[0]) && Math.abs(Number(words[2])) >= 2 ** 31,
+  },
+  {
+    name: 'RESTORE with a time that overflows once the clock is added',
+    reason: 'Redis before 8.12 replies OK and drops the key',
+    since: Number.POSITIVE_INFINITY,
+    concerns: ([name, , time]) =>
+      /^restore(-asking)?$/i.test(name) && Number(time) + Date.now() >= 2 ** 63,
   },
   {
     name: 'LPOS with the least rank',

@@ -163,13 +163,6 @@ export const newerDifferences: readonly KnownDifference[] = [
   },
   {
     ...ofRedis8,
-    name: 'RESTORE with a time that overflows once the clock is added',
-    reason: 'what Redis 8 makes of it is not defined',
-    concerns: ([name, , time]) =>
-      /^restore(-asking)?$/i.test(name) && Number(time) + Date.now() >= 2 ** 63,
-  },
-  {
-    ...ofRedis8,
     since: 80_800,
     name: 'CLIENT UNBLOCK',
     reason: 'it can crash Redis 8.0.6',
