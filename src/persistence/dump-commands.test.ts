@@ -72,6 +72,17 @@ test('a TTL is propagated as an absolute time', () => {
   assert.equal(expiryOf(tested.keyspace.arena, recordOf(tested, 'b')), nowMs + 7);
 });
 
+test('a relative TTL that overflows is refused, and the key is kept', () => {
+  const tested = engineWithKey();
+  const words = ['RESTORE', 'k', '9223372036854775807', hello, 'REPLACE'];
+  assert.match(
+    JSON.stringify(tested.run(...words)),
+    /ERR invalid expire time in 'restore' command/,
+  );
+  assert.notEqual(recordOf(tested, 'k'), 0);
+  assert.equal(tested.run(...words, 'ABSTTL'), 'OK');
+});
+
 test('an already expired key is not created, and deletes the key that it replaces', () => {
   const tested = engineWithKey();
   assert.equal(tested.run('RESTORE', 'a', 1, hello, 'ABSTTL'), 'OK');

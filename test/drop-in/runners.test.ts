@@ -149,7 +149,9 @@ test('node:test: ES modules, mock timers, and startServer without a socket', () 
 
 test("clients of a test's own real server keep using it beside the drop-in", () => {
   const directory = project('real', latest, ['node/real-server.mjs']);
-  assert.equal(run(directory, process.execPath, 'real-server.mjs'), 'real real real null\n');
+  const output = run(directory, process.execPath, 'real-server.mjs');
+  assert.match(output, /^real real real null\n.*STARLING_REAL_CONNECTION.*createMultiDbClient/);
+  assert.equal(output.match(/STARLING_REAL_CONNECTION/g)?.length, 1);
 });
 
 test('a script exits by itself, but not while a command waits for its timeout or a near expiry', () => {

@@ -94,6 +94,10 @@ function kill(ctx: Context): void {
   const { args, reply } = ctx;
   if (args.count > 3) {
     reply.integer(killMeant(ctx, readClientFilter(ctx, true)));
+    for (let i = 2; i + 1 < args.count; i++) {
+      const user = args.is(i, 'user') ? ctx.engine.acl.users.get(args.text(i + 1)) : undefined;
+      if (user !== undefined) user.wasKilled = true;
+    }
     return;
   }
   const address = args.text(2);

@@ -32,5 +32,5 @@ export function isRoleName(text: string): boolean {
 
 /** Returns a rule for an error message. A password or digest is redacted. */
 export function shownRule(rule: string): string {
-  return /^[>#<!]/.test(rule) ? `${rule[0]}(redacted)` : rule;
+  return rule.replace(/(>|(?<=^|[ (])[#<!]).*/s, '$1(redacted)');
 }

@@ -29,6 +29,8 @@ export class User {
   readonly #host: UserHost;
   /** In a Raft group, tells this user from earlier ones of the same name. */
   incarnation = '';
+  /** True if CLIENT KILL on this server has named the user, and may have missed a Raft session. */
+  wasKilled = false;
   isEnabled = false;
   needsNoPassword = false;
   /**
@@ -57,7 +59,7 @@ export class User {
     return selectors.concat(...this.roles.map((name) => roles.get(name)?.selectors ?? []));
   }
 
-  /** Copies everything except the name and the incarnation from another user. */
+  /** Copies the flags, passwords and permissions of another user. */
   become(other: User): void {
     this.isEnabled = other.isEnabled;
     this.needsNoPassword = other.needsNoPassword;

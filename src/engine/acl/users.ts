@@ -109,7 +109,7 @@ export class Users implements UserHost {
     const told = (word: string, text: string): string =>
       `Error in user declaration '${word}': ${text}`;
     const merged = mergeSelectors(rules);
-    if (merged instanceof Unclosed) return told(merged.rule, ruleErrors.syntax);
+    if (merged instanceof Unclosed) return told(shownRule(merged.rule), ruleErrors.syntax);
     const user = this.#new(name);
     for (const rule of merged) {
       const wrong = user.set(rule);
@@ -210,7 +210,10 @@ export class Users implements UserHost {
       if (user === this.default) continue;
       this.#users.delete(user.name);
       const next = users.get(user.name);
-      if (next !== undefined) next.incarnation = user.incarnation;
+      if (next !== undefined) {
+        next.incarnation = user.incarnation;
+        next.wasKilled = user.wasKilled;
+      }
       gone.push(user);
     }
     this.default.become(users.get(defaultName) ?? this.#freeUser());

@@ -13,7 +13,7 @@ const joinedSecret = /(?:requirepass|masterauth|primaryauth)"?(?=.{3})/i;
 /** Suggests that the line of an unknown directive has a secret. */
 const secretWords = /pas|pw|auth|requi|secret|token|key|cred|>/i;
 /** Matches `>password` and similar rules in a `user` line. */
-const secretRule = /(?<=[ \t-\r])([<>#!])[^ \t-\r]+/g;
+const secretRule = /(>|(?<=[ \t-\r(])[<#!])[^ \t-\r]+/g;
 
 export function shownLine(line: string, isSensitive: (name: string) => boolean): string {
   const first = shownName(line);
@@ -32,7 +32,7 @@ export function shownLine(line: string, isSensitive: (name: string) => boolean):
 
 /** Returns the name with which a line begins, without a value that is attached to it. */
 export function shownName(line: string): string {
-  const [word] = line.split(/[ \t-\r]|(?<=[=:])|["'](?<=\w.)(?=\S)/, 1);
+  const [word] = line.split(/[ \t-\r]|(?<=[=:])|["'](?<=\w.)(?=[^ \t-\r])/, 1);
   const found = /^(?:requirepass|masterauth|primaryauth)(?!word)(?=.{3})/i.exec(word);
   return found === null ? word : `${found[0]}...`;
 }

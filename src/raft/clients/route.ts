@@ -381,7 +381,9 @@ export class ClientRoute implements InputRoute {
     else if (this.#phase === local && this.#mustBeListed) this.#phase = detached;
   }
 
-  /** CLIENT LIST and CLIENT KILL must find a reader or a login even if it never needs the leader. */
+  /**
+   * CLIENT LIST and CLIENT KILL must find a reader or a login even if it never needs the leader.
+   */
   get #mustBeListed(): boolean {
     const { isAuthenticated, lastCommand, readsReplicas, user } = this.session;
     if (readsReplicas || (isAuthenticated && lastCommand?.has('login'))) return true;

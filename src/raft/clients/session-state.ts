@@ -253,7 +253,7 @@ export class SessionState {
 
   /**
    * CLIENT KILL and ACL changes cannot reach a session that no leader has. Such a session ends if
-   * its user is disabled, or has lost a password or a subscribed channel in the meantime.
+   * its user is disabled, has lost a subscribed channel, or has lost a password and was killed.
    */
   #isRevoked({ isAuthenticated, user }: Session): boolean {
     if (user === undefined || !isAuthenticated) return false;
@@ -262,7 +262,7 @@ export class SessionState {
       if (!user.maySubscribe(key.slice(1), kinds[Number(key[0])] === 'patterns')) return true;
     }
     const { detachedAs } = this.modes;
-    if (detachedAs?.user !== user.name || user.needsNoPassword) return false;
+    if (detachedAs?.user !== user.name || user.needsNoPassword || !user.wasKilled) return false;
     const [, neededNoPassword, ...passwords] = detachedAs.credentials.split(',');
     return neededNoPassword === 'true' || passwords.some((one) => !user.passwords.includes(one));
   }

@@ -5,6 +5,6 @@ import type { Notes } from './notes.ts';
 
 export interface JournalHost {
   readonly config: Config;
-  readonly engine: Pick<Engine, 'keyspace' | 'latency' | 'logs' | 'pause'>;
+  readonly engine: Pick<Engine, 'acl' | 'keyspace' | 'latency' | 'logs' | 'pause'>;
   readonly log: { readonly notes: Notes };
 }

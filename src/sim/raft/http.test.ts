@@ -1,41 +1,14 @@
 /** The console and the REST API on members of a Raft group. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1, latin1Bytes } from '../../base/bytes.ts';
-import type { HttpResponse } from '../../platform/http.ts';
 import { consoleHost } from '../../server/http.ts';
 import type { Server } from '../../server/server.ts';
 import { Console } from '../../services/console/console.ts';
 import { serverSubject } from '../../services/console/server-subject.ts';
-import type { HttpRoutes } from '../../services/http/http-service.ts';
 import { RestRoutes } from '../../services/rest/routes.ts';
+import { poster } from '../harness/http.ts';
 import { Group } from './group.ts';
 import type { RaftMember } from './member.ts';
-
-const local = { kind: 'tcp', host: '127.0.0.1', port: 9121 } as const;
-
-/** Returns a function that posts JSON to the routes, keeping their cookie. */
-function poster(group: Group, routes: HttpRoutes, more: Readonly<Record<string, string>> = {}) {
-  const headers = new Map(
-    Object.entries({ host: 'localhost', 'content-type': 'application/json', ...more }),
-  );
-  return (path: string, value: unknown): Record<string, unknown> => {
-    const responses: HttpResponse[] = [];
-    const body = latin1Bytes(JSON.stringify(value));
-    routes.handle(
-      { method: 'POST', path, query: '', local, remote: local, headers, body },
-      {
-        send: (response) => void responses.push(response),
-        stream: () => assert.fail('nothing is streamed'),
-        onAbort() {},
-      },
-    );
-    group.until('the response arrives', () => responses.length > 0);
-    const [{ body: content, headers: sent }] = responses;
-    if (sent?.['Set-Cookie'] !== undefined) headers.set('cookie', sent['Set-Cookie'].split(';')[0]);
-    return JSON.parse(typeof content === 'string' ? content : latin1(content, 0, content.length));
-  };
-}
 
 /** Logs in, and returns a function that runs the commands of one request. */
 function consoleOn(group: Group, member: RaftMember, user = 'default') {

@@ -114,13 +114,16 @@ export class Interception {
   #warn(library: Library, name: string): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
-    process.emitWarning(
-      `A Redis client is connecting to the real server at ${name}. ` +
-        `To connect it in memory, load Starling's intercept module as a set-up file, or call ` +
-        `interceptClients() of the ${library} drop-in first.`,
-      { code: 'STARLING_REAL_CONNECTION' },
-    );
+    warnOfRealConnection(library, `A Redis client is connecting to the real server at ${name}`);
   }
+}
+
+export function warnOfRealConnection(library: Library, what: string): void {
+  process.emitWarning(
+    `${what}. To connect it in memory, load Starling's intercept module as a set-up file, or call ` +
+      `interceptClients() of the ${library} drop-in first.`,
+    { code: 'STARLING_REAL_CONNECTION' },
+  );
 }
 
 function activate(interceptor: Interceptor): Active {

@@ -7,14 +7,15 @@
  * (2) Other clients of the same package still use real sockets, unless the test calls
  *     `interceptClients`.
  * (3) A `create` function that is not known to pass these options on, such as
- *     `createMultiDbClient`, connects in memory only while clients are intercepted.
+ *     `createMultiDbClient`, connects in memory only while clients are intercepted. Otherwise it
+ *     warns.
  */
 import {
   routeNextSocket,
   socketOpener,
   socketOptionsFor,
 } from '../../node/network/client-options.ts';
-import { type Interceptor, ownerOf, watchEmitters } from './interception.ts';
+import { type Interceptor, ownerOf, warnOfRealConnection, watchEmitters } from './interception.ts';
 import { addedExports, realmOf, type TestScope } from './realm.ts';
 import { replaceMethods } from './replace-methods.ts';
 import { type Address, type Servers, selectedBy } from './servers.ts';
@@ -22,6 +23,7 @@ import { type Address, type Servers, selectedBy } from './servers.ts';
 interface Options {
   readonly socket?: Address;
   readonly commandOptions?: object;
+  readonly databases?: readonly { readonly options?: Options }[];
 }
 
 type Method = (this: { readonly options?: Options }, ...args: never[]) => unknown;
@@ -70,7 +72,11 @@ export function dropInNodeRedis(
       const [group] = /Cluster|Sentinel/.exec(name) ?? [];
       const usesNetwork = name.includes('MultiDb') && !realm.interception.covers('redis');
       if (group !== undefined && !usesNetwork) refuse(name, `start${group}`);
-      return create(options, ...more);
+      const created = create(options, ...more);
+      if (usesNetwork && !options?.databases?.every((one) => isInMemory(one.options))) {
+        warnOfRealConnection('redis', `The client of ${name} connects to real servers`);
+      }
+      return created;
     };
   for (const [name, value] of Object.entries(real)) {
     if (/^create[A-Z]/.test(name)) exported[name] = replace(name, value);

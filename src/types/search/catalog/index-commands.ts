@@ -24,7 +24,7 @@ import { contentOf, entryOf, immediateKeysMax, openIndex } from './access.ts';
 import type { IndexEntry } from './catalog.ts';
 import { indexerOf, keysOf } from './indexer.ts';
 import { replyName } from './info.ts';
-import { checkMayWrite, includesKey, writeTest } from './permissions.ts';
+import { checkMayWrite, checkTemporary, includesKey, writeTest } from './permissions.ts';
 
 const indexesMax = 10_000;
 /**
@@ -154,6 +154,8 @@ function addIndex(ctx: Context, stored: StoredIndex): void {
   if (catalog.entries.length >= indexesMax)
     refuse('LIMIT_OVER', `A server is limited to ${indexesMax} indexes`);
   checkDefinitionSize(ctx, stored.synonyms.bytes);
+  // The definition may have come with FT._SYNC, which change-permissions.ts does not see.
+  checkTemporary(ctx, definition);
   indexer.settle();
   const entry = catalog.add(ctx.db.index, stored);
   entry.usedMs = ctx.engine.isLoading ? undefined : ctx.nowMs;

@@ -96,6 +96,6 @@ function purge(ctx: Context, deletes: boolean): void {
 function dropOf({ args, engine }: Context): Invocation {
   const words =
     args.count > 5 ? [args.slice(4), args.slice(5)] : [latin1Bytes('ft.dropindex'), args.slice(2)];
-  const command = engine.registry.findFullName(words[0], 0, words[0].length) ?? fail(syntaxError);
+  const command = engine.registry.findOriginal(words[0], 0, words[0].length) ?? fail(syntaxError);
   return { command, args: joinRequest(words) };
 }
