@@ -29,6 +29,9 @@ export const omitted = [
  * depend on internals, each with the reason. Empty this after a release.
  */
 export const expectedFailures: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'src/engine/config/config-file.test.ts': {
+    'a misspelt directive gets a suggestion': 'The error showed the password',
+  },
   'src/commands/list/list.test.ts': {
     'LSET uses only the low 32 bits of the index': 'It overwrote the wrong element',
   },

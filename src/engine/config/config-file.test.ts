@@ -186,7 +186,8 @@ test('a misspelt directive gets a suggestion', () => {
     pass: 'requirepass',
   };
   for (const [written, name] of Object.entries(meant)) {
-    const text = `${fatal(1, `${written} 1`, bad)}Did you mean '${name}'?\n`;
+    const value = name === 'requirepass' ? '(redacted)' : '1';
+    const text = `${fatal(1, `${written} ${value}`, bad)}Did you mean '${name}'?\n`;
     assert.equal(complaint(`${written} 1`), text);
   }
 });
