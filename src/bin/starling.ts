@@ -5,6 +5,7 @@
  */
 import { realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { buildName } from '../engine/version.ts';
 import { hasHelperOption, helperOption } from '../node/mount/messages.ts';
 import { assetOf, isStandaloneExecutable } from '../node/standalone-executable.ts';
 import { choose, type ProgramName, usage } from '../programs/joint-program.ts';
@@ -31,6 +32,8 @@ if (words[0] === helperOption) {
   void import('../node/mount/helper-main.ts');
 } else if (license !== undefined) {
   process.stdout.write(license);
+} else if (choice === undefined && (words[0] === '--version' || words[0] === '-v')) {
+  process.stdout.write(`starling ${buildName}\n`);
 } else if (choice === undefined) {
   const isAsked = words.length === 0 || words[0] === '--help' || words[0] === '-h';
   (isAsked ? process.stdout : process.stderr).write(usage);

@@ -21,6 +21,8 @@ export interface Transport {
   /** Returns one reply per command. Throws an Error if the address does not respond. */
   ask(address: string, commands: readonly (readonly string[])[]): Promise<Reply[]>;
   pause(ms: number): Promise<void>;
+  /** Says which password an address may get. By default it is that of a server. */
+  expect?(address: string, role: 'server' | 'sentinel' | 'unknown'): void;
   /** Returns the messages that are published on a channel within `ms`. */
   listen?(address: string, channel: string, ms: number): Promise<string[]>;
   /** Describes the connection that `ask` has used. */

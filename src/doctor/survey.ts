@@ -2,6 +2,8 @@
  * Finds a whole deployment from one address, by reading every address that a node reports.
  *
  * (1) A node that has several addresses appears once, under one that another node has reported.
+ * (2) Sentinels may also monitor primaries of other owners, which must not get our passwords. Only
+ *     those of the first address are followed.
  */
 import {
   addressOf,
@@ -13,6 +15,7 @@ import {
   replicaRows,
   type Transport,
   upstreamOf,
+  type Watch,
 } from './node.ts';
 import { observe } from './observation.ts';
 
@@ -31,15 +34,21 @@ const readsAtOnce = 16;
 /** A Sentinel announces itself to each server every 2 seconds. */
 const helloMs = 3000;
 
-/** Throws if the first address cannot be read. */
-export async function survey(transport: Transport, first: string): Promise<Survey> {
-  const seed = await readNode(transport, first);
-  if (seed.state !== 'read') throw new Error(`Cannot read ${first}: ${seed.error}`);
+/** Throws if the first address cannot be read. `name` selects one primary of the Sentinels. */
+export async function survey(transport: Transport, first: string, name?: string): Promise<Survey> {
+  const seed = await readSeed(transport, first, name);
   const at = new Map([[first, seed]]);
   const byRun = new Map([[runOf(seed), seed]]);
   const reported = new Set(neighborsOf(seed));
+  const named = new Set(sentinelsOf(seed));
+  const names = new Set(seed.watches?.map(nameOf));
+  const isOurs = (watch: Watch): boolean =>
+    names.has(nameOf(watch)) || at.has(addressOf(watch.primary));
   const read = async (address: string): Promise<void> => {
-    const node = await readNode(transport, address);
+    if (named.has(address)) transport.expect?.(address, 'sentinel');
+    const whole = await readNode(transport, address);
+    const node = { ...whole, watches: whole.watches?.filter(isOurs) };
+    for (const sentinel of sentinelsOf(node)) named.add(sentinel);
     const same = byRun.get(runOf(node)) ?? node;
     byRun.set(runOf(node), same);
     at.set(address, same);
@@ -54,7 +63,16 @@ export async function survey(transport: Transport, first: string): Promise<Surve
   };
   await readAll();
   const announced = isSentinel(seed) ? [] : await announcedSentinels(transport, [...at.values()]);
-  for (const address of announced) reported.add(address);
+  if (name !== undefined && announced.length > 0)
+    requireName(
+      name,
+      announced.map((one) => one.name),
+    );
+  for (const hello of announced) {
+    reported.add(hello.address);
+    named.add(hello.address);
+    names.add(name ?? hello.name);
+  }
   await readAll();
   // The Sentinel port of a Raft member is not a node of its own.
   const members = new Set(
@@ -64,19 +82,45 @@ export async function survey(transport: Transport, first: string): Promise<Surve
     .filter((node) => !(isSentinel(node) && members.has(node.info.text('run_id'))))
     .sort((a, b) => rankOf(a) - rankOf(b) || (a.address < b.address ? -1 : 1));
   await observe(transport, { at, nodes });
-  const peers = nodes.flatMap(({ watches = [] }) => watches.flatMap((watch) => watch.sentinels));
-  const named = new Set([...announced, ...peers.map(addressOf)]);
   const sentinels = nodes.filter((node) => isSentinel(node) || named.has(node.address));
   return { nodes, sentinels, at, isComplete: unread().length === 0 };
 }
 
+async function readSeed(transport: Transport, address: string, name?: string): Promise<Node> {
+  transport.expect?.(address, 'unknown');
+  const seed = await readNode(transport, address);
+  if (seed.state !== 'read') throw new Error(`Cannot read ${address}: ${seed.error}`);
+  transport.expect?.(address, isSentinel(seed) ? 'sentinel' : 'server');
+  if (name === undefined || seed.watches === undefined) return seed;
+  requireName(name, seed.watches.map(nameOf));
+  return { ...seed, watches: seed.watches.filter((watch) => nameOf(watch) === name) };
+}
+
+function requireName(name: string, known: readonly string[]): void {
+  if (known.includes(name)) return;
+  throw new Error(
+    `No primary is named ${name}. Found: ${[...new Set(known)].join(', ') || 'none'}`,
+  );
+}
+
+function nameOf({ primary }: Watch): string {
+  return primary.get('name') ?? '';
+}
+
+function sentinelsOf({ watches = [] }: Node): string[] {
+  return watches.flatMap(({ sentinels }) => sentinels.map(addressOf));
+}
+
 /** Servers do not know the addresses of their Sentinels, but relay their announcements. */
-async function announcedSentinels(transport: Transport, nodes: readonly Node[]): Promise<string[]> {
+async function announcedSentinels(
+  transport: Transport,
+  nodes: readonly Node[],
+): Promise<{ address: string; name: string }[]> {
   const watched = nodes.find(({ sentinelCount = 0 }) => sentinelCount > 0);
   const hellos = watched && (await transport.listen?.(watched.address, helloChannel, helloMs));
   return (hellos ?? []).flatMap((hello) => {
-    const found = /^([\w.:-]+),(\d+),[0-9a-f]{40},/.exec(hello);
-    return found === null ? [] : `${found[1]}:${found[2]}`;
+    const found = /^([\w.:-]+),(\d+),[0-9a-f]{40},\d+,([^,]*),/.exec(hello);
+    return found === null ? [] : { address: `${found[1]}:${found[2]}`, name: found[3] };
   });
 }
 

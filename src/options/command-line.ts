@@ -5,6 +5,7 @@
 
 import { likelyName } from '../base/likely-name.ts';
 import { likelyDirective } from '../engine/config/likely-directive.ts';
+import { splitOption } from '../engine/config/split-args.ts';
 
 export interface Known<Name extends string> {
   /** Options that take a number. */
@@ -25,7 +26,10 @@ export function optionsOf<Name extends string>(
 ): Given<Name> {
   const values = new Map<string, string[]>();
   for (const word of words) {
-    if (word.startsWith('--')) values.set(word.slice(2), []);
+    const [name, ...attached] = splitOption(word);
+    if (attached.length > 0 && known.flags.includes(name.slice(2)))
+      throw new TypeError(`${name} takes no value`);
+    if (word.startsWith('--')) values.set(name.slice(2), attached);
     else if (values.size > 0) [...values.values()].at(-1)?.push(word);
     else throw new TypeError(`not an option: ${word}`);
   }

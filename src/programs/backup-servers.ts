@@ -11,7 +11,7 @@ import { start } from '../server/startup.ts';
 import { end, live, type NodeRun, onFreePorts, planOf, shutDown } from '../testkit/live/launch.ts';
 import { World } from '../testkit/live/world.ts';
 import type { LocalServer, LocalServerPlan } from '../tools/backup/context.ts';
-import { socketOfAddress } from '../tools/client/database-directory.ts';
+import { socketOfAddress } from '../tools/client/address.ts';
 import * as deferredTls from '../tools/client/tls.ts';
 import type { TlsOptions } from '../tools/client/tls-options.ts';
 
@@ -72,7 +72,7 @@ function launch(
   );
 }
 
-/** Lets the server replicate from a directory (`socketOfAddress`), or through `connectTls`. */
+/** Lets the server replicate from a path (`socketOfAddress`), or through `connectTls`. */
 function outgoing(network: Network, connectTls: Network['connect'] | undefined): Network {
   const connect = connectTls ?? network.connect;
   return {

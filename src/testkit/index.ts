@@ -262,6 +262,14 @@ export interface LoadOptions {
    * (default: all databases).
    */
   readonly database?: number;
+  /** For `rediss://`, the file of a private CA. The certificate's host name is then not checked. */
+  readonly cacert?: string;
+  /** The file of a client certificate. */
+  readonly cert?: string;
+  /** The file of the client certificate's private key. */
+  readonly key?: string;
+  /** The name in the server's certificate, if it is not the URL's host, as with a tunnel. */
+  readonly sni?: string;
 }
 
 export type Text = string | number | bigint | Uint8Array;

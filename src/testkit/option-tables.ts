@@ -55,7 +55,7 @@ export const forkOptions: OptionTable<StartServerOptions> = {
 export const loadOptions: OptionTable<LoadOptions> = {
   name: 'load',
   example: "server.load('dump.rdb', { database: 1 })",
-  rows: { database: aNumber },
+  rows: { database: aNumber, cacert: aText, cert: aText, key: aText, sni: aText },
 };
 
 export const restartOptions: OptionTable<RestartOptions> = {

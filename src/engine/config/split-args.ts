@@ -150,3 +150,9 @@ function isHexDigit(letter: string): boolean {
   const lower = asciiLower(letter);
   return (lower >= '0' && lower <= '9') || (lower >= 'a' && lower <= 'f');
 }
+
+/** Splits `--option=value` into its two words. Any other word is returned alone. */
+export function splitOption(word: string): [name: string] | [name: string, value: string] {
+  const found = /^(--[^=]+)=(.*)$/s.exec(word);
+  return found === null ? [word] : [found[1], found[2]];
+}

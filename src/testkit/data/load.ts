@@ -2,6 +2,7 @@
  * Loads a data set into a running server. The data is first read into a separate keyspace, so
  * invalid input leaves the server unchanged.
  */
+
 import { isUint8Array } from 'node:util/types';
 import { unicodeText } from '../../base/byte-text.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -9,9 +10,10 @@ import { RdbReader } from '../../persistence/rdb/rdb-reader.ts';
 import { addKeys } from '../../server/image.ts';
 import { OwnRequests } from '../../server/own-requests.ts';
 import type { Server } from '../../server/server.ts';
+import { addressText } from '../../tools/client/address.ts';
 import type { Data, LoadOptions, LoadSource } from '../index.ts';
 import { changed, type Holder, inEvent, keyspaceFor, type Turns } from './change.ts';
-import { fileBytes, isServer, reasonOf, serverBytes } from './sources.ts';
+import { fileBytes, reasonOf, serverBytes, serverOf } from './sources.ts';
 import { rdbOf } from './values.ts';
 
 /** The loader yields to the event loop after this many bytes. */
@@ -20,18 +22,18 @@ const pieceBytes = 1024 * 1024;
 export async function loadInto(
   holder: Holder,
   source: LoadSource,
-  { database }: LoadOptions,
+  options: LoadOptions,
 ): Promise<void> {
+  const { database } = options;
   const { server } = holder;
   if (database !== undefined) checkDatabase(server, database);
   if (isUint8Array(source)) await take(holder, [source], { name: 'the bytes', database });
   else if (typeof source === 'string' || source instanceof URL) {
-    if (isServer(source)) {
-      const { host, pathname } = new URL(source);
-      // The path selects a database, as in redis://localhost/2.
-      const named = /^\/(\d+)$/.exec(pathname)?.[1];
-      const only = database ?? (named === undefined ? undefined : Number(named));
-      await take(holder, serverBytes(source), { name: host, database: only });
+    const endpoint = serverOf(String(source), options);
+    if (endpoint !== undefined) {
+      const only = database ?? (Number.isNaN(endpoint.database) ? undefined : endpoint.database);
+      const name = unicodeText(addressText(endpoint.address));
+      await take(holder, serverBytes(endpoint), { name, database: only });
     } else await take(holder, fileBytes(source), { name: String(source), database });
   } else {
     const bytes = rdbOf(source as Data, database ?? 0, server.platform.clock.nowMs());

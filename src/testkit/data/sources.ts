@@ -2,18 +2,37 @@
  * Reads the data for `load` from a file or from a running server. Either source yields an RDB file
  * in chunks.
  */
-import { closeSync, openSync, readSync } from 'node:fs';
-import { Transfer } from '../../replication/replica/transfer.ts';
-import { Connection, ConnectionLost } from '../../tools/client/connection.ts';
-import { defaultTlsOptions } from '../../tools/client/tls-options.ts';
-import { parseUri } from '../../tools/client/uri.ts';
 
-const portDefault = 6379;
+import { closeSync, openSync, readSync } from 'node:fs';
+import { byteText } from '../../base/byte-text.ts';
+import { Transfer } from '../../replication/replica/transfer.ts';
+import { UsageError } from '../../tools/cli/usage-error.ts';
+import { targetOf } from '../../tools/client/address.ts';
+import { Connection, ConnectionLost } from '../../tools/client/connection.ts';
+import { type Endpoint, isLocalServer, parseEndpoint } from '../../tools/client/endpoint.ts';
+import { logIn } from '../../tools/client/login.ts';
+import { errorOf } from '../../tools/client/node-client.ts';
+import { defaultTlsOptions } from '../../tools/client/tls-options.ts';
+import type { LoadOptions } from '../index.ts';
+
 const filePieceBytes = 2 * 1024 * 1024;
 
-/** Returns true for a redis:// or rediss:// URL. Anything else names a file. */
-export function isServer(source: string | URL): boolean {
-  return /^rediss?:\/\//i.test(String(source));
+/** Returns undefined if the source names a file. */
+export function serverOf(source: string, options: LoadOptions): Endpoint | undefined {
+  const text = byteText(source);
+  if (!/^(?:rediss?|valkeys?|unix):\/\//i.test(text) && !isLocalServer(text)) return undefined;
+  const [caFile, certificate, key, serverName] = [
+    options.cacert,
+    options.cert,
+    options.key,
+    options.sni,
+  ].map((value) => byteText(value ?? ''));
+  const tls = { ...defaultTlsOptions(), caFile, certificate, key, serverName };
+  try {
+    return parseEndpoint(text, { host: '127.0.0.1', tls });
+  } catch (error) {
+    throw new TypeError(reasonOf(error));
+  }
 }
 
 /**
@@ -37,21 +56,18 @@ export function* fileBytes(path: string | URL): Iterable<Uint8Array> {
  * Fetches a server's data set with an RDB-only SYNC. The server creates a snapshot as it does for
  * any replica, and its data is not modified.
  */
-export async function* serverBytes(address: string | URL): AsyncIterable<Uint8Array> {
-  const { host, password, port, tls, user } = parseUri(String(address));
-  const connection = await Connection.open({
-    host: host || '127.0.0.1',
-    port: port || portDefault,
-    socketPath: undefined,
-    tls: { ...defaultTlsOptions(), isOn: tls === true },
-  });
+export async function* serverBytes({ address, login }: Endpoint): AsyncIterable<Uint8Array> {
+  const connection = await Connection.open(targetOf(address, login.tls));
+  const attempt = async (words: readonly string[]): Promise<string | undefined> => {
+    connection.send(words);
+    return errorOf(await connection.next());
+  };
   try {
-    if (password !== undefined) {
-      await ask(connection, user ? ['AUTH', user, password] : ['AUTH', password]);
-    }
+    const refusal = await logIn(attempt, login);
+    if (refusal !== undefined) throw new Error(refusal);
     // Errors are ignored, because a server that lacks these options still sends the same data set.
-    await ask(connection, ['REPLCONF', 'capa', 'eof'], false);
-    await ask(connection, ['REPLCONF', 'rdb-only', '1'], false);
+    await attempt(['REPLCONF', 'capa', 'eof']);
+    await attempt(['REPLCONF', 'rdb-only', '1']);
     connection.stopParsing();
     connection.send(['SYNC']);
     let pieces: Uint8Array[] = [];
@@ -71,17 +87,9 @@ export async function* serverBytes(address: string | URL): AsyncIterable<Uint8Ar
   }
 }
 
-async function ask(
-  connection: Connection,
-  words: readonly string[],
-  isNeeded = true,
-): Promise<void> {
-  connection.send(words);
-  const reply = await connection.next();
-  if (isNeeded && reply.is === 'error') throw new Error(reply.text);
-}
-
 export function reasonOf(error: unknown): string {
-  if (error instanceof ConnectionLost || error instanceof Error) return error.message;
+  if (error instanceof ConnectionLost)
+    return error.message.replace('--tls-name', 'the option sni').replace('--cacert', 'cacert');
+  if (error instanceof UsageError || error instanceof Error) return error.message;
   return String(error);
 }

@@ -3,6 +3,7 @@
  * faults on key presses.
  */
 
+import { splitOption } from '../../engine/config/split-args.ts';
 import { buildName } from '../../engine/version.ts';
 import { clearInterval, setInterval } from '../../node/timers.ts';
 import type { RunningNode } from '../index.ts';
@@ -74,7 +75,7 @@ async function runInteractive(name: TopologyName, words: readonly string[]): Pro
   });
   // The control port needs the servers to record commands, and setting `keepsProcess` turns that
   // recording off. The display keeps the process alive even without `keepsProcess`.
-  const keepsProcess = !words.includes('--control-port');
+  const keepsProcess = !words.flatMap(splitOption).includes('--control-port');
   const lab = await startLab(name, words, { port: defaultPort, keepsProcess });
   let control: ControlPort | undefined;
   try {

@@ -21,8 +21,9 @@ import { noStream } from '../../services/backup/target.ts';
 import { addressText } from '../client/address.ts';
 import type { Deployment, Primary } from '../client/deployment.ts';
 import { textsOf } from '../client/node-client.ts';
+import { refusal, required } from '../client/refusal.ts';
 import type { Context, LocalServer } from './context.ts';
-import { outcome, refusal, required } from './outcome.ts';
+import { outcome } from './outcome.ts';
 
 export interface ReplicaPlan {
   /** The name of this backup's directory in the backup destination. */

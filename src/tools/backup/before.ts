@@ -23,10 +23,11 @@ import {
   pointText,
   secondText,
 } from '../../services/backup/source.ts';
+import { required } from '../client/refusal.ts';
 import type { Context } from './context.ts';
 import { KeySelection } from './key-selection.ts';
 import { commandMatchers } from './matchers.ts';
-import { outcome, required } from './outcome.ts';
+import { outcome } from './outcome.ts';
 import { dropsIndex, resemblesMigration, runsOtherCommands } from './replicated-forms.ts';
 import { commandText } from './report.ts';
 import type { SlotMoves } from './slot-moves.ts';

@@ -2,9 +2,10 @@
 import { type Change, changeId, findChanges } from '../../services/backup/change-search.ts';
 import { brokenChains, describeChain } from '../../services/backup/gaps.ts';
 import { logEndText, secondText } from '../../services/backup/source.ts';
+import { required } from '../client/refusal.ts';
 import type { Context } from './context.ts';
 import { changeMatcher } from './matchers.ts';
-import { outcome, required } from './outcome.ts';
+import { outcome } from './outcome.ts';
 import { commandText } from './report.ts';
 import { awaitTarget } from './uploads.ts';
 

@@ -1,4 +1,5 @@
 /** The context that is passed to each command of `starling-backup`. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,9 +9,13 @@ import type { Platform } from '../../platform/platform.ts';
 import type { Server } from '../../server/server.ts';
 import { type BackupSource, findSources } from '../../services/backup/source.ts';
 import { identitiesIn } from '../../services/backup/stores.ts';
+import { exactVariable } from '../cli/exact-words.ts';
+import { Deployment } from '../client/deployment.ts';
+import { parseEndpoint } from '../client/endpoint.ts';
+import { refusal, required } from '../client/refusal.ts';
 import type { TlsOptions } from '../client/tls-options.ts';
 import type { Options } from './options.ts';
-import { outcome, refusal, required } from './outcome.ts';
+import { outcome } from './outcome.ts';
 import type { Report } from './report.ts';
 
 export interface Context {
@@ -63,6 +68,26 @@ export async function openSources({
   }
   const where = { destination: options.destination, identities };
   return required(await outcome((done) => findSources(platform, where, done)));
+}
+
+const defaultSentinelPort = 26_379;
+
+/** Connects to the deployment that the URLs belong to. The first one has the credentials. */
+export function openDeployment(
+  urls: readonly string[],
+  { sentinelGroup, tls, user }: Options,
+): Promise<Deployment> {
+  const password = exactVariable('REDISCLI_AUTH') ?? exactVariable('VALKEYCLI_AUTH');
+  const port = sentinelGroup === '' ? {} : { port: defaultSentinelPort };
+  const endpoints = urls.map((url) =>
+    parseEndpoint(url, { host: '127.0.0.1', ...port, password, tls }),
+  );
+  if (endpoints.some(({ database }) => database)) {
+    throw refusal('The URL must not name a database: a backup covers all of them. See --db');
+  }
+  const [{ login }] = endpoints;
+  const seeds = endpoints.map(({ address }) => address);
+  return Deployment.open(seeds, { ...login, user: user || login.user }, sentinelGroup);
 }
 
 /**

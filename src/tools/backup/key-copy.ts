@@ -5,10 +5,10 @@
  * (2) The exit code is 0 only if the live server ends up with every key that was to be restored.
  */
 import { isUnicode } from '../../base/byte-text.ts';
+import { refusal } from '../client/refusal.ts';
 import type { Context } from './context.ts';
 import { KeySelection, slotOf } from './key-selection.ts';
 import type { LiveKey, LiveTarget } from './live-target.ts';
-import { refusal } from './outcome.ts';
 import { counted, quoted } from './report.ts';
 import type { Entry, ExpiryRule, StagingServer } from './staging-server.ts';
 

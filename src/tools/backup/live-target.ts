@@ -13,11 +13,12 @@ import type { Reply } from '../../resp/reply.ts';
 import type { BackLengthForm } from '../../structures/listpack-boundary.ts';
 import { replyText } from '../cli/format.ts';
 import { addressText } from '../client/address.ts';
-import { Deployment, type Primary } from '../client/deployment.ts';
+import type { Primary } from '../client/deployment.ts';
 import { errorOf, infoOf, NodeClient, numberOf, textsOf } from '../client/node-client.ts';
+import { refusal } from '../client/refusal.ts';
+import { openDeployment } from './context.ts';
 import { slotOf } from './key-selection.ts';
 import type { Options } from './options.ts';
-import { refusal } from './outcome.ts';
 import type { Definition, Entry, TargetLimits } from './staging-server.ts';
 
 interface Node extends Primary {
@@ -50,7 +51,7 @@ export class LiveTarget implements TargetLimits {
   #readsAtOnce = 4;
 
   static async open(options: Options): Promise<LiveTarget> {
-    const deployment = await Deployment.open([options.into], options);
+    const deployment = await openDeployment([options.into], options);
     const target = new LiveTarget();
     try {
       for (const primary of await deployment.primaries()) {

@@ -6,16 +6,16 @@
 import { Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { targetSecond } from '../../services/backup/target-time.ts';
-import { Exit, print, printError } from '../cli/output.ts';
-import { versionLine } from '../cli/usage.ts';
+import { Exit, printError } from '../cli/output.ts';
+import { answersQuestion } from '../cli/usage.ts';
 import { UsageError } from '../cli/usage-error.ts';
+import { refusal, required } from '../client/refusal.ts';
 import { changes } from './changes.ts';
 import { check } from './check.ts';
 import type { StartServer } from './context.ts';
 import { list } from './list.ts';
 import { now } from './now.ts';
 import { parseOptions } from './options.ts';
-import { refusal, required } from './outcome.ts';
 import { Report } from './report.ts';
 import { restore } from './restore.ts';
 import { run } from './run.ts';
@@ -31,14 +31,7 @@ export async function main(
     printError(usage.trimEnd());
     return 1;
   }
-  if (args[0] === '--version' || args[0] === '-v') {
-    print(versionLine('starling-backup'));
-    return 0;
-  }
-  if (args.slice(0, 2).some((word) => word === '--help' || word === '-h')) {
-    print(usage);
-    return 0;
-  }
+  if (args.slice(0, 2).some((word) => answersQuestion('starling-backup', usage, word))) return 0;
   const report = new Report(args.includes('--json'));
   try {
     const options = parseOptions(args);

@@ -12,10 +12,10 @@ import { dumpFamily } from '../../persistence/dump-commands.ts';
 import { families } from '../../server/families.ts';
 import { changeAt, isFraming, type Matcher } from '../../services/backup/change-search.ts';
 import type { LoggedCommand } from '../../services/backup/segment.ts';
+import { refusal } from '../client/refusal.ts';
 import { indexDropMatcher } from './index-drops.ts';
 import { KeySelection } from './key-selection.ts';
 import type { Options } from './options.ts';
-import { refusal } from './outcome.ts';
 import { dropsIndex, exceptionalForms, runsOtherCommands, usualForms } from './replicated-forms.ts';
 
 type Scope = Pick<Options, 'keys' | 'patterns' | 'database'>;

@@ -9,10 +9,11 @@ import { Failure } from '../../platform/failure.ts';
 import { Info } from '../../replies/info.ts';
 import { secondText } from '../../services/backup/source.ts';
 import { addressText, type NodeAddress } from '../client/address.ts';
-import { Deployment } from '../client/deployment.ts';
+import type { Deployment } from '../client/deployment.ts';
 import { infoOf } from '../client/node-client.ts';
+import { refusal, required } from '../client/refusal.ts';
 import type { Context } from './context.ts';
-import { refusal, required } from './outcome.ts';
+import { openDeployment } from './context.ts';
 import { sizeText } from './report.ts';
 
 const pollMs = 100;
@@ -26,7 +27,7 @@ interface Snapshot {
 }
 
 export async function now({ options, report }: Context): Promise<number> {
-  const deployment = await Deployment.open(options.from, options);
+  const deployment = await openDeployment(options.from, options);
   try {
     const primaries = await deployment.primaries();
     report.progress('Waiting for the snapshot');

@@ -1,8 +1,9 @@
 /** Parses the command line of `starling-backup`. All values hold one character per byte. */
+import { splitOption } from '../../engine/config/split-args.ts';
 import { isChangeId } from '../../services/backup/change-search.ts';
-import { defaultTlsOptions, type TlsOptions, tlsRows } from '../client/tls-options.ts';
+import { refusal } from '../client/refusal.ts';
+import { checkedTlsRows, defaultTlsOptions, type TlsOptions } from '../client/tls-options.ts';
 import { optionHint } from '../option-hint.ts';
-import { refusal } from './outcome.ts';
 
 const commands = ['run', 'now', 'list', 'changes', 'check', 'restore'] as const;
 type Command = (typeof commands)[number];
@@ -123,19 +124,20 @@ function splitWords(command: Command, args: readonly string[]): Words {
   const values = new Map<string, string[]>();
   const tls = defaultTlsOptions();
   for (let i = 0; i < args.length; i++) {
-    const word = args[i];
+    const [word, attached] = splitOption(args[i]);
     if (!word.startsWith('--')) {
       operands.push(word);
       continue;
     }
-    const row = tlsRows.find(({ names }) => names.includes(word));
+    const row = checkedTlsRows.find(({ names }) => names.includes(word));
     const isDirective = command === 'run' && directivePattern.test(word);
     if (row === undefined && !isDirective && !optionsOf[command].includes(word)) {
-      const known = [...optionsOf[command].map((name) => ({ names: [name] })), ...tlsRows];
+      const known = [...optionsOf[command].map((name) => ({ names: [name] })), ...checkedTlsRows];
       throw misuse(`Unknown option ${word} for ${command}${optionHint(word, known)}`);
     }
     const isSwitch = row === undefined ? switches.includes(word) : row.value === undefined;
-    const value = isSwitch ? 'yes' : args[++i];
+    if (isSwitch && attached !== undefined) throw misuse(`Option ${word} takes no value`);
+    const value = isSwitch ? 'yes' : (attached ?? args[++i]);
     // Reject empty values. Otherwise an unset shell variable, as in `--to "$TIME"`, would silently
     // select the latest data. Only a key name may be empty.
     if (value === undefined || (value === '' && word !== '--only')) {

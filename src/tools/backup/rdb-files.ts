@@ -8,9 +8,9 @@ import { formatManifest, manifestName } from '../../persistence/aof/manifest.ts'
 import { Failure } from '../../platform/failure.ts';
 import { restoredLog } from '../../services/backup/restore.ts';
 import { RdbCheck } from '../check-rdb/check.ts';
+import { refusal, required } from '../client/refusal.ts';
 import { Input } from '../file-input.ts';
 import type { Context } from './context.ts';
-import { refusal, required } from './outcome.ts';
 
 /** Returns the files that the command line names, or none if it names a backup. */
 export function rdbFilesOf({ options, platform }: Context): readonly string[] {

@@ -25,10 +25,11 @@ import {
   secondText,
   severalBackups,
 } from '../../services/backup/source.ts';
+import { refusal, required } from '../client/refusal.ts';
 import { findBefore, notFound } from './before.ts';
 import type { Context } from './context.ts';
 import { KeySelection } from './key-selection.ts';
-import { outcome, refusal, required } from './outcome.ts';
+import { outcome } from './outcome.ts';
 import { commandText } from './report.ts';
 import { isShard, ownersAt, planShards, readShard, type Shard } from './shards.ts';
 import { SlotMoves } from './slot-moves.ts';

@@ -6,6 +6,7 @@
  * (1) A problem at start-up ends the program. A later problem is logged, and the failed operation
  *     is retried.
  */
+
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { unicodeText } from '../../base/byte-text.ts';
@@ -14,10 +15,10 @@ import { Failure } from '../../platform/failure.ts';
 import { replyText } from '../cli/format.ts';
 import { print } from '../cli/output.ts';
 import { addressText } from '../client/address.ts';
-import { Deployment, type Primary } from '../client/deployment.ts';
+import type { Deployment, Primary } from '../client/deployment.ts';
+import { refusal } from '../client/refusal.ts';
 import { BackupReplica } from './backup-replica.ts';
-import { type Context, stopSignals, withScratch } from './context.ts';
-import { refusal } from './outcome.ts';
+import { type Context, openDeployment, stopSignals, withScratch } from './context.ts';
 import { matchShards } from './shard-matching.ts';
 
 const pollMs = 1000;
@@ -26,7 +27,7 @@ const shardIdDigits = 12;
 export async function run(given: Context): Promise<number> {
   const context = withAbsoluteDestination(given);
   const { options, report } = context;
-  const deployment = await Deployment.open(options.from, options);
+  const deployment = await openDeployment(options.from, options);
   const stop = new AbortController();
   const stopped = (): void => stop.abort();
   for (const signal of stopSignals) process.on(signal, stopped);

@@ -25,7 +25,8 @@ import type { SlotsFile } from '../../services/backup/names.ts';
 import { nameLine } from '../../services/backup/segment.ts';
 import { type BackupSource, secondText } from '../../services/backup/source.ts';
 import { readWholeFile } from '../../services/backup/whole-file.ts';
-import { outcome, required } from './outcome.ts';
+import { required } from '../client/refusal.ts';
+import { outcome } from './outcome.ts';
 
 /** The slots that a shard owned from a given time. */
 export interface Claim {

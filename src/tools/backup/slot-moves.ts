@@ -21,7 +21,8 @@ import { OwnershipReader } from '../../services/backup/cluster/ownership.ts';
 import type { LoggedCommand } from '../../services/backup/segment.ts';
 import { type BackupSource, isRaftShard } from '../../services/backup/source.ts';
 import { isOwnership, type Ownership, ownershipMark } from '../../shards/map/shard-map.ts';
-import { outcome, required } from './outcome.ts';
+import { required } from '../client/refusal.ts';
+import { outcome } from './outcome.ts';
 import { type Claim, isShard, movesOf, readShard } from './shards.ts';
 
 /** A claim is dated up to this long after the start of the second in which the slots changed. */

@@ -15,8 +15,8 @@ import type { BackLengthForm } from '../../structures/listpack-boundary.ts';
 import { expiryOf, isNoEvict } from '../../values/value.ts';
 import { replyText } from '../cli/format.ts';
 import { errorOf, NodeClient, numberOf, textsOf } from '../client/node-client.ts';
+import { refusal } from '../client/refusal.ts';
 import type { Context, LocalServer } from './context.ts';
-import { refusal } from './outcome.ts';
 
 /** A key with its value, ready for RESTORE. */
 export interface Entry {

@@ -14,8 +14,9 @@ import { uploadIntervalOf } from '../../services/backup/segment.ts';
 import { type BackupSource, idleMsMax, secondText } from '../../services/backup/source.ts';
 import { targetSecond } from '../../services/backup/target-time.ts';
 import { readWholeFile } from '../../services/backup/whole-file.ts';
+import { refusal, required } from '../client/refusal.ts';
 import { type Context, openSources } from './context.ts';
-import { outcome, refusal, required } from './outcome.ts';
+import { outcome } from './outcome.ts';
 
 /** Assumed if no change file states the interval. */
 const defaultIntervalMs = 5000;

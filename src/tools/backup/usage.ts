@@ -16,7 +16,7 @@ S3 settings and credentials are read from the usual AWS variables and files.
 
 URL is redis://[USER:PASSWORD@]HOST:PORT, rediss://... for TLS, or HOST:PORT.
 It can name a server, any node of a cluster, or a Sentinel.
-For a database that an application has open (starling/embedded), give its directory instead.
+It can also be the path of a Unix socket, or the directory of an open embedded database.
 
 run: back up a server, a Sentinel group or a cluster until stopped
   --from URL            Server to back up. Repeat it to give more addresses of the same deployment.
@@ -71,6 +71,7 @@ Connections (run, now and restore --into):
                         password, it is read from STARLING_SENTINEL_AUTH.
   --tls, --cacert FILE, --cacertdir DIR, --cert FILE, --key FILE, --sni HOST, --insecure
                         TLS options, as in starling-cli.
+  --tls-name HOST       Also accept certificates for this name. Repeatable.
 
 The exit code is 0 on success and 1 otherwise.
 `;

@@ -12,6 +12,7 @@ import type { Prng } from '../../base/prng.ts';
 import { encodeRequests } from '../../resp/request-writer.ts';
 import { Exit, failure, print } from '../cli/output.ts';
 import { authCommand } from '../client/login.ts';
+import type { TlsOptions } from '../client/tls-options.ts';
 import { Client, type Run } from './client.ts';
 import { Histogram } from './histogram.ts';
 import type { BenchmarkOptions } from './options.ts';
@@ -27,6 +28,7 @@ export class Benchmark implements Run {
   readonly preparationReplies: number;
   readonly pipeline: number;
   readonly keepAlive: boolean;
+  readonly tls: TlsOptions;
   readonly #options: BenchmarkOptions;
   readonly #targets: Targets;
   readonly #random: Prng;
@@ -49,6 +51,7 @@ export class Benchmark implements Run {
     this.pipeline = options.pipeline;
     this.keepAlive = options.keepAlive;
     this.#options = options;
+    this.tls = options.tls;
     this.#targets = targets;
     this.#random = random;
     this.#latencies = new Histogram(options.precision);

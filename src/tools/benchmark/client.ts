@@ -5,8 +5,11 @@
  * (1) Setup commands (AUTH, SELECT, ...) are sent first, on their own, and are not measured.
  * (2) A batch's latency is the time to its first reply, and is recorded for each of its requests.
  */
+
 import { connect, type Socket } from 'node:net';
 import { performance } from 'node:perf_hooks';
+import { connectTls } from '../client/tls.ts';
+import type { TlsOptions } from '../client/tls-options.ts';
 import { ReplyCounter } from './reply-counter.ts';
 import type { Request } from './request.ts';
 
@@ -18,6 +21,7 @@ export interface Run {
   readonly preparationReplies: number;
   readonly pipeline: number;
   readonly keepAlive: boolean;
+  readonly tls: TlsOptions;
   /**
    * Fills in the placeholders of the client's next batch, and counts its requests as issued.
    * Returns false if no requests remain.
@@ -59,10 +63,13 @@ export class Client {
           return true;
         },
       };
-      const socket = connect({ ...this.target, onread, noDelay: true });
+      const { tls } = this.#run;
+      const at = { ...this.target, onread };
+      const socket = tls.isOn ? connectTls(tls, at) : connect(at);
+      socket.setNoDelay(true);
       this.#socket = socket;
       socket.once('error', reject);
-      socket.once('connect', () => {
+      socket.once(tls.isOn ? 'secureConnect' : 'connect', () => {
         socket.off('error', reject);
         socket.on('error', (error) => this.#lose(socket, error.message));
         socket.on('close', () => this.#lose(socket, 'Server closed the connection'));

@@ -115,7 +115,7 @@ class Series {
 function usage(): string {
   const lines = rows.map(({ name, value, help }) => {
     const names = value === undefined ? name : `${name} <${value}>`;
-    return `  ${names.padEnd(textColumn - 2)}${help}\n`;
+    return `  ${names.padEnd(textColumn - 3)} ${help}\n`;
   });
   return (
     `${versionLine('starling-benchmark')}\n` +

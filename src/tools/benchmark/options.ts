@@ -1,6 +1,9 @@
 /** The command line of `starling-benchmark`: redis-benchmark's options and an optional command. */
 
+import { splitOption } from '../../engine/config/split-args.ts';
 import { UsageError } from '../cli/usage-error.ts';
+import { requireSocketOfDirectory } from '../client/database-directory.ts';
+import { defaultTlsOptions, type TlsOptions, tlsRows } from '../client/tls-options.ts';
 import { parseUri } from '../client/uri.ts';
 import { optionHint } from '../option-hint.ts';
 
@@ -10,6 +13,7 @@ export interface BenchmarkOptions {
   socketPath: string | undefined;
   user: string | undefined;
   password: string | undefined;
+  tls: TlsOptions;
   database: number;
   resp3: boolean;
   clients: number;
@@ -61,6 +65,10 @@ export const rows: readonly Row[] = [
   option('-s', 'socket', 'Path of a unix socket; host and port are then ignored.', (o, v) => {
     o.socketPath = v;
   }),
+  option('--dir', 'directory', 'Data directory of an open embedded database.', (o, v) => {
+    o.socketPath = requireSocketOfDirectory(v);
+  }),
+  ...tlsRows.map(({ names: [name], ...row }) => ({ name, ...row })),
   option('-a', 'password', 'Password.', (o, v) => {
     o.password = v;
   }),
@@ -140,11 +148,13 @@ export function parseArguments(words: readonly string[]): Invocation {
     const word = words[at];
     if (word === '--help') return { kind: 'help' };
     if (word === '-v' || word === '--version') return { kind: 'version' };
-    const row = rows.find(({ name }) => name === word);
-    const takesValue = row?.value !== undefined;
-    if (row === undefined || (takesValue && at === words.length - 1)) throw invalid(word);
-    row.apply(options, takesValue ? words[at + 1] : '');
-    at += takesValue ? 2 : 1;
+    const [given, attached] = splitOption(word);
+    const row = rows.find(({ name }) => name === given);
+    const value = row?.value === undefined ? undefined : (attached ?? words.at(++at));
+    const isValid = row?.value === undefined ? attached === undefined : value !== undefined;
+    if (row === undefined || !isValid) throw invalid(word);
+    row.apply(options, value ?? '');
+    at++;
   }
   return { kind: 'run', options, words: words.slice(at) };
 }
@@ -181,7 +191,7 @@ function applyRandom(options: BenchmarkOptions, value: string): void {
 
 function applyUri(options: BenchmarkOptions, value: string): void {
   const uri = parseUri(value);
-  if (uri.tls === true) throw new UsageError('rediss:// is not supported yet.');
+  if (uri.tls === true) options.tls.isOn = true;
   options.host = uri.host ?? options.host;
   options.port = portOf(uri.port ?? options.port);
   options.user = uri.user ?? options.user;
@@ -197,6 +207,7 @@ function defaultOptions(): BenchmarkOptions {
     socketPath: undefined,
     user: undefined,
     password: undefined,
+    tls: defaultTlsOptions(),
     database: 0,
     resp3: false,
     clients: 50,

@@ -3,21 +3,25 @@
  *
  *   starling-check-aof [--fix | --truncate-to-timestamp SECONDS] FILE.manifest | FILE.aof
  */
+
 import { readSync } from 'node:fs';
+import { splitOption } from '../../engine/config/split-args.ts';
 import { print } from '../cli/output.ts';
+import { answersQuestion } from '../cli/usage.ts';
 import { logMark } from '../log-time.ts';
 import { Checker, type CheckOptions } from './check.ts';
 
 /** Returns the exit code. `name` is the program's name for the usage message. */
 export function main(name: string, args: readonly string[]): number {
-  const options = optionsOf(args);
+  const usage = `Usage: ${name} [--fix|--truncate-to-timestamp $timestamp] <file.manifest|file.aof>\n`;
+  if (answersQuestion('starling-check-aof', usage, args[0])) return 0;
+  const options = optionsOf(args.flatMap(splitOption));
   if (typeof options === 'string') {
     print(`${options}\n`);
     return 1;
   }
   if (options === undefined) {
-    const usage = '[--fix|--truncate-to-timestamp $timestamp] <file.manifest|file.aof>';
-    print(`Usage: ${name} ${usage}\n`);
+    print(usage);
     return 1;
   }
   const checker = new Checker(options, {

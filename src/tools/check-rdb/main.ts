@@ -3,8 +3,9 @@
  *
  *   starling-check-rdb FILE [--rdb-version-check relaxed] [--rdb-expansion-limit BYTES]
  */
+import { splitOption } from '../../engine/config/split-args.ts';
 import { print, printError } from '../cli/output.ts';
-import { versionLine } from '../cli/usage.ts';
+import { answersQuestion } from '../cli/usage.ts';
 import { Input } from '../file-input.ts';
 import { logMark } from '../log-time.ts';
 import { RdbCheck, type RdbCheckHost } from './check.ts';
@@ -13,14 +14,13 @@ import { Summary } from './summary.ts';
 /** Returns the exit code. `name` is the program's name for the usage message. */
 export function main(name: string, args: readonly string[]): number {
   const [path, ...rest] = args;
-  const options = optionsOf(rest);
+  const more = '[--rdb-version-check relaxed] [--rdb-expansion-limit BYTES]';
+  if (answersQuestion('starling-check-rdb', `Usage: ${name} <rdb-file-name> ${more}\n`, path))
+    return 0;
+  const options = optionsOf(rest.flatMap(splitOption));
   if (path === undefined || options === undefined) {
     printError(`Usage: ${name} <rdb-file-name>`);
     return 1;
-  }
-  if (path === '-v' || path === '--version') {
-    print(versionLine('starling-check-rdb'));
-    return 0;
   }
   print(`[offset 0] Checking RDB file ${path}\n`);
   const file = opened(path);

@@ -15,6 +15,8 @@ export interface ClusterOptions {
   primaryId: string | undefined;
   from: string | undefined;
   to: string | undefined;
+  /** The name of one primary of the Sentinels. */
+  sentinelName?: string;
   fromUser: string | undefined;
   fromPassword: string | undefined;
   asksFromPassword: boolean;
@@ -91,6 +93,9 @@ export const clusterRows: readonly ClusterRow[] = [
   }),
   option('--cluster-to', 'id', (o, v) => {
     o.to = v;
+  }),
+  option('--cluster-sentinel', 'name', (o, v) => {
+    o.sentinelName = v;
   }),
   option('--cluster-from-user', 'name', (o, v) => {
     o.fromUser = v;

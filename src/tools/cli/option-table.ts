@@ -5,7 +5,7 @@
  */
 
 import { unquoteWord } from '../../base/words.ts';
-import { socketOfDirectory } from '../client/database-directory.ts';
+import { requireSocketOfDirectory } from '../client/database-directory.ts';
 import { tlsRows } from '../client/tls-options.ts';
 import { parseUri } from '../client/uri.ts';
 import { clusterRows } from './cluster-options.ts';
@@ -60,10 +60,7 @@ export const optionRows: readonly OptionRow[] = [
     help: 'Data directory of an embedded database, which is started if it is not running.',
     apply: (o, v) => {
       o.directory = v;
-      o.socketPath = socketOfDirectory(v);
-      if (o.socketPath === undefined) {
-        throw new UsageError(`${v} is not the directory of an embedded database of this user.`);
-      }
+      o.socketPath = requireSocketOfDirectory(v);
     },
   },
   {

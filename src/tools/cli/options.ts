@@ -15,6 +15,7 @@
  * No library is used, because none rejects forms such as `--port=6379` and `-xe`, as (1) requires.
  */
 
+import { splitOption } from '../../engine/config/split-args.ts';
 import { defaultTlsOptions, type TlsOptions } from '../client/tls-options.ts';
 import { optionHint } from '../option-hint.ts';
 import { type ClusterOptions, defaultClusterOptions } from './cluster-options.ts';
@@ -126,15 +127,17 @@ export function parseArguments(words: readonly string[], around: Surroundings): 
     const isLast = at === words.length - 1;
     if (word === '--help' || (word === '-h' && isLast)) return { kind: 'help' };
     if (word === '--version' || word === '-v') return { kind: 'version' };
-    const option = optionTable.get(word);
+    const [name, attached] = splitOption(word);
+    const option = optionTable.get(name);
     const takesValue = option?.value !== undefined;
-    if (option === undefined || (takesValue && isLast)) {
+    const takesNext = takesValue && attached === undefined;
+    if (option === undefined || (takesNext && isLast) || (!takesValue && attached !== undefined)) {
       const hint = optionHint(word, optionRows);
       throw new UsageError(`Unrecognized option or bad number of args for: '${word}'${hint}`);
     }
-    const next = at + (takesValue ? 2 : 1);
+    const next = at + (takesNext ? 2 : 1);
     const taken = wordsWhile(words.slice(next), option.takes);
-    option.apply(options, takesValue ? words[at + 1] : '', around.warn, taken);
+    option.apply(options, takesNext ? words[at + 1] : (attached ?? ''), around.warn, taken);
     at = next + taken.length;
   }
   checkPairs(options);

@@ -1,8 +1,10 @@
 /**
  * The output of `--help` and `--version`. The list of options is generated from the option table.
  */
+
 import { buildName } from '../../engine/version.ts';
 import { optionRows } from './option-table.ts';
+import { print } from './output.ts';
 
 const introduction = `
 Usage: starling-cli [option]... [command [argument]...]
@@ -39,4 +41,12 @@ export function usage(): string {
 
 export function versionLine(program = 'starling-cli'): string {
   return `${program} ${buildName}\n`;
+}
+
+/** Prints the help or the version if `word` asks for one. */
+export function answersQuestion(program: string, help: string, word: string | undefined): boolean {
+  if (word === '--help' || word === '-h') print(help);
+  else if (word === '--version' || word === '-v') print(versionLine(program));
+  else return false;
+  return true;
 }

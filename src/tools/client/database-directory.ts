@@ -1,6 +1,8 @@
 /** Finds an embedded database for the tools. Strings hold one character per byte. */
+
 import { byteText, unicodeText } from '../../base/byte-text.ts';
 import { isDatabaseDirectory, socketAddress } from '../../local-socket/address.ts';
+import { UsageError } from '../cli/usage-error.ts';
 
 /** Returns the socket of the database in a directory, or undefined if it has none for this user. */
 export function socketOfDirectory(directory: string): string | undefined {
@@ -13,10 +15,9 @@ export function socketOfDirectory(directory: string): string | undefined {
   }
 }
 
-/** In an address with port 0, the host may be the directory of an embedded database. */
-export function socketOfAddress(address: {
-  readonly host: string;
-  readonly port: number;
-}): string | undefined {
-  return address.port === 0 ? socketOfDirectory(address.host) : undefined;
+/** For `--dir`. */
+export function requireSocketOfDirectory(directory: string): string {
+  const path = socketOfDirectory(directory);
+  if (path !== undefined) return path;
+  throw new UsageError(`${directory} is not the directory of an embedded database of this user.`);
 }

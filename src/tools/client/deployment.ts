@@ -6,22 +6,17 @@
  *     that of a view already seen.
  */
 
-import { resolve } from 'node:path';
-import { byteText, unicodeText } from '../../base/byte-text.ts';
 import { slotsOfRanges } from '../../cluster/slot-migration/slot-ranges.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Info } from '../../replies/info.ts';
 import type { Reply } from '../../resp/reply.ts';
-import type { Options } from '../backup/options.ts';
-import { refusal, required } from '../backup/outcome.ts';
-import { exactVariable } from '../cli/exact-words.ts';
 import { replyText } from '../cli/format.ts';
 import { addressText, type NodeAddress } from './address.ts';
-import { isPrimary, readAddress, readNodes } from './cluster-node.ts';
-import { socketOfDirectory } from './database-directory.ts';
-import type { Login } from './login.ts';
+import { isPrimary, readNodes } from './cluster-node.ts';
+import type { Login, Role } from './login.ts';
 import { errorOf, fieldsOf, infoOf, NodeClient, textsOf } from './node-client.ts';
-import { parseUri } from './uri.ts';
+import { Pool } from './pool.ts';
+import { refusal, required } from './refusal.ts';
 
 export interface Primary extends NodeAddress {
   /** The node id in a cluster; otherwise empty. */
@@ -40,8 +35,6 @@ interface View {
   readonly peers: readonly NodeAddress[];
 }
 
-const defaultPort = 6379;
-const defaultSentinelPort = 26_379;
 /** How many nodes are asked at a time. */
 const sampleSize = 3;
 
@@ -52,29 +45,24 @@ export class Deployment {
   readonly seeds: readonly NodeAddress[];
   /** The credentials and TLS options for the data nodes. */
   readonly login: Login;
-  readonly #links = new Map<string, NodeClient>();
+  readonly #links = new Pool<NodeClient>();
   #peers: readonly NodeAddress[] = [];
   #view: View | undefined;
   #round = 0;
   #olderViews = 0;
 
-  private constructor(urls: readonly string[], { sentinelGroup, tls, user }: Options) {
-    const parsed = urls.map((url) =>
-      parseUrl(url, sentinelGroup === '' ? defaultPort : defaultSentinelPort),
-    );
-    const [first] = parsed;
-    this.seeds = parsed.map(({ host, port }) => ({ host, port }));
-    this.group = sentinelGroup;
-    this.login = {
-      user: user || first.user || undefined,
-      password: first.password ?? exactVariable('REDISCLI_AUTH') ?? exactVariable('VALKEYCLI_AUTH'),
-      tls: { ...tls, isOn: tls.isOn || first.tls === true },
-    };
+  private constructor(seeds: readonly NodeAddress[], login: Login, group: string) {
+    this.seeds = seeds;
+    this.login = login;
+    this.group = group;
   }
 
-  /** Connects and detects the kind of deployment. Throws a Failure if no address responds. */
-  static async open(urls: readonly string[], options: Options): Promise<Deployment> {
-    const deployment = new Deployment(urls, options);
+  /**
+   * Connects and detects the kind of deployment. With a `group`, the seeds must be Sentinels.
+   * Throws a Failure if no address responds.
+   */
+  static async open(seeds: readonly NodeAddress[], login: Login, group = ''): Promise<Deployment> {
+    const deployment = new Deployment(seeds, login, group);
     try {
       await deployment.#detect();
       return deployment;
@@ -89,7 +77,9 @@ export class Deployment {
       this.kind = 'sentinel';
       return;
     }
-    const replies = await Promise.all(this.seeds.map((seed) => this.ask(seed, 'INFO')));
+    const replies = await Promise.all(
+      this.seeds.map((seed) => this.#ask(seed, 'unknown', ['INFO'])),
+    );
     const at = Math.max(
       0,
       replies.findIndex((reply) => !(reply instanceof Failure)),
@@ -183,7 +173,7 @@ export class Deployment {
   }
 
   async #sentinelView(node: NodeAddress): Promise<View | Failure> {
-    const ask = (name: string) => this.#ask(node, true, ['SENTINEL', name, this.group]);
+    const ask = (name: string) => this.#ask(node, 'sentinel', ['SENTINEL', name, this.group]);
     // The epoch is read first, so that it is never newer than the address.
     const state = await ask('MASTER');
     if (state instanceof Failure) return state;
@@ -208,60 +198,33 @@ export class Deployment {
 
   /** Sends a command to a data node. An error reply becomes a Failure that names the node. */
   ask(node: NodeAddress, ...words: readonly string[]): Promise<Reply | Failure> {
-    return this.#ask(node, false, words);
+    return this.#ask(node, 'server', words);
   }
 
-  async #ask(
-    node: NodeAddress,
-    isSentinel: boolean,
-    words: readonly string[],
-  ): Promise<Reply | Failure> {
+  async #ask(node: NodeAddress, role: Role, words: readonly string[]): Promise<Reply | Failure> {
     const name = addressText(node);
-    const link = this.#links.get(name) ?? (await this.#connect(node, isSentinel));
-    if (typeof link === 'string') return refusal(link.replace('\n', ' '));
-    // Take the link out of the cache during this request, so that a concurrent request cannot close
-    // the link.
-    this.#links.delete(name);
-    const reply = await link.askSoon(...words);
-    const error = errorOf(reply);
-    if (error !== undefined || this.#links.has(name)) link.close();
-    else this.#links.set(name, link);
-    return error === undefined ? reply : refusal(`${words[0]} failed on ${name}: ${error}`);
-  }
-
-  /** A Sentinel may require its own password, the password of the data nodes, or no password. */
-  async #connect(node: NodeAddress, isSentinel: boolean): Promise<NodeClient | string> {
-    if (!isSentinel) return NodeClient.open(node, this.login);
-    const password = exactVariable('STARLING_SENTINEL_AUTH');
-    const link = await NodeClient.open(node, { ...this.login, user: undefined, password });
-    if (typeof link === 'string' || !errorOf(await link.askSoon('PING'))?.startsWith('NOAUTH'))
+    const open = async (): Promise<NodeClient> => {
+      const link = await NodeClient.open(node, { ...this.login, role });
+      if (typeof link === 'string') throw refusal(link.replace('\n', ' '));
       return link;
-    link.close();
-    return NodeClient.open(node, this.login);
+    };
+    try {
+      return await this.#links.use(name, open, async (link) => {
+        const reply = await link.askSoon(...words);
+        const error = errorOf(reply);
+        if (error === undefined) return reply;
+        link.close();
+        return refusal(`${words[0]} failed on ${name}: ${error}`);
+      });
+    } catch (error) {
+      if (error instanceof Failure) return error;
+      throw error;
+    }
   }
 
   close(): void {
-    for (const link of this.#links.values()) link.close();
-    this.#links.clear();
+    this.#links.close();
   }
-}
-
-/** Parses an address. Error messages never quote the URL, because it may contain a password. */
-function parseUrl(url: string, port: number): ReturnType<typeof parseUri> & NodeAddress {
-  if (socketOfDirectory(url) !== undefined)
-    return { host: byteText(resolve(unicodeText(url))), port: 0 };
-  const parsed = url.includes('://') ? parseUri(url.replace(/^valkey/, 'redis')) : readAddress(url);
-  const address = { host: '127.0.0.1', port, ...parsed };
-  if (parsed === undefined || 'socketPath' in parsed || address.port < 1 || address.port > 65_535) {
-    throw refusal(
-      'Invalid address. Use redis://HOST:PORT, rediss://HOST:PORT or HOST:PORT, ' +
-        'or the directory of an embedded database',
-    );
-  }
-  if ('database' in parsed && parsed.database !== 0) {
-    throw refusal('The URL must not name a database: a backup covers all of them. See --db');
-  }
-  return address;
 }
 
 function plainPrimary(address: NodeAddress): Primary {

@@ -9,9 +9,9 @@ import { Info } from '../../replies/info.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { replyText } from '../cli/format.ts';
 import type { NodeAddress } from './address.ts';
+import { targetOf } from './address.ts';
 import { Connection, ConnectionLost } from './connection.ts';
-import { socketOfAddress } from './database-directory.ts';
-import { authCommand, type Login } from './login.ts';
+import { type Login, logIn } from './login.ts';
 
 /**
  * This timeout is ample for a healthy node. Without it, the tool would wait indefinitely for a host
@@ -36,25 +36,26 @@ export class NodeClient {
     socketPath?: string,
   ): Promise<NodeClient | string> {
     const { host, port } = endpoint;
-    const { tls } = login;
-    const where = socketPath ?? (socketOfAddress(endpoint) ? host : `${host}:${port}`);
+    const target = {
+      ...targetOf(endpoint, login.tls),
+      ...(socketPath !== undefined && { socketPath }),
+    };
+    const where = socketPath ?? (target.socketPath ? host : `${host}:${port}`);
     let connection: Connection;
     try {
-      const path = socketPath ?? socketOfAddress(endpoint);
-      const target = { host, port, socketPath: path, ...(tls === undefined ? {} : { tls }) };
       connection = await Connection.open(target, answerMsMax);
     } catch (error) {
       if (!(error instanceof ConnectionLost)) throw error;
       return `Could not connect to Redis at ${where}: ${error.message}`;
     }
     const link = new NodeClient(connection);
-    const refusal = errorOf(await link.#authenticate(login));
+    const refusal = await logIn(async (words) => errorOf(await link.askSoon(...words)), login);
     if (refusal === undefined) return link;
     link.close();
     return `Node ${where} replied with error:\n${refusal}`;
   }
 
-  /** The raw connection, for an RDB transfer. The link must not be used afterwards. */
+  /** The raw connection. After a read from it, the link must not be used. */
   get connection(): Connection {
     return this.#connection;
   }
@@ -106,11 +107,6 @@ export class NodeClient {
       if (!(error instanceof ConnectionLost)) throw error;
       return { is: 'error', text: error.message };
     }
-  }
-
-  async #authenticate(login: Login): Promise<Reply> {
-    const auth = authCommand(login);
-    return auth === undefined ? { is: 'null' } : this.askSoon(...auth);
   }
 }
 

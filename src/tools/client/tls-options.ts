@@ -14,6 +14,10 @@ export interface TlsOptions {
   key: string;
   ciphers: string;
   suites: string;
+  /** The host that the user gave. If set, a certificate from a public CA must have a known name. */
+  givenHost?: string;
+  /** Further names that such a certificate may have. */
+  names?: readonly string[];
 }
 
 export function defaultTlsOptions(): TlsOptions {
@@ -30,7 +34,7 @@ export function defaultTlsOptions(): TlsOptions {
   };
 }
 
-type TextOption = Exclude<keyof TlsOptions, 'isOn' | 'isInsecure'>;
+type TextOption = Exclude<keyof TlsOptions, 'isOn' | 'isInsecure' | 'givenHost' | 'names'>;
 
 const texts: readonly (readonly [name: string, value: string, option: TextOption, help: string])[] =
   [
@@ -76,4 +80,17 @@ export const tlsRows: readonly TlsRow[] = [
       },
     }),
   ),
+];
+
+/** For the tools that check host names. */
+export const checkedTlsRows: readonly TlsRow[] = [
+  ...tlsRows,
+  {
+    names: ['--tls-name'],
+    value: 'host',
+    help: 'Also accept certificates for this name. Repeatable.',
+    apply: ({ tls }, name) => {
+      tls.names = [...(tls.names ?? []), name];
+    },
+  },
 ];

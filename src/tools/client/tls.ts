@@ -1,30 +1,65 @@
 /**
- * Opens the TLS connections of `starling-cli`.
+ * Opens the TLS connections of the tools.
  *
- * (1) As in redis-cli, the server's certificate must be signed by a trusted CA, but its host name
- *     is not verified.
+ * (1) The server's certificate must be signed by a trusted CA. As in redis-cli, that is enough for
+ *     `starling-cli` and `starling-benchmark`, and for any tool if the user has chosen the CA.
+ * (2) Anyone can get a certificate from a public CA, so the other tools also check its name. Nodes
+ *     are often discovered by IP address or reached through a tunnel, so any name that the user
+ *     gave is accepted as well as the node's own.
  */
+
 import { readdirSync, readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import {
+  checkServerIdentity,
+  connect,
+  createSecureContext,
+  type PeerCertificate,
+  type SecureContext,
+  type TLSSocket,
+} from 'node:tls';
 import { UsageError } from '../cli/usage-error.ts';
 import { textToUtf8 } from '../cli/words.ts';
 import type { TlsOptions } from './tls-options.ts';
 
 const suitesDefault = 'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256';
 
+const contexts = new Map<TlsOptions, SecureContext>();
+const contextMs = 1000;
+
 /** Throws a UsageError if the options are invalid. */
 export function connectTls(
   options: TlsOptions,
   at: { readonly host: string; readonly port: number } | { readonly path: string },
 ): TLSSocket {
+  const { caDirectory, caFile, givenHost, isInsecure, names = [], serverName } = options;
+  const isChecked =
+    givenHost !== undefined && !isInsecure && caFile + caDirectory === '' && 'host' in at;
+  const accepted = isChecked ? [serverName, at.host, givenHost, ...names].filter(Boolean) : [];
+  const secureContext = contexts.get(options) ?? contextOf(options);
+  // A tool that runs for months must read renewed certificates, but a benchmark connects often.
+  if (!contexts.has(options)) setTimeout(() => contexts.delete(options), contextMs).unref();
+  contexts.set(options, secureContext);
   return connect({
     ...at,
-    secureContext: contextOf(options),
-    servername: textToUtf8(options.serverName),
-    rejectUnauthorized: !options.isInsecure,
-    checkServerIdentity: () => undefined,
+    secureContext,
+    // A server with several certificates needs the name to choose one.
+    servername: textToUtf8(serverName) || (isChecked && isIP(at.host) === 0 ? at.host : ''),
+    rejectUnauthorized: !isInsecure,
+    checkServerIdentity: (_, certificate) =>
+      isChecked ? nameError(certificate, accepted) : undefined,
   });
+}
+
+function nameError(certificate: PeerCertificate, accepted: readonly string[]): Error | undefined {
+  if (accepted.some((name) => checkServerIdentity(name, certificate) === undefined))
+    return undefined;
+  const owner = certificate.subjectaltname ?? certificate.subject?.CN;
+  return new Error(
+    `The certificate is for ${owner}, not for ${[...new Set(accepted)].join(' or ')}. ` +
+      'Give the expected name with --tls-name, or a private CA with --cacert.',
+  );
 }
 
 function contextOf(options: TlsOptions): SecureContext {

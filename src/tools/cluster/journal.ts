@@ -15,10 +15,10 @@ import { addressOf, type ToolContext } from './tool-context.ts';
 
 export async function runJournal({ options, login, isVerbose }: ToolContext): Promise<boolean> {
   const endpoint = addressOf(options.words);
-  const link = await NodeClient.open(endpoint, login);
+  const link = await NodeClient.open(endpoint, { ...login, role: 'unknown' });
   if (typeof link === 'string') throw stop(link);
   if (infoOf(await link.askSoon('INFO', 'server')).text('redis_mode') === 'sentinel') {
-    return printSentinelJournal(endpoint, link, login, isVerbose);
+    return printSentinelJournal(endpoint, link, { login, isVerbose, name: options.sentinelName });
   }
   const raft = infoOf(await link.askSoon('INFO', 'raft'));
   if (raft.text('raft_enabled') === '1') return printRaftJournal(link, raft, login);

@@ -117,7 +117,7 @@ const rows: readonly CommandRow[] = [
     run: runImport,
   },
   { name: 'backup', words: 2, usage: 'host:port backup_directory', options: [], run: runBackup },
-  { name: 'journal', words: -1, usage: anyNode, options: [], run: runJournal },
+  { name: 'journal', words: -1, usage: anyNode, options: ['sentinel <arg>'], run: runJournal },
   { name: 'help', words: 0, usage: '', options: [], run: runHelp },
 ];
 

@@ -12,7 +12,7 @@ import { errorOf, fieldsOf, NodeClient } from '../client/node-client.ts';
 import { printCurrentState } from './current-state.ts';
 import { address } from './description.ts';
 import { printEvents, readJournal } from './journal-reply.ts';
-import { printLine } from './screen.ts';
+import { printLine, stop } from './screen.ts';
 import { timeline } from './timeline.ts';
 
 type Fields = ReadonlyMap<string, string>;
@@ -25,11 +25,12 @@ interface Sentinel extends NodeAddress {
 export async function printSentinelJournal(
   endpoint: NodeAddress,
   link: NodeClient,
-  login: Login,
-  isVerbose: boolean,
+  { isVerbose, login, name }: { isVerbose: boolean; login: Login; name: string | undefined },
 ): Promise<boolean> {
   const first = { host: endpoint.host, port: endpoint.port, link, id: await idOf(link) };
-  const primaries = itemsOf(await link.askSoon('SENTINEL', 'MASTERS')).map(fieldsOf);
+  const all = itemsOf(await link.askSoon('SENTINEL', 'MASTERS')).map(fieldsOf);
+  const primaries = all.filter((primary) => name === undefined || primary.get('name') === name);
+  if (name !== undefined && primaries.length === 0) throw stop(`No primary is named ${name}.`);
   const others = await findOthers(link, login, primaries);
   const sentinels: Sentinel[] = [first, ...others.filter((other) => other !== undefined)];
   const entries: ObservedEvent[] = [];
@@ -93,7 +94,7 @@ async function findOthers(
     [...found].map(async ([id, endpoint]) => ({
       ...endpoint,
       id,
-      link: await NodeClient.open(endpoint, login),
+      link: await NodeClient.open(endpoint, { ...login, role: 'sentinel' }),
     })),
   );
   return opened.map(({ link: opened, ...endpoint }) => {

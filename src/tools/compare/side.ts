@@ -203,7 +203,11 @@ export class Side {
   }
 
   async #connect(address: string): Promise<Client> {
-    const client = await Client.open(address, this.target.login, silenceMsMax);
+    const client = await Client.open(
+      address,
+      { ...this.target.login, role: address === this.target.address ? 'unknown' : 'server' },
+      silenceMsMax,
+    );
     this.#clients.set(address, client);
     const select = this.#database === 0 ? [] : [['SELECT', String(this.#database)]];
     // NO-TOUCH keeps the reads from changing what is evicted. Not every server has it.

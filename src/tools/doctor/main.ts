@@ -3,7 +3,7 @@ import { diagnose } from '../../doctor/diagnosis.ts';
 import { type Rule, rules } from '../../doctor/report.ts';
 import { survey } from '../../doctor/survey.ts';
 import { UsageError } from '../cli/usage-error.ts';
-import { type CommandLine, inspect, type Result } from '../inspection/command-line.ts';
+import { addressRows, type CommandLine, inspect, type Result } from '../inspection/command-line.ts';
 import { checkMigration } from './migration.ts';
 import { linesOf } from './report-text.ts';
 import { socketTransport } from './transport.ts';
@@ -12,7 +12,11 @@ const description = `\
 Finds the deployment of any Starling, Redis or Valkey server or Sentinel. Reports what would
 happen if a server or machine failed or restarted now, and how to fix it. Changes nothing.`;
 
-const rows = [{ names: ['--ignore'], value: 'rule,...', help: 'Do not report these rules.' }];
+const rows = [
+  { names: ['--ignore'], value: 'rule,...', help: 'Do not report these rules.' },
+  { names: ['--sentinel'], value: 'name', help: 'Check only this primary of the Sentinels.' },
+  ...addressRows,
+];
 
 export function main(args: readonly string[]): Promise<number> {
   return inspect({ name: 'doctor', description, passwords: [undefined], rows, run }, args);
@@ -21,7 +25,7 @@ export function main(args: readonly string[]): Promise<number> {
 async function run({ options, targets: [{ address, login }] }: CommandLine): Promise<Result> {
   const ignored = (options.get('--ignore') ?? []).flatMap((list) => list.split(',')).map(ruleNamed);
   const transport = socketTransport(login);
-  const found = await survey(transport, address);
+  const found = await survey(transport, address, options.get('--sentinel')?.at(-1));
   const diagnosis = diagnose(found, ignored);
   const migration = await checkMigration(
     transport,

@@ -1,9 +1,11 @@
 /** The doctor's connections from the command line. Each request has a connection of its own. */
+
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { Peer, Transport } from '../../doctor/node.ts';
 import { bytesOf, errorOf, listOf } from '../../replies/reply.ts';
-import type { Login } from '../client/login.ts';
+import { addressFrom } from '../client/address.ts';
+import type { Login, Role } from '../client/login.ts';
 import { Client } from '../inspection/client.ts';
 
 const silenceMsMax = 5000;
@@ -12,18 +14,24 @@ const chainLengthMax = 10;
 
 export function socketTransport(login: Login): Transport {
   const peers = new Map<string, Peer>();
+  const roles = new Map<string, Role>();
   async function using<Result>(
     address: string,
     use: (client: Client) => Promise<Result>,
   ): Promise<Result> {
-    const client = await Client.open(address, login, silenceMsMax);
+    const client = await Client.open(
+      address,
+      { ...login, role: roles.get(address) ?? 'server' },
+      silenceMsMax,
+    );
     const { socket } = client.connection;
-    const ip = socket.remoteAddress;
+    const ip = addressFrom(address).port === 0 ? '127.0.0.1' : socket.remoteAddress;
     if (ip !== undefined) peers.set(address, { ip, certificates: certificatesOf(socket) });
     return use(client).finally(() => client.connection.close());
   }
   return {
     ask: (address, commands) => using(address, (client) => client.ask(commands)),
+    expect: (address, role) => roles.set(address, role),
     pause: (ms) => new Promise((done) => setTimeout(done, ms)),
     peer: (address) => peers.get(address),
     listen: (address, channel, ms) =>

@@ -5,11 +5,13 @@
  * (1) A lost connection and a timeout throw an Error. Error replies are returned.
  * (2) The caller must wait for one call to finish before it makes the next.
  */
+
 import { errorOf, type Reply } from '../../replies/reply.ts';
 import type { Reply as WireReply } from '../../resp/reply.ts';
-import { exactVariable } from '../cli/exact-words.ts';
+import { addressFrom, targetOf } from '../client/address.ts';
 import { Connection, ConnectionLost } from '../client/connection.ts';
 import type { Login } from '../client/login.ts';
+import { logIn } from '../client/login.ts';
 
 export type Words = readonly string[];
 
@@ -27,10 +29,7 @@ export class Client {
   }
 
   static async open(address: string, login: Login, silenceMsMax: number): Promise<Client> {
-    const colon = address.lastIndexOf(':');
-    const host = address.slice(0, colon).replace(/^\[|\]$/g, '');
-    const port = Number(address.slice(colon + 1));
-    const target = { host, port, socketPath: undefined, ...(login.tls && { tls: login.tls }) };
+    const target = targetOf(addressFrom(address), login.tls);
     const connection = await Connection.open(target, connectMsMax).catch(rethrow);
     const client = new Client(connection, silenceMsMax);
     await client.#logIn(login);
@@ -59,24 +58,10 @@ export class Client {
     }
   }
 
-  /** A Sentinel may need the servers' password, its own, or none. */
-  async #logIn({ password, user }: Login): Promise<void> {
-    const sentinelPassword = exactVariable('STARLING_SENTINEL_AUTH');
-    const attempts = [
-      ...(user ? [['AUTH', user, password ?? '']] : password ? [['AUTH', password]] : []),
-      ['INFO', 'server'],
-      ...(sentinelPassword ? [['AUTH', sentinelPassword]] : []),
-    ];
-    let first: string | undefined;
-    for (const attempt of attempts) {
-      const error = errorOf((await this.ask([attempt]))[0]);
-      if (error === undefined) return;
-      // The error for an unknown command quotes its arguments.
-      first ??= error.replace(/, with args.*/s, '');
-      // The server closes the connection after these.
-      if (/^DENIED|max number of clients/.test(error)) break;
-    }
-    this.#refusal = { error: String(first).split('. ')[0] };
+  async #logIn(login: Login): Promise<void> {
+    const attempt = async (words: Words) => errorOf((await this.ask([words]))[0]);
+    const error = await logIn(attempt, { ...login, isOptional: true });
+    if (error !== undefined) this.#refusal = { error: error.split('. ')[0] };
   }
 }
 

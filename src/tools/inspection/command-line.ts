@@ -3,13 +3,18 @@
  *
  * (1) No message quotes a URL or an option's value, because it may contain a password.
  */
+
 import { byteText } from '../../base/byte-text.ts';
+import { splitOption } from '../../engine/config/split-args.ts';
+import { Failure } from '../../platform/failure.ts';
 import { cliVariable } from '../cli/exact-words.ts';
 import { Exit, print, printError } from '../cli/output.ts';
+import { answersQuestion } from '../cli/usage.ts';
 import { UsageError } from '../cli/usage-error.ts';
+import { addressText } from '../client/address.ts';
+import { type Defaults, parseEndpoint } from '../client/endpoint.ts';
 import type { Login } from '../client/login.ts';
-import { defaultTlsOptions, type TlsOptions, tlsRows } from '../client/tls-options.ts';
-import { parseUri } from '../client/uri.ts';
+import { checkedTlsRows, defaultTlsOptions } from '../client/tls-options.ts';
 import { optionHint } from '../option-hint.ts';
 
 export interface OptionRow {
@@ -48,27 +53,40 @@ export interface Inspection {
   run(commandLine: CommandLine): Promise<Result>;
 }
 
+/** For a tool that takes one URL. */
+export const addressRows: readonly OptionRow[] = [
+  { names: ['-h'], value: 'host', help: 'Host, instead of a URL.' },
+  { names: ['-p'], value: 'port', help: 'Port, instead of a URL.' },
+  { names: ['-s'], value: 'socket', help: 'Unix socket, instead of a URL.' },
+];
+
 const commonRows: readonly OptionRow[] = [
   { names: ['--json'], help: 'Print the result as JSON.' },
   { names: ['--user'], value: 'name', help: 'ACL user, if the URL names none.' },
-  ...tlsRows,
+  ...checkedTlsRows,
 ];
 
 /** Returns the exit code. The arguments hold one character per byte. */
 export async function inspect(tool: Inspection, args: readonly string[]): Promise<number> {
   const isJson = args.includes('--json');
   try {
-    if (args.includes('--help') || args.includes('-h')) {
-      print(usageOf(tool));
+    // In redis-cli, `-h` with a value names the host.
+    const words = args.filter(
+      (word, i) =>
+        word.startsWith('--') ||
+        args.length === 1 ||
+        (word === '-h' && (args[i + 1] ?? '-').startsWith('-')),
+    );
+    if (words.some((word) => answersQuestion(`starling-${tool.name}`, usageOf(tool), word)))
       return 0;
-    }
     const { json, lines, status } = await tool.run(parse(tool, args));
     const text = isJson ? JSON.stringify({ status, ...json }) : lines.map(printable).join('\n');
     print(byteText(`${text}\n`));
     return exitCodes[status];
   } catch (error) {
     if (error instanceof Exit) return error.code;
-    if (!(error instanceof Error || error instanceof UsageError)) throw error;
+    if (!(error instanceof Error || error instanceof UsageError || error instanceof Failure))
+      throw error;
     if (isJson) print(byteText(`${JSON.stringify({ status: 'error', error: error.message })}\n`));
     else printError(byteText(`starling ${tool.name}: ${printable(error.message)}`));
     return exitCodes.error;
@@ -89,6 +107,7 @@ function usageOf({ description, name, passwords, rows }: Inspection): string {
 ${description}
 
 A URL is redis://[[USER]:PASSWORD@]HOST[:PORT], rediss://... for TLS, or HOST:PORT.
+It can also be the path of a Unix socket, or the directory of an open embedded database.
 The password can also be in REDISCLI_AUTH, and that of the Sentinels in STARLING_SENTINEL_AUTH.
 
 ${options.join('\n')}
@@ -103,7 +122,7 @@ function parse({ passwords, rows: own }: Inspection, args: readonly string[]): C
   const urls: string[] = [];
   const tls = defaultTlsOptions();
   for (let at = 0; at < args.length; at++) {
-    const word = args[at];
+    const [word, attached] = splitOption(args[at]);
     if (!word.startsWith('-')) {
       urls.push(word);
       continue;
@@ -114,11 +133,14 @@ function parse({ passwords, rows: own }: Inspection, args: readonly string[]): C
         `Unknown option ${/^--[\w-]*|^-.?/.exec(word)}.${optionHint(word, rows)}`,
       );
     }
-    const value = row.value === undefined ? '' : args.at(++at);
+    if (row.value === undefined && attached !== undefined)
+      throw new UsageError(`${word} takes no value.`);
+    const value = row.value === undefined ? '' : (attached ?? args.at(++at));
     if (value === undefined) throw new UsageError(`${word} needs a value.`);
     options.set(word, [...(options.get(word) ?? []), value]);
-    tlsRows.find((one) => one === row)?.apply({ tls }, value);
+    checkedTlsRows.find((one) => one === row)?.apply({ tls }, value);
   }
+  urls.push(...urlsOf(options));
   if (urls.length !== passwords.length) {
     throw new UsageError(
       `Expected ${passwords.length === 1 ? 'one URL' : 'two URLs'}. See --help.`,
@@ -131,21 +153,15 @@ function parse({ passwords, rows: own }: Inspection, args: readonly string[]): C
   return { targets, options };
 }
 
-function targetOf(url: string, { password, tls, user }: Login & { tls: TlsOptions }): Target {
-  if (/^(?:[./]|unix:)/.test(url)) {
-    throw new UsageError(
-      'Invalid URL. Use redis://HOST:PORT. For an embedded database, set its port option.',
-    );
-  }
-  const parsed = parseUri(url.includes('://') ? url : `redis://${url}`);
-  const { database, host = '', port = 6379 } = parsed;
-  if (!/^[\w.:%-]+$/.test(host) || port < 1 || port > 65_535 || /@.*@/.test(url)) {
-    throw new UsageError('Invalid URL. Use redis://HOST:PORT, and percent-encode any password.');
-  }
-  const login = {
-    user: parsed.user || user,
-    password: parsed.password ?? password,
-    tls: { ...tls, isOn: tls.isOn || parsed.tls === true },
-  };
-  return { address: `${host}:${port}`, login, database };
+/** Returns the URL that the options in `addressRows` stand for, if any is given. */
+function urlsOf(options: CommandLine['options']): string[] {
+  const [host, port, socket] = addressRows.map(({ names }) => options.get(names[0])?.at(-1));
+  if (socket !== undefined) return [`unix://${socket}`];
+  return (host ?? port) === undefined ? [] : [`${host ?? '127.0.0.1'}:${port ?? 6379}`];
+}
+
+function targetOf(url: string, defaults: Defaults): Target {
+  const { address, database, login } = parseEndpoint(url, defaults);
+  const password = login.user ? (login.password ?? '') : login.password || undefined;
+  return { address: addressText(address), database, login: { ...login, password } };
 }
