@@ -194,7 +194,7 @@ function applyUri(options: BenchmarkOptions, value: string): void {
   if (uri.tls === true) options.tls.isOn = true;
   options.host = uri.host ?? options.host;
   options.port = portOf(uri.port ?? options.port);
-  options.user = uri.user ?? options.user;
+  options.user = uri.user || options.user;
   options.password = uri.password ?? options.password;
   options.database = uri.database ?? options.database;
   options.socketPath = uri.socketPath ?? options.socketPath;

@@ -17,7 +17,7 @@ export async function runJournal({ options, login, isVerbose }: ToolContext): Pr
   const endpoint = addressOf(options.words);
   const link = await NodeClient.open(endpoint, { ...login, role: 'unknown' });
   if (typeof link === 'string') throw stop(link);
-  if (infoOf(await link.askSoon('INFO', 'server')).text('redis_mode') === 'sentinel') {
+  if (infoOf(await link.askSoon('INFO', 'sentinel')).text('sentinel_masters') !== '') {
     return printSentinelJournal(endpoint, link, { login, isVerbose, name: options.sentinelName });
   }
   const raft = infoOf(await link.askSoon('INFO', 'raft'));

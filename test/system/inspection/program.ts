@@ -8,13 +8,21 @@ const program = await shippedProgram('starling');
 export const urlOf = ({ port }: { port: number }, login = ''): string =>
   `redis://${login}127.0.0.1:${port}`;
 
-export function runStarling(
+export const runStarling = (...args: string[]) => runWith({}, ...args);
+
+export function runWith(
+  environment: Readonly<Record<string, string>>,
   ...args: string[]
 ): Promise<{ code: unknown; out: string; errors: string }> {
   return new Promise((done) => {
-    execFile(process.execPath, [program, ...args], (error, out, errors) => {
-      done({ code: error?.code ?? 0, out, errors });
-    });
+    execFile(
+      process.execPath,
+      [program, ...args],
+      { env: { ...process.env, ...environment } },
+      (error, out, errors) => {
+        done({ code: error?.code ?? 0, out, errors });
+      },
+    );
   });
 }
 
