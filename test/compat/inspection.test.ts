@@ -173,3 +173,17 @@ test('the doctor reports a certificate shortly before it expires', async (t) => 
   t.mock.method(Date, 'now', () => endMs - 9.5 * 86_400_000);
   assert.match((await findings())[0].text, /expires in 9 d/);
 });
+
+test('compare warns if its reads change the order of eviction', async (t) => {
+  const args = ['--maxmemory-policy', 'allkeys-lru'];
+  const nodes = [await nodeOf(t, 'redis-server', args), await nodeOf(t, starling, args)];
+  // Redis 7.0 lacks the command, and rejects this rule.
+  await nodes[0].peer.text('ACL', 'SETUSER', 'default', '-client|no-touch');
+  const { code, errors } = await runStarling(
+    'compare',
+    ...nodes.map((node) => urlOf(node)),
+    '--settle=0',
+  );
+  assert.match(errors, new RegExp(`not available on 127.0.0.1:${nodes[0].port}\\. .* LRU`));
+  assert.equal(code, 0);
+});

@@ -54,7 +54,7 @@ export class LiveTarget implements TargetLimits {
     const deployment = await openDeployment([options.into], options);
     const target = new LiveTarget();
     try {
-      for (const primary of await deployment.primaries()) {
+      for (const primary of await deployment.confirmedPrimaries()) {
         const link = await NodeClient.open(primary, deployment.login);
         if (typeof link === 'string') throw refusal(link);
         target.#nodes.push({ ...primary, link });

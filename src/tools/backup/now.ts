@@ -29,7 +29,7 @@ interface Snapshot {
 export async function now({ options, report }: Context): Promise<number> {
   const deployment = await openDeployment(options.from, options);
   try {
-    const primaries = await deployment.primaries();
+    const primaries = await deployment.confirmedPrimaries();
     report.progress('Waiting for the snapshot');
     const results = await Promise.all(
       primaries.map((primary) =>

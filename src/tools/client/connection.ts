@@ -46,6 +46,8 @@ const keepAliveMs = 15_000;
 const queueRepliesMax = 1024;
 
 export class Connection {
+  /** If set, push messages are passed to it as they arrive, and are not queued. */
+  onPush: ((items: readonly Reply[]) => void) | undefined;
   readonly #socket: Socket;
   readonly #parser = new ReplyParser();
   readonly #queue: Reply[] = [];
@@ -206,7 +208,8 @@ export class Connection {
         this.#socket.destroy();
         break;
       }
-      this.#queue.push(reply.is === 'attribute' ? reply.reply : reply);
+      if (reply.is === 'push' && this.onPush !== undefined) this.onPush(reply.items);
+      else this.#queue.push(reply.is === 'attribute' ? reply.reply : reply);
       at = this.#parser.position;
     }
     if (this.#queue.length >= queueRepliesMax) this.#socket.pause();

@@ -11,7 +11,7 @@ import { Failure } from '../../platform/failure.ts';
 import type { Info } from '../../replies/info.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { replyText } from '../cli/format.ts';
-import { addressText, type NodeAddress } from './address.ts';
+import { addressFrom, addressText, type NodeAddress } from './address.ts';
 import { isPrimary, readNodes } from './cluster-node.ts';
 import type { Login, Role } from './login.ts';
 import { errorOf, fieldsOf, infoOf, NodeClient, textsOf } from './node-client.ts';
@@ -127,6 +127,12 @@ export class Deployment {
     return (this.#view ?? best).primaries;
   }
 
+  /** For a tool that asks only once. The first view is that of the seeds, and names other nodes. */
+  async confirmedPrimaries(): Promise<readonly Primary[]> {
+    await this.primaries();
+    return this.primaries();
+  }
+
   /**
    * Returns the current primary if it still has that role, or else the first seed (an address from
    * the command line) that is a primary. A single seed is returned even if it is a replica.
@@ -176,7 +182,8 @@ export class Deployment {
     const ask = (name: string) => this.#ask(node, 'sentinel', ['SENTINEL', name, this.group]);
     // The epoch is read first, so that it is never newer than the address.
     const state = await ask('MASTER');
-    if (state instanceof Failure) return state;
+    if (state instanceof Failure)
+      return state.message.includes('NOPERM') ? this.#infoView(node, state) : state;
     const address = await ask('GET-MASTER-ADDR-BY-NAME');
     if (address instanceof Failure) return address;
     const others = await ask('SENTINELS');
@@ -188,6 +195,15 @@ export class Deployment {
     }));
     const primaries = [plainPrimary({ host, port: Number(port) })];
     return { epoch: Number(fieldsOf(state).get('config-epoch')) || 0, primaries, peers };
+  }
+
+  /** A user with no other permission can find the primary in a Sentinel's INFO, but no epoch. */
+  async #infoView(node: NodeAddress, otherwise: Failure): Promise<View | Failure> {
+    const reply = await this.#ask(node, 'sentinel', ['INFO']);
+    const rows = reply instanceof Failure ? [] : [...infoOf(reply).rows('master').values()];
+    const address = rows.find((row) => row.get('name') === this.group)?.get('address');
+    if (address === undefined) return otherwise;
+    return { epoch: 0, primaries: [plainPrimary(addressFrom(address))], peers: [] };
   }
 
   /** A section of a data node's INFO; undefined if the node does not respond. */

@@ -1,4 +1,5 @@
 /** Reads the core types in pieces, in a form that does not depend on their encoding. */
+import type { Info } from '../../replies/info.ts';
 import { bytesOf, fieldsOf, listOf, numberOf, pairsOf, type Reply } from '../../replies/reply.ts';
 import type { Digest } from './digest.ts';
 import { registersOf } from './hyperloglog.ts';
@@ -13,6 +14,8 @@ import {
   Refused,
   type Steps,
 } from './steps.ts';
+
+const streamDetails = ['entries-added', 'max-deleted-entry-id', 'idmp-duration', 'idmp-maxsize'];
 
 /** Keyed by the reply of TYPE. */
 export const coreReaders: Readonly<Record<string, Reader>> = {
@@ -51,15 +54,24 @@ export const coreReaders: Readonly<Record<string, Reader>> = {
   *stream(key, digest) {
     const info = fieldsOf(yield* ask('XINFO', 'STREAM', key));
     digest.add(info.get('last-generated-id'));
+    for (const name of streamDetails) digest.addDetail(name, info.get(name));
     yield* addRange(digest, {
       length: numberOf(info.get('length')),
       *page(count, last) {
         return listOf(yield* ask('XRANGE', key, idAfter(last), '+', 'COUNT', count));
       },
     });
-    for (const group of listOf(yield* ask('XINFO', 'GROUPS', key)).map(fieldsOf)) {
+    const groups = listOf(yield* ask('XINFO', 'GROUPS', key)).map(fieldsOf);
+    const readCounts = groups.map((group) => group.get('entries-read') ?? null);
+    digest.addDetail('entries-read', readCounts);
+    for (const group of groups) {
       const name = bytesOf(group.get('name'));
       digest.add([name, group.get('last-delivered-id')]);
+      const consumers = listOf(yield* ask('XINFO', 'CONSUMERS', key, name));
+      digest.addDetail(
+        'consumers',
+        consumers.map((consumer) => fieldsOf(consumer).get('name')),
+      );
       yield* addRange(digest, {
         length: numberOf(group.get('pending')),
         *page(count, last) {
@@ -71,6 +83,13 @@ export const coreReaders: Readonly<Record<string, Reader>> = {
     }
   },
 };
+
+/** Returns the details in which a healthy replica of this server may differ from it. */
+export function unreplicatedDetails(info: Info): string[] {
+  if (info.text('starling_version') !== '') return [];
+  const version = info.number('valkey_version') || info.number('redis_version');
+  return version >= 8 ? ['consumers'] : ['consumers', 'entries-read'];
+}
 
 /** Exclusive ranges would need Redis 6.2. */
 function idAfter(entry: Reply | undefined): string {

@@ -5,6 +5,8 @@ import { createHash } from 'node:crypto';
 const plainLengthMax = 256;
 
 export class Digest {
+  /** Metadata that not every version has. Each is compared only if both sides report it. */
+  details: Map<string, string> | undefined;
   #sequence = '';
   #sum = 0n;
 
@@ -17,6 +19,12 @@ export class Digest {
   /** Adds an element of a collection that servers return in any order. */
   addUnordered(item: unknown): void {
     this.#sum += BigInt(`0x${hashOf(framed(item))}`);
+  }
+
+  addDetail(name: string, item: unknown): void {
+    if (item === undefined || item === null) return;
+    this.details ??= new Map();
+    this.details.set(name, hashOf((this.details.get(name) ?? '') + framed(item)));
   }
 
   get text(): string {

@@ -4,6 +4,13 @@ import { readJson } from './json-reader.ts';
 import { addRange, ask, askIfKnown, canonicalNumber, checked, type Reader } from './steps.ts';
 
 const arrayIndexMax = String(2n ** 64n - 2n);
+const seriesDetails = [
+  'duplicatePolicy',
+  'chunkSize',
+  'chunkType',
+  'ignoreMaxTimeDiff',
+  'ignoreMaxValDiff',
+];
 
 /** Keyed by the reply of TYPE. */
 export const moduleReaders: Readonly<Record<string, Reader>> = {
@@ -50,7 +57,11 @@ export const moduleReaders: Readonly<Record<string, Reader>> = {
 
   *'TSDB-TYPE'(key, digest) {
     const info = fieldsOf(yield* ask('TS.INFO', key));
-    digest.add(info.get('retentionTime'));
+    digest.add(['retentionTime', 'sourceKey'].map((name) => info.get(name)));
+    for (const name of seriesDetails) {
+      const text = bytesOf(info.get(name));
+      if (text !== '') digest.addDetail(name, canonicalNumber(text));
+    }
     for (const name of ['labels', 'rules']) {
       for (const item of listOf(info.get(name))) digest.addUnordered(item);
     }

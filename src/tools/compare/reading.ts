@@ -10,6 +10,7 @@ export interface Reading {
   /** Unix time, or negative if there is no TTL. */
   readonly expiresMs: number;
   readonly digest: string;
+  readonly details?: Digest['details'];
   /** The digest of DUMP, for a type whose contents no other command returns. */
   readonly serialized?: string;
   readonly error?: string;
@@ -45,7 +46,7 @@ export function* readKey(key: string): Steps<Reading> {
     const digest = new Digest();
     const reader = readers.get(type) ?? summaries.get(type);
     if (reader !== undefined) yield* reader(key, digest);
-    const reading = { type, expiresMs, digest: digest.text };
+    const reading = { type, expiresMs, digest: digest.text, details: digest.details };
     if (readers.has(type)) return reading;
     digest.add(bytesOf(yield* ask('DUMP', key)).slice(0, -dumpFooterBytes));
     return { ...reading, serialized: digest.text };
@@ -69,7 +70,7 @@ export function* keyExists(key: string): Steps<boolean> {
 export function mismatchOf(
   first: Reading,
   second: Reading,
-  toleranceMs: number,
+  tolerated: { readonly ttlMs: number; readonly details: readonly string[] },
 ): Mismatch | undefined {
   if (first.error !== undefined || second.error !== undefined) return 'unreadable';
   if (first.type !== second.type) {
@@ -77,7 +78,12 @@ export function mismatchOf(
     return second.type === absent.type ? 'only-first' : 'type';
   }
   if (first.digest !== second.digest) return 'value';
+  for (const [name, value] of first.details ?? []) {
+    if (value !== (second.details?.get(name) ?? value) && !tolerated.details.includes(name))
+      return 'value';
+  }
   const onlyOneExpires = first.expiresMs < 0 !== second.expiresMs < 0;
-  if (onlyOneExpires || Math.abs(first.expiresMs - second.expiresMs) > toleranceMs) return 'ttl';
+  if (onlyOneExpires || Math.abs(first.expiresMs - second.expiresMs) > tolerated.ttlMs)
+    return 'ttl';
   return first.serialized === second.serialized ? undefined : 'opaque';
 }

@@ -4,12 +4,16 @@
  *
  * (1) One pipeline is in flight at a time. Its length adapts so that its replies have about
  *     `pipelineBytes`, and the next one waits for the rate limits.
- * (2) A lost connection throws. A scan cannot continue on another server.
+ * (2) A scan can continue on a new connection, but only in the same server process.
  */
+
 import { keySlot } from '../../base/crc16.ts';
 import { Info } from '../../replies/info.ts';
 import { bytesOf, errorOf, listOf, type Reply, redirectionOf } from '../../replies/reply.ts';
-import { isPrimary, readNodes } from '../client/cluster-node.ts';
+import { addressFrom, addressText } from '../client/address.ts';
+import { readNodes } from '../client/cluster-node.ts';
+import { Deployment, type Primary } from '../client/deployment.ts';
+import { Pool } from '../client/pool.ts';
 import { Client, type Words } from '../inspection/client.ts';
 import type { Target } from '../inspection/command-line.ts';
 import { isUnknownCommand, type Steps, sizeOf } from './steps.ts';
@@ -26,6 +30,10 @@ interface Layout {
   readonly addresses: readonly string[];
   /** The address for each slot. Empty outside a cluster. */
   readonly owners: readonly string[];
+  /** The primaries' epochs, which also show a slot that has moved away and back. */
+  readonly epochs?: readonly number[];
+  /** True if a slot is being migrated, or a primary disagrees about its slots. */
+  readonly isMoving?: boolean;
 }
 
 interface Job<Result> {
@@ -45,16 +53,31 @@ const burstMs = 50;
 
 export const pause = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));
 
+/** Waits for both sides even if one fails, so that neither connects again after `close`. */
+export async function onBoth<Result>(
+  sides: readonly Side[],
+  use: (side: Side, index: number) => Promise<Result>,
+): Promise<Result[]> {
+  const results = sides.map(use);
+  await Promise.allSettled(results);
+  return Promise.all(results);
+}
+
 export class Side {
   readonly target: Target;
+  isRaft = false;
+  /** The servers on which the reads change what is evicted first. */
+  readonly touched = new Set<string>();
   readonly #options: SideOptions;
-  readonly #clients = new Map<string, Client>();
+  readonly #clients = new Pool<Client>();
+  /** The process at each address since the last `select`; see (2). */
+  readonly #runIds = new Map<string, string>();
   /** For each node, its replies to the commands that it lacks. They are not sent again. */
   readonly #lacking = new Map<string, Map<string, Reply>>();
   #layout: Layout = { addresses: [], owners: [] };
   #database = 0;
   #hasDatabase = true;
-  #wasRedirected = false;
+  #hasMoved = false;
   #readyMs = 0;
 
   constructor(target: Target, options: SideOptions) {
@@ -64,17 +87,24 @@ export class Side {
 
   async open(): Promise<void> {
     this.#layout = await this.#findLayout();
+    this.#hasMoved ||= this.#layout.isMoving === true;
+    this.isRaft = (await this.infos()).some((info) => info.text('raft_enabled') === '1');
+  }
+
+  /** The servers that are read. */
+  get addresses(): readonly string[] {
+    return this.#layout.addresses;
   }
 
   close(): void {
-    for (const { connection } of this.#clients.values()) connection.close();
-    this.#clients.clear();
+    this.#clients.close();
+    this.#runIds.clear();
   }
 
   /** Returns the INFO of each node that is read. */
-  async infos(): Promise<Info[]> {
+  async infos(...sections: Words): Promise<Info[]> {
     const infos: Info[] = [];
-    for (const address of this.#layout.addresses) infos.push(await this.#info(address));
+    for (const address of this.#layout.addresses) infos.push(await this.#info(address, sections));
     return infos;
   }
 
@@ -82,18 +112,18 @@ export class Side {
   async hasMoved(): Promise<boolean> {
     await this.select(0);
     return (
-      this.#wasRedirected ||
-      JSON.stringify(await this.#findLayout()) !== JSON.stringify(this.#layout)
+      this.#hasMoved || JSON.stringify(await this.#findLayout()) !== JSON.stringify(this.#layout)
     );
   }
 
-  /** A database that this side does not have counts as empty. */
-  async select(database: number): Promise<void> {
+  /** Returns false if this side does not have the database, which then counts as empty. */
+  async select(database: number): Promise<boolean> {
     const [address] = this.#layout.addresses;
     const [reply] = database === 0 ? [] : await this.#send(address, [['SELECT', String(database)]]);
     this.#hasDatabase = !/out of range|cluster mode/.test(errorOf(reply) ?? '');
     this.#database = this.#hasDatabase ? database : 0;
     this.close();
+    return this.#hasDatabase;
   }
 
   async *scan(pattern: string): AsyncGenerator<string[]> {
@@ -131,6 +161,17 @@ export class Side {
     return jobs.map(({ state }) => state.value as Result);
   }
 
+  async readEachNode<Result>(read: () => Steps<Result>): Promise<Result[]> {
+    const results: Result[] = [];
+    for (const address of this.addresses) {
+      const steps = read();
+      let state = steps.next();
+      while (!state.done) state = steps.next(await this.#sendKnown(address, state.value));
+      results.push(state.value);
+    }
+    return results;
+  }
+
   /** Advances each job by one step; see (1). */
   async #step(address: string, jobs: readonly Job<unknown>[]): Promise<void> {
     const commandsOf = ({ state }: Job<unknown>) => (state.done ? [] : state.value);
@@ -158,7 +199,7 @@ export class Side {
     for (let i = 0; i < redirectionsMax && !this.#options.isSingleNode; i++) {
       const to = redirectionOf(reply);
       if (to === undefined) break;
-      this.#wasRedirected = true;
+      this.#hasMoved = true;
       reply = (await this.#send(to.node, [...to.before, command]))[to.before.length];
     }
     return reply;
@@ -188,8 +229,8 @@ export class Side {
     if (waitMs > 0) await pause(waitMs);
     const startMs = Math.max(this.#readyMs, performance.now() - burstMs);
     try {
-      const client = this.#clients.get(address) ?? (await this.#connect(address));
-      const replies = await client.ask(commands);
+      const open = () => this.#connectForReads(address);
+      const replies = await this.#clients.use(address, open, (client) => client.ask(commands));
       const { bytesPerSecond, commandsPerSecond } = this.#options;
       const seconds = Math.max(
         commands.length / commandsPerSecond,
@@ -202,24 +243,32 @@ export class Side {
     }
   }
 
-  async #connect(address: string): Promise<Client> {
-    const client = await Client.open(
-      address,
-      { ...this.target.login, role: address === this.target.address ? 'unknown' : 'server' },
-      silenceMsMax,
-    );
-    this.#clients.set(address, client);
-    const select = this.#database === 0 ? [] : [['SELECT', String(this.#database)]];
-    // NO-TOUCH keeps the reads from changing what is evicted. Not every server has it.
-    const [, ...replies] = await client.ask([
-      ['CLIENT', 'NO-TOUCH', 'ON'],
-      ...select,
+  /** Opens a connection that the caller must close. */
+  async connect(address: string, first: readonly Words[] = []): Promise<Client> {
+    const role = address === this.target.address ? 'unknown' : 'server';
+    const client = await Client.open(address, { ...this.target.login, role }, silenceMsMax);
+    const replies = await client.ask([
+      ...first,
       ...(this.#options.isSingleNode ? [['READONLY']] : []),
     ]);
     const error = replies
       .map(errorOf)
       .find((text) => text !== undefined && !text.includes('cluster support disabled'));
-    if (error !== undefined) throw new Error(error);
+    if (error === undefined) return client;
+    client.connection.close();
+    throw new Error(error);
+  }
+
+  async #connectForReads(address: string): Promise<Client> {
+    const select = this.#database === 0 ? [] : [['SELECT', String(this.#database)]];
+    const client = await this.connect(address, select);
+    const [noTouch, reply] = await client.ask([['CLIENT', 'NO-TOUCH', 'ON'], ['INFO']]);
+    const info = new Info(bytesOf(reply));
+    if (errorOf(noTouch) && /lru|lfu/.test(info.text('maxmemory_policy')))
+      this.touched.add(address);
+    const runId = info.text('run_id');
+    this.#hasMoved ||= runId !== (this.#runIds.get(address) ?? runId);
+    this.#runIds.set(address, runId);
     return client;
   }
 
@@ -230,34 +279,44 @@ export class Side {
     return reply;
   }
 
-  async #info(address: string): Promise<Info> {
-    return new Info(bytesOf(await this.#require(address, ['INFO'])));
+  async #info(address: string, sections: Words = []): Promise<Info> {
+    return new Info(bytesOf(await this.#require(address, ['INFO', ...sections])));
   }
 
   async #findLayout(): Promise<Layout> {
-    const { address } = this.target;
+    const { address, login } = this.target;
     const { isSingleNode, sentinelName } = this.#options;
-    const info = await this.#info(address);
-    if (info.text('sentinel_masters') !== '') {
-      const all = [...info.rows('master').values()];
-      const row = all.find((one) =>
-        sentinelName === undefined ? all.length === 1 : one.get('name') === sentinelName,
-      );
-      if (row !== undefined) return { addresses: [row.get('address') ?? ''], owners: [] };
-      const names = all.map((one) => one.get('name')).join(', ') || 'none';
-      throw new Error(`Choose a primary with --sentinel. ${address} monitors: ${names}`);
-    }
-    if (isSingleNode || info.text('cluster_enabled') !== '1')
-      return { addresses: [address], owners: [] };
-    const nodes = readNodes(bytesOf(await this.#require(address, ['CLUSTER', 'NODES']))) ?? [];
+    const isSentinel = (await this.#info(address)).text('sentinel_masters') !== '';
+    if (isSingleNode) return { addresses: [address], owners: [] };
+    const group = isSentinel ? sentinelName : undefined;
+    const deployment = await Deployment.open(
+      [addressFrom(address)],
+      { ...login, isOptional: true },
+      group,
+    );
+    const primaries = await deployment.confirmedPrimaries().finally(() => deployment.close());
+    if (deployment.kind === 'cluster') return this.#clusterLayout(primaries);
+    return { addresses: primaries.map(addressText), owners: [] };
+  }
+
+  async #clusterLayout(primaries: readonly Primary[]): Promise<Layout> {
     const owners: string[] = [];
-    for (const { host, port, slots } of nodes.filter(isPrimary)) {
-      const owner = host === '' ? address : `${host}:${port}`;
-      for (const [first, last] of slots.ranges()) {
-        for (let slot = first; slot <= last; slot++) owners[slot] = owner;
-      }
+    for (const primary of primaries) {
+      for (const slot of primary.slots ?? []) owners[slot] = addressText(primary);
     }
-    if (owners.length === 0) throw new Error(`The cluster of ${address} has no slots.`);
-    return { addresses: [...new Set(Object.values(owners))], owners };
+    const addresses = [...new Set(Object.values(owners))];
+    const epochs: number[] = [];
+    let isMoving = false;
+    for (const address of addresses) {
+      // Only the node itself lists its migrations.
+      const nodes = readNodes(bytesOf(await this.#require(address, ['CLUSTER', 'NODES'])));
+      const own = nodes?.find(({ flags }) => flags.includes('myself'));
+      if (own === undefined) throw new Error(`${address}: invalid CLUSTER NODES reply`);
+      epochs.push(own.epoch);
+      isMoving ||=
+        own.migrating.size + own.importing.size > 0 ||
+        owners.some((owner, slot) => own.slots.has(slot) !== (owner === address));
+    }
+    return { addresses, owners, epochs, isMoving };
   }
 }

@@ -69,9 +69,10 @@ function rethrow(error: unknown): never {
   throw error instanceof ConnectionLost ? new Error(error.message) : error;
 }
 
-/** Converts a RESP2 reply. */
+/** Converts a RESP2 reply, or INFO in RESP3. */
 function converted(reply: WireReply): Reply {
   switch (reply.is) {
+    case 'verbatim':
     case 'bulk': {
       const { buffer, byteOffset, length } = reply.bytes;
       return Buffer.from(buffer, byteOffset, length).toString('latin1');

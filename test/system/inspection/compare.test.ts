@@ -53,6 +53,13 @@ const planted: Record<string, [both: string[], second: string, reason?: string]>
   stream: [many('XADD @ #-1 f v'), 'XDEL @ 699-1'],
   pending: [group, 'XCLAIM @ g bob 0 700-1'],
   group: [group, 'XGROUP SETID @ g 5'],
+  consumer: [group, 'XGROUP CREATECONSUMER @ g bob'],
+  'entries-read': [group, 'XGROUP SETID @ g 700-1 ENTRIESREAD 5'],
+  'entries-added': [['XADD @ 5 f v'], 'XSETID @ 5 ENTRIESADDED 9'],
+  'max-deleted': [['XADD @ 5 f v'], 'XSETID @ 5 MAXDELETEDID 3'],
+  policy: [['TS.CREATE @'], 'TS.ALTER @ DUPLICATE_POLICY SUM'],
+  chunk: [['TS.CREATE @'], 'TS.ALTER @ CHUNK_SIZE 128'],
+  ignore: [['TS.CREATE @'], 'TS.ALTER @ IGNORE 0 0.5'],
   array: [many('ARSET @ #000 v'), 'ARSET @ 700000 w'],
   vectorset: [many('VADD @ VALUES 2 # 1 e#').slice(0, 50), 'VSETATTR @ e9 {"a":1}'],
   'ReJSON-RL': [['JSON.SET @ $ {"a":[1]}'], 'JSON.SET @ $.a[0] 2'],
@@ -164,7 +171,6 @@ async function reasonsOf(
     );
   const pause = async (): Promise<void> => void (await between());
   const comparison = new Comparison(sides, {
-    pattern: '*',
     ttlToleranceMs: 0,
     settleMs: 0,
     limit: 9,
@@ -272,4 +278,56 @@ test('what cannot be read is never reported as equal, and no password is printed
     assert.match(errors, /WRONGPASS|Invalid URL|Unknown option/);
     assert.doesNotMatch(errors, /secret/);
   }
+});
+
+test('the result covers every pattern, and says what was read', async (t) => {
+  const [first, second] = [await server(t), await server(t)];
+  const urls = [urlOf(first), urlOf(second)];
+  assert.deepEqual(await compare(...urls), equal);
+  await send(first, 'MSET a 1 b 1', 'SELECT 2', 'SET b 1');
+  await send(second, 'MSET a 2 b 1', 'SELECT 2', 'SET b 1');
+  assert.deepEqual((await compare(...urls, '--match=a*', '--match=b')).different, ['a value']);
+  const { code, out } = await runStarling(
+    'compare',
+    ...urls,
+    '--settle=0',
+    '--match=b',
+    '--match=c',
+  );
+  assert.equal(code, 3);
+  assert.match(
+    out,
+    new RegExp(`matches "c".\nFirst: 127.0.0.1:${first.port}; 1 key in db0, 1 key in db2;`),
+  );
+  await assert.rejects(compare(`${urls[0]}/db1`, urls[1]), /Invalid database/);
+  await assert.rejects(compare(...urls.map((url) => `${url}/99`)), /Neither side has database 99/);
+});
+
+test('function libraries and index definitions are compared', async (t) => {
+  const sides = [await server(t), await server(t)];
+  for (const side of sides)
+    await send(side, 'ACL SETUSER reader on nopass ~* +@read +@connection +info');
+  const asReader = sides.map((side) => urlOf(side, 'reader:@'));
+  assert.deepEqual(await compare(...asReader), equal);
+  const library = (name: string, result: number) =>
+    `FUNCTION LOAD #!lua\tname=${name}\nredis.register_function('${name}',function()return(${result})end)`;
+  for (const [i, side] of sides.entries()) {
+    await send(
+      side,
+      library('same', 1),
+      library('code', i),
+      'FT.CREATE same SCHEMA t TEXT',
+      `FT.CREATE prefix PREFIX 1 p${i} SCHEMA t TEXT`,
+      `FT.CREATE schema SCHEMA t TEXT WEIGHT ${i + 1}`,
+      `FT.CREATE only${i} SCHEMA t TAG`,
+    );
+  }
+  assert.deepEqual((await compare(...sides.map((side) => urlOf(side)))).different, [
+    'code value',
+    'only0 only-first',
+    'only1 only-second',
+    'prefix value',
+    'schema value',
+  ]);
+  assert.deepEqual((await compare(...asReader)).undecided, ['* unreadable']);
 });
