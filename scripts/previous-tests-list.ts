@@ -19,6 +19,7 @@ export const included = [
 
 export const omitted = [
   // Tests of internals.
+  'src/tools/cli/statistics',
   ...below('test/system', 'code-cache memory-return spill-files'),
   // Long searches for crashes and lost writes.
   ...below('test/system', 'backup-damage embedded/seeded hostile raft/faults sweep'),

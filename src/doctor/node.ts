@@ -4,6 +4,7 @@
  * (1) Only commands that change nothing are sent, and Redis and Valkey have all of them.
  * (2) `config` and `users` contain secrets. No finding may quote a value that can be one.
  */
+import { readNodeLine } from '../replies/cluster-nodes.ts';
 import { Info } from '../replies/info.ts';
 import {
   bytesOf,
@@ -227,17 +228,17 @@ function clusterEntries(text: string, { address: own, info }: Node): ClusterEntr
     sentMs > 0 && info.number('server_time_usec') / 1000 - sentMs > pingMsMax;
   const lines = text
     .split('\n')
-    .map((line) => line.split(' '))
-    .filter((words) => words.length >= 8 && !/handshake|noaddr/.test(words[2]));
+    .flatMap((line) => readNodeLine(line) ?? [])
+    .filter(({ flags }) => !flags.includes('handshake') && !flags.includes('noaddr'));
   // A node does not know its own address until another node has contacted it.
   const endpoint = (word: string): string => (/^:\d+@/.test(word) ? own : word.split('@')[0]);
-  const addresses = new Map(lines.map(([id, word]) => [id, endpoint(word)]));
-  return lines.map((words) => ({
-    address: endpoint(words[1]),
-    isUnreachable: /\bfail\b/.test(words[2]) || isLate(Number(words[4])),
-    primary: addresses.get(words[3]),
+  const addresses = new Map(lines.map((line) => [line.id, endpoint(line.endpoint)]));
+  return lines.map((line) => ({
+    address: endpoint(line.endpoint),
+    isUnreachable: line.flags.some((flag) => flag.startsWith('fail')) || isLate(line.pingSentMs),
+    primary: addresses.get(line.primaryId ?? ''),
     slots: /^(?=(\d+))(?:\d+-)?(\d+)$/
-      .exec(words[8] ?? '')
+      .exec(line.slotWords[0] ?? '')
       ?.slice(1)
       .map(Number),
   }));

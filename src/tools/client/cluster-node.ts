@@ -1,14 +1,13 @@
 /**
  * Parses the nodes in a CLUSTER NODES reply.
  *
- *   id host:port@bus,hostname flags primary ping pong epoch link 0-5460 [5461->-id] [5462-<-id]
- *
  * (1) Open slots (those in the migrating or importing state) appear only in the line of the node
  *     that sent the reply.
  */
 
 import { slotCount } from '../../base/crc16.ts';
 import { SlotSet } from '../../cluster/slot-set.ts';
+import { readNodeLine } from '../../replies/cluster-nodes.ts';
 import type { NodeAddress } from './address.ts';
 
 export interface ClusterNode extends NodeAddress {
@@ -26,7 +25,6 @@ export interface ClusterNode extends NodeAddress {
   readonly importing: ReadonlyMap<number, string>;
 }
 
-const fieldCount = 8;
 const busPortDistance = 10_000;
 
 /** Parses a CLUSTER NODES reply. Returns undefined if it is malformed. */
@@ -39,29 +37,19 @@ export function readNodes(text: string): ClusterNode[] | undefined {
 }
 
 function readNode(line: string): ClusterNode | undefined {
-  const fields = line.split(' ');
-  const endpoint = readAddress(fields[1] ?? '');
-  if (fields.length < fieldCount || endpoint === undefined) return undefined;
-  const [id, , flags, primary, , , epoch, link] = fields;
+  const fields = readNodeLine(line);
+  const endpoint = readAddress(fields?.endpoint ?? '');
+  if (fields === undefined || endpoint === undefined) return undefined;
+  const { epoch, flags, id, isConnected, primaryId, slotWords } = fields;
   const slots = new SlotSet();
   const migrating = new Map<number, string>();
   const importing = new Map<number, string>();
-  for (const word of fields.slice(fieldCount)) {
+  for (const word of slotWords) {
     const open = /^\[(\d+)-([<>])-(\w+)\]$/.exec(word);
     if (open !== null) (open[2] === '>' ? migrating : importing).set(Number(open[1]), open[3]);
     else addRange(slots, word);
   }
-  return {
-    id,
-    ...endpoint,
-    flags: flags.split(','),
-    primaryId: primary === '-' ? undefined : primary,
-    epoch: Number(epoch),
-    isConnected: link === 'connected',
-    slots,
-    migrating,
-    importing,
-  };
+  return { id, ...endpoint, flags, primaryId, epoch, isConnected, slots, migrating, importing };
 }
 
 function addRange(slots: SlotSet, word: string): void {
