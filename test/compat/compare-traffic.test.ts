@@ -149,7 +149,7 @@ function draw(random: Prng, isHealthy: boolean) {
     periodMs: pick(isHealthy ? [10, 50] : [0, 2, 10, 50]),
     isReversed: random.chance(0.5),
     login: random.chance(0.2) ? 'untracked:@' : '',
-    moveChance: pick(isHealthy ? [0] : [0.02, 0.5]),
+    moveChance: pick(isHealthy ? [0, 0.5] : [0.02, 0.5]),
   };
 }
 
@@ -172,7 +172,7 @@ async function runCase(
   try {
     for (let i = 0; !isDone && i < roundsMax; i++) {
       await sides.write(plan.workload[i % plan.workload.length]);
-      if (random.chance(plan.moveChance)) await sides.move?.();
+      if (slowdown === 1 && random.chance(plan.moveChance)) await sides.move?.();
       if (plan.periodMs > 0) await new Promise<void>((done) => (tick = done));
     }
   } finally {
@@ -204,7 +204,8 @@ for (const [product, peer] of [
           codes.push(`${isHealthy ? 'healthy' : 'lost'}:${code}`);
           return code === 0;
         };
-        // On an overloaded host, no read may fit between two writes.
+        // The result is incomplete while slots move, or if the host is too busy to read between two
+        // writes. The further attempts have no moves and less traffic.
         if (isHealthy) assert.ok((await run()) || (await run(20)) || (await run(200)), `case ${i}`);
         else await run();
       }

@@ -311,7 +311,7 @@ export class Side {
       // Only the node itself lists its migrations.
       const nodes = readNodes(bytesOf(await this.#require(address, ['CLUSTER', 'NODES'])));
       const own = nodes?.find(({ flags }) => flags.includes('myself'));
-      if (own === undefined) throw new Error(`${address}: invalid CLUSTER NODES reply`);
+      if (own === undefined) continue;
       epochs.push(own.epoch);
       isMoving ||=
         own.migrating.size + own.importing.size > 0 ||
