@@ -6,6 +6,7 @@
  * is a check, such as ACL or `maxmemory`, that can refuse or queue a command before it runs.
  */
 
+import {Scheduler} from './scheduling/scheduler.ts';
 import type { Database } from '../keyspace/database.ts';
 import { eventClasses, type KeyspaceListener } from '../keyspace/events.ts';
 import { HeapUse } from '../keyspace/heap-use.ts';
@@ -113,6 +114,7 @@ export class Engine implements KeyspaceListener {
   readonly heapUse: HeapUse = new HeapUse((bytes) => this.keyspace.auxiliary.dropCache(bytes));
   readonly pubsub = new PubSub(this.heapUse, () => this.running);
   readonly blocking: Blocking;
+  readonly scheduler: Scheduler;
   readonly pause = new Pause();
   readonly monitors = new Monitors();
   readonly logs: CommandLogs;
@@ -165,6 +167,7 @@ export class Engine implements KeyspaceListener {
     this.config = options.config;
     this.mode = modeOf(options.config);
     this.monotonicUs = options.monotonicUs;
+    this.scheduler = new Scheduler(options.config, options.monotonicUs);
     this.acl = new Acl(options.registry, options.config);
     this.#silence.guard = { allows: () => false };
     this.stats = new Stats(options.registry.idCount);

@@ -2,12 +2,6 @@
 import type { KeyspaceSettings } from '../keyspace/settings.ts';
 import type { Config } from './config/config.ts';
 
-/**
- * While many expired keys await deletion, the slow cycle of active expiry runs at least this many
- * times per second. The time budget of each cycle is a fraction of the interval between two cycles.
- */
-export const expiryHzMin = 100;
-
 export function bindKeyspaceSettings(settings: KeyspaceSettings, config: Config): void {
   config.watch(['lazyfree-lazy-user-del', 'lazyfree-lazy-user-flush'], () => {
     settings.lazyUserDel = config.bool('lazyfree-lazy-user-del');
@@ -30,8 +24,7 @@ export function bindKeyspaceSettings(settings: KeyspaceSettings, config: Config)
   config.watch(['import-mode'], () => {
     settings.imports = config.bool('import-mode');
   });
-  config.watch(['active-expire-effort', 'hz'], () => {
+  config.watch(['active-expire-effort'], () => {
     settings.expireEffort = config.integer('active-expire-effort');
-    settings.hz = Math.max(config.integer('hz'), expiryHzMin);
   });
 }

@@ -35,7 +35,7 @@ function sizes(keyspace: Keyspace, database = 0): number[] {
 test('a cycle continues while many keys are expired', () => {
   const keyspace = keyspaceWith(Array.from({ length: 5000 }, () => 10));
   keyspace.setTime(start + 11);
-  keyspace.activeExpiry.slowCycle(never);
+  keyspace.activeExpiry.cycle(never);
   assert.deepEqual(sizes(keyspace), [5000, 0]);
   assert.equal(keyspace.expiredKeys, 5000);
   assert.equal(keyspace.activeExpiry.staleShare, 0.05);
@@ -44,9 +44,9 @@ test('a cycle continues while many keys are expired', () => {
 test('if few keys are expired, successive cycles find them', () => {
   const keyspace = keyspaceWith(Array.from({ length: 2000 }, (_, i) => (i % 20 === 0 ? 10 : 1e6)));
   keyspace.setTime(start + 11);
-  keyspace.activeExpiry.slowCycle(never);
+  keyspace.activeExpiry.cycle(never);
   assert.ok(keyspace.expiredKeys < 100, 'the first cycle leaves most');
-  for (let i = 0; i < 200; i++) keyspace.activeExpiry.slowCycle(never);
+  for (let i = 0; i < 200; i++) keyspace.activeExpiry.cycle(never);
   assert.deepEqual(sizes(keyspace), [3900, 1900]);
   const [db] = keyspace.databases;
   assert.ok(db !== undefined && Math.abs(db.averageTtlMs - 1e6) < 1e4);
@@ -65,9 +65,9 @@ test('no key is deleted twice when few are left', () => {
       keyspace.setTime(start + ms);
       // This clock runs so fast that each cycle reaches its time limit after a few keys.
       let us = 0;
-      keyspace.activeExpiry.slowCycle(() => (us += 10_000));
+      keyspace.activeExpiry.cycle(() => (us += 10_000), 25_000);
     }
-    for (let i = 0; i < 50; i++) keyspace.activeExpiry.slowCycle(never);
+    for (let i = 0; i < 50; i++) keyspace.activeExpiry.cycle(never);
     assert.deepEqual(sizes(keyspace), [ttls.length + living, living]);
   }
 });
@@ -75,42 +75,36 @@ test('no key is deleted twice when few are left', () => {
 test('a key is not expired in the millisecond of its deadline', () => {
   const keyspace = keyspaceWith([10]);
   keyspace.setTime(start + 10);
-  keyspace.activeExpiry.slowCycle(never);
+  keyspace.activeExpiry.cycle(never);
   assert.deepEqual(sizes(keyspace), [2, 1]);
   keyspace.setTime(start + 11);
-  keyspace.activeExpiry.slowCycle(never);
+  keyspace.activeExpiry.cycle(never);
   assert.deepEqual(sizes(keyspace), [1, 0]);
 });
 
 test('each cycle begins with the database after the last one', () => {
   const keyspace = keyspaceWith([10], 17);
   keyspace.setTime(start + 11);
-  keyspace.activeExpiry.slowCycle(never);
+  keyspace.activeExpiry.cycle(never);
   assert.deepEqual(sizes(keyspace, 17), [2, 1]);
-  keyspace.activeExpiry.slowCycle(never);
+  keyspace.activeExpiry.cycle(never);
   assert.deepEqual(sizes(keyspace, 17), [1, 0]);
 });
 
-test('a cycle that times out is continued by fast cycles, with pauses', () => {
+test('a cycle that times out asks for another one only while it finds expired keys', () => {
   const keyspace = keyspaceWith(Array.from({ length: 5000 }, () => 10));
   keyspace.setTime(start + 11);
   const { activeExpiry } = keyspace;
   let us = 0;
   const passing = (): number => (us += 20_000);
-  activeExpiry.fastCycle(passing);
-  assert.equal(keyspace.expiredKeys, 0);
-  activeExpiry.slowCycle(passing);
-  const afterSlow = keyspace.expiredKeys;
-  assert.ok(afterSlow > 0 && afterSlow < 2000);
+  keyspace.setTime(start);
+  assert.equal(activeExpiry.cycle(passing, 0), false);
+  keyspace.setTime(start + 11);
+  activeExpiry.resetStats();
+  assert.equal(activeExpiry.cycle(passing, 25_000), true);
+  assert.ok(keyspace.expiredKeys > 0 && keyspace.expiredKeys < 2000);
   assert.equal(activeExpiry.timeCapReached, 1);
-  activeExpiry.fastCycle(() => (us += 340));
-  const afterFast = keyspace.expiredKeys;
-  assert.ok(afterFast > afterSlow && afterFast < 5000);
-  assert.equal(activeExpiry.timeCapReached, 2);
-  activeExpiry.fastCycle(() => us);
-  assert.equal(keyspace.expiredKeys, afterFast, 'too soon after the last one');
-  us += 2000;
-  activeExpiry.fastCycle(() => us);
+  assert.equal(activeExpiry.cycle(never, 1000), false);
   assert.equal(keyspace.expiredKeys, 5000);
 });
 
@@ -129,13 +123,12 @@ test('hash fields get half of a cycle, and later cycles continue with them', () 
   }
   keyspace.setTime(start + 11);
   let us = 0;
-  activeExpiry.slowCycle(() => (us += 100));
-  const afterSlow = fieldExpiry.expired;
-  assert.ok(afterSlow > 100 && afterSlow < 900);
+  activeExpiry.cycle(() => (us += 100), 25_000);
+  const afterFirst = fieldExpiry.expired;
+  assert.ok(afterFirst > 100 && afterFirst < 900);
   assert.equal(keyspace.expiredKeys, 500, 'keys have their share');
   assert.equal(activeExpiry.timeCapReached, 1);
-  us += 10_000;
-  activeExpiry.fastCycle(() => us);
+  activeExpiry.cycle(never);
   assert.equal(fieldExpiry.expired, 900);
   assert.deepEqual([db.size, db.timedHashes], [600, 100]);
 });
@@ -144,9 +137,9 @@ test('nothing is deleted while active expiry is disabled or left to the primary'
   const keyspace = keyspaceWith([10]);
   keyspace.setTime(start + 11);
   keyspace.activeExpiry.isEnabled = false;
-  keyspace.activeExpiry.slowCycle(never);
+  keyspace.activeExpiry.cycle(never);
   keyspace.activeExpiry.isEnabled = true;
   keyspace.settings.expiry = 'hide';
-  keyspace.activeExpiry.slowCycle(never);
+  keyspace.activeExpiry.cycle(never);
   assert.deepEqual(sizes(keyspace), [2, 1]);
 });

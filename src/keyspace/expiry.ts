@@ -9,10 +9,8 @@
  * Hash fields need no sampling, because each database indexes its hashes by their next expiry.
  * Field expiry takes at most half of a cycle's time, so it cannot starve the expiry of keys.
  *
- * A *slow* cycle runs `hz` times a second and may use a quarter of its period of 1/`hz` seconds. If
- * the cycle runs out of time, *fast* cycles of 1 ms continue the work, with a pause between them. A
- * fast cycle runs after the server has handled an event, such as client input.
- * `active-expire-effort` adjusts these limits.
+ * Each tick starts a cycle. If it runs out of time, the scheduler runs further ones.
+ * `active-expire-effort` raises the size of a round and lowers the acceptable share of expired keys.
  *
  * (1) Nothing is deleted unless `expiryMode` is 'delete'.
  * (2) The clock is checked only every 4 rounds, so a cycle can exceed its limit by the time it
@@ -26,9 +24,6 @@ import type { OwnKeys } from './own-keys.ts';
 import type { ExpiryMode, KeyspaceSettings } from './settings.ts';
 
 const keysPerRound = 20;
-const fastCycleUs = 1000;
-/** The percentage of its period that a slow cycle may use. */
-const slowCyclePercent = 25;
 /**
  * A cycle moves on to the next database once at most this percentage of a round's keys is expired.
  */
@@ -42,7 +37,6 @@ const stepsPerKey = 20;
 const roundsPerClockCheck = 4;
 /** Maximum records prefetched per round. */
 const loadedMax = 64;
-const secondUs = 1_000_000;
 /**
  * One step of field expiry deletes up to `fieldsPerStep` fields of one hash. The clock is checked
  * after every `hashesPerClockCheck` such steps.
@@ -82,7 +76,6 @@ export class ActiveExpiry {
   readonly #loaded = new Int32Array(loadedMax);
   #nextDatabase = 0;
   #hitTimeLimit = false;
-  #lastFastUs = Number.NEGATIVE_INFINITY;
   // Counters of the current cycle.
   #rounds = 0;
   #sampled = 0;
@@ -100,33 +93,16 @@ export class ActiveExpiry {
     this.expiredFields = 0;
   }
 
-  /** To be called `hz` times a second. */
-  slowCycle(nowUs: () => number): void {
-    const { hz } = this.#host.settings;
-    if (this.isEnabled) this.#host.ownKeys?.cycle(this.#host);
-    const percent = slowCyclePercent + 2 * this.#effort;
-    const limitUs = Math.max(1, Math.floor(((percent / 100) * secondUs) / hz));
-    this.#cycle(limitUs, nowUs);
-  }
-
-  /** To be called after each event. Does nothing unless the last cycle ran out of time. */
-  fastCycle(nowUs: () => number): void {
-    if (!this.#hitTimeLimit) return;
-    const limitUs = fastCycleUs + (fastCycleUs / 4) * this.#effort;
-    const startUs = nowUs();
-    if (startUs < this.#lastFastUs + 2 * limitUs) return;
-    this.#lastFastUs = startUs;
-    this.#cycle(limitUs, nowUs);
-  }
-
   /** `active-expire-effort` minus 1, so from 0 to 9. */
   get #effort(): number {
     return this.#host.settings.expireEffort - 1;
   }
 
-  #cycle(limitUs: number, nowUs: () => number): void {
+  /** Returns true if the cycle ran out of time while it was finding expired data. */
+  cycle(nowUs: () => number, limitUs = Number.POSITIVE_INFINITY): boolean {
     const { databases, expiryMode } = this.#host;
-    if (!this.isEnabled || expiryMode !== 'delete') return;
+    if (this.isEnabled) this.#host.ownKeys?.cycle(this.#host);
+    if (!this.isEnabled || expiryMode !== 'delete') return false;
     const startUs = nowUs();
     const count = this.#hitTimeLimit
       ? databases.length
@@ -155,6 +131,7 @@ export class ActiveExpiry {
     this.expiredKeys += this.#expired;
     const share = this.#sampled === 0 ? 0 : this.#expired / this.#sampled;
     this.staleShare = share * 0.05 + this.staleShare * 0.95;
+    return areFieldsLeft || (this.#hitTimeLimit && this.#expired > 0);
   }
 
   /** Deletes expired fields. Returns true if it ran out of time before finishing. */

@@ -53,14 +53,13 @@ test('a timed slice ends at its deadline', () => {
   const [db] = keyspace.databases;
   assert.ok(db !== undefined);
   keyspace.empty(db, true);
-  let us = 0;
   assert.equal(
-    keyspace.reclaimer.sliceFor(10, () => (us += 10)),
+    keyspace.reclaimer.freeUntil(() => true),
     true,
   );
   assert.ok(keyspace.reclaimer.pendingObjects > 0);
   assert.equal(
-    keyspace.reclaimer.sliceFor(10, () => 0),
+    keyspace.reclaimer.freeUntil(() => false),
     false,
   );
 });

@@ -111,11 +111,9 @@ export class Reclaimer {
     return !this.isIdle;
   }
 
-  /** Frees blocks for `budgetUs` microseconds. Returns true if work remains. */
-  sliceFor(budgetUs: number, nowUs: () => number): boolean {
-    if (this.isIdle) return false;
-    const endUs = nowUs() + budgetUs;
-    while (this.slice(stepItems)) if (nowUs() >= endUs) return true;
+  /** Returns true if work remains. */
+  freeUntil(isOver: () => boolean): boolean {
+    while (this.slice(stepItems)) if (isOver()) return true;
     return false;
   }
 

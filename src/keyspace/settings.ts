@@ -38,8 +38,6 @@ export class KeyspaceSettings {
   collation: Collation | undefined;
   /** `active-expire-effort`: 1 to 10. */
   expireEffort = 1;
-  /** `hz`: the number of slow active-expiry cycles per second. */
-  hz = 10;
   /** `import-mode`: a primary neither expires nor evicts keys while data is being imported. */
   imports = false;
   /** How expired keys are treated. It is `off` while a data set is being loaded. */

@@ -43,10 +43,9 @@ export function loadInSlices(host: SliceHost, load: RdbLoad, listener: SliceList
     }
     if (outcome === 'waiting') waitUs += arrivalUs;
     waitUs += (reader.keysLoaded - before) * keyDelayUs(config.integer('key-load-delay'));
-    const next = (): void => host.event(slice);
-    if (waitUs < 1000) platform.clock.soon(next);
+    if (waitUs < 1000) engine.scheduler.addOnce(slice);
     else {
-      platform.clock.after(Math.floor(waitUs / 1000), next);
+      platform.clock.after(Math.floor(waitUs / 1000), () => host.event(slice));
       waitUs = 0;
     }
   };

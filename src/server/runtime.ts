@@ -106,6 +106,8 @@ export abstract class Runtime {
   #resuming: ClientConnection[] = [];
   readonly requests: TurnRequests;
   #turnEnds = false;
+  /** True if a slice of the scheduler waits for the end of the turn. */
+  #isSliceDue = false;
   /** True if an event of the current turn has read the wall clock. */
   #isTimed = false;
   /** The limit that `followMemoryLimit` last adapted to. */
@@ -138,6 +140,8 @@ export abstract class Runtime {
       const delayMs = Math.min(Math.max(0, atMs - clock.nowMs()), delayMsMax);
       clock.after(delayMs, () => this.event(() => this.engine.expireWaits()));
     };
+    this.engine.scheduler.wake = () => clock.soon(this.#runSlice);
+    this.engine.scheduler.resumeClients = () => this.resume();
     this.requests = new TurnRequests(this);
     this.clients = new Clients(this);
     this.#clientEviction = new ClientEviction(this);
@@ -317,7 +321,19 @@ export abstract class Runtime {
     }
     this.#turnEnds = false;
     this.#endTurn();
+    if (this.#isSliceDue) this.#runSliceNow();
   };
+
+  /** The turn's replies leave first, so that a request waits for at most one slice. */
+  readonly #runSlice = (): void => {
+    if (this.#turnEnds) this.#isSliceDue = true;
+    else this.#runSliceNow();
+  };
+
+  #runSliceNow(): void {
+    this.#isSliceDue = false;
+    this.event(() => this.engine.scheduler.run());
+  }
 
   /** Flushes the turn's changes, then sends all replies. */
   #endTurn(): void {

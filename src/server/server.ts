@@ -8,12 +8,12 @@
  * fsync (group commit, see `persistence/group-commit.ts`).
  */
 
+import {BackgroundWork} from './background-work.ts';
 import type { Migration } from '../cluster/migrate.ts';
 import type { ClientView } from '../cluster/topology.ts';
 import { modeOf } from '../engine/config/mode.ts';
 import { ChangeFeed, timeMark } from '../engine/feed.ts';
 import { infoText } from '../engine/info/info.ts';
-import { expiryHzMin } from '../engine/keyspace-settings.ts';
 import type { Session } from '../engine/session.ts';
 import { MemoryWatch } from '../engine/stats/memory-stats.ts';
 import { FsyncPolicy } from '../persistence/aof/fsync-policy.ts';
@@ -50,25 +50,11 @@ import { WritePace } from './persistence/write-pace.ts';
 import { type Peers, Runtime, type RuntimeOptions } from './runtime.ts';
 import { Scripting } from './scripting.ts';
 import { Shutdown } from './shutdown.ts';
-import { TypeWork } from './type-work.ts';
-
-/**
- * The "slow" kind of expiry cycle normally runs once per tick (the periodic work, `hz` times a
- * second). While many expired keys await deletion, it also runs between ticks, at this interval.
- * Short, frequent cycles delay clients by a few milliseconds, whereas one cycle per tick would
- * delay them by a quarter of the tick period.
- */
-const slowExpiryPeriodMs = 1000 / expiryHzMin;
-/**
- * The minimum time between any expiry cycle and the next fast cycle. This interval leaves half of
- * the server's time for requests.
- */
-const fastExpiryPeriodMs = 4;
 
 export class Server extends Runtime {
   readonly memory: MemoryWatch;
   readonly activeDefrag: ActiveDefrag;
-  readonly typeWork: TypeWork;
+  readonly backgroundWork: BackgroundWork;
   readonly memoryReturn: MemoryReturn;
   readonly snapshots: SnapshotJobs;
   readonly writePace: WritePace;
@@ -106,10 +92,6 @@ export class Server extends Runtime {
   /** Returns false, after it has stopped the server, if a Raft member has lost its directory. */
   keepsRaftDirectory: () => boolean = () => true;
   readonly #groupCommit = new GroupCommit();
-  /** When an expiry cycle last did any work. */
-  #lastExpiryMs = Number.NEGATIVE_INFINITY;
-  /** True if an extra slow cycle is scheduled. */
-  #expiresOn = false;
 
   constructor(options: RuntimeOptions) {
     super(options);
@@ -129,8 +111,7 @@ export class Server extends Runtime {
     this.memory = new MemoryWatch(engine, platform.host);
     this.memoryReturn = new MemoryReturn(engine, platform.host, () => this.forgetRequests());
     this.activeDefrag = new ActiveDefrag(this);
-    this.typeWork = new TypeWork(this);
-    this.#limitMemory();
+    this.backgroundWork = new BackgroundWork(this);
     this.saving = new Saving(this);
     this.replication = new Replication(this);
     this.backups = new Backups(this);
@@ -163,58 +144,6 @@ export class Server extends Runtime {
       return true;
     }
     return false;
-  }
-
-  #limitMemory(): void {
-    const { engine, platform } = this;
-    const { memoryLimit } = engine;
-    let isWaiting = false;
-    memoryLimit.hasMore = () => {
-      if (isWaiting) return;
-      isWaiting = true;
-      // Use a timer, because `clock.soon` would not let network events run between two rounds of
-      // eviction.
-      platform.clock.after(0, () => {
-        isWaiting = false;
-        this.event(() => memoryLimit.keep());
-      });
-    };
-  }
-
-  /** Runs an active expiry cycle. */
-  expire(how: 'fast' | 'slow'): void {
-    if (this.writePace.isWaiting) return;
-    const { keyspace, latency, monotonicUs } = this.engine;
-    const { activeExpiry, nowMs } = keyspace;
-    const { timeCapReached, timeUsedUs } = activeExpiry;
-    if (how === 'slow') {
-      activeExpiry.slowCycle(monotonicUs);
-      if (activeExpiry.timeCapReached > timeCapReached) this.#expireOn();
-    } else {
-      const sinceMs = nowMs - this.#lastExpiryMs;
-      if (sinceMs >= 0 && sinceMs < fastExpiryPeriodMs) return;
-      activeExpiry.fastCycle(monotonicUs);
-    }
-    const us = activeExpiry.timeUsedUs - timeUsedUs;
-    if (us <= 0) return;
-    latency.sample('expire-cycle', us, nowMs);
-    this.#lastExpiryMs = nowMs;
-  }
-
-  /**
-   * Called when a slow cycle has run out of time. Schedules another slow cycle before the next
-   * tick.
-   */
-  #expireOn(): void {
-    if (this.#expiresOn || this.hz >= expiryHzMin) return;
-    this.#expiresOn = true;
-    this.platform.clock.after(slowExpiryPeriodMs, () => {
-      this.#expiresOn = false;
-      this.event(() => {
-        const { gates, switches } = this.engine;
-        if (gates.busy === undefined && !switches.pausesCron) this.expire('slow');
-      });
-    });
   }
 
   // The abstract members of Runtime.
@@ -256,7 +185,6 @@ export class Server extends Runtime {
   }
 
   protected commandsEnded(): void {
-    this.expire('fast');
     if (this.engine.memoryLimit.limitBytes === 0) return;
     // Evict right after a write, so that later reads see memory within the limit.
     this.engine.memoryLimit.keep();

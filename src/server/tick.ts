@@ -1,11 +1,9 @@
 /**
- * The tick: periodic background work, `hz` times a second, like Redis's serverCron. Long tasks are
- * spread over several ticks, with a time budget in each tick, so that they do not delay clients.
+ * The tick: periodic background work, `hz` times a second, like Redis's serverCron. Long tasks
+ * only start here, and continue in the scheduler's slices.
  */
 import type { Server } from './server.ts';
 
-/** The time per tick for lazy freeing. */
-const reclaimBudgetUs = 5_000;
 const clientsPerTickMax = 200;
 const hzMax = 500;
 /** Slightly under 100 ms, so that an early tick does not skip a sample. */
@@ -77,11 +75,10 @@ function runTick(server: Server): void {
   keyspace.arena.decaySlice(() => engine.monotonicUs() - startUs > decayBudgetUs);
   engine.memoryLimit.keep();
   server.activeDefrag.tick();
-  server.memoryReturn.tick(server.typeWork.isBusy);
+  server.memoryReturn.tick(server.backgroundWork.isIndexing);
   server.shutdown.tick();
   server.clients.tick(keyspace.nowMs);
-  server.expire('slow');
-  server.typeWork.run();
+  server.backgroundWork.tick();
   const { fullSyncs } = server.replication.replicas;
   fullSyncs.beforeOtherSnapshots();
   server.directory.budget.tick();
@@ -91,7 +88,6 @@ function runTick(server: Server): void {
   if (server.aof.log.loss === undefined) server.backups.tick();
   fullSyncs.afterOtherSnapshots();
   server.replication.tick();
-  if (!keyspace.isKept) keyspace.reclaimer.sliceFor(reclaimBudgetUs, engine.monotonicUs);
   metrics.cronUs += engine.monotonicUs() - startUs;
 }
 

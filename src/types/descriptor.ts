@@ -47,7 +47,7 @@ export interface TypeImplementation
    * on every tick of the server's periodic timer, but only after one of the type's `auxiliary`
    * states has been created or, if it has none, its store.
    */
-  work?(engine: Engine): boolean;
+  work?(engine: Engine, isOver?: () => boolean): boolean;
 }
 
 /** The `redisTypeNumber` of every type that Redis implements in a module. */

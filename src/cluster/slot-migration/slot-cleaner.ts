@@ -1,12 +1,7 @@
-/**
- * Deletes the keys of whole slots in the background. The work is split into short time slices,
- * which together use at most half of the main thread's time.
- */
+/** Deletes the keys of whole slots in the background, as a task of the scheduler. */
 import type { SlotHost } from './slot-copy.ts';
 
-const budgetUs = 1000;
 const keysPerClockCheck = 32;
-const delayMs = 1;
 /** The retry interval while clients are paused. No key may be deleted during a pause. */
 const pausedMs = 10;
 
@@ -20,19 +15,18 @@ export interface Cleaning {
 }
 
 export function cleanSlots(server: SlotHost, cleaning: Cleaning): void {
-  const { keyspace, monotonicUs, pause, stats } = server.engine;
+  const { keyspace, pause, scheduler, stats } = server.engine;
   const { slots } = cleaning;
   let at = 0;
   const later = (ms: number): void => {
-    server.platform.clock.after(ms, () => server.event(slice));
+    server.platform.clock.after(ms, () => scheduler.add(slice));
   };
-  const slice = (): void => {
-    if (!cleaning.isWanted()) return;
+  const slice = (): boolean => {
+    if (!cleaning.isWanted()) return false;
     if (pause.holds(keyspace.nowMs)) {
       later(pausedMs);
-      return;
+      return false;
     }
-    const endUs = monotonicUs() + budgetUs;
     while (at < slots.length) {
       const slot = slots[at];
       let left = 0;
@@ -43,11 +37,10 @@ export function cleanSlots(server: SlotHost, cleaning: Cleaning): void {
         stats.dirty += before - database.sizeOfSlot(slot);
       }
       if (left === 0) at++;
-      if (monotonicUs() < endUs) continue;
-      later(delayMs);
-      return;
+      if (scheduler.isOver()) return true;
     }
     cleaning.done();
+    return false;
   };
   later(0);
 }

@@ -153,7 +153,7 @@ function play(engine: TestEngine, { template, seed }: Step): void {
     engine.nowMs += Number(words[1]);
   } else if (name === 'tick') {
     keyspace.setTime(engine.nowMs);
-    keyspace.activeExpiry.slowCycle(() => 0);
+    keyspace.activeExpiry.cycle(() => 0);
     keyspace.reclaimer.slice(20);
   } else if (name.startsWith('B') && !name.startsWith('BIT')) {
     engine.session().send(...words);
@@ -181,7 +181,7 @@ function empty(engine: TestEngine, how: (typeof emptying)[number]): void {
   }
   engine.nowMs += 10;
   keyspace.setTime(engine.nowMs);
-  for (let i = 0; i < 100; i++) keyspace.activeExpiry.slowCycle(() => 0);
+  for (let i = 0; i < 100; i++) keyspace.activeExpiry.cycle(() => 0);
 }
 
 const anyStep: fc.Arbitrary<Step> = fc.record({

@@ -25,7 +25,7 @@ function engineWithHash(): TestEngine {
 
 function cycle({ engine: { time }, keyspace, nowMs }: TestEngine): void {
   time.is(nowMs, 0);
-  keyspace.activeExpiry.slowCycle(() => 0);
+  keyspace.activeExpiry.cycle(() => 0);
 }
 
 test('under a fake clock, a field expires at its deadline, as a key does', () => {

@@ -33,7 +33,7 @@ function engineWithSet(): TestEngine {
 
 function cycle({ engine: { time }, keyspace, nowMs }: TestEngine): void {
   time.is(nowMs, 0);
-  keyspace.activeExpiry.slowCycle(() => 0);
+  keyspace.activeExpiry.cycle(() => 0);
 }
 
 function sorted(reply: Plain): string[] {

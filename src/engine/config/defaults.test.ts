@@ -464,6 +464,7 @@ repl-sync-replicas 0
 repl-sync-timeout-ms 10000
 replica-on-rollback auto
 reported-redis-version ${redisVersion}
+time-slice-us 1000
 warm-up-ms 0
 `;
 

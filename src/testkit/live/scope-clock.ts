@@ -188,7 +188,7 @@ export class ScopeClock implements TimeSource {
     const server = this.#server;
     if (server === undefined || this.#place?.isPaused === true) return;
     const { gates, isLoading } = server.engine;
-    if (gates.busy === undefined && !isLoading) server.event(() => server.expire('slow'));
+    if (gates.busy === undefined && !isLoading) server.event(() => server.backgroundWork.expire());
   }
 
   /** Returns the scope's timer; see (2). */

@@ -83,10 +83,10 @@ export const searchCommands: CommandDefinition[] = family(searchRows, {
   .map(withCluster)
   .map(withArity);
 
-export function searchWork(engine: Engine): boolean {
+export function searchWork(engine: Engine, isOver?: () => boolean): boolean {
   cursorsOf(engine.keyspace).expire();
   if (engine.cluster !== undefined) synchronizerOf(engine).watch();
-  return indexerOf(engine).work();
+  return indexerOf(engine).work(isOver);
 }
 
 /** Adds the arity check. As in Redis, the error message names the command in upper case. */

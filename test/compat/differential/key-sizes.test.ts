@@ -68,7 +68,7 @@ test('the histograms of key sizes follow every command, and expiry', () => {
     if (prng.chance(0.01)) {
       engine.nowMs += 10 ** prng.below(10);
       keyspace.setTime(engine.nowMs);
-      keyspace.activeExpiry.slowCycle(() => 0);
+      keyspace.activeExpiry.cycle(() => 0);
     }
     const request = JSON.stringify(words);
     for (const db of keyspace.databases) {

@@ -23,10 +23,7 @@ import { Purge, type PurgeOptions } from './purge.ts';
 import { annotatePurge } from './purge-annotation.ts';
 import { Scan } from './scan.ts';
 
-/**
- * The length of a time slice. A client's request can be delayed by two slices: one before the
- * server reads the request, and one before the server executes it.
- */
+/** For this long, a query indexes pending documents itself before it waits for the scheduler. */
 const sliceUs = 1000;
 /**
  * The maximum number of steps in a slice. With this limit, a slice ends even if a simulated clock
@@ -217,13 +214,12 @@ class Indexer implements KeyObserver {
   }
 
   /** Does one slice of background work. Returns true if there is more. */
-  work(): boolean {
+  work(shouldYield = this.#slice()): boolean {
     const { keyspace } = this.#engine;
     const { entries } = this.catalog;
     this.settle();
     if (entries.length === 0) keyspace.observers.remove(this);
     else this.#observe();
-    const shouldYield = this.#slice();
     let hasMore = false;
     for (let i = 0; i < entries.length && !hasMore; i++) {
       this.#turn = (this.#turn + 1) % entries.length;

@@ -1,0 +1,107 @@
+/**
+ * Owns the time that the main thread spends on anything but cheap commands. Such work is a *task*.
+ * Each iteration of the event loop runs one *slice*, in which the tasks take turns.
+ *
+ * (1) All tasks share the budget of a slice, so their delays do not add up.
+ * (2) A slice is longer than `time-slice-us` only if other work has just taken as long. Tasks thus
+ *     get half of a saturated server's time, and keep up with the clients that cause them.
+ * (3) A task that uses up a slice goes to the end of the queue.
+ */
+import type { Config } from '../config/config.ts';
+
+/** Makes some progress, until `isOver`. Returns true if it can continue at once. */
+export type Task = () => boolean;
+
+/** The budget of background work if commands are not sliced. */
+const unslicedBudgetUs = 2500;
+/** The limit of (2). */
+const budgetUsMax = 25_000;
+/** A step of a task counts as at least this long, because a simulated clock stands still. */
+const stepUsMin = 0.5;
+
+export class Scheduler {
+  /** `time-slice-us`. If it is 0, every command runs to its end when it arrives. */
+  sliceUs = 0;
+  /** `time-slice-elements`. If it is not 0, it replaces time as the measure of commands. */
+  sliceElements = 0;
+  /** Asks the server to call `run` in the next iteration of the event loop. */
+  wake: (() => void) | undefined;
+  /** Runs the further requests of the clients that a task has unblocked. */
+  resumeClients: () => void = () => {};
+  readonly #monotonicUs: () => number;
+  readonly #tasks = new Set<Task>();
+  #isWoken = false;
+  #wokenUs = 0;
+  #endUs = 0;
+  #stepsLeft = 0;
+
+  constructor(config: Config, monotonicUs: () => number) {
+    this.#monotonicUs = monotonicUs;
+    config.watch(['time-slice-us', 'time-slice-elements'], () => {
+      this.sliceUs = config.integer('time-slice-us');
+      this.sliceElements = config.integer('time-slice-elements');
+    });
+  }
+
+  /** True if commands may be postponed or continued in slices. */
+  get slicesCommands(): boolean {
+    return this.sliceUs > 0 && this.wake !== undefined;
+  }
+
+  /** What remains of the running slice. */
+  get leftUs(): number {
+    return Math.max(0, this.#endUs - this.#monotonicUs());
+  }
+
+  /** A task calls this after each step. */
+  readonly isOver = (): boolean => --this.#stepsLeft <= 0 || this.#monotonicUs() >= this.#endUs;
+
+  has(task: Task): boolean {
+    return this.#tasks.has(task);
+  }
+
+  /** Queues a task, unless it is queued already. */
+  add(task: Task): void {
+    this.#tasks.add(task);
+    this.#wake();
+  }
+
+  /** Queues work that limits its own duration. */
+  addOnce(work: () => void): void {
+    this.add(() => {
+      work();
+      return false;
+    });
+  }
+
+  /** Runs one slice. Must be called in an event, between commands. */
+  run(): void {
+    this.#begin(Math.min(budgetUsMax, this.#monotonicUs() - this.#wokenUs));
+    for (const task of [...this.#tasks]) {
+      this.#tasks.delete(task);
+      if (task()) this.#tasks.add(task);
+      if (this.isOver()) break;
+    }
+    this.#isWoken = false;
+    if (this.#tasks.size > 0) this.#wake();
+  }
+
+  /** Runs each of these tasks in one slice, and queues those that have more to do. */
+  runNow(tasks: readonly Task[]): void {
+    this.#begin(0);
+    for (const task of tasks) if (task()) this.add(task);
+  }
+
+  #begin(earnedUs: number): void {
+    const budgetUs = Math.max(earnedUs, this.sliceUs || unslicedBudgetUs);
+    this.#endUs = this.#monotonicUs() + budgetUs;
+    this.#stepsLeft = Math.ceil(budgetUs / stepUsMin);
+  }
+
+  #wake(): void {
+    if (this.#isWoken) return;
+    this.#isWoken = true;
+    this.#wokenUs = this.#monotonicUs();
+    this.wake?.();
+  }
+}
