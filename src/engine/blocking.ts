@@ -21,6 +21,8 @@
  *     sessions blocked on the same keys.
  * (6) If a command runs again and blocks again, it keeps its original deadline.
  */
+import type {ReplyWriter} from '../resp/reply-writer.ts';
+import {assert} from '../base/assert.ts';
 import { latin1, latin1Bytes, textBytesMax } from '../base/bytes.ts';
 import type { Database } from '../keyspace/database.ts';
 import type { HeapUse } from '../keyspace/heap-use.ts';
@@ -50,6 +52,17 @@ export interface BlockedState {
   readonly ignoresClientUnblock?: boolean | undefined;
   /** True if the command is postponed by `awaitWork`. */
   readonly awaitsWork?: boolean | undefined;
+  readonly parking?: Parking | undefined;
+}
+
+/** The state of a parked session (scheduling/parking.ts). */
+export interface Parking {
+  /** Called when the session is no longer parked, also if it was closed. */
+  left(): void;
+  /** True if the command's handler has run. */
+  readonly hasStarted?: boolean;
+  /** The reply so far, if the command is a long read. */
+  readonly output?: ReplyWriter;
 }
 
 export interface WaitOptions {
@@ -145,6 +158,10 @@ export class Blocking {
     return this.#keptDeadlineMs !== undefined;
   }
 
+  get isServing(): boolean {
+    return this.#isServing;
+  }
+
   get hasReady(): boolean {
     return this.#ready.size > 0 || this.#resumes;
   }
@@ -231,6 +248,25 @@ export class Blocking {
   awaitWork(session: Session, command: Command, args: Args): void {
     this.postpone(session, command, args);
     session.blocked = { ...session.blocked!, awaitsWork: true };
+  }
+
+  park(session: Session, command: Command, args: Args, parking: Parking): void {
+    this.#block(session, {
+      command: keepArgs(command, args),
+      database: session.database,
+      type: undefined,
+      keys: noKeys,
+      needsKey: false,
+      deadlineMs: 0,
+      awaitsWork: true,
+      parking,
+    });
+  }
+
+  unpark(session: Session): BlockedState {
+    const state = this.#unblock(session);
+    assert(state?.parking !== undefined, 'blocking: the session is parked');
+    return state;
   }
 
   /**
@@ -390,6 +426,7 @@ export class Blocking {
     this.#sessions.delete(session);
     this.#paused.delete(session);
     session.blocked = undefined;
+    state.parking?.left();
     session.carrier.setHeld(false);
     return state;
   }

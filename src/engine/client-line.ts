@@ -106,7 +106,7 @@ export function clientFlags(session: Session): string {
   if (session.isPrimary) flags += 'M';
   if (session.subscriptions !== undefined) flags += 'P';
   if (session.transaction !== undefined) flags += 'x';
-  if (session.blocked !== undefined) flags += 'b';
+  if (session.blocked !== undefined && session.blocked.parking === undefined) flags += 'b';
   if (session.tracking !== undefined) flags += trackingFlags(session.tracking);
   if (session.isDirtyByWatch) flags += 'd';
   if (session.isClosing) flags += carrier.isDestroyed ? 'A' : 'c';

@@ -6,6 +6,7 @@
  * is a check, such as ACL or `maxmemory`, that can refuse or queue a command before it runs.
  */
 
+import {ClientTurns} from './scheduling/client-turns.ts';
 import {Scheduler} from './scheduling/scheduler.ts';
 import type { Database } from '../keyspace/database.ts';
 import { eventClasses, type KeyspaceListener } from '../keyspace/events.ts';
@@ -115,6 +116,7 @@ export class Engine implements KeyspaceListener {
   readonly pubsub = new PubSub(this.heapUse, () => this.running);
   readonly blocking: Blocking;
   readonly scheduler: Scheduler;
+  readonly turns: ClientTurns;
   readonly pause = new Pause();
   readonly monitors = new Monitors();
   readonly logs: CommandLogs;
@@ -168,6 +170,7 @@ export class Engine implements KeyspaceListener {
     this.mode = modeOf(options.config);
     this.monotonicUs = options.monotonicUs;
     this.scheduler = new Scheduler(options.config, options.monotonicUs);
+    this.turns = new ClientTurns(this);
     this.acl = new Acl(options.registry, options.config);
     this.#silence.guard = { allows: () => false };
     this.stats = new Stats(options.registry.idCount);

@@ -76,13 +76,13 @@ function passes(gates: number, engine: Engine, session: Session, command: Comman
 }
 
 /** Re-executes a blocked command. The gates are checked again because they may have changed. */
-export function executeAgain(engine: Engine, session: Session, queued: QueuedCommand): void {
+export function executeAgain(engine: Engine, session: Session, queued: QueuedCommand, hasStarted = true): void {
   const { context } = engine;
   const { args } = context;
   const { command } = queued;
   args.during(queued, () => {
     const gates = command.gates & (engine.gates.bits | session.gates);
-    if (passes(gates, engine, session, command)) call(engine, session, command, true);
+    if (passes(gates, engine, session, command)) call(engine, session, command, hasStarted);
   });
   if (session.replyMode !== 'on') engine.muteNext(session);
   session.carrier.wake();
@@ -150,7 +150,10 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
   }
   const durationUs = isAlone ? engine.stopwatch.endSingle() - startUs : 0;
   engine.running = running;
-  if (isAlone && running === undefined) engine.time.pass(engine.stopwatch.lastUs);
+  if (isAlone && running === undefined) {
+    engine.time.pass(engine.stopwatch.lastUs);
+    if (durationUs >= engine.turns.countedUs) engine.turns.used(session, command, durationUs);
+  }
   if (hasSpecialLookup) setLookupMode(engine, false, false);
   if (running === undefined) engine.commandEnds();
   if (engine.monitors.count > 0 && !isAgain) engine.showToMonitors(session, command);

@@ -321,6 +321,7 @@ export abstract class Runtime {
     }
     this.#turnEnds = false;
     this.#endTurn();
+    this.engine.turns.iterationEnded();
     if (this.#isSliceDue) this.#runSliceNow();
   };
 

@@ -6,6 +6,7 @@
  * Some gates are enabled server-wide and others per session. In both cases, one bit of a mask
  * enables a gate. Only the gates that are enabled and apply to the command are evaluated.
  */
+import {turnGate} from './scheduling.ts';
 import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import type { Session } from '../session.ts';
@@ -60,6 +61,7 @@ const rows = {
   pause: pauseGate,
   moving: movingGate,
   snapshot: snapshotGate,
+  turn: turnGate,
   sharedSetting: sharedSettingGate,
   queue: queueGate,
 } as const satisfies Record<string, Gate>;

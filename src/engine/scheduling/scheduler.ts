@@ -56,6 +56,9 @@ export class Scheduler {
   /** A task calls this after each step. */
   readonly isOver = (): boolean => --this.#stepsLeft <= 0 || this.#monotonicUs() >= this.#endUs;
 
+  /** Like `isOver`, for a task that runs commands. */
+  readonly isCommandOver = (): boolean => this.sliceElements > 0 || this.isOver();
+
   has(task: Task): boolean {
     return this.#tasks.has(task);
   }

@@ -5,7 +5,7 @@
  * (1) Requests that only read may wait indefinitely. Any other request is called a write here.
  * (2) If the client stops reading and a write waits, its requests run while memory allows it.
  * (3) If the client disconnects, its waiting writes run without replies. So do those that wait for
- *     a snapshot (persistence/write-pace.ts).
+ *     a snapshot (persistence/write-pace.ts) or are parked (engine/scheduling/parking.ts).
  */
 import type { QueryBuffer } from '../../engine/clients/query-buffer.ts';
 import { commandFlags } from '../../engine/command.ts';
@@ -15,7 +15,7 @@ import type { ClientConnection } from './connection.ts';
 
 /** Keeps (2) well below the absolute limit of an output buffer. */
 const outputBytesMax = 512 * 1024 * 1024;
-/** With this much input behind a write that waits for memory, the link is not read. */
+/** With this much input behind a command that waits for the server, the link is not read. */
 const pacedQueryBytesMax = 256 * 1024;
 
 interface WaitingRequest {
@@ -61,13 +61,13 @@ export class Throttle {
       !(this.#isLifted && this.#hasRoom);
   }
 
-  /** Stops reading while input piles up behind a write that waits for a snapshot. */
+  /** Stops reading while input piles up behind a parked command, or one that waits for a snapshot. */
   paceInput(): void {
     const { isDestroyed, link, session } = this.#connection;
     const isReading =
       this.#query.length < pacedQueryBytesMax ||
       session.blocked?.awaitsWork !== true ||
-      !this.#server.engine.gates.isOn('snapshot');
+      (session.blocked.parking === undefined && !this.#server.engine.gates.isOn('snapshot'));
     if ((isReading && this.#isReading) || isDestroyed) return;
     this.#isReading = isReading;
     if (isReading) link.resume();
@@ -92,7 +92,7 @@ export class Throttle {
     const { route, session } = this.#connection;
     if (route?.isDirect === false) return;
     session.isPaced = false;
-    if (!this.#runPacedWrite() && !this.isOn) return;
+    if (!this.#runParked() && !this.#runPacedWrite() && !this.isOn) return;
     for (const { end, isWrite, start } of this.#waiting(0)) {
       this.isOn = false;
       if (!this.#connection.mayRun()) return;
@@ -101,6 +101,18 @@ export class Throttle {
       if (isWrite || session.transaction !== undefined) run(this.#query.bytes, start, end);
     }
     this.isOn = false;
+  }
+
+  /** Returns false if the client is not parked. */
+  #runParked(): boolean {
+    const { blocking, turns } = this.#server.engine;
+    const { session } = this.#connection;
+    const { blocked, isClosing } = session;
+    if (blocked?.parking === undefined || isClosing) return false;
+    session.replyMode = 'off';
+    if ((blocked.command.command.flags & commandFlags.readonly) === 0) turns.resume(session);
+    else blocking.unpark(session);
+    return true;
   }
 
   /** Returns false if the client has no write that waits for a snapshot. */

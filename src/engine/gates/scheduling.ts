@@ -1,0 +1,13 @@
+/** Gates (checks that run before a command) that park a client; see scheduling/parking.ts. */
+import { mayPostpone, takesTurns } from '../scheduling/parking.ts';
+import { type Gate, kept } from './gate.ts';
+
+export const turnGate: Gate = {
+  concerns: (command) => takesTurns(command),
+  stop(engine, session, command) {
+    const { turns } = engine;
+    if (!mayPostpone(engine, session, command) || !turns.mustWait(session, command)) return undefined;
+    turns.postpone(session, command);
+    return kept;
+  },
+};
