@@ -6,6 +6,7 @@
  * is a check, such as ACL or `maxmemory`, that can refuse or queue a command before it runs.
  */
 
+import {Freeing} from './scheduling/freeing.ts';
 import {ClientTurns} from './scheduling/client-turns.ts';
 import {Scheduler} from './scheduling/scheduler.ts';
 import type { Database } from '../keyspace/database.ts';
@@ -117,6 +118,7 @@ export class Engine implements KeyspaceListener {
   readonly blocking: Blocking;
   readonly scheduler: Scheduler;
   readonly turns: ClientTurns;
+  readonly freeing: Freeing;
   readonly pause = new Pause();
   readonly monitors = new Monitors();
   readonly logs: CommandLogs;
@@ -171,6 +173,7 @@ export class Engine implements KeyspaceListener {
     this.monotonicUs = options.monotonicUs;
     this.scheduler = new Scheduler(options.config, options.monotonicUs);
     this.turns = new ClientTurns(this);
+    this.freeing = new Freeing(this);
     this.acl = new Acl(options.registry, options.config);
     this.#silence.guard = { allows: () => false };
     this.stats = new Stats(options.registry.idCount);

@@ -103,6 +103,12 @@ export class MemoryLimit {
     return this.#is(keyspace.eviction.hasCandidates ? 'runs' : 'full');
   }
 
+  /** Like `keep`, but does not give up while memory is about to be freed. */
+  isFull(): boolean {
+    while (this.keep() === 'full') if (this.#engine.keyspace.reclaimer.isIdle) return true;
+    return false;
+  }
+
   /**
    * Reclaims some memory of deleted keys, or else evicts a key. Returns false if it can do neither.
    */

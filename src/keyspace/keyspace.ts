@@ -240,8 +240,7 @@ export class Keyspace {
 
   #replace(db: Database, hash: number, had: number, made: number, keepsExpiry: boolean): number {
     const ref = db.replace(hash, had, made, keepsExpiry);
-    if (this.settings.lazyServerDel) this.reclaimer.free(had);
-    else this.values.free(had);
+    this.free(had, this.settings.lazyServerDel);
     if (!this.isKept) this.#touch(ref);
     return ref;
   }
@@ -376,26 +375,26 @@ export class Keyspace {
     return this.arena.bytes(ref).slice(start, start + keyLength(this.arena, ref));
   }
 
-  /**
-   * Removes a key. The caller must send any notifications. With `isLazy`, a large value is freed
-   * incrementally.
-   */
+  /** Removes a key. The caller must send any notifications. */
   remove(db: Database, ref: number, isLazy: boolean): void {
-    if (!isLazy) {
-      db.delete(ref);
-      return;
-    }
     db.detach(ref);
-    this.reclaimer.free(ref);
+    this.free(ref, isLazy);
+  }
+
+  /** Frees a record that is in no database. A large value is freed later; see reclaim.ts. */
+  free(ref: number, isLazy: boolean): void {
+    if (isLazy) this.reclaimer.free(ref);
+    else this.reclaimer.dispose(ref);
   }
 
   /** Flushes a database and notifies listeners. Returns the number of keys removed. */
-  empty(db: Database, isLazy: boolean): number {
+  empty(db: Database, isLazy: boolean, mayDefer = false): number {
     const { size } = db;
     this.listener?.emptying(db.index);
     this.observers.flushing(db.index);
     const taken = db.take();
     if (isLazy || this.isKept) this.reclaimer.freeKeys(taken);
+    else if (mayDefer) this.reclaimer.disposeKeys(taken);
     else this.reclaimer.freeKeysNow(taken);
     return size;
   }
@@ -404,9 +403,9 @@ export class Keyspace {
    * Empties all databases and clears the state that is not stored in keys, such as the definitions
    * of search indexes. Returns the number of keys removed.
    */
-  emptyAll(isLazy: boolean): number {
+  emptyAll(isLazy: boolean, mayDefer = false): number {
     this.auxiliary.clear();
-    return this.databases.reduce((keys, db) => keys + this.empty(db, isLazy), 0);
+    return this.databases.reduce((keys, db) => keys + this.empty(db, isLazy, mayDefer), 0);
   }
 
   /**

@@ -1,12 +1,13 @@
 /**
- * Lazy freeing. Unreachable values and databases are freed in small batches (*slices*), a little in
- * each tick, so that the time taken by UNLINK, FLUSHALL ASYNC and related commands does not depend
- * on the amount of data. A *record* is a stored key with its value.
+ * Frees unreachable values and databases in small batches (*slices*), so that no client waits for
+ * the memory of another one's keys. A *record* is a stored key with its value.
  *
- *   free(ref)        ──▶ small: freed at once
- *                    ──▶ large: a job    ┐
- *   freeKeys(…)      ──▶ a job           ├──▶ slice(), slice(), … in FIFO order
- *                                        ┘
+ *   lazy       UNLINK, FLUSHALL ASYNC and so on     a queue, which rests during a snapshot
+ *   deferred   DEL, FLUSHALL SYNC, expiry and so on a stack, which goes first
+ *
+ * Redis frees the second kind at once, so the statistics of lazy freeing leave it out, and its
+ * client waits (engine/scheduling/freeing.ts). The latest job goes first, so that a small value
+ * does not wait for a whole database.
  *
  * (1) The reclaimer is the only owner of the data that it is given. No reachable table refers to
  *     that data.
@@ -14,6 +15,8 @@
  *     counts as freed when its last memory block is freed.
  * (3) A hash table consists of segments, and a slice frees at least one whole segment. A slice can
  *     therefore exceed its budget by several hundred records.
+ * (4) Deferred jobs do not pile up, even within one script: before one is added, as much is freed
+ *     as has been allocated since the first.
  */
 import type { Tables } from '../structures/table.ts';
 import type { Values } from '../values/values.ts';
@@ -32,24 +35,45 @@ const jobsKeptMax = 1024;
 
 /** The dependencies that the reclaimer needs for freeing. */
 export interface Reclaimable {
+  readonly arena: { readonly usedBytes: number };
   readonly tables: Tables;
   readonly values: Values;
 }
 
+/** Decides what is deferred. */
+export interface Deferral {
+  /** Returns how many of these blocks may be freed at once. */
+  allow(blocks: number): number;
+  /** Called when jobs have been deferred. Returns a function to call when they are done. */
+  deferred(): () => void;
+}
+
 type Job =
-  | { readonly is: 'value'; readonly ref: number }
-  /** A hash table of keys. Both the table and its records are freed. */
-  | { readonly is: 'keys'; readonly root: number; entry: number }
-  /** A secondary index. Only the table is freed, not its records. */
-  | { readonly is: 'index'; readonly root: number; entry: number };
+  | { readonly is: 'value'; readonly ref: number; readonly isCounted: boolean }
+  /** A hash table of keys, whose records are freed too, or a secondary index, whose are not. */
+  | TableJob
+  /** Follows deferred jobs. */
+  | { readonly is: 'end'; done: () => void };
+
+interface TableJob {
+  readonly is: 'keys' | 'index';
+  readonly root: number;
+  readonly isCounted: boolean;
+  entry: number;
+}
 
 export class Reclaimer {
   pendingObjects = 0;
   freedObjects = 0;
+  /** Without it, nothing is deferred. */
+  deferral: Deferral | undefined;
   readonly #host: Reclaimable;
   /** The queue. Jobs before `#first` are finished. */
   readonly #jobs: Job[] = [];
   #first = 0;
+  #deferred: Job[] = [];
+  /** The size of the arena when the first job was deferred; see (4). */
+  #deferredAtBytes = 0;
   readonly #records: number[] = [];
 
   constructor(host: Reclaimable) {
@@ -57,7 +81,11 @@ export class Reclaimer {
   }
 
   get isIdle(): boolean {
-    return this.#first === this.#jobs.length;
+    return this.#first === this.#jobs.length && !this.hasDeferred;
+  }
+
+  get hasDeferred(): boolean {
+    return this.#deferred.length > 0;
   }
 
   /**
@@ -70,14 +98,53 @@ export class Reclaimer {
       return;
     }
     this.pendingObjects++;
-    this.#jobs.push({ is: 'value', ref });
+    this.#jobs.push({ is: 'value', ref, isCounted: true });
   }
 
   /** Frees a database's tables and records in slices. */
   freeKeys({ indexes, keys }: TakenKeys): void {
     this.pendingObjects += this.#host.tables.count(keys);
-    for (const root of indexes) this.#jobs.push({ is: 'index', root, entry: 0 });
-    this.#jobs.push({ is: 'keys', root: keys, entry: 0 });
+    for (const root of indexes) this.#jobs.push({ is: 'index', root, entry: 0, isCounted: true });
+    this.#jobs.push({ is: 'keys', root: keys, entry: 0, isCounted: true });
+  }
+
+  /** Like `free`, for a record that is not to be freed lazily. */
+  dispose(ref: number): void {
+    const { values } = this.#host;
+    const effort = values.effort(ref);
+    if (effort <= effortMax || (this.deferral?.allow(effort) ?? effort) >= effort) values.free(ref);
+    else this.#defer([{ is: 'value', ref, isCounted: false }]);
+  }
+
+  /** Like `freeKeys`, for a database that is not to be freed lazily. */
+  disposeKeys(taken: TakenKeys): void {
+    if (this.deferral === undefined || this.#host.tables.count(taken.keys) === 0) {
+      this.freeKeysNow(taken);
+      return;
+    }
+    const job = (is: TableJob['is'], root: number): Job => ({ is, root, entry: 0, isCounted: false });
+    this.#defer([job('keys', taken.keys), ...taken.indexes.map((root) => job('index', root))]);
+  }
+
+  #defer(jobs: readonly Job[]): void {
+    const { arena } = this.#host;
+    const deferral = this.deferral as Deferral;
+    const stack = this.#deferred;
+    while (this.hasDeferred && arena.usedBytes > this.#deferredAtBytes) this.#work(stepItems);
+    if (!this.hasDeferred) this.#deferredAtBytes = arena.usedBytes;
+    const end: Job = { is: 'end', done() {} };
+    const depth = stack.push(end);
+    for (const job of jobs) stack.push(job);
+    while (stack.length > depth && deferral.allow(1) > 0) deferral.allow(this.#work(stepItems));
+    if (stack.length === depth) stack.pop();
+    else end.done = deferral.deferred();
+  }
+
+  /** Makes the deferred databases lazy. A snapshot would copy all the pages that they are in. */
+  postponeDatabases(): void {
+    const isTable = ({ is }: Job): boolean => is === 'keys' || is === 'index';
+    for (const job of this.#deferred) if (isTable(job)) this.#jobs.push(job);
+    this.#deferred = this.#deferred.filter((job) => !isTable(job));
   }
 
   /** Like `freeKeys`, but synchronous. */
@@ -98,7 +165,9 @@ export class Reclaimer {
    * been copied from `other`.
    */
   become(other: Reclaimer): void {
+    for (const job of this.#deferred.splice(0)) if (job.is === 'end') job.done();
     this.#jobs.length = 0;
+    for (const job of other.#deferred) if (job.is !== 'end') this.#jobs.push({ ...job });
     for (let i = other.#first; i < other.#jobs.length; i++) this.#jobs.push({ ...other.#jobs[i] });
     this.#first = 0;
     this.pendingObjects = other.pendingObjects;
@@ -107,7 +176,7 @@ export class Reclaimer {
   /** Frees about `items` blocks. Returns true if work remains. */
   slice(items: number): boolean {
     let left = items;
-    while (left > 0 && !this.isIdle) left -= this.#work(this.#jobs[this.#first], left);
+    while (left > 0 && !this.isIdle) left -= this.#work(left);
     return !this.isIdle;
   }
 
@@ -117,48 +186,59 @@ export class Reclaimer {
     return false;
   }
 
-  /** Works on the first job, and returns how much of the budget `items` was used. */
-  #work(job: Job, items: number): number {
+  /** Like `freeUntil`, for the deferred jobs only. */
+  freeDeferredUntil(isOver: () => boolean): boolean {
+    while (this.hasDeferred) {
+      this.#work(stepItems);
+      if (isOver()) break;
+    }
+    return this.hasDeferred;
+  }
+
+  /** Works on the next job, and returns how much of the budget `items` was used. */
+  #work(items: number): number {
+    const job = this.#deferred.at(-1) ?? this.#jobs[this.#first];
+    if (job.is === 'end') {
+      this.#done();
+      job.done();
+      return 0;
+    }
     if (job.is !== 'value') return this.#takeSegment(job);
     const { values } = this.#host;
     const effort = values.effort(job.ref);
     if (!values.freeSlice(job.ref, items)) return items;
-    this.#freed(1);
+    if (job.isCounted) this.#countFreed();
     this.#done();
     return Math.min(effort, items);
   }
 
-  #takeSegment(job: {
-    readonly is: 'keys' | 'index';
-    readonly root: number;
-    entry: number;
-  }): number {
+  #takeSegment(job: TableJob): number {
+    const { tables, values } = this.#host;
+    const { isCounted } = job;
+    const jobs = this.hasDeferred ? this.#deferred : this.#jobs;
     const records = this.#records;
     records.length = 0;
-    job.entry = this.#host.tables.takeSegment(job.root, job.entry, records);
+    job.entry = tables.takeSegment(job.root, job.entry, records);
     if (job.entry < 0) this.#done();
     if (job.is === 'index') return 1;
-    for (const ref of records) this.#freeOrQueue(ref);
+    for (const ref of records) {
+      if (values.effort(ref) > effortMax) {
+        jobs.push({ is: 'value', ref, isCounted });
+        continue;
+      }
+      values.free(ref);
+      if (isCounted) this.#countFreed();
+    }
     return records.length + 1;
   }
 
-  /** Frees or queues a record that is already counted in `pendingObjects`. */
-  #freeOrQueue(ref: number): void {
-    const { values } = this.#host;
-    if (values.effort(ref) > effortMax) {
-      this.#jobs.push({ is: 'value', ref });
-      return;
-    }
-    values.free(ref);
-    this.#freed(1);
-  }
-
-  #freed(objects: number): void {
-    this.pendingObjects -= objects;
-    this.freedObjects += objects;
+  #countFreed(): void {
+    this.pendingObjects--;
+    this.freedObjects++;
   }
 
   #done(): void {
+    if (this.#deferred.pop() !== undefined) return;
     this.#first++;
     if (this.#first < jobsKeptMax && !this.isIdle) return;
     this.#jobs.splice(0, this.#first);

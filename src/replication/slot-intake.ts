@@ -32,7 +32,7 @@ export class SlotIntake {
    */
   run(bytes: Uint8Array): string | undefined {
     const { engine, replication } = this.#server;
-    if (engine.memoryLimit.keep() === 'full') return 'Ran out of memory (OOM) during slot import';
+    if (engine.memoryLimit.isFull()) return 'Ran out of memory (OOM) during slot import';
     if (engine.writeRefusal !== undefined) return engine.writeRefusal;
     if (replication.applyStream(this.stream, bytes, 0, bytes.length)) return undefined;
     return this.stream.refusal?.text ?? 'The source sent an invalid request';

@@ -35,7 +35,7 @@ export function refusalOf(engine: Engine, session: Session, flags: number): stri
   if ((flags & compatible) !== 0) return readRefusal;
   if ((flags & scriptFlags['no-writes']) === 0 && !session.isPrimary) {
     const allowsOom = (flags & scriptFlags['allow-oom']) !== 0;
-    if (!allowsOom && engine.memoryLimit.keep() === 'full') return replyErrors.oom;
+    if (!allowsOom && engine.memoryLimit.isFull()) return replyErrors.oom;
     const refusal = writeRefusal ?? role?.writeRefusal;
     if (refusal !== undefined) return refusal;
   }

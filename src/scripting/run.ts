@@ -62,7 +62,7 @@ export function newRun(ctx: Context, options: RunOptions): ScriptRun {
     command,
     request: isFunction ? keepArgs(command, args) : undefined,
     isReadOnly: isReadOnlyCommand || declaresNoWrites,
-    isOutOfMemory: !allowsOom && engine.memoryLimit.keep() === 'full',
+    isOutOfMemory: !allowsOom && engine.memoryLimit.isFull(),
     startedUs,
     startedMs: nowMs,
     slot: allowsCrossSlot || session.isPrimary ? undefined : slotOf(ctx),

@@ -142,6 +142,7 @@ export abstract class Runtime {
     };
     this.engine.scheduler.wake = () => clock.soon(this.#runSlice);
     this.engine.scheduler.resumeClients = () => this.resume();
+    if (!this.engine.mode.isRaft) this.engine.freeing.barrier = this.barrier;
     this.requests = new TurnRequests(this);
     this.clients = new Clients(this);
     this.#clientEviction = new ClientEviction(this);
@@ -322,6 +323,7 @@ export abstract class Runtime {
     this.#turnEnds = false;
     this.#endTurn();
     this.engine.turns.iterationEnded();
+    this.engine.freeing.iterationEnded();
     if (this.#isSliceDue) this.#runSliceNow();
   };
 

@@ -11,7 +11,7 @@ export function dbsize({ db, keyspace, reply }: Context): void {
 /** FLUSHDB [ASYNC | SYNC] */
 export function flushdb(ctx: Context): void {
   const isLazy = isLazyFlush(ctx);
-  ctx.dirty(ctx.keyspace.empty(ctx.db, isLazy));
+  ctx.dirty(ctx.keyspace.empty(ctx.db, isLazy, true));
   ctx.engine.cluster?.flushed();
   propagateAlways(ctx);
   ctx.reply.ok();
@@ -22,7 +22,7 @@ export function flushall(ctx: Context): void {
   const { engine, keyspace } = ctx;
   const isLazy = isLazyFlush(ctx);
   engine.flushing?.begins();
-  ctx.dirty(keyspace.emptyAll(isLazy));
+  ctx.dirty(keyspace.emptyAll(isLazy, true));
   engine.cluster?.flushed();
   propagateAlways(ctx);
   engine.flushing?.ended();

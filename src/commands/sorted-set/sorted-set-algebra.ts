@@ -86,8 +86,7 @@ function replyResult(ctx: Context, operation: Operation): void {
   beginMembers(reply, members, request.withScores);
   cursor.enter(ref, 0);
   replyLarge(ctx, members, { isReverse: false, withScores: request.withScores });
-  if (keyspace.settings.lazyServerDel) keyspace.reclaimer.free(ref);
-  else values.free(ref);
+  keyspace.free(ref, keyspace.settings.lazyServerDel);
 }
 
 function storeResult(ctx: Context, operation: Operation, event: string): void {

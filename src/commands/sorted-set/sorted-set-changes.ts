@@ -90,8 +90,7 @@ export function store(ctx: Context, index: number, ref: number, event: string): 
       db.add(ref);
     } else {
       db.replace(keyspace.hasher.hash(bytes, start, end), had, ref, false);
-      if (keyspace.settings.lazyServerDel) keyspace.reclaimer.free(had);
-      else values.free(had);
+      keyspace.free(had, keyspace.settings.lazyServerDel);
     }
     ctx.changed(index, eventClasses.zset, event);
   }

@@ -6,7 +6,7 @@
  * Some gates are enabled server-wide and others per session. In both cases, one bit of a mask
  * enables a gate. Only the gates that are enabled and apply to the command are evaluated.
  */
-import {turnGate} from './scheduling.ts';
+import {freeingGate, turnGate} from './scheduling.ts';
 import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import type { Session } from '../session.ts';
@@ -45,6 +45,7 @@ const rows = {
   cluster: clusterGate,
   raft: raftGate,
   redirect: redirectGate,
+  freeing: freeingGate,
   arena: arenaGate,
   memory: memoryGate,
   memoryQueue: memoryQueueGate,

@@ -1,4 +1,5 @@
 /** Gates (checks that run before a command) that enforce `maxmemory` and the memory limit. */
+import {mayPostpone} from '../scheduling/parking.ts';
 import { type Command, commandFlags } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import { findKeys, KeyPositions, keyFlags } from '../registry/key-specs.ts';
@@ -15,7 +16,13 @@ export const memoryGate: Gate = {
   concerns: (command) => (command.flags & denyOom) !== 0 || isExec(command),
   stop(engine, session, command) {
     if (session.isPrimary || engine.memoryLimit.keep() !== 'full') return undefined;
-    return (flagsOf(session, command) & denyOom) === 0 ? undefined : replyErrors.oom;
+    if ((flagsOf(session, command) & denyOom) === 0) return undefined;
+    if (engine.keyspace.reclaimer.isIdle) return replyErrors.oom;
+    if (!mayPostpone(engine, session, command)) {
+      return engine.memoryLimit.isFull() ? replyErrors.oom : undefined;
+    }
+    engine.turns.postpone(session, command);
+    return kept;
   },
 };
 
@@ -27,7 +34,7 @@ export const memoryQueueGate: Gate = {
   concerns: ({ flags, name }) => (flags & denyOom) === 0 && !endsTransaction.has(name),
   stop(engine, session) {
     if (session.transaction === undefined) return undefined;
-    return engine.memoryLimit.keep() === 'full' ? replyErrors.oom : undefined;
+    return engine.memoryLimit.isFull() ? replyErrors.oom : undefined;
   },
 };
 

@@ -11,3 +11,13 @@ export const turnGate: Gate = {
     return kept;
   },
 };
+
+/** Enabled for a client while the data that it has deleted is being freed. */
+export const freeingGate: Gate = {
+  concerns: () => true,
+  stop(engine, session, command) {
+    if (!mayPostpone(engine, session, command)) return undefined;
+    engine.freeing.postpone(session, command);
+    return kept;
+  },
+};
