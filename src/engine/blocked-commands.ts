@@ -43,12 +43,12 @@ export function unblock(engine: Engine, session: Session, error: string | undefi
   else if (ended === undefined) engine.replyOf(session).nullArray();
   else ended();
   if (error !== undefined) engine.stats.commands.failed[queued.command.id]++;
-  finish(engine, session, queued);
+  finishBlocked(engine, session, queued);
   return true;
 }
 
 /** Finishes a blocked command that ends without being executed again, as on a timeout. */
-function finish(engine: Engine, session: Session, queued: QueuedCommand): void {
+export function finishBlocked(engine: Engine, session: Session, queued: QueuedCommand): void {
   const { context, stats } = engine;
   const { command } = queued;
   stats.commands.calls[command.id]++;

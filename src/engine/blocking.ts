@@ -21,8 +21,7 @@
  *     sessions blocked on the same keys.
  * (6) If a command runs again and blocks again, it keeps its original deadline.
  */
-import type {ReplyWriter} from '../resp/reply-writer.ts';
-import {assert} from '../base/assert.ts';
+import { assert } from '../base/assert.ts';
 import { latin1, latin1Bytes, textBytesMax } from '../base/bytes.ts';
 import type { Database } from '../keyspace/database.ts';
 import type { HeapUse } from '../keyspace/heap-use.ts';
@@ -59,10 +58,10 @@ export interface BlockedState {
 export interface Parking {
   /** Called when the session is no longer parked, also if it was closed. */
   left(): void;
-  /** True if the command's handler has run. */
-  readonly hasStarted?: boolean;
-  /** The reply so far, if the command is a long read. */
-  readonly output?: ReplyWriter;
+  /** Set if the command's handler has run. Called after it, with the start of its reply. */
+  readonly started?: ((mark: number) => void) | undefined;
+  /** The memory of an unfinished reply. */
+  bytes?(): number;
 }
 
 export interface WaitOptions {
@@ -156,10 +155,6 @@ export class Blocking {
   /** True while a command runs again because one of its keys is ready. */
   get isServingKey(): boolean {
     return this.#keptDeadlineMs !== undefined;
-  }
-
-  get isServing(): boolean {
-    return this.#isServing;
   }
 
   get hasReady(): boolean {

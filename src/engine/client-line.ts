@@ -84,6 +84,7 @@ export function memoryOf(session: Session): number {
     carrier.replyShareBytes +
     overflowBytes(session) +
     (transaction?.bytesUsed ?? 0) +
+    (session.blocked?.parking?.bytes?.() ?? 0) +
     heapBytes
   );
 }

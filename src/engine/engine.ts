@@ -6,9 +6,6 @@
  * is a check, such as ACL or `maxmemory`, that can refuse or queue a command before it runs.
  */
 
-import {Freeing} from './scheduling/freeing.ts';
-import {ClientTurns} from './scheduling/client-turns.ts';
-import {Scheduler} from './scheduling/scheduler.ts';
 import type { Database } from '../keyspace/database.ts';
 import { eventClasses, type KeyspaceListener } from '../keyspace/events.ts';
 import { HeapUse } from '../keyspace/heap-use.ts';
@@ -40,6 +37,10 @@ import { MovingKeys } from './moving-keys.ts';
 import { Pause, type PauseReason, type PauseScope } from './pause.ts';
 import { PubSub } from './pubsub.ts';
 import type { Registry } from './registry/registry.ts';
+import { ClientTurns } from './scheduling/client-turns.ts';
+import { Freeing } from './scheduling/freeing.ts';
+import { LongReads } from './scheduling/long-reads.ts';
+import { Scheduler } from './scheduling/scheduler.ts';
 import type { ScriptGuard } from './script-guard.ts';
 import type { Session } from './session.ts';
 import { CommandLogs } from './stats/command-logs.ts';
@@ -119,6 +120,7 @@ export class Engine implements KeyspaceListener {
   readonly scheduler: Scheduler;
   readonly turns: ClientTurns;
   readonly freeing: Freeing;
+  readonly reads: LongReads;
   readonly pause = new Pause();
   readonly monitors = new Monitors();
   readonly logs: CommandLogs;
@@ -174,6 +176,7 @@ export class Engine implements KeyspaceListener {
     this.scheduler = new Scheduler(options.config, options.monotonicUs);
     this.turns = new ClientTurns(this);
     this.freeing = new Freeing(this);
+    this.reads = new LongReads(this);
     this.acl = new Acl(options.registry, options.config);
     this.#silence.guard = { allows: () => false };
     this.stats = new Stats(options.registry.idCount);

@@ -76,7 +76,12 @@ function passes(gates: number, engine: Engine, session: Session, command: Comman
 }
 
 /** Re-executes a blocked command. The gates are checked again because they may have changed. */
-export function executeAgain(engine: Engine, session: Session, queued: QueuedCommand, hasStarted = true): void {
+export function executeAgain(
+  engine: Engine,
+  session: Session,
+  queued: QueuedCommand,
+  hasStarted = true,
+): void {
   const { context } = engine;
   const { args } = context;
   const { command } = queued;
@@ -131,6 +136,7 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
   const isAlone = isAgain || running !== undefined || !engine.isTimedInGroup(command);
   const startUs = isAlone ? engine.stopwatch.beginSingle() : 0;
   if (isAlone && running === undefined) engine.time.pass(startUs);
+  if (keyspace.readers !== undefined && command.isWrite) engine.reads.beforeWrite(session, command);
   // In a nested call, such as from a script, the running session remains the client's.
   const client = running ?? session;
   engine.running = client;
@@ -145,7 +151,8 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
     reply.rewind(mark);
     replyError(engine, session, error.text);
   }
-  if (client.tracking !== undefined) {
+  if (session.blocked?.parking !== undefined) session.blocked.parking.started?.(mark);
+  else if (client.tracking !== undefined) {
     engine.tracking.ran(client, command, context.args, running === undefined);
   }
   const durationUs = isAlone ? engine.stopwatch.endSingle() - startUs : 0;
@@ -174,15 +181,7 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
       engine.commandTiming.wasSlow(session, command, durationUs);
     }
   } else if (isAlone) {
-    commands.calls[command.id]++;
-    stats.commandsRun++;
-    commands.usec[command.id] += durationUs + session.blockedUs;
-    // A script's commands run in a separate session, and their cost is charged to the script.
-    if (engine.commandTiming.isCollecting && (running === undefined || running === session)) {
-      engine.commandTiming.collect(command, durationUs + session.blockedUs, replyBytes);
-    }
-    engine.observe(session, command, durationUs + session.blockedUs);
-    session.blockedUs = 0;
+    countSingle(engine, session, command, durationUs + session.blockedUs, replyBytes);
   } else {
     commands.calls[command.id]++;
     stats.commandsRun++;
@@ -195,6 +194,27 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
   if (engine.writeWatch !== undefined && running === undefined && (isDirty || isWatched)) {
     engine.writeWatch.wrote(session, reply === session.reply ? mark : -1, isDirty);
   }
+}
+
+/** Counts a command that was timed individually. */
+function countSingle(
+  engine: Engine,
+  session: Session,
+  command: Command,
+  us: number,
+  replyBytes: number,
+): void {
+  const { running, stats } = engine;
+  const { commands } = stats;
+  commands.calls[command.id]++;
+  stats.commandsRun++;
+  commands.usec[command.id] += us;
+  // A script's commands run in a separate session, and their cost is charged to the script.
+  if (engine.commandTiming.isCollecting && (running === undefined || running === session)) {
+    engine.commandTiming.collect(command, us, replyBytes);
+  }
+  engine.observe(session, command, us);
+  session.blockedUs = 0;
 }
 
 /**

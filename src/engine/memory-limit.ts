@@ -1,6 +1,7 @@
 /**
  * Enforces `maxmemory`. Before a command that might allocate, keys are evicted until usage is
- * within the limit or the time budget runs out. The scheduler then continues any remaining eviction.
+ * within the limit or the time budget runs out. The scheduler then continues any remaining
+ * eviction.
  *
  * Usage comes from the memory account (`stats/memory-account.ts`).
  *

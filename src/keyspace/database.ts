@@ -13,6 +13,7 @@
  *     before any other event of the command that created it.
  * (5) Traversals skip hidden keys (keyspace.ts), unless the caller asks for all `stored` keys.
  */
+
 import type { Prng } from '../base/prng.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Hasher } from '../structures/hasher.ts';
@@ -43,6 +44,7 @@ import { FieldIndex } from './field-index.ts';
 import { KeySizes } from './key-sizes.ts';
 import type { DatabaseRoots } from './key-walk.ts';
 import type { OwnKeys } from './own-keys.ts';
+import type { KeyspaceReaders } from './readers.ts';
 import { SlotIndex } from './slot-index.ts';
 
 /** Dependencies shared by all databases of a server. */
@@ -53,6 +55,7 @@ export interface DatabaseHost {
   readonly records: Records;
   readonly values: Values;
   readonly listener: KeyspaceListener | undefined;
+  readonly readers: KeyspaceReaders | undefined;
   readonly clockOfNewKeys: number;
   /** On a replica, tracks the expiring keys that clients wrote directly. Otherwise undefined. */
   readonly ownKeys: OwnKeys | undefined;
@@ -391,6 +394,7 @@ export class Database {
     this.sizes.stringResized(records.readableLength(ref), to - from);
     let kept = ref;
     if (!keepsExpiry && expires(arena, ref)) {
+      this.#host.readers?.retiming(this, ref, -1);
       tables.remove(this.#expiring, hash, ref);
       kept = records.clearExpiry(ref);
     }
@@ -409,6 +413,8 @@ export class Database {
   replace(hash: number, ref: number, by: number, keepsExpiry: boolean): number {
     const { arena, listener, records, tables } = this.#host;
     let placed = by;
+    this.#host.readers?.removing(this, hash, ref);
+    this.#host.readers?.adding(this, hash, by);
     listener?.gone(this.index, ref);
     this.#fields.remove(ref);
     setAccessClock(arena, placed, accessClock(arena, ref));
@@ -461,6 +467,7 @@ export class Database {
   /** Sets the expiry to `atMs` (Unix milliseconds). Returns the record's new reference. */
   setExpiry(ref: number, atMs: number): number {
     const { arena, ownKeys, records, tables } = this.#host;
+    this.#host.readers?.retiming(this, ref, atMs);
     if (ownKeys !== undefined) this.#remember(ownKeys, ref);
     if (expires(arena, ref)) return records.setExpiry(ref, atMs);
     const hash = this.#hashOf(ref);
@@ -483,6 +490,7 @@ export class Database {
   clearExpiry(ref: number): number {
     const { arena, records, tables } = this.#host;
     if (!expires(arena, ref)) return ref;
+    this.#host.readers?.retiming(this, ref, -1);
     const hash = this.#hashOf(ref);
     tables.remove(this.#expiring, hash, ref);
     this.#fields.remove(ref);
@@ -509,6 +517,7 @@ export class Database {
   detach(ref: number): void {
     const { arena, listener, tables } = this.#host;
     const hash = this.#hashOf(ref);
+    this.#host.readers?.removing(this, hash, ref);
     listener?.gone(this.index, ref);
     this.#fields.remove(ref);
     this.sizes.remove(ref);
@@ -573,6 +582,7 @@ export class Database {
 
   /** Empties the database and returns its old tables, which `Reclaimer` must free. */
   take(): TakenKeys {
+    this.#host.readers?.replacing(this);
     const indexes = [this.#expiring, ...(this.#slots?.take() ?? [])];
     const taken = { keys: this.#keys, indexes };
     this.averageTtlMs = 0;
@@ -586,6 +596,7 @@ export class Database {
 
   /** SWAPDB: the databases exchange their contents and keep their numbers. */
   swapWith(other: Database): void {
+    for (const db of [this, other]) this.#host.readers?.replacing(db);
     [this.#keys, other.#keys] = [other.#keys, this.#keys];
     [this.#expiring, other.#expiring] = [other.#expiring, this.#expiring];
     [this.averageTtlMs, other.averageTtlMs] = [other.averageTtlMs, this.averageTtlMs];
@@ -615,6 +626,7 @@ export class Database {
   }
 
   #insert(hash: number, ref: number): void {
+    this.#host.readers?.adding(this, hash, ref);
     this.#host.tables.insert(this.#keys, hash, ref);
     this.sizes.add(ref);
     if (this.#slots !== undefined) this.#slots.add(hash, ref);

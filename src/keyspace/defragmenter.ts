@@ -22,6 +22,7 @@ import { ValueRelocation } from '../values/relocation.ts';
 import { expires, kindWord } from '../values/value.ts';
 import type { Values } from '../values/values.ts';
 import type { Database } from './database.ts';
+import type { KeyspaceReaders } from './readers.ts';
 
 /**
  * The maximum number of blocks that a step visits. A step of this size takes about 20 µs, or 100 µs
@@ -35,6 +36,7 @@ interface DefragmenterHost {
   readonly arena: Arena;
   readonly tables: Tables;
   readonly values: Values;
+  readonly readers: KeyspaceReaders | undefined;
   readonly databases: readonly Database[];
 }
 
@@ -125,6 +127,7 @@ export class Defragmenter {
       mover,
       () => db.roots.keysRoot,
       (record, hash) => {
+        if (this.#host.readers?.holds(record)) return record;
         const { hits } = mover;
         const ref = this.#moveRecord(db, hash, record);
         if (relocation.moveSmall(ref)) this.#count(hits);
@@ -155,9 +158,14 @@ export class Defragmenter {
     return moved;
   }
 
-  /** Returns `ref` if it is still in the database, or else any record with this hash, or 0. */
+  /**
+   * Returns `ref` if it is still in the database, or else any record with this hash. Returns 0 if
+   * there is none, or if a long read is using it.
+   */
   #find(db: Database, hash: number, ref: number): number {
-    return db.holds(false, hash, ref) ? ref : this.#host.tables.candidate(db.roots.keysRoot, hash);
+    const { readers, tables } = this.#host;
+    const found = db.holds(false, hash, ref) ? ref : tables.candidate(db.roots.keysRoot, hash);
+    return readers?.holds(found) ? 0 : found;
   }
 
   *#largeValue(db: Database, key: LargeKey, relocation: ValueRelocation): Walk {

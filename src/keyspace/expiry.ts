@@ -10,17 +10,21 @@
  * Field expiry takes at most half of a cycle's time, so it cannot starve the expiry of keys.
  *
  * Each tick starts a cycle. If it runs out of time, the scheduler runs further ones.
- * `active-expire-effort` raises the size of a round and lowers the acceptable share of expired keys.
+ * `active-expire-effort` raises the size of a round and lowers the acceptable share of expired
+ * keys.
  *
  * (1) Nothing is deleted unless `expiryMode` is 'delete'.
  * (2) The clock is checked only every 4 rounds, so a cycle can exceed its limit by the time it
  *     takes to delete about 80 keys.
  */
+
 import type { Arena } from '../memory/arena.ts';
+import { indexedAt } from '../values/timed-root.ts';
 import { expiryOf } from '../values/value.ts';
 import type { Database } from './database.ts';
 import type { FieldExpiry } from './field-expiry.ts';
 import type { OwnKeys } from './own-keys.ts';
+import type { KeyspaceReaders } from './readers.ts';
 import type { ExpiryMode, KeyspaceSettings } from './settings.ts';
 
 const keysPerRound = 20;
@@ -43,6 +47,8 @@ const loadedMax = 64;
  */
 const fieldsPerStep = 32;
 const hashesPerClockCheck = 4;
+/** Expired fields wait this long for long reads of their hash, which may follow each other. */
+const readWaitMsMax = 5000;
 
 /** The part of the keyspace that active expiry needs. */
 export interface Expirable {
@@ -50,6 +56,7 @@ export interface Expirable {
   readonly databases: readonly Database[];
   readonly settings: KeyspaceSettings;
   readonly expiryMode: ExpiryMode;
+  readonly readers: KeyspaceReaders | undefined;
   readonly nowMs: number;
   readonly expiryLeadMs: number;
   /** Keys that a replica's own clients wrote, which its primary does not know about. */
@@ -136,10 +143,12 @@ export class ActiveExpiry {
 
   /** Deletes expired fields. Returns true if it ran out of time before finishing. */
   #expireFieldsTimedOut(db: Database, isOver: () => boolean): boolean {
-    const { expiryLeadMs, fieldExpiry, nowMs } = this.#host;
+    const { arena, expiryLeadMs, fieldExpiry, nowMs } = this.#host;
     for (let steps = 1; ; steps++) {
       const ref = db.nextTimedHash(nowMs + expiryLeadMs);
       if (ref === 0) return false;
+      if (this.#host.readers?.holds(ref) && nowMs - indexedAt(arena, ref) < readWaitMsMax)
+        return false;
       const before = fieldExpiry.expired;
       fieldExpiry.deleteOldest(db, ref, fieldsPerStep);
       this.expiredFields += fieldExpiry.expired - before;
@@ -194,6 +203,7 @@ export class ActiveExpiry {
         living++;
       }
       if (ttlMs >= this.#host.expiryLeadMs || !this.#host.mayExpire(ref)) continue;
+      if (this.#host.readers?.holds(ref)) continue;
       this.#host.expire(db, ref);
       this.#expired++;
     }

@@ -7,6 +7,7 @@
  *
  * (1) A hash that loses its last field is deleted too.
  */
+
 import type { Arena } from '../memory/arena.ts';
 import { ByteList } from '../structures/byte-list.ts';
 import { keyAt, keyLength } from '../structures/record.ts';
@@ -16,12 +17,14 @@ import { typeOf, types } from '../values/value.ts';
 import type { Values } from '../values/values.ts';
 import type { Database } from './database.ts';
 import { eventClasses, type KeyspaceListener } from './events.ts';
+import type { KeyspaceReaders } from './readers.ts';
 import type { ExpiryMode } from './settings.ts';
 
 interface FieldExpiryHost {
   readonly arena: Arena;
   readonly values: Values;
   readonly listener: KeyspaceListener | undefined;
+  readonly readers: KeyspaceReaders | undefined;
   readonly nowMs: number;
   readonly expiryLeadMs: number;
   readonly expiryMode: ExpiryMode;
@@ -64,8 +67,9 @@ export class FieldExpiry {
       const start = bounds[2 * i];
       const to = bounds[2 * i + 1];
       // An expired field is hidden from `has`, but `delete` still finds it.
-      if (times.has(ref, bytes, start, to) || !times.delete(ref, bytes, start, to)) continue;
-      names.push(bytes, start, to);
+      if (times.has(ref, bytes, start, to)) continue;
+      this.#host.readers?.changing(ref);
+      if (times.delete(ref, bytes, start, to)) names.push(bytes, start, to);
     }
     return this.#deleted(db, ref, names);
   }
@@ -74,6 +78,7 @@ export class FieldExpiry {
   deleteOldest(db: Database, ref: number, most: number): boolean {
     const names = new ByteList();
     const { expiryLeadMs, nowMs } = this.#host;
+    this.#host.readers?.changing(ref);
     this.#timesOf(ref).deleteOldest(ref, nowMs + expiryLeadMs, most, names);
     return this.#deleted(db, ref, names);
   }

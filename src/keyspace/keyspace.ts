@@ -15,6 +15,7 @@
  *     evicted, and they cause no keyspace events. Only replicated commands, which run with expiry
  *     `off`, see them. A client's write never names one, because it is redirected.
  */
+
 import { assert } from '../base/assert.ts';
 import { keySlot, slotCount } from '../base/crc16.ts';
 import type { Prng } from '../base/prng.ts';
@@ -35,6 +36,7 @@ import { ActiveExpiry } from './expiry.ts';
 import { FieldExpiry } from './field-expiry.ts';
 import { KeyObservers } from './observers.ts';
 import { OwnKeys } from './own-keys.ts';
+import type { KeyspaceReaders } from './readers.ts';
 import { Reclaimer } from './reclaim.ts';
 import { type ExpiryMode, KeyspaceSettings } from './settings.ts';
 import type { ExpirySightings } from './sightings.ts';
@@ -65,6 +67,8 @@ export class Keyspace {
   readonly auxiliary = new AuxiliaryStates(this);
   readonly defragmenter: Defragmenter;
   listener: KeyspaceListener | undefined;
+  /** Set while long reads are in progress. */
+  readers: KeyspaceReaders | undefined;
   /** Set in Raft mode. */
   sightings: ExpirySightings | undefined;
   /** Called after `read` has updated a key's access clock, whether or not that changed it. */
@@ -390,6 +394,8 @@ export class Keyspace {
   /** Flushes a database and notifies listeners. Returns the number of keys removed. */
   empty(db: Database, isLazy: boolean, mayDefer = false): number {
     const { size } = db;
+    // Replies must precede the invalidations.
+    this.readers?.replacing(db);
     this.listener?.emptying(db.index);
     this.observers.flushing(db.index);
     const taken = db.take();
@@ -434,6 +440,7 @@ export class Keyspace {
       this.databases.length === other.databases.length && this.knowsSlots === other.knowsSlots,
       'keyspace: only a compatible keyspace can be copied',
     );
+    assert(this.readers === undefined, 'keyspace: no read continues in another arena');
     this.auxiliary.clear();
     this.arena.become(other.arena);
     this.hasher.become(other.hasher);

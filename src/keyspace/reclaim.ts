@@ -122,7 +122,12 @@ export class Reclaimer {
       this.freeKeysNow(taken);
       return;
     }
-    const job = (is: TableJob['is'], root: number): Job => ({ is, root, entry: 0, isCounted: false });
+    const job = (is: TableJob['is'], root: number): Job => ({
+      is,
+      root,
+      entry: 0,
+      isCounted: false,
+    });
     this.#defer([job('keys', taken.keys), ...taken.indexes.map((root) => job('index', root))]);
   }
 

@@ -4,6 +4,7 @@
  * The structure of a payload's listpacks is always validated (rdb/value-reader.ts).
  * `sanitize-dump-payload` controls whether the listpacks are also checked for duplicate elements.
  */
+
 import { hiOfBigint, loOfBigint } from '../base/number.ts';
 import { type CommandDefinition, family } from '../engine/command.ts';
 import type { Context } from '../engine/context.ts';
@@ -13,7 +14,18 @@ import { fail, replyErrors } from '../engine/reply-error.ts';
 import { clockOfIdle, lfuClock } from '../keyspace/access.ts';
 import { eventClasses, notifyOverwritten } from '../keyspace/events.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { isNoEvict, setAccessClock, setNoEvict, typeOf } from '../values/value.ts';
+import { streamWords } from '../values/stream/stream-cursor.ts';
+import {
+  encodingOf,
+  encodings,
+  isNoEvict,
+  isTypeTag,
+  rootOf,
+  setAccessClock,
+  setNoEvict,
+  typeOf,
+  types,
+} from '../values/value.ts';
 import { backLengthSetting } from './back-length.ts';
 import { dumpRows } from './dump-rows.ts';
 import { isPayload, PayloadReader, PayloadWriter } from './rdb/payload.ts';
@@ -46,8 +58,28 @@ class Dumps {
       this.#writer = new PayloadWriter(ctx.keyspace, rdbVersions.redis72, form);
     }
     const writer = this.#writer;
-    writer.write(ref, config.bool('rdbcompression'), config.enumeration('rdb-version') === '10');
-    ctx.reply.bulk(writer.bytes, 0, writer.length);
+    const { reads } = ctx.engine;
+    const step = writer.begin(
+      ref,
+      config.bool('rdbcompression'),
+      config.enumeration('rdb-version') === '10',
+    );
+    let isDone = step(reads.stepElements);
+    while (!isDone && !isStable(ctx, ref)) isDone = step(reads.stepElements);
+    if (isDone) {
+      ctx.reply.bulk(writer.bytes, 0, writer.length);
+      return;
+    }
+    this.#writer = undefined;
+    const mark = ctx.reply.deferArray();
+    reads.continue([ref], (reply) => {
+      isDone = step(reads.stepElements);
+      reply.raw(writer.bytes, 0, writer.length);
+      reply.largeValueBytes += writer.length;
+      writer.length = 0;
+      if (isDone) reply.closeBulk(mark);
+      return isDone;
+    });
   }
 
   /** RESTORE key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency] */
@@ -136,6 +168,16 @@ function refuseCrossSlotLink({ command, engine, keyspace, session }: Context, re
   if (link === undefined) return;
   keyspace.values.free(ref);
   fail(`ERR Cannot restore the value: ${link}`);
+}
+
+/**
+ * Returns true if the value changes only through commands that name its key. A time series, for
+ * example, is also written by the rules of other keys.
+ */
+function isStable({ keyspace: { arena } }: Context, ref: number): boolean {
+  const type = typeOf(arena, ref);
+  if (type === types.stream) return arena.i32(rootOf(arena, ref), streamWords.producers) === 0;
+  return !isTypeTag(type) && encodingOf(arena, ref) !== encodings.form;
 }
 
 function readOptions({ args }: Context): RestoreOptions {

@@ -130,6 +130,45 @@ export class ReplyChunks {
     else this.rewind(0);
   }
 
+  /**
+   * Moves everything written since the mark to an empty writer, which continues the reply. Marks
+   * and gaps stay valid there, so its `length` includes the bytes before the mark.
+   */
+  protected moveTail(mark: number, other: ReplyChunks): void {
+    assert(other.length === 0 && !this.#isOverflown, 'reply: a tail moves to an empty writer');
+    const { length } = this;
+    this.#endChunk();
+    while (this.#fullBytes > mark) {
+      let buffer = this.#full.pop() as ReplyBuffer;
+      const end = this.#fullEnds.pop() as number;
+      this.#fullBytes -= end;
+      const kept = Math.max(0, mark - this.#fullBytes);
+      if (kept > 0) {
+        this.#become(buffer, kept);
+        const isPooled = end - kept <= replyPooledBytesMax;
+        buffer = isPooled ? this.buffers.takeLarge() : this.buffers.takeFitted(end - kept);
+        copyBytes(this.bytes, kept, end, buffer.bytes, 0);
+      }
+      other.#full.unshift(buffer);
+      other.#fullEnds.unshift(end - kept);
+    }
+    other.#fullBytes = length;
+  }
+
+  /** The inverse of `moveTail`. It appends the chunks without copying them. */
+  protected takeChunks(other: ReplyChunks): void {
+    if (!this.#isOverflown && !other.#isOverflown) {
+      this.#endChunk();
+      other.#endChunk();
+      for (const buffer of other.#full.splice(0)) this.#full.push(buffer);
+      for (const end of other.#fullEnds.splice(0)) {
+        this.#fullEnds.push(end);
+        this.#fullBytes += end;
+      }
+    }
+    other.reset();
+  }
+
   /** Drops everything pending. */
   reset(): void {
     this.#dropFull();
@@ -218,12 +257,7 @@ export class ReplyChunks {
     this.#become(noBuffer, 0);
   }
 
-  /** Opens a chunk with room for `length` bytes. */
-  protected room(length: number): void {
-    if (this.#isOverflown) {
-      this.#roomOverflown(length);
-      return;
-    }
+  #endChunk(): void {
     if (this.at > 0) {
       this.#full.push(this.buffer);
       this.#fullEnds.push(this.at);
@@ -232,6 +266,15 @@ export class ReplyChunks {
     } else {
       this.#giveCurrent();
     }
+  }
+
+  /** Opens a chunk with room for `length` bytes. */
+  protected room(length: number): void {
+    if (this.#isOverflown) {
+      this.#roomOverflown(length);
+      return;
+    }
+    this.#endChunk();
     if (this.#isTooMuch(length)) {
       this.#dropFull();
       this.#isOverflown = true;
@@ -253,7 +296,7 @@ export class ReplyChunks {
    * is not in a small buffer, or if a large buffer has no room for `length` more bytes.
    */
   #grows(length: number): boolean {
-    if (this.#full.length !== 1) return false;
+    if (this.#full.length !== 1 || this.#fullEnds[0] !== this.#fullBytes) return false;
     const grown = this.buffers.grown(this.#full[0], this.#fullBytes + length);
     if (grown === undefined) return false;
     this.#full.pop();

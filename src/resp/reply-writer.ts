@@ -51,6 +51,8 @@ const wordCopyBytesMin = 8;
 const byteCopyBytesMax = 64;
 /** The header of a deferred array, before it is copied into its gap. */
 const gapHeader = new Uint8Array(gapBytes);
+/** The same for a deferred bulk string with a safe integer. */
+const integerGap = new Uint8Array(24);
 
 /**
  * Each session has one writer. Counts and lengths must be safe integers. Strings are Latin-1: each
@@ -268,6 +270,45 @@ export class ReplyWriter extends ReplyChunks {
 
   closeSet(mark: number, count: number): void {
     this.#close(mark, this.resp === 3 ? setType : arrayType, count);
+  }
+
+  /** Ends a bulk string that began with `deferArray`, and whose bytes were written with `raw`. */
+  closeBulk(mark: number): void {
+    const length = this.length - mark - gapBytes;
+    this.#text('');
+    this.#close(mark, bulkType, length);
+  }
+
+  /** Like `deferArray`, for a safe integer as a bulk string. */
+  deferBulkInteger(): number {
+    this.roomFor(integerGap.length);
+    const mark = this.length;
+    this.at += integerGap.length;
+    return mark;
+  }
+
+  closeBulkInteger(mark: number, value: number): void {
+    integerGap[0] = bulkType;
+    const at = writeLatin1('\r\n', integerGap, writeInteger(integerLength(value), integerGap, 1));
+    const end = writeLatin1('\r\n', integerGap, writeInteger(value, integerGap, at));
+    this.fillGap(mark, integerGap, end);
+  }
+
+  /** Moves the unfinished reply that begins at the mark to a new writer, where marks stay valid. */
+  splitOff(mark: number): ReplyWriter {
+    const tail = new ReplyWriter(this.buffers);
+    tail.resp = this.resp;
+    tail.guard = this.guard;
+    tail.largeValueBytes = Math.min(this.largeValueBytes, this.length - mark);
+    this.largeValueBytes -= tail.largeValueBytes;
+    this.moveTail(mark, tail);
+    return tail;
+  }
+
+  /** Appends the finished reply in a writer from `splitOff`. */
+  rejoin(tail: ReplyWriter): void {
+    this.largeValueBytes += tail.largeValueBytes;
+    this.takeChunks(tail);
   }
 
   /** Copies the bytes and leaves room for CRLF. */

@@ -115,6 +115,7 @@ export function addKeys(server: Server, keyspace: Keyspace): void {
 function become(server: Server, keyspace: Keyspace): void {
   const { engine, snapshots } = server;
   const { databases } = engine.keyspace;
+  for (const db of databases) engine.reads.replacing(db);
   engine.flushing?.begins();
   snapshots.cancel();
   if (engine.tracking.isOn) engine.tracking.emptied();

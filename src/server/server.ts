@@ -8,7 +8,6 @@
  * fsync (group commit, see `persistence/group-commit.ts`).
  */
 
-import {BackgroundWork} from './background-work.ts';
 import type { Migration } from '../cluster/migrate.ts';
 import type { ClientView } from '../cluster/topology.ts';
 import { modeOf } from '../engine/config/mode.ts';
@@ -31,6 +30,7 @@ import { cutMark } from '../services/backup/names.ts';
 import { StallMonitor } from '../services/journal/stall-monitor.ts';
 import type { Shard } from '../shards/shard.ts';
 import { ActiveDefrag } from './active-defrag.ts';
+import { BackgroundWork } from './background-work.ts';
 import type { ClientConnection } from './clients/connection.ts';
 import { ownPort } from './clients/tls.ts';
 import { clientViewOf } from './cluster/client-view.ts';

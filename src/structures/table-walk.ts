@@ -113,10 +113,30 @@ export function scanTable(
   count: number,
   found: number[],
 ): number {
-  let steps = count * stepsPerCount;
-  let next = cursor;
-  do {
-    next = tables.scan(root, next, found);
-  } while (next !== 0 && steps-- > 0 && found.length < count);
-  return next;
+  const scan = new TableScan(cursor, count - found.length);
+  do scan.step(tables, root, found);
+  while (!scan.isDone);
+  return scan.cursor;
+}
+
+/** Like `scanTable`, in steps. */
+export class TableScan {
+  cursor: number;
+  isDone = false;
+  #recordsLeft: number;
+  #stepsLeft: number;
+
+  constructor(cursor: number, count: number) {
+    this.cursor = cursor;
+    this.#recordsLeft = count;
+    this.#stepsLeft = count * stepsPerCount;
+  }
+
+  /** Appends the next few records. */
+  step(tables: Tables, root: number, found: number[]): void {
+    const had = found.length;
+    this.cursor = tables.scan(root, this.cursor, found);
+    this.#recordsLeft -= found.length - had;
+    this.isDone = this.cursor === 0 || this.#stepsLeft-- <= 0 || this.#recordsLeft <= 0;
+  }
 }

@@ -88,6 +88,17 @@ function isFullSize(depth: number): boolean {
   return depth % depthMax !== 0;
 }
 
+/** Returns true if `Tables.scan` finds this hash before it reaches the cursor. */
+export function precedesScan(hash: number, cursor: number): boolean {
+  const ahead = (hash & fieldMask) - Math.floor(cursor / prefixes);
+  return ahead < 0 || (ahead < scanFields && hash >>> fieldBits < cursor % prefixes);
+}
+
+/** The same for `Tables.scanSegment`. */
+export function precedesSegment(hash: number, cursor: number): boolean {
+  return hash >>> fieldBits < cursor;
+}
+
 export class Tables {
   /** The hash of the record that `random` chose. */
   randomHash = 0;
@@ -350,6 +361,17 @@ export class Tables {
     if (from > 0) return prefix * fields + from;
     const next = arena.i32(segment, sFirst) + arena.i32(segment, sWidth);
     return next === prefixes ? 0 : next * fields;
+  }
+
+  /**
+   * Like `scan`, but a whole segment at a time, which is several times as fast. The cursor is a
+   * prefix. If the table has changed, the segment may begin before it.
+   */
+  scanSegment(root: number, cursor: number, found: number[]): number {
+    const shift = depthMax - this.#arena.i32(root, rDepth);
+    const segment = this.segmentFor(root, cursor << fieldBits);
+    const first = this.#arena.i32(segment, sFirst) >>> shift;
+    return (this.recordsOfSegment(root, first, found) << shift) % prefixes;
   }
 
   /** Returns the number of directory entries. Several entries may refer to the same segment. */

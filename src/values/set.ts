@@ -206,13 +206,13 @@ export class Sets {
   }
 
   /** Returns true if the member at `cursor`, which comes from another set, is in this set. */
-  hasCurrent(ref: number): boolean {
+  hasCurrent(ref: number, cursor: SetCursor = this.cursor): boolean {
     const arena = this.#arena;
-    const { member } = this.cursor;
+    const { member } = cursor;
     const { bytes, end, start } = member;
     const encoding = encodingOf(arena, ref);
     if (encoding === encodings.table) {
-      const hash = this.cursor.hash(this.#hasher);
+      const hash = cursor.hash(this.#hasher);
       return this.#tables.find(rootOf(arena, ref), hash, bytes, start, end) !== 0;
     }
     if (member.isInteger && encoding === encodings.intset) {

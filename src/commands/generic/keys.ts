@@ -1,10 +1,13 @@
 /** Commands that find, delete, rename, move and copy keys of any type. */
+
 import { bytesEqual } from '../../base/bytes.ts';
 import { globMatch } from '../../base/glob.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import type { Database } from '../../keyspace/database.ts';
 import { eventClasses, notifyOverwritten } from '../../keyspace/events.ts';
+import { KeyListing } from '../../keyspace/key-listing.ts';
+import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { keyAt, keyLength } from '../../structures/record.ts';
 import { copyExpiry, expires, typeNames, typeOf } from '../../values/value.ts';
 import { int32Argument } from '../int32-argument.ts';
@@ -202,27 +205,25 @@ export function randomkey(ctx: Context): void {
 }
 
 /** KEYS pattern. Expired keys are skipped but not deleted. */
-export function keys(ctx: Context): void {
-  const { args, db, keyspace, reply } = ctx;
-  const { arena } = keyspace;
-  const start = args.start(1);
-  const end = args.end(1);
-  const isAll = end - start === 1 && args.bytes[start] === star;
+export function keys({ args, db, engine, keyspace, reply }: Context): void {
+  const { reads } = engine;
+  const pattern = args.copy(1);
+  const isAll = pattern.length === 1 && pattern[0] === star;
   const mark = reply.deferArray();
-  const found: number[] = [];
   let replied = 0;
-  for (let place = 0; place >= 0; ) {
-    found.length = 0;
-    place = db.collect(place, found);
-    for (const ref of found) {
-      const bytes = arena.bytes(ref);
-      const from = arena.base(ref) + keyAt(arena, ref);
-      const to = from + keyLength(arena, ref);
-      if (!isAll && !globMatch(args.bytes, start, end, bytes, from, to, false)) continue;
-      if (keyspace.isExpired(ref)) continue;
-      reply.bulk(bytes, from, to);
+  const listing = new KeyListing<ReplyWriter>(keyspace, db, {
+    matches: (bytes, start, end) =>
+      isAll || globMatch(pattern, 0, pattern.length, bytes, start, end, false),
+    list(output, _ref, key) {
+      output.bulk(key.bytes, key.start, key.end);
       replied++;
-    }
-  }
-  reply.closeArray(mark, replied);
+    },
+  });
+  const step = (output: ReplyWriter): boolean => {
+    const isDone = listing.step(output, reads.stepElements);
+    if (isDone) output.closeArray(mark, replied);
+    return isDone;
+  };
+  // A step takes a whole segment of the table, which can be more than `stepElements` keys.
+  if (db.size > reads.stepElements || !step(reply)) reads.continue([], step, listing);
 }

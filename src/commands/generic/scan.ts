@@ -4,11 +4,7 @@
  *
  *   const cursor = scanCursor(ctx, 2);                     before the key is looked up
  *   scanOptions.parse(args, 3, 'match');                   options from argument 3 onward
- *   const found = [];
- *   const next = scanTable(tables, root, cursor, scanOptions.count, found);
- *   const mark = beginScanReply(ctx, next);                writes `next`, opens the result array
- *   … write each element of `found` that passes scanOptions.matches(), and increment `count`
- *   reply.closeArray(mark, count);
+ *   scanElements(ctx, ref, cursor, write);                 `write` replies with one element
  *
  * A value with a compact encoding, such as a listpack, is returned in full, with 0 as the next
  * cursor.
@@ -30,6 +26,9 @@ import type { Args } from '../../engine/args.ts';
 import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
+import { stepBytes } from '../../engine/scheduling/long-reads.ts';
+import { KeyListing } from '../../keyspace/key-listing.ts';
+import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { keyAt, keyLength } from '../../structures/record.ts';
 import {
   clientCursor,
@@ -38,9 +37,14 @@ import {
   tableCursor,
   taggedCursor,
 } from '../../structures/scan-cursor.ts';
+import { TableScan } from '../../structures/table-walk.ts';
+import { fieldTime } from '../../values/fields.ts';
+import { hasTimes } from '../../values/timed-root.ts';
 import { typeNames, typeOf } from '../../values/value.ts';
 
 const countDefault = 10;
+/** Records are collected before they are read, so that their cache misses overlap. */
+const recordsAtOnce = 32;
 const cursorMax = 2n ** 64n - 1n;
 
 const star = 0x2a;
@@ -111,6 +115,18 @@ export class ScanOptions {
     }
   }
 
+  /** Returns options that stay valid after the handler has returned; see (2). */
+  copy(): ScanOptions {
+    const copied = new ScanOptions();
+    copied.isNamesOnly = this.isNamesOnly;
+    copied.#type = this.#type;
+    copied.#hasPattern = this.#hasPattern;
+    if (this.#hasPattern)
+      copied.#pattern = new Uint8Array(this.#pattern.subarray(this.#start, this.#end));
+    copied.#end = copied.#pattern.length;
+    return copied;
+  }
+
   /** Returns true if the bytes pass the MATCH filter. */
   matches(bytes: Uint8Array, start: number, end: number): boolean {
     if (!this.#hasPattern) return true;
@@ -177,29 +193,124 @@ export function scanCursor({ args, engine, keyspace }: Context, index: number): 
  * Writes the next cursor and opens the result array. The caller must close the array by passing the
  * returned position to `closeArray`.
  */
-export function beginScanReply({ engine, keyspace, reply }: Context, next: number): number {
-  const cursor = clientCursor(next);
+export function beginScanReply(ctx: Context, next: number): number {
+  const { reply } = ctx;
   reply.array(2);
-  reply.bulkInteger(engine.mode.movesSessions ? taggedCursor(keyspace.hasher, cursor) : cursor);
+  reply.bulkInteger(shownCursor(ctx, next));
   return reply.deferArray();
+}
+
+function shownCursor({ engine, keyspace }: Context, next: number): number {
+  const cursor = clientCursor(next);
+  return engine.mode.movesSessions ? taggedCursor(keyspace.hasher, cursor) : cursor;
+}
+
+/** A scan of a hash table, whose reply is written before the next cursor is known. */
+class ScanCall {
+  options = scanOptions;
+  replied = 0;
+  readonly table: TableScan;
+  readonly #ctx: Context;
+  readonly #cursorMark: number;
+  readonly #arrayMark: number;
+
+  constructor(ctx: Context, cursor: number) {
+    this.#ctx = ctx;
+    this.table = new TableScan(cursor, scanOptions.count);
+    ctx.reply.array(2);
+    this.#cursorMark = ctx.reply.deferBulkInteger();
+    this.#arrayMark = ctx.reply.deferArray();
+  }
+
+  /** Ends a step. Returns true if it was the last one. */
+  endStep(reply: ReplyWriter): boolean {
+    if (!this.table.isDone) {
+      if (this.options === scanOptions) this.options = scanOptions.copy();
+      return false;
+    }
+    reply.closeArray(this.#arrayMark, this.replied);
+    reply.closeBulkInteger(this.#cursorMark, shownCursor(this.#ctx, this.table.cursor));
+    return true;
+  }
 }
 
 /** SCAN cursor [MATCH pattern] [COUNT count] [TYPE type] */
 export function scan(ctx: Context): void {
-  const { args, db, reply } = ctx;
+  const { args, db, keyspace } = ctx;
+  const { reads } = ctx.engine;
   const cursor = scanCursor(ctx, 1);
   scanOptions.parse(args, 2, 'type');
-  const found: number[] = [];
-  const next = db.scan(cursor, scanOptions.count, found);
-  const mark = beginScanReply(ctx, next);
-  let replied = 0;
-  for (const ref of found) if (scanned(ctx, ref)) replied++;
-  reply.closeArray(mark, replied);
+  const call = new ScanCall(ctx, cursor);
+  const expired: number[] = [];
+  const listing = new KeyListing<ReplyWriter>(keyspace, db, {
+    scan: call.table,
+    matches: (bytes, start, end) => call.options.matches(bytes, start, end),
+    list(reply, ref, key) {
+      // With the TYPE option, checking the key counts as a keyspace hit or miss.
+      if (call.options.hasType) keyspace.hits++;
+      if (!call.options.allows(typeOf(keyspace.arena, ref))) return;
+      reply.bulk(key.bytes, key.start, key.end);
+      call.replied++;
+    },
+    expired: (ref) => expired.push(ref),
+  });
+  const step = (reply: ReplyWriter, mayDelete: boolean): boolean => {
+    listing.step(reply, reads.stepElements);
+    if (call.options.hasType) keyspace.misses += expired.length;
+    if (expired.length > 0)
+      for (const ref of expired.splice(0)) if (mayDelete) keyspace.isLive(db, ref);
+    return call.endStep(reply);
+  };
+  if (!step(ctx.reply, true)) reads.continue([], step, listing);
 }
 
 /**
- * Writes the key of the scanned keyspace entry `ref` to the reply, unless the key has expired or is
- * filtered out. Returns true if the key was written.
+ * Replies to a scan of a collection that has a hash table. `writeValue` adds the value or score of
+ * an element.
+ */
+export function scanElements(
+  ctx: Context,
+  ref: number,
+  cursor: number,
+  writeValue?: (reply: ReplyWriter, record: number) => void,
+): void {
+  const { arena, hidesBefore, tables, values } = ctx.keyspace;
+  const { reads } = ctx.engine;
+  const root = values.tableOf(ref);
+  const isTimed = hasTimes(arena, ref);
+  const call = new ScanCall(ctx, cursor);
+  const write = (reply: ReplyWriter, record: number): void => {
+    const atMs = isTimed ? fieldTime(arena, record) : -1;
+    const bytes = arena.bytes(record);
+    const start = arena.base(record) + keyAt(arena, record);
+    const end = start + keyLength(arena, record);
+    if ((atMs >= 0 && atMs < hidesBefore) || !call.options.matches(bytes, start, end)) return;
+    reply.bulk(bytes, start, end);
+    call.replied++;
+    if (writeValue === undefined || call.options.isNamesOnly) return;
+    writeValue(reply, record);
+    call.replied++;
+  };
+  const step = (reply: ReplyWriter): boolean => {
+    const lengthMax = reply.length + stepBytes;
+    for (
+      let left = reads.stepElements;
+      left > 0 && reply.length < lengthMax && !call.table.isDone;
+    ) {
+      const found: number[] = [];
+      do call.table.step(tables, root, found);
+      while (!call.table.isDone && found.length < Math.min(left, recordsAtOnce));
+      for (const record of found) write(reply, record);
+      left -= found.length;
+    }
+    return call.endStep(reply);
+  };
+  if (!step(ctx.reply)) reads.continue([ref], step);
+}
+
+/**
+ * For CLUSTERSCAN. Writes the key of the scanned keyspace entry `ref` to the reply, unless the key
+ * has expired or is filtered out. Returns true if the key was written.
  */
 export function scanned(ctx: Context, ref: number): boolean {
   const { db, keyspace, reply } = ctx;

@@ -2,17 +2,20 @@
  * Hash commands. A missing key is treated as an empty hash, and the key is deleted when its last
  * field is removed. A command creates a hash only after all checks that could make it fail.
  */
+
 import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
+import { type LongReads, stepBytes } from '../../engine/scheduling/long-reads.ts';
 import { eventClasses } from '../../keyspace/events.ts';
+import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { headerBytes } from '../../structures/listpack.ts';
-import { scanTable } from '../../structures/table-walk.ts';
-import { fieldsOf, isListpack } from '../../values/timed-root.ts';
+import type { HashCursor } from '../../values/hash-cursor.ts';
+import { isListpack } from '../../values/timed-root.ts';
 import { encodingOf, encodings, rootOf, types } from '../../values/value.ts';
 import { liveFields } from '../element-arguments.ts';
 import { notifyFields } from '../element-events.ts';
 import { timeCommands } from '../element-times.ts';
-import { beginScanReply, scanCursor, scanOptions } from '../generic/scan.ts';
+import { beginScanReply, scanCursor, scanElements, scanOptions } from '../generic/scan.ts';
 import { replyElement } from '../reply-element.ts';
 import { replyEntries, replyFilled } from '../reply-elements.ts';
 import { hashKind, hashToFill, replyValue, setPairs } from './hash-fields.ts';
@@ -126,8 +129,6 @@ function hgetall(ctx: Context): void {
   }
   const { arena } = keyspace;
   const { hashes } = keyspace.values;
-  const { cursor } = hashes;
-  const { field, value } = cursor;
   const fields = hashes.visible(ref);
   reply.map(fields);
   if (encodingOf(arena, ref) === encodings.listpack) {
@@ -138,37 +139,57 @@ function hgetall(ctx: Context): void {
     replyFilled(reply, arena, rootOf(arena, ref), fields);
     return;
   }
+  replyParts(ctx, ref, 'both');
+}
+
+type Part = 'fields' | 'values' | 'both';
+
+function replyParts({ engine, keyspace, reply }: Context, ref: number, part: Part): void {
+  const { reads } = engine;
+  const cursor = reads.cursors.hash;
   cursor.begin(ref);
-  while (cursor.next()) {
-    reply.bulk(field.bytes, field.start, field.end);
-    reply.bulk(value.bytes, value.start, value.end);
+  // The names of a small hash may be shared with other keys, which the read does not hold.
+  if (isListpack(keyspace.arena, ref)) while (!writeParts(reply, cursor, part, reads.stepElements));
+  else if (!writeParts(reply, cursor, part, reads.stepElements)) continueParts(reads, ref, part);
+}
+
+function continueParts(reads: LongReads, ref: number, part: Part): void {
+  const cursor = reads.cursors.hash;
+  reads.continue([ref], (reply) => writeParts(reply, cursor, part, reads.stepElements));
+}
+
+/** Returns true at the end of the hash. */
+function writeParts(reply: ReplyWriter, cursor: HashCursor, part: Part, most: number): boolean {
+  const { field, value } = cursor;
+  const lengthMax = reply.length + stepBytes;
+  for (let left = most; left > 0 && reply.length < lengthMax; left--) {
+    if (!cursor.next()) return true;
+    if (part !== 'values') reply.bulk(field.bytes, field.start, field.end);
+    if (part !== 'fields') reply.bulk(value.bytes, value.start, value.end);
   }
+  return false;
 }
 
 /** HKEYS key */
 function hkeys(ctx: Context): void {
-  replyHalf(ctx, true);
+  replyHalf(ctx, 'fields');
 }
 
 /** HVALS key */
 function hvals(ctx: Context): void {
-  replyHalf(ctx, false);
+  replyHalf(ctx, 'values');
 }
 
 /** Replies with all fields or all values. */
-function replyHalf(ctx: Context, isFields: boolean): void {
+function replyHalf(ctx: Context, part: Part): void {
   const { keyspace, reply } = ctx;
   const ref = ctx.readType(1, types.hash);
   if (ref === 0) {
     reply.array(0);
     return;
   }
-  const { hashes } = keyspace.values;
-  const { cursor } = hashes;
-  const element = isFields ? cursor.field : cursor.value;
-  reply.array(hashes.visible(ref));
-  cursor.begin(ref);
-  while (cursor.next()) replyElement(reply, element);
+  reply.array(keyspace.values.hashes.visible(ref));
+  replyParts(ctx, ref, part);
 }
 
 /** HSCAN key cursor [MATCH pattern] [COUNT count] [NOVALUES] */
@@ -196,20 +217,11 @@ function scanAll(ctx: Context, ref: number): void {
 }
 
 function scanStep(ctx: Context, ref: number, from: number): void {
-  const { keyspace, reply } = ctx;
-  const { hashes } = keyspace.values;
-  const { cursor } = hashes;
-  const found: number[] = [];
-  const root = fieldsOf(keyspace.arena, ref);
-  const next = scanTable(keyspace.tables, root, from, scanOptions.count, found);
-  const mark = beginScanReply(ctx, next);
-  let replied = 0;
-  for (const record of found) {
-    if (hashes.isHidden(record)) continue;
+  const cursor = ctx.engine.reads.cursors.hash;
+  scanElements(ctx, ref, from, (reply, record) => {
     cursor.atRecord(record);
-    replied += scanned(ctx);
-  }
-  reply.closeArray(mark, replied);
+    replyElement(reply, cursor.value);
+  });
 }
 
 /**

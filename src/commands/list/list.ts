@@ -19,7 +19,7 @@ import { addList, lengthened, shortened, touched } from './list-changes.ts';
 import { lmove, lmovem, rpoplpush } from './list-move.ts';
 import { lmpop, lpop, lpopBatch, rpop, rpopBatch } from './list-pop.ts';
 import { lpos } from './list-position.ts';
-import { replyRange } from './list-range.ts';
+import { readRange } from './list-range.ts';
 import { listRows } from './rows.ts';
 
 const element = new Element();
@@ -209,7 +209,7 @@ function lrange(ctx: Context): void {
   const first = Math.max(start < 0 ? length + start : start, 0);
   const last = Math.min(stop < 0 ? length + stop : stop, length - 1);
   if (first > last) reply.array(0);
-  else replyRange(ctx, ref, first, last - first + 1, true);
+  else readRange(ctx, ref, first, last - first + 1);
 }
 
 /** LTRIM key start stop */

@@ -3,6 +3,7 @@
  * temporary set first, because the destination may be one of the sources. The temporary set starts
  * as an intset and changes its encoding as it grows, like any other set.
  */
+
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
@@ -11,7 +12,12 @@ import { encodingOf, encodings, rootOf, types } from '../../values/value.ts';
 import { replyElement } from '../reply-element.ts';
 import { carryTimes, propagateTimes } from './carried-times.ts';
 import { temporarySet } from './new-set.ts';
+import { replyOperation } from './set-reads.ts';
 import { liveSet } from './set-times.ts';
+
+const fewSetsMax = 8;
+/** A smaller result may be an intset, whose members Redis returns in ascending order. */
+const smallMembersMax = 512;
 
 /**
  * Returns the records (keyspace entries) of the sets at arguments [from, to), with 0 for each
@@ -26,8 +32,8 @@ export function setsAt(ctx: Context, from: number, to: number): number[] {
 /** SUNION key [key ...] */
 export function sunion(ctx: Context): void {
   const refs = setsAt(ctx, 1, ctx.args.count).filter((ref) => ref !== 0);
-  if (refs.length === 1 && !mayRepeat(ctx, refs[0])) {
-    replySet(ctx, refs[0]);
+  if ((refs.length === 1 && !mayRepeat(ctx, refs[0])) || areFewAndLarge(ctx, refs)) {
+    replyOperation(ctx, 'union', bySize(ctx, refs));
     return;
   }
   const result = unionOf(ctx, refs);
@@ -46,8 +52,11 @@ export function sdiff(ctx: Context): void {
   const [first, ...others] = setsAt(ctx, 1, ctx.args.count);
   if (first === 0 || others.includes(first)) {
     ctx.reply.set(0);
-  } else if (!mayRepeat(ctx, first) && isWorthAsking(ctx, first, others)) {
-    replyDifference(ctx, first, others);
+  } else if (
+    !mayRepeat(ctx, first) &&
+    (isWorthAsking(ctx, first, others) || areFewAndLarge(ctx, [first, ...others]))
+  ) {
+    replyOperation(ctx, 'difference', [first, ...bySize(ctx, others)]);
   } else {
     const result = differenceOf(ctx, first, others);
     replySet(ctx, result);
@@ -68,6 +77,10 @@ export function sunioncard(ctx: Context): void {
   const { cursor } = sets;
   const { end, limit } = readCardOptions(ctx, true);
   const refs = bySize(ctx, setsAt(ctx, 2, end));
+  if (areFewAndLarge(ctx, refs)) {
+    replyOperation(ctx, 'union', refs, limit);
+    return;
+  }
   const seen = temporarySet(keyspace, encodings.table);
   const expected = Math.min(limit, unionRecords(refs.map((ref) => sets.count(ref))));
   keyspace.tables.reserve(rootOf(keyspace.arena, seen), expected);
@@ -82,16 +95,18 @@ export function sunioncard(ctx: Context): void {
 
 /** SDIFFCARD numkeys key [key ...] [LIMIT limit] */
 export function sdiffcard(ctx: Context): void {
-  const { cursor } = ctx.keyspace.values.sets;
   const { end, limit } = readCardOptions(ctx, false);
   const [first, ...others] = setsAt(ctx, 2, end);
-  let count = 0;
-  if (first !== 0 && !others.includes(first)) {
-    const asked = bySize(ctx, others);
-    cursor.begin(first);
-    while (count < limit && cursor.next()) if (!isInAny(ctx, asked)) count++;
-  }
-  ctx.reply.integer(count);
+  if (first === 0 || others.includes(first)) ctx.reply.integer(0);
+  else replyOperation(ctx, 'difference', [first, ...bySize(ctx, others)], limit);
+}
+
+/** Returns true if lookups in all the sets cost less than a temporary set. */
+function areFewAndLarge({ keyspace }: Context, refs: readonly number[]): boolean {
+  const isTable = (ref: number): boolean => encodingOf(keyspace.arena, ref) === encodings.table;
+  const isLarge = (ref: number): boolean =>
+    ref !== 0 && isTable(ref) && keyspace.values.sets.count(ref) > smallMembersMax;
+  return refs.length <= fewSetsMax && refs.some(isLarge);
 }
 
 /** Parses `numkeys key [key ...] [LIMIT limit]`. The keys are the arguments [2, end). */
@@ -201,21 +216,6 @@ function isWorthAsking({ keyspace }: Context, first: number, others: readonly nu
     removed += sets.count(ref);
   }
   return Math.floor(asked / 2) <= removed;
-}
-
-function replyDifference(ctx: Context, first: number, others: readonly number[]): void {
-  const { keyspace, reply } = ctx;
-  const { cursor } = keyspace.values.sets;
-  const asked = bySize(ctx, others);
-  const mark = reply.deferArray();
-  let replied = 0;
-  cursor.begin(first);
-  while (cursor.next()) {
-    if (isInAny(ctx, asked)) continue;
-    replyElement(reply, cursor.member);
-    replied++;
-  }
-  reply.closeSet(mark, replied);
 }
 
 /**

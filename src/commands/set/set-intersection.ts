@@ -2,39 +2,23 @@
  * SINTER, SINTERCARD and SINTERSTORE. Each member of the smallest set is looked up in all the other
  * sets.
  */
+
 import { isInt64 } from '../../base/number.ts';
 import type { Context } from '../../engine/context.ts';
 import { type Encoding, encodingOf, encodings } from '../../values/value.ts';
-import { replyElement } from '../reply-element.ts';
 import { temporarySet } from './new-set.ts';
 import { deleteDestination, readCardOptions, setsAt, storeSet } from './set-algebra.ts';
+import { replyOperation } from './set-reads.ts';
 
 /** SINTER key [key ...] */
 export function sinter(ctx: Context): void {
-  const { keyspace, reply } = ctx;
-  const { cursor } = keyspace.values.sets;
-  const refs = sourcesAt(ctx, 1, ctx.args.count);
-  const mark = reply.deferArray();
-  let replied = 0;
-  if (refs.length > 0) cursor.begin(refs[0]);
-  while (refs.length > 0 && nextCommon(ctx, refs)) {
-    replyElement(reply, cursor.member);
-    replied++;
-  }
-  reply.closeSet(mark, replied);
+  replyOperation(ctx, 'intersection', sourcesAt(ctx, 1, ctx.args.count));
 }
 
 /** SINTERCARD numkeys key [key ...] [LIMIT limit] */
 export function sintercard(ctx: Context): void {
-  const { keyspace, reply } = ctx;
   const { end, limit } = readCardOptions(ctx, false);
-  const refs = sourcesAt(ctx, 2, end);
-  let count = 0;
-  if (refs.length > 0) {
-    keyspace.values.sets.cursor.begin(refs[0]);
-    while (count < limit && nextCommon(ctx, refs)) count++;
-  }
-  reply.integer(count);
+  replyOperation(ctx, 'intersection', sourcesAt(ctx, 2, end), limit);
 }
 
 /** SINTERSTORE destination key [key ...] */

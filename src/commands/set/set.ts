@@ -3,18 +3,18 @@
  * is added, and deleted when its last member is removed. Operations on several sets are in
  * set-algebra.ts and set-intersection.ts.
  */
+
 import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import { headerBytes } from '../../structures/listpack.ts';
-import { scanTable } from '../../structures/table-walk.ts';
 import { noTime } from '../../values/hash.ts';
-import { fieldsOf, hasTimes } from '../../values/timed-root.ts';
+import { hasTimes } from '../../values/timed-root.ts';
 import { encodingOf, encodings, rootOf, typeOf, types } from '../../values/value.ts';
 import { liveFields } from '../element-arguments.ts';
 import { timeCommands } from '../element-times.ts';
-import { beginScanReply, scanCursor, scanOptions } from '../generic/scan.ts';
+import { beginScanReply, scanCursor, scanElements, scanOptions } from '../generic/scan.ts';
 import { replyElement } from '../reply-element.ts';
 import { replyEntries } from '../reply-elements.ts';
 import { reserveTable } from '../reserved-table.ts';
@@ -24,6 +24,7 @@ import { setRows } from './rows.ts';
 import { sdiff, sdiffcard, sdiffstore, sunion, sunioncard, sunionstore } from './set-algebra.ts';
 import { sinter, sintercard, sinterstore } from './set-intersection.ts';
 import { spop, srandmember } from './set-random.ts';
+import { replyMembers } from './set-reads.ts';
 import { saddex, setKind } from './set-times.ts';
 
 // Writing.
@@ -157,15 +158,13 @@ function smembers(ctx: Context): void {
   }
   const { arena } = keyspace;
   const { sets } = keyspace.values;
-  const { cursor } = sets;
   const members = sets.visible(ref);
   reply.set(members);
   if (encodingOf(arena, ref) === encodings.listpack) {
     replyEntries(reply, arena, rootOf(arena, ref), headerBytes, members);
     return;
   }
-  cursor.begin(ref);
-  while (cursor.next()) replyElement(reply, cursor.member);
+  replyMembers(ctx, ref);
 }
 
 /** SSCAN key cursor [MATCH pattern] [COUNT count] */
@@ -180,7 +179,7 @@ function sscan(ctx: Context): void {
   scanOptions.parse(args, 3, 'match');
   const encoding = encodingOf(keyspace.arena, ref);
   if (encoding === encodings.intset || encoding === encodings.listpack) scanAll(ctx, ref);
-  else scanStep(ctx, ref, cursor);
+  else scanElements(ctx, ref, cursor);
 }
 
 function scanAll(ctx: Context, ref: number): void {
@@ -190,22 +189,6 @@ function scanAll(ctx: Context, ref: number): void {
   let replied = 0;
   cursor.begin(ref);
   while (cursor.next()) if (scanned(ctx)) replied++;
-  reply.closeArray(mark, replied);
-}
-
-function scanStep(ctx: Context, ref: number, from: number): void {
-  const { keyspace, reply } = ctx;
-  const { cursor, timed } = keyspace.values.sets;
-  const found: number[] = [];
-  const root = fieldsOf(keyspace.arena, ref);
-  const next = scanTable(keyspace.tables, root, from, scanOptions.count, found);
-  const mark = beginScanReply(ctx, next);
-  let replied = 0;
-  for (const record of found) {
-    if (timed.isHidden(record)) continue;
-    cursor.atRecord(record);
-    if (scanned(ctx)) replied++;
-  }
   reply.closeArray(mark, replied);
 }
 

@@ -14,7 +14,7 @@ import { fail, replyErrors } from '../../engine/reply-error.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { unionRecords } from '../../structures/table.ts';
 import { propagateValue } from '../propagate-value.ts';
-import { beginMembers, replyLarge, store } from './sorted-set-changes.ts';
+import { beginMembers, store, writeLarge } from './sorted-set-changes.ts';
 import { type Source, sourceAt, Walk } from './sorted-set-sources.ts';
 
 type Operation = 'union' | 'inter' | 'diff';
@@ -85,7 +85,9 @@ function replyResult(ctx: Context, operation: Operation): void {
   const members = values.zsets.length(ref);
   beginMembers(reply, members, request.withScores);
   cursor.enter(ref, 0);
-  replyLarge(ctx, members, { isReverse: false, withScores: request.withScores });
+  const form = { isReverse: false, withScores: request.withScores };
+  for (let left = members; left > 0; )
+    left -= writeLarge(reply, keyspace.arena, cursor, left, form);
   keyspace.free(ref, keyspace.settings.lazyServerDel);
 }
 

@@ -1,5 +1,7 @@
 /** Helpers shared by the sorted set commands, for replying, storing and deleting. */
+
 import type { Context } from '../../engine/context.ts';
+import { stepBytes } from '../../engine/scheduling/long-reads.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
@@ -25,21 +27,27 @@ export function replyMember(reply: ReplyWriter, cursor: ZsetCursor, withScore: b
   if (withScore) reply.double(cursor.score());
 }
 
-/** Writes members of the large sorted set that the cursor has entered, one leaf at a time. */
-export function replyLarge(
-  { keyspace, reply }: Context,
-  members: number,
+/**
+ * Writes up to `most` members of the large sorted set that the cursor has entered, one leaf at a
+ * time. Returns their number, which is lower if they are long.
+ */
+export function writeLarge(
+  reply: ReplyWriter,
+  arena: Arena,
+  cursor: ZsetCursor,
+  most: number,
   { isReverse, withScores }: { readonly isReverse: boolean; readonly withScores: boolean },
-): void {
-  const { arena } = keyspace;
-  const { cursor } = keyspace.values.zsets;
+): number {
   const { records, scores } = cursor;
-  for (let left = members; left > 0; ) {
-    const taken = cursor.take(left, !isReverse);
+  const lengthMax = reply.length + stepBytes;
+  let written = 0;
+  while (written < most && reply.length < lengthMax) {
+    const taken = cursor.take(most - written, !isReverse);
     if (withScores) replyScored(reply, arena, records, scores, taken);
     else replyKeys(reply, arena, records, taken);
-    left -= taken;
+    written += taken;
   }
+  return written;
 }
 
 /**

@@ -11,7 +11,7 @@ import { encodingOf, encodings, types } from '../../values/value.ts';
 import type { Zsets } from '../../values/zset/zset.ts';
 import { propagateValue } from '../propagate-value.ts';
 import { lexRange, readLexRange, readScoreRange, scoreRange } from './sorted-set-arguments.ts';
-import { beginMembers, replyLarge, replyMember, store } from './sorted-set-changes.ts';
+import { beginMembers, replyMember, store, writeLarge } from './sorted-set-changes.ts';
 
 type RangeKind = 'rank' | 'score' | 'lex';
 
@@ -76,8 +76,16 @@ function replyRange(
   const members = zsets.end - zsets.first;
   beginMembers(reply, members, withScores);
   if (members > 0 && encodingOf(keyspace.arena, ref) !== encodings.listpack) {
-    cursor.enter(ref, query.isReverse ? zsets.end - 1 : zsets.first);
-    replyLarge(ctx, members, query);
+    const { cursors, stepElements } = ctx.engine.reads;
+    cursors.zset.enter(ref, query.isReverse ? zsets.end - 1 : zsets.first);
+    const written = writeLarge(
+      reply,
+      keyspace.arena,
+      cursors.zset,
+      Math.min(members, stepElements),
+      query,
+    );
+    if (written < members) continueRange(ctx, ref, members - written);
     return;
   }
   if (query.isReverse) {
@@ -93,6 +101,20 @@ function replyRange(
       if (--left > 0) cursor.next();
     }
   }
+}
+
+function continueRange(
+  { engine: { reads }, keyspace }: Context,
+  ref: number,
+  members: number,
+): void {
+  const cursor = reads.cursors.zset;
+  const form = { ...query };
+  let left = members;
+  reads.continue([ref], (reply) => {
+    left -= writeLarge(reply, keyspace.arena, cursor, Math.min(left, reads.stepElements), form);
+    return left === 0;
+  });
 }
 
 /** ZRANGESTORE dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count] */

@@ -3,11 +3,9 @@ import { doubleBytesMax, writeGeneral } from '../../base/number.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { Element } from '../../structures/element.ts';
-import { keyAt, keyLength } from '../../structures/record.ts';
-import { scanTable } from '../../structures/table-walk.ts';
 import { encodingOf, encodings, types } from '../../values/value.ts';
 import { memberScore } from '../../values/zset/zset-member.ts';
-import { beginScanReply, scanCursor, scanOptions } from '../generic/scan.ts';
+import { beginScanReply, scanCursor, scanElements, scanOptions } from '../generic/scan.ts';
 import { beginMembers, replyMember } from './sorted-set-changes.ts';
 
 /**
@@ -156,22 +154,8 @@ function replySmall(ctx: Context, ref: number): void {
 
 /** Replies with one ZSCAN iteration over the hash table of a large sorted set. */
 function replyStep(ctx: Context, ref: number, cursor: number): void {
-  const { keyspace, reply } = ctx;
-  const { arena, tables, values } = keyspace;
-  const found: number[] = [];
-  const next = scanTable(tables, values.zsets.tableOf(ref), cursor, scanOptions.count, found);
-  const mark = beginScanReply(ctx, next);
-  let replied = 0;
-  for (const record of found) {
-    const bytes = arena.bytes(record);
-    const start = arena.base(record) + keyAt(arena, record);
-    const end = start + keyLength(arena, record);
-    if (!scanOptions.matches(bytes, start, end)) continue;
-    reply.bulk(bytes, start, end);
-    replied++;
-    if (scanOptions.isNamesOnly) continue;
+  const { arena } = ctx.keyspace;
+  scanElements(ctx, ref, cursor, (reply, record) => {
     reply.bulk(scoreText, 0, writeGeneral(memberScore(arena, record), scoreText, 0));
-    replied++;
-  }
-  reply.closeArray(mark, replied);
+  });
 }

@@ -8,12 +8,16 @@
  *     group's last ID and `entries-read` counter.
  * (3) MAXCOUNT and MAXSIZE limit the whole reply. The entry that reaches MAXSIZE is the last one.
  */
+
 import type { Args, KeptRequest } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
 import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
+import type { Arena } from '../../memory/arena.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
+import { Element } from '../../structures/element.ts';
 import { Id } from '../../structures/id.ts';
+import { readKey } from '../../structures/record.ts';
 import { greatestId } from '../../values/stream/stream-cursor.ts';
 import { consumerWords, groupWords } from '../../values/stream/stream-groups.ts';
 import { streamIdText } from '../../values/stream/stream-id.ts';
@@ -22,7 +26,7 @@ import { rootOf, types } from '../../values/value.ts';
 import { countArgument, idArgument, isMarkAt } from './stream-arguments.ts';
 import { createConsumer, findConsumer, shown } from './stream-consumer.ts';
 import { deliver, delivery, findClaimable } from './stream-delivery.ts';
-import { type EntryLimit, isLong, replyEntries } from './stream-reply.ts';
+import { EntriesReply, type EntryLimit, isLong } from './stream-reply.ts';
 
 const int64Limit = 2 ** 63;
 
@@ -48,13 +52,11 @@ const settings = {
   claimableMs: 0,
 };
 
-/** What remains of the limits for the stream that is being served. */
-const limit: EntryLimit = { count: 0, replyLength: 0 };
-
 /** For each stream, the ID after which to read. `>` is stored as the maximum ID. */
 const ids: Id[] = [];
 const start = new Id();
 const last = new Id();
+const keyName = new Element();
 
 /**
  * XREAD [COUNT count] [MAXCOUNT count] [MAXSIZE bytes] [BLOCK milliseconds]
@@ -63,7 +65,85 @@ const last = new Id();
 export function xread(ctx: Context): void {
   readOptions(ctx, false);
   readIds(ctx, false);
-  serveOrWait(ctx, false);
+  const refs: number[] = [];
+  const starts: Id[] = [];
+  for (let i = 0; i < settings.keys; i++) {
+    const ref = ctx.read(settings.keysAt + i);
+    if (ref === 0 || !hasAfter(ctx, ref, ids[i])) continue;
+    const first = new Id().copy(ids[i]);
+    first.increment();
+    refs.push(ref);
+    starts.push(first);
+  }
+  if (refs.length > 0) replyStreams(ctx, refs, starts);
+  else wait(ctx, false);
+}
+
+/** Replies with the entries of each stream from its start. */
+function replyStreams(ctx: Context, refs: readonly number[], starts: readonly Id[]): void {
+  const { arena } = ctx.keyspace;
+  const { reads } = ctx.engine;
+  const cursor = reads.cursors.stream;
+  const streams = new StreamsReply(ctx.reply);
+  let entries: EntriesReply | undefined;
+  const step = (reply: ReplyWriter): boolean => {
+    for (
+      let left = reads.stepElements;
+      entries !== undefined || (streams.served < refs.length && !streams.isSpent(reply));
+    ) {
+      if (entries === undefined) {
+        const ref = refs[streams.served];
+        cursor.begin(rootOf(arena, ref), starts[streams.served], greatestId, true);
+        streams.beginStream(reply, arena, ref);
+        entries = new EntriesReply(reply, cursor, streams.limit);
+      }
+      if (!entries.step(reply, left)) return false;
+      left -= entries.replied;
+      streams.endStream(entries.replied);
+      entries = undefined;
+    }
+    streams.end(reply);
+    return true;
+  };
+  if (!step(ctx.reply)) reads.continue(refs, step);
+}
+
+/** The outer array or map of a reply, with the limits of (3). */
+class StreamsReply {
+  served = 0;
+  /** What remains of the limits for the next stream. */
+  readonly limit: EntryLimit;
+  /** What remains of MAXCOUNT, or a negative number. */
+  #entriesLeft = settings.totalCount || -1;
+  #hasEntries = false;
+  #mark = 0;
+
+  constructor({ length }: ReplyWriter) {
+    const { count, totalBytes, totalCount } = settings;
+    this.limit = { count: count || totalCount, replyLength: totalBytes && length + totalBytes };
+  }
+
+  isSpent(reply: ReplyWriter): boolean {
+    return this.#hasEntries && (this.#entriesLeft === 0 || isLong(reply, this.limit));
+  }
+
+  beginStream(reply: ReplyWriter, arena: Arena, ref: number): void {
+    if (this.served++ === 0) this.#mark = reply.deferArray();
+    if (reply.resp === 2) reply.array(2);
+    readKey(arena, ref, keyName);
+    reply.bulk(keyName.bytes, keyName.start, keyName.end);
+  }
+
+  endStream(entries: number): void {
+    this.#hasEntries ||= entries > 0;
+    this.#entriesLeft -= entries;
+    if (this.#entriesLeft > 0) this.limit.count = Math.min(this.limit.count, this.#entriesLeft);
+  }
+
+  end(reply: ReplyWriter): void {
+    if (reply.resp === 3) reply.closeMap(this.#mark, this.served);
+    else reply.closeArray(this.#mark, this.served);
+  }
 }
 
 /**
@@ -73,7 +153,7 @@ export function xread(ctx: Context): void {
 export function xreadgroup(ctx: Context): void {
   readOptions(ctx, true);
   readIds(ctx, true);
-  serveOrWait(ctx, true);
+  serveGroup(ctx);
   ctx.propagateNothing();
 }
 
@@ -206,32 +286,19 @@ function groupOf({ args, keyspace }: Context, ref: number): number {
   return groups.find(root, args.bytes, args.start(groupAt), args.end(groupAt));
 }
 
-function serveOrWait(ctx: Context, isGroup: boolean): void {
-  const { reply } = ctx;
-  const { count, keys, keysAt, timeoutMs, totalBytes, totalCount } = settings;
-  let served = 0;
-  let entries = 0;
-  let mark = 0;
-  limit.replyLength = totalBytes === 0 ? 0 : reply.length + totalBytes;
-  for (let i = 0; i < keys && !isSpent(reply, entries); i++) {
-    const left = totalCount - entries;
-    limit.count = totalCount > 0 && (count === 0 || left < count) ? left : count;
-    const ref = ctx.read(keysAt + i);
-    if (ref === 0) continue;
-    const isThere = isGroup ? beginGroup(ctx, i, ref) : hasAfter(ctx, ref, ids[i]);
-    if (!isThere) continue;
-    if (served++ === 0) mark = reply.deferArray();
-    entries += serve(ctx, i, ref, isGroup);
+function serveGroup(ctx: Context): void {
+  const { keyspace, reply } = ctx;
+  const streams = new StreamsReply(reply);
+  for (let i = 0; i < settings.keys && !streams.isSpent(reply); i++) {
+    const ref = ctx.read(settings.keysAt + i);
+    if (ref === 0 || !beginGroup(ctx, i, ref, streams.limit)) continue;
+    streams.beginStream(reply, keyspace.arena, ref);
+    start.copy(ids[i]).increment();
+    ctx.dirty(1);
+    streams.endStream(deliver(ctx, ref, start, streams.limit));
   }
-  if (served > 0 && reply.resp === 3) reply.closeMap(mark, served);
-  else if (served > 0) reply.closeArray(mark, served);
-  else if (timeoutMs < 0) reply.nullArray();
-  else wait(ctx, isGroup);
-}
-
-/** Returns true if a reply with this many entries has reached MAXCOUNT or MAXSIZE. */
-function isSpent(reply: ReplyWriter, entries: number): boolean {
-  return entries > 0 && (entries === settings.totalCount || isLong(reply, limit));
+  if (streams.served > 0) streams.end(reply);
+  else wait(ctx, true);
 }
 
 /** Returns true if the stream has an entry after this ID. */
@@ -239,25 +306,14 @@ function hasAfter({ keyspace }: Context, ref: number, id: Id): boolean {
   return keyspace.values.streams.edge(ref, false, last) && last.compare(id) > 0;
 }
 
-/** Writes one stream's key and entries. Returns the number of entries. */
-function serve(ctx: Context, i: number, ref: number, isGroup: boolean): number {
-  const { args, keyspace, reply } = ctx;
-  const key = settings.keysAt + i;
-  if (reply.resp === 2) reply.array(2);
-  reply.bulk(args.bytes, args.start(key), args.end(key));
-  start.copy(ids[i]).increment();
-  if (isGroup) {
-    ctx.dirty(1);
-    return deliver(ctx, ref, start, limit);
-  }
-  const { cursor } = keyspace.values.streams;
-  cursor.begin(rootOf(keyspace.arena, ref), start, greatestId, true);
-  return replyEntries(reply, cursor, limit);
-}
-
+/** Blocks the command, or replies that there are no entries. */
 function wait(ctx: Context, isGroup: boolean): void {
   const { args } = ctx;
   const { keys, keysAt, timeoutMs } = settings;
+  if (timeoutMs < 0) {
+    ctx.reply.nullArray();
+    return;
+  }
   const options = {
     type: types.stream,
     firstKey: keysAt,
@@ -285,7 +341,7 @@ function withLastIds(args: Args): KeptRequest {
  * Prepares `delivery` for the `i`th stream, creating the consumer if needed. Returns true if the
  * reply should include this stream.
  */
-function beginGroup(ctx: Context, i: number, ref: number): boolean {
+function beginGroup(ctx: Context, i: number, ref: number, limit: EntryLimit): boolean {
   const { keyspace, nowMs } = ctx;
   const { groups } = keyspace.values.streams;
   const group = groupOf(ctx, ref);
@@ -305,11 +361,11 @@ function beginGroup(ctx: Context, i: number, ref: number): boolean {
   if (delivery.isHistory) return true;
   idAt(keyspace.arena, group, groupWords.lastId, ids[i]);
   delivery.hasNew = hasAfter(ctx, ref, ids[i]);
-  return hasClaimable(ctx, ref, group) || delivery.hasNew;
+  return hasClaimable(ctx, ref, group, limit) || delivery.hasNew;
 }
 
 /** Finds the entries for CLAIM. Returns true if there are any. */
-function hasClaimable(ctx: Context, ref: number, group: number): boolean {
+function hasClaimable(ctx: Context, ref: number, group: number, limit: EntryLimit): boolean {
   if (settings.claimMs < 0) return false;
   const wanted = { count: limit.count, idleMs: settings.claimMs };
   const { ids: claimed, nextMs } = findClaimable(ctx, ref, group, wanted);

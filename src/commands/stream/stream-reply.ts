@@ -1,6 +1,8 @@
 /** Writes stream IDs and entries to a reply. */
+
 import { indexOfByte } from '../../base/bytes.ts';
 import { writeInteger } from '../../base/number.ts';
+import { stepBytes } from '../../engine/scheduling/long-reads.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import type { Id } from '../../structures/id.ts';
 import type { StreamCursor } from '../../values/stream/stream-cursor.ts';
@@ -61,14 +63,36 @@ export function hasRoom(reply: ReplyWriter, limit: EntryLimit, replied: number):
   return replied === 0 || (replied !== limit.count && !isLong(reply, limit));
 }
 
-/** Writes the entries from a positioned cursor, and returns their number. */
-export function replyEntries(reply: ReplyWriter, cursor: StreamCursor, limit: EntryLimit): number {
-  const mark = reply.deferArray();
-  let replied = 0;
-  while (hasRoom(reply, limit, replied) && !reply.isOverflown && cursor.next()) {
-    replyEntry(reply, cursor);
-    replied++;
+/** Writes the entries from a positioned cursor as an array, in steps. */
+export class EntriesReply {
+  replied = 0;
+  readonly #cursor: StreamCursor;
+  readonly #limit: EntryLimit;
+  readonly #mark: number;
+
+  constructor(reply: ReplyWriter, cursor: StreamCursor, limit: EntryLimit) {
+    this.#cursor = cursor;
+    this.#limit = limit;
+    this.#mark = reply.deferArray();
   }
-  reply.closeArray(mark, replied);
-  return replied;
+
+  /** Writes about `most` fields. Returns true at the end. */
+  step(reply: ReplyWriter, most: number): boolean {
+    const cursor = this.#cursor;
+    const lengthMax = reply.length + stepBytes;
+    for (let left = most; hasRoom(reply, this.#limit, this.replied) && !reply.isOverflown; ) {
+      if (left <= 0 || reply.length >= lengthMax) return false;
+      if (!cursor.next()) break;
+      left -= cursor.pairs;
+      replyEntry(reply, cursor);
+      this.replied++;
+    }
+    reply.closeArray(this.#mark, this.replied);
+    return true;
+  }
+}
+
+export function replyEntries(reply: ReplyWriter, cursor: StreamCursor, limit: EntryLimit): void {
+  const entries = new EntriesReply(reply, cursor, limit);
+  while (!entries.step(reply, Number.POSITIVE_INFINITY));
 }

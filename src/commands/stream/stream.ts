@@ -31,7 +31,7 @@ import { isKnown, messageOf, remember, xcfgset, xidmprecord } from './stream-pro
 import { xread, xreadgroup } from './stream-read.ts';
 import { trimWith, xackdel, xdelex } from './stream-references.ts';
 import { xnack } from './stream-release.ts';
-import { replyEntries, replyId } from './stream-reply.ts';
+import { EntriesReply, replyId } from './stream-reply.ts';
 
 /** The maximum size of one entry. */
 const entryBytesMax = 2 ** 30;
@@ -309,9 +309,12 @@ function range(ctx: Context, isForward: boolean): void {
     reply.nullArray();
     return;
   }
-  const { cursor } = keyspace.values.streams;
+  const { reads } = ctx.engine;
+  const cursor = reads.cursors.stream;
   cursor.begin(rootOf(keyspace.arena, ref), interval.start, interval.end, isForward);
-  replyEntries(reply, cursor, { count: Math.max(count, 0), replyLength: 0 });
+  const entries = new EntriesReply(reply, cursor, { count: Math.max(count, 0), replyLength: 0 });
+  if (entries.step(reply, reads.stepElements)) return;
+  reads.continue([ref], (output) => entries.step(output, reads.stepElements));
 }
 
 const handlers = {

@@ -6,7 +6,7 @@
  * Some gates are enabled server-wide and others per session. In both cases, one bit of a mask
  * enables a gate. Only the gates that are enabled and apply to the command are evaluated.
  */
-import {freeingGate, turnGate} from './scheduling.ts';
+
 import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import type { Session } from '../session.ts';
@@ -27,6 +27,7 @@ import {
 import type { Gate } from './gate.ts';
 import { memoryGate, memoryQueueGate, snapshotGate } from './memory.ts';
 import { type RaftHooks, raftGate, sentinelPortGate, sharedSettingGate } from './raft.ts';
+import { freeingGate, readingGate, turnGate } from './scheduling.ts';
 import {
   movingGate,
   noMultiGate,
@@ -62,6 +63,7 @@ const rows = {
   pause: pauseGate,
   moving: movingGate,
   snapshot: snapshotGate,
+  reading: readingGate,
   turn: turnGate,
   sharedSetting: sharedSettingGate,
   queue: queueGate,

@@ -1,9 +1,10 @@
 /** Gates (checks that run before a command) that enforce `maxmemory` and the memory limit. */
-import {mayPostpone} from '../scheduling/parking.ts';
+
 import { type Command, commandFlags } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import { findKeys, KeyPositions, keyFlags } from '../registry/key-specs.ts';
 import { replyErrors } from '../reply-error.ts';
+import { mayPostpone } from '../scheduling/parking.ts';
 import type { Session } from '../session.ts';
 import { flagsOf, flagsWithin, type Gate, isExec, kept } from './gate.ts';
 

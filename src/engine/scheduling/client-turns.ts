@@ -8,11 +8,12 @@
  * (1) The parked client that has used the least time runs first (start-time fair queueing). A cheap
  *     call of a costly command therefore waits only briefly, and no client starves.
  */
-import {takesTurns} from './parking.ts';
+
 import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import { executeAgain } from '../execute.ts';
 import type { Session } from '../session.ts';
+import { takesTurns } from './parking.ts';
 
 /** Counting shorter commands would cost more than it gains. */
 const countedUsMin = 20;
@@ -109,7 +110,7 @@ export class ClientTurns {
     this.#costly.delete(command.command);
     engine.time.pass(engine.stopwatch.beginSingle());
     this.#admitted = session;
-    executeAgain(engine, session, command, parking?.hasStarted === true);
+    executeAgain(engine, session, command, parking?.started !== undefined);
     this.#admitted = undefined;
     if (engine.blocking.hasReady && engine.gates.busy === undefined) engine.blocking.serve();
   }

@@ -21,7 +21,7 @@ export function isClient({ isClosing, isPaced, isPrimary, isReplica, user }: Ses
 export function mayPostpone(engine: Engine, session: Session, command: Command): boolean {
   if (session.transaction !== undefined && command.name !== 'exec') return false;
   // A command that was blocked would lose its deadline and its place in the queue.
-  if (engine.blocking.isServing && (command.flags & commandFlags.blocking) !== 0) return false;
+  if (engine.blocking.isServingKey) return false;
   return isParkable(engine, session);
 }
 
@@ -33,4 +33,3 @@ export function takesTurns({ flags, isSmall, name }: Command): boolean {
   if (isSmall || isOrdered || (flags & pubsub) !== 0) return false;
   return (flags & (mayReplicate | readonly | write)) !== 0 || name === 'exec';
 }
-

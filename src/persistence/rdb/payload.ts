@@ -75,21 +75,32 @@ export class PayloadWriter {
    * stream with XNACK or idempotent producer (IDMP) state is written in the format of Redis 8.8.
    */
   write(ref: number, compresses = true, isPortable = false): void {
+    const step = this.begin(ref, compresses, isPortable);
+    while (!step(elementsAtOnce));
+  }
+
+  /**
+   * Like `write`, in steps. The result appends some elements to `bytes`, and returns true at the
+   * end. Between steps, the caller may take the bytes and set `length` to 0.
+   */
+  begin(ref: number, compresses: boolean, isPortable: boolean): (elements: number) => boolean {
     const values = isPortable ? this.#values : this.#writerOf(ref);
+    this.#crc.reset();
     this.#output.compresses = compresses;
     if (this.bytes.length > bytesKept) this.bytes = new Uint8Array(bytesFirst);
     this.length = 0;
     const type = values.typeOf(ref);
     this.#output.byte(type);
     values.begin(ref);
-    while (!values.step(elementsAtOnce));
-    this.#output.byte(versionFor(type) ?? this.#version);
-    this.#output.byte(0);
-    this.#output.flush();
-    this.#room(checksumBytes);
-    this.#crc.reset();
-    this.#crc.update(this.bytes, 0, this.length);
-    this.length = this.#crc.write(this.bytes, this.length);
+    return (elements) => {
+      if (!values.step(elements)) return false;
+      this.#output.byte(versionFor(type) ?? this.#version);
+      this.#output.byte(0);
+      this.#output.flush();
+      this.#room(checksumBytes);
+      this.length = this.#crc.write(this.bytes, this.length);
+      return true;
+    };
   }
 
   #writerOf(ref: number): ValueWriter {
@@ -119,6 +130,7 @@ export class PayloadWriter {
   #append(bytes: Uint8Array, start: number, end: number): void {
     this.#room(end - start);
     this.bytes.set(bytes.subarray(start, end), this.length);
+    this.#crc.update(this.bytes, this.length, this.length + end - start);
     this.length += end - start;
   }
 

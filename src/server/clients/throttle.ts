@@ -61,7 +61,9 @@ export class Throttle {
       !(this.#isLifted && this.#hasRoom);
   }
 
-  /** Stops reading while input piles up behind a parked command, or one that waits for a snapshot. */
+  /**
+   * Stops reading while input piles up behind a parked command, or one that waits for a snapshot.
+   */
   paceInput(): void {
     const { isDestroyed, link, session } = this.#connection;
     const isReading =

@@ -22,9 +22,13 @@ import type { World } from './world.ts';
 
 const portTriesMax = 10;
 /** Defaults that suit tests. */
-const usualDirectives = { bind: '127.0.0.1', save: '', 'repl-diskless-sync-delay': 0,
-// The order of different clients' commands must not depend on the machine's speed.
-'time-slice-us': 0 };
+const usualDirectives = {
+  bind: '127.0.0.1',
+  save: '',
+  'repl-diskless-sync-delay': 0,
+  // The order of different clients' commands must not depend on the machine's speed.
+  'time-slice-us': 0,
+};
 /**
  * Setting any of these directives makes the server load existing files when it starts, and leave
  * its files on disk when it is closed.
