@@ -183,7 +183,7 @@ export class TestServer {
   garbageBytes = 0;
   readonly #timers: { readonly atMs: number; readonly run: () => void }[] = [];
   /** Callbacks that run at the end of the turn. */
-  #soon: (() => void)[] = [];
+  readonly #soon: (() => void)[] = [];
   #us = firstMs * 1000;
   #clients = 0;
   #turnContinues = false;
@@ -253,13 +253,14 @@ export class TestServer {
     this.#endTurn();
   }
 
+  /** Within `inOneTurn`, ends one iteration of the event loop. Returns true if work remains. */
+  iterate(): boolean {
+    for (const run of this.#soon.splice(0)) run();
+    return this.#soon.length > 0;
+  }
+
   #endTurn(): void {
-    if (this.#turnContinues) return;
-    while (this.#soon.length > 0) {
-      const soon = this.#soon;
-      this.#soon = [];
-      for (const run of soon) run();
-    }
+    while (!this.#turnContinues && this.iterate());
   }
 
   /** Returns a platform with only the parts that a server without persistence uses. */

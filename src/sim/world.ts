@@ -27,6 +27,8 @@ export class World {
   readonly conditions: Conditions | undefined;
   /** Duration of one event loop iteration, which is the delay before a `Clock.soon` callback. */
   turnUs = 1;
+  /** If true, the members of a topology interrupt their commands as often as possible. */
+  hasTinySlices = false;
   /** The machine whose program ran in the latest event, if any. */
   acting: Machine | undefined;
   /** Receives one human-readable line per effect. */

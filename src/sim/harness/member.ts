@@ -59,6 +59,8 @@ export class ServerMember implements Member {
     this.#firstLine = this.machine.lines.length;
     this.launch(this.machine.boot(), (server) => {
       this.latest = server;
+      if (!this.machine.world.hasTinySlices) return;
+      server.config.set([['time-slice-elements', '1']], { isLocal: true, isLoading: false });
     });
   }
 

@@ -57,6 +57,7 @@ export abstract class Stage<S extends Scenario = Scenario, M extends Member = Me
   play(trace?: Trace): Outcome {
     const { observer, scenario, world } = this;
     this.#trace = trace;
+    world.hasTinySlices = scenario.seed % 3 === 0;
     try {
       this.begin();
       for (const step of scenario.steps) {
