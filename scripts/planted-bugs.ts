@@ -7,10 +7,12 @@
  *     entry when that code changes.
  * (2) `about` is the Redis issue or commit, or another reason for the entry.
  */
+
 import { plantedMatrixBugs } from './planted-matrix-bugs.ts';
 import { plantedRaftBugs } from './planted-raft-bugs.ts';
 import { plantedRollbackBugs } from './planted-rollback-bugs.ts';
 import { plantedShardBugs } from './planted-shard-bugs.ts';
+import { plantedSliceBugs } from './planted-slice-bugs.ts';
 import { plantedSnapshotBugs } from './planted-snapshot-bugs.ts';
 
 export interface PlantedBug {
@@ -559,6 +561,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...plantedRaftBugs,
   ...plantedRollbackBugs,
   ...plantedShardBugs,
+  ...plantedSliceBugs,
   ...plantedSnapshotBugs,
   ...plantedMatrixBugs,
 ];

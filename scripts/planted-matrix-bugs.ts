@@ -17,9 +17,9 @@ export const plantedMatrixBugs: readonly PlantedBug[] = [
   {
     name: 'matrix: KEYS lists hidden keys',
     about,
-    file: database,
-    text: "collect(place: number, found: number[], scope: Scope = 'visible')",
-    by: "collect(place: number, found: number[], scope: Scope = 'stored')",
+    file: 'keyspace/key-listing.ts',
+    text: '[keySlot(bytes, start, end)] === 1',
+    by: '[keySlot(bytes, start, end)] === 2',
     matrix: { cases: 'cluster-target-copied/data', commands: 'key' },
   },
   {

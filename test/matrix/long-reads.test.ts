@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { extent } from '../../src/base/extent.conformance.ts';
 import { Prng } from '../../src/base/prng.ts';
-import {} from '../../src/engine/digest.ts';
+import { Digester } from '../../src/engine/digest.ts';
 import { impatient, numbers, slicedReads, Twins } from '../../src/server/scheduling/testing.ts';
 import type { TestServer } from '../../src/server/testing.ts';
 import { answerOf } from '../../src/sim/answer.ts';
@@ -37,8 +37,8 @@ function interleave(twins: Twins, request: Request, random: Prng): void {
       const what = `${read} and ${describe(request)}`;
       twins.run(reset);
       assert.deepEqual(...twins.play({ read, iterations: random.below(2), event }), what);
-      const [sliced, serial] = [twins.sliced, twins.serial].map(
-        ({ server }) => server.engine.keyspace,
+      const [sliced, serial] = [twins.sliced, twins.serial].map(({ server }) =>
+        new Digester(server.engine.keyspace).dataSet(),
       );
       assert.deepEqual(sliced, serial, what);
     }

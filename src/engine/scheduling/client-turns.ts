@@ -115,6 +115,17 @@ export class ClientTurns {
     if (engine.blocking.hasReady && engine.gates.busy === undefined) engine.blocking.serve();
   }
 
+  /** Runs the commands of all parked clients to their end, except for reads that have begun. */
+  runAll(): void {
+    for (const session of [...this.#engine.sessions.values()]) {
+      const parking = session.blocked?.parking;
+      if (parking === undefined || parking.bytes !== undefined) continue;
+      session.isPaced = false;
+      this.resume(session);
+      session.isPaced = true;
+    }
+  }
+
   readonly #serve = (): boolean => {
     const { scheduler } = this.#engine;
     for (let next = this.#queue.at(-1); next !== undefined; next = this.#queue.at(-1)) {

@@ -81,6 +81,11 @@ export class Freeing implements Deferral, CommitPolicy {
     });
   }
 
+  /** Lets the client's next command run at once. Its output still waits. */
+  forget(session: Session): void {
+    session.gates &= ~gateBits.freeing;
+  }
+
   holdFor(session: Session): Hold | undefined {
     const wait = this.#waits.get(session);
     return wait && new OffsetHold(0, () => -wait.pending);
@@ -94,7 +99,7 @@ export class Freeing implements Deferral, CommitPolicy {
     for (const [session, wait] of [...this.#waits]) {
       if (wait.pending > 0) continue;
       this.#waits.delete(session);
-      session.gates &= ~gateBits.freeing;
+      this.forget(session);
       // The end of the turn releases its output.
       session.carrier.wake();
       if (wait.isParked) turns.resume(session);

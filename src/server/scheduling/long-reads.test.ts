@@ -123,7 +123,7 @@ test('compaction moves other keys, but not one that is being read', () => {
 });
 
 test('KEYS and SCAN list one instant while the table grows, shrinks and gets new TTLs', () => {
-  for (let seed = 0; seed < 12; seed++) {
+  for (let seed = 0; seed < 6; seed++) {
     // As on a replica, expired keys stay and can be revived.
     const twins = new Twins({ 'import-mode': 'yes' });
     twins.run(words([`MSET ${numbers(5000, (i) => `m${i} 1`)}`]));

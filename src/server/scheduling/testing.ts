@@ -86,6 +86,8 @@ export class Twins {
       clients.push(...event(test));
     });
     assert(reads.count === 0, 'test: every read ends');
+    // Active expiry skips a key while it is being read.
+    test.advance(100);
     const heard = clients.map((client) => client.heard());
     for (const { link } of clients) link.hangUp();
     // A key that is removed meanwhile is listed earlier.

@@ -107,7 +107,9 @@ for (const policy of ['noeviction', 'allkeys-lru']) {
     const [client, writer] = [server.connect(), server.connect()];
     ask(client, 'SET a 1');
     const bytes = account.dataBytes + 300_000;
-    ask(client, largeSet('k'));
+    const loader = server.connect();
+    ask(loader, largeSet('k'));
+    loader.link.hangUp();
     for (let i = 0; i < 8; i++) ask(client, `COPY k m${i}`);
     server.readingUs = 1000;
     server.inOneTurn(() => {
