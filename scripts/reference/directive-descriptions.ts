@@ -131,9 +131,9 @@ export const ownDirectives: Descriptions = {
     'The RDB format to write. `10` produces files that Redis 7.0 can load, unless the data needs a newer format. For example, hash fields with a TTL need a newer format.',
   'reported-redis-version':
     'The Redis version that `INFO` and `HELLO` report. It does not enable or disable any feature.',
-  'time-slice-us':
+  'scheduler-slice-us':
     'For how many microseconds a slow command or background work runs before other clients are served. 0 runs each command to its end, as Redis does. See [slow commands](../operations/slow-commands.md).',
-  'time-slice-elements':
+  'scheduler-slice-elements':
     'For tests. If it is not 0, a long read is interrupted after this many elements, and every command that is not constant-time counts as a whole slice.',
   'warm-up-ms': 'This directive is accepted for compatibility with earlier releases of Starling.',
 };

@@ -83,7 +83,7 @@ export function settingsOf(options: OpenOptions, isMemory: boolean): Settings {
     // `copy` may ask for a snapshot, and no other replica is likely to share it.
     'repl-diskless-sync-delay': 0,
     // A call is answered without an iteration of the event loop.
-    'time-slice-us': 0,
+    'scheduler-slice-us': 0,
     // The default name contains the host name, which a restore on a new machine would not find.
     'backup-name': 'starling',
     ...(backupTo ? { 'backup-changes-every': 5 } : {}),

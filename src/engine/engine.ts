@@ -402,6 +402,7 @@ export class Engine implements KeyspaceListener {
   resetStats(): void {
     this.stats.reset();
     this.histograms.reset();
+    this.turns.postponed = this.reads.suspended = this.reads.forced = 0;
     this.acl.resetStats();
     this.memoryLimit.resetStats();
     this.keyspace.resetStats();

@@ -149,7 +149,7 @@ for (const [name, form] of Object.entries(changes)) {
     );
     const sorted = (answer: unknown): string => String(answer).split(',').sort().join();
     const expected = read.askAll(reads).map(sorted);
-    for (const node of stage.nodes) node.order('CONFIG SET time-slice-elements 1');
+    for (const node of stage.nodes) node.order('CONFIG SET scheduler-slice-elements 1');
     stage.world.turnUs = 1000;
     const clients = reads.map((words) => read.send([words]));
     const isReading = ({ server }: Node): boolean => server.engine.reads.count === reads.length;

@@ -211,6 +211,7 @@ const hidden = `
 aof-disable-auto-gc no
 cluster-ping-interval 0
 key-load-delay 0
+scheduler-slice-elements 0
 loading-process-events-interval-bytes 2097152
 rdb-key-save-delay 0
 rdb-version 11
@@ -464,7 +465,7 @@ repl-sync-replicas 0
 repl-sync-timeout-ms 10000
 replica-on-rollback auto
 reported-redis-version ${redisVersion}
-time-slice-us 1000
+scheduler-slice-us 1000
 warm-up-ms 0
 `;
 

@@ -39,8 +39,8 @@ export class ClientTurns {
 
   constructor(engine: Engine) {
     this.#engine = engine;
-    engine.config.watch(['time-slice-elements'], () => {
-      this.countedUs = engine.config.integer('time-slice-elements') > 0 ? 0 : countedUsMin;
+    engine.config.watch(['scheduler-slice-elements'], () => {
+      this.countedUs = engine.config.integer('scheduler-slice-elements') > 0 ? 0 : countedUsMin;
     });
   }
 

@@ -78,8 +78,8 @@ export class LongReads implements KeyspaceReaders {
   constructor(engine: Engine) {
     this.#engine = engine;
     this.cursors = new ReadCursors(engine.keyspace);
-    engine.config.watch(['time-slice-elements'], () => {
-      this.stepElements = engine.config.integer('time-slice-elements') || elementsPerStep;
+    engine.config.watch(['scheduler-slice-elements'], () => {
+      this.stepElements = engine.config.integer('scheduler-slice-elements') || elementsPerStep;
     });
   }
 

@@ -3,7 +3,7 @@
  * Each iteration of the event loop runs one *slice*, in which the tasks take turns.
  *
  * (1) All tasks share the budget of a slice, so their delays do not add up.
- * (2) A slice is longer than `time-slice-us` only if other work has just taken as long. Tasks thus
+ * (2) A slice is longer than `scheduler-slice-us` only if other work has just taken as long. Tasks thus
  *     get half of a saturated server's time, and keep up with the clients that cause them.
  * (3) A task that uses up a slice goes to the end of the queue.
  */
@@ -20,9 +20,9 @@ const budgetUsMax = 25_000;
 const stepUsMin = 0.5;
 
 export class Scheduler {
-  /** `time-slice-us`. If it is 0, every command runs to its end when it arrives. */
+  /** `scheduler-slice-us`. If it is 0, every command runs to its end when it arrives. */
   sliceUs = 0;
-  /** `time-slice-elements`. If it is not 0, it replaces time as the measure of commands. */
+  /** `scheduler-slice-elements`. If it is not 0, it replaces time as the measure of commands. */
   sliceElements = 0;
   /** Asks the server to call `run` in the next iteration of the event loop. */
   wake: (() => void) | undefined;
@@ -37,9 +37,9 @@ export class Scheduler {
 
   constructor(config: Config, monotonicUs: () => number) {
     this.#monotonicUs = monotonicUs;
-    config.watch(['time-slice-us', 'time-slice-elements'], () => {
-      this.sliceUs = config.integer('time-slice-us');
-      this.sliceElements = config.integer('time-slice-elements');
+    config.watch(['scheduler-slice-us', 'scheduler-slice-elements'], () => {
+      this.sliceUs = config.integer('scheduler-slice-us');
+      this.sliceElements = config.integer('scheduler-slice-elements');
     });
   }
 

@@ -26,6 +26,7 @@ export function statsSection(server: Runtime, data?: DataParts): InfoSection {
       ...work(server),
       ...input(server),
       ...slowCommands(server),
+      ...(data === undefined ? [] : scheduling(server)),
       ['acl_access_denied_auth', server.engine.acl.counts.auth],
       ['acl_access_denied_cmd', server.engine.acl.counts.command],
       ['acl_access_denied_key', server.engine.acl.counts.key],
@@ -171,6 +172,14 @@ function slowCommands({ engine: { stats } }: Runtime): InfoField[] {
     ['slowlog_commands_count', stats.slowCommands],
     ['slowlog_commands_time_ms_max', (stats.slowUsMax / 1000).toFixed(2)],
     ['slowlog_commands_time_ms_sum', (stats.slowUs / 1000).toFixed(2)],
+  ];
+}
+
+function scheduling({ engine: { reads, turns } }: Runtime): InfoField[] {
+  return [
+    ['postponed_commands', turns.postponed],
+    ['sliced_reads', reads.suspended],
+    ['sliced_reads_forced', reads.forced],
   ];
 }
 

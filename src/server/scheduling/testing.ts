@@ -2,7 +2,7 @@
 import { assert } from '../../base/assert.ts';
 import { type TestClient, TestServer } from '../testing.ts';
 
-export const tinySlices = { 'time-slice-elements': '1' };
+export const tinySlices = { 'scheduler-slice-elements': '1' };
 
 /** Every command that runs in slices, by the type of its key `@`. */
 export const slicedReads: Readonly<Record<string, readonly string[]>> = {
@@ -57,7 +57,7 @@ export class Twins {
 
   constructor(directives: Readonly<Record<string, string>> = {}) {
     this.sliced = new TestServer({ ...directives, save: '', ...tinySlices });
-    this.serial = new TestServer({ ...directives, save: '', 'time-slice-us': '0' });
+    this.serial = new TestServer({ ...directives, save: '', 'scheduler-slice-us': '0' });
   }
 
   /** Runs the commands on both servers. Returns the last reply of each. */

@@ -60,7 +60,7 @@ export class ServerMember implements Member {
     this.launch(this.machine.boot(), (server) => {
       this.latest = server;
       if (!this.machine.world.hasTinySlices) return;
-      server.config.set([['time-slice-elements', '1']], { isLocal: true, isLoading: false });
+      server.config.set([['scheduler-slice-elements', '1']], { isLocal: true, isLoading: false });
     });
   }
 

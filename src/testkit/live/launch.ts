@@ -27,7 +27,7 @@ const usualDirectives = {
   save: '',
   'repl-diskless-sync-delay': 0,
   // The order of different clients' commands must not depend on the machine's speed.
-  'time-slice-us': 0,
+  'scheduler-slice-us': 0,
 };
 /**
  * Setting any of these directives makes the server load existing files when it starts, and leave
