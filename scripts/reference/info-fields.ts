@@ -114,7 +114,10 @@ const backups: Field[] = [
 const stats: Field[] = [
   ['postponed_commands', 'Commands that waited for their turn among expensive commands'],
   ['sliced_reads', 'Reads that continued in slices while other clients were served'],
-  ['sliced_reads_forced', 'Sliced reads that had to finish at once, for a change that could not wait'],
+  [
+    'sliced_reads_forced',
+    'Sliced reads that had to finish at once, for a change that could not wait',
+  ],
   ['sync_reasons', `The number of resynchronizations for each reason: ${reasons}`],
   ['sync_writes_confirmed', 'Semi-synchronous writes that enough replicas acknowledged'],
   [

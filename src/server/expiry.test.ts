@@ -13,15 +13,15 @@ test('keys that expire together are deleted in consecutive short slices', () => 
   let longestUs = 0;
   let pieces = 0;
   server.inOneTurn(() => {
-  for (let ms = 0; ms < 300; ms++) {
-    const before = activeExpiry.timeUsedUs;
-    server.advance(1);
-    server.iterate();
-    const us = activeExpiry.timeUsedUs - before;
-    if (us > 0) pieces++;
-    longestUs = Math.max(longestUs, us);
-  }
-});
+    for (let ms = 0; ms < 300; ms++) {
+      const before = activeExpiry.timeUsedUs;
+      server.advance(1);
+      server.iterate();
+      const us = activeExpiry.timeUsedUs - before;
+      if (us > 0) pieces++;
+      longestUs = Math.max(longestUs, us);
+    }
+  });
   assert.ok(databases[0].size < 20_000, 'some are gone');
   // An uninterrupted cycle that used a quarter of the 100 ms cron period would take 25 ms.
   assert.ok(longestUs <= 10_000, `no piece is long: ${longestUs}`);

@@ -13,6 +13,7 @@ import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import { executeAgain } from '../execute.ts';
 import type { Session } from '../session.ts';
+import { blockingUsMin } from '../stats/blocker-log.ts';
 import { takesTurns } from './parking.ts';
 
 /** Counting shorter commands would cost more than it gains. */
@@ -46,7 +47,10 @@ export class ClientTurns {
 
   /** Charges the client for a command that was not nested. */
   used(session: Session, command: Command, durationUs: number): void {
-    const { gates, scheduler } = this.#engine;
+    const { context, gates, logs, scheduler } = this.#engine;
+    if (durationUs >= blockingUsMin) {
+      logs.blockers.add(session, command, context.args, { us: durationUs, atMs: context.nowMs });
+    }
     const { sliceElements, sliceUs } = scheduler;
     if (sliceUs === 0 || !takesTurns(command)) return;
     const us = sliceElements > 0 ? sliceUs : durationUs;

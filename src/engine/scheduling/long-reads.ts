@@ -12,6 +12,7 @@
  *     that a waiting writer has named.
  * (4) The number of reads is limited. A read that finds no room discards its first step and waits.
  */
+
 import { assert } from '../../base/assert.ts';
 import { systemMemory } from '../../base/system-memory.ts';
 import type { Database } from '../../keyspace/database.ts';
@@ -24,6 +25,7 @@ import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import { findKeys, KeyPositions } from '../registry/key-specs.ts';
 import type { Session } from '../session.ts';
+import { blockingUsMin } from '../stats/blocker-log.ts';
 import { isParkable } from './parking.ts';
 import { type WrittenKeys, writtenKeys } from './written-keys.ts';
 
@@ -213,9 +215,15 @@ export class LongReads implements KeyspaceReaders {
   }
 
   #finish(read: Read): void {
-    if (!this.#reads.includes(read)) return;
+    const { keyspace, logs, monotonicUs } = this.#engine;
+    const request = read.session.blocked?.command;
+    if (request === undefined || !this.#reads.includes(read)) return;
+    const startUs = monotonicUs();
     this.forced++;
     this.#advance(read, () => false, false);
+    const us = monotonicUs() - startUs;
+    const atMs = keyspace.nowMs + Math.floor(us / 1000);
+    if (us >= blockingUsMin) logs.blockers.add(read.session, read.command, request, { us, atMs });
   }
 
   // Writers.

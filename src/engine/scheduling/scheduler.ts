@@ -3,8 +3,8 @@
  * Each iteration of the event loop runs one *slice*, in which the tasks take turns.
  *
  * (1) All tasks share the budget of a slice, so their delays do not add up.
- * (2) A slice is longer than `scheduler-slice-us` only if other work has just taken as long. Tasks thus
- *     get half of a saturated server's time, and keep up with the clients that cause them.
+ * (2) A slice is longer than `scheduler-slice-us` only if other work has just taken as long. Tasks
+ *     thus get half of a saturated server's time, and keep up with the clients that cause them.
  * (3) A task that uses up a slice goes to the end of the queue.
  */
 import type { Config } from '../config/config.ts';

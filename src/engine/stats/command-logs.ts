@@ -2,16 +2,19 @@
  * The logs of slow commands, large requests and large replies, with their thresholds. A disabled
  * log has an infinite threshold.
  */
+
 import { type Command, commandFlags } from '../command.ts';
 import type { Config } from '../config/config.ts';
 import type { Context } from '../context.ts';
 import type { Session } from '../session.ts';
+import { BlockerLog } from './blocker-log.ts';
 import { CommandLog } from './command-log.ts';
 
 export class CommandLogs {
   readonly slow = new CommandLog();
   readonly largeRequests = new CommandLog();
   readonly largeReplies = new CommandLog();
+  readonly blockers = new BlockerLog();
   slowUs = 0;
   requestBytes = 0;
   replyBytes = 0;
@@ -47,6 +50,7 @@ export class CommandLogs {
 
   reset(): void {
     for (const log of [this.slow, this.largeRequests, this.largeReplies]) log.reset();
+    this.blockers.entries.length = 0;
   }
 
   /** Logs the current command if it was slow. It took `us` and ended at `endMs`. */

@@ -134,3 +134,19 @@ test('a transaction that keeps replacing a large value does not pile up the old 
     assert(arena.usedBytes > 2 * bytes && arena.usedBytes < 5 * bytes);
   });
 });
+
+test('the journal names the commands that blocked the server, and no read that ran in slices', () => {
+  const server = new TestServer(tinySlices);
+  const client = server.connect();
+  ask(client, `RPUSH k ${numbers(200)}`);
+  ask(client, 'CLIENT SETNAME reports');
+  server.readingUs = 1000;
+  ask(client, 'LRANGE k 0 -1');
+  server.readingUs = 150_000;
+  ask(client, 'SORT k ALPHA');
+  server.readingUs = 0;
+  const journal = ask(client, 'JOURNAL -1');
+  assert.match(journal, /\d{3} ms: LRANGE k/);
+  assert.deepEqual(journal.match(/blocked for .* by .*/g), ['blocked for 150 ms by SORT k']);
+  assert.match(journal, /by SORT k\s+\S+\s+reason\s+\S+\s+client 127.0.0.1:\d+ \(reports\)/);
+});

@@ -56,6 +56,7 @@ export function eventsOf(
     ...moments.map((moment) => ({ ...moment, ...describeEvent(moment, new Map()) })),
     ...log.notes.between(fromMs, toMs).flatMap(noted),
     ...engine.logs.slow.latest(slowMax).map(shown).map(slow).filter(isThen),
+    ...engine.logs.blockers.entries.map(shown).map(blocked).filter(isThen),
     ...pauses.filter(isThen),
   ].sort((one, other) => one.atMs - other.atMs);
 }
@@ -74,6 +75,16 @@ function slow({ address, atMs, name, value, words }: CommandLogEntry): NodeEvent
     text: `${durationText(value / usPerMs)}: ${shown}`,
     reason: client === '' ? 'called by a script' : `client ${client}`,
   });
+}
+
+function blocked(entry: CommandLogEntry): NodeEvent {
+  const duration = durationText(entry.value / usPerMs);
+  const text = `the server was blocked for ${duration} by ${entry.words.join(' ')}`;
+  const reason = entry.address === '' ? 'run by the server itself' : slow(entry).reason;
+  return {
+    ...own(entry.atMs, { kind: 'pause', level: 'warning', text, reason }),
+    event: 'blocked',
+  };
 }
 
 function heldUp(name: string, { atSeconds, ms }: { atSeconds: number; ms: number }): NodeEvent {
