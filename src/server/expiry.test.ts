@@ -9,7 +9,7 @@ test('keys that expire together are deleted in consecutive short slices', () => 
   for (let i = 0; i < 20_000; i++) client.say('SET', `key:${i}`, 'value', 'PX', '50');
   client.heard();
   // Each clock read advances time, so that cycles reach their time limits.
-  server.readingUs = 500;
+  server.readingUs = 100;
   let longestUs = 0;
   let pieces = 0;
   server.inOneTurn(() => {
@@ -24,6 +24,6 @@ test('keys that expire together are deleted in consecutive short slices', () => 
   });
   assert.ok(databases[0].size < 20_000, 'some are gone');
   // An uninterrupted cycle that used a quarter of the 100 ms cron period would take 25 ms.
-  assert.ok(longestUs <= 10_000, `no piece is long: ${longestUs}`);
+  assert.ok(longestUs <= 5000, `no piece is long: ${longestUs}`);
   assert.ok(pieces > 10, `more pieces than ticks: ${pieces}`);
 });

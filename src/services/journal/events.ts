@@ -13,7 +13,7 @@ import { describeEvent, type EventText, mergeEvents, type ObservedEvent } from '
 
 /**
  * `event`, `node` and `detail` are set only for an event from a failover journal. For other events
- * they are empty.
+ * they are empty, except that a command which blocked the server has the `event` `blocked`.
  */
 export interface NodeEvent extends EventText {
   readonly atMs: number;
