@@ -111,9 +111,9 @@ export class StartupData {
   keepLoadedFile(): void {
     const { hasLoadedRdb, ownFiles } = this.#replication.restart;
     const { source } = this.#loaded;
-    if (this.#sinceUs === undefined || !this.wasReplaced || source === 'none') return;
+    if (this.#sinceUs === undefined || source === 'none') return;
     const isFinalSnapshot = source === 'own' && ownFiles.lastEnd === 'saved';
-    const mayBeRestored = hasLoadedRdb && !isFinalSnapshot;
+    const mayBeRestored = this.wasReplaced && hasLoadedRdb && !isFinalSnapshot;
     if (mayBeRestored || this.wasRolledBack) this.#server.dataFiles.keepLoaded();
   }
 
@@ -214,6 +214,8 @@ export class StartupData {
     if (this.awaitsFailover) {
       replication.replicas.disconnectAll();
       this.#before = this.#writes;
+      // A save may come before the demotion.
+      this.keepLoadedFile();
     }
     replication.producer.ensureBacklog();
     replication.firstWrites.recordDeletions();

@@ -191,7 +191,11 @@ export class SentinelObserver extends Observer<DataMember | SentinelMember> {
       this.report('I49', `${key}: a failover of a primary that is not down`);
     }
     const waitedMs = sentinel.state.nowMs - before.startMs;
-    const isSoon = waitedMs < 2 * primary.failoverTimeoutMs - desyncMs;
+    // While a replica waits to replace a rolled-back primary, the timeout is at most 5 seconds.
+    const isUrgent = [...primary.replicas.values()].some(({ rollback }) => rollback === 'failover');
+    const { failoverTimeoutMs } = primary;
+    const timeoutMs = isUrgent ? Math.min(failoverTimeoutMs, 5000) : failoverTimeoutMs;
+    const isSoon = waitedMs < 2 * timeoutMs - desyncMs;
     if (before.startMs !== 0 && isSoon && before.unfitReplicas === undefined) {
       this.report('I49', `${key}: the next attempt after ${waitedMs} ms`);
     }

@@ -262,6 +262,8 @@ for (const appendonly of ['no', 'yes']) {
     send(group, old, 'CONFIG', 'SET', 'appendonly', 'no');
     send(group, old, 'FLUSHDB');
     restart(group, old);
+    group.until(() => old.server?.replication.startupData.awaitsFailover === true);
+    send(group, old, 'SAVE');
     awaitSuccessor(group, old, 10_000);
     assert.deepEqual(keysOf(group), [0, 0, 0]);
     const kept = old.server?.directory.kept().flatMap(({ files }) => files) ?? [];
