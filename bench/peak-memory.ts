@@ -28,7 +28,7 @@ import { usualPeers } from './harness/peers.ts';
 import { table } from './harness/report.ts';
 import { exitOnSignals, starlingProgram } from './harness/server.ts';
 import { percentile } from './harness/statistics.ts';
-import { blockItems, Cache, infoOf } from './peak-memory/cache.ts';
+import { blockItems, Cache, infoOf, limited } from './peak-memory/cache.ts';
 import { Requests, shapes } from './peak-memory/shapes.ts';
 import { type Situation, situationOf } from './peak-memory/situations.ts';
 
@@ -54,7 +54,7 @@ const { values: options } = parseArgs({
 const limitBytes = Number(options.megabytes) * 1024 * 1024;
 const flags = options.flags.match(/\S+/g) ?? [];
 const programs = new Map([
-  ['Starling', options.limit === undefined ? starlingProgram : limited(Number(options.limit))],
+  ['Starling', options.limit === undefined ? starlingProgram : limited(starlingProgram, Number(options.limit) * 1024 * 1024)],
   ['Other', [process.execPath, options.other]],
   ...usualPeers,
 ]);
@@ -76,14 +76,6 @@ for (const shape of options.shapes?.split(',') ?? usualShapes) {
 }
 report();
 process.exit();
-
-/** The limit is a file in a private mount, so an excess is measured instead of being killed. */
-function limited(megabytes: number): string[] {
-  const script = `mount -t tmpfs none /sys/fs/cgroup && mkdir /sys/fs/cgroup/memory &&
-    echo ${megabytes * 1024 * 1024} | tee /sys/fs/cgroup/memory.max \\
-      >/sys/fs/cgroup/memory/memory.limit_in_bytes && exec "$@"`;
-  return ['unshare', '--mount', 'sh', '-c', script, 'sh', ...starlingProgram];
-}
 
 async function measureRows(server: string, shape: string): Promise<void> {
   const program = programs.get(server);

@@ -125,6 +125,14 @@ async function anonymousBytes(pid: number): Promise<number> {
   return bytes + fieldBytes(readFileSync(`/proc/${pid}/status`, 'latin1'), /^RssAnon:\s+(\d+)/m);
 }
 
-function fieldBytes(text: string, field: RegExp): number {
+/** The limit is a file in a private mount, so an excess is measured instead of being killed. */
+export function limited(program: readonly string[], bytes: number): string[] {
+  const script = `mount -t tmpfs none /sys/fs/cgroup && mkdir /sys/fs/cgroup/memory &&
+    echo ${bytes} | tee /sys/fs/cgroup/memory.max \\
+      >/sys/fs/cgroup/memory/memory.limit_in_bytes && exec "$@"`;
+  return ['unshare', '--mount', 'sh', '-c', script, 'sh', ...program];
+}
+
+export function fieldBytes(text: string, field: RegExp): number {
   return 1024 * Number(field.exec(text)?.[1] ?? 0);
 }

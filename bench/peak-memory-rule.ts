@@ -1,0 +1,67 @@
+/**
+ * Tests the manual's sizing rule. Each workload gets a new server that sees a cgroup of the size
+ * that the rule asks for. The exit status is 1 if a server's anonymous memory exceeds that size, or
+ * if a command or a background job fails. Needs Linux, root and 6,000 file descriptors.
+ *
+ *   node dist/bench/peak-memory-rule.js [NAME|SEED|FIRST-LAST]...   by default, the named workloads
+ *     --megabytes 300                                               maxmemory, in MiB
+ *     --node PATH                                                   the server's Node.js
+ *     --server PATH/starling-server.js                              another build
+ */
+import { readFileSync } from 'node:fs';
+import { parseArgs } from 'node:util';
+import { bundleIfOld } from '../scripts/bundle.ts';
+import { exitOnSignals, Server, starlingProgram } from './harness/server.ts';
+import { fieldBytes, limited } from './peak-memory/cache.ts';
+import { runWorkload } from './peak-memory/traffic.ts';
+import { describe, limitFor, namedWorkloads, workloadOf } from './peak-memory/workloads.ts';
+
+const { positionals, values: options } = parseArgs({
+  allowPositionals: true,
+  options: {
+    megabytes: { type: 'string', default: '300' },
+    node: { type: 'string', default: starlingProgram[0] },
+    server: { type: 'string', default: starlingProgram[1] },
+  },
+});
+const MB = 1024 * 1024;
+const maxmemory = Number(options.megabytes) * MB;
+
+exitOnSignals();
+if (options.server === starlingProgram[1]) await bundleIfOld();
+const names = positionals.length === 0 ? Object.keys(namedWorkloads) : positionals.flatMap(expand);
+const shares = new Map<string, number>();
+console.log('Workload | Peak (MB) | Limit (MB) | Seconds | Result | Description');
+for (const name of names) await measure(name);
+names.sort((a, b) => shares.get(b)! - shares.get(a)!);
+console.log(`Closest to the limit: ${names.slice(0, 3).join(',')}`);
+process.exit();
+
+function expand(word: string): string[] {
+  if (!/^\d+-\d+$/.test(word)) return [word];
+  const [first, last] = word.split('-').map(Number);
+  return Array.from({ length: last - first + 1 }, (_, i) => `${first + i}`);
+}
+
+async function measure(name: string): Promise<void> {
+  const workload = workloadOf(name);
+  const limitBytes = limitFor(workload, maxmemory);
+  const program = limited([options.node, options.server], limitBytes);
+  const server = await Server.start('redis', { program, usesBothCores: true });
+  const startMs = performance.now();
+  const [failure, info] = await runWorkload(workload, server.port, maxmemory).then(
+    (text) => [undefined, text],
+    (error: Error) => [error.message, ''],
+  );
+  // Unlike samples, the kernel's high-water mark misses no peak. The kernel can drop file pages.
+  const status = server.isRunning ? readFileSync(`/proc/${server.pid}/status`, 'latin1') : '';
+  const peakBytes = fieldBytes(status, /VmHWM:\s+(\d+)/) - fieldBytes(status, /RssFile:\s+(\d+)/);
+  await server.stop();
+  let result = failure ?? (peakBytes > limitBytes ? 'OVER THE LIMIT' : 'ok');
+  if (result !== 'ok') process.exitCode = 1;
+  if (/^evicted_keys:0/m.test(info ?? '')) result += ', never full';
+  if (/^snapshot_memory_cancellations:[1-9]/m.test(info ?? '')) result += ', a job was repeated';
+  shares.set(name, peakBytes / limitBytes);
+  const numbers = [peakBytes / MB, limitBytes / MB, (performance.now() - startMs) / 1000];
+  console.log([name, ...numbers.map(Math.round), result, describe(workload)].join(' | '));
+}
