@@ -79,6 +79,7 @@ export class KeyWalk {
    */
   next(): number {
     if (this.#current !== 0) this.#passCurrent();
+    this.#view.recycle?.();
     if (this.#next === this.#count) {
       this.#next = 0;
       this.#count = this.#nextRun();

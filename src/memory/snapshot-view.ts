@@ -13,7 +13,7 @@
  * (2) The size of a block comes from its chunk's page table (allocator.ts), which is part of the
  *     snapshot.
  * (3) The buffer for a block larger than `keptBytesMax` is released once `slotCount` other blocks
- *     have been copied since its last use.
+ *     have been copied since its last use. `recycle` makes it available for the next such block.
  */
 import { assert } from '../base/assert.ts';
 import { type Memory, memoryOf, PageReader } from './page-reader.ts';
@@ -38,7 +38,9 @@ const batchBytesMax = 2 * preparedMax * preparedBytesMax;
 const halfBytes = slotCount * smallBytesMax + batchBytesMax;
 const indexBits = 12;
 /** Slots up to this many bytes keep their memory for the next block. */
-const keptBytesMax = 1 << 20;
+const keptBytesMax = 256 * 1024;
+/** A larger buffer has the exact size of its block. */
+const roundedBytesMax = 32 * 1024 * 1024;
 
 interface Slot {
   readonly ref: number;
@@ -50,6 +52,12 @@ interface Slot {
 export class SnapshotView implements View {
   /** The size of the blocks that have been copied, as a measure of progress. */
   readBytes = 0;
+  isSpent = false;
+  /** What has been copied to slots since `beginStep`. */
+  #stepBytes = 0;
+  #hasLargeSlots = false;
+  /** The largest recycled buffer. */
+  #spare: Memory | undefined;
   readonly #pages: PageReader;
   readonly #passes: boolean;
   readonly #isChanging: Uint8Array;
@@ -158,11 +166,30 @@ export class SnapshotView implements View {
     if (this.#passes && !hasOwnChunk(ref)) this.#pages.pass(ref, this.sizeOf(ref));
   }
 
+  beginStep(): void {
+    this.isSpent = false;
+    this.#stepBytes = 0;
+  }
+
+  recycle(): void {
+    if (!this.#hasLargeSlots) return;
+    this.#hasLargeSlots = false;
+    this.#use(0, this.#ring, 0);
+    for (let i = this.#slots.length - 1; i >= 0; i--) {
+      const { memory } = this.#slots[i];
+      if (memory.bytes.length <= keptBytesMax) continue;
+      this.#slots.splice(i, 1);
+      if (memory.bytes.length > (this.#spare?.bytes.length ?? 0)) this.#spare = memory;
+    }
+  }
+
   /** Drops the snapshot's memory. Nothing can be read afterwards. */
   release(): void {
     this.#pages.release();
     this.#tables.length = 0;
     this.#slots.length = 0;
+    this.#spare = undefined;
+    this.#use(0, this.#ring, 0);
   }
 
   #select(ref: number): void {
@@ -242,8 +269,15 @@ export class SnapshotView implements View {
   #takeSlot(ref: number, size: number): Memory {
     const slots = this.#slots;
     let memory = slots.length === slotCount ? slots.pop()?.memory : undefined;
-    if (memory === undefined || memory.bytes.length < size || memory.bytes.length > keptBytesMax) {
-      const capacity = size > keptBytesMax ? size : 2 ** Math.ceil(Math.log2(size));
+    this.#stepBytes += size;
+    this.isSpent = this.#stepBytes > keptBytesMax;
+    if (size > keptBytesMax) {
+      memory = this.#spare;
+      this.#spare = undefined;
+      this.#hasLargeSlots = true;
+    } else if (memory !== undefined && memory.bytes.length > keptBytesMax) memory = undefined;
+    if (memory === undefined || memory.bytes.length < size) {
+      const capacity = size > roundedBytesMax ? size : 2 ** Math.ceil(Math.log2(size));
       memory = memoryOf(new ArrayBuffer(capacity));
     }
     slots.unshift({ ref, memory, used: this.#copies });

@@ -27,6 +27,13 @@ export interface View {
   pass?(ref: number): void;
   /** True if passing even small blocks is worth its cost, which is a tenth of saving them. */
   readonly isChanging?: boolean;
+  /**
+   * Promises not to use the earlier results of `bytes` and `words`, so that copies can be reused.
+   */
+  recycle?(): void;
+  /** True once the view has copied enough for one step of a job. */
+  readonly isSpent?: boolean;
+  beginStep?(): void;
 }
 
 export const preparedMax = 128;

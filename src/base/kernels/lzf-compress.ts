@@ -48,19 +48,19 @@ class LzfKernel {
 
   /**
    * Returns an array that starts with the compressed bytes and is valid until the next call, or
-   * undefined if there are more than `most` of them.
+   * undefined if there are more than `most` of them. A long result is put in `scratch`.
    * @hot bench/lzf.ts
    */
-  compress(source: Uint8Array, start: number, end: number, most: number): Uint8Array | undefined {
-    if (end - start > inputBytesMax) return this.#inBlocks(source, start, end, most);
+  compress(source: Uint8Array, start: number, end: number, most: number, scratch?: Uint8Array): Uint8Array | undefined {
+    if (end - start > inputBytesMax) return this.#inBlocks(source.subarray(start, end), most, scratch);
     this.length = this.#block(source, start, end);
     return this.length <= most ? this.#output : undefined;
   }
 
-  #inBlocks(source: Uint8Array, start: number, end: number, most: number): Uint8Array | undefined {
-    const target = new Uint8Array(most);
+  #inBlocks(source: Uint8Array, most: number, target: Uint8Array = new Uint8Array(most)): Uint8Array | undefined {
+    const end = source.length;
     this.length = 0;
-    for (let from = start; from < end; from += inputBytesMax) {
+    for (let from = 0; from < end; from += inputBytesMax) {
       const length = this.#block(source, from, Math.min(from + inputBytesMax, end));
       if (this.length + length > most) return undefined;
       target.set(this.#output.subarray(0, length), this.length);

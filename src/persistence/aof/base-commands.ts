@@ -168,7 +168,8 @@ export class BaseCommands {
 
   /** Writes up to `units` units. Returns true once everything is written and flushed. */
   step(units: number): boolean {
-    for (let left = units; left > 0; left--) {
+    this.#view.beginStep?.();
+    for (let left = units; left > 0 && this.#view.isSpent !== true; left--) {
       if (this.#work !== 'none') this.#command();
       else if (!this.#nextKey()) {
         this.#output.flush();

@@ -27,7 +27,7 @@ const shortBytes = 64;
 const headBytes = 32;
 /** Compression must save at least this many bytes to make up for the extra length headers. */
 const savedBytesMin = 4;
-/** A scratch buffer that has grown beyond this size is not kept for reuse. */
+/** A scratch buffer that has grown beyond this size is kept only while a file is written. */
 const scratchBytesKept = 1 << 20;
 /** A shorter output does not repay the loading of the faster compressor. */
 const kernelBytesMin = 4096;
@@ -83,6 +83,7 @@ export class RdbOutput {
 
   /** Writes the checksum of all preceding bytes, or 0 if checksums are disabled. */
   checksum(): void {
+    if (this.#compressed.length > scratchBytesKept) this.#compressed = new Uint8Array(0);
     this.flush();
     this.#at = this.#crc.write(this.#buffer, 0);
     this.#sink.write(this.#buffer, 0, this.#at);
@@ -246,7 +247,7 @@ export class RdbOutput {
       compressed = this.#scratch(most);
       to = lzfCompress(bytes, start, end, compressed, 0, most);
     } else {
-      compressed = kernel.compress(bytes, start, end, most);
+      compressed = kernel.compress(bytes, start, end, most, this.#scratch(most));
       to = kernel.length;
     }
     if (compressed === undefined || to <= 0) {
@@ -262,8 +263,8 @@ export class RdbOutput {
   }
 
   #scratch(bytes: number): Uint8Array {
-    if (bytes > scratchBytesKept) return new Uint8Array(bytes);
-    if (this.#compressed.length < bytes) this.#compressed = new Uint8Array(Math.max(bytes, 8192));
+    if (bytes > scratchBytesKept && this.#sampler === undefined) return new Uint8Array(bytes);
+    if (this.#compressed.length < bytes) this.#compressed = new Uint8Array(Math.max(bytes, 2 * this.#compressed.length, 8192));
     return this.#compressed;
   }
 

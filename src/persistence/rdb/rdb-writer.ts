@@ -140,7 +140,8 @@ export class RdbWriter {
       writePrivate(this.#output, ...bulk.value);
       return false;
     }
-    for (let left = units; left > 0; left--) {
+    this.#view.beginStep?.();
+    for (let left = units; left > 0 && this.#view.isSpent !== true; left--) {
       if (this.#isInValue) this.#value();
       else if (this.#produced !== undefined) this.#producer(this.#produced);
       else if (!this.#nextKey()) return true;

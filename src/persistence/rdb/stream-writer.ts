@@ -110,7 +110,10 @@ export class StreamWriter {
 
   /** Writes up to `units` nodes, groups, consumers or IDs. Returns true when finished. */
   step(units: number): boolean {
-    for (let left = units; left > 0; left--) if (!this.#one()) return true;
+    for (let left = units; left > 0; left--) {
+      if (!this.#one()) return true;
+      if (this.#view.isSpent === true) break;
+    }
     return false;
   }
 
@@ -159,6 +162,7 @@ export class StreamWriter {
     const short = this.#isShort ? withBackLengths(bytes.subarray(start, end), 'short') : undefined;
     if (short === undefined) this.#output.string(bytes, start, end);
     else this.#output.string(short, 0, short.length);
+    view.recycle?.();
     this.#isMore = this.#ids.next();
   }
 

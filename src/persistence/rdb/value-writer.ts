@@ -80,6 +80,7 @@ export class ValueWriter {
   #work: Work = 'none';
   /** The earliest expiry time among a hash's fields. */
   #firstMs = 0;
+  #isTable = false;
   /** The next node of a list. */
   #node = 0;
   /** Members of a sorted set that are still to be written. */
@@ -150,6 +151,7 @@ export class ValueWriter {
     }
     const root = rootOf(view, ref);
     const encoding = encodingOf(view, ref);
+    this.#isTable = encoding === encodings.table || encoding === encodings.timedTable;
     switch (encoding) {
       case encodings.listpack:
         this.#beginListpack(ref, root);
@@ -279,6 +281,7 @@ export class ValueWriter {
     for (let node = headNode(view, root); node !== 0; node = nextNode(view, node)) {
       const isWhole = isPlain(view, node) || nodeDataBytes(view, node) < boundaryBytesMin;
       count += isWhole ? 1 : this.#nodesFor(nodeData(view, node));
+      view.recycle?.();
     }
     return count;
   }
@@ -352,6 +355,8 @@ export class ValueWriter {
       }
       view.pass?.(data);
       node = nextNode(view, node);
+      view.recycle?.();
+      if (view.isSpent === true) break;
     }
     this.#node = node;
     return node === 0;
@@ -369,6 +374,7 @@ export class ValueWriter {
       this.#output.element(field);
       this.#output.element(value);
       if (withTimes && isValkey) this.#output.int64(loOf(atMs), hiOf(atMs));
+      if (this.#endsStep()) break;
     }
     return false;
   }
@@ -381,8 +387,16 @@ export class ValueWriter {
         this.#output.length(atMs < 0 ? 0 : atMs - this.#firstMs + 1);
       }
       this.#output.element(this.#set.member);
+      if (this.#endsStep()) break;
     }
     return false;
+  }
+
+  /** Called after each element. Those of a listpack share a block, which is still needed. */
+  #endsStep(): boolean {
+    if (this.#view.isSpent !== true) return false;
+    if (this.#isTable) this.#view.recycle?.();
+    return true;
   }
 
   #scored(members: number): boolean {
@@ -393,6 +407,7 @@ export class ValueWriter {
         readKey(this.#view, records[i], this.#member);
         this.#output.element(this.#member);
         this.#output.double(scores[i]);
+        this.#view.recycle?.();
       }
       left -= taken;
       this.#left -= taken;

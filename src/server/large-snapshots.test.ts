@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { PageCopies } from '../memory/pages.ts';
+import { SnapshotView } from '../memory/snapshot-view.ts';
+import { RdbWriter } from '../persistence/rdb/rdb-writer.ts';
+import { saved, testWriterOptions } from '../persistence/rdb/testing.ts';
+import { rootsOf } from '../persistence/snapshot-jobs.ts';
+import { TestServer } from './testing.ts';
+
+const valueBytes = 300_000;
+
+for (const command of ['SET #', 'RPUSH k', 'HSET k #', 'SADD k', 'ZADD k #', 'XADD k * f']) {
+  test(`a job copies the large values of ${command} to one buffer`, (t) => {
+    const subject = new TestServer();
+    const client = subject.connect();
+    for (let i = 0; i < 20; i++) {
+      client.ask(...command.replace('#', `${i}`).split(' '), ''.padEnd(valueBytes, `${i},`));
+    }
+    const { keyspace } = subject.server.engine;
+    const view = new SnapshotView(new PageCopies(keyspace.arena).begin());
+    const { mock } = t.mock.method(view, 'bytes');
+    const pieces: Uint8Array[] = [];
+    const write = (bytes: Uint8Array, start: number, end: number): void =>
+      void pieces.push(bytes.slice(start, end));
+    const writer = new RdbWriter(view, { write }, { ...testWriterOptions, compresses: false });
+    writer.begin(rootsOf(keyspace));
+    let steps = 1;
+    while (!writer.step(256)) steps++;
+    assert.ok(Buffer.concat(pieces).equals(saved(keyspace, { compresses: false })));
+    // Small blocks have another buffer.
+    assert.equal(new Set(mock.calls.map(({ result }) => result)).size, 2);
+    // A full sync can wait for its replica only between steps. Scored members come in batches.
+    if (!command.startsWith('ZADD')) assert.ok(steps >= 20, `${steps} steps`);
+  });
+}
