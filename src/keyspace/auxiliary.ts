@@ -18,6 +18,8 @@ export type ModuleItem = bigint | number | Uint8Array;
 export interface AuxiliaryState {
   /** Bytes held outside the arena. */
   readonly heapBytes: number;
+  /** Free memory that the state keeps for reuse. */
+  readonly spareBytes?: number;
   /**
    * Called when `maxmemory` is exceeded. Does a small part of the work of freeing memory that
    * deleted keys left behind. Returns false if there is no such work.
@@ -155,6 +157,10 @@ export class AuxiliaryStates {
     let bytes = 0;
     for (let i = 0; i < this.#states.length; i++) bytes += this.#states[i].state.heapBytes;
     return bytes;
+  }
+
+  get spareBytes(): number {
+    return this.#states.reduce((sum, { state }) => sum + (state.spareBytes ?? 0), 0);
   }
 
   reclaim(): boolean {

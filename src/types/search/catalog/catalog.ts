@@ -105,6 +105,10 @@ export class Catalog implements AuxiliaryState, KeyObserver {
     return this.#cursors.count();
   }
 
+  get spareBytes(): number {
+    return this.entries.reduce((sum, { content }) => sum + (content?.spareBytes ?? 0), 0);
+  }
+
   reclaim(): boolean {
     return this.entries.some(({ content }) => content?.reclaim() === true);
   }

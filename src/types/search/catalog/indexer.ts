@@ -275,6 +275,7 @@ class Indexer implements KeyObserver {
     const content = this.start(entry);
     this.#catchUp(entry, shouldYield);
     if (!isCurrent(entry)) return true;
+    while (content.compact()) if (shouldYield()) return true;
     while (content.sweeper.step(nowMs, settings)) if (shouldYield()) return true;
     for (const { index } of content.stores) {
       while (index?.maintain?.() === true) if (shouldYield()) return true;

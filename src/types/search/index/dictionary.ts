@@ -26,6 +26,7 @@ const keyBytes = 6;
 const postingBytes = 3;
 /** The estimated memory of a term, besides its characters. */
 const termBytes = 64;
+const movedTermsPerStep = 16;
 
 export class Dictionary implements Terms {
   /** The estimated size of all postings and terms that were ever added. */
@@ -120,6 +121,21 @@ export class Dictionary implements Terms {
     }
     this.#nextTerm++;
     return false;
+  }
+
+  /** The memory of the free term numbers. */
+  get spareBytes(): number {
+    return (20 + 4 * listWords) * (this.#table.end - this.termCount);
+  }
+
+  /** See `BytePool.compact`. */
+  *relocate(): Generator<void, void> {
+    for (let number = 0; number < this.#table.end; number++) {
+      this.#table.relocate(number);
+      let block = this.#lists.relocate(number, 0);
+      for (; block >= 0; block = this.#lists.relocate(number, block)) yield;
+      if (number % movedTermsPerStep === 0) yield;
+    }
   }
 
   #remove(number: number): void {

@@ -63,6 +63,16 @@ export class DocumentTable implements Documents {
     this.#keys.remove(slot);
   }
 
+  /** The memory of the free slots. */
+  get spareBytes(): number {
+    return 44 * (this.slotsEnd - this.count);
+  }
+
+  /** See `BytePool.compact`. */
+  relocate(slot: number): void {
+    this.#keys.relocate(slot);
+  }
+
   slotOf(id: number): number {
     return this.#map.slotOf(id);
   }

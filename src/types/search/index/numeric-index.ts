@@ -94,6 +94,12 @@ export class NumericIndex {
     return new SortedIds(ids);
   }
 
+  /** See `BytePool.compact`. */
+  relocate(slot: number): void {
+    if (!this.#hasOthers(slot)) return;
+    this.#others.set(slot, this.#pool.move(this.#others.get(slot), 8 * this.#values(slot).length));
+  }
+
   #hasOthers(slot: number): boolean {
     return this.#others.get(slot) !== 0;
   }

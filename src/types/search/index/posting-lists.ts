@@ -119,6 +119,24 @@ export class PostingLists {
     return isLast ? -1 : first + kept.length / blockWords;
   }
 
+  /** Like `reclaim`, but moves the blocks for `BytePool.compact`. */
+  relocate(list: number, first: number): number {
+    const { pool } = this;
+    const at = listAt(list);
+    const lists = this.pageOf(list);
+    const sealed = lists[at + sealedWord];
+    lists[at + addressWord] = pool.move(lists[at + addressWord], lists[at + lengthWord]);
+    const directory = pool.move(lists[at + directoryWord], 4 * blockWords * sealed);
+    lists[at + directoryWord] = directory;
+    const words = pool.words(directory);
+    const end = Math.min(sealed, first + reclaimedBlocksMax);
+    for (let block = first; block < end; block++) {
+      const entry = (pool.base(directory) >>> 2) + block * blockWords;
+      words[entry + addressWord] = pool.move(words[entry + addressWord], words[entry + lengthWord]);
+    }
+    return end === sealed ? -1 : end;
+  }
+
   /**
    * Returns the page of `list`, after creating or enlarging the page if necessary. New lists have
    * consecutive numbers, so a page grows only at its end.

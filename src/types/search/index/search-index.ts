@@ -31,6 +31,8 @@ import type { IdCursor, IndexReader, Meter, NumericRange, StoredDocument } from 
 import { SortedIds } from './sorted-ids.ts';
 import { Sweeper } from './sweeper.ts';
 
+const movedSlotsPerStep = 16;
+
 export class SearchIndex implements IndexReader {
   isClosed = false;
   readonly analyzer: IndexAnalyzer;
@@ -60,6 +62,7 @@ export class SearchIndex implements IndexReader {
   readonly #checksums: IntColumn | undefined;
   /** The latest time at which a key was indexed without its expired data, or 0. */
   #expiredMs = 0;
+  #compaction: Iterator<void, number> | undefined;
 
   constructor(entry: IndexEntry, keyspace: Keyspace, isCompared = false) {
     this.#checksums = isCompared ? new IntColumn() : undefined;
@@ -152,6 +155,37 @@ export class SearchIndex implements IndexReader {
     return this.stores.some(({ index }) => index?.reclaim?.() === true) || this.sweeper.hurry();
   }
 
+  /** Memory that the index holds for reuse, besides `bytes`. */
+  get spareBytes(): number {
+    let bytes = this.pool.residentBytes - this.pool.usedBytes + this.documents.spareBytes;
+    for (const { tags } of this.stores) bytes += tags?.spareBytes ?? 0;
+    return bytes + this.terms.spareBytes;
+  }
+
+  /** Does a small part of returning the pool's free memory. Returns false if none is due. */
+  compact(): boolean {
+    this.#compaction ??= this.pool.compact(() => this.#relocate());
+    const step = this.#compaction?.next();
+    if (step?.done !== true) return step !== undefined;
+    this.#compaction = undefined;
+    this.#keyspace.arena.droppedBytes += step.value;
+    return step.value > 0;
+  }
+
+  *#relocate(): Generator<void, void> {
+    for (let slot = 0; slot < this.documents.slotsEnd; slot++) {
+      this.documents.relocate(slot);
+      for (const { numbers, sortTexts } of this.stores) {
+        numbers?.relocate(slot);
+        sortTexts?.relocate(slot);
+      }
+      if (slot % movedSlotsPerStep === 0) yield;
+    }
+    for (const dictionary of [this.terms, this.#missing, ...this.stores.map(({ tags }) => tags)]) {
+      yield* dictionary?.relocate() ?? [];
+    }
+  }
+
   /** Updates one document whose key or hash field has expired. Returns false if there is none. */
   updateExpired(settings: SearchSettings): boolean {
     const slot = this.#deadlines.due(this.#keyspace.hidesBefore);
@@ -163,7 +197,7 @@ export class SearchIndex implements IndexReader {
   /** Closes the index. Afterwards, only `documents` is still usable. */
   close(): void {
     // The server starts an incremental garbage collection if this counter is large.
-    this.#keyspace.arena.droppedBytes += this.pool.usedBytes + this.documents.bytes;
+    this.#keyspace.arena.droppedBytes += this.pool.residentBytes + this.documents.bytes;
     this.isClosed = true;
     for (const { index } of this.stores) index?.close?.();
   }

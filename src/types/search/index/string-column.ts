@@ -25,6 +25,13 @@ export class StringColumn {
     return address === 0 ? undefined : this.#pool.text(address, this.#blocks.get(2 * slot + 1));
   }
 
+  /** See `BytePool.compact`. */
+  relocate(slot: number): void {
+    const blocks = this.#blocks;
+    const address = blocks.get(2 * slot);
+    if (address !== 0) blocks.set(2 * slot, this.#pool.move(address, blocks.get(2 * slot + 1)));
+  }
+
   set(slot: number, text: string | undefined): void {
     const blocks = this.#blocks;
     this.#count += Number(text !== undefined) - Number(blocks.get(2 * slot) !== 0);

@@ -83,6 +83,12 @@ export class StringTable {
     this.count--;
   }
 
+  /** See `BytePool.compact`. */
+  relocate(number: number): void {
+    const address = this.#pool.move(this.address(number), this.length(number));
+    this.#entries.set(number * entryWords + addressWord, address);
+  }
+
   /** The string's block in the pool, or 0 if the number is free. */
   address(number: number): number {
     return this.#entries.get(number * entryWords + addressWord);
