@@ -8,6 +8,7 @@
  *     --node PATH                                                   the server's Node.js
  *     --server PATH/starling-server.js                              another build
  */
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { bundleIfOld } from '../scripts/bundle.ts';
@@ -26,6 +27,7 @@ const { positionals, values: options } = parseArgs({
 });
 const MB = 1024 * 1024;
 const maxmemory = Number(options.megabytes) * MB;
+const hasFfi = spawnSync(options.node, ['-e', 'require("node:ffi")']).status === 0;
 
 exitOnSignals();
 if (options.server === starlingProgram[1]) await bundleIfOld();
@@ -45,7 +47,7 @@ function expand(word: string): string[] {
 
 async function measure(name: string): Promise<void> {
   const workload = workloadOf(name);
-  const limitBytes = limitFor(workload, maxmemory);
+  const limitBytes = limitFor(workload, maxmemory, hasFfi);
   const program = limited([options.node, options.server], limitBytes);
   const server = await Server.start('redis', { program, usesBothCores: true });
   const startMs = performance.now();

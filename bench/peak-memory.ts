@@ -54,7 +54,12 @@ const { values: options } = parseArgs({
 const limitBytes = Number(options.megabytes) * 1024 * 1024;
 const flags = options.flags.match(/\S+/g) ?? [];
 const programs = new Map([
-  ['Starling', options.limit === undefined ? starlingProgram : limited(starlingProgram, Number(options.limit) * 1024 * 1024)],
+  [
+    'Starling',
+    options.limit === undefined
+      ? starlingProgram
+      : limited(starlingProgram, Number(options.limit) * 1024 * 1024),
+  ],
   ['Other', [process.execPath, options.other]],
   ...usualPeers,
 ]);

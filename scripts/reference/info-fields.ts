@@ -30,6 +30,17 @@ const memory: Field[] = [
     'mem_raft_buffers',
     'The cached Raft log, uncommitted requests, and data for other members and shards. No key is evicted for them',
   ],
+  ['mem_index_free', 'Free memory that search indexes keep for reuse'],
+  [
+    'mem_runtime_code',
+    'Resident pages of the executable and its libraries, which the kernel can drop',
+  ],
+  ['mem_runtime_heap', 'Resident size of the JavaScript heap of the main thread'],
+  [
+    'mem_runtime_other',
+    'The rest of RSS: the C heap, threads, garbage and the copies of a snapshot',
+  ],
+  ['memory_pressure_ms', 'Total time spent returning memory near the memory limit'],
   [
     'memory_limit_bytes',
     "The [limit that the kernel enforces](../operations/running.md#memory): that of the container or service, or else the machine's memory",

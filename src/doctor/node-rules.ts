@@ -20,6 +20,7 @@ import {
 import { lagSecondsMax } from './observation.ts';
 import type { Risk, Rule } from './report.ts';
 import { storageOf } from './restart-rules.ts';
+import { largeValueBytesMin, requiredBytes } from './sizing-rule.ts';
 import type { Survey } from './survey.ts';
 
 const certificateWarningMs = 30 * 86_400_000;
@@ -46,6 +47,7 @@ export function nodeRisks(survey: Survey): Risk[] {
         backupFindings(info),
         'Check the destination in backup-to, and then run BGBACKUP.',
       ),
+      ...sizingRisks(node),
       ...certificateRisks(node),
     ];
   });
@@ -210,6 +212,28 @@ function certificateRisks({ address, peer }: Node): Risk[] {
     'cannot reconnect after that.';
   const fix = 'Renew the certificate, and load it with CONFIG SET tls-cert-file or a restart.';
   return [{ rule: 'certificate', level: leftMs > 0 ? 'warn' : 'bad', nodes: [address], text, fix }];
+}
+
+function sizingRisks(node: Node): Risk[] {
+  const { address, info } = node;
+  const maxmemory = info.number('maxmemory');
+  const limit = info.number('memory_limit_bytes');
+  const clients = info.number('connected_clients');
+  const inputBytes = info.number('client_recent_max_input_buffer');
+  const transitBytes = inputBytes >= largeValueBytesMin ? inputBytes : 0;
+  const hasStream =
+    isRaftMember(node) ||
+    upstreamOf(node) !== undefined ||
+    info.number('connected_slaves') > 0 ||
+    info.text('aof_enabled') === '1' ||
+    info.text('backup_health') !== '';
+  const needed = requiredBytes({ maxmemory, hasStream, clients, transitBytes });
+  if (!(maxmemory > 0 && limit > 0 && needed > limit)) return [];
+  const text =
+    `With a maxmemory of ${bytes(maxmemory)} and its present clients, the server can need ` +
+    `${bytes(needed)}, but its memory limit is ${bytes(limit)}. The system might kill it.`;
+  const fix = 'Add memory, or lower maxmemory.';
+  return [{ rule: 'sizing', level: 'warn', nodes: [address], text, fix }];
 }
 
 /** At worst, a snapshot copies every page. A machine's servers are assumed to save in turn. */

@@ -8,6 +8,7 @@ export const rules = [
   ...(['replication-login', 'users', 'maxmemory', 'settings', 'backlog'] as const),
   ...(['unsaved-config', 'persistence', 'save-memory', 'backups', 'certificate'] as const),
   'migration',
+  'sizing',
 ] as const;
 export type Rule = (typeof rules)[number];
 

@@ -275,6 +275,11 @@ export class Arena implements View {
     this.forgetSources();
   }
 
+  /** True while a snapshot may read any page, even a free one. */
+  get hasSnapshot(): boolean {
+    return this.#hasSnapshot;
+  }
+
   /** The part of the allocator that defragmentation uses. */
   get compaction(): Compaction {
     return this.#allocator;
@@ -480,7 +485,7 @@ export class Arena implements View {
 
   /** Installs a barrier that is notified before every write. Pass null to remove it. */
   setBarrier(barrier: WriteBarrier | null): void {
-    if (barrier !== null) this.#allocator.paged.renewals.snapshotBegins();
+    if (barrier !== null) this.#allocator.paged.renewals.drop();
     this.#hasSnapshot = barrier !== null;
     this.#barrier = barrier;
     this.droppedBytes += this.#keptBytes;

@@ -49,6 +49,11 @@ export class HugePages {
     if (this.advise !== undefined) this.#adviseChunks(added);
   }
 
+  /** Called when pages of the chunk were discarded, which ends its advice; see (3). */
+  forget(memory: SharedArrayBuffer): void {
+    this.#advised.delete(memory);
+  }
+
   #adviseChunks(added: number): void {
     const { advise } = this;
     if (this.#arena.activeBytes >= largeBytesMin) this.#isFilling = false;

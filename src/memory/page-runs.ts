@@ -9,7 +9,7 @@
  * (2) A free run's length is stored at its first and last page.
  * (3) The index of a free run's bin is the position of the highest set bit of its length.
  * (4) Freeing a page does not return it to the system. A page that has ever been allocated
- *     therefore counts as *touched* (resident) until the chunk is copied to new memory
+ *     therefore counts as *touched* (resident) until the chunk is renewed
  *     (renewals.ts).
  */
 import { assert } from '../base/assert.ts';
@@ -114,6 +114,30 @@ export class PageRuns {
   renewed(isTouched: Uint8Array, touchedPages: number): void {
     this.#isTouched.set(isTouched);
     this.touchedPages = touchedPages;
+  }
+
+  /** Returns the byte ranges of the free runs that have touched pages. */
+  idleRanges(): [start: number, end: number][] {
+    const ranges: [number, number][] = [];
+    for (let head of this.#bins) {
+      for (; head !== none; head = this.#next[head]) {
+        const end = head + this.#length[head];
+        if (this.#isTouched.subarray(head, end).includes(1)) {
+          ranges.push([head * pageBytes, end * pageBytes]);
+        }
+      }
+    }
+    return ranges;
+  }
+
+  /** Records that the result of `idleRanges` has been returned to the system. */
+  discarded(ranges: readonly [number, number][]): void {
+    for (const [start, end] of ranges) {
+      for (let page = start / pageBytes; page < end / pageBytes; page++) {
+        this.touchedPages -= this.#isTouched[page];
+        this.#isTouched[page] = 0;
+      }
+    }
   }
 
   /** The length of the free run that begins at the page. */

@@ -6,9 +6,8 @@
  * chunks align them to 8 (arena.ts). *Kernel* chunks can be read by WebAssembly code
  * (kernel-memory.ts), and hold only the blocks allocated by `allocForKernels`.
  *
- * Empty chunks are kept until `trim`, because new memory costs a page fault per page. Single pages
- * cannot be returned to the system. Instead, a chunk with many free pages is *renewed*: its
- * allocated pages are copied to new memory (renewals.ts).
+ * Empty chunks are kept until `trim`, because new memory costs a page fault per page. A chunk
+ * with many free pages is *renewed*, which returns them to the system (renewals.ts).
  */
 import { assert } from '../base/assert.ts';
 import type { Arena } from './arena.ts';

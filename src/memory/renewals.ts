@@ -1,6 +1,6 @@
 /**
- * Returns free pages to the system. The arena's memory can be released only in whole chunks, not in
- * single pages. A chunk is therefore renewed: its allocated pages are copied to new memory
+ * Returns free pages to the system. If the host can discard pages, that is all it takes to renew a
+ * chunk. Otherwise its allocated pages are copied to new memory
  * (new-memory.ts), and its old memory is released. One chunk is renewed at a time.
  *
  * By default the pages are copied in one step of up to 6 ms. A chunk is skipped if it has too many
@@ -8,6 +8,7 @@
  * are short steps between commands. A write barrier then marks the pages that must be copied again.
  * The barrier slows every write slightly during the renewal.
  */
+import type { Host } from '../platform/host.ts';
 import type { Arena, WriteBarrier } from './arena.ts';
 import { NewMemory } from './new-memory.ts';
 import { chunkPages, type PageRuns, pageBytes, tablePages } from './page-runs.ts';
@@ -33,6 +34,12 @@ const slicePages = 512;
 /** An incremental renewal is abandoned after this many page copies, as writes are outpacing it. */
 const copiesMax = 4 * chunkPages;
 
+/**
+ * Under memory pressure, a chunk is copied if at most this share of its resident pages is in use.
+ * Random eviction thins all chunks evenly, so a lower share would be reached too late.
+ */
+const copiedShareMax = 0.9;
+
 /** A chunk whose new memory is being prepared. */
 interface Renewal {
   readonly chunk: number;
@@ -43,6 +50,9 @@ interface Renewal {
 
 export class Renewals {
   isIncremental = false;
+  discard: Host['discardPages'];
+  /** How much more may become resident. A copy needs its memory before it frees any. */
+  roomBytes = (): number => Number.POSITIVE_INFINITY;
   readonly #arena: Arena;
   readonly #runs: readonly (PageRuns | undefined)[];
   readonly #removeChunk: (chunk: number) => void;
@@ -77,10 +87,50 @@ export class Renewals {
     this.#runs.forEach((runs, chunk) => {
       if (runs === undefined) return;
       runs.beginPeriod();
-      if (!isMuch(runs.idlePages, runs) || runs.takenPages > copiedAtOnceMax) return;
-      if (!this.#arena.headroom.isAmple) return;
+      if (!isMuch(runs.idlePages, runs) || this.#discards(chunk, runs)) return;
+      if (runs.takenPages > copiedAtOnceMax || !this.#fits(runs)) return;
       this.#finish({ chunk, runs, by: this.#newMemory(chunk), isIncremental: false });
     });
+  }
+
+  /**
+   * Immediately renews the chunk with the largest share of free pages that can be renewed. Returns
+   * false if there is none.
+   */
+  renewSparsest(): boolean {
+    if (this.#arena.hasSnapshot) return false;
+    this.drop();
+    const density = (runs: PageRuns): number => runs.takenPages / runs.touchedPages;
+    const sparse = this.#runs
+      .flatMap((runs, chunk) => (runs !== undefined && hasMuchFree(runs) ? [{ chunk, runs }] : []))
+      .sort((a, b) => density(a.runs) - density(b.runs));
+    for (const { chunk, runs } of sparse) {
+      if (this.#discards(chunk, runs)) return true;
+      if (runs.isEmpty && chunk > 0) this.#removeChunk(chunk);
+      else if (density(runs) > copiedShareMax || !this.#fits(runs)) continue;
+      else this.#finish({ chunk, runs, by: this.#newMemory(chunk), isIncremental: false });
+      return true;
+    }
+    return false;
+  }
+
+  /** Returns false if the chunk's free pages cannot be discarded. */
+  #discards(chunk: number, runs: PageRuns): boolean {
+    if (this.discard === undefined || this.#arena.hasSnapshot) return false;
+    const memory = this.#arena.memory[chunk]!;
+    const ranges = runs.idleRanges();
+    if (!this.discard(memory, ranges)) {
+      this.discard = undefined;
+      return false;
+    }
+    runs.discarded(ranges);
+    this.#arena.hugePages.forget(memory);
+    return true;
+  }
+
+  #fits({ takenPages }: PageRuns): boolean {
+    const bytes = (takenPages - this.touchedPages) * pageBytes;
+    return this.#arena.headroom.isAmple && bytes <= this.roomBytes();
   }
 
   /**
@@ -106,7 +156,7 @@ export class Renewals {
     const runs = this.#runs[chunk];
     if (runs === undefined || this.isActive || !hasMuchFree(runs)) return;
     if (runs.isEmpty && chunk > 0) this.#removeChunk(chunk);
-    else if (this.#arena.headroom.isAmple)
+    else if (!this.#arena.hasSnapshot && !this.#discards(chunk, runs) && this.#fits(runs))
       this.#current = {
         chunk,
         runs,
@@ -124,7 +174,7 @@ export class Renewals {
     const renewal = this.#current;
     if (renewal === undefined) return;
     const { chunk, runs, by } = renewal;
-    if (this.#runs[chunk] !== runs || !hasMuchFree(runs)) this.drop();
+    if (this.#runs[chunk] !== runs || !hasMuchFree(runs) || !this.#fits(runs)) this.drop();
     else if (renewal.isIncremental) this.#copySlice(renewal, isOver);
     else if (by.prepare(pageTableOf(this.#arena, chunk), slicePages, isOver)) this.#finish(renewal);
   }
@@ -156,11 +206,6 @@ export class Renewals {
     const renewal = this.#current;
     if (renewal?.chunk !== chunk || !renewal.isIncremental) return;
     renewal.by.changing(page * pageBytes, pages * pageBytes);
-  }
-
-  /** Aborts an incremental renewal, because the snapshot takes over the write barrier. */
-  snapshotBegins(): void {
-    if (this.#current?.isIncremental === true) this.drop();
   }
 
   drop(): void {

@@ -5,7 +5,7 @@ import { resourceLimits } from 'node:worker_threads';
 import { builtin } from './builtin.ts';
 import { monotonicMs } from './timers.ts';
 
-type HeapSize = Pick<HeapInfo, 'used_heap_size' | 'heap_size_limit'>;
+type HeapSize = Pick<HeapInfo, 'used_heap_size' | 'heap_size_limit'> & Partial<HeapInfo>;
 
 const mebibyte = 1024 * 1024;
 /**

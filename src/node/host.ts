@@ -294,6 +294,9 @@ const residentBytes = recent(() => {
     return process.resourceUsage().maxRSS * 1024;
   }
 });
+const fileBytes = recent(
+  () => 1024 * Number(/^RssFile:\s+(\d+)/m.exec(textOf('/proc/self/status') ?? '')?.[1] ?? 0),
+);
 const processTimes = recent(() => timesOf('/proc/self/stat'));
 const mainThreadTimes = recent(() => timesOf(`/proc/self/task/${process.pid}/stat`));
 
@@ -306,6 +309,11 @@ function memory(): HostMemory {
     get rssBytes() {
       return residentBytes();
     },
+    get fileBytes() {
+      return fileBytes();
+    },
+    heapResidentBytes: heap.total_physical_size,
+    bufferBytes: heap.external_memory,
     heapUsedBytes: heap.used_heap_size,
     heapLimitBytes: Math.min(heap.heap_size_limit, oldBytesMax),
   };

@@ -22,7 +22,7 @@ function simulate({ copies, freeBytes, stallMs = 0, stream = 0 }: Conditions) {
     freeBytes,
     heldBytes: 0,
     readBytes: 0,
-    streamBytes: 0,
+    otherBytes: 0,
   };
   const budget = new CopyBudget(dataBytes, now);
   let waitMs = 0;
@@ -34,11 +34,11 @@ function simulate({ copies, freeBytes, stallMs = 0, stream = 0 }: Conditions) {
     waitMsMax = Math.max(waitMsMax, waitMs);
     const runs = Number(verdict === 'run');
     const heldBytes = Math.min(dataBytes, now.heldBytes + runs * copies);
-    const streamBytes = now.streamBytes + runs * stream;
+    const otherBytes = now.otherBytes + runs * stream;
     const isStalled = ms >= 1000 && ms < 1000 + stallMs;
     const readBytes = now.readBytes + (isStalled ? 0 : dataBytes / 8000);
-    const left = freeBytes - heldBytes - streamBytes;
-    now = { nowUs: 1000 * ms, limitBytes, freeBytes: left, heldBytes, readBytes, streamBytes };
+    const left = freeBytes - heldBytes - otherBytes;
+    now = { nowUs: 1000 * ms, limitBytes, freeBytes: left, heldBytes, readBytes, otherBytes };
   }
   return { ...now, waitMsMax, isCancelled: false };
 }
@@ -75,7 +75,7 @@ test('writers wait out a short stall, and a long one cancels the job before memo
 });
 
 test('a job with few copies is not cancelled because something else has taken the memory', () => {
-  const first = { nowUs: 0, limitBytes: 256 * MB, heldBytes: 0, readBytes: 0, streamBytes: 0 };
+  const first = { nowUs: 0, limitBytes: 256 * MB, heldBytes: 0, readBytes: 0, otherBytes: 0 };
   const budget = new CopyBudget(140 * MB, first);
   const judge = (held: number, free: number) =>
     budget.judge({ ...first, heldBytes: held * MB, freeBytes: free * MB });
@@ -83,17 +83,15 @@ test('a job with few copies is not cancelled because something else has taken th
   assert.deepEqual([judge(6, 44), judge(7, 11), judge(11, 7)], ['wait', 'wait', 'cancel']);
 });
 
-test('garbage is collected once the reserve is in use, and writers do not get what it frees', () => {
-  const start = { nowUs: 0, limitBytes, heldBytes: 0, readBytes: 0, streamBytes: 0 };
-  for (const [free, collects, verdict] of [
-    [60, false, 'run'],
-    [40, true, 'wait'],
+test('once the reserve is in use, writers do not get what a collection frees', () => {
+  const start = { nowUs: 0, limitBytes, heldBytes: 0, readBytes: 0, otherBytes: 0 };
+  for (const [free, verdict] of [
+    [60, 'run'],
+    [40, 'wait'],
   ] as const) {
     const budget = new CopyBudget(dataBytes, start);
     budget.judge({ ...start, freeBytes: free * MB });
-    assert.equal(budget.needsCollection, collects);
     const later = { freeBytes: 160 * MB, heldBytes: 40 * MB, readBytes: dataBytes / 2 };
     assert.equal(budget.judge({ ...start, ...later }), verdict);
-    assert.equal(budget.needsCollection, false);
   }
 });

@@ -6,7 +6,7 @@
  * - The rest is granted in proportion to the job's progress, so the waits are short and even.
  * - Without any free memory, a small share of the data is granted all the same. Otherwise a
  *   neighbor that fills the machine would stop all writes, or all saves.
- * - If the reserve is in use, the runtime's garbage is collected. What that frees is not granted,
+ * - Once the reserve has been in use, what a garbage collection frees is not granted,
  *   because the garbage will return.
  * - No such wait exceeds `waitUsMax`. If the job has not advanced by then, nobody waits until it
  *   does.
@@ -22,8 +22,8 @@ export interface Progress {
   /** What the snapshot holds, and what the job has read. Neither decreases. */
   readonly heldBytes: number;
   readonly readBytes: number;
-  /** The replication stream in memory, which the same writes add to. */
-  readonly streamBytes: number;
+  /** What else the same writes add to: the replication stream, and the arena's pages. */
+  readonly otherBytes: number;
 }
 
 export interface Reading extends Progress {
@@ -51,8 +51,6 @@ export class CopyBudget {
   isTight = false;
   /** True if not even half of that copy would fit, so that writers are likely to wait. */
   isNearLimit = false;
-  /** True while more than a quarter of the reserve is in use. */
-  needsCollection = false;
   readonly #dataBytes: number;
   readonly graceBytes: number;
   #last: Progress;
@@ -89,8 +87,8 @@ export class CopyBudget {
       const isLarge = now.heldBytes > Math.max(reserveBytes, toleratedBytes);
       if (isLarge || now.heldBytes - this.#fittingBytes > toleratedBytes) return 'cancel';
     }
-    this.needsCollection = now.freeBytes < 0.75 * reserveBytes;
-    if (this.needsCollection) this.#garbageBytes = Math.min(garbageBytesMax, now.limitBytes / 8);
+    if (now.freeBytes < 0.75 * reserveBytes)
+      this.#garbageBytes = Math.min(garbageBytesMax, now.limitBytes / 8);
     const roomBytes = now.freeBytes - reserveBytes - this.#garbageBytes;
     this.isTight = roomBytes < this.#dataBytes - now.heldBytes;
     this.isNearLimit = roomBytes < (this.#dataBytes - now.heldBytes) / 2;
@@ -124,7 +122,7 @@ export class CopyBudget {
     const grantableBytes = Math.max(roomBytes, this.graceBytes * unreadShare);
     const advance = (now.readBytes - last.readBytes) / this.#dataBytes;
     const earned = (grantableBytes * advance) / unreadShare;
-    const spent = now.heldBytes - last.heldBytes + now.streamBytes - last.streamBytes;
+    const spent = now.heldBytes - last.heldBytes + now.otherBytes - last.otherBytes;
     this.#creditBytes = Math.min(this.#creditBytes + earned - spent, grantableBytes / 2);
   }
 }

@@ -74,6 +74,16 @@ export interface Host {
    * ignore the request. Absent if the server runs inside an application.
    */
   readonly adviseHugePages?: (memory: SharedArrayBuffer, length: number) => void;
+  /**
+   * Returns the whole pages within each range of `memory` to the system, which destroys their
+   * contents. Returns false if that is impossible. Absent if the server runs inside an application.
+   */
+  readonly discardPages?: (
+    memory: SharedArrayBuffer,
+    ranges: readonly (readonly [start: number, end: number])[],
+  ) => boolean;
+  /** Returns the free memory of the C heap where that is possible, without a collection. */
+  readonly trimCHeap?: () => void;
   cpu(): HostCpu;
 
   /** Returns the soft limit on open files, or undefined if it is unknown. */
@@ -162,6 +172,11 @@ export interface HostMemory {
   /** The JavaScript heap: bytes in use, and the limit. */
   readonly heapUsedBytes: number;
   readonly heapLimitBytes: number;
+  /** The resident size of that heap, and the size of its unshared buffers, live or dead. */
+  readonly heapResidentBytes?: number | undefined;
+  readonly bufferBytes?: number | undefined;
+  /** The part of `rssBytes` that maps files, such as the executable. The kernel can drop it. */
+  readonly fileBytes?: number;
 }
 
 /** CPU time since the process started, in seconds. */

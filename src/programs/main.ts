@@ -7,7 +7,7 @@
 import { byteText } from '../base/byte-text.ts';
 import { tuneCompilers } from '../node/compiler.ts';
 import { disableInspectorSignal } from '../node/debugger.ts';
-import { adviseHugePages, trimCHeap } from '../node/direct/system.ts';
+import { adviseHugePages, discardPages, trimCHeap } from '../node/direct/system.ts';
 import { exposeGarbageCollector } from '../node/garbage-collector.ts';
 import { memoryProbe, nameProcess, programArguments } from '../node/host.ts';
 import { fitLowLimits } from '../node/limits/low-limits.ts';
@@ -81,7 +81,11 @@ export function runServer(): void {
   const platform = nodePlatform();
   const threads = nodeThreads({ keepsProcess: true, idleMs: idleThreadMs });
   start({
-    platform: { ...platform, threads, host: { ...platform.host, adviseHugePages } },
+    platform: {
+      ...platform,
+      threads,
+      host: { ...platform.host, adviseHugePages, discardPages, trimCHeap },
+    },
     args: platform.host.args,
     reportError: (text) => process.stderr.write(text, 'latin1'),
   });

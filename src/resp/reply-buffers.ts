@@ -92,6 +92,12 @@ export class ReplyBuffer {
 }
 
 export class ReplyBuffers {
+  /**
+   * The turn ends early when a connection has more output than this. It falls to 0 when the turn
+   * has taken as many large buffers as the pool keeps, because any further ones would be garbage.
+   */
+  turnBytesMax = replyLargeBufferBytes;
+  #largeTaken = 0;
   readonly #small: ReplyBuffer[] = [];
   readonly #large: ReplyBuffer[] = [];
   readonly #fitted: ReplyBuffer[] = [];
@@ -120,6 +126,7 @@ export class ReplyBuffers {
 
   /** Returns a buffer for the rest of a long reply. */
   takeLarge(): ReplyBuffer {
+    if (++this.#largeTaken >= replyBuffersKept) this.turnBytesMax = 0;
     return this.#large.pop() ?? new ReplyBuffer(replyLargeBufferBytes);
   }
 
@@ -197,6 +204,12 @@ export class ReplyBuffers {
     return Math.max(0, tooMany) * replyBufferBytes + fittedBytes + this.#regions.decay();
   }
 
+  /** Drops the reference to the last source, which may be memory that the arena has released. */
+  forgetSource(): void {
+    this.#source = undefined;
+    this.#sourceView = undefined;
+  }
+
   /** Defers the reuse of buffers returned from now on, because they may still be read. */
   rest(): void {
     this.#isIdle = true;
@@ -205,6 +218,8 @@ export class ReplyBuffers {
   /** Makes the deferred buffers available again, except those passed to `lose`. */
   wake(): void {
     this.#isIdle = false;
+    this.#largeTaken = 0;
+    this.turnBytesMax = replyLargeBufferBytes;
     // Pop the buffers one by one, because clearing an array by setting its length takes 100 ns.
     for (let buffer = this.#resting.pop(); buffer !== undefined; buffer = this.#resting.pop()) {
       this.give(buffer);

@@ -30,6 +30,11 @@ const changeShareMin = 0.05;
 const marginShare = 0.05;
 const marginBytesMin = 2 * 1024 * 1024;
 /**
+ * Values of many sizes leave about this much in holes, which return after every cycle. The margin
+ * covers them, up to this share of the memory that is left besides `maxmemory`.
+ */
+const usualHoles = { bytes: 16 * 1024 * 1024, headroomShare: 0.1 };
+/**
  * Near `maxmemory`, free pages are kept for reuse until the arena is this many margins above it.
  */
 const marginsMax = 2.5;
@@ -45,6 +50,7 @@ export class ActiveDefrag {
   readonly #arena: Arena;
   #isOn = false;
   #keepsLimit = false;
+  #marginBytesMin = marginBytesMin;
   #isScheduled = false;
   #isCatchingUp = false;
   #startedUs = 0;
@@ -76,6 +82,10 @@ export class ActiveDefrag {
       this.#isOn = config.bool('activedefrag');
       const isOff = !this.#isOn && config.isGiven('activedefrag');
       this.#keepsLimit = !isOff && config.integer('maxmemory') > 0;
+      const headroomBytes =
+        server.platform.host.memoryLimitBytes('known') - config.integer('maxmemory');
+      const holeBytes = Math.min(usualHoles.bytes, usualHoles.headroomShare * headroomBytes);
+      this.#marginBytesMin = Math.max(marginBytesMin, holeBytes);
       this.#remainingBytes = 0;
       this.#remainingIdleBytes = 0;
       this.#isUnfinished = false;
@@ -140,7 +150,7 @@ export class ActiveDefrag {
 
   get #marginBytes(): number {
     const bytes = Math.max(this.#server.engine.memoryLimit.limitBytes, this.#arena.usedBytes);
-    return Math.max(marginBytesMin, marginShare * bytes);
+    return Math.max(this.#marginBytesMin, marginShare * bytes);
   }
 
   /** The arena's part of `maxmemory`, or the size of the data if that is more, as on a replica. */

@@ -88,6 +88,17 @@ test('a full cache whose value sizes do not change is not walked', () => {
   assert.equal(cache.visits, 0);
 });
 
+test('a few megabytes of holes start no cycle if the memory limit leaves room for them', () => {
+  const visits = [20, 160].map((headroom) => {
+    const cache = new Cache();
+    cache.server.platform.host.memoryLimitBytes = () => limitBytes + headroom * 2 ** 20;
+    cache.configure({ maxmemory: `${limitBytes + 1}` });
+    cache.replace(...oldSizes, 700);
+    return cache.visits;
+  });
+  assert.deepEqual(visits.map(Math.sign), [1, 0]);
+});
+
 test('compaction waits for a snapshot, and then finishes without further writes', () => {
   const cache = new Cache();
   cache.keyspace.isKept = true;

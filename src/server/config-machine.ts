@@ -71,6 +71,7 @@ export class ServerConfig implements ConfigMachine {
     snapshots.latestBeginUs = 0;
     snapshots.begun = 0;
     this.#server().writePace.resetStats();
+    this.#server().memoryPressure.spentUs = 0;
   }
 
   #next(): void {

@@ -19,17 +19,18 @@ test('background work postpones the garbage collections of an idle server', () =
   assert.equal(subject.garbageBytes, 0);
 });
 
-test('collections near the memory limit are spaced out, and skip a large heap', () => {
+test('a busy server trims the C heap when the runtime has grown, and not otherwise', () => {
   const subject = new TestServer();
-  subject.server.engine.switches.pausesCron = true;
-  const collects = (afterMs: number, heapBytes: number): boolean => {
-    subject.advance(afterMs);
-    subject.garbageBytes = heapBytes;
-    subject.server.memoryReturn.relieve();
-    return subject.garbageBytes === 0;
+  const { engine, memoryReturn, platform } = subject.server;
+  engine.switches.pausesCron = true;
+  const memory = { ...platform.host.memory() };
+  let trims = 0;
+  Object.assign(platform.host, { memory: () => memory, trimCHeap: () => trims++ });
+  const trimsAt = (megabytes: number): number => {
+    memory.rssBytes = megabytes * 2 ** 20;
+    subject.advance(10_000);
+    memoryReturn.tick(true);
+    return trims;
   };
-  assert.deepEqual(
-    [collects(0, 1000), collects(100, 1000), collects(500, 1000), collects(600, 2 ** 30)],
-    [true, false, true, false],
-  );
+  assert.deepEqual([60, 64, 70, 70, 62, 71].map(trimsAt), [0, 0, 1, 1, 1, 2]);
 });

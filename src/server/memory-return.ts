@@ -34,9 +34,8 @@ const quietCollections = 2;
  * long, and the heap might belong to an application that embeds the server.
  */
 const quietHeapBytesMax = 64 * 1024 * 1024;
-/** The same limit for collections near the memory limit, which are worth a longer pause. */
-const reliefHeapBytesMax = 256 * 1024 * 1024;
-const reliefPauseUs = 500_000;
+/** The C heap is checked this often, and trimmed if the runtime has grown by this much. */
+const trim = { periodUs: 10_000_000, growthBytesMin: 8 * 1024 * 1024 };
 
 export class MemoryReturn {
   readonly #engine: Engine;
@@ -45,7 +44,9 @@ export class MemoryReturn {
   /** When the last collection ended, and how long it took. */
   #lastUs = Number.NEGATIVE_INFINITY;
   #tookUs = 0;
-  #reliefDueUs = Number.NEGATIVE_INFINITY;
+  #trimDueUs = 0;
+  /** The least size of the runtime since the last trim. */
+  #runtimeFloorBytes = Number.POSITIVE_INFINITY;
   #quietSinceUs: number;
   #commandsBefore = 0;
   /** The number of collections still to run once the server is idle. */
@@ -64,6 +65,7 @@ export class MemoryReturn {
    * count as idle during such work.
    */
   tick(isWorking: boolean): void {
+    this.#trimIfGrown();
     if (isWorking) {
       this.#beginPeriod();
       this.#quietLeft = quietCollections;
@@ -78,26 +80,34 @@ export class MemoryReturn {
     const isDue = sinceUs >= pauseUs || droppedBytes >= significantBytes;
     if (!isDue || sinceUs < shareMin * this.#tookUs) return;
     this.#forget();
-    this.#collect(false);
+    this.#collect('incremental');
   }
 
   /** MEMORY PURGE: returns as much memory as possible, immediately. */
   purge(): void {
     const { arena } = this.#engine.keyspace;
     arena.purge();
-    if (arena.droppedBytes + arena.spareBytes > 0) this.#collect(true);
+    if (arena.droppedBytes + arena.spareBytes > 0) this.#collect('thorough');
+    else this.#host.trimCHeap?.();
   }
 
-  /**
-   * Returns the runtime's garbage when memory is about to run out. Under fast writes, buffers that
-   * were sent or written take more than 100 MB. Can be called in the middle of a command.
-   */
-  relieve(): void {
-    const { monotonicUs } = this.#engine;
-    const startUs = monotonicUs();
-    if (startUs < this.#reliefDueUs) return;
-    if (this.#host.memory().heapUsedBytes < reliefHeapBytesMax) this.#host.releaseMemory(true);
-    this.#reliefDueUs = startUs + Math.max(reliefPauseUs, shareMin * (monotonicUs() - startUs));
+  collectNow(): void {
+    this.#collect('thorough');
+  }
+
+  /** glibc keeps what the compilers, the threads of jobs and dead buffers have freed. */
+  #trimIfGrown(): void {
+    const { account, keyspace, monotonicUs } = this.#engine;
+    if (this.#host.trimCHeap === undefined || monotonicUs() < this.#trimDueUs) return;
+    this.#trimDueUs = monotonicUs() + trim.periodUs;
+    const dataBytes = account.dataBytes + keyspace.arena.compaction.wastedBytes;
+    const bytes = this.#host.memory().rssBytes - dataBytes;
+    this.#runtimeFloorBytes = Math.min(this.#runtimeFloorBytes, bytes);
+    if (bytes - this.#runtimeFloorBytes < trim.growthBytesMin) return;
+    this.#host.trimCHeap();
+    this.#runtimeFloorBytes = bytes;
+    // The next reading shows what the trim has left.
+    this.#trimDueUs = monotonicUs() + pauseUs;
   }
 
   #collectWhenQuiet(): void {
@@ -110,7 +120,8 @@ export class MemoryReturn {
     } else if (this.#quietLeft > 0 && this.#host.memory().heapUsedBytes < quietHeapBytesMax) {
       const left = this.#quietLeft - 1;
       this.#forget();
-      this.#collect(true);
+      this.#collect('full');
+      this.#host.trimCHeap?.();
       this.#quietLeft = left;
     }
   }
@@ -120,11 +131,11 @@ export class MemoryReturn {
     this.#commandsBefore = this.#engine.stats.commandsRun;
   }
 
-  #collect(isAtOnce: boolean): void {
+  #collect(how: 'incremental' | 'full' | 'thorough'): void {
     const { keyspace, monotonicUs } = this.#engine;
     const startUs = monotonicUs();
-    if (isAtOnce) this.#host.releaseMemory();
-    else this.#host.releaseMemorySoon();
+    if (how === 'incremental') this.#host.releaseMemorySoon();
+    else this.#host.releaseMemory(how === 'thorough');
     keyspace.arena.droppedBytes = 0;
     keyspace.arena.spareBytes = 0;
     this.#lastUs = monotonicUs();

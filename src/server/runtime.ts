@@ -19,6 +19,7 @@
 import { Prng } from '../base/prng.ts';
 import { ClientMemory } from '../engine/clients/client-memory.ts';
 import { CommitBarrier } from '../engine/clients/commit-barrier.ts';
+import { IdleQueryBuffers } from '../engine/clients/idle-query-buffers.ts';
 import type { Config } from '../engine/config/config.ts';
 import { Engine } from '../engine/engine.ts';
 import type { Registry } from '../engine/registry/registry.ts';
@@ -43,9 +44,6 @@ import type { NodeHttp } from './http.ts';
 import type { LogLines } from './log-lines.ts';
 import type { StartConfiguration } from './startup-config.ts';
 import type { Supervisor } from './supervised.ts';
-
-/** The turn ends early when a connection has more output than this. */
-const turnReplyBytesMax = 64 * 1024;
 
 const noBytes = new Uint8Array(0);
 
@@ -93,6 +91,7 @@ export abstract class Runtime {
   readonly requestLimits = { maxBulkBytes: 0 };
   readonly requestScratch = new RequestScratch();
   readonly replyBuffers = new ReplyBuffers();
+  readonly idleQueries = new IdleQueryBuffers();
   readonly barrier = new CommitBarrier(this.replyBuffers);
   readonly batch = new RequestBatch();
   readonly clientMemory = new ClientMemory();
@@ -245,6 +244,7 @@ export abstract class Runtime {
     this.requestScratch.source = noBytes;
     context.args.set(noBytes, this.requestScratch.bounds, 0);
     keyspace.arena.forgetSources();
+    this.replyBuffers.forgetSource();
   }
 
   // Events.
@@ -303,7 +303,7 @@ export abstract class Runtime {
   /** Sends replies immediately if they are too long to buffer until the end of the turn. */
   sendLong(): void {
     if (this.#flushing.length === 0 || this.hasChanges) return;
-    if (this.#flushing.last.session.reply.length > turnReplyBytesMax) this.#endTurn();
+    if (this.#flushing.last.session.reply.length > this.replyBuffers.turnBytesMax) this.#endTurn();
   }
 
   /** Schedules the end of the turn. `isTimed` is true if the turn has read the wall clock. */

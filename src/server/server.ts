@@ -38,6 +38,7 @@ import { ClusterMode } from './cluster/cluster-mode.ts';
 import { migrationOf } from './cluster/migration.ts';
 import { registerBuffers } from './info/buffers.ts';
 import { replicationSection } from './info/replication.ts';
+import { MemoryPressure } from './memory-pressure.ts';
 import { MemoryReturn } from './memory-return.ts';
 import { OomScore } from './oom-score.ts';
 import { filesPerNode } from './open-files.ts';
@@ -55,6 +56,7 @@ export class Server extends Runtime {
   readonly memory: MemoryWatch;
   readonly activeDefrag: ActiveDefrag;
   readonly backgroundWork: BackgroundWork;
+  readonly memoryPressure: MemoryPressure;
   readonly memoryReturn: MemoryReturn;
   readonly snapshots: SnapshotJobs;
   readonly writePace: WritePace;
@@ -109,6 +111,7 @@ export class Server extends Runtime {
     this.aof = new ServerAof(this);
     this.fsyncPolicy = new FsyncPolicy(this.aof.log, this.barrier, config);
     this.memory = new MemoryWatch(engine, platform.host);
+    this.memoryPressure = new MemoryPressure(this);
     this.memoryReturn = new MemoryReturn(engine, platform.host, () => this.forgetRequests());
     this.activeDefrag = new ActiveDefrag(this);
     this.backgroundWork = new BackgroundWork(this);

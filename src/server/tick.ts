@@ -61,6 +61,7 @@ function runTick(server: Server): void {
     server.followMemoryLimit();
     server.stallMonitor.check(startUs);
   }
+  server.memoryPressure.tick();
   if (startUs >= server.nextReportUs) {
     server.nextReportUs = startUs + reportPeriodUs;
     report(server);

@@ -51,13 +51,24 @@ class LzfKernel {
    * undefined if there are more than `most` of them. A long result is put in `scratch`.
    * @hot bench/lzf.ts
    */
-  compress(source: Uint8Array, start: number, end: number, most: number, scratch?: Uint8Array): Uint8Array | undefined {
-    if (end - start > inputBytesMax) return this.#inBlocks(source.subarray(start, end), most, scratch);
+  compress(
+    source: Uint8Array,
+    start: number,
+    end: number,
+    most: number,
+    scratch?: Uint8Array,
+  ): Uint8Array | undefined {
+    if (end - start > inputBytesMax)
+      return this.#inBlocks(source.subarray(start, end), most, scratch);
     this.length = this.#block(source, start, end);
     return this.length <= most ? this.#output : undefined;
   }
 
-  #inBlocks(source: Uint8Array, most: number, target: Uint8Array = new Uint8Array(most)): Uint8Array | undefined {
+  #inBlocks(
+    source: Uint8Array,
+    most: number,
+    target: Uint8Array = new Uint8Array(most),
+  ): Uint8Array | undefined {
     const end = source.length;
     this.length = 0;
     for (let from = 0; from < end; from += inputBytesMax) {

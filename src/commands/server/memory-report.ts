@@ -12,6 +12,24 @@ const wasteMin = 10 * mebibyte;
 const clientBytesMax = 200 * 1024;
 
 export function memoryReport(figures: MemoryMetrics, clients: number): string {
+  return `${diagnosis(figures, clients)}\n${breakdown(figures)}`;
+}
+
+function breakdown({ active, arena, mapped, resident, unaccounted, used }: MemoryMetrics): string {
+  const parts = [
+    [used, 'data and buffers (used_memory)'],
+    [active - arena, 'gaps between values (allocator_frag_bytes)'],
+    [mapped - active, 'free pages (allocator_rss_bytes)'],
+    [unaccounted.indexes, 'free space in search indexes (mem_index_free)'],
+    [unaccounted.code, 'program code, which the kernel can drop (mem_runtime_code)'],
+    [unaccounted.heap, 'JavaScript heap (mem_runtime_heap)'],
+    [unaccounted.other, 'C heap, threads, garbage and snapshot copies (mem_runtime_other)'],
+  ] as const;
+  const lines = parts.map(([bytes, name]) => `${humanBytes(bytes).padStart(10)}  ${name}\n`);
+  return `The process has ${humanBytes(resident)} of resident memory:\n\n${lines.join('')}`;
+}
+
+function diagnosis(figures: MemoryMetrics, clients: number): string {
   const { used } = figures;
   if (used < usedMin) {
     return `Only ${humanBytes(used)} of memory is in use, which is too little to analyze.\n`;
@@ -19,8 +37,8 @@ export function memoryReport(figures: MemoryMetrics, clients: number): string {
   const findings = [...allocation(figures), ...buffers(figures, clients)];
   if (findings.length === 0) return 'No memory issues were detected.\n';
   return `The following memory issues were detected:\n\n${findings
-    .map((finding) => ` * ${finding}\n\n`)
-    .join('')}`;
+    .map((finding) => ` * ${finding}\n`)
+    .join('\n')}`;
 }
 
 function allocation({ active, arena, peak, resident, used }: MemoryMetrics): string[] {
@@ -40,8 +58,7 @@ function allocation({ active, arena, peak, resident, used }: MemoryMetrics): str
   if (resident / used > residentShareMax && resident - used > wasteMin) {
     findings.push(
       `Resident memory: the process uses ${humanBytes(resident)} for ${humanBytes(used)} of ` +
-        'data and buffers. The JavaScript engine accounts for some tens of megabytes; the rest ' +
-        'is due to an earlier peak or to fragmentation.',
+        'data and buffers. MEMORY PURGE returns some of the free memory at once.',
     );
   }
   return findings;

@@ -68,6 +68,7 @@ const figures: MemoryMetrics = {
   resident: 120 * mebibyte,
   startup: mebibyte,
   peak: 110 * mebibyte,
+  unaccounted: { indexes: 0, heap: 3 * mebibyte, code: 0, other: 0 },
   peakAtMs: 0,
   system: 1024 * mebibyte,
 };
@@ -175,6 +176,7 @@ test('MEMORY DOCTOR finds peaks, fragmentation and large buffers', () => {
   assert.match(memoryReport({ ...figures, peak: 200 * mebibyte }, 10), /Peak memory/);
   assert.match(memoryReport({ ...figures, active: 200 * mebibyte }, 10), /Fragmentation/);
   assert.match(memoryReport({ ...figures, resident: 200 * mebibyte }, 10), /Resident memory/);
+  assert.match(memoryReport({ ...figures, used: mebibyte }, 10), /3\.00M +JavaScript heap/);
   assert.match(memoryReport(figures, 1), /Client buffers: 1\.00M/);
 });
 

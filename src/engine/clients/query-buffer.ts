@@ -8,9 +8,9 @@
  *
  * A client that sends large values needs a large buffer repeatedly, so the buffer is not released
  * when it becomes empty. Instead, the periodic tick (Redis's `serverCron`) shrinks it to its recent
- * peak usage. The buffer counts toward the session's memory (`size`). While the client is sending
- * requests, at least `readShareBytes` is counted. That minimum represents the client's share of the
- * receive buffer.
+ * peak usage, and another client can take it (idle-query-buffers.ts). The buffer counts toward the
+ * session's memory (`size`). While the client is sending requests, at least `readShareBytes` is
+ * counted. That minimum represents the client's share of the receive buffer.
  *
  * A request with a string value over 32 MiB is buffered in shared memory. The arena, which is the
  * allocator for all stored data, can then adopt the buffer as the string's block (`blockAt`). This
@@ -25,6 +25,7 @@ import { assert } from '../../base/assert.ts';
 import { copyShared } from '../../base/shared-copy.ts';
 import { systemMemory } from '../../base/system-memory.ts';
 import { ownChunkBytes } from '../../memory/arena.ts';
+import type { IdleQueryBuffers } from './idle-query-buffers.ts';
 
 /**
  * The minimum `size` of an active session's buffer. It equals Redis's initial query buffer size.
@@ -73,6 +74,35 @@ export class QueryBuffer {
   #isShared = false;
   /** Offset in the pending request at which a large string's arena block would start, or 0. */
   blockAt = 0;
+  readonly #idle: IdleQueryBuffers;
+  readonly #onSurrender: () => void;
+  #isIdle = false;
+
+  constructor(idle: IdleQueryBuffers, onSurrender: () => void) {
+    this.#idle = idle;
+    this.#onSurrender = onSurrender;
+  }
+
+  /** Offers the memory of an empty buffer to others. No request may be running from it. */
+  offer(): void {
+    this.#setIdle(this.#end === 0 && !this.#isShared && this.#bytes.length > spareBytesMax);
+  }
+
+  surrender(): Uint8Array {
+    assert(this.#isIdle && this.#end === 0, 'query buffer: only an empty buffer is taken');
+    const bytes = this.#bytes;
+    this.#setIdle(false);
+    this.#bytes = noBytes;
+    this.#onSurrender();
+    return bytes;
+  }
+
+  #setIdle(isIdle: boolean): void {
+    if (isIdle === this.#isIdle) return;
+    this.#isIdle = isIdle;
+    if (isIdle) this.#idle.add(this);
+    else this.#idle.delete(this);
+  }
 
   /** True if the buffer is shared memory that the arena can adopt. */
   get isShared(): boolean {
@@ -114,6 +144,7 @@ export class QueryBuffer {
    */
   keep(source: Uint8Array, from: number, to: number, wanted: number): boolean {
     const length = to - from;
+    this.#setIdle(false);
     if (this.#end + length > this.#bytes.length && !this.#makeRoom(length, wanted)) return false;
     if (this.#isShared) copyShared(source, from, to, this.#bytes, this.#end);
     else this.#bytes.set(source.subarray(from, to), this.#end);
@@ -164,6 +195,7 @@ export class QueryBuffer {
 
   /** Releases the buffer when the connection closes. */
   drop(): void {
+    this.#setIdle(false);
     this.#bytes = noBytes;
     this.#start = 0;
     this.#end = 0;
@@ -185,15 +217,19 @@ export class QueryBuffer {
     if (plausible < needed) size = this.#bytes.length > 0 ? 2 * needed : needed;
     // A request that must wait is copied once more.
     if (size > shrinkBytesMin && !systemMemory.obtains(2 * size)) return false;
-    this.#resize(Math.max(bytesMin, size));
+    const isCommon = size > spareBytesMax && size <= ownChunkBytes;
+    this.#resize(Math.max(bytesMin, size), isCommon ? this.#idle.take(size) : undefined);
     return true;
   }
 
-  #resize(size: number): void {
+  #resize(size: number, reused?: Uint8Array): void {
+    this.#setIdle(false);
     const { blockAt, length } = this;
     const isShared = blockAt > 0 && blockAt <= blockAtMax && size > ownChunkBytes;
     const start = isShared ? (unitBytes - (blockAt % unitBytes)) % unitBytes : 0;
-    const bytes = isShared ? sharedBytes(start + size + nextReadBytes) : privateBytes(size);
+    const bytes = isShared
+      ? sharedBytes(start + size + nextReadBytes)
+      : (reused ?? privateBytes(size));
     bytes.set(this.#bytes.subarray(this.#start, this.#end), start);
     this.#bytes = bytes;
     this.#isShared = isShared;

@@ -1,6 +1,6 @@
 /**
  * A breakdown of the memory account, in bytes. Memory that the JavaScript engine uses for anything
- * else appears only in `resident`.
+ * else appears only in `resident` and `unaccounted`.
  */
 import type { Host } from '../../platform/host.ts';
 import { memoryOf, overflowBytes } from '../client-line.ts';
@@ -24,6 +24,18 @@ export interface MemoryMetrics {
   /** Unix milliseconds. */
   readonly peakAtMs: number;
   readonly system: number;
+  readonly unaccounted: UnaccountedMemory;
+}
+
+/** What `resident` includes besides `used` and the arena's free space. */
+export interface UnaccountedMemory {
+  /** Free space in search indexes. */
+  readonly indexes: number;
+  /** The JavaScript heap of the main thread, and the executable with its libraries. */
+  readonly heap: number;
+  readonly code: number;
+  /** The remainder: the C heap, other threads, pools, garbage and a running snapshot's copies. */
+  readonly other: number;
 }
 
 export interface DatabaseMemory {
@@ -73,7 +85,12 @@ export class MemoryWatch {
     const startup = this.startupBytes;
     let overhead = startup + bufferBytes + tracking.usedBytes;
     for (const { expiryTable, keyTable } of databases) overhead += keyTable + expiryTable;
+    const { fileBytes: code = 0, heapResidentBytes, heapUsedBytes, rssBytes } = this.#host.memory();
+    const heap = heapResidentBytes ?? heapUsedBytes;
+    const indexes = keyspace.auxiliary.spareBytes;
+    const known = used + arena.residentBytes - arena.usedBytes + indexes + heap + code;
     return {
+      unaccounted: { indexes, heap, code, other: Math.max(0, rssBytes - known) },
       used,
       arena: arena.usedBytes,
       active: arena.activeBytes,
@@ -83,7 +100,7 @@ export class MemoryWatch {
       keys: keyspace.databases.reduce((keys, { size }) => keys + size, 0),
       overhead,
       dataset: Math.max(0, used - overhead),
-      resident: this.#host.memory().rssBytes,
+      resident: rssBytes,
       startup,
       peak: this.#peakBytes,
       peakAtMs: this.#peakAtMs,

@@ -9,6 +9,7 @@
 import { constants } from 'node:os';
 import { assert } from '../../base/assert.ts';
 import { hugePageBytes } from '../../memory/huge-pages.ts';
+import type { Host } from '../../platform/host.ts';
 import type { HandleAddress } from '../network/socket-internals.ts';
 
 /** The part of `node:ffi` that is used. */
@@ -87,34 +88,56 @@ export function findSystem(): System | undefined {
  * otherwise keep.
  */
 export function trimCHeap(): void {
-  withFfi((ffi) => {
-    const signature = { malloc_trim: { return: 'int32', arguments: ['uint64'] } };
-    ffi.dlopen<{ malloc_trim: Call<[bigint]> }>(null, signature).functions.malloc_trim(0n);
-  });
+  if (mallocTrim === undefined) mallocTrim = withFfi(findMallocTrim) ?? null;
+  mallocTrim?.(0n);
 }
 
-const hugePageAdvice = 14;
-/** Looked up on first use. Null if it is unavailable. */
-let madvise: ((bytes: Uint8Array) => void) | null | undefined;
+/** Applies advice to the whole pages in `bytes`. Returns true on success. */
+type Advise = (bytes: Uint8Array, advice: number, pageBytes?: number) => boolean;
+
+const advices = { discard: 4, hugePages: 14, smallPages: 15 };
+/** These are looked up on first use, and are null if they are unavailable. */
+let mallocTrim: Call<[bigint]> | null | undefined;
+let madvise: Advise | null | undefined;
+
+function findMallocTrim(ffi: Ffi): Call<[bigint]> {
+  const signature = { malloc_trim: { return: 'int32', arguments: ['uint64'] } };
+  return ffi.dlopen<{ malloc_trim: Call<[bigint]> }>(null, signature).functions.malloc_trim;
+}
 
 /**
  * Asks for transparent huge pages in `memory[0, length)`, if FFI is available. The advice covers
  * only the huge pages that lie entirely within that range, and does not change their contents.
  */
 export function adviseHugePages(memory: SharedArrayBuffer, length: number): void {
-  if (madvise === undefined) madvise = withFfi(findMadvise) ?? null;
-  madvise?.(new Uint8Array(memory, 0, length));
+  advise(new Uint8Array(memory, 0, length), advices.hugePages, hugePageBytes);
 }
 
-function findMadvise(ffi: Ffi): (bytes: Uint8Array) => void {
-  const signature = { madvise: { return: 'int32', arguments: ['pointer', 'uint64', 'int32'] } };
-  const { functions } = ffi.dlopen<{ madvise: Call<[bigint, bigint, number]> }>(null, signature);
-  const mask = BigInt(hugePageBytes - 1);
-  return (bytes) => {
+export const discardPages: NonNullable<Host['discardPages']> = (memory, ranges) => {
+  // The kernel would otherwise fill the gaps again, to form huge pages.
+  advise(new Uint8Array(memory), advices.smallPages);
+  return ranges.every(([start, end]) =>
+    advise(new Uint8Array(memory, start, end - start), advices.discard),
+  );
+};
+
+const advise: Advise = (bytes, advice, pageBytes) => {
+  if (madvise === undefined) madvise = withFfi(findMadvise) ?? null;
+  return madvise?.(bytes, advice, pageBytes) ?? false;
+};
+
+function findMadvise(ffi: Ffi): Advise {
+  type Functions = { madvise: Call<[bigint, bigint, number]>; getpagesize: Call<[]> };
+  const { functions } = ffi.dlopen<Functions>(null, {
+    madvise: { return: 'int32', arguments: ['pointer', 'uint64', 'int32'] },
+    getpagesize: { return: 'int32', arguments: [] },
+  });
+  return (bytes, advice, pageBytes = functions.getpagesize()) => {
+    const mask = BigInt(pageBytes - 1);
     const address = ffi.getRawPointer(bytes);
     const start = (address + mask) & ~mask;
     const end = (address + BigInt(bytes.length)) & ~mask;
-    if (start < end) functions.madvise(start, end - start, hugePageAdvice);
+    return start >= end || functions.madvise(start, end - start, advice) === 0;
   };
 }
 

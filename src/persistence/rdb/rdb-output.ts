@@ -264,7 +264,8 @@ export class RdbOutput {
 
   #scratch(bytes: number): Uint8Array {
     if (bytes > scratchBytesKept && this.#sampler === undefined) return new Uint8Array(bytes);
-    if (this.#compressed.length < bytes) this.#compressed = new Uint8Array(Math.max(bytes, 2 * this.#compressed.length, 8192));
+    if (this.#compressed.length < bytes)
+      this.#compressed = new Uint8Array(Math.max(bytes, 2 * this.#compressed.length, 8192));
     return this.#compressed;
   }
 

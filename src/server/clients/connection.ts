@@ -71,7 +71,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
   readonly #link: Connection;
   readonly #parser: RequestParser;
   readonly #runner: RequestRunner;
-  readonly #query = new QueryBuffer();
+  readonly #query: QueryBuffer;
   readonly #share: ReplyShare;
   /** The length of the read whose requests are running in place; see (1). */
   #inPlaceBytes = 0;
@@ -90,6 +90,9 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     this.#requests = server.requests;
     this.#token = server.requests.introduce(this);
     this.#link = link;
+    this.#query = new QueryBuffer(server.idleQueries, () => {
+      if (server.clientMemory.isOn) server.clientMemory.changed(this);
+    });
     this.#progressMs = nowMs;
     this.#parser = new RequestParser(server.requestLimits, server.requestScratch);
     this.#share = new ReplyShare(nowMs);
@@ -509,6 +512,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     if (at < end) this.#findBlock(bytes, at);
     if (!isShared || at === start) {
       query.doneUntil(at);
+      query.offer();
       return;
     }
     query.leaveAt(at);

@@ -29,6 +29,11 @@ export function memorySection(server: Server): InfoSection {
         ...buffers(server, figures),
         ['mem_backup_buffers', backupBufferBytes(server)],
         ['mem_raft_buffers', raftBufferBytes(server)],
+        ['mem_index_free', figures.unaccounted.indexes],
+        ['mem_runtime_code', figures.unaccounted.code],
+        ['mem_runtime_heap', figures.unaccounted.heap],
+        ['mem_runtime_other', figures.unaccounted.other],
+        ['memory_pressure_ms', Math.round(server.memoryPressure.spentUs / 1000)],
         ['memory_limit_bytes', server.platform.host.memoryLimitBytes()],
         ['memory_limit_used_bytes', server.platform.host.memoryChargedBytes()],
       ];

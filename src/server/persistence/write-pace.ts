@@ -89,7 +89,6 @@ export class WritePace {
       snapshots.cancelForMemory();
       return;
     }
-    if (budget.needsCollection) this.#server.memoryReturn.relieve();
     if (verdict === 'wait' && !progress.isHurried) {
       progress.hurry();
       log.write('notice', 'Memory is near its limit. Slowing writes until the snapshot is written');
@@ -102,7 +101,8 @@ export class WritePace {
   #progressOf({ readBytes }: JobProgress): Progress {
     const { backlog } = this.#server.replication.history;
     const streamBytes = backlog === undefined ? 0 : backlog.end - backlog.start;
-    return { heldBytes: this.#heldBytes, readBytes, streamBytes };
+    const { residentBytes } = this.#server.engine.keyspace.arena.compaction.paged;
+    return { heldBytes: this.#heldBytes, readBytes, otherBytes: streamBytes + residentBytes };
   }
 
   #read(progress: JobProgress): Reading {

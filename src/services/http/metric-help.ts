@@ -232,6 +232,11 @@ command_duration_seconds Execution time of all commands
 held_up_total Stalls of the main thread
 held_up_seconds_total Time for which the main thread was stalled
 memory_limit_bytes Memory limit of the container or service, or else physical memory
+mem_index_free Free memory that search indexes keep for reuse
+mem_runtime_code Resident pages of the executable and its libraries, which the kernel can drop
+mem_runtime_heap Resident size of the JavaScript heap of the main thread
+mem_runtime_other The rest of RSS: the C heap, threads, garbage and the copies of a snapshot
+memory_pressure_ms Total time spent returning memory near the memory limit
 memory_limit_used_bytes Memory that counts against that limit, without page cache
 snapshot_write_delay_ms Total time for which writes waited for a snapshot near the memory limit
 snapshot_memory_cancellations Snapshots that were cancelled at the memory limit

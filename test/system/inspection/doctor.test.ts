@@ -437,6 +437,14 @@ test('backups that fail are reported', async () => {
   assertFinds(await site.doctor(1), { backups: /Backups are not working/ });
 });
 
+test('a maxmemory beyond the sizing rule is reported', async () => {
+  const site = new Site('maxmemory 80%');
+  assertFinds(await site.doctor(1), {});
+  site.ask(1, 'CONFIG SET maxmemory 81%');
+  site.ask(1, 'CONFIG REWRITE');
+  assertFinds(await site.doctor(1), { sizing: /can need/ });
+});
+
 test('a machine or container without room for a save is reported', async () => {
   const site = new Site('');
   const transport = site.transport();

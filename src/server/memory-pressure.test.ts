@@ -1,0 +1,97 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { PageCopies } from '../memory/pages.ts';
+import { requestOf, TestServer } from './testing.ts';
+
+const MB = 2 ** 20;
+
+/** A server whose arena has 15 MB of blocks with 30 MB of free pages between them. */
+function fragmented(freeBytes: number) {
+  const subject = new TestServer();
+  const { arena } = subject.server.engine.keyspace;
+  const { host } = subject.server.platform;
+  const refs = Array.from({ length: 45 }, () => arena.alloc(MB));
+  for (const [i, ref] of refs.entries()) {
+    if (i % 3 === 0) arena.fill(ref, 0, MB, 7);
+    else arena.free(ref);
+  }
+  const state = { garbageBytes: 0, collections: 0 };
+  host.memoryLimitBytes = () => 45 * MB + freeBytes;
+  host.memoryChargedBytes = () => arena.residentBytes + state.garbageBytes;
+  host.releaseMemory = () => {
+    state.garbageBytes = 0;
+    state.collections++;
+  };
+  const isIntact = (ref: number, i: number): boolean =>
+    i % 3 > 0 || (arena.u8(ref, 0) === 7 && arena.u8(ref, MB - 1) === 7);
+  const residentAfter = (ms: number): number => {
+    subject.advance(ms);
+    assert.ok(refs.every(isIntact));
+    return Math.floor(arena.residentBytes / MB);
+  };
+  return { arena, residentAfter, state, subject };
+}
+
+test('free pages are returned at once near the limit, and otherwise kept for a while', () => {
+  assert.equal(fragmented(40 * MB).residentAfter(200), 15);
+  assert.equal(fragmented(400 * MB).residentAfter(200), 45);
+});
+
+test('a chunk is not copied if the copy would exceed the limit', () => {
+  assert.equal(fragmented(12 * MB).residentAfter(20_000), 45);
+});
+
+test('discarding pages needs no room, but waits for a snapshot', () => {
+  const { arena, residentAfter, subject } = fragmented(MB);
+  arena.compaction.paged.renewals.discard = (memory, ranges) =>
+    ranges.every(([start, end]) => new Uint8Array(memory).fill(0, start, end));
+  const copies = new PageCopies(arena);
+  copies.begin();
+  assert.equal(residentAfter(8000), 45);
+  copies.end();
+  subject.server.engine.stats.bytesIn += MB;
+  assert.equal(residentAfter(200), 15);
+});
+
+test('garbage is collected near the limit without a snapshot, and only if there is some', () => {
+  const { state, subject } = fragmented(20 * MB);
+  const collectionsFor = (garbageBytes: number): number => {
+    Object.assign(state, { garbageBytes, collections: 0 });
+    subject.server.engine.stats.bytesIn += MB;
+    subject.advance(600);
+    return state.collections;
+  };
+  assert.deepEqual([0, 2 * MB, 12 * MB, 0].map(collectionsFor), [0, 0, 1, 0]);
+});
+
+test('clients that send long requests in turn share one query buffer', () => {
+  const subject = new TestServer();
+  const clients = Array.from({ length: 50 }, () => subject.connect());
+  const value = (id: number): string => `${id}`.padEnd(30_000, `${id}`);
+  const slow = subject.connect();
+  slow.send(requestOf('SET', 'slow', value(98)), 8000);
+  slow.send(requestOf('SET', 'slow', value(99)).slice(0, -2), 8000);
+  for (const client of clients) client.send(requestOf('ECHO', value(client.id)), 8000);
+  for (const client of clients) assert.ok(client.heard().includes(value(client.id)));
+  assert.equal(Math.round(subject.server.idleQueries.release() / 30_000), 1);
+  slow.send('\r\n');
+  assert.ok(slow.ask('GET', 'slow').includes(value(99)));
+});
+
+test('long replies to many clients in one turn reuse the pooled buffers', (t) => {
+  const subject = new TestServer();
+  const clients = Array.from({ length: 300 }, () => subject.connect());
+  subject.connect().ask('SET', 'key', 'v'.repeat(30_000));
+  const { mock } = t.mock.method(subject.server.replyBuffers, 'takeLarge');
+  subject.inOneTurn(() => {
+    for (const client of clients) client.say('GET', 'key');
+  });
+  assert.ok(clients.every((client) => client.heard().length > 30_000));
+  assert.equal(new Set(mock.calls.map(({ result }) => result)).size, 64);
+});
+
+test('near the limit, a chunk is copied even if only a fifth of it is free', () => {
+  const { arena } = fragmented(60 * MB);
+  for (let i = 0; i < 21; i++) arena.alloc(MB);
+  assert.equal(arena.compaction.paged.renewals.renewSparsest(), true);
+});

@@ -1,0 +1,143 @@
+/**
+ * The one response to memory pressure (docs/decisions/memory-pressure.md). Pools, free pages and
+ * garbage are normally kept for a while, because that saves time. When little is left of the memory
+ * limit, each is released as soon as it is large compared with what is left.
+ *
+ * (1) A measurement reads files of the kernel. The next one is therefore due only when the fastest
+ *     clients could have used up the free memory, and an idle server takes none.
+ * (2) Nothing is done without something to gain, so a neighbor that fills the machine costs no
+ *     time. Collections take a limited share of the time, and less if they free nothing.
+ */
+import type { Server } from './server.ts';
+
+const mebibyte = 1024 * 1024;
+/** There is pressure with less free memory than this. It leaves room to copy a chunk. */
+const threshold = { share: 1 / 16, bytesMin: 96 * mebibyte };
+const gainBytesMin = 8 * mebibyte;
+const renewalsMax = 4;
+/** A copy of a chunk leaves this much free. */
+const copyReserveBytes = 8 * mebibyte;
+/** See (1). */
+const growthBytesPerMs = mebibyte;
+const periodMs = { min: 10, max: 5000 };
+const activityBytesMin = mebibyte;
+/** The pause after a collection, as a multiple of its duration; see (2). */
+const pauseFactors = { useful: 4, useless: 20 };
+const uselessPauseUsMin = 500_000;
+/** Collecting a larger heap would take too long. */
+const heapBytesMax = 256 * mebibyte;
+
+export class MemoryPressure {
+  /** The total duration of the responses. */
+  spentUs = 0;
+  readonly #server: Server;
+  #isScheduled = false;
+  #checkedActivity = 0;
+  #collectionDueUs = 0;
+  /** The lowest values since the last collection. What exceeds them may be garbage. */
+  #bufferFloorBytes = 0;
+  #unexplainedFloorBytes = 0;
+
+  constructor(server: Server) {
+    this.#server = server;
+    const { renewals } = server.engine.keyspace.arena.compaction.paged;
+    renewals.discard = server.platform.host.discardPages;
+    renewals.roomBytes = () => this.#freeBytes - copyReserveBytes;
+  }
+
+  tick(): void {
+    const isActive = Math.abs(this.#activity - this.#checkedActivity) >= activityBytesMin;
+    if (this.#isScheduled || !isActive) return;
+    this.#checkedActivity = this.#activity;
+    const spareBytes = this.#freeBytes - this.#thresholdBytes;
+    // More may be left to release, even if the clients stop now.
+    if (spareBytes < 0 && this.#respond()) this.#checkedActivity = Number.NEGATIVE_INFINITY;
+    const ms = Math.min(Math.max(spareBytes / growthBytesPerMs, periodMs.min), periodMs.max);
+    this.#isScheduled = true;
+    this.#server.platform.clock.after(Math.round(ms), this.#timerFired);
+  }
+
+  readonly #timerFired = (): void => {
+    this.#isScheduled = false;
+    const { gates, switches } = this.#server.engine;
+    if (gates.busy === undefined && !switches.pausesCron) this.#server.event(() => this.tick());
+  };
+
+  /** A number of bytes that changes whenever the server may have taken more memory. */
+  get #activity(): number {
+    const { engine, replication } = this.#server;
+    const { account, keyspace, stats } = engine;
+    const trafficBytes = stats.bytesIn + stats.bytesOut + replication.offset;
+    return trafficBytes + account.dataBytes + keyspace.arena.residentBytes;
+  }
+
+  get #freeBytes(): number {
+    const { host } = this.#server.platform;
+    return (host.memoryLimitBytes() || Number.POSITIVE_INFINITY) - host.memoryChargedBytes();
+  }
+
+  get #thresholdBytes(): number {
+    const limitBytes = this.#server.platform.host.memoryLimitBytes();
+    return Math.max(threshold.bytesMin, threshold.share * limitBytes);
+  }
+
+  /** Returns true if it has released pages of the arena. */
+  #respond(): boolean {
+    const { engine, idleQueries, platform, replyBuffers } = this.#server;
+    const { arena } = engine.keyspace;
+    const { paged } = arena.compaction;
+    const startUs = engine.monotonicUs();
+    const gainBytes = Math.max(gainBytesMin, this.#freeBytes / 2);
+    const { droppedBytes } = arena;
+    const hasPages = (): boolean => paged.residentBytes - paged.activeBytes >= gainBytes;
+    let renewals = 0;
+    // After a copy, the old memory must be collected before there is room for another.
+    while (renewals < renewalsMax && arena.droppedBytes === droppedBytes && hasPages()) {
+      if (!paged.renewals.renewSparsest()) break;
+      renewals++;
+    }
+    const hasRenewed = renewals > 0;
+    const isDue =
+      arena.droppedBytes > droppedBytes ||
+      (this.#garbageBytes() >= gainBytes && startUs >= this.#collectionDueUs);
+    if (isDue && platform.host.memory().heapUsedBytes < heapBytesMax) {
+      idleQueries.release();
+      replyBuffers.decay();
+      this.#collect();
+    }
+    if (isDue || hasRenewed) this.spentUs += engine.monotonicUs() - startUs;
+    return hasRenewed;
+  }
+
+  #garbageBytes(): number {
+    const { engine, platform, snapshots } = this.#server;
+    const { arena } = engine.keyspace;
+    const { bufferBytes = 0 } = platform.host.memory();
+    const copiedBytes = arena.hasSnapshot ? snapshots.copiedBytes : 0;
+    const knownBytes = engine.account.dataBytes + arena.compaction.wastedBytes + copiedBytes;
+    const unexplainedBytes = platform.host.memoryChargedBytes() - knownBytes;
+    this.#bufferFloorBytes = Math.min(this.#bufferFloorBytes, bufferBytes);
+    this.#unexplainedFloorBytes = Math.min(this.#unexplainedFloorBytes, unexplainedBytes);
+    return Math.max(
+      bufferBytes - this.#bufferFloorBytes + arena.droppedBytes,
+      unexplainedBytes - this.#unexplainedFloorBytes,
+    );
+  }
+
+  #collect(): void {
+    const { engine, memoryReturn } = this.#server;
+    const startUs = engine.monotonicUs();
+    const garbageBytes = this.#garbageBytes();
+    this.#server.forgetRequests();
+    memoryReturn.collectNow();
+    const isUseful = garbageBytes - this.#garbageBytes() >= gainBytesMin / 2;
+    const tookUs = engine.monotonicUs() - startUs;
+    const pauseUs = isUseful
+      ? pauseFactors.useful * tookUs
+      : Math.max(pauseFactors.useless * tookUs, uselessPauseUsMin);
+    this.#collectionDueUs = startUs + pauseUs;
+    this.#bufferFloorBytes = Number.POSITIVE_INFINITY;
+    this.#unexplainedFloorBytes = Number.POSITIVE_INFINITY;
+    this.#garbageBytes();
+  }
+}
