@@ -1,5 +1,6 @@
 /** The workloads that test the sizing rule: generated ones, and those that once broke it. */
 import { Prng } from '../../src/base/prng.ts';
+import { largeValueBytesMin, requiredBytes } from '../../src/doctor/sizing-rule.ts';
 
 export const kinds = ['string', 'hash', 'list', 'set', 'zset', 'stream', 'json', 'text'] as const;
 
@@ -91,5 +92,9 @@ export function describe({ phases, policy }: Workload): string {
 /** Returns the memory that the manual asks for (docs/operations/running.md). */
 export function limitFor({ phases }: Workload, maxmemory: number): number {
   const hasStream = phases.some(({ job }) => job === 'rewrite' || job === 'sync');
-  return maxmemory + Math.max(maxmemory / 4, (hasStream ? 400 : 160) * MB);
+  const limits = phases.map(({ bytes: [, max], clients }) => {
+    const transitBytes = max < largeValueBytesMin ? 0 : clients * max;
+    return requiredBytes({ maxmemory, hasStream, clients, transitBytes });
+  });
+  return Math.max(...limits);
 }

@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
+import { buildSync } from 'esbuild';
 
 const sources = fileURLToPath(new URL('../../../test/guest', import.meta.url));
 const scriptMsMax = 15 * 60_000;
@@ -47,7 +48,15 @@ export class Guest {
     symlinkSync(image, join(directory, 'image'));
     cpSync(join(sources, 'payload'), join(directory, 'payload'), { recursive: true });
     copyFileSync(deb, join(directory, 'payload', 'starling.deb'));
-    this.#onHost('mkfs.ext4 -q -O ^has_journal -d payload payload.img 256M');
+    copyFileSync(process.execPath, join(directory, 'payload', 'node'));
+    buildSync({
+      entryPoints: [join(sources, 'workload.ts')],
+      outfile: join(directory, 'payload', 'workload.mjs'),
+      bundle: true,
+      format: 'esm',
+      platform: 'node',
+    });
+    this.#onHost('mkfs.ext4 -q -O ^has_journal -d payload payload.img 512M');
     this.#onHost('qemu-img create -q -f qcow2 -b image/disk -F raw disk.qcow2');
   }
 

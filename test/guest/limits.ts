@@ -1,4 +1,5 @@
 /** The server under a unit's resource limits, which a real cgroup enforces. */
+import { limitFor, workloadOf } from '../../bench/peak-memory/workloads.ts';
 import type { Guest } from './guest.ts';
 
 const log = 'journalctl -b -o cat -u starling@server';
@@ -47,4 +48,59 @@ export async function memory(guest: Guest): Promise<void> {
       "highest sample of anonymous memory $((peak >> 20)) MB"`);
   console.log(`memory: ${report}`);
   await guest.run('starling-check-rdb /var/lib/starling/dump.rdb');
+}
+
+const sizedMaxmemory = 300 * 1024 * 1024;
+const workloadMinutesMax = 60;
+
+/** Workloads of `bench/peak-memory-rule.ts` complete in a cgroup that follows the sizing rule. */
+export async function sizing(guest: Guest, names: readonly string[]): Promise<void> {
+  await guest.run(`configure 'save ""'`);
+  for (const name of names) {
+    const limitBytes = limitFor(workloadOf(name), sizedMaxmemory);
+    await guest.run(`
+      override starling@server Restart=no MemoryMax=${limitBytes} MemorySwapMax=0
+      systemctl start starling@server
+      systemd-run -q --unit=workload --remain-after-exit -p LimitNOFILE=16384 \\
+        /payload/node /payload/workload.mjs ${name} ${sizedMaxmemory}`);
+    const state = 'systemctl show -P SubState workload';
+    for (let polls = 0; polls < 6 * workloadMinutesMax; polls++) {
+      if (!(await guest.run(`sleep 10; ${state}`)).includes('running')) break;
+    }
+    await guest.run(`
+      journalctl -b -o cat -u workload
+      never_restarted starling@server
+      expect exited ${state}
+      systemctl stop workload starling@server
+      rm -rf /var/lib/starling/*`);
+    console.log(`sizing: ${name} passed`);
+  }
+}
+
+/** A save completes in a cgroup that a neighbor has filled, because there is swap space. */
+export async function swap(guest: Guest): Promise<void> {
+  await guest.run(`
+    fallocate -l 1G /swap
+    chmod 600 /swap
+    mkswap /swap
+    swapon /swap
+    override starling@server Restart=no MemoryMax=300M MemorySwapMax=infinity
+    configure 'save ""' 'rdb-key-save-delay 5000'
+    systemctl start starling@server
+    cli 6379 EVAL "for i = 1, 2000 do redis.call('SET', i, i) end" 0
+    head -c 6000000 /dev/urandom >/tmp/value
+    cli 6379 -x SET large </tmp/value`);
+  await guest.run(`
+    group=/sys/fs/cgroup/system.slice/system-starling.slice/starling@server.service
+    (echo $BASHPID >$group/cgroup.procs; head -c 300M /dev/zero >/dev/shm/neighbor)
+    expect '[1-9]*' cat $group/memory.swap.current
+    while cli 6379 -x SET large </tmp/value; do sleep 0.5; done &>/dev/null &
+    trap "kill $! 2>/dev/null" EXIT
+    cli 6379 BGSAVE
+    await 0 field 6379 rdb_bgsave_in_progress
+    expect ok field 6379 rdb_last_bgsave_status
+    expect 0 field 6379 snapshot_memory_cancellations
+    kill -0 $!
+    never_restarted starling@server
+    expect '*2001 keys read*' starling-check-rdb /var/lib/starling/dump.rdb`);
 }

@@ -11,22 +11,26 @@ import { parseArgs } from 'node:util';
 import { makeDeb } from '../../scripts/deb.ts';
 import { makeExecutable } from '../../scripts/executables.ts';
 import { Guest, provideImage } from './guest.ts';
-import { limits, memory } from './limits.ts';
+import { limits, memory, sizing, swap } from './limits.ts';
 import { packageLifecycle } from './package.ts';
 import { powerCuts } from './power-cuts.ts';
 import { ownUnit, takeover } from './units.ts';
 
-const scenarios: Readonly<Record<string, (guest: Guest) => Promise<void>>> = {
+type Scenario = (guest: Guest, workloads: readonly string[]) => Promise<void>;
+
+const scenarios: Readonly<Record<string, Scenario>> = {
   limits,
   package: packageLifecycle,
   unit: ownUnit,
   power: powerCuts,
   takeover,
   memory,
+  swap,
+  sizing,
 };
 
 const usage = `usage: npm run guest -- [OPTION...] [SCENARIO...]
-options: --image DIRECTORY, --deb FILE, --shell, --verbose
+options: --image DIRECTORY, --deb FILE, --workloads LIST, --shell, --verbose
 scenarios: ${Object.keys(scenarios).join(', ')}`;
 
 const printLogs = `
@@ -40,6 +44,7 @@ async function main(directory: string): Promise<void> {
     options: {
       image: { type: 'string' },
       deb: { type: 'string' },
+      workloads: { type: 'string', default: 'large-save,growth,crowd' },
       shell: { type: 'boolean' },
       verbose: { type: 'boolean' },
     },
@@ -60,18 +65,18 @@ async function main(directory: string): Promise<void> {
     await guest.boot();
     await guest.run('dpkg -i /payload/starling.deb');
     if (names.length > 0) await guest.checkpoint();
-    for (const name of names) await check(guest, name);
+    for (const name of names) await check(guest, name, values.workloads.split(','));
     if (values.shell) await shell(guest);
   } finally {
     await guest.cutPower();
   }
 }
 
-async function check(guest: Guest, name: string): Promise<void> {
+async function check(guest: Guest, name: string, workloads: string[]): Promise<void> {
   const startMs = performance.now();
   await guest.reset();
   try {
-    await scenarios[name](guest);
+    await scenarios[name](guest, workloads);
     console.log(`${name}: passed in ${Math.round((performance.now() - startMs) / 1000)} s`);
   } catch (error) {
     process.exitCode = 1;
