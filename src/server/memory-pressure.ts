@@ -46,8 +46,9 @@ export class MemoryPressure {
   }
 
   tick(): void {
+    if (this.#isScheduled) return;
     const isActive = Math.abs(this.#activity - this.#checkedActivity) >= activityBytesMin;
-    if (this.#isScheduled || !isActive) return;
+    if (!isActive && !this.#server.writePace.isNearLimit) return;
     this.#checkedActivity = this.#activity;
     const spareBytes = this.#freeBytes - this.#thresholdBytes;
     // More may be left to release, even if the clients stop now.
