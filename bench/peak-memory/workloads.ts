@@ -90,11 +90,12 @@ export function describe({ phases, policy }: Workload): string {
 }
 
 /** Returns the memory that the manual asks for (docs/operations/running.md). */
-export function limitFor({ phases }: Workload, maxmemory: number): number {
+export function limitFor({ phases }: Workload, maxmemory: number, hasFfi = true): number {
+  const copiesChunks = !hasFfi && phases.some(({ bytes }) => bytes[1] > 32 * KB);
   const hasStream = phases.some(({ job }) => job === 'rewrite' || job === 'sync');
   const limits = phases.map(({ bytes: [, max], clients }) => {
     const transitBytes = max < largeValueBytesMin ? 0 : clients * max;
-    return requiredBytes({ maxmemory, hasStream, clients, transitBytes });
+    return requiredBytes({ maxmemory, hasStream, clients, transitBytes, copiesChunks });
   });
   return Math.max(...limits);
 }
