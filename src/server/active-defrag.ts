@@ -5,8 +5,8 @@
  *   the arena is fragmented and about to outgrow `maxmemory`   unless `activedefrag no` is explicit
  *   waste exceeds the `active-defrag-*` thresholds             with `activedefrag yes`
  *
- * A cycle runs in short time slices, on a timer of its own. Near `maxmemory`, it also gets a slice
- * whenever it has fallen behind the growth of the arena.
+ * A cycle runs in the scheduler's slices, which a timer requests. Near `maxmemory`, it also gets a
+ * slice whenever it has fallen behind the growth of the arena.
  *
  * (1) Waste that a cycle could not free does not start another cycle.
  * (2) Compaction takes at most half of the time unless configured otherwise. If that is too little,
@@ -52,7 +52,8 @@ export class ActiveDefrag {
   #keepsLimit = false;
   #marginBytesMin = marginBytesMin;
   #isScheduled = false;
-  #isCatchingUp = false;
+  /** A catch-up that has just `run` must not request another one at the end of its own event. */
+  #catchUpState: 'none' | 'requested' | 'run' = 'none';
   #startedUs = 0;
   #finishedUs = 0;
   #usedAtStart = 0;
@@ -121,7 +122,9 @@ export class ActiveDefrag {
 
   /** Called after each event while `maxmemory` is set. */
   keepPace(): void {
-    if (!this.#keepsLimit || this.#isCatchingUp) return;
+    const state = this.#catchUpState;
+    if (state === 'run') this.#catchUpState = 'none';
+    if (!this.#keepsLimit || state !== 'none') return;
     if (this.cpuPercent === 0) {
       const holeBytes = this.#arena.activeBytes - this.#arena.usedBytes;
       if (holeBytes < this.#remainingHoleBytes) this.#remainingHoleBytes = holeBytes;
@@ -134,8 +137,8 @@ export class ActiveDefrag {
       this.#eventUsBefore = this.#server.metrics.eventUs;
       return;
     }
-    this.#isCatchingUp = true;
-    this.#server.platform.clock.soon(this.#catchUp);
+    this.#catchUpState = 'requested';
+    this.#server.engine.scheduler.addOnce(this.#catchUp);
   }
 
   /**
@@ -248,7 +251,8 @@ export class ActiveDefrag {
 
   #schedule(ms: number): void {
     this.#isScheduled = true;
-    this.#server.platform.clock.after(ms, this.#timerFired);
+    const { engine, platform } = this.#server;
+    platform.clock.after(ms, () => engine.scheduler.addOnce(this.#timerFired));
   }
 
   readonly #timerFired = (): void => {
@@ -269,14 +273,17 @@ export class ActiveDefrag {
     const busyUs = Math.min(pacedUsMax, metrics.eventUs - this.#eventUsBefore);
     const us = Math.min(earnedUs, Math.max(this.#sliceUs, busyUs));
     if (us >= sliceUsMin) this.#slice(us, () => this.#isBehind);
-    this.#isCatchingUp = false;
+    this.#catchUpState = 'run';
   };
 
   /** Returns true if the cycle can continue. */
   #slice(us: number, isWanted: () => boolean): boolean {
     if (this.cpuPercent === 0 || this.#isPaused) return false;
-    this.#server.event(() => this.#work(us, isWanted));
+    const startUs = this.#server.engine.monotonicUs();
+    this.#work(us, isWanted);
     this.#noteSlice();
+    // The running event has not been counted yet.
+    this.#eventUsBefore += this.#slicedUs - startUs;
     return this.cpuPercent > 0;
   }
 

@@ -1,6 +1,6 @@
 /**
- * The scheduler's tasks that maintain the keyspace: expiry, eviction, lazy freeing
- * and the work of value types, such as building search indexes. Each tick starts them, so a
+ * The scheduler's tasks that maintain the keyspace: expiry, eviction, lazy freeing, returning free
+ * pages, and the work of value types, such as building search indexes. Each tick starts them, so a
  * task that cannot run at present simply ends.
  */
 import type { Task } from '../engine/scheduling/scheduler.ts';
@@ -14,7 +14,7 @@ export class BackgroundWork {
   constructor(server: Server) {
     const { engine } = server;
     this.#server = server;
-    this.#tasks = [this.#expire, this.#workOnTypes, this.#free];
+    this.#tasks = [this.#returnPages, this.#evict, this.#expire, this.#workOnTypes, this.#free];
     engine.hasWork = () => engine.scheduler.add(this.#workOnTypes);
     engine.memoryLimit.hasMore = () => engine.scheduler.add(this.#evict);
   }
@@ -47,6 +47,13 @@ export class BackgroundWork {
     const us = activeExpiry.timeUsedUs - timeUsedUs;
     if (us > 0) latency.sample('expire-cycle', us, nowMs);
     return hasMore;
+  };
+
+  /** This is optional, so it waits for the next tick. */
+  readonly #returnPages: Task = () => {
+    const { keyspace, scheduler } = this.#server.engine;
+    keyspace.arena.decaySlice(scheduler.isOver);
+    return false;
   };
 
   readonly #evict: Task = () => this.#server.engine.memoryLimit.keep() === 'runs';

@@ -14,8 +14,6 @@ const reportPeriodUs = 5_000_000;
  * memory stays available for new keys for a few of these periods.
  */
 const decayPeriodUs = 2_500_000;
-/** The time per tick for the arena's incremental release of unused memory. */
-const decayBudgetUs = 1000;
 /** The server counts as busy if it ran more commands than this in one `decayPeriodUs`. */
 const busyCommandsMin = 2500;
 
@@ -73,8 +71,6 @@ function runTick(server: Server): void {
     server.commandsBeforeDecay = commandsRun;
     keyspace.arena.droppedBytes += server.replyBuffers.decay();
   }
-  keyspace.arena.decaySlice(() => engine.monotonicUs() - startUs > decayBudgetUs);
-  engine.memoryLimit.keep();
   server.activeDefrag.tick();
   server.memoryReturn.tick(server.backgroundWork.isIndexing);
   server.shutdown.tick();
