@@ -38,12 +38,13 @@ export function diagnose(survey: Survey, ignored: readonly Rule[] = []): Report 
   const troubles = risks.filter(({ rule }) => presentRules.includes(rule));
   const now = presentOf(survey, shards, troubles);
   const gaps = notChecked(survey, shards);
-  if (now.status === 'unknown' && gaps.length === 0) {
+  const isExplained = gaps.some(({ rules }) => rules.length === 0 || rules.includes('writes'));
+  if (now.status === 'unknown' && !isExplained) {
     const nodes = survey.nodes.map(({ address }) => address);
     gaps.push({
       rules: ['writes'],
       nodes,
-      reason: 'No primary was found on which to try a write.',
+      reason: 'The primaries were not found.',
     });
   }
   const known = { now, shards, troubles, promotions, gaps: [...gaps], ignored };

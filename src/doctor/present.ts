@@ -70,7 +70,10 @@ export function presentOf(
       text: `The deployment does not work now: writes fail on ${where}.`,
     };
   }
-  const isProven = targets.every((node) => node.writes?.is === 'yes' || imports(node));
+  const isSpare = (node: Node): boolean => node.cluster !== undefined && !owners.includes(node);
+  const isProven = targets.every(
+    (node) => node.writes?.is === 'yes' || imports(node) || isSpare(node),
+  );
   const hidesShards = targets.some(
     ({ cluster, info }) => info.text('cluster_enabled') === '1' && cluster === undefined,
   );

@@ -403,7 +403,9 @@ test('a dead Raft shard is a problem', async () => {
       .filter(({ level, rule }) => level === 'bad' && rule === 'health')
       .flatMap(({ nodes }) => nodes);
   assert.deepEqual(await problems(), []);
+  assert.equal((await site.doctor(1)).now.status, 'working');
   site.fail(2);
+  assert.equal((await site.doctor(1)).now.status, 'failing');
   assert.deepEqual(await problems(), [addressAt(2)]);
 });
 
