@@ -483,20 +483,14 @@ for (const [make, reason] of [
   [() => new Site('maxmemory 1'), /OOM/],
   [() => new Site('min-replicas-to-write 1'), /NOREPLICAS/],
   [() => new Site('repl-sync-replicas 1'), /replicas/],
-  [
-    () =>
-      after(
-        new Site('cluster-enabled yes; cluster-require-full-coverage no'),
-        1,
-        'CLUSTER ADDSLOTS 7',
-      ),
-    /no node serves/,
-  ],
+  [() => new Site('cluster-enabled yes'), /no node serves/],
+  [() => after(new Site('cluster-enabled yes'), 1, 'CLUSTER ADDSLOTS 7'), /CLUSTERDOWN/],
   [() => after(new Site(''), 1, 'CLIENT PAUSE 100000 WRITE'), /paused/],
 ] as const) {
   test(`the report begins with writes that fail: ${reason.source}`, async () => {
     const report = await make().doctor(1);
-    assertFinds(report, { writes: reason });
+    assert.equal(report.findings[0].rule, 'writes');
+    assert.match(report.findings[0].text, reason);
     assert.match(linesOf(report, [])[0], /does not work now: writes fail on 10.0.0.1:6379/);
   });
 }
