@@ -5,7 +5,7 @@
  * COMPARE_SEED sets the first seed, and COMPARE_CASES the number of cases for each deployment.
  */
 import assert from 'node:assert/strict';
-import { type TestContext, test } from 'node:test';
+import { describe, type TestContext, test } from 'node:test';
 import { extent } from '../../src/base/extent.conformance.ts';
 import { Prng } from '../../src/base/prng.ts';
 import { compare, equal, urlOf } from '../system/inspection/program.ts';
@@ -187,32 +187,40 @@ async function runCase(
   return result.code;
 }
 
-let deploymentCount = 0;
-for (const [product, peer] of [
-  ['Starling', undefined],
-  ['Redis', redisLatest || 'redis-server'],
-]) {
-  for (const [name, deploy] of Object.entries(deployments)) {
-    const offset = 1000 * deploymentCount++;
-    test(`${product}: ${name} are equal only if no write is lost`, async (t) => {
-      const sides = await deploy(starter(t, peer));
-      const codes: string[] = [];
-      for (let i = 0; i < cases; i++) {
-        const isHealthy = i % 3 === 0;
-        const run = async (slowdown = 1) => {
-          const code = await runCase(sides, { seed: firstSeed + offset + i, isHealthy, slowdown });
-          codes.push(`${isHealthy ? 'healthy' : 'lost'}:${code}`);
-          return code === 0;
-        };
-        // The result is incomplete while slots move, or if the host is too busy to read between two
-        // writes. The further attempts have no moves and less traffic.
-        if (isHealthy) assert.ok((await run()) || (await run(20)) || (await run(200)), `case ${i}`);
-        else await run();
-      }
-      t.diagnostic(codes.join(' '));
-    });
+// A case spends most of its time in the pauses of the comparison.
+describe('under traffic', { concurrency: 2 }, () => {
+  let deploymentCount = 0;
+  for (const [product, peer] of [
+    ['Starling', undefined],
+    ['Redis', redisLatest || 'redis-server'],
+  ]) {
+    for (const [name, deploy] of Object.entries(deployments)) {
+      const offset = 1000 * deploymentCount++;
+      test(`${product}: ${name} are equal only if no write is lost`, async (t) => {
+        const sides = await deploy(starter(t, peer));
+        const codes: string[] = [];
+        for (let i = 0; i < cases; i++) {
+          const isHealthy = i % 3 === 0;
+          const run = async (slowdown = 1) => {
+            const code = await runCase(sides, {
+              seed: firstSeed + offset + i,
+              isHealthy,
+              slowdown,
+            });
+            codes.push(`${isHealthy ? 'healthy' : 'lost'}:${code}`);
+            return code === 0;
+          };
+          // The result is incomplete while slots move, or if the host is too busy to read between
+          // two writes. The further attempts have no moves and less traffic.
+          if (isHealthy)
+            assert.ok((await run()) || (await run(20)) || (await run(200)), `case ${i}`);
+          else await run();
+        }
+        t.diagnostic(codes.join(' '));
+      });
+    }
   }
-}
+});
 
 test('clusters that close idle clients are compared', async (t) => {
   const clusters = await Promise.all(

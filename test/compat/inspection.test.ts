@@ -177,8 +177,8 @@ test('the doctor reports a certificate shortly before it expires', async (t) => 
 test('compare warns if its reads change the order of eviction', async (t) => {
   const args = ['--maxmemory-policy', 'allkeys-lru'];
   const nodes = [await nodeOf(t, 'redis-server', args), await nodeOf(t, starling, args)];
-  // Redis 7.0 lacks the command, and rejects this rule.
-  await nodes[0].peer.text('ACL', 'SETUSER', 'default', '-client|no-touch');
+  // A later version of Redis then behaves like 7.0, which lacks CLIENT NO-TOUCH.
+  await nodes[0].peer.text('ACL', 'SETUSER', 'default', '-client', '+client|tracking');
   const { code, errors } = await runStarling(
     'compare',
     ...nodes.map((node) => urlOf(node)),

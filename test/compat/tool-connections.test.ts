@@ -109,7 +109,8 @@ for (const [name, peer, skip] of [
     const theirs = await startServer(t, ['--requirepass', 'theirs'], { peer });
     const lines = Object.entries({ ours, theirs }).map(
       ([group, server]) =>
-        `sentinel monitor ${group} 127.0.0.1 ${server.port} 1\nsentinel auth-pass ${group} ${group}`,
+        `sentinel monitor ${group} 127.0.0.1 ${server.port} 1\n` +
+        `sentinel auth-pass ${group} ${group}`,
     );
     lines.push(`port ${port}`, 'bind 127.0.0.1', 'requirepass watch');
     writeFileSync(join(directory, 'sentinel.conf'), lines.join('\n'));

@@ -148,7 +148,8 @@ function coverageText({ databases, definitions, servers }: Coverage): string {
     ([index, count]) => `${counted(count, 'key')} in db${index}`,
   );
   const { index = 'not read', library = 'not read' } = definitions;
-  return `${servers.join(', ')}; ${keys.join(', ')}; function libraries: ${library}; indexes: ${index}`;
+  const others = `function libraries: ${library}; indexes: ${index}`;
+  return `${servers.join(', ')}; ${keys.join(', ')}; ${others}`;
 }
 
 function keyLines(label: string, reports: readonly KeyReport[]): string[] {

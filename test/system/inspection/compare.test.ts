@@ -310,7 +310,8 @@ test('function libraries and index definitions are compared', async (t) => {
   const asReader = sides.map((side) => urlOf(side, 'reader:@'));
   assert.deepEqual(await compare(...asReader), equal);
   const library = (name: string, result: number) =>
-    `FUNCTION LOAD #!lua\tname=${name}\nredis.register_function('${name}',function()return(${result})end)`;
+    `FUNCTION LOAD #!lua\tname=${name}\n` +
+    `redis.register_function('${name}',function()return(${result})end)`;
   for (const [i, side] of sides.entries()) {
     await send(
       side,
