@@ -28,6 +28,7 @@ export function serverLines(settings: Settings, site: Site, server: number): str
     `repl-diskless-load ${settings.disklessLoad}`,
     `repl-backlog-size ${drift === 'backlog' ? 16_384 : site.unitBytes}`,
   ];
+  if (settings.usesNames) lines.push(`replica-announce-ip ${site.addressOf(server)[0]}`);
   if (drift === 'limit') lines.push(limitOf(settings).join(' '));
   if (settings.isSemiSync && site.kind !== 'redis') lines.push('repl-sync-replicas 1');
   if (settings.layout === 'cluster') lines.push('cluster-enabled yes', 'cluster-node-timeout 3000');
@@ -79,7 +80,7 @@ export function limitOf({ layout }: Settings): readonly [name: string, value: st
   return layout === 'sentinel' ? ['min-replicas-to-write', '3'] : ['maxmemory', '1'];
 }
 
-function hasSavePoints(settings: Settings, server: number): boolean {
+export function hasSavePoints(settings: Settings, server: number): boolean {
   return settings.hasSavePoints && driftOf(settings, server) !== 'no-persistence';
 }
 
@@ -92,10 +93,10 @@ export function replicaLogin(settings: Settings, server: number): readonly [stri
 function listenerLines(site: Site, machine: number): string[] {
   const [host, port] = site.addressOf(machine);
   const socket = site.kind === 'simulator' ? [] : [`unixsocket ${site.rootOf(machine)}/socket`];
-  return [`bind ${host}`, `port ${port}`, 'protected-mode no', ...socket];
+  return [`bind ${site.ipOf?.(machine) ?? host}`, `port ${port}`, 'protected-mode no', ...socket];
 }
 
-function loginLines(settings: Settings, server: number): string[] {
+export function loginLines(settings: Settings, server: number): string[] {
   const { login } = settings;
   if (login === 'none') return [];
   const [user, secret] = replicaLogin(settings, server);

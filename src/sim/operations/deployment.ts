@@ -163,7 +163,7 @@ export class Deployment {
   }
 
   *dataOf(server: Instance): Task<DataSet> {
-    const keys = yield* this.order(server, 'KEYS', '*');
+    const keys = yield* this.order(server, 'KEYS', '{k}*');
     if (!Array.isArray(keys)) throw new Error(`${server.name} answers KEYS with ${keys}`);
     return keys.map(String).sort();
   }

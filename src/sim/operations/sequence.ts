@@ -12,7 +12,7 @@ import { Prng } from '../../base/prng.ts';
 
 export const layouts = ['single', 'replicas', 'chain', 'sentinel', 'cluster'] as const;
 export type Layout = (typeof layouts)[number];
-export type Release = '0.2' | '0.3' | 'current';
+export type Release = '0.2' | '0.3' | '0.4' | 'current';
 /** The ways in which one server can be configured differently from the others. */
 type Drift = 'no-masterauth' | 'no-user' | 'limit' | 'backlog' | 'no-persistence';
 
@@ -32,6 +32,8 @@ export interface Settings {
   readonly volume?: number;
   /** The release on which the deployment starts. */
   readonly release: Release;
+  /** True if real servers know each other by host name. */
+  readonly usesNames?: boolean;
 }
 
 export type Action = Readonly<
@@ -67,15 +69,18 @@ const actionsMax = 40;
 /** Starting a process takes most of a sequence's CPU time. */
 const startsMax = 6;
 
-export function drawSequence(seed: number, layout?: Layout): Sequence {
+export function drawSequence(seed: number, layout?: Layout, starts = startsMax): Sequence {
   const random = new Prng(seed);
   const drawn = random.pick<Layout>([...layouts, 'single', 'sentinel', 'sentinel']);
   const settings = drawSettings(random, layout ?? drawn);
   const upgrade = settings.release === 'current' ? [] : drawUpgrade(random, settings);
-  return { settings, actions: [{ is: 'write' }, ...upgrade, ...new Walk(random, settings).draw()] };
+  return {
+    settings,
+    actions: [{ is: 'write' }, ...upgrade, ...new Walk(random, settings).draw(starts)],
+  };
 }
 
-export function describeAction({ is, ...details }: Action): string {
+export function describeAction({ is, ...details }: { readonly is: string }): string {
   const words = Object.entries(details).filter(([, value]) => value !== false);
   return [is, ...words.map(([name, value]) => (value === true ? name : value))].join(' ');
 }
@@ -144,9 +149,9 @@ class Walk {
     for (const kind of ['switch-aof', 'edit-aof', 'rewrite'] as const) this.#factors.set(kind, 0);
   }
 
-  draw(): Action[] {
+  draw(starts: number): Action[] {
     const actions = this.#actions;
-    while (actions.length < actionsMax && this.#count('start') < startsMax) this.#step();
+    while (actions.length < actionsMax && this.#count('start') < starts) this.#step();
     if (!this.#areSentinelsUp) actions.push({ is: 'start-sentinels' });
     for (const [rank, isUp] of this.#isUp.entries()) {
       if (!isUp) actions.push({ is: 'start', rank, isRepointed: true });

@@ -17,6 +17,8 @@ export interface Site {
   readonly unitBytes: number;
   after(ms: number, done: () => void): void;
   addressOf(machine: number): readonly [host: string, port: string];
+  /** Needed if `addressOf` returns host names. */
+  ipOf?(machine: number): string;
   /** The directory that holds the machine's `config` file and its `data` directory. */
   rootOf(machine: number): string;
   start(machine: number, release: Release): void;

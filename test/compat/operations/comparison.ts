@@ -10,7 +10,7 @@
  *     The server then saves on both sides, so that neither keeps a later crash's data by chance.
  */
 import assert from 'node:assert/strict';
-import { driftOf, limitOf } from '../../../src/sim/operations/configuration.ts';
+import { driftOf, hasSavePoints, limitOf } from '../../../src/sim/operations/configuration.ts';
 import {
   canLack,
   canPrecede,
@@ -20,18 +20,22 @@ import {
   describeData,
   isSameData,
 } from '../../../src/sim/operations/data.ts';
-import { Deployment, type Instance, isLinked } from '../../../src/sim/operations/deployment.ts';
-import { failOver, isWithheld, repoint } from '../../../src/sim/operations/failover.ts';
-import { Operator } from '../../../src/sim/operations/operator.ts';
 import {
-  type Action,
-  describeAction,
-  type Sequence,
-} from '../../../src/sim/operations/sequence.ts';
+  type Deployment,
+  type Instance,
+  isLinked,
+} from '../../../src/sim/operations/deployment.ts';
+import { failOver, isWithheld, repoint } from '../../../src/sim/operations/failover.ts';
+import { describeAction } from '../../../src/sim/operations/sequence.ts';
 import { settle } from '../../../src/sim/operations/settle.ts';
 import type { Task } from '../../../src/sim/operations/site.ts';
 import type { Difference } from './differences.ts';
+import { HostOperator } from './host-operator.ts';
+import { serveNames } from './name-server.ts';
 import { type Paths, Processes } from './processes.ts';
+import { Safeguards } from './safeguards.ts';
+import { Traffic } from './traffic.ts';
+import type { Plan, Step } from './variations.ts';
 
 export interface Result {
   /** `inconclusive` means that Redis could not continue. */
@@ -53,21 +57,33 @@ interface Notes {
   otherFile: { readonly difference: Difference; readonly data: DataSet } | undefined;
 }
 
+/** How much longer than Redis a primary may refuse writes, if no failover follows. */
+const refusedMsMax = 30_000;
+
 class Inconclusive extends Error {}
 
 export class Comparison {
-  readonly #actions: readonly Action[];
+  readonly #actions: readonly Step[];
   readonly #sites: readonly Processes[];
-  readonly #operators: readonly Operator[];
+  readonly #operators: readonly HostOperator[];
+  /** Empty, or one client for each side. */
+  readonly #traffic: readonly Traffic[];
+  readonly #safeguards: Safeguards;
   readonly #redis: Deployment;
   readonly #starling: Deployment;
   readonly #notes: readonly Notes[];
   readonly #differences: Difference[] = [];
+  /** The data that the primary must load in this step, although Redis does not. */
+  #promised: DataSet | undefined;
 
-  constructor({ actions, settings }: Sequence, paths: Paths) {
-    this.#actions = actions;
+  constructor({ hasTraffic, settings, steps }: Plan, paths: Paths) {
+    this.#actions = steps;
     this.#sites = (['redis', 'starling'] as const).map((it) => new Processes(it, settings, paths));
-    this.#operators = this.#sites.map((site) => new Operator(new Deployment(settings, site)));
+    this.#operators = this.#sites.map((site) => new HostOperator(settings, site));
+    this.#traffic = hasTraffic ? this.#operators.map((it) => new Traffic(it.deployment)) : [];
+    this.#safeguards = new Safeguards(this.#operators[1], this.#sites[1]);
+    const zones = new Map(this.#sites.map(({ kind, zone }) => [kind, zone]));
+    if (settings.usesNames) serveNames(zones, paths.directory);
     [this.#redis, this.#starling] = this.#operators.map(({ deployment }) => deployment);
     this.#notes = this.#starling.servers.map(({ hasAof }) => {
       return {
@@ -96,11 +112,16 @@ export class Comparison {
     }
   }
 
-  async #step(action: Action, mark: string): Promise<void> {
+  async #step(action: Step, mark: string): Promise<void> {
     const [theirs, ours] = this.#operators;
     for (const site of this.#sites) site.log(mark);
-    if ('rank' in action) this.#anticipate(action, ours.subjectOf(action));
-    await this.#onBoth((operator) => operator.perform(action));
+    if (action.is === 'start' || action.is === 'upgrade' || action.is === 'failover') {
+      this.#anticipate(action, ours.subjectOf(action));
+    }
+    await finish(this.#safeguards.before(action));
+    const known = this.#differences.length;
+    await this.#onBoth((operator) => operator.perform(action), this.#traffic);
+    await finish(this.#safeguards.checkRestart());
     assert.ok(
       ours.errors.length === 0 || theirs.errors.length > 0,
       `only Starling answers ${ours.errors}`,
@@ -116,6 +137,15 @@ export class Comparison {
     });
     if (this.#starling.primary.isUp || this.#redis.primary.isUp)
       unsaved.push(...(await this.#compare()));
+    if (this.#traffic.length > 0) {
+      const [onRedis, onStarling] = this.#traffic;
+      await finish(this.#safeguards.checkTraffic(onStarling, action));
+      const isExcused = this.#differences.length > known || onRedis.acknowledged.size === 0;
+      assert.ok(
+        isExcused || onStarling.refusedMs < onRedis.refusedMs + refusedMsMax,
+        `writes were refused for ${Math.round(onStarling.refusedMs)} ms without a failover`,
+      );
+    }
     for (const { machine } of new Set(unsaved)) {
       await this.#onBoth(({ deployment }) => deployment.order(deployment.servers[machine], 'SAVE'));
     }
@@ -123,21 +153,34 @@ export class Comparison {
   }
 
   /** Notes the differences that an action on this server can cause. */
-  #anticipate({ is }: Action, server: Instance): void {
-    const { primary, sentinels, site } = this.#starling;
+  #anticipate({ is }: Step, server: Instance): void {
+    const { primary, sentinels, settings, site } = this.#starling;
     const notes = this.#notes[server.machine];
     if (is === 'failover' && sentinels.length > 0 && !primary.isUp && isWithheld(server)) {
       assert.ok(!notes.hasSynced && notes.data.length === 0, `${server.name} declines promotion`);
       this.#differences.push('withheld');
     }
-    if (is !== 'start' || server.isUp) return;
+    if (is === 'failover' || (is === 'start' && server.isUp)) return;
+    const { copied, lastData, unsaved } = this.#operators[1];
+    const copy = copied.get(server);
+    const isOwn = server.files === 'own' || is === 'upgrade';
     const aof = site.read(server.machine, 'data/appendonlydir/appendonly.aof.manifest');
     const snapshot = site.read(server.machine, 'data/dump.rdb');
-    if (server.files !== 'own') notes.otherFile = undefined;
-    if (server.hasAof && snapshot !== undefined && (aof === undefined || !notes.isAofOn)) {
+    if (!isOwn) notes.otherFile = undefined;
+    const isAofOlder = !notes.isAofOn && (copy?.file !== 'aof' || copy.isSkipped);
+    if (
+      server.hasAof &&
+      is === 'upgrade' &&
+      isAofOlder &&
+      hasSavePoints(settings, server.machine)
+    ) {
+      notes.otherFile = { difference: 'snapshot', data: notes.data };
+    } else if (server.hasAof && snapshot !== undefined && (aof === undefined || isAofOlder)) {
       notes.otherFile = { difference: 'snapshot', data: dataInSnapshot(snapshot) };
-    } else if (!server.hasAof && notes.isAofOn && !notes.startedWithAof && server.files === 'own') {
-      notes.otherFile = { difference: 'aof', data: this.#operators[1].lastData.get(server) ?? [] };
+    } else if (!server.hasAof && notes.isAofOn && !notes.startedWithAof && isOwn) {
+      const data = server.isUp ? notes.data : (lastData.get(server) ?? []);
+      notes.otherFile = { difference: 'aof', data };
+      if (server === primary && copy === undefined && !unsaved.has(server)) this.#promised = data;
     }
     notes.startedWithAof = server.hasAof;
     notes.hasSynced = false;
@@ -159,10 +202,18 @@ export class Comparison {
       `Redis has ${describeData(theirs)} on ${counterpart.name}, ` +
       `but Starling has ${describeData(ours)} on ${primary.name}`;
     const { otherFile } = this.#notes[counterpart.machine];
+    const promised = this.#promised ?? ours;
+    this.#promised = undefined;
+    if (primary === counterpart)
+      assert.ok(isSameData(promised, ours), `the AOF was ignored: ${problem}`);
     if (primary !== counterpart) {
       assert.ok(counterpart.files !== 'restored', `a restore was undone: ${problem}`);
       const loaded = otherFile === undefined ? [theirs] : [theirs, otherFile.data];
-      const isOlder = loaded.some((data) => canPrecede(data, ours, this.#operators[1].flushes));
+      const isOlder = loaded.some(
+        (data) =>
+          canPrecede(data, ours, this.#operators[1].flushes) ||
+          (this.#traffic.length > 0 && isSameData(data, ours)),
+      );
       assert.ok(isOlder, `a replica without newer data was promoted: ${problem}`);
       this.#differences.push('promotion');
     } else if (isSameData(theirs, ours)) return [];
@@ -231,16 +282,23 @@ export class Comparison {
   }
 
   /** Does the same on both sides at once, and lets them settle. */
-  async #onBoth(work: (operator: Operator) => Task<unknown>): Promise<void> {
+  async #onBoth(
+    work: (operator: HostOperator) => Task<unknown>,
+    traffic: readonly Traffic[] = [],
+  ): Promise<void> {
     const [theirs, ours] = await Promise.allSettled(
-      this.#operators.map((it) => finish(work(it)).then(() => finish(this.#settle(it)))),
+      this.#operators.map(async (operator, side) => {
+        const settled = () => finish(this.#settle(operator));
+        const perform = () => finish(work(operator)).then(settled);
+        await (traffic.at(side)?.during(perform).then(settled) ?? perform());
+      }),
     );
     if (theirs.status === 'rejected') giveUp(theirs.reason);
     if (ours.status === 'rejected') throw ours.reason;
   }
 
   /** If a replica is right to refuse a sync, the operator accepts the loss, as Redis does. */
-  *#settle({ deployment, flushes }: Operator): Task {
+  *#settle({ deployment, flushes }: HostOperator): Task {
     for (const sinceMs = deployment.site.nowMs; ; ) {
       const replica = yield* settle(deployment);
       if (replica?.upstream === undefined) return;
@@ -251,7 +309,8 @@ export class Comparison {
       const problem =
         `${replica.name} has ${describeData(kept)}, ` +
         `and refuses to sync to ${describeData(offered)}`;
-      assert.ok(deployment.settings.isSemiSync && canLack(offered, kept, flushes), problem);
+      const mayLack = this.#traffic.length > 0 || canLack(offered, kept, flushes);
+      assert.ok(deployment.settings.isSemiSync && mayLack, problem);
       this.#differences.push('refusal');
       yield* repoint(deployment, replica, replica.upstream);
       yield* deployment.retry(sinceMs, problem);

@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { shippedProgram } from '../../../scripts/bundle.ts';
 import { runSeed, whyImpossible } from './run-seed.ts';
+import { variedSeedMin } from './variations.ts';
 
 const usage = `npm run operations -- [SEED]... [option]...
 
@@ -18,7 +19,8 @@ const { positionals, values } = parseArgs({
   options: { seeds: text, jobs: text, server: text, help: { type: 'boolean' } },
   allowPositionals: true,
 });
-const firsts = positionals.length > 0 ? positionals.map(Number) : [randomInt(1, 1_000_000_000)];
+const firsts =
+  positionals.length > 0 ? positionals.map(Number) : [randomInt(variedSeedMin, 1_000_000_000)];
 const [count, jobs] = [Number(values.seeds ?? 1), Number(values.jobs ?? 4)];
 const isValid = [count, jobs, ...firsts].every((it) => Number.isSafeInteger(it) && it > 0);
 const complaint = values.help || !isValid ? usage : whyImpossible();

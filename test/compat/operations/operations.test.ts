@@ -19,27 +19,45 @@ const faults: readonly (readonly [seed: number, fault: string, problem: RegExp])
   [661, 'flushed keys that return from the AOF', /^Redis has \[\] on server0, but/],
   [28278, 'deleted keys that return from a snapshot', /^Redis has \[\] on server0, but/],
 ];
+/** The same for 0.4.0. Only a thorough run uses more than the first three. */
+const laterFaults: typeof faults = [
+  [100_044, "MIGRATE to a name's old address", /MIGRATE used an old address|IOERR/],
+  [100_216, 'a chown that disables a failover', /no failover saved/],
+  [100_699, 'an upgrade that ignores the AOF', /the AOF was ignored/],
+  [100_126, "a sync with a name's old address", /syncs with the old address/],
+  [100_934, 'writes that are refused without a quorum', /writes were refused/],
+  [100_368, 'a restore with rsync that is undone', /a restore was undone/],
+  [100_311, 'a lost DEL', /DEL .* is in no ledger/],
+];
 /** A cluster on small volumes, and a planned failover without `masterauth`. */
 const furtherSeeds = [12, 629];
 const server = await shippedProgram('starling-server');
 
 describe('generated operations', { concurrency: 3, skip: whyImpossible() }, () => {
-  for (const seed of [...furtherSeeds, ...faults.map(([it]) => it)]) {
+  const sample = [...faults, ...extent(laterFaults.slice(0, 3), laterFaults)];
+  for (const seed of [...furtherSeeds, ...sample.map(([it]) => it)]) {
     test(`seed ${seed} leaves a user no worse off than on Redis`, async () => {
       const { report, verdict } = await runSeed(seed, server);
       assert.equal(verdict, 'passed', report);
     });
   }
 
-  for (const [seed, fault, expected] of extent(faults.slice(0, 1), faults)) {
-    test(`seed ${seed} finds ${fault} in 0.3.0`, async () => {
-      const { problem, report } = await runSeed(
-        seed,
-        process.env.STARLING_RELEASED ?? '',
-        'failed',
-      );
-      assert.match(problem, expected, report);
-    });
+  const releases = [
+    ['0.3.0', process.env.STARLING_RELEASED_0_3, extent(faults.slice(0, 1), faults)],
+    // The last seed depends on a race between the client and the replica.
+    [
+      '0.4.0',
+      process.env.STARLING_RELEASED,
+      extent(laterFaults.slice(2, 3), laterFaults.slice(0, -1)),
+    ],
+  ] as const;
+  for (const [release, program = '', known] of releases) {
+    for (const [seed, fault, expected] of known) {
+      test(`seed ${seed} finds ${fault} in ${release}`, async () => {
+        const { problem, report } = await runSeed(seed, program, 'failed');
+        assert.match(problem, expected, report);
+      });
+    }
   }
 });
 

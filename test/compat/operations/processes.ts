@@ -16,22 +16,29 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { type Answer, answerOf } from '../../../src/sim/answer.ts';
+import { loginLines } from '../../../src/sim/operations/configuration.ts';
 import type { Release, Settings } from '../../../src/sim/operations/sequence.ts';
 import type { Command, Site } from '../../../src/sim/operations/site.ts';
 import { Wire } from '../differential/wire.ts';
+import type { Zone } from './name-server.ts';
 
 export interface Paths extends Readonly<Record<Release | 'redis', string>> {
   /** An empty directory for the files and logs of all servers. */
   readonly directory: string;
 }
 
+const firstStranger = 100;
+
 export class Processes implements Site {
   readonly kind: 'redis' | 'starling';
   readonly unitBytes = 1 << 20;
+  readonly zone: Zone = { state: 'healthy', hosts: new Map() };
   readonly #settings: Settings;
   readonly #paths: Paths;
   readonly #children = new Map<number, ChildProcess>();
   readonly #wires = new Map<number, Wire>();
+  #addresses = 1;
+  #strangers = 0;
 
   constructor(kind: 'redis' | 'starling', settings: Settings, paths: Paths) {
     this.kind = kind;
@@ -40,10 +47,13 @@ export class Processes implements Site {
     const size = `size=${Math.ceil((settings.volume ?? 1024) * this.unitBytes)}`;
     for (let machine = 0; machine < settings.servers + settings.sentinels; machine++) {
       const root = this.rootOf(machine);
-      for (const path of [root, join(root, 'data')]) {
+      for (const path of machine < settings.servers ? [root, join(root, 'data')] : [root]) {
         mkdirSync(path);
-        execFileSync('mount', ['-n', '-t', 'tmpfs', '-o', size, 'none', path]);
+        if (path === root || settings.volume !== undefined) {
+          execFileSync('mount', ['-n', '-t', 'tmpfs', '-o', size, 'none', path]);
+        }
       }
+      if (settings.usesNames) this.assignAddress(`server${machine}`);
     }
   }
 
@@ -72,7 +82,34 @@ export class Processes implements Site {
   }
 
   addressOf(machine: number): readonly [string, string] {
-    return ['127.0.0.1', `${(this.kind === 'redis' ? 6000 : 7000) + machine}`];
+    const host = this.#settings.usesNames ? this.nameOf(`server${machine}`) : this.ipOf(machine);
+    return [host, `${(this.kind === 'redis' ? 6000 : 7000) + machine}`];
+  }
+
+  ipOf(machine: number): string {
+    return this.zone.hosts.get(`server${machine}`) ?? '127.0.0.1';
+  }
+
+  nameOf(host: string): string {
+    return `${host}.${this.kind}.test`;
+  }
+
+  /** Points a host's name to an unused address, and returns that. */
+  assignAddress(host: string): string {
+    const ip = `127.0.0.${++this.#addresses}`;
+    this.zone.hosts.set(host, ip);
+    return ip;
+  }
+
+  /** Starts an empty Redis that has the deployment's passwords. Returns its machine. */
+  startStranger(ip: string, port: string): number {
+    const machine = firstStranger + this.#strangers++;
+    const root = this.rootOf(machine);
+    const lines = [`bind ${ip}`, `port ${port}`, `unixsocket ${root}/socket`, 'protected-mode no'];
+    mkdirSync(root);
+    this.write(machine, 'config', [...lines, ...loginLines(this.#settings, machine)].join('\n'));
+    this.#spawn(machine, [this.#paths.redis, 'config']);
+    return machine;
   }
 
   rootOf(machine: number): string {
@@ -80,10 +117,14 @@ export class Processes implements Site {
   }
 
   start(machine: number, release: Release): void {
-    const cwd = this.rootOf(machine);
-    const [program, ...args]: string[] =
+    const program =
       this.kind === 'redis' ? [this.#paths.redis] : [process.execPath, this.#paths[release]];
-    args.push(join(cwd, 'config'), ...(machine < this.#settings.servers ? [] : ['--sentinel']));
+    const mode = machine < this.#settings.servers ? [] : ['--sentinel'];
+    this.#spawn(machine, [...program, join(this.rootOf(machine), 'config'), ...mode]);
+  }
+
+  #spawn(machine: number, [program, ...args]: readonly string[]): void {
+    const cwd = this.rootOf(machine);
     const log = openSync(this.logPath, 'a');
     const child = spawn(program, args, { cwd, stdio: ['ignore', log, log] });
     closeSync(log);
@@ -111,6 +152,13 @@ export class Processes implements Site {
   read(machine: number, path: string): string | undefined {
     const file = join(this.rootOf(machine), path);
     return existsSync(file) ? readFileSync(file, 'latin1') : undefined;
+  }
+
+  /** The contents of the files in `data` whose names match. */
+  readAll(machine: number, names: RegExp): string[] {
+    const all = readdirSync(join(this.rootOf(machine), 'data'), { withFileTypes: true });
+    const files = all.filter((it) => it.isFile() && names.test(it.name));
+    return files.map(({ name }) => this.read(machine, `data/${name}`) ?? '');
   }
 
   write(machine: number, path: string, content: string): void {

@@ -8,10 +8,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { drawSequence } from '../../../src/sim/operations/sequence.ts';
 import { redisLatest } from '../redis-latest.ts';
 import type { Result } from './comparison.ts';
 import type { Paths } from './processes.ts';
+import { drawPlan } from './variations.ts';
 
 const asRoot = process.getuid?.() === 0 ? [] : ['--map-root-user'];
 const isolated = [...asRoot, '--net', '--pid', '--mount-proc', '--kill-child'];
@@ -19,7 +19,12 @@ const worker = fileURLToPath(new URL('worker.js', import.meta.url));
 
 /** Returns why the comparison cannot run here, or false if it can. */
 export function whyImpossible(): string | false {
-  const variables = ['STARLING_REDIS_LATEST', 'STARLING_RELEASED', 'STARLING_RELEASED_0_2'];
+  const variables = [
+    'STARLING_REDIS_LATEST',
+    'STARLING_RELEASED',
+    'STARLING_RELEASED_0_3',
+    'STARLING_RELEASED_0_2',
+  ];
   const missing = variables.find((name) => !process.env[name]);
   if (missing !== undefined) return `${missing} is not set`;
   const { status } = spawnSync('unshare', [...isolated, 'ip', 'link']);
@@ -38,16 +43,18 @@ export async function runSeed(
     redis: redisLatest,
     current: server,
     '0.2': process.env.STARLING_RELEASED_0_2 ?? '',
-    '0.3': process.env.STARLING_RELEASED ?? '',
+    '0.3': process.env.STARLING_RELEASED_0_3 ?? '',
+    '0.4': process.env.STARLING_RELEASED ?? '',
   };
   const node = [process.execPath, '--no-concurrent-recompilation'];
   const words = [...isolated, ...node, worker, `${seed}`, JSON.stringify(paths)];
   const result: Result = JSON.parse((await promisify(execFile)('unshare', words)).stdout);
   const { problem, steps, verdict } = result;
   if (verdict === expected) rmSync(directory, { recursive: true });
+  const { hasTraffic, settings } = drawPlan(seed);
   const report = [
     `seed ${seed} ${verdict} at step ${steps.length}: ${problem}`,
-    JSON.stringify(drawSequence(seed).settings),
+    JSON.stringify({ ...settings, hasTraffic }),
     steps.join(', '),
     `logs: ${directory}`,
   ];

@@ -1,0 +1,35 @@
+/** The shell commands with which an operator copies and touches a server's files. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+
+export const fileNames = { rdb: 'dump.rdb', aof: 'appendonlydir' };
+export type FileKind = keyof typeof fileNames;
+
+/** Each copies the file or directory $2 from the directory $1 to the current one. */
+export const copyTools = {
+  cp: 'cp -r "$1/$2" .',
+  'cp-a': 'rm -rf "$2" && cp -a "$1/$2" .',
+  mv: 'cp -a "$1/$2" new && rm -rf "$2" && mv new "$2"',
+  rsync: 'rsync -a --modify-window=-1 --delete "$1/$2" .',
+  tar: 'tar -C "$1" -cf - "$2" | tar -xf -',
+};
+
+/** None of these changes a file's contents or modification time. */
+export const touchTools = {
+  chown: 'chown -R 0:0 .',
+  chmod: 'chmod -R g+rw .',
+  link: 'find . -type f -exec ln {} {}.link ";" -exec rm {}.link ";"',
+};
+
+export function shell(cwd: string, script: string, ...args: string[]): void {
+  execFileSync('sh', ['-c', script, 'sh', ...args], { cwd });
+}
+
+/** The contents and modification times of a file, or of a directory's files. */
+export function fingerprintOf(path: string): string {
+  if (!existsSync(path)) return '';
+  const stats = statSync(path);
+  if (stats.isFile()) return `${stats.mtimeMs} ${readFileSync(path, 'latin1')}`;
+  return `${readdirSync(path).map((name) => fingerprintOf(join(path, name)))}`;
+}

@@ -1,0 +1,103 @@
+/**
+ * Adds what only real hosts have to a sequence of the simulator: host names, tools that copy files,
+ * a missing quorum and a busy client. Each addition is drawn independently, wherever it is
+ * possible.
+ */
+import { Prng } from '../../../src/base/prng.ts';
+import { type Action, drawSequence, type Settings } from '../../../src/sim/operations/sequence.ts';
+import { copyTools, type FileKind, touchTools } from './files.ts';
+import type { DnsState } from './name-server.ts';
+
+export type Step =
+  | Action
+  | Readonly<
+      | { is: 'nosave'; rank: number }
+      | { is: 'touch'; rank: number; tool: keyof typeof touchTools }
+      /** Copies the primary's files elsewhere, with their times. */
+      | { is: 'copy-out' }
+      | { is: 'copy-back'; rank: number; file: FileKind; tool: keyof typeof copyTools }
+      /** A stopped server's name gets a new address, and an empty server gets the old one. */
+      | { is: 'move'; rank: number; dns: DnsState }
+      /** Sends a key to a name, before and after the name moves to another server. */
+      | { is: 'migrate'; dns: DnsState }
+      | { is: 'lose-quorum' }
+      | { is: 'regain-quorum' }
+    >;
+
+export interface Plan {
+  readonly settings: Settings;
+  readonly steps: readonly Step[];
+  readonly hasTraffic: boolean;
+}
+
+/** Lower seeds mean the same as in the simulator. */
+export const variedSeedMin = 100_000;
+const dnsStates = ['healthy', 'slow', 'failing'] as const;
+
+export function drawPlan(seed: number): Plan {
+  const plain = drawSequence(seed);
+  if (seed < variedSeedMin) return { ...plain, steps: plain.actions, hasTraffic: false };
+  const random = new Prng(seed).fork();
+  const { layout, release } = plain.settings;
+  const settings: Settings = {
+    ...plain.settings,
+    release: release === '0.2' && random.chance(0.7) ? '0.4' : release,
+    usesNames: layout !== 'sentinel' && layout !== 'cluster' && random.chance(0.5),
+  };
+  // Short sequences try more deployments in the same CPU time.
+  const actions = [...drawSequence(seed, undefined, layout === 'single' ? 2 : 1).actions];
+  // Most additions concern a restart of the primary, so each sequence has one, first or last.
+  actions.splice(
+    release === 'current' && random.chance(0.5) ? 1 : -1,
+    0,
+    { is: random.pick(['stop', 'kill'] as const), rank: 0, isAhead: false },
+    { is: 'start', rank: 0, isRepointed: true },
+  );
+  const steps = actions.flatMap((action) => vary(action, settings, random));
+  return { settings, steps, hasTraffic: random.chance(0.5) };
+}
+
+function vary(action: Action, settings: Settings, random: Prng): Step[] {
+  const { hasAof, release, sentinels, servers, usesNames, volume } = settings;
+  const maybe = (chance: number, ...steps: Step[]): Step[] => (random.chance(chance) ? steps : []);
+  const keyOf = <T extends object>(table: T) => random.pick(Object.keys(table)) as keyof T;
+  const hasRoom = volume === undefined;
+  if (!('rank' in action)) return [action];
+  const { rank } = action;
+  const write = { is: 'write' } as const;
+  const switchAof = { is: 'switch-aof', rank, isKept: false } as const;
+  switch (action.is) {
+    case 'upgrade': {
+      const chance = hasRoom && release !== '0.2' ? 0.6 / servers : 0;
+      return [...maybe(chance, switchAof, write), action];
+    }
+    case 'stop':
+    case 'kill':
+      return [
+        ...(hasAof && hasRoom && servers === 1 ? maybe(0.4, switchAof, write) : []),
+        ...maybe(usesNames ? 0.6 : 0, { is: 'migrate', dns: random.pick(dnsStates) }),
+        ...maybe(0.7, { is: 'copy-out' }),
+        ...maybe(0.8, write),
+        action.is === 'stop' && random.chance(0.6) ? { is: 'nosave', rank } : action,
+      ];
+    case 'start': {
+      const file = random.pick(['rdb', 'aof'] as const);
+      const lacksQuorum = sentinels > 0 && rank === 0 && random.chance(0.3);
+      return [
+        ...maybe(hasRoom && servers === 1 ? 0.3 : 0, { is: 'edit-aof', rank }),
+        ...maybe(hasRoom ? 0.4 : 0, { is: 'copy-back', rank, file, tool: keyOf(copyTools) }),
+        ...maybe(0.4, { is: 'touch', rank, tool: keyOf(touchTools) }),
+        ...maybe(usesNames && servers > 1 ? 0.6 : 0, {
+          is: 'move',
+          rank,
+          dns: random.pick(dnsStates),
+        }),
+        ...(lacksQuorum
+          ? ([{ is: 'lose-quorum' }, action, { is: 'regain-quorum' }] as const)
+          : [action]),
+      ];
+    }
+    default:
+      return [action];
+  }
+}
