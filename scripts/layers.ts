@@ -80,6 +80,11 @@ export const exceptions: readonly Exception[] = [
   },
   {
     rule: 'purity',
+    path: 'src/memory/chunk-holders.ts',
+    reason: 'the list must not keep its objects alive, and affects only what can be collected',
+  },
+  {
+    rule: 'purity',
     path: 'src/base/native-text.ts',
     reason: 'the native conversions have no side effects, and take a third of the time of a loop',
   },

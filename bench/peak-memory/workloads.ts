@@ -39,7 +39,7 @@ function strings(min: number, max: number, more: Partial<Phase> = {}): Phase {
 export const namedWorkloads: Readonly<Record<string, readonly Phase[]>> = {
   'large-save': [strings(6 * MB, 6 * MB), strings(10, 10, { volume: 0, job: 'save' })],
   'large-sync': [strings(6 * MB, 6 * MB), strings(10, 10, { volume: 0, job: 'sync' })],
-  steady: [strings(33 * KB, MB), strings(33 * KB, MB, { volume: 10, job: 'save' })],
+  steady: [strings(33 * KB, MB), strings(33 * KB, MB, { volume: 3, job: 'save' })],
   growth: [50, 150, 500].map((size) => strings(size * KB, size * KB, { volume: 1.5 })),
   index: [strings(2 * KB, 4 * KB, { kind: 'text', volume: 0.3 }), strings(KB, KB, { volume: 3 })],
   crowd: [

@@ -45,6 +45,13 @@ export function readyView(bytes: Uint8Array): DataView | undefined {
   return bytes === latestSource ? latestSourceView : undefined;
 }
 
+/** Lets the latest source and target be garbage collected. */
+export function forgetViews(): void {
+  const none = new Uint8Array(0);
+  sourceView(none);
+  targetView(none);
+}
+
 function targetView(bytes: Uint8Array): DataView {
   if (bytes !== latestTarget) {
     latestTargetView = viewOf(bytes);

@@ -22,7 +22,7 @@
  * (4) Reference 0 is never allocated, because chunk 0 starts with its page table.
  */
 import { assert } from '../base/assert.ts';
-import { blockBytes, blockCopyBytesMax, copyBlocks, copyWords } from '../base/bytes.ts';
+import { blockBytes, blockCopyBytesMax, copyBlocks, copyWords, forgetViews } from '../base/bytes.ts';
 import { copyShared, fillShared, moveShared } from '../base/shared-copy.ts';
 import { systemMemory } from '../base/system-memory.ts';
 import { Allocator } from './allocator.ts';
@@ -614,6 +614,7 @@ export class Arena implements View {
 
   /** Drops the cached source views, which may refer to released memory. */
   forgetSources(): void {
+    forgetViews();
     this.#source = noBytes;
     this.#sourceView = noView;
     this.#recentSources.fill(noBytes);

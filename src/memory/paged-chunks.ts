@@ -11,6 +11,7 @@
  */
 import { assert } from '../base/assert.ts';
 import type { Arena } from './arena.ts';
+import { updateChunkHolders } from './chunk-holders.ts';
 import { newKernelChunk } from './kernel-memory.ts';
 import { copyTaken } from './new-memory.ts';
 import { chunkPages, isFine, type PageRuns, pageBytes, runsOf, tablePages } from './page-runs.ts';
@@ -182,6 +183,7 @@ export class PagedChunks {
     const touched = tablePages + this.#runs[chunk]!.touchedPages;
     this.#runs[chunk] = undefined;
     this.#kinds[chunk] = regular;
+    updateChunkHolders(this.#arena.bytesOf(chunk));
     this.#arena.removeChunk(chunk, touched * pageBytes);
   }
 

@@ -25,6 +25,7 @@
  *     arena releases from being returned to the system.
  */
 import { assert } from '../base/assert.ts';
+import { systemMemory } from '../base/system-memory.ts';
 import type { Arena, WriteBarrier } from './arena.ts';
 import { bitmapBytes, PassedBlocks, type SharedBitmap } from './passed-blocks.ts';
 
@@ -246,7 +247,8 @@ export class PageCopies implements WriteBarrier {
 
   #takeAreas(bytes: number): SharedArrayBuffer[] {
     const areas = Array.from({ length: Math.ceil(bytes / areaBytes) }, (_, i) => {
-      const size = Math.min(areaBytes, bytes - i * areaBytes);
+      // The C library would take a short area from its heap, clear all of it, and keep it.
+      const size = systemMemory.isLimited ? Math.min(areaBytes, bytes - i * areaBytes) : areaBytes;
       const kept = this.#areasBefore[i]?.deref();
       if (kept !== undefined && kept.byteLength >= size) return kept;
       this.#residentSlots = Math.min(this.#residentSlots, i << areaSlotShift);

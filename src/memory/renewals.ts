@@ -10,6 +10,7 @@
  */
 import type { Host } from '../platform/host.ts';
 import type { Arena, WriteBarrier } from './arena.ts';
+import { updateChunkHolders } from './chunk-holders.ts';
 import { NewMemory } from './new-memory.ts';
 import { chunkPages, type PageRuns, pageBytes, tablePages } from './page-runs.ts';
 
@@ -193,7 +194,9 @@ export class Renewals {
     this.#current = undefined;
     if (isIncremental) arena.watchWrites(null);
     else by.copy(arena.bytesOf(chunk), pageTableOf(arena, chunk));
+    const old = arena.bytesOf(chunk);
     arena.renewChunk(chunk, by.memory, (tablePages + runs.touchedPages) * pageBytes);
+    updateChunkHolders(old, arena.bytesOf(chunk));
     runs.renewed(by.isTouched, by.touchedPages - tablePages);
   }
 

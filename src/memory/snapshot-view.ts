@@ -268,7 +268,9 @@ export class SnapshotView implements View {
 
   #takeSlot(ref: number, size: number): Memory {
     const slots = this.#slots;
-    let memory = slots.length === slotCount ? slots.pop()?.memory : undefined;
+    // A large block has no use for the buffer of a smaller one, which would become garbage.
+    const isFull = slots.length >= (size > keptBytesMax ? 2 * slotCount : slotCount);
+    let memory = isFull ? slots.pop()?.memory : undefined;
     this.#stepBytes += size;
     this.isSpent = this.#stepBytes > keptBytesMax;
     if (size > keptBytesMax) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PageCopies } from '../memory/pages.ts';
-import { SnapshotView } from '../memory/snapshot-view.ts';
+import { SnapshotView, slotCount } from '../memory/snapshot-view.ts';
 import { RdbWriter } from '../persistence/rdb/rdb-writer.ts';
 import { saved, testWriterOptions } from '../persistence/rdb/testing.ts';
 import { rootsOf } from '../persistence/snapshot-jobs.ts';
@@ -33,3 +33,14 @@ for (const command of ['SET #', 'RPUSH k', 'HSET k #', 'SADD k', 'ZADD k #', 'XA
     if (!command.startsWith('ZADD')) assert.ok(steps >= 20, `${steps} steps`);
   });
 }
+
+test('values of mixed sizes leave no stream of dead buffers', () => {
+  const { arena } = new TestServer().server.engine.keyspace;
+  const refs = Array.from({ length: 200 }, (_, i) => arena.alloc(i % 2 ? valueBytes : 40_000));
+  const memory = new PageCopies(arena).begin();
+  const view = new SnapshotView(memory);
+  const buffers = new Set(refs.map((ref) => view.recycle() ?? view.bytes(ref)));
+  assert.equal(buffers.size, slotCount + 1);
+  // The C library keeps the memory of shorter buffers.
+  assert.ok(memory.areas.every(({ byteLength }) => byteLength > 32 << 20));
+});

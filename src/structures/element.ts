@@ -18,6 +18,7 @@ import {
   writeInt64,
   writeInteger,
 } from '../base/number.ts';
+import { addChunkHolder } from '../memory/chunk-holders.ts';
 
 export class Element {
   bytes: Uint8Array;
@@ -38,6 +39,7 @@ export class Element {
 
   constructor() {
     this.bytes = this.#scratch;
+    addChunkHolder(this);
   }
 
   get length(): number {
