@@ -22,7 +22,13 @@
  * (4) Reference 0 is never allocated, because chunk 0 starts with its page table.
  */
 import { assert } from '../base/assert.ts';
-import { blockBytes, blockCopyBytesMax, copyBlocks, copyWords, forgetViews } from '../base/bytes.ts';
+import {
+  blockBytes,
+  blockCopyBytesMax,
+  copyBlocks,
+  copyWords,
+  forgetViews,
+} from '../base/bytes.ts';
 import { copyShared, fillShared, moveShared } from '../base/shared-copy.ts';
 import { systemMemory } from '../base/system-memory.ts';
 import { Allocator } from './allocator.ts';
@@ -485,7 +491,7 @@ export class Arena implements View {
 
   /** Installs a barrier that is notified before every write. Pass null to remove it. */
   setBarrier(barrier: WriteBarrier | null): void {
-    if (barrier !== null) this.#allocator.paged.renewals.drop();
+    if (barrier !== null) this.#allocator.paged.renewals.snapshotBegins();
     this.#hasSnapshot = barrier !== null;
     this.#barrier = barrier;
     this.droppedBytes += this.#keptBytes;

@@ -99,8 +99,8 @@ export class Renewals {
    * false if there is none.
    */
   renewSparsest(): boolean {
-    if (this.#arena.hasSnapshot) return false;
     this.drop();
+    if (this.#arena.hasSnapshot) return false;
     const density = (runs: PageRuns): number => runs.takenPages / runs.touchedPages;
     const sparse = this.#runs
       .flatMap((runs, chunk) => (runs !== undefined && hasMuchFree(runs) ? [{ chunk, runs }] : []))
@@ -209,6 +209,11 @@ export class Renewals {
     const renewal = this.#current;
     if (renewal?.chunk !== chunk || !renewal.isIncremental) return;
     renewal.by.changing(page * pageBytes, pages * pageBytes);
+  }
+
+  /** Aborts an incremental renewal, because the snapshot takes over the write barrier. */
+  snapshotBegins(): void {
+    if (this.#current?.isIncremental === true) this.drop();
   }
 
   drop(): void {
