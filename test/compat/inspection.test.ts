@@ -187,3 +187,11 @@ test('compare warns if its reads change the order of eviction', async (t) => {
   assert.match(errors, new RegExp(`not available on 127.0.0.1:${nodes[0].port}\\. .* LRU`));
   assert.equal(code, 0);
 });
+
+test('the doctor lists a command that blocked the server, and still passes', async (t) => {
+  const node = await nodeOf(t, starling, ['--appendonly', 'yes', '--enable-debug-command', 'yes']);
+  await node.peer.text('DEBUG', 'SLEEP', '0.2');
+  const { code, out } = await runStarling('doctor', urlOf(node));
+  assert.match(out, /ago: the server was blocked for .* by DEBUG/i);
+  assert.equal(code, 0, out);
+});

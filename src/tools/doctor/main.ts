@@ -6,6 +6,7 @@ import { UsageError } from '../cli/usage-error.ts';
 import { addressRows, type CommandLine, inspect, type Result } from '../inspection/command-line.ts';
 import { checkMigration } from './migration.ts';
 import { linesOf } from './report-text.ts';
+import { stallNotes } from './stalls.ts';
 import { socketTransport } from './transport.ts';
 
 const description = `\
@@ -33,9 +34,10 @@ async function run({ options, targets: [{ address, login }] }: CommandLine): Pro
   );
   const findings = [...diagnosis.findings, ...migration.findings];
   const notChecked = [...diagnosis.notChecked, ...migration.notChecked];
-  const report = { ...diagnosis, findings, notChecked, notes: migration.notes };
+  const notes = [...(await stallNotes(transport, found.nodes)), ...migration.notes];
+  const report = { ...diagnosis, findings, notChecked, notes };
   const status = findings.length > 0 ? 'failed' : notChecked.length > 0 ? 'incomplete' : 'passed';
-  return { status, json: report, lines: linesOf(report, migration.notes) };
+  return { status, json: report, lines: linesOf(report, notes) };
 }
 
 function ruleNamed(name: string): Rule {
