@@ -128,7 +128,9 @@ const jobs = {
     await once(replica, 'data');
     replica.resume().write(encode(['PSYNC', '?', '-1']));
     const lost = once(replica, 'end').then(() => Promise.reject(new Error('a full sync failed')));
-    await Promise.race([lost, until(control, /rdb_bgsave_in_progress:0.*state=online/s)]);
+    const acks = setInterval(() => replica.write(encode(['REPLCONF', 'ACK', '0'])), pollMs);
+    const online = until(control, /rdb_bgsave_in_progress:0.*state=online/s);
+    await Promise.race([lost, online]).finally(() => clearInterval(acks));
     replica.destroy();
   },
 };
