@@ -95,3 +95,17 @@ test('near the limit, a chunk is copied even if only a fifth of it is free', () 
   for (let i = 0; i < 21; i++) arena.alloc(MB);
   assert.equal(arena.compaction.paged.renewals.renewSparsest(), true);
 });
+
+test('only much garbage ends the pause after a slow collection', () => {
+  const { state, subject } = fragmented(20 * MB);
+  const { host } = subject.server.platform;
+  const { releaseMemory } = host;
+  host.releaseMemory = () => releaseMemory() ?? host.stall(1_000_000);
+  const collections = [0, 12, 12, 40].map((megabytes) => {
+    state.garbageBytes = megabytes * MB;
+    subject.server.engine.stats.bytesIn += MB;
+    subject.advance(200);
+    return state.collections;
+  });
+  assert.deepEqual(collections, [0, 1, 1, 2]);
+});

@@ -6,7 +6,7 @@
  * (1) A measurement reads files of the kernel. The next one is therefore due only when the fastest
  *     clients could have used up the free memory, and an idle server takes none.
  * (2) Nothing is done without something to gain, so a neighbor that fills the machine costs no
- *     time. Collections take a limited share of the time, and less if they free nothing.
+ *     time. Small collections take a limited share of the time, and less if they free nothing.
  */
 import type { Server } from './server.ts';
 
@@ -24,6 +24,8 @@ const activityBytesMin = mebibyte;
 /** The pause after a collection, as a multiple of its duration; see (2). */
 const pauseFactors = { useful: 4, useless: 20 };
 const uselessPauseUsMin = 500_000;
+/** This much garbage ends the pause. */
+const urgentBytesMin = 32 * mebibyte;
 /** Collecting a larger heap would take too long. */
 const heapBytesMax = 256 * mebibyte;
 
@@ -98,9 +100,9 @@ export class MemoryPressure {
       renewals++;
     }
     const hasRenewed = renewals > 0;
-    const isDue =
-      arena.droppedBytes > droppedBytes ||
-      (this.#garbageBytes() >= gainBytes && startUs >= this.#collectionDueUs);
+    const isPaused = startUs < this.#collectionDueUs;
+    const dueBytes = Math.max(gainBytes, isPaused ? urgentBytesMin : 0);
+    const isDue = arena.droppedBytes > droppedBytes || this.#garbageBytes() >= dueBytes;
     if (isDue && platform.host.memory().heapUsedBytes < heapBytesMax) {
       idleQueries.release();
       replyBuffers.decay();
