@@ -36,6 +36,7 @@ const scenarios: Record<string, (site: Machines) => Promise<void>> = {
   async 'Sentinel fails over, and recovers from the loss of its quorum'(site) {
     await site.add(3);
     await site.follow('deployment/sentinel.md');
+    await checkUser(site, 'sentinel');
     await site.run([2, 3], `systemctl stop starling@sentinel; ${crash}`);
     await site.follow('runbooks/sentinel-quorum.md', ...usualCase);
     await site.run(site.all, 'starling-cli GET drill | grep passed');
@@ -53,6 +54,7 @@ const scenarios: Record<string, (site: Machines) => Promise<void>> = {
     await site.add(3);
     await site.follow('deployment/sentinel.md', 'Files', 'Start');
     await writeOrders(site);
+    await checkUser(site, 'replica', [1]);
     site.time = new Date().toISOString().replace(/\.\d+/, '');
     // Whether these faults cause a failover would depend on the speed of the test.
     await site.run(site.all, 'systemctl stop starling@sentinel');
@@ -80,6 +82,7 @@ const scenarios: Record<string, (site: Machines) => Promise<void>> = {
     await site.run([1, 2, 3], 'starling-cli -e FLUSHALL');
     await site.follow('runbooks/deleted-data.md', ...usualCase);
     await site.follow('deployment/cluster.md', 'Failover drill');
+    await checkUser(site, 'node', [5]);
     await checkOrders(site);
   },
 
@@ -148,6 +151,12 @@ async function checkOrders(site: Machines): Promise<void> {
   await site.until([1], `${forOrders('GET order:%g')} | grep -cx paid | grep -x ${orders}`);
 }
 
+/** The user is connected to the given machines, and no server has denied it anything. */
+async function checkUser(site: Machines, user: string, on = site.all): Promise<void> {
+  await site.until(on, `starling-cli CLIENT LIST | grep ' user=${user} '`);
+  await site.run(site.all, `log=$(starling-cli -e ACL LOG); ! grep -x -B7 ${user} <<< "$log"`);
+}
+
 /** The faults of every mode. `disks` are the machines whose disks must fill up to stop writes. */
 async function commonFaults(site: Machines, disks: readonly number[]): Promise<void> {
   await site.run([1], 'starling-cli -e FLUSHALL');
@@ -170,7 +179,7 @@ async function interruptReplica(site: Machines): Promise<void> {
     'starling-cli CONFIG SET masterauth wrong; starling-cli CLIENT KILL TYPE master',
   );
   await site.run([1], `${fill('filler', '1M')}; ${fill('filler', '1M')}`);
-  await site.run([2], 'starling-cli CONFIG SET masterauth $REDISCLI_AUTH');
+  await site.run([2], 'starling-cli CONFIG SET masterauth REPLICA-PASSWORD');
 }
 
 /** Changes a value in db3's snapshot, and turns off the checksum that would reveal it. */
@@ -228,6 +237,17 @@ else {
         assert.deepEqual([...found].slice(0, 3), wanted, page);
       }
     }
+  });
+
+  test('the deployments have the users of the security guide', () => {
+    const usersOf = (page: string): string[] =>
+      readFileSync(new URL(page, docs), 'utf8')
+        .replace(/>\w+-PASSWORD/g, '>PASSWORD')
+        .match(/^user .*/gm) ?? assert.fail(page);
+    assert.deepEqual(
+      ['deployment/sentinel.md', 'deployment/cluster.md'].flatMap(usersOf),
+      usersOf('operations/security.md'),
+    );
   });
 
   test('IDs, times and long numbers may vary, but addresses and small numbers may not', () => {
