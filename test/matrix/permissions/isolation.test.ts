@@ -19,7 +19,10 @@ import { consoleOf, type Deployment, deployments, restOf } from './deployments.t
 
 const namesOf = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 
-/** The exceptions, all of which Redis has too. */
+/**
+ * Redis 8.8 has the same exceptions for its core commands. For vector sets it requires read access
+ * too, which would break the write-only users of earlier releases.
+ */
 const exceptions = {
   /** These act on a whole database, whatever the key patterns are. */
   ignoreKeys: namesOf('flushall flushdb swapdb cluster|flushslot trimslots randomkey'),
@@ -30,7 +33,7 @@ const exceptions = {
     sadd saddex srem sismember sexpire sexpireat spexpire spexpireat spersist hset hsetex hsetnx
     hdel hexists hstrlen hexpire hexpireat hpexpire hpexpireat hpersist zadd zrem zremrangebylex
     geoadd linsert lrem pfadd vadd vrem vsetattr vismember bf.add bf.madd bf.insert cf.addnx
-    cf.insertnx cf.del`),
+    cf.insertnx cf.del delifeq`),
 };
 
 const areas = ['app', 'billing'] as const;
