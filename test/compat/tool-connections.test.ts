@@ -1,8 +1,9 @@
 /** How the tools find a server and log in, and which servers get a password. */
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { rootCertificates } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { startServer as startKitServer } from 'starling';
 import { open } from 'starling/embedded';
@@ -72,13 +73,20 @@ test('a certificate from a default CA gets the password only if it has a known n
     (await startServer(t, [...common, '--tls-port', `${port}`], redis)).port,
   );
   await client.run('AUTH', 'secret');
-  const run = (...args: string[]) => runWith({ NODE_EXTRA_CA_CERTS: cacert }, ...args);
+  const bundle = join(scratchDirectory(t), 'system.crt');
+  writeFileSync(bundle, `${rootCertificates[0]}\n${readFileSync(cacert)}`);
+  const run = (...args: string[]) => runWith({ NODE_EXTRA_CA_CERTS: bundle }, ...args);
   // The certificate is for localhost and 127.0.0.1.
   const url = `rediss://:secret@127.0.0.2:${port}`;
   for (const args of [['doctor'], ['compare', url], ['backup', 'now']]) {
     assert.match((await run(...args, url)).errors, /certificate is for .* not for 127.0.0.2/);
   }
+  const system = { NODE_OPTIONS: '--use-openssl-ca', SSL_CERT_FILE: cacert };
+  const withPrivate = (file: string) =>
+    runWith({ ...system, NODE_EXTRA_CA_CERTS: file }, 'doctor', url);
+  assert.match((await withPrivate(join(cacert, '../stranger.crt'))).errors, /not for 127.0.0.2/);
   assert.match(await client.run('INFO', 'commandstats'), /cmdstat_auth:calls=1,/);
+  assert.match((await withPrivate(cacert)).out, /Found 1 server/);
   for (const option of ['--sni=localhost', '--tls-name=localhost', `--cacert=${cacert}`]) {
     assert.match((await run('doctor', url, option)).out, /Found 1 server/);
   }
@@ -136,5 +144,6 @@ for (const [name, peer, skip] of [
     // Without a selection, both primaries are taken for ours. They get only the servers' password.
     assert.equal(await client.run('ACL', 'SETUSER', 'default', '>watch'), 'OK');
     assert.match((await run('doctor', sentinel)).out, /WRONGPASS/);
+    assert.match((await run('doctor', urlOf(theirs))).errors, /WRONGPASS/);
   });
 }

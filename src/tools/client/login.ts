@@ -31,11 +31,14 @@ export async function logIn(attempt: Attempt, login: Login): Promise<string | un
   const password = exactVariable('STARLING_SENTINEL_AUTH') || undefined;
   let { role = 'server' } = login;
   if (role !== 'server' && password !== undefined) {
-    // Redis and Starling look a command up before they require a login. Valkey does not.
+    // Redis and Starling look a command up before they require a login. Valkey does not, but
+    // its servers accept RESET without a login, and its Sentinels lack that command.
     const error = (await attempt(['SENTINEL', 'MYID'])) ?? '';
     if (rejection.test(error)) return error;
     if (isUnknown(error)) role = 'server';
     else if (isUnknown(await attempt(['DBSIZE']))) role = 'sentinel';
+    else if (error.startsWith('NOAUTH') && (await attempt(['RESET'])) === undefined)
+      role = 'server';
   }
   const asServer = authCommand(login);
   const asSentinel = authCommand({ user: undefined, password });

@@ -21,6 +21,7 @@ import {
 } from 'node:tls';
 import { UsageError } from '../cli/usage-error.ts';
 import { textToUtf8 } from '../cli/words.ts';
+import { isFromPrivateCa } from './private-ca.ts';
 import type { TlsOptions } from './tls-options.ts';
 
 const suitesDefault = 'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256';
@@ -48,7 +49,7 @@ export function connectTls(
     servername: textToUtf8(serverName) || (isChecked && isIP(at.host) === 0 ? at.host : ''),
     rejectUnauthorized: !isInsecure,
     checkServerIdentity: (_, certificate) =>
-      isChecked ? nameError(certificate, accepted) : undefined,
+      isChecked && !isFromPrivateCa(certificate) ? nameError(certificate, accepted) : undefined,
   });
 }
 
