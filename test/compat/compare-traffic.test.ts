@@ -1,6 +1,7 @@
 /**
  * Generated cases for `starling compare` under traffic, on real processes. In most cases one side
- * loses one write, and the data must never be reported as equal. The other cases must pass.
+ * loses one write, and the data must never be reported as equal. The other cases must show no
+ * difference, and must pass if each key rests at some time.
  *
  * COMPARE_SEED sets the first seed, and COMPARE_CASES the number of cases for each deployment.
  */
@@ -139,13 +140,14 @@ function agreement(nodes: readonly Node[]): Promise<boolean> {
   });
 }
 
-function draw(random: Prng, isHealthy: boolean) {
+function draw(seed: number, isHealthy: boolean) {
+  const random = new Prng(seed);
   const pick = <T>(list: readonly T[]): T => list[random.below(list.length)];
   const workload = pick(workloads);
   return {
+    seed,
     workload,
     lost: isHealthy ? undefined : random.chance(0.75) ? workload[0] : pick(coldWrites),
-    // Without pauses, a healthy key may be undecided.
     periodMs: pick(isHealthy ? [10, 50] : [0, 2, 10, 50]),
     isReversed: random.chance(0.5),
     login: random.chance(0.2) ? 'untracked:@' : '',
@@ -153,13 +155,12 @@ function draw(random: Prng, isHealthy: boolean) {
   };
 }
 
+/** Each key is written once, so the result does not depend on the speed of the host. */
+const ordinary = { ...draw(0, true), workload: ['INCR {t}#'], login: '', moveChance: 0 };
+
 /** Returns the exit code. */
-async function runCase(
-  sides: Sides,
-  { isHealthy, seed, slowdown }: { isHealthy: boolean; seed: number; slowdown: number },
-): Promise<unknown> {
-  const random = new Prng(seed);
-  const plan = draw(random, isHealthy);
+async function runCase(sides: Sides, plan: ReturnType<typeof draw>): Promise<unknown> {
+  const random = new Prng(plan.seed);
   await sides.write('DEL {t}hot {t}new');
   await sides.write('SET {t}cold 1');
   if (plan.lost !== undefined) await sides.lose(plan.lost);
@@ -167,12 +168,12 @@ async function runCase(
   if (plan.isReversed) urls.reverse();
   let isDone = false;
   let tick = (): void => {};
-  const pace = setInterval(() => tick(), plan.periodMs * slowdown);
+  const pace = setInterval(() => tick(), plan.periodMs);
   const comparing = compare(...urls, '--settle', '1000').finally(() => (isDone = true));
   try {
     for (let i = 0; !isDone && i < roundsMax; i++) {
-      await sides.write(plan.workload[i % plan.workload.length]);
-      if (slowdown === 1 && random.chance(plan.moveChance)) await sides.move?.();
+      await sides.write(plan.workload[i % plan.workload.length].replace('#', `${i}`));
+      if (random.chance(plan.moveChance)) await sides.move?.();
       if (plan.periodMs > 0) await new Promise<void>((done) => (tick = done));
     }
   } finally {
@@ -182,8 +183,8 @@ async function runCase(
   // A key that only the second side has would survive the next case's DEL on a primary.
   await sides.write('SET {t}hot 0');
   const result = await comparing;
-  const allowed = isHealthy ? [0, 3] : [1, 3];
-  assert.ok(allowed.includes(Number(result.code)), JSON.stringify({ seed, plan, result }));
+  const allowed = plan.lost === undefined ? [0, 3] : [1, 3];
+  assert.ok(allowed.includes(Number(result.code)), JSON.stringify({ plan, result }));
   return result.code;
 }
 
@@ -201,21 +202,10 @@ describe('under traffic', { concurrency: 2 }, () => {
         const codes: string[] = [];
         for (let i = 0; i < cases; i++) {
           const isHealthy = i % 3 === 0;
-          const run = async (slowdown = 1) => {
-            const code = await runCase(sides, {
-              seed: firstSeed + offset + i,
-              isHealthy,
-              slowdown,
-            });
-            codes.push(`${isHealthy ? 'healthy' : 'lost'}:${code}`);
-            return code === 0;
-          };
-          // The result is incomplete while slots move, or if the host is too busy to read between
-          // two writes. The further attempts have no moves and less traffic.
-          if (isHealthy)
-            assert.ok((await run()) || (await run(20)) || (await run(200)), `case ${i}`);
-          else await run();
+          const code = await runCase(sides, draw(firstSeed + offset + i, isHealthy));
+          codes.push(`${isHealthy ? 'healthy' : 'lost'}:${code}`);
         }
+        assert.equal(await runCase(sides, ordinary), 0);
         t.diagnostic(codes.join(' '));
       });
     }

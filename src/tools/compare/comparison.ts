@@ -90,6 +90,11 @@ export class Comparison {
     return Math.max(this.differences.length, this.#unavailable) >= this.#options.limit;
   }
 
+  /** The servers on which any write makes all keys undecided. */
+  get untracked(): readonly string[] {
+    return [...this.#sampler.changes.untracked];
+  }
+
   async run(): Promise<void> {
     const { patterns = ['*'], pause, settleMs } = this.#options;
     try {
@@ -200,7 +205,7 @@ export class Comparison {
     const take = async (keys: readonly string[]): Promise<void> => {
       for (const [i, sample] of (await this.#sampler.sample(keys)).entries()) {
         samples.set(keys[i], sample);
-        if (sample.worth === 'nothing') busy.push(keys[i]);
+        if (this.#sampler.isLinked && !isProof(sample)) busy.push(keys[i]);
       }
     };
     for (const all = [...this.#suspects.keys()]; all.length > 0; )

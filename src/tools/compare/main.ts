@@ -123,6 +123,7 @@ function resultOf(comparison: Comparison): Result {
   const notes = [
     ...(isStopped ? ['The comparison stopped at --limit, so more keys may differ.'] : []),
     ...(hasMoved ? ['Slots or primaries moved, so keys may have been missed. Compare again.'] : []),
+    ...(undecided.some(({ reason }) => reason === 'changing') ? adviceOnChanges(comparison) : []),
     ...[...(isStopped ? [] : comparison.unmatchedPatterns)].map(
       (pattern) => `No key on either side matches "${shownText(pattern, pattern.length)}".`,
     ),
@@ -141,6 +142,13 @@ function resultOf(comparison: Comparison): Result {
       : `${grouped(differences.length)} different, ${grouped(undecidedCount)} undecided.`,
   ];
   return { status, lines, json: { read, scanned, differences, undecided, undecidedCount, notes } };
+}
+
+function adviceOnChanges({ untracked }: Comparison): string[] {
+  return [
+    ...untracked.map((at) => `${at} refused CLIENT TRACKING, so any write counts for all keys.`),
+    'To decide the keys that keep changing, compare them with the writers stopped.',
+  ];
 }
 
 function coverageText({ databases, definitions, servers }: Coverage): string {

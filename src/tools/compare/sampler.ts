@@ -19,11 +19,8 @@ export type Pair = readonly [Reading, Reading];
 
 export interface Sample {
   readonly pair: Pair;
-  /**
-   * `quiet` and `simultaneous` are the two cases of (2). A `vote` is the best that some deployments
-   * allow for a busy key, but a write on its way may have falsified it.
-   */
-  readonly worth: 'quiet' | 'simultaneous' | 'vote' | 'nothing';
+  /** `quiet` and `simultaneous` are the two cases of (2). */
+  readonly worth: 'quiet' | 'simultaneous' | 'nothing';
 }
 
 const offsetPollsMax = 4;
@@ -53,7 +50,6 @@ export class Sampler {
 
   async sample(keys: readonly string[]): Promise<Sample[]> {
     if (keys.length === 0) return [];
-    const startMs = performance.now();
     await this.#advanceHorizon();
     const { changes, horizonMs, isLinked } = this;
     const read = isLinked && keys.length === 1 ? readAtOffsets : readKey;
@@ -61,16 +57,12 @@ export class Sampler {
       side.read<PlacedReading>(keys, read, absent),
     );
     await changes.update();
-    const isVote = (key: string): boolean =>
-      changes.untracked.size > 0
-        ? !isLinked || horizonMs >= startMs
-        : !isLinked && changes.isQuiet(key, startMs);
     return keys.map((key, i) => {
       const pair = [first[i], second[i]] as const;
       if (changes.isQuiet(key, horizonMs)) return { pair, worth: 'quiet' };
       if (pair[0].offsets && pair[0].offsets === pair[1].offsets)
         return { pair, worth: 'simultaneous' };
-      return { pair, worth: isVote(key) ? 'vote' : 'nothing' };
+      return { pair, worth: 'nothing' };
     });
   }
 

@@ -1,7 +1,8 @@
 /**
  * Decides about a key that was not proven equal at first, from one sample in each round.
  *
- * (1) The key is equal if a sample proves it, or if nearly all of many votes say so.
+ * (1) The key is equal only if a sample proves it. Repeated agreement is no proof: a steady lag of
+ *     one write hides a lost one.
  * (2) It is different if the readings stay the same for `roundsPerSettle` further rounds, or if as
  *     many samples of linked sides prove it. Otherwise it is undecided.
  */
@@ -11,22 +12,18 @@ import type { Pair, Sample, Sampler } from './sampler.ts';
 export type Reason = Mismatch | 'changing' | 'lagging';
 
 export const roundsPerSettle = 8;
-/** Only a key with a positive score gets more rounds than this. */
+/** Only a key whose readings have agreed gets more rounds than this. */
 const roundsUsual = 16;
 const roundsMax = 48;
-const scoreMin = 16;
-/** If half of a key's votes agree by chance, it reaches `scoreMin` once in 17,000 times. */
-const disagreementCost = 3;
 
-export const isProof = ({ worth }: Sample): boolean =>
-  worth === 'quiet' || worth === 'simultaneous';
+export const isProof = ({ worth }: Sample): boolean => worth !== 'nothing';
 
 export class Suspect {
   readonly #mismatchOf: (pair: Pair) => Mismatch | undefined;
   /** The first of the equal readings is kept, so that a TTL cannot creep within the tolerance. */
   #stable: { pair: Pair; round: number; sinceMs: number } | undefined;
   #round = -1;
-  #score = 0;
+  #hasAgreed = false;
   #provenMismatches = 0;
 
   constructor(mismatchOf: (pair: Pair) => Mismatch | undefined) {
@@ -38,8 +35,8 @@ export class Suspect {
     const { pair, worth } = sample;
     const round = ++this.#round;
     const mismatch = this.#mismatchOf(pair);
-    if (worth !== 'nothing') this.#score += mismatch === undefined ? 1 : -disagreementCost;
-    if (mismatch === undefined && (isProof(sample) || this.#score >= scoreMin)) return 'equal';
+    if (mismatch === undefined && isProof(sample)) return 'equal';
+    this.#hasAgreed ||= mismatch === undefined;
     if (
       !this.#stable?.pair.every((before, i) => this.#mismatchOf([before, pair[i]]) === undefined)
     ) {
@@ -51,7 +48,7 @@ export class Suspect {
     if (isLinked && worth === 'quiet' && pair[0].type !== 'stream') this.#provenMismatches++;
     const isCertain = (isStable && !isLagging) || this.#provenMismatches > roundsPerSettle;
     if (mismatch !== undefined && isCertain) return mismatch;
-    if (round < (this.#score > 0 ? roundsMax : roundsUsual)) return undefined;
+    if (round < (this.#hasAgreed ? roundsMax : roundsUsual)) return undefined;
     if (mismatch === 'unreadable') return mismatch;
     return isStable && isLagging ? 'lagging' : 'changing';
   }

@@ -151,12 +151,7 @@ test('a healthy replica has no differences under writes', async (t) => {
   assert.deepEqual(await compare(...urls, '--settle', '400'), equal);
 });
 
-/** Runs `between` instead of each pause between the reads of the suspects. */
-async function reasonsOf(
-  t: TestContext,
-  nodes: { port: number }[],
-  between: () => Promise<unknown>,
-) {
+async function sidesOf(t: TestContext, nodes: { port: number }[]): Promise<Side[]> {
   const options = {
     commandsPerSecond: 1e6,
     bytesPerSecond: 1e9,
@@ -169,6 +164,16 @@ async function reasonsOf(
       t,
       side.open().then(() => side),
     );
+  return sides;
+}
+
+/** Runs `between` instead of each pause between the reads of the suspects. */
+async function reasonsOf(
+  t: TestContext,
+  nodes: { port: number }[],
+  between: () => Promise<unknown>,
+) {
+  const sides = await sidesOf(t, nodes);
   const pause = async (): Promise<void> => void (await between());
   const comparison = new Comparison(sides, {
     ttlToleranceMs: 0,
@@ -189,9 +194,24 @@ test('a key that keeps changing is undecided, and one that arrives late is equal
   await send(first, 'MSET hot 0 late 1 lost 1');
   const reasons = await reasonsOf(t, [first, second], async () => {
     await send(first, 'INCR hot', 'SET lost 2');
-    await send(second, 'SET late 1');
+    await send(second, 'SETNX late 1');
   });
   assert.deepEqual(reasons, [['lost only-first'], ['hot changing'], false]);
+});
+
+test('a key that always agrees is undecided while a write may be on its way', async (t) => {
+  const nodes = [await server(t), await server(t)];
+  const comparison = new Comparison(await sidesOf(t, nodes), {
+    ttlToleranceMs: 0,
+    settleMs: 600_000,
+    limit: 9,
+    pause: async () => void (await Promise.all(nodes.map((node) => send(node, 'INCR hot')))),
+  });
+  await comparison.run();
+  assert.deepEqual(
+    comparison.undecided.map(({ reason }) => reason),
+    ['changing'],
+  );
 });
 
 test('what a connected replica has not received yet is undecided', async (t) => {
