@@ -1,8 +1,6 @@
 /** Checks that a node can join a cluster: it must have no keys and know no other node. */
 
-import { Info } from '../../replies/info.ts';
-import { replyText } from '../cli/format.ts';
-import { errorOf } from '../client/node-client.ts';
+import { errorOf, infoOf } from '../client/node-client.ts';
 import { address } from './description.ts';
 import type { Member } from './members.ts';
 import { stop } from './screen.ts';
@@ -14,8 +12,8 @@ export async function requireEmpty(node: Member): Promise<void> {
     ['CLUSTER', 'INFO'],
   ]);
   const error = errorOf(info) ?? errorOf(cluster);
-  const hasKeys = replyText(info)?.includes('db0:') === true;
-  const known = new Info(replyText(cluster) ?? '').number('cluster_known_nodes');
+  const hasKeys = infoOf(info).rows('db').has('0');
+  const known = infoOf(cluster).number('cluster_known_nodes');
   if (error === undefined && !hasKeys && known === 1) return;
   const reason =
     error ??

@@ -1,12 +1,11 @@
 /** The steps of joining a cluster: CLUSTER MEET, waiting for gossip, and CLUSTER REPLICATE. */
 import { lookup } from 'node:dns/promises';
 import { setTimeout as pause } from 'node:timers/promises';
-import { replyText } from '../cli/format.ts';
 import { print } from '../cli/output.ts';
 import { textToUtf8 } from '../cli/words.ts';
 import type { NodeAddress } from '../client/address.ts';
 import type { ClusterNode } from '../client/cluster-node.ts';
-import { errorOf } from '../client/node-client.ts';
+import { errorOf, infoOf } from '../client/node-client.ts';
 import { address } from './description.ts';
 import { agree, askNodes, type Member, succeeded } from './members.ts';
 import { printLine, stop } from './screen.ts';
@@ -65,7 +64,7 @@ export async function waitForAgreement(nodes: readonly Member[]): Promise<void> 
 export async function waitForService(nodes: readonly Member[]): Promise<void> {
   const endMs = Date.now() + serviceMsMax;
   const serves = async ({ link }: Member): Promise<boolean> =>
-    replyText(await link.ask('CLUSTER', 'INFO'))?.includes('cluster_state:ok') === true;
+    infoOf(await link.ask('CLUSTER', 'INFO')).text('cluster_state') === 'ok';
   while (!(await Promise.all(nodes.map(serves))).every(Boolean)) {
     if (Date.now() > endMs) {
       printLine('warning', '[WARNING] Some nodes are not ready to serve clients yet');
