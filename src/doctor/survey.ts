@@ -63,6 +63,8 @@ export async function survey(transport: Transport, first: string, name?: string)
   };
   await readAll();
   const announced = isSentinel(seed) ? [] : await announcedSentinels(transport, [...at.values()]);
+  const isUnmonitored = [...at.values()].every(({ sentinelCount }) => sentinelCount === 0);
+  if (name !== undefined && isUnmonitored) throw new Error(`No Sentinel monitors ${first}.`);
   if (name !== undefined && announced.length > 0)
     requireName(
       name,

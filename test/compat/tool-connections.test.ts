@@ -53,6 +53,7 @@ test('the tools accept Unix sockets, embedded directories and --option=value', a
     for (const address of [[socket], [embedded], ['-h', '127.0.0.1', '-p', `${port}`]]) {
       assert.match((await runStarling('doctor', ...address)).out, /Found 1 server/);
     }
+    assert.match((await runStarling('doctor', socket, '--sentinel=a')).errors, /No Sentinel/);
   } finally {
     await db.close();
   }

@@ -46,3 +46,14 @@ test('a refused command is reported as not checked', async () => {
     assert.match((await check(command)).notChecked[0].reason, new RegExp(command));
   }
 });
+
+test('no migration is promised if a node was not read', async () => {
+  const transport: Transport = {
+    ask: async (address, commands) =>
+      commands.map(() => (address === 'locked:6379' ? { error: 'NOAUTH' } : [])),
+    async pause() {},
+  };
+  const nodes = [await readNode(transport, 'open:6379'), await readNode(transport, 'locked:6379')];
+  assert.match((await checkMigration(transport, [nodes[0]])).notes[0], /would work/);
+  assert.deepEqual((await checkMigration(transport, nodes)).notes, []);
+});

@@ -61,7 +61,8 @@ export async function checkMigration(
     add('data types', types ?? [], 'Delete or convert those keys before you migrate.');
   }
   const notes: string[] = [];
-  if (servers.length > 0 && findings.length + notChecked.length === 0) {
+  const isAllRead = nodes.every(({ state }) => state === 'read');
+  if (servers.length > 0 && isAllRead && findings.length + notChecked.length === 0) {
     notes.push('The settings, commands and data types in use would work on Starling.');
   }
   if (servers.some(({ info }) => info.text('process_supervised') === 'systemd')) {
