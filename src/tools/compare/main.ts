@@ -71,6 +71,7 @@ async function run({ options, targets }: CommandLine): Promise<Result> {
   try {
     for (const side of sides) await side.open();
     await refuseSameData(sides, sideOptions.isSingleNode);
+    for (const side of sides) await warnOfStaleness(side);
     await warnOfTouching(sides);
     const comparison = new Comparison(sides, comparisonOptions);
     timer = setInterval(() => process.stderr.write(progressOf(comparison)), progressMs);
@@ -80,6 +81,14 @@ async function run({ options, targets }: CommandLine): Promise<Result> {
     clearInterval(timer);
     for (const side of sides) side.close();
   }
+}
+
+async function warnOfStaleness(side: Side): Promise<void> {
+  const [info] = await side.infos('replication');
+  if (info.text('master_link_status') !== 'down') return;
+  process.stderr.write(
+    `Warning: ${side.addresses[0]} is a replica whose link is down. Its primary may have other data.\n`,
+  );
 }
 
 async function warnOfTouching(sides: readonly Side[]): Promise<void> {

@@ -10,6 +10,7 @@ import { Side } from '../../../src/tools/compare/side.ts';
 import { pieceBytes, sizeOf } from '../../../src/tools/compare/steps.ts';
 import { Client } from '../../../src/tools/inspection/client.ts';
 import { registeredTypes } from '../../../src/types/registry.ts';
+import { freePort } from '../ports.ts';
 import { compare, equal, runStarling, urlOf } from './program.ts';
 
 const login = { user: undefined, password: undefined };
@@ -225,6 +226,14 @@ test('what a connected replica has not received yet is undecided', async (t) => 
     false,
   ]);
   await send(replicas[0], 'CLIENT UNPAUSE');
+});
+
+test('a replica without a link is compared with a warning', async (t) => {
+  const [first, second] = [await server(t), await server(t)];
+  await send(first, `REPLICAOF 127.0.0.1 ${await freePort()}`);
+  const { code, errors } = await runStarling('compare', urlOf(first), urlOf(second), '--settle=0');
+  assert.equal(code, 0);
+  assert.match(errors, new RegExp(`:${first.port} is a replica whose link is down`));
 });
 
 test('a cluster, a Raft group and a Sentinel deployment are compared as a whole', async (t) => {
