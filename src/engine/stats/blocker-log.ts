@@ -2,6 +2,7 @@
  * The latest commands that kept all other clients waiting. The slow log cannot tell: it includes
  * reads that ran in slices, and leaves out EXEC.
  */
+import { asciiUpper } from '../../base/ascii.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { Command } from '../command.ts';
 import { findKeys, KeyPositions, type Request } from '../registry/key-specs.ts';
@@ -26,7 +27,7 @@ export class BlockerLog {
     time: { us: number; atMs: number },
   ): void {
     const { bounds, bytes } = request;
-    const words = [command.name.replace('|', ' ').toUpperCase()];
+    const words = [asciiUpper(command.name.replace('|', ' '))];
     findKeys(command, request, positions);
     for (let i = 0; i < Math.min(keysMax, positions.count); i++) {
       const at = 2 * positions.indexes[i];

@@ -100,7 +100,7 @@ test('compaction moves other keys, but not one that is being read', () => {
     );
     twins.run(
       words([
-        `DEL ${numbers(300, (i) => ((i < 250 && i % 60 !== 59) || i % 2 === 0 ? `c${i}` : 'none'))}`,
+        `DEL ${numbers(300, (i) => ((i < 250 && i % 60 !== 59) || i % 2 === 0 ? `c${i}` : '-'))}`,
       ]),
     );
     const event = (server: TestServer): TestClient[] => {

@@ -31,7 +31,7 @@ test('tasks share one budget, and each gets its turn', () => {
 });
 
 for (const sliceUs of ['1000', '0']) {
-  test(`expensive commands ${sliceUs === '0' ? 'run at once without slices' : 'take turns'}`, () => {
+  test(`expensive commands ${sliceUs === '0' ? 'block without slices' : 'take turns'}`, () => {
     const server = new TestServer({ 'scheduler-slice-us': sliceUs });
     const [first, second, cheap] = [server.connect(), server.connect(), server.connect()];
     server.readingUs = 30_000;
