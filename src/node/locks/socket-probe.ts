@@ -9,7 +9,8 @@ import { attemptVoid } from '../failures.ts';
 import { withoutNodeOptions } from '../permissions.ts';
 
 const abandonedCodes = ['ECONNREFUSED', 'ENOENT'];
-const threadTimeoutMs = 10_000;
+/** A thread can take more than 10 s to start on an overloaded host. A timeout counts as alive. */
+const threadTimeoutMs = 60_000;
 const verdicts = { none: 0, alive: 1, abandoned: 2 } as const;
 
 export function isAbandoned(address: string, done: (isAbandoned: boolean) => void): void {
