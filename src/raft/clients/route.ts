@@ -315,6 +315,7 @@ export class ClientRoute implements InputRoute {
     }
     this.#send();
     if (this.#intake !== 'finished' || session.isClosing) return;
+    if (session.blocked?.awaitsWork === true) return;
     if (this.#state.blocked !== undefined && this.#state.modes.awaitsWork === true) return;
     const isAnswered = input.routedBytes === 0 && (isIncomplete || input.length === 0);
     const isBlocked = this.#state.blocked !== undefined || session.blocked !== undefined;

@@ -231,3 +231,17 @@ test('the requests of a client that has closed its side are not kept for the nex
   assert.equal(group.ask(follower, 'GET', 'k'), 'new');
   assert.equal(group.ask(follower, 'LLEN', 'jobs'), 1);
 });
+
+test("a client that closes its side during a follower's long read gets all its replies", () => {
+  const group = new Group(9);
+  const [follower] = group.followers;
+  const elements = Array.from({ length: 2000 }, (_, i) => `e${i}`);
+  group.ask(follower, 'CONFIG', 'SET', 'scheduler-slice-elements', '1');
+  group.ask(group.leader, 'RPUSH', 'k', ...elements);
+  group.settle();
+  const client = group.connect(follower);
+  client.send(['READONLY'], ['LRANGE', 'k', 0, -1], ['INCR', 'n'], ['LRANGE', 'k', 0, -1]);
+  (client.connection as SimConnection).halfClose();
+  group.until('it is closed', () => client.isLost);
+  assert.deepEqual(client.take(), ['OK', elements, 1, elements]);
+});
