@@ -32,7 +32,7 @@ export class ClientTurns {
   /** The time used in this iteration of the event loop, by costly commands and by each client. */
   #costlyUs = 0;
   #iteration = 0;
-  /** The `usedUs` of the client that got the latest turn. */
+  /** The `usedUs` of a client that has always had its fair share. */
   #virtualUs = 0;
   /** The client whose parked command is running, and the client whose later commands are. */
   #admitted: Session | undefined;
@@ -58,6 +58,8 @@ export class ClientTurns {
     // Earlier use is forgotten, or a client that has been busy for a day would wait for a day.
     session.usedUs = this.#virtualUs + session.recentUs;
     session.recentIteration = this.#iteration;
+    // Otherwise new connections, which have used nothing, could go first forever.
+    if (this.#queue.length > 0) this.#virtualUs += us / (this.#queue.length + 1);
     if (us >= costlyShare * sliceUs) {
       this.#costly.add(command);
       this.#costlyUs += us;
@@ -133,7 +135,7 @@ export class ClientTurns {
   readonly #serve = (): boolean => {
     const { scheduler } = this.#engine;
     for (let next = this.#queue.at(-1); next !== undefined; next = this.#queue.at(-1)) {
-      this.#virtualUs = next.usedUs;
+      this.#virtualUs = Math.max(this.#virtualUs, next.usedUs);
       this.resume(next);
       this.#continuing = next;
       scheduler.resumeClients();

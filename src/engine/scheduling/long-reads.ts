@@ -9,7 +9,7 @@
  * (2) The reply is built apart from the client's output, however slowly the client reads. It joins
  *     that output, and its keys are tracked, before they can change.
  * (3) Waiting readers and writers continue in their order of arrival, and no read begins on a key
- *     that a waiting writer has named.
+ *     that an earlier waiting client has named.
  * (4) The number of reads is limited. A read that finds no room discards its first step and waits.
  */
 
@@ -54,7 +54,7 @@ interface Read extends Subject {
   output: ReplyWriter;
   mark: number;
   isStepping: boolean;
-  /** The keys of the writers that wait for this read; see (3). */
+  /** The keys of the clients that wait for this read; see (3). */
   wanted: Set<number> | 'all';
 }
 
@@ -103,7 +103,11 @@ export class LongReads implements KeyspaceReaders {
     if (!this.#hasRoom(subject) || (this.#untested !== undefined && session !== this.#resumed)) {
       // The keys will be looked up again.
       keyspace.hits -= refs.length;
-      this.#wait(session, command, true, () => this.#hasRoom(subject));
+      this.#wait(session, command, true, () => {
+        if (this.#hasRoom(subject)) return true;
+        this.#isAwaited(refs);
+        return false;
+      });
       return;
     }
     const endUs = monotonicUs() + scheduler.sliceUs;
@@ -125,6 +129,8 @@ export class LongReads implements KeyspaceReaders {
     // Under a limit on its address space, a read must be able to fail (allocation-guard.ts).
     if (!isParkable(engine, session) || reply !== session.reply || systemMemory.isLimited)
       return false;
+    // A client that was blocked must get the data that woke it, so it cannot wait for room.
+    if (engine.blocking.isServingKey) return false;
     const hasPushes = session.tracking !== undefined || session.subscriptions !== undefined;
     if (!hasPushes && !engine.tracking.isTarget(session)) return true;
     // A message about a key that is not held could overtake a reply that predates the change.
@@ -153,6 +159,8 @@ export class LongReads implements KeyspaceReaders {
   #remove(read: Read): void {
     if (!read.isStepping) read.output.reset();
     if (this.#waiting.size > 0) {
+      // The clients name their keys again in order, so that none waits for a later one.
+      for (const other of this.#reads) other.wanted = new Set();
       this.#untested = this.#waiting.entries();
       this.#engine.scheduler.add(this.#resumeWaiting);
     }
@@ -250,7 +258,7 @@ export class LongReads implements KeyspaceReaders {
     return writtenKeys(this.#engine, session, { command, bytes, bounds, count });
   }
 
-  /** Returns true if a writer of these keys has to wait, and then applies (3). */
+  /** Returns true if one of these keys is held, and then applies (3). */
   #isAwaited(keys: WrittenKeys): boolean {
     let waits = false;
     for (const read of this.#reads) {
