@@ -265,7 +265,7 @@ test("a container's credentials are requested only on demand, and never through 
 });
 
 for (const [count, sorted] of [
-  [5, 0],
+  [15, 0],
   [400, 0],
   [400, 50],
   [400, 400],
@@ -279,7 +279,7 @@ for (const [count, sorted] of [
     for (const name of names) bucket.files.set(`one/${name}`, new Uint8Array(0));
     bucket.keysOnPage = 20;
     bucket.sortKeyOf = (key) =>
-      key < `one/${names[sorted] ?? '~'}` ? key : `~${[...key].reverse().join('').slice(5)}`;
+      key < `one/${names[sorted] ?? '~'}` ? key : `~${[...key].reverse().join('').slice(4)}`;
     const listings: string[][] = [];
     const range = { after: names[1], before: names[count - 1] };
     fixture.run((store, done) => {
