@@ -1,5 +1,6 @@
 /** Helpers shared by the sorted set commands, for replying, storing and deleting. */
 
+import { assert } from '../../base/assert.ts';
 import type { Context } from '../../engine/context.ts';
 import { stepBytes } from '../../engine/scheduling/long-reads.ts';
 import { eventClasses } from '../../keyspace/events.ts';
@@ -43,6 +44,7 @@ export function writeLarge(
   let written = 0;
   while (written < most && reply.length < lengthMax) {
     const taken = cursor.take(most - written, !isReverse);
+    assert(taken > 0, 'sorted set: a range has as many members as were counted');
     if (withScores) replyScored(reply, arena, records, scores, taken);
     else replyKeys(reply, arena, records, taken);
     written += taken;
