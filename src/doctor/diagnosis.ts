@@ -108,7 +108,12 @@ function openQuestions({ address, obeys, syncs, writes }: Node): Unchecked[] {
   const open = (rule: Rule, answers: Iterable<Evidence> = []): Unchecked[] =>
     [...answers]
       .filter(({ is }) => is === 'unknown')
-      .map(({ reason }) => ({ rules: [rule], nodes: [address], reason }));
+      .map(({ isOptional, reason }) => ({
+        rules: [rule],
+        nodes: [address],
+        reason,
+        ...(isOptional && { isOptional }),
+      }));
   return [
     ...open('writes', writes && [writes]),
     ...open('sentinel', obeys?.values()),

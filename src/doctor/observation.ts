@@ -6,6 +6,7 @@ import { latin1Bytes } from '../base/bytes.ts';
 import { keySlot } from '../base/crc16.ts';
 import { Info } from '../replies/info.ts';
 import { bytesOf, errorOf } from '../replies/reply.ts';
+import { inferredWrites } from './inference.ts';
 import {
   addressOf,
   type Evidence,
@@ -108,6 +109,8 @@ async function tryWrite(
   if (replies === undefined) return { is: 'no', reason: 'writes are paused, or it has stalled' };
   const error = replies.map(errorOf).find((one) => one !== undefined);
   if (error === undefined) return { is: 'yes', reason: '' };
+  const inferred = /^(?:NOPERM|ERR unknown)/.test(error) ? inferredWrites(node) : undefined;
+  if (inferred !== undefined) return inferred;
   if (/^(?:NOPERM|NOAUTH|WRONG|MOVED|ASK|TRYAGAIN|ERR unknown|ERR max number)/.test(error)) {
     const names = commands.map(([name]) => name).join(' or ');
     return { is: 'unknown', reason: `${names} was refused (${error.split(' ')[0]}).` };

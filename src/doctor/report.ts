@@ -20,6 +20,11 @@ export interface Risk extends Pick<Finding, 'level' | 'text'> {
 }
 
 export interface Unchecked {
+  /**
+   * The check needs more than the permissions of 0.4.0, and nothing suggests a problem. It
+   * withdraws promises, but does not change the exit code.
+   */
+  readonly isOptional?: boolean;
   /** Empty if no rule could be checked. */
   readonly rules: readonly Rule[];
   readonly nodes: readonly string[];

@@ -36,7 +36,8 @@ async function run({ options, targets: [{ address, login }] }: CommandLine): Pro
   const notChecked = [...diagnosis.notChecked, ...migration.notChecked];
   const notes = [...(await stallNotes(transport, found.nodes)), ...migration.notes];
   const report = { ...diagnosis, findings, notChecked, notes };
-  const status = findings.length > 0 ? 'failed' : notChecked.length > 0 ? 'incomplete' : 'passed';
+  const isIncomplete = notChecked.some(({ isOptional }) => !isOptional);
+  const status = findings.length > 0 ? 'failed' : isIncomplete ? 'incomplete' : 'passed';
   return { status, json: report, lines: linesOf(report, notes) };
 }
 
