@@ -30,6 +30,10 @@ const memory: Field[] = [
     'mem_raft_buffers',
     'The cached Raft log, uncommitted requests, and data for other members and shards. No key is evicted for them',
   ],
+  [
+    'mem_early_writes',
+    'The first writes of a primary that started empty, kept for a minute in case a replica replaces it. They are not part of `used_memory`, and no key is evicted for them',
+  ],
   ['mem_index_free', 'Free memory that search indexes keep for reuse'],
   [
     'mem_runtime_code',

@@ -24,6 +24,22 @@ test('a percentage for maxmemory follows the limit, and a number of bytes does n
   assert.match(resized(50e6), /maxmemory:25000000\r/);
 });
 
+test("a new server's first writes are reported, evict nothing and take little of the limit", () => {
+  const server = new SimServer(1);
+  server.start(['--maxmemory', '3mb', '--maxmemory-policy', 'allkeys-lru'], (platform) => {
+    Object.assign(platform.host, { memoryLimitBytes: () => 512e6 });
+    return platform;
+  });
+  assert(server.isReady());
+  const written = (count: number): string => {
+    for (let i = 0; i < count; i++) server.ask('SET', 'key', 'x'.repeat(100_000));
+    server.advance(1100);
+    return String(server.ask('INFO'));
+  };
+  assert.match(written(35), /mem_early_writes:35\d{5}\r.*evicted_keys:0/s);
+  assert.match(written(6), /mem_early_writes:0\r.*evicted_keys:0/s);
+});
+
 test('without maxmemory, the limit is read only when a percentage is set', (t) => {
   let limit = 100e6;
   const memoryLimitBytes = t.mock.fn(() => limit);

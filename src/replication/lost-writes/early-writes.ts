@@ -3,16 +3,20 @@
  * replicas that it does not know of. If one of them replaces it, these writes begin its ledger.
  *
  * (1) The record ends where the replication stream begins, and no replica receives it.
- * (2) The record is given up before it exceeds `bytesMax`.
+ * (2) The record is given up before it exceeds `bytesMax`, or its share of the memory limit.
+ * (3) It is not part of `used_memory`, which would otherwise count a new server's keys twice.
  */
 import type { Args } from '../../engine/args.ts';
-import { type FeedPart, FeedStream } from '../../engine/feed.ts';
+import { type FeedPart, FeedStream, type StreamClock } from '../../engine/feed.ts';
 import type { ReplicationHost } from '../host.ts';
 import { Collector, type LostWrites } from './lost-writes.ts';
 import { RequestReader } from './request-reader.ts';
 
 /** Leaves room for framing in a buffer of 16 MiB. */
 const bytesMax = 16_000_000;
+const memoryShareMax = 1 / 128;
+/** The least that RESP adds to an argument. */
+const framingBytes = 6;
 
 export class EarlyWrites {
   /** True if there may be writes that are in neither this record nor the replication stream. */
@@ -30,8 +34,14 @@ export class EarlyWrites {
     return this.#stream?.isFull === true;
   }
 
+  get heldBytes(): number {
+    return this.#stream?.length ?? 0;
+  }
+
   begin(): void {
-    this.#stream = new BoundedStream(this.#server.engine.keyspace);
+    const { engine, platform } = this.#server;
+    const shareBytes = platform.host.memoryLimitBytes('known') * memoryShareMax || bytesMax;
+    this.#stream = new BoundedStream(engine.keyspace, Math.min(shareBytes, bytesMax));
     this.#isRecording = true;
     this.#server.feed.add(this.#stream);
     this.#server.feedChanged();
@@ -56,7 +66,7 @@ export class EarlyWrites {
     if (this.#stream === undefined) return;
     this.isIncomplete ||= this.#isRecording || this.#stream.length > 0 || this.isFull;
     this.end();
-    this.#server.engine.keyspace.arena.droppedBytes += this.#stream?.length ?? 0;
+    this.#server.engine.keyspace.arena.droppedBytes += this.heldBytes;
     this.#stream = undefined;
   }
 
@@ -84,15 +94,21 @@ class BoundedStream extends FeedStream {
   isFull = false;
   /** What busy scripts have moved out of the buffer. */
   #suspendedBytes = 0;
+  readonly #limitBytes: number;
+
+  constructor(clock: StreamClock, limitBytes: number) {
+    super(clock);
+    this.#limitBytes = limitBytes;
+  }
 
   override add(database: number, args: Args): void {
-    let size = 0;
+    let size = args.count * framingBytes;
     for (let i = 0; i < args.count; i++) size += args.length(i);
     if (this.#fits(size)) super.add(database, args);
   }
 
   override addParts(database: number, parts: readonly FeedPart[]): void {
-    let size = 0;
+    let size = parts.length * framingBytes;
     for (const part of parts) size += typeof part === 'number' ? 0 : part.length;
     if (this.#fits(size)) super.addParts(database, parts);
   }
@@ -108,7 +124,7 @@ class BoundedStream extends FeedStream {
   }
 
   #fits(size: number): boolean {
-    this.isFull ||= this.length + this.#suspendedBytes + size > bytesMax;
+    this.isFull ||= this.length + this.#suspendedBytes + size > this.#limitBytes;
     return !this.isFull;
   }
 }

@@ -29,6 +29,7 @@ export function memorySection(server: Server): InfoSection {
         ...buffers(server, figures),
         ['mem_backup_buffers', backupBufferBytes(server)],
         ['mem_raft_buffers', raftBufferBytes(server)],
+        ['mem_early_writes', server.replication.firstWrites.early.heldBytes],
         ['mem_index_free', figures.unaccounted.indexes],
         ['mem_runtime_code', figures.unaccounted.code],
         ['mem_runtime_heap', figures.unaccounted.heap],
