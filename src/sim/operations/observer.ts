@@ -5,7 +5,7 @@
  *   O1  a replica asks to replace its primary only if the primary has not synced since it started,
  *       and loaded nothing or an older state of the replica's data, from a file of its own
  *   O2  a replica waits for an operator only if the primary lacks semi-synchronous writes
- *   O3  a primary takes no write while a replica is asking to replace it
+ *   O3  a primary takes no write while a replica is waiting to replace it, if a failover can happen
  *   O4  a server starts with the data of the file that its configuration selects
  */
 import { latin1 } from '../../base/bytes.ts';
@@ -25,6 +25,7 @@ import type { Operator } from './operator.ts';
 
 /** One run of a server. */
 interface Run {
+  readonly startMs: number;
   readonly isRestored: boolean;
   /** What it must load, if that is certain. */
   readonly expected: DataSet | undefined;
@@ -44,11 +45,16 @@ interface Run {
 
 /** The time for a replica's request to reach its primary. */
 const noticeMs = 200;
+/**
+ * The time for the Sentinels to connect to a replica, and for the replica to repeat its request.
+ */
+const connectMs = 3000;
 
 export class RuleObserver extends Observer<ServerMember> {
   readonly #operator: Operator;
   readonly #members: readonly ServerMember[];
   readonly #runs = new Map<ServerMember, Run>();
+  #sentinelStartMs = 0;
 
   constructor(operator: Operator, members: readonly ServerMember[]) {
     super();
@@ -58,7 +64,10 @@ export class RuleObserver extends Observer<ServerMember> {
 
   starting(machine: number): void {
     const { servers, settings, site } = this.#operator.deployment;
-    if (machine >= servers.length) return;
+    if (machine >= servers.length) {
+      this.#sentinelStartMs = site.nowMs;
+      return;
+    }
     const { files, hasAof } = servers[machine];
     const member = this.#members[machine];
     const { latest } = member;
@@ -71,7 +80,8 @@ export class RuleObserver extends Observer<ServerMember> {
     let expected: DataSet | undefined;
     if (loadsSnapshot) expected = dataInSnapshot(site.read(machine, 'data/dump.rdb') ?? '');
     else if (hasAof && isAofComplete && !latest.replication.isReplica) expected = dataOf(latest);
-    this.#runs.set(member, { expected, isRestored: files === 'restored' && loadsSnapshot });
+    const isRestored = files === 'restored' && loadsSnapshot;
+    this.#runs.set(member, { expected, isRestored, startMs: site.nowMs });
   }
 
   override check(member: ServerMember): void {
@@ -90,7 +100,8 @@ export class RuleObserver extends Observer<ServerMember> {
     }
     const state = server.replication.link?.rollback.state;
     if (state === run.state) {
-      if (run.request !== undefined && !server.replication.rollback.isAsking) {
+      const isExempt = !server.replication.rollback.isAsking && this.#mayLackQuorum(run);
+      if (run.request !== undefined && isExempt) {
         const { primary, run: primaryRun } = run.request;
         run.request = { primary, run: primaryRun, sinceMs: this.#operator.deployment.site.nowMs };
       }
@@ -100,6 +111,12 @@ export class RuleObserver extends Observer<ServerMember> {
     run.state = state;
     run.request = undefined;
     if (state !== undefined) this.#checkDecision(name, server, run);
+  }
+
+  #mayLackQuorum({ startMs }: Run): boolean {
+    const { sentinels, site } = this.#operator.deployment;
+    const isEarly = site.nowMs < Math.max(startMs, this.#sentinelStartMs) + connectMs;
+    return sentinels.some(({ machine }) => isEarly || !site.isRunning(machine));
   }
 
   #checkDecision(name: string, replica: Server, run: Run): void {

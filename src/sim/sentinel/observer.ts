@@ -9,7 +9,8 @@
  *        epoch rises. As an exception, a Sentinel whose primary is down may adopt the address that
  *        another Sentinel has for the same epoch.
  *   I49  A failover starts only on ODOWN or on request. The next attempt is delayed, unless the
- *        previous attempt found no replica. An unresponsive primary is detected in time.
+ *        previous attempt found no replica. The delay is shorter while a replica waits to replace
+ *        a rolled-back primary. An unresponsive primary is detected in time.
  *   I50  In TILT mode, a Sentinel takes no action and reports no primary as down.
  *   I51  A Sentinel can start from the file that it wrote. No primary is listed as its own replica.
  *   I52  No clearly eligible replica is better than the promoted one. (`#chose` defines "clearly
