@@ -73,6 +73,7 @@ export function nodeDisk(
       replacing.retry((tried) => fs.unlink(at(path), answerVoid(tried)), done);
     },
     unlinkNow: (path) => replacing.retryNow(() => attemptVoid(() => fs.unlinkSync(at(path)))),
+    setModifiedNow: (path, ms) => attemptVoid(() => fs.utimesSync(at(path), new Date(), ms / 1000)),
     mkdir: (path, done) => fs.mkdir(textIfUnicode(at(path)), answerVoid(done)),
     mkdirNow: (path, mode) => attemptVoid(() => fs.mkdirSync(textIfUnicode(at(path)), mode)),
     rmdir: (path, done) => fs.rmdir(textIfUnicode(at(path)), answerVoid(done)),

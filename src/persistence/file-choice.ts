@@ -7,7 +7,8 @@
  * (2) A record applies only to the files that it identifies. If it is lost or stale, `appendonly`
  *     decides, and the other file counts as unique.
  * (3) If someone has put back the file that `appendonly` selects, it is loaded. A file was put back
- *     if it was created or written after the record. Its owner, mode and links do not matter.
+ *     if it was created or written after the record, or lacks the time that a shutdown gave it.
+ *     Its owner, mode and links do not matter.
  */
 import { assert } from '../base/assert.ts';
 
@@ -26,6 +27,8 @@ export interface FilesRecord {
   readonly isSwitchedOn: boolean;
   /** A file time that tells the recorded files from later copies; see (3). */
   readonly rdbChangedMs: number;
+  /** The modification time that a shutdown gave the older file. No earlier copy has it. */
+  readonly backdatedMs?: number;
 }
 
 export interface FoundRdb {
@@ -99,6 +102,12 @@ function isPutBack(file: FoundRdb | FoundAof | undefined, { rdbChangedMs }: File
   return file !== undefined && rdbChangedMs !== unrecordedMs && file.placedMs > rdbChangedMs;
 }
 
+/** Applies (3) to the older of the two files. */
+function isRestored(older: FoundRdb | FoundAof | undefined, record: FilesRecord): boolean {
+  const { backdatedMs = older?.modifiedMs } = record;
+  return isPutBack(older, record) || older?.modifiedMs !== backdatedMs;
+}
+
 function withAofEnabled(found: FoundFiles): FileChoice {
   const { aof, rdb } = found;
   const record = validRecord(found);
@@ -113,8 +122,8 @@ function withAofEnabled(found: FoundFiles): FileChoice {
   // Release 0.3.0 also saved when it replayed a FLUSHALL from the AOF.
   const mayBeReplayed = rdb.isEmpty && record?.rdbChangedMs === unrecordedMs;
   // If both files are new, the whole directory has been copied.
-  const isRestored = record !== undefined && isPutBack(aof, record) && !isPutBack(rdb, record);
-  if (record?.newer === 'rdb' && growth === 0 && !mayBeReplayed && !isRestored) {
+  const isChosen = record !== undefined && isRestored(aof, record) && !isPutBack(rdb, record);
+  if (record?.newer === 'rdb' && growth === 0 && !mayBeReplayed && !isChosen) {
     const because = 'it was saved after the AOF had stopped';
     return { loads: 'rdb', because, isOtherUnique: !aof.isUnused };
   }
@@ -128,7 +137,7 @@ function withAofDisabled(found: FoundFiles): FileChoice {
   if (aof === undefined || aof.isUnused) return { loads: 'rdb', isOtherUnique: false };
   const growth = record === undefined ? -1 : compare(aof.extent, record.aof);
   if (record?.newer !== 'aof' && growth === 0) return { loads: 'rdb', isOtherUnique: false };
-  if (record?.isSwitchedOn === true && !isPutBack(rdb, record) && growth >= 0) {
+  if (record?.isSwitchedOn === true && !isRestored(rdb, record) && growth >= 0) {
     const because = 'CONFIG SET had enabled it, and it is newer than the RDB file';
     return { loads: 'aof', because, isOtherUnique: true };
   }
@@ -141,15 +150,16 @@ function compare(one: AofExtent, other: AofExtent): number {
 }
 
 export function formatRecord(record: FilesRecord): string {
-  const { aof, isSwitchedOn, newer, rdb, rdbChangedMs } = record;
+  const { aof, isSwitchedOn, newer, rdb, rdbChangedMs, backdatedMs } = record;
   return (
     `rdb ${rdb}\naof ${aof.join(' ')}\nnewer ${newer}\nswitched-on ${Number(isSwitchedOn)}\n` +
-    (rdbChangedMs === unrecordedMs ? '' : `rdb-changed ${rdbChangedMs}\n`)
+    (rdbChangedMs === unrecordedMs ? '' : `rdb-changed ${rdbChangedMs}\n`) +
+    (backdatedMs === undefined ? '' : `backdated ${backdatedMs}\n`)
   );
 }
 
 const recordPattern =
-  /^rdb (.*)\naof (\d+) (\d+) (\d+)\nnewer (rdb|aof|same)\nswitched-on ([01])\n(?:rdb-changed (\d+)\n)?/;
+  /^rdb (.*)\naof (\d+) (\d+) (\d+)\nnewer (rdb|aof|same)\nswitched-on ([01])\n(?:rdb-changed (\d+)\n)?(?:backdated (\d+)\n)?/;
 
 /** Returns undefined if the text is invalid or incomplete. */
 export function parseRecord(text: string): FilesRecord | undefined {
@@ -162,5 +172,6 @@ export function parseRecord(text: string): FilesRecord | undefined {
     isSwitchedOn: found[6] === '1',
     // Release 0.3.0 wrote no such line.
     rdbChangedMs: Number(found[7] ?? unrecordedMs),
+    ...(found[8] === undefined ? {} : { backdatedMs: Number(found[8]) }),
   };
 }

@@ -34,6 +34,8 @@ export interface Disk {
 
   /** Sets the Unix permissions. Absent if there are none. */
   chmodNow?(path: string, mode: number): Failure | undefined;
+  /** Sets a file's modification time, in Unix milliseconds. */
+  setModifiedNow?(path: string, ms: number): Failure | undefined;
 
   unlink(path: string, done: Done<undefined>): void;
   unlinkNow(path: string): Failure | undefined;

@@ -270,14 +270,17 @@ export class Shutdown {
    * the existing RDB file is more complete than the data in memory.
    */
   #save({ force, nosave, save }: ShutdownOptions): void {
-    const { aof, config, engine, log, replication, saving } = this.#server;
+    const { aof, config, dataFiles, engine, log, replication, saving } = this.#server;
     replication.restart.writeFinalResumePoint();
     if (aof.log.state !== 'off') aof.log.flushNow();
     const withoutSnapshot = aof.log.state === 'on' ? 'saved' : 'unsaved';
     const wants = save || (!nosave && replication.hasData && config.savePoints().length > 0);
     if (!wants || engine.isLoading || this.#server.raft?.applier.isReadable === false) {
       // The `nosave` of a signal comes from the configuration, and says nothing about this stop.
-      this.#exit(nosave && this.#asked === undefined ? 'nosave' : withoutSnapshot);
+      const choosesFiles = nosave && this.#asked === undefined;
+      if (choosesFiles) dataFiles.preferRdb();
+      else dataFiles.backdateRdb();
+      this.#exit(choosesFiles ? 'nosave' : withoutSnapshot);
       return;
     }
     log.write('notice', 'Saving the final RDB snapshot before exiting.');
@@ -297,7 +300,7 @@ export class Shutdown {
 
   #exit(end: RunEnd): void {
     const { dataFiles, log, platform, replication } = this.#server;
-    if (end === 'nosave') dataFiles.preferRdb();
+    dataFiles.backdateAof();
     replication.restart.ownFiles.exiting(end);
     replication.ledger.exiting();
     this.#removePidFile();

@@ -191,6 +191,13 @@ export class SimDisk {
     return { kind: 'file', sizeBytes: size, mode: 0o644, modifiedMs, createdMs };
   }
 
+  setModified(path: string, ms: number): Failure | undefined {
+    const found = this.#find(path);
+    if (found instanceof Inode) found.modifiedMs = ms;
+    else if (found !== 'directory') return found;
+    return undefined;
+  }
+
   readDirectory(path: string): readonly string[] | Failure {
     const found = this.#find(path);
     if (found !== 'directory') return found instanceof Inode ? failure('ENOTDIR') : found;

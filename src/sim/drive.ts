@@ -82,6 +82,10 @@ export class SimDrive implements Disk {
     return this.#disk.unlink(this.#path(path));
   }
 
+  setModifiedNow(path: string, ms: number): Failure | undefined {
+    return this.#disk.setModified(this.#path(path), ms);
+  }
+
   mkdir(path: string, done: Done<undefined>): void {
     this.#later<undefined>(() => this.mkdirNow(path), done);
   }

@@ -83,6 +83,10 @@ export class FaultyDisk implements Disk {
     return this.#faultOf('unlink', path)?.failure ?? this.#disk.unlinkNow(path);
   }
 
+  setModifiedNow(path: string, ms: number): Failure | undefined {
+    return this.#disk.setModifiedNow?.(path, ms);
+  }
+
   mkdir(path: string, done: Done<undefined>): void {
     this.#void('mkdir', path, done, (then) => this.#disk.mkdir(path, then));
   }

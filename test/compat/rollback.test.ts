@@ -247,15 +247,39 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     });
   }
 
-  test('a restored AOF wins over the RDB file of a run without the AOF', async (t) => {
-    const node = await nodeOf(t, starling, ['--appendonly', 'yes']);
-    await node.peer.text('SET', 'k', '1');
-    await node.peer.run(['CONFIG', 'SET', 'appendonly', 'no'], ['FLUSHDB'], ['SAVE']);
-    await node.peer.end();
-    shell(node, 'mv appendonlydir backup && cp -R backup appendonlydir');
-    const { peer } = await started(t, node, ['--appendonly', 'yes']);
-    assert.equal(await peer.text('DBSIZE'), '1');
-  });
+  for (const [line, keys] of [
+    ['cp -p backup dump.rdb', '1'],
+    ['chown -R $(id -u) .', '2'],
+  ]) {
+    test(`${line} leaves ${keys} of 2 keys if CONFIG SET enabled the AOF`, async (t) => {
+      const node = await nodeOf(t, starling);
+      await node.peer.run(['SET', 'a', '1'], ['SAVE'], ['CONFIG', 'SET', 'appendonly', 'yes']);
+      await until(async () => (await info(node, 'aof_rewrite_in_progress')) === '0');
+      await node.peer.text('SET', 'b', '1');
+      shell(node, 'cp -p dump.rdb backup');
+      await node.peer.end();
+      shell(node, line);
+      const { peer } = await started(t, node);
+      assert.equal(await peer.text('DBSIZE'), keys);
+    });
+  }
+
+  for (const [line, keys] of [
+    ['rm -r appendonlydir && cp -R backup appendonlydir', '1'],
+    ['cp -p backup/* appendonlydir', '1'],
+    ['chown -R $(id -u) .', '0'],
+  ]) {
+    test(`${line} leaves ${keys} of the AOF's keys after a run without the AOF`, async (t) => {
+      const node = await nodeOf(t, starling, ['--appendonly', 'yes']);
+      await node.peer.text('SET', 'k', '1');
+      await node.peer.run(['CONFIG', 'SET', 'appendonly', 'no'], ['FLUSHDB'], ['SAVE']);
+      shell(node, 'cp -pR appendonlydir backup');
+      await node.peer.end();
+      shell(node, line);
+      const { peer } = await started(t, node, ['--appendonly', 'yes']);
+      assert.equal(await peer.text('DBSIZE'), keys);
+    });
+  }
 });
 
 describe("the README's table of failures", { concurrency: 2 }, () => {

@@ -87,7 +87,12 @@ export class OwnFiles {
     return recorded === stamp || recorded === stampOf040 ? stamp : '';
   }
 
-  /** Called when the server has replaced its RDB file. */
+  /** True if the RDB file is still the one in the record. */
+  get hasRecordedRdb(): boolean {
+    return this.#text !== '' && this.#verified(this.#server.dataFiles.rdbPath, this.#rdb) !== '';
+  }
+
+  /** Called when the server has replaced its RDB file, or has changed the file's time. */
   rdbWritten(): void {
     this.#rdb = this.#stampOf(this.#server.dataFiles.rdbPath);
     this.#record();

@@ -9,7 +9,7 @@
  * enough to load it, and another server may be using it.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
-import type { Manifest } from '../../persistence/aof/manifest.ts';
+import { loadedFiles, type Manifest } from '../../persistence/aof/manifest.ts';
 import type { Move } from '../../persistence/directory/publish.ts';
 import {
   chooseFile,
@@ -32,6 +32,8 @@ export type AofRelation = Pick<FilesRecord, 'aof' | 'newer'> | undefined;
 const recordBytesMax = 256;
 /** CONFIG SET can change the path of the RDB file. This many paths are remembered. */
 const pathsMax = 64;
+/** The coarsest resolution of modification times, that of FAT. */
+const backdatingMs = 2000;
 
 export class DataFiles {
   /** True if a rewrite must not delete the AOF that is on disk. */
@@ -188,6 +190,51 @@ export class DataFiles {
   /** Called for SHUTDOWN NOSAVE, which asks for the last snapshot if there is one. */
   preferRdb(): void {
     if (this.#isSwitchedOn && this.rdb?.isEmpty === false) this.forgetSwitch();
+  }
+
+  /**
+   * Called for any other shutdown that saves no snapshot. If the AOF or a replica could overrule
+   * the RDB file, its modification time is changed. A backup of this very file then differs from
+   * it, so that even `cp -p` and `rsync -a` leave evidence of a restore.
+   */
+  backdateRdb(): void {
+    const { ownFiles } = this.#server.replication.restart;
+    const { hasRecordedRdb } = ownFiles;
+    const yieldsToAof = this.#isSwitchedOn && chooseFile(this.#found, false).loads === 'aof';
+    if (!hasRecordedRdb && !yieldsToAof) return;
+    const { rdb, record } = this.#found;
+    // During loading, the record of the previous run still applies, and must stay valid.
+    if (rdb === undefined || (record?.isSwitchedOn === true && !yieldsToAof)) return;
+    this.#backdate(this.rdbPath, rdb);
+    if (hasRecordedRdb) ownFiles.rdbWritten();
+    if (yieldsToAof) this.#recordBackdating(record, this.rdb);
+  }
+
+  /**
+   * Called for every shutdown. Does the same to a disabled AOF that the RDB file would overrule.
+   */
+  backdateAof(): void {
+    const { directory, manifest, state } = this.#server.aof.log;
+    if (state !== 'off' || this.#isAofTaken || this.#server.raft !== undefined) return;
+    const aof = this.#aof;
+    if (aof?.isUnused !== false || chooseFile(this.#found, true).loads === 'aof') return;
+    const record = this.#readRecord();
+    // A crash before the record is replaced must not leave one that contradicts the files.
+    if (record?.backdatedMs !== undefined) return;
+    for (const { name } of loadedFiles(manifest)) this.#backdate(directory.pathOf(name), aof);
+    this.#recordBackdating(record, this.#aof);
+  }
+
+  #backdate(path: string, { modifiedMs }: FoundRdb | FoundAof): void {
+    this.#server.platform.disk.setModifiedNow?.(path, Math.max(0, modifiedMs - backdatingMs));
+  }
+
+  #recordBackdating(record: FilesRecord | undefined, file: FoundRdb | FoundAof | undefined): void {
+    if (record === undefined || file === undefined) return;
+    const rdbChangedMs = Math.max(record.rdbChangedMs, file.placedMs, this.rdb?.changedMs ?? 0);
+    const text = formatRecord({ ...record, rdbChangedMs, backdatedMs: file.modifiedMs });
+    // If this fails, the old record still selects the newer file.
+    this.#server.platform.disk.replaceTextNow(this.#recordPath, text);
   }
 
   get #isSwitchedOn(): boolean {

@@ -242,6 +242,21 @@ for (const how of ['SAVE', 'NOSAVE'] as const) {
   });
 }
 
+for (const isRestored of [true, false]) {
+  test(`after a shutdown without a save, a copy may keep its time (restored: ${isRestored})`, () => {
+    const group = groupOf(9, 'older', 'save ""');
+    const old = group.primary;
+    const path = dumpPath(old);
+    const modifiedMs = old.server?.dataFiles.rdb?.modifiedMs ?? 0;
+    send(group, old, 'SHUTDOWN');
+    group.until(() => !old.machine.isRunning);
+    if (isRestored) old.machine.disk.setModified(path, modifiedMs);
+    old.boot();
+    group.advance(15_000);
+    assert.deepEqual(keysOf(group), isRestored ? [1, 1, 1] : [2, 2, 2]);
+  });
+}
+
 test('SHUTDOWN NOSAVE goes back to the last snapshot, but a later crash does not', () => {
   const group = groupOf(9, 'older');
   const old = group.primary;
