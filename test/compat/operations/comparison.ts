@@ -50,6 +50,8 @@ export interface Result {
 interface Notes {
   data: DataSet;
   startedWithAof: boolean;
+  /** `appendonly` at the last start, whatever CONFIG SET has done since. */
+  wasAofConfigured: boolean;
   isAofOn: boolean;
   /** Whether it has been in sync, as a primary or a replica, since it started. */
   hasSynced: boolean;
@@ -89,6 +91,7 @@ export class Comparison {
       return {
         data: [],
         startedWithAof: hasAof,
+        wasAofConfigured: hasAof,
         isAofOn: hasAof,
         hasSynced: false,
         otherFile: undefined,
@@ -180,9 +183,11 @@ export class Comparison {
     } else if (!server.hasAof && notes.isAofOn && !notes.startedWithAof && isOwn) {
       const data = server.isUp ? notes.data : (lastData.get(server) ?? []);
       notes.otherFile = { difference: 'aof', data };
-      if (server === primary && copy === undefined && !unsaved.has(server)) this.#promised = data;
+      const choosesRdb = copy !== undefined || unsaved.has(server) || notes.wasAofConfigured;
+      if (server === primary && !choosesRdb) this.#promised = data;
     }
     notes.startedWithAof = server.hasAof;
+    notes.wasAofConfigured = server.hasAof;
     notes.hasSynced = false;
   }
 
