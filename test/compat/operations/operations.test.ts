@@ -25,7 +25,7 @@ const laterFaults: typeof faults = [
   [100_216, 'a chown that disables a failover', /no failover saved/],
   [100_699, 'an upgrade that ignores the AOF', /the AOF was ignored/],
   [100_126, "a sync with a name's old address", /syncs with the old address/],
-  [103_896, 'a restored AOF that is ignored', /^Redis has \[.+\] on server0, but/],
+  [122_182, 'a restored AOF that is ignored', /^Redis has \[.+\] on server0, but/],
   [100_934, 'writes that are refused without a quorum', /writes were refused/],
   [100_368, 'a restore with rsync that is undone', /a restore was undone/],
   [100_311, 'a lost DEL', /DEL .* is in no ledger/],
