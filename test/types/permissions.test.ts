@@ -31,6 +31,7 @@ function dataSet(n: 3 | 4): string[] {
 
 /** Valid calls that read the data set or depend on its values. */
 const reading = `
+  VCARD v;VDIM v;VINFO v;VISMEMBER v e
   JSON.GET j;JSON.MGET j j $;JSON.RESP j;JSON.ARRINDEX j $.l 3;JSON.ARRLEN j $.l;JSON.OBJKEYS j
   JSON.OBJLEN j;JSON.STRLEN j $.s;JSON.TYPE j;JSON.DEBUG MEMORY j;JSON.ARRPOP j $.l 0
   JSON.NUMINCRBY j $..* 0;JSON.NUMMULTBY j $.n 1;JSON.NUMPOWBY j $.n 1;JSON.TOGGLE j $.b
@@ -63,7 +64,7 @@ const blind = `
   CF.RESERVE new 9;CF.LOADCHUNK new 1 x;CMS.INITBYDIM new 2 2;CMS.INITBYPROB new 0.1 0.1
   TOPK.RESERVE new 1;TDIGEST.ADD td 1;TDIGEST.CREATE new;TDIGEST.RESET td
   ARDEL ar 0;ARDELRANGE ar 0 1;ARINSERT ar x;ARMSET ar 1 x;ARRING ar 2 x;ARSEEK ar 1;ARSET ar 1 x
-  VADD v VALUES 2 1 1 x;VREM v e;VSETATTR v e {};VCARD v;VDIM v;VINFO v;VISMEMBER v e
+  VADD v VALUES 2 1 1 x;VREM v e;VSETATTR v e {}
   FT.SUGLEN sug;FT.DEL idx h;FT.SEARCH idx *;FT.TAGVALS idx f;FT.AGGREGATE idx * LOAD *`;
 
 const callsOf = (text: string): string[][] => text.trim().split(/[;\n]/).map(words);

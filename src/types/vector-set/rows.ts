@@ -16,7 +16,7 @@ export const vectorSetRows = {
     flags: 'readonly fast',
     group: 'vector_set',
     categories: '',
-    keys: [keyAt(1, 'RO')],
+    keys: [keyAt(1, 'RO access')],
     since: '8.0.0',
   },
   vdim: {
@@ -24,7 +24,7 @@ export const vectorSetRows = {
     flags: 'readonly fast',
     group: 'vector_set',
     categories: '',
-    keys: [keyAt(1, 'RO')],
+    keys: [keyAt(1, 'RO access')],
     since: '8.0.0',
   },
   vemb: {
@@ -48,7 +48,7 @@ export const vectorSetRows = {
     flags: 'readonly fast',
     group: 'vector_set',
     categories: '',
-    keys: [keyAt(1, 'RO')],
+    keys: [keyAt(1, 'RO access')],
     since: '8.0.0',
   },
   vismember: {
@@ -56,7 +56,7 @@ export const vectorSetRows = {
     flags: 'readonly',
     group: 'vector_set',
     categories: '',
-    keys: [keyAt(1, 'RO')],
+    keys: [keyAt(1, 'RO access')],
     since: '8.0.0',
   },
   vlinks: {

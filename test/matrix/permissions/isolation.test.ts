@@ -20,8 +20,8 @@ import { consoleOf, type Deployment, deployments, restOf } from './deployments.t
 const namesOf = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 
 /**
- * Redis 8.8 has the same exceptions for its core commands. For vector sets it requires read access
- * too, which would break the write-only users of earlier releases.
+ * Redis 8.8 has the same exceptions for its core commands. For writes to vector sets it requires
+ * read access too, which would break the write-only users of earlier releases.
  */
 const exceptions = {
   /** These act on a whole database, whatever the key patterns are. */
@@ -32,7 +32,7 @@ const exceptions = {
   probe: namesOf(`
     sadd saddex srem sismember sexpire sexpireat spexpire spexpireat spersist hset hsetex hsetnx
     hdel hexists hstrlen hexpire hexpireat hpexpire hpexpireat hpersist zadd zrem zremrangebylex
-    geoadd linsert lrem pfadd vadd vrem vsetattr vismember bf.add bf.madd bf.insert cf.addnx
+    geoadd linsert lrem pfadd vadd vrem vsetattr bf.add bf.madd bf.insert cf.addnx
     cf.insertnx cf.del delifeq`),
 };
 
@@ -82,6 +82,10 @@ const indirect = [
     'FT.DROPINDEX documents',
   ],
   ...['FT.AGGREGATE hashes * LOAD *', 'FT.SPELLCHECK hashes peanus', 'FT.EXPLAIN hashes pea*'],
+  ...['BM25STD', 'BM25', 'TFIDF'].map(
+    (scorer) => `FT.SEARCH hashes walnut|peanut WITHSCORES EXPLAINSCORE SCORER ${scorer}`,
+  ),
+  'FT.AGGREGATE hashes walnut ADDSCORES',
   `FT.CREATE invoices PREFIX 1 ${tag}app: ${schema}`,
   `FT.CREATE counter FILTER @g=="red" ${schema}`,
   `SORT ${tag}app:list BY nosort GET ${tag}billing:*->t`,
@@ -278,5 +282,42 @@ for (const [kind, rounds] of [
       }
     }
     assert.ok(faults.length === 0, faults.join('\n'));
+  });
+}
+
+for (const kind of ['standalone', 'cluster'] as const) {
+  test(`scores and expansion limits do not depend on unreadable documents: ${kind}`, () => {
+    const { front, primary, stage } = deployments[kind]('--search-max-prefix-expansions', '2');
+    for (const node of stage.nodes) node.order(`ACL SETUSER u on >pw +@read ~${tag}app:*`);
+    front.order(`FT.CREATE shared PREFIX 2 ${tag}app: ${tag}billing: ${schema}`);
+    const put = (key: string, text: string, n: number) =>
+      primary.askAll([['HSET', tag + key, 't', text, 'g', text, 'n', String(n)]]);
+    for (const [i, text] of ['walnut cake with pear', 'wax pear', 'pear cake'].entries())
+      put(`app:${i}`, text, i);
+    const queries = [
+      'wa*',
+      '*nut',
+      '%wax%',
+      '@g:{wa*}',
+      'pear|wag',
+      'pear walnut cake',
+      'pear @n:[0 0]',
+    ];
+    const requests = queries.flatMap((query) => [
+      ...['BM25STD', 'BM25STD.NORM', 'BM25', 'TFIDF'].map((scorer) => [
+        'FT.SEARCH',
+        'shared',
+        query,
+        ...`WITHSCORES EXPLAINSCORE SCORER ${scorer}`.split(' '),
+      ]),
+      ['FT.SEARCH', 'shared', query, 'PARTIAL'],
+      ['FT.AGGREGATE', 'shared', query, 'ADDSCORES', 'LOAD', '1', '@__key'],
+    ]);
+    const alone = front.askAll(requests);
+    for (const reply of alone) assert.match(String(reply), /app:/);
+    for (const word of ['wad', 'wag', 'waa', 'peanut', 'donut'])
+      put(`billing:${word}`, `${word} walnut`, 0);
+    assert.match(front.ask('FT.SEARCH shared wa*'), /Max prefix expansions/);
+    assert.deepEqual(front.askAll([['AUTH', 'u', 'pw'], ...requests]).slice(1), alone);
   });
 }

@@ -43,6 +43,14 @@ export class Deadline implements Meter {
     this.#endUs = this.#monotonicUs() + this.#timeoutUs;
   }
 
+  /** Runs work whose time does not count towards the timeout. */
+  exempt<Result>(work: () => Result): Result {
+    const startUs = this.#monotonicUs();
+    const result = work();
+    this.#endUs += this.#monotonicUs() - startUs;
+    return result;
+  }
+
   newHeapMeter(): HeapMeter {
     return new HeapMeter(this.#heap);
   }

@@ -19,6 +19,7 @@ import { type Matcher, NoMatcher, type TermMatcher } from './matcher.ts';
 import type { QueryOptions } from './options.ts';
 import { Profiler } from './profiler.ts';
 import type { QueryContext } from './query-context.ts';
+import { ReadablePart } from './readable-part.ts';
 import { type Explanation, Scoring } from './scoring.ts';
 
 /** The cost of an ACL check, in the units of work that `Deadline.spend` counts. */
@@ -66,7 +67,11 @@ export class Query {
     // Expanding the query may have loaded a stemmer. The time that this takes should not count
     // towards the timeout.
     if (input.deadline === undefined) deadline.restart();
-    const scoring = new Scoring(index, options, deadline);
+    const part = ReadablePart.of(ctx, index, deadline);
+    const scoring = new Scoring(index, options, {
+      meter: deadline,
+      corpus: part ?? index.documents,
+    });
     const isReadable = readableSlots(ctx, index, deadline);
     this.deadline = deadline;
     this.#documents = index.documents;
@@ -74,7 +79,7 @@ export class Query {
     this.#isReadable = isReadable;
     this.#yieldingNodes = yieldingNodes(index, this.tree);
     this.yields = this.#yieldingNodes.map(({ alias }) => alias as string);
-    this.#planner = new Planner({ index, options, deadline, scoring, isReadable });
+    this.#planner = new Planner({ index, options, deadline, scoring, isReadable, part });
     try {
       if (options.scorer === 'BM25STD.NORM') this.divisor = this.#highestScore() || 1;
       this.#root = this.#planner.build(this.tree, this.profiler?.instrument);

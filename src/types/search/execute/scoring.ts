@@ -42,6 +42,12 @@ export interface ScoringOptions {
   readonly tanhFactor: number;
 }
 
+interface ScoringContext {
+  readonly meter: Meter;
+  /** The documents that the IDF and the average length refer to. */
+  readonly corpus: Pick<Documents, 'count' | 'totalLength'>;
+}
+
 const k1 = Math.fround(1.2);
 const b = 0.75;
 const baseSaturation = k1 * (1 - b);
@@ -61,6 +67,7 @@ export class Scoring {
   readonly #options: ScoringOptions;
   readonly #meter: Meter;
   readonly #isPlain: boolean;
+  readonly #count: number;
   readonly #averageLength: number;
   readonly #saturationPerWord: number;
   /**
@@ -69,8 +76,9 @@ export class Scoring {
   #saturation = 0.5;
   #length = 0;
 
-  constructor(index: IndexReader, options: ScoringOptions, meter: Meter) {
-    const { count, totalLength } = index.documents;
+  constructor(index: IndexReader, options: ScoringOptions, { corpus, meter }: ScoringContext) {
+    const { count, totalLength } = corpus;
+    this.#count = count;
     this.formula = scorers[options.scorer];
     this.#index = index;
     this.#documents = index.documents;
@@ -84,7 +92,7 @@ export class Scoring {
 
   /** The inverse document frequency of a term that occurs in `frequency` documents. */
   idf(frequency: number): number {
-    const { count } = this.#documents;
+    const count = this.#count;
     // `frequency` can exceed `count`, because it includes deleted documents until their postings
     // are reclaimed.
     const found = Math.max(1, Math.min(frequency, count));

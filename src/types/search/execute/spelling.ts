@@ -126,11 +126,10 @@ export function checkSpelling(
     const fields = node.fields && textFields(index, node.fields);
     const frequency = (term: string) =>
       countOf(terms.postings(term, fields, deadline), 1) === 0 ? 0 : countOf(terms.postings(term));
-    const indexed = terms.expand(
-      { kind: 'fuzzy', text: word, distance },
-      postingListsMax + 1,
-      (units) => deadline.spend(units),
-    );
+    const indexed = terms.expand({ kind: 'fuzzy', text: word, distance }, postingListsMax + 1, {
+      spend: (units) => deadline.spend(units),
+      accepts: isReadable && ((term) => countOf(terms.postings(term), 1) > 0),
+    });
     if (indexed.length > postingListsMax)
       refuse('LIMIT_OVER', `Query expands to more than ${postingListsMax} terms`);
     const counts = new Map(

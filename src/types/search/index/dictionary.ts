@@ -13,7 +13,14 @@ import type { BytePool } from './byte-pool.ts';
 import { OrderedItems } from './ordered-items.ts';
 import { ListCursor } from './posting-cursor.ts';
 import { listWords, type Payload, PostingLists } from './posting-lists.ts';
-import type { Documents, Meter, PostingCursor, TermPattern, Terms } from './reader.ts';
+import type {
+  Documents,
+  ExpansionOptions,
+  Meter,
+  PostingCursor,
+  TermPattern,
+  Terms,
+} from './reader.ts';
 import { StringTable } from './string-table.ts';
 import { isMatch, matcherOf } from './term-patterns.ts';
 
@@ -82,7 +89,7 @@ export class Dictionary implements Terms {
     return new ListCursor(this.#lists, number, { mask, meter });
   }
 
-  expand(pattern: TermPattern, limit: number, spend?: (units: number) => void): string[] {
+  expand(pattern: TermPattern, limit: number, { accepts, spend }: ExpansionOptions = {}): string[] {
     const matcher = matcherOf(pattern);
     const order = this.#order;
     const table = this.#table;
@@ -94,7 +101,10 @@ export class Dictionary implements Terms {
       const address = table.address(number);
       const start = this.#pool.base(address);
       const outcome = matcher.test(this.#pool.bytes(address), start, start + table.length(number));
-      if (outcome === isMatch) terms.push(table.text(number));
+      if (outcome === isMatch) {
+        const term = table.text(number);
+        if (accepts?.(term) !== false) terms.push(term);
+      }
       // A positive outcome means that no term with the same first `outcome` bytes can match.
       // Seeking past those terms saves time only if there are many of them, which is likely when
       // the shared prefix is short.

@@ -139,10 +139,16 @@ export interface Terms {
   postings(term: string, fields?: readonly TextField[], meter?: Meter): PostingCursor | undefined;
   /**
    * Returns the first `limit` matching terms in byte order. Derived terms (stems, phonetic codes
-   * and synonym groups) are not included. `spend` is called with the cost of each term that is
-   * tested, and can throw to stop the expansion.
+   * and synonym groups) are not included.
    */
-  expand(pattern: TermPattern, limit: number, spend?: (units: number) => void): string[];
+  expand(pattern: TermPattern, limit: number, options?: ExpansionOptions): string[];
+}
+
+export interface ExpansionOptions {
+  /** Is called with the cost of each term that is tested, and can throw to stop the expansion. */
+  readonly spend?: (units: number) => void;
+  /** A matching term that fails this test is skipped, and does not count towards the limit. */
+  readonly accepts?: ((term: string) => boolean) | undefined;
 }
 
 export type TermPattern =

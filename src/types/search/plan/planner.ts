@@ -13,6 +13,7 @@ import { refuse } from '../errors.ts';
 import type { Deadline } from '../execute/deadline.ts';
 import { Intersection, unionOf } from '../execute/groups.ts';
 import {
+  type Contribution,
   CursorMatcher,
   type Matcher,
   NoMatcher,
@@ -22,10 +23,17 @@ import {
 } from '../execute/matcher.ts';
 import type { QueryOptions } from '../execute/options.ts';
 import { Proximity } from '../execute/proximity.ts';
+import type { ReadablePart } from '../execute/readable-part.ts';
 import type { Scoring } from '../execute/scoring.ts';
 import type { GeoIndex } from '../geo/geo-index.ts';
 import type { ShapeIndex } from '../geo/shape-index.ts';
-import { endId, type IndexReader, type TermPattern, type Terms } from '../index/reader.ts';
+import {
+  endId,
+  type IdCursor,
+  type IndexReader,
+  type TermPattern,
+  type Terms,
+} from '../index/reader.ts';
 import { SortedIds } from '../index/sorted-ids.ts';
 import { nodeBytes, patternBytesMax, postingListsMax, selectedIdsMax } from '../query/limits.ts';
 import { shown } from '../query/token-stream.ts';
@@ -55,6 +63,7 @@ export interface PlanContext {
    * document table. The function is undefined if the user may read all documents.
    */
   readonly isReadable: ((slot: number) => boolean) | undefined;
+  readonly part: ReadablePart | undefined;
 }
 
 /** Wraps the matcher of each node, for FT.PROFILE. `build` creates the matcher. */
@@ -98,8 +107,15 @@ export class Planner {
     if (options.keys === undefined) return matcher;
     const { documents } = index;
     const slots = options.keys.map((key) => documents.find(key)).filter((slot) => slot >= 0);
-    const ids = new SortedIds(Int32Array.from(slots, (slot) => documents.idOf(slot)));
-    return new Intersection([new CursorMatcher(ids, 'none'), matcher], deadline);
+    const ids = Int32Array.from(slots, (slot) => documents.idOf(slot));
+    return new Intersection([this.#listed(() => new SortedIds(ids), 'none'), matcher], deadline);
+  }
+
+  /** Estimates decide the order of an intersection's clauses, which can show in its scores. */
+  #listed(open: () => IdCursor, contribution: Contribution, cursor = open()): Matcher {
+    const matcher = new CursorMatcher(cursor, contribution);
+    matcher.estimate = this.#context.part?.countOf(open()) ?? cursor.estimate;
+    return matcher;
   }
 
   #matcher(node: QueryNode): Matcher {
@@ -111,6 +127,8 @@ export class Planner {
   #weighted(node: QueryNode): Matcher {
     const matcher = this.#unweighted(node);
     matcher.weight *= node.weight ?? 1;
+    const { part } = this.#context;
+    if (part !== undefined) matcher.estimate = Math.min(matcher.estimate, part.count);
     return matcher;
   }
 
@@ -137,16 +155,17 @@ export class Planner {
       case 'numeric': {
         const field = this.#field(node.field, 'NUMERIC');
         if (field === undefined) return new NoMatcher();
-        const cursor = index.numericRange(field, node, deadline);
+        const open = () => index.numericRange(field, node, deadline);
+        const cursor = open();
         this.#countIds(cursor.estimate);
-        return new CursorMatcher(cursor, 'range');
+        return this.#listed(open, 'range', cursor);
       }
       case 'missing':
-        return new CursorMatcher(index.missing(index.field(node.field) as Field), 'term');
+        return this.#listed(() => index.missing(index.field(node.field) as Field), 'term');
       case 'geo':
       case 'shape':
       case 'vectorRange':
-        return new CursorMatcher(this.#selected(node), 'range');
+        return this.#listed(() => this.#selected(node), 'range');
       case 'knn': {
         const nearest = this.#selected(node);
         if (node.filter === undefined) return new CursorMatcher(nearest, 'range');
@@ -198,15 +217,19 @@ export class Planner {
   }
 
   #term({ terms, fields, isText }: Source, text: string): Matcher {
-    const { deadline, scoring } = this.#context;
+    const { deadline, part, scoring } = this.#context;
     deadline.spend(16 + (text.length >> 4));
     const cursor = fields?.length === 0 ? undefined : terms.postings(text, fields, deadline);
     if (cursor === undefined) return new NoMatcher();
+    const frequency = part?.countOf(terms.postings(text)) ?? cursor.estimate;
+    if (frequency === 0) return new NoMatcher();
     deadline.hold(4 * nodeBytes);
     if (++this.#postingLists > postingListsMax) {
       refuse('LIMIT_OVER', `Query expands to more than ${postingListsMax} terms`);
     }
-    return new TermMatcher(cursor, { text, isText, idf: scoring.idf(cursor.estimate) });
+    const matcher = new TermMatcher(cursor, { text, isText, idf: scoring.idf(frequency) });
+    matcher.estimate = frequency;
+    return matcher;
   }
 
   #tags(node: TagNode): Matcher {
@@ -237,7 +260,7 @@ export class Planner {
   }
 
   #expand(terms: Terms, pattern: TermPattern): readonly string[] {
-    const { deadline, options } = this.#context;
+    const { deadline, options, part } = this.#context;
     const { expansionsMax, prefixLengthMin } = options.settings;
     const isAffix = pattern.kind !== 'wildcard' && pattern.kind !== 'fuzzy';
     if (isAffix && pattern.text.length < prefixLengthMin) return [];
@@ -246,7 +269,10 @@ export class Planner {
     }
     deadline.check();
     const limit = Math.min(expansionsMax, postingListsMax) + 1;
-    const found = terms.expand(pattern, limit, (units) => deadline.spend(units));
+    const found = terms.expand(pattern, limit, {
+      spend: (units) => deadline.spend(units),
+      accepts: part && ((term) => part.countOf(terms.postings(term), 1) > 0),
+    });
     if (found.length <= expansionsMax) return found;
     if (!deadline.allowsPartial) {
       const cause = `'${shown(pattern.text)}' matches more than ${expansionsMax} terms`;
