@@ -94,10 +94,8 @@ function kill(ctx: Context): void {
   const { args, reply } = ctx;
   if (args.count > 3) {
     reply.integer(killMeant(ctx, readClientFilter(ctx, true)));
-    for (let i = 2; i + 1 < args.count; i++) {
-      const user = args.is(i, 'user') ? ctx.engine.acl.users.get(args.text(i + 1)) : undefined;
-      if (user !== undefined) user.wasKilled = true;
-    }
+    const user = onlyFilteredUser(ctx);
+    if (user !== undefined) ctx.engine.acl.killed?.(user);
     return;
   }
   const address = args.text(2);
@@ -105,6 +103,16 @@ function kill(ctx: Context): void {
     fail('ERR No such client');
   }
   reply.ok();
+}
+
+/** Returns the value of the USER filter, unless another filter narrows it. */
+function onlyFilteredUser({ args }: Context): string | undefined {
+  let user: string | undefined;
+  for (let i = 2; i < args.count; i += 2) {
+    if (args.is(i, 'user')) user = args.text(i + 1);
+    else if (!args.is(i, 'skipme')) return undefined;
+  }
+  return user;
 }
 
 /**

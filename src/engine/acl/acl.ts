@@ -50,6 +50,10 @@ export class Acl implements UserDefaults {
   isDefaultUserDeclared = false;
   /** Called after a change, with `user NAME` or `role NAME` if it concerns only that one. */
   changed: ((subject?: string) => void) | undefined;
+  /** Called after CLIENT KILL has closed all of a user's connections to this server. */
+  killed: ((name: string) => void) | undefined;
+  /** In a Raft group, identifies the latest such command for each user name. */
+  readonly lastKills = new Map<string, string>();
   readonly #registry: Registry;
   readonly #databases: DatabaseContext;
 

@@ -29,8 +29,6 @@ export class User {
   readonly #host: UserHost;
   /** In a Raft group, tells this user from earlier ones of the same name. */
   incarnation = '';
-  /** True if CLIENT KILL on this server has named the user, and may have missed a Raft session. */
-  wasKilled = false;
   isEnabled = false;
   needsNoPassword = false;
   /**

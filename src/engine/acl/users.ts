@@ -210,10 +210,7 @@ export class Users implements UserHost {
       if (user === this.default) continue;
       this.#users.delete(user.name);
       const next = users.get(user.name);
-      if (next !== undefined) {
-        next.incarnation = user.incarnation;
-        next.wasKilled = user.wasKilled;
-      }
+      if (next !== undefined) next.incarnation = user.incarnation;
       gone.push(user);
     }
     this.default.become(users.get(defaultName) ?? this.#freeUser());

@@ -38,7 +38,7 @@ import type { Placement } from './placement.ts';
 import type { Router } from './router.ts';
 import { SessionMirror } from './session-mirror.ts';
 import { isListener, isRepeatable, SessionRecorder, withDeadline } from './session-recorder.ts';
-import { credentialsOf, type Modes, noChanges, type SessionState } from './session-state.ts';
+import { noChanges, type SessionState } from './session-state.ts';
 
 const messageBytesMax = 256 * 1024;
 /** A request that blocks each leader for long enough to depose it must not be repeated forever. */
@@ -83,7 +83,6 @@ export class ClientRoute implements InputRoute {
   #repeats = 0;
   /** True if the waiting requests are refused: after too many repeats, or because of (4). */
   #isRefusing = false;
-  #detachedAs: Modes['detachedAs'];
 
   constructor(router: Router, connection: RoutedConnection) {
     this.#router = router;
@@ -486,8 +485,6 @@ export class ClientRoute implements InputRoute {
     assert(attachment !== undefined, 'route: only an open session is detached');
     this.#phase = { is: 'inDoubt', attachment, recorder: undefined };
     if (recorder !== undefined) this.#leaveEngine(is === 'direct');
-    const { session } = this;
-    this.#detachedAs = { user: session.user?.name ?? '', credentials: credentialsOf(session) };
     const mayHaveWritten =
       recorder === undefined
         ? state.blocked !== undefined || !this.#input.hasSentOnlyReads
@@ -541,7 +538,7 @@ export class ClientRoute implements InputRoute {
     this.#input.markSent(0);
     state.blocked = undefined;
     // A leader of an earlier release would never clear `awaitsWork`.
-    state.modes = { ...state.modes, awaitsWork: false, detachedAs: this.#detachedAs };
+    state.modes = { ...state.modes, awaitsWork: false };
     this.#connection.wake();
     if (hasLostReply || blocked?.words.length === 0) {
       this.#router.abandoned++;

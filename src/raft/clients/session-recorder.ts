@@ -98,9 +98,17 @@ export class SessionRecorder {
       (modes.hasFieldSets ?? false) === hasFieldSets(session) &&
       (modes.hasChangedUser ?? false) === (session.subscriptions?.hasChangedUser ?? false) &&
       (modes.awaitsWork ?? false) === (session.blocked?.awaitsWork ?? false) &&
+      this.#hasSameKill(session) &&
       this.#tracking === session.tracking &&
       modes.tracking?.isAfterClientCaching === session.tracking?.isAfterClientCaching
     );
+  }
+
+  #hasSameKill({ lastCommand, user }: Session): boolean {
+    if (lastCommand === undefined || user === undefined) return true;
+    const { lastKill } = this.#modes;
+    const mark = this.#engine.acl.lastKills.get(user.name) ?? '';
+    return lastKill?.user === user.name && lastKill.mark === mark;
   }
 
   #writeQueue(transaction: Transaction | undefined): void {
@@ -152,7 +160,7 @@ export function isListener({ tracking }: Engine, session: Session): boolean {
 }
 
 function modesOf(engine: Engine, session: Session): Modes {
-  const { isMonitor, tracking } = session;
+  const { isMonitor, tracking, user } = session;
   const modes = {
     transaction: transactionMode(session),
     isWatching: isWatching(session),
@@ -161,6 +169,7 @@ function modesOf(engine: Engine, session: Session): Modes {
     hasFieldSets: hasFieldSets(session),
     hasChangedUser: session.subscriptions?.hasChangedUser === true,
     awaitsWork: session.blocked?.awaitsWork === true,
+    lastKill: user && { user: user.name, mark: engine.acl.lastKills.get(user.name) ?? '' },
   };
   if (tracking === undefined) return modes;
   return { ...modes, tracking: { ...tracking, prefixes: [...tracking.prefixes] } };

@@ -77,8 +77,8 @@ export const isModes = shape({
   hasFieldSets: optional(isFlag),
   /** Some subscriptions may be an earlier user's, which the next leader would not know. */
   hasChangedUser: optional(isFlag),
-  /** The user and its credentials when the session lost its previous leader. */
-  detachedAs: optional(shape({ user: isText, credentials: isText })),
+  /** The latest CLIENT KILL USER for its user when the session last ran a command on a leader. */
+  lastKill: optional(shape({ user: isText, mark: isText })),
   /** The blocked command waits only for the leader's own work, such as a snapshot. */
   awaitsWork: optional(isFlag),
   tracking: optional(isTracking),
@@ -227,7 +227,7 @@ export class SessionState {
   restore(engine: Engine, session: Session): boolean {
     const { modes } = this;
     if (!applySettings(engine, session, this.settings, true)) return false;
-    if (this.#isRevoked(session)) return false;
+    if (this.#isRevoked(engine, session)) return false;
     session.isDirtyByWatch = modes.isWatching;
     if (modes.isMonitor) engine.monitors.add(session);
     if (modes.tracking !== undefined) {
@@ -253,18 +253,19 @@ export class SessionState {
 
   /**
    * CLIENT KILL and ACL changes cannot reach a session that no leader has. Such a session ends if
-   * its user is disabled, has lost a subscribed channel, or has lost a password and was killed.
+   * its user is disabled, has lost a subscribed channel, or was killed meanwhile.
    */
-  #isRevoked({ isAuthenticated, user }: Session): boolean {
-    if (user === undefined || !isAuthenticated) return false;
+  #isRevoked({ acl }: Engine, { isAuthenticated, user }: Session): boolean {
+    if (user === undefined) return false;
+    const { lastKill } = this.modes;
+    if (lastKill?.user === user.name && lastKill.mark !== (acl.lastKills.get(user.name) ?? ''))
+      return true;
+    if (!isAuthenticated) return false;
     if (!user.isEnabled) return true;
     for (const key of this.#subscriptions ?? []) {
       if (!user.maySubscribe(key.slice(1), kinds[Number(key[0])] === 'patterns')) return true;
     }
-    const { detachedAs } = this.modes;
-    if (detachedAs?.user !== user.name || user.needsNoPassword || !user.wasKilled) return false;
-    const [, neededNoPassword, ...passwords] = detachedAs.credentials.split(',');
-    return neededNoPassword === 'true' || passwords.some((one) => !user.passwords.includes(one));
+    return false;
   }
 }
 

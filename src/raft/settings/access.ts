@@ -9,6 +9,7 @@
  *     skips entries, and lets the leader refuse a session that a lagging member still has.
  * (3) A line that cannot be applied removes the permissions of its user or role.
  * (4) A deleted user leaves a tombstone instead of its incarnation; see own-configuration.ts.
+ * (5) CLIENT KILL USER is recorded, so that any leader can refuse the sessions that it missed.
  */
 
 import { hasFeature } from '../features.ts';
@@ -20,6 +21,7 @@ import {
   defaultUser,
   isAccess,
   isAcl,
+  killedPrefix,
   labelOf,
   requirePass,
   rolePrefix,
@@ -36,7 +38,7 @@ export class Access {
   readonly #raft: SettingsHost;
   /** What the server has, including a leader's changes that are in no entry yet. */
   #values = new Map<string, string>();
-  #creations = 0;
+  #marks = 0;
 
   constructor(raft: SettingsHost) {
     this.#raft = raft;
@@ -72,18 +74,40 @@ export class Access {
 
   /** Called when a user or role has been created or deleted; see (2). */
   #incarnate(name: string): SettingChange[] {
-    const { consensus, host } = this.#raft;
+    const { host } = this.#raft;
     if (!name.startsWith(userPrefix) || !hasFeature(this.#raft.version, 'userIncarnations'))
       return [];
     const user = host.engine.acl.users.get(subjectOf(name));
-    // One process leads in each term.
-    if (user !== undefined) user.incarnation = `${consensus.term}.${++this.#creations}`;
+    if (user !== undefined) user.incarnation = this.#newMark();
     return [this.note([createdPrefix + subjectOf(name), user?.incarnation ?? tombstone])];
+  }
+
+  /** Returns the changes for (5). They also remove the records of users that no longer exist. */
+  takeKill(name: string): SettingChange[] {
+    const { host, isLeading, version } = this.#raft;
+    const { lastKills, users } = host.engine.acl;
+    if (!isLeading || !hasFeature(version, 'userIncarnations')) return [];
+    const deleted = [...lastKills.keys()].filter((one) => users.get(one) === undefined);
+    return [
+      ...deleted.map((one) => this.note([killedPrefix + one, undefined])),
+      this.note([killedPrefix + name, this.#newMark()]),
+    ];
+  }
+
+  /** The result is unique, because one process leads in each term. */
+  #newMark(): string {
+    return `${this.#raft.consensus.term}.${++this.#marks}`;
   }
 
   /** Records a value that the server has. */
   note(change: SettingChange): SettingChange {
     const [name, value] = change;
+    if (name.startsWith(killedPrefix)) {
+      const { lastKills } = this.#raft.host.engine.acl;
+      if (value === undefined) lastKills.delete(name.slice(killedPrefix.length));
+      else lastKills.set(name.slice(killedPrefix.length), value);
+      return change;
+    }
     // Tombstones are kept in the order of the deletions.
     if (value === undefined || value === tombstone) this.#values.delete(name);
     if (value !== undefined)
@@ -129,6 +153,7 @@ export class Access {
     const snapshot = storage.snapshots.current;
     if (snapshot === undefined) return undefined;
     this.#values = new Map();
+    this.#raft.host.engine.acl.lastKills.clear();
     this.index = Math.max(index, snapshot.index);
     for (const { settings } of [snapshot, ...entriesBetween(log, snapshot.index, index)]) {
       for (const change of settings) if (isAccess(change[0])) this.note(change);

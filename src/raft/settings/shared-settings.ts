@@ -74,6 +74,9 @@ export class SharedSettings {
     this.ownConfiguration = new OwnConfiguration(raft, this);
     this.backup = new GroupBackup(raft, this);
     engine.acl.changed = (name) => this.#aclChanged(name);
+    engine.acl.killed = (user) => {
+      for (const [name, value] of this.access.takeKill(user)) this.set(name, value);
+    };
     scripting.scripts.cache.changed = (sha) => this.changed(scriptPrefix + sha);
     for (const name of sharedDirectives(config, newestVersion)) {
       config.onApply([name as DirectiveName], () => {

@@ -7,7 +7,8 @@ import { consoleOf, type Deployment, deployments, restOf } from './deployments.t
 
 const create = 'ACL SETUSER u reset on >pw ~* &* +@all';
 const kill = 'CLIENT KILL USER u';
-const lasting = [
+const revocations = [
+  kill,
   'ACL DELUSER u',
   `ACL SETUSER u off; ${kill}`,
   `ACL SETUSER u resetpass >new; ${kill}`,
@@ -102,7 +103,7 @@ for (const kind of ['standalone', 'follower'] as const) {
           ] as const,
       ),
     ];
-    for (const revocation of [...lasting, kill, 'ACL SETUSER u resetkeys']) {
+    for (const revocation of [...revocations, 'ACL SETUSER u resetkeys']) {
       order(`ACL DELUSER u; DEL written list; ${create}`);
       const writers = sessions.map(([name, open]) => ({ name, tryWrite: open() }));
       const listed = primary.ask('CLIENT LIST').match(/user=u /g)?.length;
@@ -144,16 +145,51 @@ for (const kind of ['standalone', 'follower'] as const) {
 
 test('a revocation reaches the sessions of a follower that was partitioned', () => {
   const { connect, order, partitioned } = operate(deployments.follower());
-  for (const change of [...lasting, 'ACL SETUSER u >second']) {
+  for (const change of [...revocations, 'ACL SETUSER u >second', `${kill} TYPE pubsub`]) {
     order(create);
     const clients = requestStates.map(connect);
     partitioned(() => order(change));
     assert.deepEqual(
       clients.map(({ isLost }) => isLost),
-      clients.map(() => lasting.includes(change)),
+      clients.map(() => revocations.includes(change)),
       change,
     );
   }
+});
+
+test('CLIENT KILL USER reaches a partitioned follower after the other members have restarted', () => {
+  const deployment = deployments.follower();
+  const { front, primary, stage } = deployment;
+  const { connect, order, partitioned, settle } = operate(deployment);
+  order(create);
+  const client = connect('GET k');
+  partitioned(() => {
+    order(kill);
+    client.send(['INCR', 'written']);
+    for (const node of stage.nodes.filter((one) => one !== front)) {
+      node.machine.stop();
+      node.boot();
+    }
+    primary.await('SET restarted 1', /OK/);
+  });
+  settle();
+  assert.deepEqual([client.isLost, primary.ask('EXISTS written')], [true, '0']);
+});
+
+test('the caller of CLIENT KILL USER and later logins survive a failover', () => {
+  const deployment = deployments.follower();
+  const { connect, order, settle } = operate(deployment);
+  order(create);
+  const clients = ['GET k', kill, 'GET k'].map(connect);
+  deployment.primary.machine.stop();
+  deployment.front.await('SET k 1', /OK/);
+  for (const client of clients) client.send(['INCR', 'written']);
+  settle();
+  assert.deepEqual(
+    clients.map(({ isLost }) => isLost),
+    [true, false, false],
+  );
+  assert.equal(deployment.front.ask('GET written'), '2');
 });
 
 test('a client that logged in without a leader is listed when there is one', () => {
