@@ -5,6 +5,7 @@ import { readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
+import { setUserOf } from './manual-users.ts';
 import { freePort } from './ports.ts';
 import { Client, Program, scratchDirectory, startServer } from './program.ts';
 
@@ -51,4 +52,30 @@ test('SIGUSR2 makes starling-backup run store a snapshot', async (t) => {
   await run.line('Backup done', 2);
   run.signal('SIGTERM');
   assert.equal((await run.end()).code, 0);
+});
+
+test("the manual's backup user makes a backup that can be restored", async (t) => {
+  const { port } = await startServer(t, ['--repl-diskless-sync-delay', '0']);
+  const client = await Client.connect(t, port);
+  assert.equal(await client.run(...setUserOf('backups', 'backup')), 'OK');
+  await client.run('ACL', 'SETUSER', 'default', 'off');
+  await client.run('SET', 'k', 'kept');
+  const [destination, restored] = [scratchDirectory(t), scratchDirectory(t)];
+  const start = (...args: string[]) => new Program(t, [tool, ...args], { peer: process.execPath });
+  const run = start(
+    'run',
+    '--from',
+    `redis://backup:PASSWORD@127.0.0.1:${port}`,
+    '--to',
+    destination,
+  );
+  await run.line('Backup done');
+  run.signal('SIGTERM');
+  assert.equal((await run.end()).code, 0);
+  assert.match(await client.run('INFO', 'stats'), /acl_access_denied_cmd:0/);
+  const restore = start('restore', destination, restored);
+  assert.equal((await restore.end()).code, 0, restore.complaints);
+  const isLog = restore.output.includes('--appendonly yes');
+  const again = await startServer(t, ['--dir', restored, '--appendonly', isLog ? 'yes' : 'no']);
+  assert.equal(await (await Client.connect(t, again.port)).run('GET', 'k'), 'kept');
 });

@@ -5,6 +5,7 @@ import { request } from 'node:https';
 import { type TestContext, test } from 'node:test';
 import { certificate } from '../../src/node/tls.testing.ts';
 import { until } from '../until.ts';
+import { setUserOf } from './manual-users.ts';
 import { freePort } from './ports.ts';
 import { Client, startServer } from './program.ts';
 
@@ -304,4 +305,22 @@ test('with TLS the cookie is for TLS only, and browsers need no certificate', as
     asked.end(JSON.stringify({ user: 'default', password: '' }));
   });
   assert.match(String(cookies), /; HttpOnly; SameSite=Strict; Secure$/);
+});
+
+test("the manual's viewer sees charts, events and data, and changes nothing", async (t) => {
+  const { browser, client } = await start(t);
+  assert.equal(await client.run(...setUserOf('console', 'viewer')), 'OK');
+  await client.run('SET', 'k', 'v');
+  await client.run('ACL', 'SETUSER', 'default', 'off');
+  await browser.ask('/api/login', { user: 'viewer', password: 'PASSWORD' });
+  for (const path of ['session', 'history', 'events', 'topology'])
+    assert.equal((await browser.ask(`/api/${path}`)).status, 200, path);
+  const run = async (line: string) => JSON.stringify(await browser.run(line.split(' ')));
+  const reads =
+    'SCAN 0,TYPE k,PTTL k,MEMORY USAGE k,SLOWLOG GET,LATENCY LATEST,CLIENT LIST,FT._LIST,SELECT 0';
+  for (const line of reads.split(',')) assert.doesNotMatch(await run(line), /"error"/, line);
+  assert.equal(await run('GET k'), '["v"]');
+  assert.match(await client.run('INFO', 'stats'), /acl_access_denied_cmd:0/);
+  for (const line of ['DEL k', 'FLUSHALL', 'CONFIG GET requirepass', 'LATENCY RESET'])
+    assert.match(await run(line), /NOPERM/, line);
 });
