@@ -83,6 +83,17 @@ have few keys to write, so they mostly show the cost of starting a save. A serve
 starts a thread.`,
   },
   {
+    id: 'slow-commands',
+    title: 'Slow commands',
+    program: ['slow-commands'],
+    runsOnce: true,
+    isAbsolute: true,
+    text: `The longest wait of a client that reads and writes its own key, in milliseconds, while
+others run [slow commands](../operations/slow-commands.md). **Every column gives that server's own
+result, so lower is better.** There are 3 million keys, a collection of a million elements, or 5,000
+vectors. The server and the clients share two cores.`,
+  },
+  {
     id: 'large',
     title: 'A large data set',
     program: ['large'],
