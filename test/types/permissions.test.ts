@@ -132,3 +132,23 @@ test('the category @read does not allow changing search settings', () => {
   client.ask('AUTH', 'u', '');
   assert.match(client.ask('FT.CONFIG', 'SET', 'MAXSEARCHRESULTS', '0'), /^-NOPERM/);
 });
+
+test("scores in a shared index follow the user's documents and patterns as they change", () => {
+  const server = new TestServer();
+  const [admin, user] = [server.connect(), server.connect()];
+  const run = (line: string): string => admin.ask(...words(line));
+  for (const name of ['a', 'b']) run(`FT.CREATE ${name} PREFIX 1 ${name} SCHEMA t TEXT`);
+  run('FT.CREATE shared SCHEMA t TEXT');
+  run('ACL SETUSER app on nopass +@all ~a*');
+  user.ask('AUTH', 'app', '');
+  run('HSET a1 t word');
+  const search = (index: string): string => user.ask('FT.SEARCH', index, 'word', 'WITHSCORES');
+  const changes = 'HSET a2 t other;HSET b1 t word;DEL a2;HSET b2 t x,y;RENAME b2 a3;HSET a3 t z';
+  for (const line of changes.split(';')) {
+    run(line);
+    assert.match(search('shared'), /a1/);
+    assert.equal(search('shared'), search('a'), line);
+  }
+  run('ACL SETUSER app resetkeys ~b*');
+  assert.equal(search('shared'), search('b'));
+});

@@ -44,6 +44,11 @@ export class KeyRights {
     return this.#selectors.length === 0;
   }
 
+  /** Rights with the same text allow the same keys. */
+  get patternsText(): string {
+    return JSON.stringify(this.#selectors.map(({ keysText }) => keysText));
+  }
+
   allows(key: Uint8Array, wanted: number): boolean {
     return this.#selectors.some((one) => one.mayAccess(key, wanted));
   }
