@@ -59,9 +59,10 @@ export class StartupData {
   loaded(): void {
     this.#sinceUs = this.#nowUs;
     this.#wasEmpty = this.#replication.isEmpty;
-    const { origin } = this.#replication.restart;
+    const { hasLoadedRdb, origin, ownFiles } = this.#replication.restart;
     const fromRedis = origin.isKnown ? `${origin.id}:${origin.offset}` : '';
-    const position = parseDataPosition(this.#server.loading.position || fromRedis);
+    const restored = hasLoadedRdb ? ownFiles.restoredPosition : '';
+    const position = parseDataPosition(restored || this.#server.loading.position || fromRedis);
     this.#loaded = { position, source: this.#sourceOf(position !== undefined) };
     this.#before = this.#writes;
   }

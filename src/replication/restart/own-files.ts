@@ -4,19 +4,28 @@
  * docs/formats/ledger.md.
  *
  * (1) A file is the server's own if it has the recorded contents and modification time. Its owner,
- *     mode and links do not matter.
+ *     mode and links do not matter. An AOF grows, so its manifest and the creation time of its last
+ *     file identify it.
  * (2) After SHUTDOWN NOSAVE, the operator wants the files as they are, so they count as restored.
  *     So does the AOF after any shutdown: it was complete, and lacks a write only if it was edited.
  * (3) The record contains its own creation time, which no copy preserves. A record that was
  *     restored together with the files is therefore ignored.
  * (4) A lost or torn record only makes the replicas behave as in Redis, so no client waits for the
  *     record's fsync.
+ * (5) A restore ends when the server is in sync with another. The RDB file then counts as saved at
+ *     the start of that run, so only replicas that have followed the restore can overrule it.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
-import { type Manifest, manifestName } from '../../persistence/aof/manifest.ts';
+import {
+  lastIncrement,
+  type Manifest,
+  manifestName,
+  parseManifest,
+} from '../../persistence/aof/manifest.ts';
 import { readPart, surveyRdb } from '../../persistence/file-survey.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ReplicationHost } from '../host.ts';
+import { formatDataPosition } from './data-position.ts';
 
 type FileOrigin = 'none' | 'own' | 'other';
 
@@ -25,8 +34,9 @@ export type RunEnd = 'crash' | 'saved' | 'unsaved' | 'nosave';
 
 /** Release 0.4.0 wrote only the first three lines. */
 const recordPattern =
-  /^rdb (.*)\naof (.*)\nsentinel (\d+)\n(?:replicas (\d+)\nend (crash|saved|unsaved|nosave)\ncreated (\d+)\n)?$/;
-const recordBytesMax = 256;
+  /^rdb (.*)\naof (.*)\nsentinel (\d+)\n(?:replicas (\d+)\nend (crash|saved|unsaved|nosave)\n(?:restored (.*)\n)?created (\d+)\n)?$/;
+const recordBytesMax = 512;
+const manifestBytesMax = 64 * 1024;
 
 export class OwnFiles {
   /** False if the server was told to start empty. */
@@ -39,9 +49,12 @@ export class OwnFiles {
   sentinels = 0;
   /** How many replicas this server had when it was last in sync with another. */
   replicas = 0;
+  /** The position that replaces the one in a restored RDB file, or empty; see (5). */
+  restoredPosition = '';
   readonly #server: ReplicationHost;
   #rdb = '';
   #aof = '';
+  #rdbAtStart = '';
   /** That of the previous run until this one is in sync, so that a restore outlasts a restart. */
   #end: RunEnd = 'crash';
   #wasInSync = false;
@@ -58,9 +71,9 @@ export class OwnFiles {
   survey(): void {
     const { dataFiles, platform } = this.#server;
     this.#text = readPart(platform.disk, this.#path, [0, recordBytesMax]);
-    const [, rdb, aof, sentinels = 0, replicas = 0, end, createdMs = '0'] =
+    const [, rdb, aof, sentinels = 0, replicas = 0, end, restored = '', createdMs = '0'] =
       recordPattern.exec(this.#text) ?? [];
-    const isCopy = createdMs !== '0' && Number(createdMs) !== this.#createdMs;
+    const isCopy = createdMs !== '0' && Number(createdMs) !== this.#createdMsOf(this.#path);
     this.isSurveyed = true;
     this.sentinels = Number(sentinels);
     this.replicas = Number(replicas);
@@ -68,6 +81,8 @@ export class OwnFiles {
     this.#end = this.lastEnd ?? 'crash';
     this.#rdb = isCopy ? '' : this.#verified(dataFiles.rdbPath, rdb);
     this.#aof = isCopy ? '' : this.#verified(this.#manifestPath, aof);
+    this.#rdbAtStart = this.#stampOf(dataFiles.rdbPath);
+    this.restoredPosition = this.#rdb === '' ? '' : restored;
     const originOf = (path: string, isOwn: boolean): FileOrigin => {
       if (isOwn) return 'own';
       return platform.disk.statNow(path) instanceof Failure ? 'none' : 'other';
@@ -92,8 +107,14 @@ export class OwnFiles {
     return this.#text !== '' && this.#verified(this.#server.dataFiles.rdbPath, this.#rdb) !== '';
   }
 
-  /** Called when the server has replaced its RDB file, or has changed the file's time. */
+  /** Called when the server has replaced its RDB file. */
   rdbWritten(): void {
+    this.restoredPosition = '';
+    this.stampRdb();
+  }
+
+  /** Records the RDB file, as it is now, as the server's own. */
+  stampRdb(): void {
     this.#rdb = this.#stampOf(this.#server.dataFiles.rdbPath);
     this.#record();
   }
@@ -109,8 +130,26 @@ export class OwnFiles {
     }
     this.replicas = replication.replicas.countAt(0);
     this.#end = 'crash';
+    if (!this.#wasInSync) this.#adoptRdb();
     this.#wasInSync = true;
     this.#record();
+  }
+
+  /** See (5). */
+  #adoptRdb(): void {
+    const { dataFiles, replication } = this.#server;
+    const { id, isReplica, restart, startupData } = replication;
+    if (!restart.hasLoadedRdb || this.#stampOf(dataFiles.rdbPath) !== this.#rdbAtStart) return;
+    const isRestored = this.found.rdb === 'other' || this.restoredPosition !== '';
+    if (isRestored && !isReplica && startupData.report !== undefined) {
+      const offset = restart.origin.isKnown ? restart.origin.offset : 0;
+      const lastWrite = { offset, isExact: false };
+      this.restoredPosition = formatDataPosition({ id, offset, lastWrite });
+    }
+    if (this.#rdb !== '') return;
+    this.stampRdb();
+    // The same backup may be restored again.
+    dataFiles.backdateRdb();
   }
 
   /** Called just before the process exits. */
@@ -128,14 +167,16 @@ export class OwnFiles {
     if (this.#text === '' && !(isReplicated && hasFacts && !replication.isRaftMember)) return;
     const text =
       `rdb ${this.#rdb}\naof ${this.#aof}\nsentinel ${this.sentinels}\n` +
-      `replicas ${this.replicas}\nend ${this.#end}\n`;
+      `replicas ${this.replicas}\nend ${this.#end}\n` +
+      (this.restoredPosition === '' ? '' : `restored ${this.restoredPosition}\n`);
     if (text === this.#text) return;
     this.#text = text;
     // A new file has a new creation time, even if a copy of the old one is then written over it.
     if (this.#end !== 'crash') platform.disk.unlinkNow(this.#path);
     const file = platform.disk.openNow(this.#path, 'write');
     if (file instanceof Failure) return;
-    const bytes = latin1Bytes(`${text}created ${this.#hasCreationTimes ? this.#createdMs : 0}\n`);
+    const createdMs = this.#hasCreationTimes ? this.#createdMsOf(this.#path) : 0;
+    const bytes = latin1Bytes(`${text}created ${createdMs}\n`);
     file.writeNow(bytes, 0, bytes.length);
     file.sync(() => file.close(() => {}));
     platform.disk.syncDirectory(platform.host.currentDirectory(), () => {});
@@ -144,11 +185,22 @@ export class OwnFiles {
   /** Returns an empty string if the file does not exist. A manifest has a fingerprint too. */
   #stampOf(path: string): string {
     const found = surveyRdb(this.#server.platform.disk, path);
-    return found === undefined ? '' : `${found.fingerprint} ${found.modifiedMs}`;
+    if (found === undefined) return '';
+    const stamp = `${found.fingerprint} ${found.modifiedMs}`;
+    return path === this.#manifestPath ? `${stamp} ${this.#incrementCreatedMs}` : stamp;
   }
 
-  get #createdMs(): number {
-    const stat = this.#server.platform.disk.statNow(this.#path);
+  get #incrementCreatedMs(): number {
+    const { directory } = this.#server.aof.log;
+    const text = readPart(directory.disk, this.#manifestPath, [0, manifestBytesMax]);
+    const manifest = parseManifest(text);
+    const last = 'error' in manifest ? undefined : lastIncrement(manifest);
+    if (last === undefined || !this.#hasCreationTimes) return 0;
+    return this.#createdMsOf(directory.pathOf(last.name));
+  }
+
+  #createdMsOf(path: string): number {
+    const stat = this.#server.platform.disk.statNow(path);
     return stat instanceof Failure ? 0 : (stat.createdMs ?? 0);
   }
 

@@ -193,9 +193,9 @@ export class DataFiles {
   }
 
   /**
-   * Called for any other shutdown that saves no snapshot. If the AOF or a replica could overrule
-   * the RDB file, its modification time is changed. A backup of this very file then differs from
-   * it, so that even `cp -p` and `rsync -a` leave evidence of a restore.
+   * Called for any other shutdown that saves no snapshot, and at the end of a restore. If the AOF
+   * or a replica could overrule the RDB file, its modification time is changed. A backup of this
+   * very file then differs from it, so that even `cp -p` and `rsync -a` leave evidence.
    */
   backdateRdb(): void {
     const { ownFiles } = this.#server.replication.restart;
@@ -206,7 +206,7 @@ export class DataFiles {
     // During loading, the record of the previous run still applies, and must stay valid.
     if (rdb === undefined || (record?.isSwitchedOn === true && !yieldsToAof)) return;
     this.#backdate(this.rdbPath, rdb);
-    if (hasRecordedRdb) ownFiles.rdbWritten();
+    if (hasRecordedRdb) ownFiles.stampRdb();
     if (yieldsToAof) this.#recordBackdating(record, this.rdb);
   }
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
+import { Failure } from '../../platform/failure.ts';
 import { playSeed } from '../harness/topology.ts';
 import { serverPort } from '../simulation.ts';
 import { type DataMember, Group } from './group.ts';
@@ -254,6 +255,72 @@ for (const isRestored of [true, false]) {
     old.boot();
     group.advance(15_000);
     assert.deepEqual(keysOf(group), isRestored ? [1, 1, 1] : [2, 2, 2]);
+  });
+}
+
+/** Restores the primary's last snapshot after a crash. Returns the time of the copy. */
+function restoreSnapshot(group: Group, member: DataMember): number {
+  const path = dumpPath(member);
+  member.machine.stop();
+  put(member, path, member.machine.disk.contentOf(path)?.slice());
+  restart(group, member);
+  const modifiedMs = member.server?.dataFiles.rdb?.modifiedMs ?? 0;
+  group.advance(8000);
+  return modifiedMs;
+}
+
+for (const [then, keys] of [
+  ['a crash', 2],
+  ['a second crash', 2],
+  ['the same restore', 1],
+] as const) {
+  test(`${keys} keys remain after a restore, a write and ${then}`, () => {
+    const group = groupOf(9, 'older');
+    const old = group.primary;
+    const modifiedMs = restoreSnapshot(group, old);
+    if (then === 'a second crash') restart(group, old);
+    group.advance(8000);
+    assert.ok(old.isPrimary);
+    assert.deepEqual(keysOf(group), [1, 1, 1]);
+    send(group, old, 'SET', 'new', '1');
+    old.machine.stop();
+    if (then === 'the same restore') old.machine.disk.setModified(dumpPath(old), modifiedMs);
+    old.boot();
+    group.advance(15_000);
+    assert.deepEqual(keysOf(group), [keys, keys, keys]);
+  });
+}
+
+test('a replica that has missed a restore does not undo it after a crash', () => {
+  const group = groupOf(9, 'older');
+  const [old, , late] = group.servers;
+  late.machine.pause();
+  restoreSnapshot(group, old);
+  restart(group, old);
+  late.machine.resume();
+  group.advance(15_000);
+  assert.deepEqual(keysOf(group), [1, 1, 1]);
+});
+
+for (const isReplaced of [true, false]) {
+  test(`a shorter AOF with the same manifest is a restore if it is a new file (${isReplaced})`, () => {
+    const group = groupOf(9, 'empty', 'appendonly yes', 'appendfsync always');
+    const old = group.primary;
+    const { disk } = old.machine;
+    send(group, old, 'BGREWRITEAOF');
+    group.advance(3000);
+    const path = dumpPath(old).replace('dump.rdb', 'appendonlydir/appendonly.aof.2.incr.aof');
+    const copy = disk.contentOf(path)?.slice();
+    assert.ok(copy !== undefined);
+    send(group, old, 'SET', 'last', '1');
+    old.machine.stop();
+    if (isReplaced) disk.unlink(path);
+    const file = old.machine.boot().disk.openNow(path, 'write');
+    assert.ok(!(file instanceof Failure));
+    file.writeNow(copy, 0, copy.length);
+    restart(group, old);
+    group.advance(15_000);
+    assert.deepEqual(keysOf(group), isReplaced ? [2, 2, 2] : [3, 3, 3]);
   });
 }
 
