@@ -90,6 +90,8 @@ interface HostDataFiles {
   rdbMove(from: string, to: string): Move;
   /** Has the file that start-up loaded kept as a copy when it is replaced. */
   keepLoaded(): void;
+  /** Makes the RDB file differ from its backups by its modification time. */
+  backdateRdb(): void;
 }
 
 interface HostSaving {
