@@ -2,7 +2,6 @@
  * Collects the evidence that needs the whole survey: whether writes are accepted, whether replicas
  * keep up, and what the nodes may do to each other. It is added to the nodes.
  */
-import { latin1Bytes } from '../base/bytes.ts';
 import { keySlot } from '../base/crc16.ts';
 import { Info } from '../replies/info.ts';
 import { bytesOf, errorOf } from '../replies/reply.ts';
@@ -122,7 +121,7 @@ async function tryWrite(
 function keyIn([first, last]: readonly number[] = [0, 16_383]): string {
   for (let n = 0; ; n++) {
     const key = `starling-doctor:${n}`;
-    const bytes = latin1Bytes(key);
+    const bytes = Uint8Array.from(key, (character) => character.charCodeAt(0));
     const slot = keySlot(bytes, 0, bytes.length);
     if ((slot >= first && slot <= last) || n === keyTriesMax) return key;
   }
