@@ -16,6 +16,13 @@ test('all Raft members and a replica stay near maxmemory while values grow', () 
   const replica = new Outsider(group, 'replica', [...limit, ...primary]);
   group.advance(2000);
   const members = [...group.members, replica];
+  // A server with memory to spare tolerates 16 MiB of holes. Setting a directive applies the limit.
+  for (const { server } of members) {
+    assert.ok(server !== undefined);
+    server.platform.host.memoryLimitBytes = () => 32 * mebibyte;
+    const caller = { isLocal: true, isLoading: false };
+    server.config.set([['active-defrag-threshold-lower', '11']], caller);
+  }
   for (let round = 0; round < 120; round++) {
     const bytes = round < 50 ? 2000 : 6000;
     assert.equal(group.ask(group.leader, 'EVAL', script, 0, round, bytes, 240_000 / bytes), null);
