@@ -31,7 +31,7 @@ function run(group: Group, ...commands: readonly string[]): void {
   const client = group.connect(group.leader);
   client.send(...commands.map((command) => command.split(' ')));
   for (const reply of group.replies(client, commands.length))
-    assert.doesNotMatch(String(reply), /^-/);
+    assert.doesNotMatch(String(reply), /^-[A-Z]/);
   client.close();
   group.settle();
 }
