@@ -59,7 +59,7 @@ export class KeyListing<Output> {
     this.#cursor = options.scan?.cursor ?? 0;
   }
 
-  /** True if so many keys have been added that the listing must be finished now. */
+  /** True if the settled names exceed their limit, so the listing must be finished now. */
   get isFull(): boolean {
     return this.#settledBytes > settledBytesMax;
   }
