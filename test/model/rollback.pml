@@ -10,6 +10,8 @@
  *   isLossless    a replica that claims a rollback has every write that the primary loaded
  *   isNeeded      it also has a write that the primary lacks
  *   isRestored    a primary that was restored is not displaced
+ *   isLasting     after a later crash, only a replica that has followed the restore can claim a
+ *                 rollback
  *   isTimely      a displaced primary has acknowledged no write since the replicas reconnected
  *   isProtected   a replica that was in sync when its primary stopped syncs only if that loses
  *                 nothing, or after a restore, or if it or the quorum returns late. With
@@ -46,6 +48,7 @@
 #define QUORUM 10
 #define SECOND_RESTART 11
 #define REFUSE_IN_DOUBT 12
+#define END_OF_RESTORE 13
 #define RULE(rule) (without != rule)
 
 /* The bounds come from the environment, so that one compiled verifier runs all searches. */
@@ -64,10 +67,12 @@ byte primary, nextId, source = SUPERSEDED;
 bool hasClaim[SERVERS], isLive[SERVERS], wasInSync[SERVERS];
 /* A replica that waits for a failover also asks for it if there is a quorum. */
 bit waits[SERVERS], asks[SERVERS];
+/* The primary's file counts as restored, and the replica has not synced since that restore. */
+bool hasRestoredFile, missedRestore[SERVERS];
 bool hasQuorum = true;
 bool isLate, hasNewWrites, hasLateWrites;
 hidden byte i, shared, reach, isRolledBack, isLossless, isNeeded, isRestored, isTimely, isProtected;
-hidden byte isSuspect, isAvailable;
+hidden byte isSuspect, isAvailable, isLasting;
 
 #define OFFSET(data) data.ends[data.id]
 #define MIN(a, b) (a < b -> a : b)
@@ -90,10 +95,10 @@ inline newStream(origin) {
 }
 
 inline promote(s) {
-  primary = s;
+  primary = s; hasRestoredFile = false;
   copy(loaded, blank);
   for (i : 0 .. SERVERS - 1) {
-    wasInSync[i] = false; waits[i] = false;
+    wasInSync[i] = false; waits[i] = false; missedRestore[i] = false;
     hasClaim[i] = hasClaim[i] && RULE(OUTLIVE_FAILOVER)
   }
   newStream((RULE(ONLY_STARTUP_DATA) -> SUPERSEDED : NOTHING))
@@ -104,11 +109,13 @@ inline restart(s, origin) {
   if
   :: s == primary ->
     for (i : 0 .. SERVERS - 1) {
+      missedRestore[i] = origin == OTHER || (origin == OWN && missedRestore[i]);
       wasInSync[i] = (wasInSync[i] && waits[i]) ||
         (i != s && isLive[i] && memory[i].set == P.set &&
           (refuses || OFFSET(disk[s]) == 0 || memory[i].ends[disk[s].id] > 0))
     }
     copy(P, disk[s]); copy(loaded, disk[s]);
+    hasRestoredFile = origin == OTHER;
     newStream(origin)
   :: else -> copy(memory[s], disk[s]); waits[s] = false; asks[s] = false; wasInSync[s] = false
   fi;
@@ -134,12 +141,24 @@ inline judge(R) {
   fi
 }
 
+/* The restored file now counts as saved at the start of the primary's run. */
+inline endRestore() {
+  if
+  :: hasRestoredFile && RULE(END_OF_RESTORE) ->
+    disk[primary].lastWrite = OFFSET(loaded); disk[primary].ends[P.id] = OFFSET(loaded);
+    disk[primary].id = P.id
+  :: else
+  fi;
+  hasRestoredFile = false
+}
+
 inline handshake(s) {
   judge(memory[s]);
   isRolledBack = isRolledBack && hasClaim[s];
   isLossless = !isRolledBack || ((hasNewWrites -> loaded.set : P.set) & ~memory[s].set) == 0;
   isNeeded = !isRolledBack || (memory[s].set & ~P.set) != 0;
-  assert(isLossless); assert(isNeeded);
+  isLasting = !isRolledBack || source != OWN || !missedRestore[s];
+  assert(isLossless); assert(isNeeded); assert(isLasting);
   isSuspect = isSuspect && hasClaim[s];
   isRolledBack = isRolledBack || (isSuspect && waits[s] && RULE(SECOND_RESTART));
   if
@@ -163,7 +182,8 @@ inline handshake(s) {
       :: else
       fi;
       copy(memory[s], P);
-      wasInSync[s] = false;
+      endRestore();
+      wasInSync[s] = false; missedRestore[s] = false;
       hasClaim[s] = true; isLive[s] = true; hasClaim[primary] = true; isLive[primary] = true
     fi
   fi
@@ -181,8 +201,10 @@ proctype Server(byte s) {
   :: d_step { s == primary && hasQuorum && outages > 0 -> outages--; hasQuorum = false }
   :: d_step { s == primary && !hasQuorum -> hasQuorum = true }
   :: d_step { s != primary -> handshake(s) }
-  :: d_step { saves > 0 -> saves--; copy(disk[s], memory[s]) }
-  :: d_step { restarts > 0 && OFFSET(disk[s]) > 0 -> restart(s, OWN) }
+  :: d_step { saves > 0 -> saves--;
+      hasRestoredFile = hasRestoredFile && s != primary; copy(disk[s], memory[s]) }
+  :: d_step { restarts > 0 && OFFSET(disk[s]) > 0 && !(s == primary && hasRestoredFile) ->
+      restart(s, OWN) }
   :: d_step { restarts > 0 && OFFSET(disk[s]) > 0 && s == primary -> restart(s, OTHER) }
   :: d_step { restarts > 0 -> copy(disk[s], blank); restart(s, NOTHING) }
   :: d_step { s != primary && failovers > 0 -> failovers--; promote(s) }

@@ -28,7 +28,7 @@ const searches = [
   {
     name: 'two restarts and a lost quorum',
     bounds: { writes: 2, saves: 1, restarts: 2, outages: 1 },
-    needs: ['QUORUM'],
+    needs: ['QUORUM', 'END_OF_RESTORE'],
   },
   {
     name: 'replicas that refuse',
