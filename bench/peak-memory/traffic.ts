@@ -2,17 +2,13 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Prng } from '../../src/base/prng.ts';
-import { type Command, encode } from '../harness/commands.ts';
+import { encode } from '../harness/commands.ts';
 import { Connection } from '../harness/connection.ts';
-import { drawSize, type Phase, type Workload } from './workloads.ts';
+import { Requests } from './requests.ts';
+import type { Workload } from './workloads.ts';
 
-/** What all clients together send before they wait for replies, unless single values are longer. */
-const pipelinedBytes = 256 * 1024;
-/** About what the server needs for a key, besides its value. */
-const keyBytes = 50;
-const collectionBytesMax = 20 * 1024 * 1024;
-const textBytes = 11 * 1024 * 1024;
+/** Many clients with small values would take minutes, so one client does most of such a phase. */
+const batchesMax = 30_000;
 const pollMs = 100;
 const jobPauseMs = 1000;
 const jobMsMax = 600_000;
@@ -25,14 +21,22 @@ export async function runWorkload(workload: Workload, port: number, maxmemory: n
   if (workload.phases.some(({ kind }) => kind === 'text')) {
     await control.run('FT.CREATE i PREFIX 1 text: SCHEMA t TEXT SORTABLE n NUMERIC'.split(' '));
   }
-  const commands = new Commands(workload.seed);
+  const requests = new Requests(workload.seed);
   for (const phase of workload.phases) {
     const clients: Connection[] = [];
     while (clients.length < phase.clients) clients.push(await Connection.open(port));
-    const endBytes = commands.writtenBytes + phase.volume * maxmemory;
-    const lasts = (): boolean => commands.writtenBytes < endBytes;
-    const write = async (client: Connection): Promise<void> => {
-      while (lasts()) await client.send([commands.batch(phase)]);
+    const endBytes = requests.writtenBytes + phase.volume * maxmemory;
+    const lasts = (): boolean => requests.writtenBytes < endBytes;
+    let batches = 0;
+    const write = async (client: Connection, i: number): Promise<void> => {
+      while (lasts() && batches++ < batchesMax) await client.send([requests.batch(phase)]);
+      while (lasts() && i === 0) await client.send([requests.batch({ ...phase, clients: 1 })]);
+    };
+    const writeAll = async (): Promise<void> => {
+      await Promise.all(clients.map(write));
+      // All clients are also active once the cache is full.
+      if (batches < batchesMax) return;
+      await Promise.all(clients.map((client) => client.send([requests.batch(phase)])));
     };
     const repeatJob = async (): Promise<void> => {
       for (let goesOn = phase.job !== undefined; goesOn; ) {
@@ -41,75 +45,13 @@ export async function runWorkload(workload: Workload, port: number, maxmemory: n
         await jobs[phase.job!](control, port);
       }
     };
-    await Promise.all([...clients.map(write), repeatJob()]);
+    await Promise.all([writeAll(), repeatJob()]);
     for (const client of clients) client.close();
   }
   const info = await control.ask(['INFO']);
   control.close();
   return info;
 }
-
-class Commands {
-  writtenBytes = 0;
-  readonly #random: Prng;
-  /** Words of very unequal frequency, from which all values are cut. */
-  readonly #text: string;
-  #keys = 0;
-
-  constructor(seed: number) {
-    this.#random = new Prng(seed);
-    const word = (): string => `w${drawSize(this.#random, [1, 200_000]).toString(36)} `;
-    this.#text = ''.padEnd(textBytes, Array.from({ length: 300_000 }, word).join(''));
-  }
-
-  batch(phase: Phase): Buffer {
-    const random = this.#random;
-    let text = '';
-    while (text.length < pipelinedBytes / phase.clients) {
-      const [write, read] = this.#next(phase);
-      text += encode(write);
-      if (random.chance(phase.reads ?? 0)) text += encode(read);
-      if (random.chance(phase.deletions ?? 0)) {
-        text += encode([random.pick(['DEL', 'UNLINK']), this.#olderKey(phase)]);
-      }
-    }
-    return Buffer.from(text, 'latin1');
-  }
-
-  #olderKey({ kind }: Phase): string {
-    return `${kind}:${this.#random.below(this.#keys + 1)}`;
-  }
-
-  #next(phase: Phase): [write: Command, read: Command] {
-    const { bytes, kind } = phase;
-    const random = this.#random;
-    const size = drawSize(random, bytes);
-    const start = random.below(textBytes - size);
-    const value = this.#text.slice(start, start + size);
-    const isCollection = !['string', 'json', 'text'].includes(kind);
-    if (!isCollection || random.chance(Math.max(0.01, size / collectionBytesMax))) this.#keys++;
-    const key = random.chance(0.1) ? this.#olderKey(phase) : `${kind}:${this.#keys}`;
-    this.writtenBytes += size + keyBytes;
-    const fill = (template: string): Command =>
-      template.split(' ').map((word) => {
-        if (word === 'V') return kind === 'json' ? `{"a":"${value}"}` : value;
-        return word === 'K' ? key : word === 'N' ? `${start}` : word;
-      });
-    return [fill(templates[kind][0]), fill(templates[kind][1])];
-  }
-}
-
-/** A write and a read. K is the key, V the value, and N a number. */
-const templates: Record<Phase['kind'], readonly string[]> = {
-  string: ['SET K V', 'GET K'],
-  hash: ['HSET K N V', 'HGET K N'],
-  list: ['RPUSH K V', 'LINDEX K 0'],
-  set: ['SADD K V', 'SRANDMEMBER K'],
-  zset: ['ZADD K N V', 'ZRANGE K 0 0'],
-  stream: ['XADD K * f V', 'XRANGE K - + COUNT 1'],
-  json: ['JSON.SET K $ V', 'JSON.GET K'],
-  text: ['HSET K t V n N', 'HGET K t'],
-};
 
 const jobs = {
   async save(control: Connection): Promise<void> {

@@ -28,6 +28,8 @@ export interface Workload {
 
 const KB = 1024;
 const MB = KB * KB;
+/** About what the server needs for a key, besides its value. */
+export const keyBytes = 50;
 const valueBytesMax = 10 * MB;
 /** Bounds the number of clients that use large values at once. */
 const inFlightBytesMax = 160 * MB;
