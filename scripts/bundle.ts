@@ -4,16 +4,16 @@
  *   index.js, index.cjs          the API for `import` and for `require`, with types
  *   main-HASH.cjs                the main script: the code of the API, the server and most tools
  *   main-HASH.cjs.map            maps stack traces to lines of `src/`, which is not shipped
- *   main-HASH.cjs.*.cache        the V8 code cache of the main script (`bundle-cache.ts`)
+ *   main-HASH.cjs.*.cache        the V8 code cache of the main script (`bundle/cache.ts`)
  *   main.cjs                     loads the main script in Node and in bundlers that emit CommonJS
  *   main.js, module.js           the main script and the API for bundlers that emit ES modules
  *   lab.js, lab.cjs              `starling/lab`: the simulator, which depends on main.cjs
- *   embedded*                    `starling/embedded` (`bundle-embedded.ts`)
- *   ioredis*, iovalkey*, redis*  the drop-in clients (`bundle-drop-in.ts`)
- *   vitest.js, jest.cjs          the presets for test runners (`bundle-presets.ts`)
+ *   embedded*                    `starling/embedded` (`bundle/embedded.ts`)
+ *   ioredis*, iovalkey*, redis*  the drop-in clients (`bundle/drop-in.ts`)
+ *   vitest.js, jest.cjs          the presets for test runners (`bundle/presets.ts`)
  *   thread.cjs                   the entry point of a server that runs in its own thread
- *   console-files.cjs            the web console (`bundle-console.ts`)
- *   THIRD-PARTY-NOTICES.txt      the licenses of the bundled libraries (`bundle-notices.ts`)
+ *   console-files.cjs            the web console (`bundle/console.ts`)
+ *   THIRD-PARTY-NOTICES.txt      the licenses of the bundled libraries (`bundle/notices.ts`)
  *   bin/                         the programs listed under `bin` in package.json
  *
  * (1) The code of the worker threads is embedded in the bundle, so the package can itself be
@@ -35,17 +35,17 @@ import {
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, type BuildResult, build, type OutputFile, type Plugin } from 'esbuild';
-import { makeCache } from './bundle-cache.ts';
-import { consoleChangedMs, consoleScriptOf } from './bundle-console.ts';
-import { declarationsOf } from './bundle-declarations.ts';
-import { deferredImports, withoutTypeImplementations } from './bundle-deferred.ts';
-import { dropInFiles } from './bundle-drop-in.ts';
-import { embeddedFiles, makeEmbeddedCache } from './bundle-embedded.ts';
-import { LabBundle } from './bundle-lab.ts';
-import { noticesFile, thirdPartyNotices } from './bundle-notices.ts';
-import { presetFiles } from './bundle-presets.ts';
-import { plainPrivateNames } from './bundle-private-names.ts';
-import { threadPrograms } from './bundle-threads.ts';
+import { makeCache } from './bundle/cache.ts';
+import { consoleChangedMs, consoleScriptOf } from './bundle/console.ts';
+import { declarationsOf } from './bundle/declarations.ts';
+import { deferredImports, withoutTypeImplementations } from './bundle/deferred.ts';
+import { dropInFiles } from './bundle/drop-in.ts';
+import { embeddedFiles, makeEmbeddedCache } from './bundle/embedded.ts';
+import { LabBundle } from './bundle/lab.ts';
+import { noticesFile, thirdPartyNotices } from './bundle/notices.ts';
+import { presetFiles } from './bundle/presets.ts';
+import { plainPrivateNames } from './bundle/private-names.ts';
+import { threadPrograms } from './bundle/threads.ts';
 import { sourceCommit } from './source-commit.ts';
 import { mapOfLines } from './source-map.ts';
 

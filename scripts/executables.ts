@@ -29,9 +29,9 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'esbuild';
 import { cachePathOf } from '../src/programs/code-cache.ts';
+import { thirdPartyNotices } from './bundle/notices.ts';
 import { bundleIfOld } from './bundle.ts';
-import { thirdPartyNotices } from './bundle-notices.ts';
-import { NodeBinaries, type NodePackage } from './node-binaries.ts';
+import { NodeBinaries, type NodePackage } from './release/node-binaries.ts';
 
 /** postject has no type declarations. */
 const { inject } = createRequire(import.meta.url)('postject') as {
@@ -183,7 +183,7 @@ class Maker {
 
   #cache(system: System, builder: string): Readonly<Record<string, string>> {
     if (system !== here) return {};
-    const maker = fileURLToPath(new URL('bundle-cache.js', import.meta.url));
+    const maker = fileURLToPath(new URL('bundle/cache.js', import.meta.url));
     execFileSync(builder, [maker, this.#main], { stdio: 'inherit' });
     const prefix = basename(cachePathOf(this.#main)).replace(/\.v.*/, '');
     const cache = readdirSync(this.#directory).find(

@@ -10,7 +10,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { copyOfProject, plant } from './plant.ts';
-import { plantedBugs } from './planted-bugs.ts';
+import { plantedBugs } from './planted/bugs.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 /**

@@ -8,7 +8,7 @@
  * code is 1 if any bug was missed. The script exits immediately if the code that a bug replaces no
  * longer exists.
  *
- * `planted-hints.json` records the seed or the test that found each bug, and the next run tries
+ * `planted/hints.json` records the seed or the test that found each bug, and the next run tries
  * that first. A hint only saves time: if it no longer finds the bug, the whole search follows.
  */
 import { spawn } from 'node:child_process';
@@ -17,10 +17,10 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type PlantedBug, plantedBugs } from './planted-bugs.ts';
+import { type PlantedBug, plantedBugs } from './planted/bugs.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const hintsPath = join(root, 'scripts', 'planted-hints.json');
+const hintsPath = join(root, 'scripts', 'planted', 'hints.json');
 const seedsUsual = 1000;
 /** Only ends a search that hangs. */
 const timeoutMs = 1_800_000;

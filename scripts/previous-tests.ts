@@ -22,7 +22,7 @@ import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundleIfOld } from './bundle.ts';
 import { installLibraries } from './libraries.ts';
-import { expectedFailures, included, omitted } from './previous-tests-list.ts';
+import { expectedFailures, included, omitted } from './release/previous-tests-list.ts';
 import { isListed } from './test-groups.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { starlingVersion } from '../src/engine/version.ts';
-import { noticeOf, thirdPartyNotices } from './bundle-notices.ts';
-import { checkNodePins } from './node-updates.ts';
+import { noticeOf, thirdPartyNotices } from './bundle/notices.ts';
+import { checkNodePins } from './release/node-updates.ts';
+import { checkPackageName, renameImports } from './release/package.ts';
 import { checkReleasable, checksumsOf } from './release.ts';
-import { checkPackageName, renameImports } from './release-package.ts';
 import { sourceCommit } from './source-commit.ts';
 
 function directoryWith(t: TestContext, files: Readonly<Record<string, string>>): string {

@@ -15,8 +15,8 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { starlingVersion } from '../src/engine/version.ts';
 import { systems } from './executables.ts';
-import { checkNodePins } from './node-updates.ts';
-import { checkPackageName, npm, packAs } from './release-package.ts';
+import { checkNodePins } from './release/node-updates.ts';
+import { checkPackageName, npm, packAs } from './release/package.ts';
 
 const usage = 'usage: npm run release -- --name NAME [--platform PLATFORM]... [--allow-old-node]';
 const checksumsFile = 'SHA256SUMS';

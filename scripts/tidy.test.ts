@@ -180,8 +180,8 @@ describe('shape', () => {
 
   test('a hot function needs a benchmark', () => {
     const code = '/** @hot */\nexport function f(): void {}\n';
-    assertOne(problemsOf('src/base/x.ts', code), /x\.ts:2: @hot needs bench\/x\.ts/);
-    const bench: [string, string] = ['bench/x.ts', note];
+    assertOne(problemsOf('src/base/x.ts', code), /x\.ts:2: @hot needs bench\/micro\/x\.ts/);
+    const bench: [string, string] = ['bench/micro/x.ts', note];
     assert.deepEqual(problemsOf('src/base/x.ts', code, bench), []);
     const named = '/**\n * A. @hot 5 ns\n * (bench/y.ts).\n */\n';
     assertOne(problemsOf('src/base/x.ts', named, bench), /@hot needs bench\/y\.ts/);

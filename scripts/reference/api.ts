@@ -3,9 +3,9 @@
  * files are split into declarations by indentation, which is safe because the compiler always
  * prints declarations in the same layout.
  */
-import { declarationsOf } from '../bundle-declarations.ts';
-import { dropInTypes } from '../bundle-drop-in.ts';
-import { presetFiles } from '../bundle-presets.ts';
+import { declarationsOf } from '../bundle/declarations.ts';
+import { dropInTypes } from '../bundle/drop-in.ts';
+import { presetFiles } from '../bundle/presets.ts';
 import { code, fence, page } from './markdown.ts';
 
 interface Declaration {

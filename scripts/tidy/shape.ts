@@ -46,13 +46,13 @@ function longestLiteral(text: string): number {
 const hotMark = /(?<!`)@hot\b((?:(?!\*\/)[\s\S]){0,300})/g;
 
 /**
- * Checks that each `@hot` function has a benchmark. If the function's comment names none, `bench/`
- * must have a file with the same name as the source file.
+ * Checks that each `@hot` function has a benchmark. If the function's comment names none,
+ * `bench/micro/` must have a file with the same name as the source file.
  */
 function hotLeaves(source: Source, exists: (path: string) => boolean): string[] {
   return [...source.comments.matchAll(hotMark)].flatMap((match) => {
     const named = /bench\/[\w./-]+\.ts/.exec(match[1] ?? '')?.[0];
-    const bench = named ?? `bench/${source.path.split('/').at(-1) ?? ''}`;
+    const bench = named ?? `bench/micro/${source.path.split('/').at(-1) ?? ''}`;
     if (exists(bench)) return [];
     return [`${source.path}:${lineAt(source.text, match.index)}: @hot needs ${bench}`];
   });

@@ -27,7 +27,7 @@ function wordsWithin(bytes: Uint8Array, start: number, end: number): Int32Array 
   return new Int32Array(bytes.buffer, first, (bytes.byteOffset + end - first) >>> 2);
 }
 
-/** Returns the number of set bits. @hot (bench/bits.ts) */
+/** Returns the number of set bits. @hot (bench/micro/bits.ts) */
 export function countOnes(bytes: Uint8Array, start: number, end: number): number {
   if (end - start < wordBytesMin) return countOnesByByte(bytes, start, end);
   const kernels = kernelsFor(end - start);
@@ -52,7 +52,7 @@ function countOnesByByte(bytes: Uint8Array, start: number, end: number): number 
 
 /**
  * Counts the set bits of four words at a time, adding their per-byte counts before the final sum.
- * This takes 0.28 ns per byte, compared with 2.2 ns for a lookup table (bench/bits.ts).
+ * This takes 0.28 ns per byte, compared with 2.2 ns for a lookup table (bench/micro/bits.ts).
  */
 function countOnesOfWords(words: Int32Array): number {
   const quadsEnd = words.length & ~3;
@@ -83,7 +83,7 @@ function countOnesOfWords(words: Int32Array): number {
 
 /**
  * Returns the offset, within the range, of the first bit that equals `bit`, or -1 if there is none.
- * @hot (bench/bits.ts)
+ * @hot (bench/micro/bits.ts)
  */
 export function findBit(bytes: Uint8Array, start: number, end: number, bit: 0 | 1): number {
   const skipped = bit === 1 ? 0 : 0xff;

@@ -62,7 +62,7 @@ function targetView(bytes: Uint8Array): DataView {
 
 /**
  * Copies the range. Source and target may overlap if the target starts before the source.
- * @hot bench/bytes.ts
+ * @hot bench/micro/bytes.ts
  */
 export function copyBytes(
   source: Uint8Array,
@@ -131,7 +131,7 @@ export const blockBytes = 32;
 /**
  * The longest range to copy with `copyBlocks`. Longer ranges are copied natively, for example with
  * `Uint8Array.set`. A native copy has a fixed cost of 100 ns, and its cost per byte rises if the
- * source or the target is shared memory (bench/bytes.ts).
+ * source or the target is shared memory (bench/micro/bytes.ts).
  */
 export const blockCopyBytesMax = 1536;
 
@@ -142,7 +142,7 @@ export const blockCopyBytesMax = 1536;
  * It copies 8 bytes at a time as doubles, because reading them as BigInts would allocate. The bit
  * pattern of a NaN can change when it is copied as a double, so a block that contains a NaN is
  * copied by words. Source and target may overlap if the target starts before the source.
- * @hot bench/bytes.ts
+ * @hot bench/micro/bytes.ts
  */
 export function copyBlocks(
   source: DataView,
@@ -207,7 +207,7 @@ export function cutBytes(source: Uint8Array, start: number, end: number): Uint8A
   return source.slice(start, end);
 }
 
-/** @hot bench/bytes.ts */
+/** @hot bench/micro/bytes.ts */
 export function bytesEqual(
   a: Uint8Array,
   aStart: number,
@@ -282,7 +282,7 @@ export const stringBytesMax: number = 2 ** 29 - 64;
 
 /**
  * Up to these lengths, a loop converts between bytes and strings faster than Node's native
- * functions (bench/bytes.ts).
+ * functions (bench/micro/bytes.ts).
  */
 const loopReadMax = 8;
 const loopWriteMax = 31;

@@ -68,7 +68,7 @@ export class Crc64 {
     this.hi = 0;
   }
 
-  /** @hot bench/crc64.ts */
+  /** @hot bench/micro/crc64.ts */
   update(bytes: Uint8Array, from: number, end: number): void {
     const kernels = kernelsFor(end - from);
     const start = kernels === undefined ? from : end - ((end - from) & 15);

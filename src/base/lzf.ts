@@ -94,7 +94,7 @@ function writeLiterals(
  *
  * Literals are copied only at the end of their run, which keeps the per-byte search loop short: a
  * 230-byte listpack takes 0.9 µs instead of 1.3.
- * @hot bench/lzf.ts
+ * @hot bench/micro/lzf.ts
  */
 export function lzfCompress(
   source: Uint8Array,
@@ -217,7 +217,7 @@ function suitsKernel(length: number): boolean {
   return length >= blockBytes && length <= kernelBytesMax;
 }
 
-/** @hot bench/lzf.ts */
+/** @hot bench/micro/lzf.ts */
 function decompressByKernel(
   { exports, input, inputView }: Kernels,
   start: number,

@@ -13,7 +13,7 @@ export const murmurHalves = new Int32Array(2);
 /**
  * Stores the hash of bytes[start, end) in `murmurHalves`. The 64-bit seed is passed as two 32-bit
  * halves.
- * @hot (bench/murmur-hash.ts)
+ * @hot (bench/micro/murmur-hash.ts)
  */
 export function murmurHash(
   bytes: Uint8Array,

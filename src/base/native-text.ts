@@ -16,12 +16,12 @@ declare const Buffer: {
 
 const { latin1Slice, latin1Write } = Buffer.prototype;
 
-/** @hot bench/bytes.ts */
+/** @hot bench/micro/bytes.ts */
 export function readNatively(bytes: Uint8Array, start: number, end: number): string {
   return latin1Slice.call(bytes, start, end);
 }
 
-/** @hot bench/bytes.ts */
+/** @hot bench/micro/bytes.ts */
 export function writeNatively(text: string, target: Uint8Array, at: number): void {
   latin1Write.call(target, text, at, text.length);
 }

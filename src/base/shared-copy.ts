@@ -5,8 +5,8 @@
  * otherwise byte by byte. Private memory is copied by the C library, which is fast at any
  * alignment. A misaligned range is therefore realigned in a private staging buffer. Copying 8000
  * bytes then takes 0.8 µs instead of 4.4 µs, and copying 1000 bytes takes 0.2 µs instead of 0.6 µs
- * (bench/shared-copy.ts). These functions also work on private memory, but there they are slower
- * than a direct copy.
+ * (bench/micro/shared-copy.ts). These functions also work on private memory, but there they are
+ * slower than a direct copy.
  *
  * If the platform provides a native copy function (see `useNativeCopy`), that function is used
  * instead when source and target are in different buffers.
@@ -86,7 +86,7 @@ export const copySlackBytes = wordBytes;
 /**
  * Copies source[start, end) to private memory at `at`. The bytes are copied to the nearest position
  * at or after `at` that has the same alignment as the source, and are then moved down to `at`.
- * Copying 1000 bytes this way takes 150 ns instead of 700 ns (bench/reply-writer.ts).
+ * Copying 1000 bytes this way takes 150 ns instead of 700 ns (bench/micro/reply-writer.ts).
  */
 export function copyFromShared(
   source: Uint8Array,

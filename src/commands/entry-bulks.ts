@@ -73,7 +73,7 @@ export const run = { end: 0, secondEnd: 0 };
 
 /**
  * Writes up to `most` entries starting at `at`, stopping at the first string of 4096 bytes or more.
- * Returns the number written. @hot bench/list-range.ts
+ * Returns the number written. @hot bench/micro/list-range.ts
  */
 export function writeMany(
   reply: ReplyWriter,

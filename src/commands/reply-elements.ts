@@ -142,7 +142,7 @@ function writePairs(
   return most - left;
 }
 
-/** Writes the keys of the first `count` records. @hot bench/reply-elements.ts */
+/** Writes the keys of the first `count` records. @hot bench/micro/reply-elements.ts */
 export function replyKeys(
   reply: ReplyWriter,
   arena: Arena,
@@ -171,7 +171,7 @@ export function replyKeys(
 
 /**
  * Writes up to `most` entries starting at `at`, stopping at the first long string or large integer.
- * Returns the number written. @hot bench/list-range.ts
+ * Returns the number written. @hot bench/micro/list-range.ts
  */
 export function writeRun(
   reply: ReplyWriter,

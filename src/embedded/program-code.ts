@@ -1,5 +1,5 @@
 /**
- * Locates the server's code. `scripts/bundle-embedded.ts` replaces this module with one that
+ * Locates the server's code. `scripts/bundle/embedded.ts` replaces this module with one that
  * contains the code, so that an application's bundler cannot leave it out.
  */
 import { Worker, type WorkerOptions } from 'node:worker_threads';

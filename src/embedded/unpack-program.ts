@@ -1,5 +1,5 @@
 /**
- * Unpacks and compiles the server's code in the package. `scripts/bundle-embedded.ts` turns this
+ * Unpacks and compiles the server's code in the package. `scripts/bundle/embedded.ts` turns this
  * module into a string, which is the first code of the server's thread or runs on the
  * application's.
  *

@@ -434,7 +434,7 @@ export class Arena implements View {
    * Copies source[start, end) into the block at byte `at`.
    *
    * Copying 64 bytes by words takes 18 ns, against 60 ns byte by byte and 80 ns through `subarray`
-   * (bench/bytes.ts).
+   * (bench/micro/bytes.ts).
    */
   copyIn(ref: number, at: number, source: Uint8Array, start: number, end: number): void {
     const length = end - start;

@@ -1,7 +1,7 @@
 /**
  * Locates the code for worker threads, using paths relative to this file.
  *
- * A bundle has no separate files for that code. `scripts/bundle-threads.ts` therefore replaces this
+ * A bundle has no separate files for that code. `scripts/bundle/threads.ts` therefore replaces this
  * module with versions that have the same exports and embed the code.
  */
 import { fileURLToPath } from 'node:url';

@@ -1,6 +1,7 @@
 /**
  * Lets `base/shared-copy.ts` use the C library's `memcpy`, through methods of `Buffer`. `memcpy`
- * copies shared memory 2 to 3 times as fast as V8 does, at any alignment (bench/shared-copy.ts).
+ * copies shared memory 2 to 3 times as fast as V8 does, at any alignment
+ * (bench/micro/shared-copy.ts).
  */
 import { Buffer } from 'node:buffer';
 import { useNativeCopy } from '../base/shared-copy.ts';

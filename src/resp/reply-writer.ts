@@ -66,7 +66,7 @@ export class ReplyWriter extends ReplyChunks {
   largeValueBytes = 0;
   /** The protocol version that the client chose with HELLO. */
   resp: 2 | 3 = 2;
-  /** Writes +OK. @hot (bench/reply-writer.ts) */
+  /** Writes +OK. @hot (bench/micro/reply-writer.ts) */
   ok(): void {
     if (this.limit - this.at < 5) this.room(5);
     const bytes = this.bytes;
@@ -89,7 +89,7 @@ export class ReplyWriter extends ReplyChunks {
     this.#line(errorType, text);
   }
 
-  /** A safe integer. @hot (bench/reply-writer.ts) */
+  /** A safe integer. @hot (bench/micro/reply-writer.ts) */
   integer(value: number): void {
     this.#header(integerType, value);
   }
@@ -101,7 +101,8 @@ export class ReplyWriter extends ReplyChunks {
 
   /**
    * Writes a bulk string.
-   * @hot 25 ns for 64 bytes, compared with 120 ns when copying byte by byte (bench/reply-writer.ts)
+   * @hot 25 ns for 64 bytes, compared with 120 ns when copying byte by byte
+   * (bench/micro/reply-writer.ts)
    */
   bulk(bytes: Uint8Array, start: number, end: number): void {
     const length = end - start;
@@ -142,7 +143,7 @@ export class ReplyWriter extends ReplyChunks {
     this.#text(text);
   }
 
-  /** A safe integer as a bulk string. @hot (bench/reply-writer.ts) */
+  /** A safe integer as a bulk string. @hot (bench/micro/reply-writer.ts) */
   bulkInteger(value: number): void {
     this.#header(bulkType, integerLength(value));
     if (this.limit - this.at < headerBytesMax) this.room(headerBytesMax);

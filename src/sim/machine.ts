@@ -8,15 +8,15 @@
 import { assert } from '../base/assert.ts';
 import type { Prng } from '../base/prng.ts';
 import type { Platform } from '../platform/platform.ts';
-import { SimBeacon } from './beacon.ts';
-import { simClock } from './clock.ts';
-import { SimDisk } from './disk.ts';
 import type { SimEvent } from './event-queue.ts';
 import { SimHost } from './host.ts';
-import { simLocks } from './locks.ts';
-import { SimLog } from './log.ts';
-import { simRandom } from './random.ts';
-import { simThreads } from './threads.ts';
+import { SimBeacon } from './platform/beacon.ts';
+import { simClock } from './platform/clock.ts';
+import { SimDisk } from './platform/disk.ts';
+import { simLocks } from './platform/locks.ts';
+import { SimLog } from './platform/log.ts';
+import { simRandom } from './platform/random.ts';
+import { simThreads } from './platform/threads.ts';
 import type { World } from './world.ts';
 
 /** One run of a program. */

@@ -15,7 +15,7 @@ import type { Conditions } from './conditions/conditions.ts';
 import { EffectHash } from './effect-hash.ts';
 import { EventQueue, type SimEvent } from './event-queue.ts';
 import { Machine } from './machine.ts';
-import { Wire } from './wire.ts';
+import { Wire } from './platform/wire.ts';
 
 /** The initial wall-clock time of all machines: 2024-01-01. */
 const beginMs = 1_704_067_200_000;

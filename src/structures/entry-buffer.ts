@@ -1,7 +1,7 @@
 /**
  * A reusable buffer that collects encoded listpack entries, so that they can be appended to a
  * listpack in one operation. Appending several entries this way needs only one resize and one copy
- * (bench/listpack.ts).
+ * (bench/micro/listpack.ts).
  */
 import { copyBytes } from '../base/bytes.ts';
 import {

@@ -61,7 +61,7 @@ export class FloatingListpacks {
 
   /**
    * Prepends an element. Over-allocation never makes the block larger than `bytesMax`.
-   * @hot bench/listpack.ts
+   * @hot bench/micro/listpack.ts
    */
   prepend(ref: number, bytes: Uint8Array, start: number, end: number, bytesMax: number): number {
     const arena = this.#arena;

@@ -363,7 +363,9 @@ export class Listpacks {
     return entryBytes(this.#arena.bytes(ref), this.#arena.base(ref) + at);
   }
 
-  /** Replaces `oldBytes` at `at` with `newBytes` uninitialised bytes. @hot bench/listpack.ts */
+  /**
+   * Replaces `oldBytes` at `at` with `newBytes` uninitialised bytes. @hot bench/micro/listpack.ts
+   */
   #makeRoom(ref: number, at: number, oldBytes: number, newBytes: number): number {
     const arena = this.#arena;
     this.at = at;

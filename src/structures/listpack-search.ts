@@ -55,7 +55,9 @@ export class ListpackSearch {
     this.#hi = hiOfBigint(large);
   }
 
-  /** Searches up to `most` entries from `at` on. Returns true if found. @hot bench/listpack.ts */
+  /**
+   * Searches up to `most` entries from `at` on. Returns true if found. @hot bench/micro/listpack.ts
+   */
   forward(view: View, ref: number, at: number, most: number): boolean {
     const own = view.bytes(ref);
     const base = view.base(ref);

@@ -154,7 +154,7 @@ export function read(view: View, ref: number, at: number, element: Element): voi
 /**
  * Sets `element` to the entry at `at`, and returns the next position or 0 at the end. This function
  * decodes the entry only once, so it is twice as fast as `read` plus `nextAt`.
- * @hot (bench/listpack.ts)
+ * @hot (bench/micro/listpack.ts)
  */
 export function readOne(view: View, ref: number, at: number, element: Element): number {
   const bytes = view.bytes(ref);
@@ -222,7 +222,7 @@ function isWanted(bytes: Uint8Array, at: number): boolean {
  * `skip` elements after each comparison. If `at` is 0, there is nothing to search. @hot
  *
  * Short strings, the most common case, have a fast path. Skipping one field-value pair of a hash
- * takes 6 ns instead of 10 (bench/listpack.ts).
+ * takes 6 ns instead of 10 (bench/micro/listpack.ts).
  */
 export function find(
   view: View,

@@ -96,7 +96,7 @@ export class OrderedTrees {
   /**
    * Appends the first `entries` scores and records. They must be in order, and must sort after all
    * entries in the tree. This method fills a whole leaf at a time, which is five times as fast as
-   * appending entries singly (bench/ordered-tree.ts).
+   * appending entries singly (bench/micro/ordered-tree.ts).
    */
   appendRun(root: number, scores: Float64Array, records: Int32Array, entries: number): void {
     for (let at = 0; at < entries; ) {

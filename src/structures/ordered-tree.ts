@@ -300,7 +300,7 @@ export class TreeCursor {
    * Copies up to `wanted` entries, starting with the current one, into `records` and `scores`, and
    * moves past them. It stops at the end of the leaf or of the arrays, and returns the number
    * copied. The records are prefetched so that their cache misses overlap: a reply of 100 members
-   * takes 19 µs instead of 46 µs (bench/reply-elements.ts).
+   * takes 19 µs instead of 46 µs (bench/micro/reply-elements.ts).
    */
   take(wanted: number, isForward: boolean, records: Int32Array, scores: Float64Array): number {
     const view = this.#view;

@@ -183,7 +183,7 @@ export class Quicklists {
 
   // Operations at the head and the tail.
 
-  /** Prepends an element. @hot bench/listpack.ts */
+  /** Prepends an element. @hot bench/micro/listpack.ts */
   pushHead(ref: number, bytes: Uint8Array, start: number, end: number): void {
     if (!this.#isLarge(end - start) && this.#ends.pushHead(ref, bytes, start, end)) return;
     const arena = this.#arena;
@@ -200,7 +200,7 @@ export class Quicklists {
     this.#addElements(ref, 1);
   }
 
-  /** Appends an element. @hot bench/listpack.ts */
+  /** Appends an element. @hot bench/micro/listpack.ts */
   pushTail(ref: number, bytes: Uint8Array, start: number, end: number): void {
     if (!this.#isLarge(end - start) && this.#ends.pushTail(ref, bytes, start, end)) return;
     const arena = this.#arena;

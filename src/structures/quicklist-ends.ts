@@ -45,7 +45,7 @@ export class QuicklistEnds {
     this.#arena = arena;
   }
 
-  /** Prepends a string of up to 4,095 bytes to the first node. @hot bench/listpack.ts */
+  /** Prepends a string of up to 4,095 bytes to the first node. @hot bench/micro/listpack.ts */
   pushHead(ref: number, bytes: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
     if (!isShortString(bytes, start, length)) return false;
@@ -79,7 +79,7 @@ export class QuicklistEnds {
     return true;
   }
 
-  /** Appends a string of up to 4,095 bytes to the last node. @hot bench/listpack.ts */
+  /** Appends a string of up to 4,095 bytes to the last node. @hot bench/micro/listpack.ts */
   pushTail(ref: number, bytes: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
     if (!isShortString(bytes, start, length)) return false;
@@ -114,7 +114,7 @@ export class QuicklistEnds {
     return true;
   }
 
-  /** Removes the first element, unless it is alone in its node. @hot bench/listpack.ts */
+  /** Removes the first element, unless it is alone in its node. @hot bench/micro/listpack.ts */
   popHead(ref: number): boolean {
     const arena = this.#arena;
     const root = arena.words(ref);
@@ -143,7 +143,7 @@ export class QuicklistEnds {
     return true;
   }
 
-  /** Removes the last element, unless it is alone in its node. @hot bench/listpack.ts */
+  /** Removes the last element, unless it is alone in its node. @hot bench/micro/listpack.ts */
   popTail(ref: number): boolean {
     const arena = this.#arena;
     const root = arena.words(ref);

@@ -1,6 +1,6 @@
 /**
  * The presets for Vitest and Jest. A preset starts a server, resets it before and after every test,
- * and prints the server's event log when a test fails. `scripts/bundle-presets.ts` writes the entry
+ * and prints the server's event log when a test fails. `scripts/bundle/presets.ts` writes the entry
  * files through which the test runners load the presets.
  *
  * (1) The server is reset after a test as well as before it, so that `afterAll` hooks never see a

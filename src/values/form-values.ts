@@ -50,7 +50,7 @@ export function valuesOfPairs(
 
 /**
  * Copies the values and the terminator, which is at `last`, to `scratch`. Returns their end there,
- * or 0. @hot bench/rdb.ts
+ * or 0. @hot bench/micro/rdb.ts
  */
 function copyValues(
   bytes: Uint8Array,

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { npm, packAs } from '../../scripts/release-package.ts';
+import { npm, packAs } from '../../scripts/release/package.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { NodeBinaries } from '../../scripts/node-binaries.ts';
+import { NodeBinaries } from '../../scripts/release/node-binaries.ts';
 import { scratchDirectory } from '../system/program.ts';
 
 test('an archive that does not match its pinned hash is not extracted', (t) => {

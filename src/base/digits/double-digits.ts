@@ -28,7 +28,7 @@ const bits = new DataView(new ArrayBuffer(8));
 /**
  * Like `shortDigits` (grisu.ts), but returns 0 if it declines. Grisu2 chooses the shortest decimal
  * that rounds to the value, and the nearest one if there are several.
- * @hot 4 times as fast as `shortDigits` (bench/number.ts)
+ * @hot 4 times as fast as `shortDigits` (bench/micro/number.ts)
  */
 export function quickDigits(value: number, digits: Uint8Array): number {
   // The interval of a power of two is asymmetric, but in this range its exact digits are shortest.

@@ -49,7 +49,7 @@ class LzfKernel {
   /**
    * Returns an array that starts with the compressed bytes and is valid until the next call, or
    * undefined if there are more than `most` of them. A long result is put in `scratch`.
-   * @hot bench/lzf.ts
+   * @hot bench/micro/lzf.ts
    */
   compress(
     source: Uint8Array,

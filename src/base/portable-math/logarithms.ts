@@ -5,7 +5,7 @@
  *
  * (1) The approximations and their order of operations are those of fdlibm, which Node.js 20 uses
  *     on x64. Logs that were written there replay to the same values, so do not rearrange them.
- *     The copyright notice of fdlibm is in `scripts/bundle-notices.ts`.
+ *     The copyright notice of fdlibm is in `scripts/bundle/notices.ts`.
  */
 
 const view = new DataView(new ArrayBuffer(8));

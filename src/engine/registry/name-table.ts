@@ -65,7 +65,9 @@ export class NameTable<T> {
     indexes.set(key, { slots: this.#slots, names: this.#names, starts: this.#starts });
   }
 
-  /** @hot 10 ns (bench/registry.ts). Creating a string and looking it up in a Map takes 97 ns. */
+  /**
+   * @hot 10 ns (bench/micro/registry.ts). Creating a string and looking it up in a Map takes 97 ns.
+   */
   find(bytes: Uint8Array, start: number, end: number): T | undefined {
     const slots = this.#slots;
     const length = end - start;

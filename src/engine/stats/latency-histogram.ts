@@ -33,7 +33,7 @@ export class LatencyHistogram {
     return this.#total;
   }
 
-  /** Records `calls` calls of `us` microseconds each. @hot bench/latency-histogram.ts */
+  /** Records `calls` calls of `us` microseconds each. @hot bench/micro/latency-histogram.ts */
   record(us: number, calls: number): void {
     const ns = us * nsPerUs;
     const value = ns > valueMax ? valueMax : ns < 1 ? 1 : ns | 0;

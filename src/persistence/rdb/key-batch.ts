@@ -1,7 +1,7 @@
 /**
  * Collects the records (keys with their values) that are being loaded, and inserts them into a
  * database in batches. A key's position in a large hash table is rarely in the CPU cache, so the
- * positions for a whole batch are prefetched before the first insert (bench/rdb.ts).
+ * positions for a whole batch are prefetched before the first insert (bench/micro/rdb.ts).
  *
  * The tables are presized, because growing them would move each key about twice. The announced
  * count may be wrong, so that happens only once a share of those keys has arrived.

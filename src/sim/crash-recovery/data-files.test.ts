@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import { Failure, failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { FaultyDisk } from '../faulty-disk.ts';
+import { FaultyDisk } from '../platform/faulty-disk.ts';
 import { putFile, SimServer, startOnMachine } from '../testing.ts';
 
 class Node extends SimServer {

@@ -5,7 +5,7 @@
 import type { Prng } from '../../base/prng.ts';
 import { failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { type DiskCall, type Fault, FaultyDisk } from '../faulty-disk.ts';
+import { type DiskCall, type Fault, FaultyDisk } from '../platform/faulty-disk.ts';
 
 const callsMax = 150;
 const fullUsMax = 8_000_000;

@@ -12,7 +12,7 @@ import { failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Threads } from '../../platform/threads.ts';
 import type { Server } from '../../server/server.ts';
-import { type DiskCall, type FaultOf, FaultyDisk } from '../faulty-disk.ts';
+import { type DiskCall, type FaultOf, FaultyDisk } from '../platform/faulty-disk.ts';
 import { putFile, SimServer, startOnMachine } from '../testing.ts';
 
 type Files = readonly (readonly [path: string, contents?: string])[];

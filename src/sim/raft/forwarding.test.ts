@@ -1,7 +1,7 @@
 /** Clients of a Raft follower, and what becomes of clients in a failover. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SimConnection } from '../connection.ts';
+import type { SimConnection } from '../platform/connection.ts';
 import { Group } from './group.ts';
 
 /** Each way to lose the leader, with the member on which a client survives it. */

@@ -3,9 +3,9 @@ import { Failure, failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Raft } from '../../raft/raft.ts';
 import type { Server } from '../../server/server.ts';
-import { type FaultOf, FaultyDisk } from '../faulty-disk.ts';
 import { ServerMember } from '../harness/member.ts';
 import type { Machine } from '../machine.ts';
+import { type FaultOf, FaultyDisk } from '../platform/faulty-disk.ts';
 import { startServer } from '../server.ts';
 import { serverPort } from '../simulation.ts';
 

@@ -7,7 +7,7 @@ import type { File } from '../../platform/disk.ts';
 import { type Done, Failure, failure } from '../../platform/failure.ts';
 import type { Connection } from '../../platform/network.ts';
 import type { Server } from '../../server/server.ts';
-import { FaultyDisk } from '../faulty-disk.ts';
+import { FaultyDisk } from '../platform/faulty-disk.ts';
 import { SimServer } from '../testing.ts';
 
 const offer = `+PONG\r\n+OK\r\n+OK\r\n+OK\r\n+FULLRESYNC ${'a'.repeat(40)} 100\r\n`;

@@ -7,8 +7,8 @@ import { Failure, failure } from '../../platform/failure.ts';
 import { bytesFrom } from '../../replication/backlog.ts';
 import { encodeRequest } from '../../resp/request-writer.ts';
 import type { Server } from '../../server/server.ts';
-import { type DiskCall, FaultyDisk } from '../faulty-disk.ts';
 import type { Machine } from '../machine.ts';
+import { type DiskCall, FaultyDisk } from '../platform/faulty-disk.ts';
 import { SimServer, startOnMachine } from '../testing.ts';
 
 const limitBytes = 600_000;

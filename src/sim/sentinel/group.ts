@@ -15,9 +15,9 @@ import type { SentinelNode } from '../../server/sentinel/node.ts';
 import { startSentinel } from '../../server/sentinel/startup.ts';
 import type { Server } from '../../server/server.ts';
 import { start } from '../../server/startup.ts';
-import { FaultyDisk } from '../faulty-disk.ts';
 import { type Member, ServerMember } from '../harness/member.ts';
 import type { Machine } from '../machine.ts';
+import { FaultyDisk } from '../platform/faulty-disk.ts';
 import { serverPort } from '../simulation.ts';
 import { World } from '../world.ts';
 

@@ -1,0 +1,109 @@
+/** The planted bugs of the rule for a primary that restarts; see bugs.ts. */
+import type { PlantedBug } from './bugs.ts';
+
+const rule = { about: 'docs/decisions/rollback.md', file: 'replication/rollback.ts' };
+const underSentinel = { ...rule, test: 'sim/sentinel/rollback.test.ts' };
+const withoutFailover = { ...rule, test: 'sim/replication/rollback.test.ts' };
+const inTheRule = { ...rule, test: 'replication/rollback.test.ts' };
+
+export const plantedRollbackBugs: readonly PlantedBug[] = [
+  {
+    ...underSentinel,
+    name: 'rollback: a stale server displaces its successor',
+    text: 'return isPrefix && hasWriteAfter(Math.min(position.offset, end));',
+    by: 'return isPrefix || hasWriteAfter(0);',
+  },
+  {
+    ...inTheRule,
+    name: 'rollback: missing evidence counts as a loss',
+    text: 'data.lastWrite.isExact && data.lastWrite.offset > offset',
+    by: 'data.lastWrite.offset > offset',
+  },
+  {
+    ...inTheRule,
+    name: 'rollback: doubt stops semi-synchronous writes',
+    text: "(finding === 'rollback' && isSemiSync)",
+    by: 'isSemiSync',
+  },
+  {
+    ...inTheRule,
+    name: 'rollback: a restore is undone',
+    text: "startup === undefined || startup.source === 'other'",
+    by: 'startup === undefined',
+  },
+  {
+    ...inTheRule,
+    name: 'rollback: a late replica displaces new writes',
+    text: "return claim === 'live' && seconds < reconnectSeconds;",
+    by: 'return true;',
+  },
+  {
+    ...inTheRule,
+    name: 'rollback: a second restart hides the loss',
+    text: 'isRolledBack(facts) || earlier !== undefined',
+    by: 'isRolledBack(facts)',
+  },
+  {
+    ...withoutFailover,
+    name: 'rollback: messages count as writes',
+    file: 'replication/replica/stream.ts',
+    text: 'this.#hasUnitWrite ||= command.isWrite;',
+    by: 'this.#hasUnitWrite = true;',
+  },
+  {
+    ...underSentinel,
+    name: 'rollback: a primary that is being replaced takes writes',
+    file: 'replication/replication.ts',
+    text: 'this.startupData.guard ??',
+    by: '',
+  },
+  {
+    ...underSentinel,
+    name: 'rollback: writes are refused without a quorum',
+    file: 'replication/replica/rollback-guard.ts',
+    text: "facts.failover !== 'possible'",
+    by: "facts.failover === 'impossible'",
+  },
+  {
+    ...underSentinel,
+    name: 'rollback: SHUTDOWN NOSAVE counts as a crash',
+    file: 'replication/restart/own-files.ts',
+    text: " && this.#end !== 'nosave'",
+    by: '',
+  },
+  {
+    ...underSentinel,
+    name: 'rollback: a displaced primary overwrites its file',
+    file: 'replication/primary/startup-data.ts',
+    text: 'mayBeRestored || this.wasRolledBack',
+    by: 'mayBeRestored && !this.wasRolledBack',
+  },
+  {
+    ...underSentinel,
+    name: 'rollback: the first writes do not wait',
+    file: 'replication/primary/first-writes.ts',
+    text: 'if (sentinels === 0) return;',
+    by: 'if (sentinels >= 0) return;',
+  },
+  {
+    ...underSentinel,
+    name: 'rollback: an aborted failover is repeated too late',
+    file: 'sentinel/failover.ts',
+    text: 'Math.min(failoverTimeoutMs, rollbackTimeoutMs)',
+    by: 'Math.max(failoverTimeoutMs, rollbackTimeoutMs)',
+  },
+  {
+    ...withoutFailover,
+    name: 'rollback: a deletion that finds nothing is in no ledger',
+    file: 'replication/primary/first-writes.ts',
+    text: 'else this.early.add(db.index, args);',
+    by: '',
+  },
+  {
+    ...withoutFailover,
+    name: 'rollback: a restart further up a chain is ignored',
+    file: 'replication/rollback.ts',
+    text: 'return !isRepointed;',
+    by: 'return false;',
+  },
+];

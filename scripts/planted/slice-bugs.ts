@@ -1,0 +1,112 @@
+/** Bugs that make a sliced command differ from serial execution. See bugs.ts. */
+import type { PlantedBug } from './bugs.ts';
+
+const about = 'a long read sees one instant';
+const test = 'server/scheduling/long-reads.test.ts';
+
+export const plantedSliceBugs: readonly PlantedBug[] = [
+  {
+    name: 'slices: a write from the primary changes a held value',
+    about,
+    file: 'engine/scheduling/long-reads.ts',
+    text: "if (keys !== 'all') for (const ref of keys) this.changing(ref);",
+    by: "if (keys !== 'all') for (const ref of keys) this.holds(ref);",
+    test,
+  },
+  {
+    name: 'slices: a held key is evicted',
+    about,
+    file: 'engine/scheduling/long-reads.ts',
+    text: 'hash: number, ref: number): void { this.changing(ref);',
+    by: 'hash: number, ref: number): void {',
+    test,
+  },
+  {
+    name: 'slices: a flush does not finish the reads',
+    about,
+    file: 'engine/scheduling/long-reads.ts',
+    text: 'if (read.db === db) this.#finish(read);',
+    by: 'if (read.db !== db) this.#finish(read);',
+    test,
+  },
+  {
+    name: 'slices: two reads share a cursor',
+    about,
+    file: 'engine/scheduling/long-reads.ts',
+    text: 'this.cursors = new ReadCursors(this.#engine.keyspace);',
+    by: '',
+    test,
+  },
+  {
+    name: 'slices: a finished read is not tracked',
+    about,
+    file: 'engine/scheduling/long-reads.ts',
+    text: 'engine.tracking.ran(session, command, context.args, true);',
+    by: '{}',
+    test,
+  },
+  {
+    name: 'slices: any number of reads hold one key',
+    about,
+    file: 'engine/scheduling/long-reads.ts',
+    text: 'similar < similarReadsMax',
+    by: 'similar < 9 * similarReadsMax',
+    test,
+  },
+  {
+    name: 'slices: fields expire during a read',
+    about,
+    file: 'keyspace/field-expiry.ts',
+    text: 'this.#host.readers?.changing(ref); this.#timesOf',
+    by: 'this.#timesOf',
+    test,
+  },
+  {
+    name: 'slices: compaction moves a held key',
+    about,
+    file: 'keyspace/defragmenter.ts',
+    text: 'if (this.#host.readers?.holds(record)) return record;',
+    by: '',
+    test,
+  },
+  {
+    name: 'slices: KEYS misses a key that is removed meanwhile',
+    about,
+    file: 'keyspace/key-listing.ts',
+    text: 'if (this.#isAhead(hash) && this.#isWanted(ref))',
+    by: 'if (this.#isAhead(hash) && this.#isDone)',
+    test,
+  },
+  {
+    name: 'slices: KEYS lists a key that is added meanwhile',
+    about,
+    file: 'keyspace/key-listing.ts',
+    text: '?.includes(nameOfKey()) !== true',
+    by: "?.includes('') !== true",
+    test,
+  },
+  {
+    name: 'slices: KEYS repeats the keys of a merged segment',
+    about,
+    file: 'keyspace/key-listing.ts',
+    text: 'if (this.#isRearranged) found',
+    by: 'if (this.#isRearranged && most < 0) found',
+    test,
+  },
+  {
+    name: 'slices: KEYS misses a key that expires meanwhile',
+    about,
+    file: 'keyspace/database.ts',
+    text: 'this.#host.readers?.retiming(this, ref, atMs);',
+    by: '',
+    test,
+  },
+  {
+    name: 'slices: a parked write is lost with its client',
+    about,
+    file: 'server/clients/throttle.ts',
+    text: 'commandFlags.readonly) === 0) turns',
+    by: 'commandFlags.readonly) < 0) turns',
+    test,
+  },
+];

@@ -1,0 +1,33 @@
+/** The `Locks` of one simulated process. Its locks are released when it exits. */
+import { Failure, failure } from '../../platform/failure.ts';
+import { holderText, type Lock, type Locks, lockedCode } from '../../platform/locks.ts';
+import type { SimHost } from '../host.ts';
+import type { SimProcess } from '../machine.ts';
+
+export function simLocks(simProcess: SimProcess, host: SimHost): Locks {
+  const { disk } = simProcess.machine;
+  /** A machine runs one program at a time, so no other process can hold a lock. */
+  const holders = new Map<string, string>();
+
+  function takeNow(path: string, detail: string): Lock | Failure {
+    const full = disk.resolve(host.currentDirectory(), path);
+    if (disk.kindOf(disk.resolve(full, '..')) !== 'directory') return failure('ENOENT');
+    const holder = holders.get(full);
+    if (holder !== undefined) return new Failure(lockedCode, holder);
+    holders.set(full, holderText(host.pid, host.hostname, detail));
+    let isHeld = true;
+    return {
+      sharedFileSystem: undefined,
+      isHeld: () => isHeld && disk.kindOf(disk.resolve(full, '..')) === 'directory',
+      release() {
+        if (isHeld) holders.delete(full);
+        isHeld = false;
+      },
+    };
+  }
+
+  return {
+    takeNow,
+    take: (path, detail, done) => void simProcess.after(0, () => done(takeNow(path, detail))),
+  };
+}
