@@ -8,8 +8,10 @@
  *     --node PATH                                                   the server's Node.js
  *     --server PATH/starling-server.js                              another build
  */
+import {Connection} from './harness/connection.ts';
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { bundleIfOld } from '../scripts/bundle.ts';
 import { exitOnSignals, Server, starlingProgram } from './harness/server.ts';
@@ -51,13 +53,11 @@ async function measure(name: string): Promise<void> {
   const program = limited([options.node, options.server], limitBytes);
   const server = await Server.start('redis', { program, usesBothCores: true });
   const startMs = performance.now();
-  const [failure, info] = await runWorkload(workload, server.port, maxmemory).then(
+  const [failure, info] = await Promise.race([runWorkload(workload, server.port, maxmemory), excess(server, limitBytes)]).then(
     (text) => [undefined, text],
     (error: Error) => [error.message, ''],
   );
-  // Unlike samples, the kernel's high-water mark misses no peak. The kernel can drop file pages.
-  const status = server.isRunning ? readFileSync(`/proc/${server.pid}/status`, 'latin1') : '';
-  const peakBytes = fieldBytes(status, /VmHWM:\s+(\d+)/) - fieldBytes(status, /RssFile:\s+(\d+)/);
+  const peakBytes = peakOf(server);
   await server.stop();
   let result = failure ?? (peakBytes > limitBytes ? 'OVER THE LIMIT' : 'ok');
   if (result !== 'ok') process.exitCode = 1;
@@ -66,4 +66,20 @@ async function measure(name: string): Promise<void> {
   shares.set(name, peakBytes / limitBytes);
   const numbers = [peakBytes / MB, limitBytes / MB, (performance.now() - startMs) / 1000];
   console.log([name, ...numbers.map(Math.round), result, describe(workload)].join(' | '));
+}
+
+/** Unlike samples, the kernel's high-water mark misses no peak. The kernel can drop file pages. */
+function peakOf({ isRunning, pid }: Server): number {
+  const status = isRunning ? readFileSync(`/proc/${pid}/status`, 'latin1') : '';
+  return fieldBytes(status, /VmHWM:\s+(\d+)/) - fieldBytes(status, /RssFile:\s+(\d+)/);
+}
+
+/** Rejects once the kernel would have killed the server, and says where the memory is. */
+async function excess(server: Server, limitBytes: number): Promise<never> {
+  const connection = await Connection.open(server.port);
+  while (server.isRunning && peakOf(server) <= limitBytes) await sleep(20);
+  const info = await connection.ask(['INFO']);
+  const parts = /^(used_memory|mem_\w+|allocator_\w+_bytes|current_cow_size):(\d{7,})/gm;
+  const sizes = [...info.matchAll(parts)].map(([, name, n]) => `${name} ${Math.round(+n / MB)}`);
+  throw new Error(`OVER THE LIMIT (${info.match(/connected_clients:\d+/)}, ${sizes.join(', ')})`);
 }

@@ -73,7 +73,7 @@ function drawPhase(random: Prng): Phase {
     kind,
     bytes: [min, max],
     clients,
-    volume: kind === 'text' ? 0.4 : random.pick([1.3, 2]),
+    volume: kind === 'text' ? 0.2 : random.pick([1.3, 2]),
     reads: random.pick([0, 0.2, 1]),
     deletions: random.pick([0, 0, 0.2]),
     job: random.pick([undefined, 'save', 'save', 'rewrite', 'sync']),
