@@ -6,14 +6,16 @@
  * (2) The record is given up before it exceeds `bytesMax`, or its share of the memory limit.
  * (3) It is not part of `used_memory`, which would otherwise count a new server's keys twice.
  */
+import { joinBytes } from '../../base/bytes.ts';
 import type { Args } from '../../engine/args.ts';
 import { type FeedPart, FeedStream, type StreamClock } from '../../engine/feed.ts';
 import type { ReplicationHost } from '../host.ts';
 import { Collector, type LostWrites } from './lost-writes.ts';
 import { RequestReader } from './request-reader.ts';
 
-/** Leaves room for framing in a buffer of 16 MiB. */
 const bytesMax = 16_000_000;
+/** The record is kept in pieces, because copying it to a larger buffer would delay the clients. */
+const pieceBytesMin = 32 * 1024;
 const memoryShareMax = 1 / 128;
 /** The least that RESP adds to an argument. */
 const framingBytes = 6;
@@ -35,7 +37,7 @@ export class EarlyWrites {
   }
 
   get heldBytes(): number {
-    return this.#stream?.length ?? 0;
+    return this.#stream?.heldBytes ?? 0;
   }
 
   begin(): void {
@@ -64,7 +66,7 @@ export class EarlyWrites {
 
   discard(): void {
     if (this.#stream === undefined) return;
-    this.isIncomplete ||= this.#isRecording || this.#stream.length > 0 || this.isFull;
+    this.isIncomplete ||= this.#isRecording || this.heldBytes > 0 || this.isFull;
     this.end();
     this.#server.engine.keyspace.arena.droppedBytes += this.heldBytes;
     this.#stream = undefined;
@@ -72,11 +74,11 @@ export class EarlyWrites {
 
   /** Returns the recorded writes followed by `later`, the writes of the replication stream. */
   before(later: LostWrites | undefined): LostWrites | undefined {
-    if (this.#stream === undefined || this.#stream.length === 0) return later;
+    if (this.#stream === undefined || this.heldBytes === 0) return later;
     this.#id ??= this.#server.randomId();
     const id = this.#id;
     const collector = new Collector(this.#server.engine.registry, 0);
-    const request = new RequestReader(this.#stream.bytes.subarray(0, this.#stream.length));
+    const request = new RequestReader(this.#stream.joined());
     while (request.next()) collector.pass(request, true, { id, offset: request.end });
     const { commands, positions, text } = collector.result;
     return {
@@ -94,11 +96,29 @@ class BoundedStream extends FeedStream {
   isFull = false;
   /** What busy scripts have moved out of the buffer. */
   #suspendedBytes = 0;
+  readonly #pieces: Uint8Array[] = [];
   readonly #limitBytes: number;
 
   constructor(clock: StreamClock, limitBytes: number) {
     super(clock);
     this.#limitBytes = limitBytes;
+  }
+
+  get heldBytes(): number {
+    return this.takenBytes + this.length;
+  }
+
+  joined(): Uint8Array {
+    return joinBytes([...this.#pieces, this.bytes.subarray(0, this.length)]);
+  }
+
+  override unitEnds(isAtomic: boolean): boolean {
+    const hasCommands = super.unitEnds(isAtomic);
+    if (this.length >= pieceBytesMin) {
+      this.#pieces.push(this.bytes.slice(0, this.length));
+      this.taken(this.length);
+    }
+    return hasCommands;
   }
 
   override add(database: number, args: Args): void {
@@ -124,7 +144,7 @@ class BoundedStream extends FeedStream {
   }
 
   #fits(size: number): boolean {
-    this.isFull ||= this.length + this.#suspendedBytes + size > this.#limitBytes;
+    this.isFull ||= this.heldBytes + this.#suspendedBytes + size > this.#limitBytes;
     return !this.isFull;
   }
 }
