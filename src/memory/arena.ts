@@ -255,13 +255,13 @@ export class Arena implements View {
     systemMemory.measure();
     this.#ready.decay();
     const empty = this.#allocator.paged.emptyChunks;
-    if (empty > 1) this.#allocator.paged.trim(empty >>> 1);
+    if (empty > 1) this.#allocator.paged.trim(empty >>> 1, true);
     this.#allocator.paged.renewals.beginIdle(isBusy);
   }
 
   /** Continues the work that `decay` started, until `isOver` returns true. Call this often. */
-  decaySlice(isOver: () => boolean = () => false): void {
-    if (!this.#hasSnapshot) this.#allocator.paged.renewals.slice(isOver);
+  decaySlice(isOver: () => boolean = () => false): boolean {
+    return !this.#hasSnapshot && this.#allocator.paged.renewals.slice(isOver);
   }
 
   /** Releases all unused memory that can be released with little copying. */

@@ -167,12 +167,12 @@ export class PagedChunks {
   }
 
   /** Releases empty chunks until `kept` are left. Returns the number released. */
-  trim(kept: number): number {
+  trim(kept: number, mayWait = false): number {
     let left = this.emptyChunks - kept;
     let gone = 0;
     for (let chunk = this.#runs.length - 1; chunk > 0 && left > 0; chunk--) {
       if (this.#runs[chunk]?.isEmpty !== true) continue;
-      this.#removeChunk(chunk);
+      if (!mayWait || !this.renewals.discardsLater(chunk)) this.#removeChunk(chunk);
       left--;
       gone++;
     }

@@ -8,9 +8,11 @@
  * are short steps between commands. A write barrier then marks the pages that must be copied again.
  * The barrier slows every write slightly during the renewal.
  */
+import { systemMemory } from '../base/system-memory.ts';
 import type { Host } from '../platform/host.ts';
 import type { Arena, WriteBarrier } from './arena.ts';
 import { updateChunkHolders } from './chunk-holders.ts';
+import { type ByteRange, IdleDiscards } from './idle-discards.ts';
 import { NewMemory } from './new-memory.ts';
 import { chunkPages, type PageRuns, pageBytes, tablePages } from './page-runs.ts';
 
@@ -57,6 +59,7 @@ export class Renewals {
   readonly #arena: Arena;
   readonly #runs: readonly (PageRuns | undefined)[];
   readonly #removeChunk: (chunk: number) => void;
+  readonly #idleDiscards: IdleDiscards;
   #current: Renewal | undefined;
 
   /**
@@ -71,6 +74,14 @@ export class Renewals {
     this.#arena = arena;
     this.#runs = runs;
     this.#removeChunk = removeChunk;
+    this.#idleDiscards = new IdleDiscards({
+      runs,
+      discard: (chunk, pages, ranges) => this.#discards(chunk, pages, ranges),
+      ended: (chunk, isDiscarded) => {
+        if (runs[chunk]?.isEmpty === true && chunk > 0) removeChunk(chunk);
+        else if (!isDiscarded) this.begin(chunk);
+      },
+    });
   }
 
   get isActive(): boolean {
@@ -116,10 +127,10 @@ export class Renewals {
   }
 
   /** Returns false if the chunk's free pages cannot be discarded. */
-  #discards(chunk: number, runs: PageRuns): boolean {
+  #discards(chunk: number, runs: PageRuns, some?: readonly ByteRange[]): boolean {
     if (this.discard === undefined || this.#arena.hasSnapshot) return false;
     const memory = this.#arena.memory[chunk]!;
-    const ranges = runs.idleRanges();
+    const ranges = some ?? runs.idleRanges();
     if (!this.discard(memory, ranges)) {
       this.discard = undefined;
       return false;
@@ -148,8 +159,16 @@ export class Renewals {
       runs.beginPeriod();
       if (isRenewing || !isIdle) return;
       isRenewing = true;
-      this.begin(chunk);
+      if (!this.discardsLater(chunk)) this.begin(chunk);
     });
+  }
+
+  /** Returns true if slices will discard the chunk's free pages, and release it if it is empty. */
+  discardsLater(chunk: number): boolean {
+    // Discarding returns no address space.
+    if (this.discard === undefined || systemMemory.isLimited) return false;
+    this.#idleDiscards.add(chunk);
+    return true;
   }
 
   /** Starts to renew the chunk, if enough of it is free and no other renewal is active. */
@@ -170,14 +189,18 @@ export class Renewals {
     return new NewMemory(this.#arena.compaction.paged.isKernelChunk(chunk));
   }
 
-  /** Runs one bounded step of the renewal. Must not be called while a snapshot is active. */
-  slice(isOver: () => boolean): void {
+  /**
+   * Runs one bounded step of the renewal. Must not be called while a snapshot is active. Returns
+   * true if pages wait to be discarded.
+   */
+  slice(isOver: () => boolean): boolean {
     const renewal = this.#current;
-    if (renewal === undefined) return;
+    if (renewal === undefined) return this.#idleDiscards.slice(isOver);
     const { chunk, runs, by } = renewal;
     if (this.#runs[chunk] !== runs || !hasMuchFree(runs) || !this.#fits(runs)) this.drop();
     else if (renewal.isIncremental) this.#copySlice(renewal, isOver);
     else if (by.prepare(pageTableOf(this.#arena, chunk), slicePages, isOver)) this.#finish(renewal);
+    return false;
   }
 
   #copySlice(renewal: Renewal, isOver: () => boolean): void {

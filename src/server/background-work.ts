@@ -49,11 +49,10 @@ export class BackgroundWork {
     return hasMore;
   };
 
-  /** This is optional, so it waits for the next tick. */
+  /** Copying a chunk is optional, so each step of that waits for the next tick. */
   readonly #returnPages: Task = () => {
     const { keyspace, scheduler } = this.#server.engine;
-    keyspace.arena.decaySlice(scheduler.isOver);
-    return false;
+    return !this.#isPaused && keyspace.arena.decaySlice(scheduler.isOver);
   };
 
   readonly #evict: Task = () => this.#server.engine.memoryLimit.keep() === 'runs';

@@ -109,3 +109,18 @@ test('only much garbage ends the pause after a slow collection', () => {
   });
   assert.deepEqual(collections, [0, 1, 1, 2]);
 });
+
+test('an idle chunk is discarded in slices, which spare the pages that are allocated meanwhile', () => {
+  const { arena, residentAfter, state } = fragmented(4000 * MB);
+  const { renewals } = arena.compaction.paged;
+  renewals.discard = (memory, ranges) =>
+    ranges.every(([start, end]) => new Uint8Array(memory).fill(0, start, end));
+  assert.ok(renewals.discardsLater(0));
+  assert.ok(arena.decaySlice(() => true));
+  assert.ok(arena.residentBytes >= 43 * MB);
+  const added = Array.from({ length: 20 }, () => arena.alloc(MB));
+  for (const ref of added) arena.fill(ref, 0, MB, 9);
+  assert.equal(residentAfter(200), 35);
+  assert.ok(added.every((ref) => arena.u8(ref, 0) === 9 && arena.u8(ref, MB - 1) === 9));
+  assert.equal(state.collections + arena.droppedBytes, 0);
+});

@@ -22,6 +22,7 @@ const pauseUs = 1_000_000;
  * collection pause. It is then returned when the server is idle.
  */
 const negligibleShare = 0.01;
+const negligibleBytes = 4 * 1024 * 1024;
 const significantBytes = 256 * 1024 * 1024;
 /** Collections take at most 1 / `shareMin` of the time. */
 const shareMin = 20;
@@ -66,12 +67,9 @@ export class MemoryReturn {
    */
   tick(isWorking: boolean): void {
     this.#trimIfGrown();
-    if (isWorking) {
-      this.#beginPeriod();
-      this.#quietLeft = quietCollections;
-    }
+    if (isWorking) this.collectWhenIdle();
     const { droppedBytes, spareBytes, usedBytes } = this.#engine.keyspace.arena;
-    if (droppedBytes <= usedBytes * negligibleShare) {
+    if (droppedBytes <= Math.max(negligibleBytes, usedBytes * negligibleShare)) {
       if (droppedBytes + spareBytes > 0) this.#quietLeft = Math.max(1, this.#quietLeft);
       this.#collectWhenQuiet();
       return;
@@ -89,6 +87,12 @@ export class MemoryReturn {
     arena.purge();
     if (arena.droppedBytes + arena.spareBytes > 0) this.#collect('thorough');
     else this.#host.trimCHeap?.();
+  }
+
+  /** Called after work that has left garbage without running commands. */
+  collectWhenIdle(): void {
+    this.#beginPeriod();
+    this.#quietLeft = quietCollections;
   }
 
   collectNow(): void {
