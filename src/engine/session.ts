@@ -156,8 +156,11 @@ export class Session implements HeapUser {
   heapBytes = 0;
   /** Execution time of the blocked command so far, in microseconds. */
   blockedUs = 0;
-  /** The time that the session's commands have used (scheduling/client-turns.ts). */
-  usedUs = 0;
+  /**
+   * The time that the session's commands have used (scheduling/client-turns.ts). It starts as a
+   * fraction, because V8 discards all code that uses sessions when an integer field first gets one.
+   */
+  usedUs = 0.5;
   recentUs = 0;
   recentIteration = -1;
   /** Set in nested calls such as EXEC: a blocking command replies as if it had timed out. */

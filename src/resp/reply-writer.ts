@@ -374,7 +374,9 @@ export class ReplyWriter extends ReplyChunks {
   #lineEnd(at: number): void {
     this.bytes[at] = carriageReturn;
     this.bytes[at + 1] = newline;
-    this.at = at + 2;
+    // Optimized callers can pass a boxed integer. V8 would then make the field a double, and
+    // discard all code that writes replies.
+    this.at = (at + 2) >>> 0;
   }
 
   #header(type: number, value: number): void {

@@ -33,7 +33,7 @@ export class ClientTurns {
   #costlyUs = 0;
   #iteration = 0;
   /** The `usedUs` of a client that has always had its fair share. */
-  #virtualUs = 0;
+  #virtualUs = 0.5;
   /** The client whose parked command is running, and the client whose later commands are. */
   #admitted: Session | undefined;
   #continuing: Session | undefined;
