@@ -90,6 +90,8 @@ const avoidExitDeadlock = '--no-concurrent-recompilation';
 const thrift = group.hasNoDeadlines ? ['--single-threaded-gc', '--max-semi-space-size=64'] : [];
 const options = [avoidExitDeadlock, ...thrift, '--test', ...timeout, ...concurrencyOptions(group)];
 const node = await nodeOf(group);
+// Tests start thousands of servers, of which many are idle for a while.
+process.env.STARLING_WARM_UP ??= 'no';
 const env = name === 'direct' ? { ...process.env, STARLING_DIRECT_SOCKETS: '1' } : process.env;
 const files = chosen.map((file) => join(dist, file.replace(/\.ts$/, '.js')));
 const entries = words.length === 0 ? batched(dist, files) : files;

@@ -131,6 +131,8 @@ export const ownDirectives: Descriptions = {
     'The RDB format to write. `10` produces files that Redis 7.0 can load, unless the data needs a newer format. For example, hash fields with a TTL need a newer format.',
   'reported-redis-version':
     'The Redis version that `INFO` and `HELLO` report. It does not enable or disable any feature.',
+  'warm-up':
+    'Whether an idle server [compiles the code for common requests](../operations/running.md#warm-up) in advance.',
   'scheduler-slice-us':
     'For how many microseconds a slow command or background work runs before other clients are served. 0 runs each command to its end, as Redis does. See [slow commands](../operations/slow-commands.md).',
   'scheduler-slice-elements':

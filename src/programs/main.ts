@@ -17,6 +17,7 @@ import type { LaunchOptions } from '../server/launch.ts';
 import { isAnswered } from '../server/program.ts';
 import { startSentinel as launchSentinel } from '../server/sentinel/startup.ts';
 import { start } from '../server/startup.ts';
+import { WarmUp } from '../server/warm-up/warm-up.ts';
 import { serviceLaunch } from '../services/windows-service/service.ts';
 import { interceptAll } from '../testkit/drop-in/intercept-all.ts';
 import { dropInIoredis } from '../testkit/drop-in/ioredis.ts';
@@ -88,6 +89,9 @@ export function runServer(): void {
     },
     args: platform.host.args,
     reportError: (text) => process.stderr.write(text, 'latin1'),
+    started(server) {
+      if (platform.host.environment('STARLING_WARM_UP') !== 'no') new WarmUp(server).start();
+    },
   });
 }
 

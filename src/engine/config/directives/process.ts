@@ -80,6 +80,7 @@ export const processDirectives = {
   dir: { kind: 'special', flags: ['protected', 'deny-loading'] },
   hz: { kind: 'integer', default: 10, clampedTo: [1, 500] },
   'dynamic-hz': { kind: 'bool', default: true },
+  'warm-up': { kind: 'bool', default: true },
   'scheduler-slice-us': { kind: 'integer', default: 1000, max: 1_000_000 },
   'scheduler-slice-elements': { kind: 'integer', default: 0, flags: ['hidden'] },
   'shutdown-timeout': { kind: 'integer', default: 10 },

@@ -1,0 +1,84 @@
+/** The requests of a rehearsal: what caches, session stores and job queues commonly send. */
+import { latin1Bytes } from '../../base/bytes.ts';
+import { Prng } from '../../base/prng.ts';
+import { encodeRequests, type RequestWord } from '../../resp/request-writer.ts';
+
+const script = `local function setting(options, name, default)
+  if type(options[name]) ~= 'nil' and options[name] ~= '' then return options[name] end
+  return default or 0
+end
+local job = cmsgpack.unpack(cmsgpack.pack({ ARGV[1], tonumber(ARGV[2]), { delay = 1.5, lifo = true } }))
+local options = cjson.decode(cjson.encode(job[3]))
+local id = redis.call('INCR', KEYS[1] .. ':id') % 20
+local key, fields = KEYS[1] .. ':' .. id, {}
+for name, value in pairs(options) do
+  table.insert(fields, name)
+  fields[#fields + 1] = tostring(value)
+end
+redis.call('HMSET', key, 'data', job[1], unpack(fields))
+for i, value in ipairs(redis.call('HMGET', key, 'data', 'none')) do
+  if not value then break elseif #value > 9 then fields[i] = string.sub(value, 1, 9) end
+end
+for i = 1, 2 do redis.call('LPUSH', KEYS[1], math.floor(i * setting(options, 'delay') / 2)) end
+while redis.call('RPOP', KEYS[1]) do id = id - 1 end
+if redis.call('EXISTS', key) == 1 and id <= 9 then redis.call('DEL', key) end
+return { redis.call('HGETALL', key), id, string.format('%d', job[2]), false }`;
+
+/** These are slow only the first time, so they are sent once. */
+const firstUses = `PING; INFO; CLIENT SETINFO lib-name a; CLIENT SETNAME a; SELECT 0; HELLO 2; ROLE;
+  CONFIG GET maxmemory; CLIENT LIST; COMMAND DOCS get; COMMAND INFO get; SCAN 0; DBSIZE;
+  JSON.SET json $ [1]; JSON.GET json; TS.ADD series 1 1; BF.ADD filter a`;
+
+/**
+ * `#` is one of many numbers and `%` one of a few. V is a value, v a short one, W a long one, and
+ * LUA the script. Requests that are joined by a comma are pipelined.
+ */
+const lines = `GET s:#; GET s:#; GET s:#; GET s:%; GET n:%; SET s:# V; SET s:# V EX 600;
+  SET s:% V EX 600; SET s:# v PX 60000 NX; SETEX s:# 60 V; MGET s:# s:%; DEL s:#; UNLINK h:#;
+  EXISTS s:#; EXPIRE s:# 60; PEXPIRE l:# 60000; EXPIRE h:# 60; TTL s:#; INCR n:%; INCRBY n:# #;
+  HSET h:# f% v; HSET h:% f% v g #; HGET h:% f%; HMGET h:# g f%; HGETALL h:#; HGETALL h:%;
+  HINCRBY h:# n 1; HINCRBY h:% n 1; HDEL h:% f%; HEXISTS h:# g;
+  LPUSH l:# v; LPUSH l:% V; RPUSH l:% v v; LPOP l:%; RPOPLPUSH l:% l:#; LRANGE l:# 0 -1;
+  LRANGE l:% 0 19; LTRIM l:% 0 19; LTRIM l:# 0 99; LREM l:# -1 v; LLEN l:#;
+  SADD t:# m%; SADD t:% m%; SADD i:% #; SREM t:% m%; SISMEMBER t:# m%; SMEMBERS t:#;
+  ZADD z:% # m%; ZADD z 10# m# 20# n# # o#; ZADD z:# 17000000000# m#; ZINCRBY y 0.5 m#; ZREM z:% m%;
+  ZRANGE z:% 0 4; ZREVRANGE z:% 0 4 WITHSCORES; ZREVRANGE z 0 4 WITHSCORES; ZSCORE z m#;
+  ZRANGEBYSCORE z:# 0 # LIMIT 0 9; ZPOPMIN z:#; ZCARD z:#; XADD x MAXLEN ~ 100 * event v id #;
+  PUBLISH c:% v; PING; MULTI, INCR n:#, EXPIRE n:# 60, EXEC; GET s:#, SET s:# V, HGET h:# g;
+  GET s:#, GET s:#, GET s:#; SET s:# # EX 60, SET s:# V EX 60; HSET h:# g 1000#;
+  ZADD z:% 100# m#; ZADD z 30# m#; ZREVRANGE z:# 0 9 WITHSCORES;
+  HSET h:% f# v, HSET h:# f% v; SET s:# V EX 60; DEL h:% l:%; SET long W, GET long, GET long; EVAL LUA 1 q:% v #`;
+
+const requestsOf = (text: string): string[][][] =>
+  text.split(/;\s+/).map((line) => line.split(', ').map((request) => request.split(' ')));
+
+const valueBytesMax = 9000;
+const shortBytesMax = 200;
+const numbers = { '#': 600, '%': 8 };
+
+export class TypicalRequests {
+  readonly #random = new Prng(1);
+  readonly #first = requestsOf(firstUses);
+  readonly #lines = requestsOf(lines);
+  readonly #letters = latin1Bytes('v'.repeat(valueBytesMax));
+
+  /** Returns a pipeline of `count` lines. */
+  next(count: number): Uint8Array {
+    const requests: RequestWord[][] = [];
+    for (let i = 0; i < count; i++) {
+      const line = this.#first.shift() ?? this.#random.pick(this.#lines);
+      for (const words of line) requests.push(words.map((word) => this.#fill(word)));
+    }
+    return encodeRequests(requests);
+  }
+
+  #fill(word: string): RequestWord {
+    const random = this.#random;
+    const last = word[word.length - 1];
+    if (last === '#' || last === '%') return word.slice(0, -1) + random.below(numbers[last]);
+    if (word === 'V') return this.#letters.subarray(0, valueBytesMax ** random.float());
+    if (word === 'W') return this.#letters;
+    if (word === 'v') return this.#letters.subarray(0, shortBytesMax ** random.float());
+    return word === 'LUA' ? script : word;
+  }
+}
