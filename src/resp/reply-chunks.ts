@@ -180,9 +180,9 @@ export class ReplyChunks {
   /**
    * Writes pending chunks to the sink until it accepts no more. Returns true if everything was
    * sent; otherwise call again when the sink has drained. Bytes that the sink kept no longer count
-   * in `length`.
+   * in `length`. It also returns true, with output left, after `chunksMax` chunks.
    */
-  send(sink: ReplySink): boolean {
+  send(sink: ReplySink, chunksMax = 0): boolean {
     if (this.#isOverflown) this.reset();
     const full = this.#full;
     this.#isLong = this.length > replyBufferBytes;
@@ -194,14 +194,13 @@ export class ReplyChunks {
       const buffer = full[i];
       const end = this.#fullEnds[i];
       this.#fullBytes -= end;
-      if (sink.write(buffer.until(end), 0, end)) {
-        this.buffers.give(buffer);
-      } else {
-        this.#keptBySink(buffer);
-        full.splice(0, i + 1);
-        this.#fullEnds.splice(0, i + 1);
-        return false;
-      }
+      const isTaken = sink.write(buffer.until(end), 0, end);
+      if (isTaken) this.buffers.give(buffer);
+      else this.#keptBySink(buffer);
+      if (isTaken && i + 1 !== chunksMax) continue;
+      full.splice(0, i + 1);
+      this.#fullEnds.splice(0, i + 1);
+      return isTaken;
     }
     full.length = 0;
     this.#fullEnds.length = 0;

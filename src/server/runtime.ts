@@ -16,6 +16,7 @@
  * (2) A turn's changes to the data are flushed to the AOF and the replicas (`settleChanges`) before
  *     the turn's replies reach the commit barrier, which may hold them longer.
  */
+
 import { Prng } from '../base/prng.ts';
 import { ClientMemory } from '../engine/clients/client-memory.ts';
 import { CommitBarrier } from '../engine/clients/commit-barrier.ts';
@@ -34,9 +35,10 @@ import type { Raft } from '../raft/raft.ts';
 import { ReplyBuffers } from '../resp/reply-buffers.ts';
 import { RequestScratch } from '../resp/request-parser.ts';
 import { beginsShardLink } from '../shards/links/first-request.ts';
+import { isLocalAddress } from './clients/addresses.ts';
 import { ClientEviction } from './clients/client-eviction.ts';
 import { Clients } from './clients/clients.ts';
-import { type ClientConnection, isLocalAddress } from './clients/connection.ts';
+import type { ClientConnection } from './clients/connection.ts';
 import { FlushQueue } from './clients/flush-queue.ts';
 import { Listeners, type ListenPlan } from './clients/listeners.ts';
 import { TurnRequests } from './clients/turn-requests.ts';

@@ -29,6 +29,7 @@ import {
 } from '../../engine/registry/key-specs.ts';
 import type { Registry } from '../../engine/registry/registry.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
+import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { replyHelp } from '../help.ts';
 import { commandDocs, commandInfo, docOfSubcommand, flagSet, writeTree } from './command-info.ts';
 import { commandRows } from './rows.ts';
@@ -59,9 +60,24 @@ export function commandFamily(
   });
 }
 
-function infoOfAll({ engine: { registry }, reply }: Context): void {
-  reply.array(registry.count);
-  for (const command of registry.all()) writeTree(reply, commandInfo(command));
+function infoOfAll(ctx: Context): void {
+  const { registry } = ctx.engine;
+  ctx.reply.array(registry.count);
+  writeEach(ctx, [...registry.all()], (reply, command) => writeTree(reply, commandInfo(command)));
+}
+
+/** Describing all commands takes tens of milliseconds, so it is a long read. */
+function writeEach(
+  ctx: Context,
+  commands: readonly Command[],
+  write: (reply: ReplyWriter, command: Command) => void,
+): void {
+  let next = 0;
+  const step = (reply: ReplyWriter): boolean => {
+    if (next < commands.length) write(reply, commands[next++]);
+    return next === commands.length;
+  };
+  if (!step(ctx.reply)) ctx.engine.reads.continue([], step);
 }
 
 function count({ engine: { registry }, reply }: Context): void {
@@ -92,10 +108,10 @@ function replyDocs(ctx: Context, docs: Readonly<Record<string, CommandDoc>>): vo
   const { args, engine, reply } = ctx;
   const commands = args.count === 2 ? [...engine.registry.all()] : commandsNamed(ctx);
   reply.map(commands.length);
-  for (const command of commands) {
-    reply.bulkText(command.name);
-    writeTree(reply, commandDocs(command, docOf(command, docs)));
-  }
+  writeEach(ctx, commands, (output, command) => {
+    output.bulkText(command.name);
+    writeTree(output, commandDocs(command, docOf(command, docs)));
+  });
 }
 
 function commandsNamed(ctx: Context): Command[] {

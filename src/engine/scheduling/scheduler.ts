@@ -3,7 +3,7 @@
  * Each iteration of the event loop runs one *slice*, in which the tasks take turns.
  *
  * (1) All tasks share the budget of a slice, so their delays do not add up.
- * (2) A slice is longer than `scheduler-slice-us` only if other work has just taken as long. Tasks
+ * (2) A slice is longer than `scheduler-slice-us` only if other work keeps taking as long. Tasks
  *     thus get half of a saturated server's time, and keep up with the clients that cause them.
  * (3) A task that uses up a slice goes to the end of the queue.
  */
@@ -16,6 +16,8 @@ export type Task = () => boolean;
 const unslicedBudgetUs = 2500;
 /** The limit of (2). */
 const budgetUsMax = 25_000;
+/** A single pause, such as a garbage collection, must not be followed by an equally long slice. */
+const latestShare = 1 / 8;
 /** A step of a task counts as at least this long, because a simulated clock stands still. */
 const stepUsMin = 0.5;
 
@@ -32,6 +34,8 @@ export class Scheduler {
   readonly #tasks = new Set<Task>();
   #isWoken = false;
   #wokenUs = 0;
+  /** The moving average of the time between slices. */
+  #othersUs = 0;
   #endUs = 0;
   #stepsLeft = 0;
 
@@ -79,7 +83,9 @@ export class Scheduler {
 
   /** Runs one slice. Must be called in an event, between commands. */
   run(): void {
-    this.#begin(Math.min(budgetUsMax, this.#monotonicUs() - this.#wokenUs));
+    const othersUs = Math.min(budgetUsMax, this.#monotonicUs() - this.#wokenUs);
+    this.#othersUs += Math.round((othersUs - this.#othersUs) * latestShare);
+    this.#begin(this.#othersUs);
     for (const task of [...this.#tasks]) {
       this.#tasks.delete(task);
       if (task()) this.#tasks.add(task);

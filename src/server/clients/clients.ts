@@ -22,8 +22,9 @@ import type { Address, Connection, ConnectionHandler } from '../../platform/netw
 import { replyLargeBufferBytes } from '../../resp/limits.ts';
 import { ClientFiles } from '../open-files.ts';
 import type { Runtime } from '../runtime.ts';
+import { isLocalAddress } from './addresses.ts';
 import { adoptUser } from './certificate-users.ts';
-import { ClientConnection, isLocalAddress } from './connection.ts';
+import { ClientConnection } from './connection.ts';
 import { EarlyClients } from './early-clients.ts';
 
 const tooManyClients = latin1Bytes('-ERR max number of clients reached\r\n');

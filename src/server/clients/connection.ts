@@ -33,7 +33,6 @@ import type { Inflow } from '../../engine/session.ts';
 import { Session } from '../../engine/session.ts';
 import { ownChunkBytes } from '../../memory/arena.ts';
 import {
-  type Address,
   type Connection,
   type ConnectionHandler,
   shortReadBytesMax,
@@ -43,11 +42,15 @@ import { ReplyWriter } from '../../resp/reply-writer.ts';
 import { RequestParser } from '../../resp/request-parser.ts';
 import { blockHeadBytes } from '../../values/records.ts';
 import type { Runtime } from '../runtime.ts';
+import { addressText, isLocalAddress } from './addresses.ts';
 import { RequestRunner } from './request-runner.ts';
 import { Throttle } from './throttle.ts';
 import type { TurnRequests } from './turn-requests.ts';
 
 const droppedBytesMin = 4 * 1024 * 1024;
+/** A client that reads fast would take a huge reply in one turn, while the others wait. */
+const slicedBytesMin = 2 * 1024 * 1024;
+const sliceChunks = 16;
 
 /** Output that follows a connection's replies: a replica's RDB payload and command stream. */
 export interface Outflow {
@@ -447,12 +450,19 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     const { barrier, engine } = this.#server;
     const { session } = this;
     assert(barrier.isOpen, "connection: replies leave only after the turn's changes are settled");
-    this.#isDraining = !reply.send(this.#link);
+    const isSliced = before > slicedBytesMin && engine.scheduler.slicesCommands;
+    this.#isDraining = !reply.send(this.#link, isSliced ? sliceChunks : 0);
+    if (isSliced && !this.#isDraining && reply.length > 0) this.#continueSoon();
     const sent = before - reply.length;
     engine.stats.bytesOut += sent;
     session.bytesWritten += sent;
     engine.stats.writes++;
     session.lastInteractionMs = engine.keyspace.nowMs;
+  }
+
+  #continueSoon(): void {
+    this.#isDraining = true;
+    this.#server.platform.clock.soon(() => this.drained());
   }
 
   #dispose(): void {
@@ -577,17 +587,4 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
       arena.expect(blockHeadBytes + argumentBytes, this.#query.length);
     }
   }
-}
-
-/** Returns true for a loopback address or a Unix socket. */
-export function isLocalAddress(address: Address): boolean {
-  if (address.kind === 'unix') return true;
-  const host = address.host.startsWith('::ffff:') ? address.host.slice(7) : address.host;
-  return host === '::1' || host.startsWith('127.');
-}
-
-function addressText(address: Address): string {
-  if (address.kind === 'unix') return `${address.path}:0`;
-  const host = address.host.includes(':') ? `[${address.host}]` : address.host;
-  return `${host}:${address.port}`;
 }

@@ -51,3 +51,26 @@ test('every client that is blocked on a stream gets the entries that woke it', (
   server.connect().send(`MULTI\r\n${adds}EXEC\r\nEVAL "redis.call('DEL','k')" 0\r\n`);
   for (const reader of readers) assert.match(reader.heard(), /\*9\r\n/);
 });
+
+test('a huge reply leaves in several iterations, before the connection closes', () => {
+  const server = new TestServer();
+  const client = server.connect();
+  const value = 'v'.repeat(1000);
+  ask(client, `SET k ${value}`);
+  const parts: string[] = [];
+  server.inOneTurn(() => {
+    client.send(`MGET${' k'.repeat(6000)}\r\nQUIT\r\n`);
+    for (let hasWork = true; hasWork; parts.push(client.heard())) hasWork = server.iterate();
+  });
+  assert(parts.every(({ length }) => length < 2_200_000));
+  assert(parts.join('') === `*6000\r\n${`$1000\r\n${value}\r\n`.repeat(6000)}+OK\r\n`);
+  assert(!client.isOpen);
+});
+
+test('COMMAND and COMMAND DOCS run in slices', () => {
+  const [sliced, serial] = [new TestServer(tinySlices), new TestServer()];
+  for (const line of ['COMMAND', 'COMMAND DOCS']) {
+    assert(ask(sliced.connect(), line) === ask(serial.connect(), line));
+  }
+  assert.equal(sliced.server.engine.reads.suspended, 2);
+});
