@@ -7,6 +7,7 @@
  *
  * (1) The parked client that has used the least time runs first (start-time fair queueing). A cheap
  *     call of a costly command therefore waits only briefly, and no client starves.
+ * (2) Parked requests take memory that Redis would have freed. Beyond a limit, they run at once.
  */
 
 import type { Command } from '../command.ts';
@@ -18,6 +19,8 @@ import { takesTurns } from './parking.ts';
 
 /** Counting shorter commands would cost more than it gains. */
 const countedUsMin = 20;
+/** See (2). */
+const parkedBytesMax = 8 * 1024 * 1024;
 const costlyShare = 1 / 4;
 
 export class ClientTurns {
@@ -32,6 +35,7 @@ export class ClientTurns {
   /** The time used in this iteration of the event loop, by costly commands and by each client. */
   #costlyUs = 0;
   #iteration = 0;
+  #parkedBytes = 0;
   /** The `usedUs` of a client that has always had its fair share. */
   #virtualUs = 0.5;
   /** The client whose parked command is running, and the client whose later commands are. */
@@ -84,6 +88,7 @@ export class ClientTurns {
   mustWait(session: Session, command: Command): boolean {
     const { scheduler } = this.#engine;
     if (session === this.#admitted) return false;
+    if (this.#parkedBytes + session.carrier.queryBytes > parkedBytesMax) return false;
     if (session === this.#continuing) return scheduler.isCommandOver();
     return this.#costly.has(command) || this.#recentUs(session) >= scheduler.sliceUs;
   }
@@ -100,8 +105,13 @@ export class ClientTurns {
       else end = middle;
     }
     queue.splice(at, 0, session);
+    const bytes = session.carrier.queryBytes;
+    this.#parkedBytes += bytes;
     blocking.park(session, command, context.args, {
-      left: () => queue.splice(queue.lastIndexOf(session), 1),
+      left: () => {
+        queue.splice(queue.lastIndexOf(session), 1);
+        this.#parkedBytes -= bytes;
+      },
     });
     this.postponed++;
     scheduler.add(this.#serve);

@@ -150,3 +150,21 @@ test('the journal names the commands that blocked the server, and no read that r
   assert.deepEqual(journal.match(/blocked for .* by .*/g), ['blocked for 150 ms by SORT k']);
   assert.match(journal, /by SORT k\s+\S+\s+reason\s+\S+\s+client 127.0.0.1:\d+ \(reports\)/);
 });
+
+test('requests that wait for their turn take limited memory, and evict no key', () => {
+  const server = new TestServer({
+    ...tinySlices,
+    maxmemory: '12mb',
+    'maxmemory-policy': 'allkeys-lru',
+  });
+  const { keyspace, turns } = server.server.engine;
+  const clients = Array.from({ length: 200 }, () => server.connect());
+  ask(clients[0], 'SETRANGE kept 2000000 v');
+  const before = turns.postponed;
+  server.inOneTurn(() => {
+    for (const client of clients) client.send(`SORT k\r\nEXISTS ${'k'.repeat(60_000)}\r\n`);
+    assert(turns.postponed - before > 100 && turns.postponed - before < 150);
+  });
+  assert(clients.every((client) => client.heard() === '*0\r\n:0\r\n'));
+  assert.equal(keyspace.eviction.evictedKeys, 0);
+});
