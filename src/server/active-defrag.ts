@@ -9,8 +9,9 @@
  * slice whenever it has fallen behind the growth of the arena.
  *
  * (1) Waste that a cycle could not free does not start another cycle.
- * (2) Compaction takes at most half of the time unless configured otherwise. If that is too little,
- *     the arena grows: no key is evicted and no write is refused for its sake.
+ * (2) Compaction takes at most half of the time unless configured otherwise, or unless memory runs
+ *     out (memory-pressure.ts). If that is too little, the arena grows: no key is evicted and no
+ *     write is refused for its sake.
  */
 
 import type { Arena } from '../memory/arena.ts';
@@ -58,6 +59,7 @@ export class ActiveDefrag {
   #finishedUs = 0;
   #usedAtStart = 0;
   #activeAtStart = 0;
+  #roomAtStart = 0;
   #evacuatedAtStart = 0;
   /** What the last cycle could not free: all waste, the holes in slabs, and the free pages. */
   #remainingBytes = 0;
@@ -141,6 +143,11 @@ export class ActiveDefrag {
     this.#server.engine.scheduler.addOnce(this.#catchUp);
   }
 
+  /** Continues a running cycle beyond its share of the time, because memory is running out. */
+  hurry(us: number): boolean {
+    return this.#isOvergrown && this.#slice(us, () => true);
+  }
+
   /**
    * True if the defragmenter must not run. While a snapshot is active, each move would make it
    * preserve the old contents, and no memory could be returned.
@@ -181,7 +188,12 @@ export class ActiveDefrag {
   /** Freed slabs do not offset the growth, or each cycle would end higher than it began. */
   get #isBehind(): boolean {
     const { activeBytes } = this.#arena;
-    const grownBytes = Math.max(0, activeBytes + this.#freedBytes - this.#activeAtStart);
+    // Indexes and clients displace keys without using their blocks.
+    const displacedBytes = Math.max(0, this.#roomAtStart - this.#roomBytes);
+    const grownBytes = Math.max(
+      0,
+      activeBytes + this.#freedBytes - this.#activeAtStart + displacedBytes,
+    );
     return this.#server.engine.keyspace.defragmenter.progress * this.#marginBytes <= grownBytes;
   }
 
@@ -218,6 +230,7 @@ export class ActiveDefrag {
   #start(gainBytesMin: number): void {
     const { engine } = this.#server;
     this.#usedAtStart = this.#arena.usedBytes;
+    this.#roomAtStart = this.#roomBytes;
     this.#activeAtStart = this.#arena.activeBytes;
     this.#evacuatedAtStart = this.#arena.compaction.evacuatedBytes;
     this.#startedUs = engine.monotonicUs();

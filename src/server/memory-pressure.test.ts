@@ -124,3 +124,24 @@ test('an idle chunk is discarded in slices, which spare the pages that are alloc
   assert.ok(added.every((ref) => arena.u8(ref, 0) === 9 && arena.u8(ref, MB - 1) === 9));
   assert.equal(state.collections + arena.droppedBytes, 0);
 });
+
+test('large writes outrun the eviction of small keys only while memory is plentiful', () => {
+  const excessWith = (freeBytes: number): number => {
+    const subject = new TestServer({ maxmemory: '30mb', 'maxmemory-policy': 'allkeys-random' });
+    const { engine, platform } = subject.server;
+    platform.host.memoryLimitBytes = () => 30 * MB + freeBytes;
+    platform.host.memoryChargedBytes = () => 30 * MB;
+    const client = subject.connect();
+    for (let i = 0; i < 7000; i++) client.ask('SETRANGE', `${i}`, '4000', 'v');
+    subject.configure({ 'maxmemory-eviction-tenacity': '0' });
+    subject.readingUs = 1;
+    let excessBytes = 0;
+    subject.inOneTurn(() => {
+      for (let i = 0; i < 24; i++) client.send(requestOf('SET', `k${i}`, 'v'.repeat(MB)), 2 * MB);
+      excessBytes = engine.memoryLimit.excessBytes;
+    });
+    return excessBytes / MB;
+  };
+  assert.ok(excessWith(400 * MB) > 14);
+  assert.ok(excessWith(20 * MB) < 11);
+});

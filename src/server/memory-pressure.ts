@@ -7,6 +7,8 @@
  *     clients could have used up the free memory, and an idle server takes none.
  * (2) Nothing is done without something to gain, so a neighbor that fills the machine costs no
  *     time. Small collections take a limited share of the time, and less if they free nothing.
+ * (3) Eviction and compaction normally give way to clients, so fast writers can outrun them. They
+ *     get more time as less memory is left.
  */
 import type { Server } from './server.ts';
 
@@ -26,6 +28,10 @@ const pauseFactors = { useful: 4, useless: 20 };
 const uselessPauseUsMin = 500_000;
 /** This much garbage ends the pause. */
 const urgentBytesMin = 32 * mebibyte;
+/** The longest that (3) pauses the clients, when no memory is left. */
+const catchUpUsMax = 250_000;
+/** How many bytes of memory a byte of input is assumed to take. */
+const inputFactor = 4;
 /** Collecting a larger heap would take too long. */
 const heapBytesMax = 256 * mebibyte;
 
@@ -35,6 +41,7 @@ export class MemoryPressure {
   readonly #server: Server;
   #isScheduled = false;
   #checkedActivity = 0;
+  #dueBytesIn = 0;
   #collectionDueUs = 0;
   /** The lowest values since the last collection. What exceeds them may be garbage. */
   #bufferFloorBytes = 0;
@@ -51,13 +58,28 @@ export class MemoryPressure {
     if (this.#isScheduled) return;
     const isActive = Math.abs(this.#activity - this.#checkedActivity) >= activityBytesMin;
     if (!isActive && !this.#server.writePace.isNearLimit) return;
-    this.#checkedActivity = this.#activity;
-    const spareBytes = this.#freeBytes - this.#thresholdBytes;
-    // More may be left to release, even if the clients stop now.
-    if (spareBytes < 0 && this.#respond()) this.#checkedActivity = Number.NEGATIVE_INFINITY;
+    const spareBytes = this.#check();
     const ms = Math.min(Math.max(spareBytes / growthBytesPerMs, periodMs.min), periodMs.max);
     this.#isScheduled = true;
     this.#server.platform.clock.after(Math.round(ms), this.#timerFired);
+  }
+
+  /** Called after each event. With many clients, one iteration of the event loop outlasts (1). */
+  keepPace(): void {
+    const { gates, running, stats, switches } = this.#server.engine;
+    if (stats.bytesIn < this.#dueBytesIn || running !== undefined) return;
+    if (gates.busy === undefined && !switches.pausesCron) this.#check();
+  }
+
+  /** Returns how much memory may be used before there is pressure. */
+  #check(): number {
+    this.#checkedActivity = this.#activity;
+    const spareBytes = this.#freeBytes - this.#thresholdBytes;
+    const { bytesIn } = this.#server.engine.stats;
+    this.#dueBytesIn = bytesIn + Math.max(spareBytes, gainBytesMin) / inputFactor;
+    // More may be left to release, even if the clients stop now.
+    if (spareBytes < 0 && this.#respond()) this.#checkedActivity = Number.NEGATIVE_INFINITY;
+    return spareBytes;
   }
 
   readonly #timerFired = (): void => {
@@ -91,6 +113,7 @@ export class MemoryPressure {
     const { paged } = arena.compaction;
     const startUs = engine.monotonicUs();
     const gainBytes = Math.max(gainBytesMin, this.#freeBytes / 2);
+    const hasCaughtUp = this.#catchUp();
     const { droppedBytes } = arena;
     const hasPages = (): boolean => paged.residentBytes - paged.activeBytes >= gainBytes;
     let renewals = 0;
@@ -108,8 +131,22 @@ export class MemoryPressure {
       replyBuffers.decay();
       this.#collect();
     }
-    if (isDue || hasRenewed) this.spentUs += engine.monotonicUs() - startUs;
+    if (isDue || hasRenewed || hasCaughtUp) this.spentUs += engine.monotonicUs() - startUs;
     return hasRenewed;
+  }
+
+  /** See (3). Returns true if there was work. */
+  #catchUp(): boolean {
+    const { activeDefrag, engine } = this.#server;
+    const { memoryLimit, monotonicUs } = engine;
+    const urgency = Math.min(1, 1 - this.#freeBytes / this.#thresholdBytes);
+    const endUs = monotonicUs() + urgency * catchUpUsMax;
+    let evicts = false;
+    while (memoryLimit.excessBytes > gainBytesMin && monotonicUs() < endUs) {
+      if (memoryLimit.keep() !== 'runs') break;
+      evicts = true;
+    }
+    return activeDefrag.hurry(endUs - monotonicUs()) || evicts;
   }
 
   #garbageBytes(): number {

@@ -192,6 +192,7 @@ export class Server extends Runtime {
     // Evict right after a write, so that later reads see memory within the limit.
     this.engine.memoryLimit.keep();
     this.activeDefrag.keepPace();
+    this.memoryPressure.keepPace();
   }
 
   sessionClosed(session: Session): void {
