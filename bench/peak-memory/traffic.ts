@@ -39,11 +39,12 @@ export async function runWorkload(workload: Workload, port: number, maxmemory: n
       await Promise.all(clients.map((client) => client.send([requests.batch(phase)])));
     };
     const repeatJob = async (): Promise<void> => {
-      for (let goesOn = phase.job !== undefined; goesOn; ) {
-        await sleep(jobPauseMs);
-        goesOn = lasts();
-        await jobs[phase.job!](control, port);
-      }
+      if (phase.job === undefined) return;
+      while (lasts() && requests.writtenBytes < 0.9 * maxmemory) await sleep(pollMs);
+      do {
+        await jobs[phase.job](control, port);
+        if (lasts()) await sleep(jobPauseMs);
+      } while (lasts());
     };
     await Promise.all([writeAll(), repeatJob()]);
     for (const client of clients) client.close();
@@ -63,26 +64,39 @@ const jobs = {
     await until(control, /aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/);
     await control.run(['CONFIG', 'SET', 'appendonly', 'no']);
   },
-  /** The replica discards what it receives, so that only one data set is in memory. */
+  /** As in Redis, a fast writer can overflow the replica's output buffer. It then tries again. */
   async sync(control: Connection, port: number): Promise<void> {
-    const replica = connect({ port, host: '127.0.0.1' });
-    replica.write(encode(['REPLCONF', 'capa', 'eof']));
-    await once(replica, 'data');
-    replica.resume().write(encode(['PSYNC', '?', '-1']));
-    const lost = once(replica, 'end').then(() => Promise.reject(new Error('a full sync failed')));
-    const acks = setInterval(() => replica.write(encode(['REPLCONF', 'ACK', '0'])), pollMs);
-    const online = until(control, /rdb_bgsave_in_progress:0.*state=online/s);
-    await Promise.race([lost, online]).finally(() => clearInterval(acks));
-    replica.destroy();
+    const overflows = async (): Promise<string | undefined> =>
+      /output_buffer_limit_disconnections:\d+/.exec(await control.ask(['INFO', 'stats']))?.[0];
+    for (;;) {
+      const before = await overflows();
+      if (await syncs(control, port)) return;
+      if ((await overflows()) === before) throw new Error('a full sync failed');
+    }
   },
 };
 
-async function until(control: Connection, wanted: RegExp): Promise<void> {
+/** The replica discards what it receives, so that only one data set is in memory. */
+async function syncs(control: Connection, port: number): Promise<boolean> {
+  const replica = connect({ port, host: '127.0.0.1' });
+  replica.write(encode(['REPLCONF', 'capa', 'eof']));
+  await once(replica, 'data');
+  replica.on('error', () => {});
+  replica.resume().write(encode(['PSYNC', '?', '-1']));
+  const acks = setInterval(() => replica.write(encode(['REPLCONF', 'ACK', '0'])), pollMs);
+  const online = /rdb_bgsave_in_progress:0.*state=online/s;
+  await until(control, online, () => replica.destroyed).finally(() => clearInterval(acks));
+  const isOnline = !replica.destroyed;
+  replica.destroy();
+  return isOnline;
+}
+
+async function until(control: Connection, wanted: RegExp, isLost = () => false): Promise<void> {
   for (let waitedMs = 0; waitedMs < jobMsMax; waitedMs += pollMs) {
     const info = await control.ask(['INFO', 'persistence', 'replication']);
     const failure = /\w+_status:err/.exec(info);
     if (failure !== null) throw new Error(failure[0]);
-    if (wanted.test(info)) return;
+    if (wanted.test(info) || isLost()) return;
     await sleep(pollMs);
   }
   throw new Error('a job did not finish');

@@ -1,8 +1,11 @@
 /** The workloads that test the sizing rule: generated ones, and those that once broke it. */
 import { Prng } from '../../src/base/prng.ts';
-import { largeValueBytesMin, requiredBytes } from '../../src/doctor/sizing-rule.ts';
+import { requiredBytes } from '../../src/doctor/sizing-rule.ts';
 
 export const kinds = ['string', 'hash', 'list', 'set', 'zset', 'stream', 'json', 'text'] as const;
+
+/** The first phase fills the cache, which would take minutes with indexed text. */
+const fillingKinds = kinds.filter((kind) => kind !== 'text');
 
 /** A period of uniform traffic. */
 export interface Phase {
@@ -16,7 +19,7 @@ export interface Phase {
   /** The probabilities that a write is followed by a read, and by the deletion of an older key. */
   readonly reads?: number;
   readonly deletions?: number;
-  /** Is repeated while the phase lasts, and runs at least once. */
+  /** Starts once the cache is nearly full. It is repeated while the phase lasts. */
   readonly job?: 'save' | 'rewrite' | 'sync' | undefined;
 }
 
@@ -59,12 +62,12 @@ export function workloadOf(name: string): Workload {
   const seed = Number(name);
   const random = new Prng(seed);
   const policy = random.pick(['allkeys-lru', 'allkeys-lfu', 'allkeys-random']);
-  const phases = Array.from({ length: 2 + random.below(2) }, () => drawPhase(random));
+  const phases = Array.from({ length: 2 + random.below(2) }, (_, i) => drawPhase(random, i === 0));
   return { seed, policy, phases };
 }
 
-function drawPhase(random: Prng): Phase {
-  const kind = random.chance(0.3) ? 'string' : random.pick(kinds);
+function drawPhase(random: Prng, isFirst: boolean): Phase {
+  const kind = random.chance(0.3) ? 'string' : random.pick(isFirst ? fillingKinds : kinds);
   const top = kind === 'text' ? 64 * KB : valueBytesMax;
   const min = drawSize(random, [10, top]);
   const max = Math.min(top, min * random.pick([1, 2, 30, 1000]));
@@ -73,7 +76,7 @@ function drawPhase(random: Prng): Phase {
     kind,
     bytes: [min, max],
     clients,
-    volume: kind === 'text' ? 0.2 : random.pick([1.3, 2]),
+    volume: kind === 'text' ? 0.12 : random.pick(isFirst ? [1.3] : [0.6, 1.1]),
     reads: random.pick([0, 0.2, 1]),
     deletions: random.pick([0, 0, 0.2]),
     job: random.pick([undefined, 'save', 'save', 'rewrite', 'sync']),
@@ -93,11 +96,11 @@ export function describe({ phases, policy }: Workload): string {
 
 /** Returns the memory that the manual asks for (docs/operations/running.md). */
 export function limitFor({ phases }: Workload, maxmemory: number, hasFfi = true): number {
-  const copiesChunks = !hasFfi && phases.some(({ bytes }) => bytes[1] > 32 * KB);
-  const hasStream = phases.some(({ job }) => job === 'rewrite' || job === 'sync');
-  const limits = phases.map(({ bytes: [, max], clients }) => {
-    const transitBytes = max < largeValueBytesMin ? 0 : clients * max;
-    return requiredBytes({ maxmemory, hasStream, clients, transitBytes, copiesChunks });
+  return requiredBytes({
+    maxmemory,
+    hasStream: phases.some(({ job }) => job === 'rewrite' || job === 'sync'),
+    clients: Math.max(...phases.map(({ clients }) => clients)),
+    transitBytes: Math.max(...phases.map(({ bytes, clients }) => clients * bytes[1])),
+    copiesChunks: !hasFfi,
   });
-  return Math.max(...limits);
 }

@@ -20,7 +20,7 @@ import {
 import { lagSecondsMax } from './observation.ts';
 import type { Risk, Rule } from './report.ts';
 import { storageOf } from './restart-rules.ts';
-import { largeValueBytesMin, requiredBytes } from './sizing-rule.ts';
+import { requiredBytes } from './sizing-rule.ts';
 import type { Survey } from './survey.ts';
 
 const certificateWarningMs = 30 * 86_400_000;
@@ -219,15 +219,16 @@ function sizingRisks(node: Node): Risk[] {
   const maxmemory = info.number('maxmemory');
   const limit = info.number('memory_limit_bytes');
   const clients = info.number('connected_clients');
-  const inputBytes = info.number('client_recent_max_input_buffer');
-  const transitBytes = inputBytes >= largeValueBytesMin ? inputBytes : 0;
+  const transitBytes = info.number('client_recent_max_input_buffer');
+  // Direct sockets prove that the server has FFI. With libuv, it is assumed not to.
+  const copiesChunks = info.text('multiplexing_api') === 'libuv';
   const hasStream =
     isRaftMember(node) ||
     upstreamOf(node) !== undefined ||
     info.number('connected_slaves') > 0 ||
     info.text('aof_enabled') === '1' ||
     info.text('backup_health') !== '';
-  const needed = requiredBytes({ maxmemory, hasStream, clients, transitBytes });
+  const needed = requiredBytes({ maxmemory, hasStream, clients, transitBytes, copiesChunks });
   if (!(maxmemory > 0 && limit > 0 && needed > limit)) return [];
   const text =
     `With a maxmemory of ${bytes(maxmemory)} and its present clients, the server can need ` +

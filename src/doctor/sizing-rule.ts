@@ -5,15 +5,13 @@ export interface Sizing {
   /** True with the AOF, replication, Raft or backups. */
   readonly hasStream: boolean;
   readonly clients: number;
-  /** The total size of the large values that clients send or read at the same time. */
+  /** The total size of the values that clients send or read at the same time. */
   readonly transitBytes: number;
-  /** True if values exceed 32 KiB and the runtime cannot discard pages (memory/renewals.ts). */
+  /** True if the runtime cannot discard pages (memory/renewals.ts). */
   readonly copiesChunks?: boolean;
 }
 
 const mebibyte = 1024 * 1024;
-/** Shorter values pass through pooled buffers. */
-export const largeValueBytesMin: number = 64 * 1024;
 
 export function requiredBytes(sizing: Sizing): number {
   const { clients, copiesChunks, hasStream, maxmemory, transitBytes } = sizing;
