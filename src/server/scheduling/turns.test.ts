@@ -15,8 +15,8 @@ test('tasks share one budget, and each gets its turn', () => {
     for (const i of steps.keys()) {
       engine.scheduler.add(() => {
         do platform.host.stall(100);
-        while (++steps[i] < 30 && !engine.scheduler.isOver());
-        return steps[i] < 30;
+        while (++steps[i] < 300 && !engine.scheduler.isOver());
+        return steps[i] < 300;
       });
     }
     server.iterate();
@@ -25,9 +25,17 @@ test('tasks share one budget, and each gets its turn', () => {
     assert.deepEqual(steps, [10, 10, 0]);
     platform.host.stall(2000);
     server.iterate();
-    assert.deepEqual(steps, [10, 10, 20], 'tasks get as much time as other work took');
+    assert.deepEqual(steps, [10, 10, 10], 'one pause does not lengthen a slice');
+    let before = 0;
+    const total = (): number => steps[0] + steps[1] + steps[2];
+    for (let i = 0; i < 30; i++) {
+      before = total();
+      platform.host.stall(2000);
+      server.iterate();
+    }
+    assert.equal(total() - before, 20, 'tasks get as much time as other work keeps taking');
   });
-  assert.deepEqual(steps, [30, 30, 30]);
+  assert.deepEqual(steps, [300, 300, 300]);
 });
 
 for (const sliceUs of ['1000', '0']) {
