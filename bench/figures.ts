@@ -6,6 +6,7 @@
  *     that time, so they vary less than two runs do. A run therefore measures each section
  *     several times and pools the rounds.
  */
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
@@ -13,6 +14,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { compareRuns, verdicts } from './figures/agreement.ts';
+import { chartOf } from './figures/chart.ts';
 import { type Measurement, pooled, sized } from './figures/measurement.ts';
 import { performancePage, withReadmeFigures } from './figures/pages.ts';
 import { readRun, type Setting, writeResult } from './figures/results.ts';
@@ -26,6 +28,7 @@ const published = {
   separate: 'bench/results/separate.md',
   page: 'docs/reference/performance.md',
   readme: 'README.md',
+  chart: 'docs/images/slow-command.svg',
 };
 const nodeVersionMin = 26;
 const sectionMsMax = 3_600_000;
@@ -120,6 +123,10 @@ function writePages(results: string, out: string | undefined): void {
   const readme = withReadmeFigures(readFileSync(join(root, published.readme), 'utf8'), run);
   writeFileSync(out ? join(out, 'performance.md') : join(root, published.page), page);
   writeFileSync(join(out ?? root, published.readme), readme);
+  const timelines = run.get('slow-commands')?.measurements.find((one) => one.timelines)?.timelines;
+  if (timelines === undefined) return;
+  const chart = chartOf('Wait of a client while another runs KEYS on 3 million keys', timelines);
+  writeFileSync(out ? join(out, 'slow-command.svg') : join(root, published.chart), chart);
 }
 
 function agrees(first: string, second: string): boolean {

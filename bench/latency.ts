@@ -160,7 +160,7 @@ async function measureAll({ before, isPinned, measure }: Situation): Promise<Res
   for (const { pid } of waiting) process.kill(pid, 'SIGSTOP');
   const all: Results[] = [];
   for (const [i, program] of programs.entries()) {
-    warmMemory(0);
+    if (i === 0) warmMemory(0);
     const server = waiting[i] ?? (await start(program));
     process.kill(server.pid, 'SIGCONT');
     if (before === 'replicates') await ask(server, 'REPLICAOF NO ONE');

@@ -2,17 +2,18 @@
  * Measures how long one client waits while others run slow commands. The client sends a SET and a
  * GET of its own key, a millisecond after each reply.
  *
- *   node dist/bench/slow-commands.js [--scale 1] [--rounds 3] [--only PATTERN] [--previous]
+ *   node dist/bench/slow-commands.js [--scale 1] [--rounds 3] [--only PATTERN] [--previous] [--alone]
  *
  * At scale 1 there are 3 million keys, and collections have a million elements. `--previous`
- * compares with the release in STARLING_RELEASED instead of Redis.
+ * compares with the release in STARLING_RELEASED instead of Redis. `--alone` omits the waiting
+ * client.
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Prng } from '../src/base/prng.ts';
-import { record, sized } from './figures/measurement.ts';
+import { record, sized, timelineStepMs } from './figures/measurement.ts';
 import { type Command, encode } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';
 import { usualPeers } from './harness/peers.ts';
@@ -25,6 +26,7 @@ const { values } = parseArgs({
     scale: { type: 'string', default: sized('1', '0.002') },
     rounds: { type: 'string', default: sized('3', '1') },
     only: { type: 'string', default: '' },
+    alone: { type: 'boolean' },
     previous: { type: 'boolean' },
   },
 });
@@ -55,6 +57,7 @@ interface Row {
   readonly clients?: number;
   /** What the measuring client sends instead. */
   readonly probe?: string;
+  readonly isCharted?: boolean;
   readonly deletes?: boolean;
   /** For how long to keep measuring after the last reply. */
   readonly afterMs?: number;
@@ -67,7 +70,7 @@ const rows: readonly Row[] = [
     data: 'keys',
     lines: Array(300).fill('SCAN 0 COUNT 10000'),
   },
-  { name: 'KEYS with a pattern', data: 'keys', lines: keys },
+  { name: 'KEYS with a pattern', data: 'keys', lines: keys, isCharted: true, afterMs: 300 },
   { name: 'KEYS from ten clients', data: 'keys', lines: keys, clients: 10 },
   { name: 'FLUSHDB', data: 'keys', lines: ['FLUSHDB'], deletes: true },
   { name: 'HGETALL', data: 'hash', lines: ['HGETALL big'] },
@@ -124,28 +127,45 @@ async function runSlowClient(port: number, lines: readonly string[]): Promise<vo
 interface Sample {
   readonly waitMs: number;
   readonly durationMs: number;
+  /** For each step, the longest that a request had been waiting. */
+  readonly timeline: readonly number[];
+}
+
+function addWait(timeline: number[], fromMs: number, toMs: number): void {
+  while (timeline.length * timelineStepMs <= toMs) timeline.push(0);
+  for (let i = Math.floor(fromMs / timelineStepMs); i < timeline.length; i++) {
+    timeline[i] = Math.max(timeline[i], Math.min(toMs, (i + 1) * timelineStepMs) - fromMs);
+  }
+}
+
+/** Returns the timeline of the median round. */
+function timelineOf(samples: readonly Sample[]): readonly number[] {
+  return [...samples].sort((a, b) => a.waitMs - b.waitMs)[samples.length >> 1].timeline;
 }
 
 async function sample({ port }: Server, connection: Connection, row: Row): Promise<Sample> {
   const probe = [...encoded(row.probe === undefined ? ['SET own 1', 'GET own'] : [row.probe])];
   for (let i = 0; i < sized(3000, 1); i++) await connection.send(probe);
   let waitMs = 0;
-  let isOver = false;
+  let isOver = values.alone === true;
+  const timeline: number[] = [];
+  const startMs = performance.now();
   const probing = (async () => {
     while (!isOver) {
       const sentMs = performance.now();
       await connection.send(probe);
-      waitMs = Math.max(waitMs, performance.now() - sentMs);
+      const nowMs = performance.now();
+      waitMs = Math.max(waitMs, nowMs - sentMs);
+      addWait(timeline, sentMs - startMs, nowMs - startMs);
       await sleep(1);
     }
   })();
-  const startMs = performance.now();
   await Promise.all(Array.from({ length: row.clients ?? 1 }, () => runSlowClient(port, row.lines)));
   const durationMs = performance.now() - startMs;
   await sleep(row.afterMs ?? 0);
   isOver = true;
   await probing;
-  return { waitMs, durationMs };
+  return { waitMs, durationMs, timeline };
 }
 
 async function measure(program: readonly string[], chosen: readonly Row[]): Promise<Sample[][]> {
@@ -177,10 +197,20 @@ const peerProgram = usualPeers.get(peerName) ?? [
   `${process.env.STARLING_RELEASED}`,
 ];
 const [own, peer] = [await measure(starlingProgram, chosen), await measure(peerProgram, chosen)];
-const cells = chosen.map(({ name }, i) => {
+const cells = chosen.map(({ isCharted, name }, i) => {
   const waits = [own[i], peer[i]].map((samples) => samples.map(({ waitMs }) => waitMs));
   const durations = [own[i], peer[i]].map((samples) => median(samples.map((it) => it.durationMs)));
-  record({ name, unit: 'ms', better: 'lower', own: waits[0], peers: { [peerName]: waits[1] } });
+  const timelines = isCharted
+    ? { Starling: timelineOf(own[i]), [peerName]: timelineOf(peer[i]) }
+    : undefined;
+  record({
+    name,
+    timelines,
+    unit: 'ms',
+    better: 'lower',
+    own: waits[0],
+    peers: { [peerName]: waits[1] },
+  });
   const shown = waits.map((all) => all.map((ms) => ms.toFixed(1)).join(' '));
   return [name, ...shown, ...durations.map((ms) => ms.toFixed(0))];
 });

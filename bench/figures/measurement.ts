@@ -13,7 +13,11 @@ export interface Measurement {
   readonly own: readonly number[];
   /** The results, in the same rounds, of everything that Starling is compared with. */
   readonly peers?: Readonly<Record<string, readonly number[]>> | undefined;
+  /** For a chart: each server's result in every `timelineStepMs` of one round. */
+  readonly timelines?: Readonly<Record<string, readonly number[]>> | undefined;
 }
+
+export const timelineStepMs = 20;
 
 export function record(measurement: Measurement): void {
   const path = process.env.BENCH_SAMPLES;

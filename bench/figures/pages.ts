@@ -103,9 +103,9 @@ const headlines: readonly (readonly [title: string, section: string, name: RegEx
   ['Peak memory during BGSAVE, at 30,000 writes/s', 'peak-memory', /^BGSAVE, 30,000.*strings/],
   ['Restart with 500 MB of JSON strings', 'operations', /^Restart, JSON/],
   ['Full sync of the same data', 'operations', /^Full sync, JSON/],
-  ['p99 latency while a million keys expire', 'tail', /expire at once, p99$/],
-  ['p99 latency at 20,000 requests/s', 'tail', /^No background work, p99$/],
-  ['p99 latency during the first BGSAVE', 'tail', /^The first BGSAVE, p99$/],
+  ['Longest wait while another client runs KEYS', 'slow-commands', /^KEYS with/],
+  ['p99 latency at 10,000 requests/s', 'latency', /^Warm server$/],
+  ['p99 latency just after a failover', 'latency', /^Promoted replica$/],
   ['CPU time per request at full load', 'traffic', /^Web mix$/],
   ['CPU time for 200 BullMQ jobs on a new server', 'light', /^Short job.*BullMQ/],
   ['Memory of an empty server', 'memory', /^Empty/],
@@ -143,7 +143,9 @@ function readmeFigures(run: Run): string {
         samples ? withUnit(amountText(summaryOf(samples).median), unit) : 'not measured';
       return [title, ...[own, peers?.Redis, peers?.Valkey].map(cell)];
     });
-  const { machine, software } = resultOf(run, sections[0].id).setting;
+  const { software } = resultOf(run, sections[0].id).setting;
+  const machines = new Set(headlines.flatMap(([, id]) => run.get(id)?.setting.machine ?? []));
+  const machine = [...machines].join(' or ');
   return unwrapped(`${table(['Lower is better', 'Starling', 'Redis', 'Valkey'], rows)}
 
 These are medians, measured with ${software}, on ${machine}. Starling compares less well on a slower

@@ -74,6 +74,19 @@ because a load can take twice as long if the hypervisor has reclaimed free pages
     text: `Two of the data sets above, at ten times the size.`,
   },
   {
+    id: 'latency',
+    title: 'Latency after a start or a failover',
+    program: ['latency'],
+    isAbsolute: true,
+    text: `The p99 latency over 3 seconds, in milliseconds. **Every column gives that server's own
+result, so lower is better.** A client written in C sends the [web mix](#traffic) at a fixed 10,000
+requests per second on 20 connections, or BullMQ's recorded scripts for 500 jobs per second on one.
+Server and client share two cores, unless the row confines the server to one. A replica has applied
+the mix's writes for 10 seconds. Only servers that were idle or replicas have had their
+[warm-up](../operations/running.md#warm-up). The rows for first uses give the longest wait of the mix
+in the next 100 ms.`,
+  },
+  {
     id: 'tail',
     title: 'Tail latency',
     program: ['tail'],
