@@ -3,6 +3,7 @@
  * docs/releasing.md. A failed step does not stop the others.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,10 +14,14 @@ const options = {
   stdio: 'inherit',
 } as const;
 
+const firstSeed = randomInt(1e9);
+
 /** Each step is the npm script of that name, with these arguments. */
 const steps: Readonly<Record<string, readonly string[]>> = {
   'previous-tests': [],
   operations: ['--seeds', '40'],
+  'generated-tests': [],
+  sizing: [`${firstSeed}-${firstSeed + 9}`],
   plant: [],
   guest: [],
 };
@@ -62,7 +67,7 @@ if (!names.every((name) => Object.hasOwn(steps, name))) {
 }
 const scratch = mkdtempSync(join(tmpdir(), 'release-check-'));
 try {
-  if (names.includes('previous-tests') || names.includes('operations')) provideServers(scratch);
+  if (names.some((name) => /tests$|operations/.test(name))) provideServers(scratch);
   console.log(['== summary', ...names.map(run)].join('\n'));
 } finally {
   rmSync(scratch, { recursive: true, force: true });
