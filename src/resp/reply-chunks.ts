@@ -180,9 +180,9 @@ export class ReplyChunks {
   /**
    * Writes pending chunks to the sink until it accepts no more. Returns true if everything was
    * sent; otherwise call again when the sink has drained. Bytes that the sink kept no longer count
-   * in `length`. It also returns true, with output left, after `chunksMax` chunks.
+   * in `length`. It also stops, and returns true, once fewer than `leftBytes` are left.
    */
-  send(sink: ReplySink, chunksMax = 0): boolean {
+  send(sink: ReplySink, leftBytes = 0): boolean {
     if (this.#isOverflown) this.reset();
     const full = this.#full;
     this.#isLong = this.length > replyBufferBytes;
@@ -197,7 +197,7 @@ export class ReplyChunks {
       const isTaken = sink.write(buffer.until(end), 0, end);
       if (isTaken) this.buffers.give(buffer);
       else this.#keptBySink(buffer);
-      if (isTaken && i + 1 !== chunksMax) continue;
+      if (isTaken && this.length >= leftBytes) continue;
       full.splice(0, i + 1);
       this.#fullEnds.splice(0, i + 1);
       return isTaken;

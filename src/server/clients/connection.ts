@@ -49,8 +49,7 @@ import type { TurnRequests } from './turn-requests.ts';
 
 const droppedBytesMin = 4 * 1024 * 1024;
 /** A client that reads fast would take a huge reply in one turn, while the others wait. */
-const slicedBytesMin = 2 * 1024 * 1024;
-const sliceChunks = 16;
+const sliceBytes = 1024 * 1024;
 
 /** Output that follows a connection's replies: a replica's RDB payload and command stream. */
 export interface Outflow {
@@ -86,6 +85,8 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
   #progressMs: number;
   #isFlushing = false;
   #isDraining = false;
+  /** The output that the last send has left. */
+  #leftBytes = 0;
   #isDestroyed = false;
 
   constructor(server: Runtime, link: Connection, id: number, nowMs: number) {
@@ -452,8 +453,11 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     const { barrier, engine } = this.#server;
     const { session } = this;
     assert(barrier.isOpen, "connection: replies leave only after the turn's changes are settled");
-    const isSliced = before > slicedBytesMin && engine.scheduler.slicesCommands;
-    this.#isDraining = !reply.send(this.#link, isSliced ? sliceChunks : 0);
+    // A slice also covers what was added since the last one, or a subscriber could never catch up.
+    const oldBytes = this.#leftBytes || before;
+    const isSliced = oldBytes > 2 * sliceBytes && engine.scheduler.slicesCommands;
+    this.#isDraining = !reply.send(this.#link, isSliced ? oldBytes - sliceBytes : 0);
+    this.#leftBytes = reply.length;
     if (isSliced && !this.#isDraining && reply.length > 0) this.#continueSoon();
     const sent = before - reply.length;
     engine.stats.bytesOut += sent;

@@ -67,6 +67,20 @@ test('a huge reply leaves in several iterations, before the connection closes', 
   assert(!client.isOpen);
 });
 
+test('a subscriber catches up although each iteration brings more than a slice', () => {
+  const server = new TestServer({ 'client-output-buffer-limit': 'pubsub 12mb 0 0' });
+  const [subscriber, publisher] = [server.connect(), server.connect()];
+  ask(subscriber, 'SUBSCRIBE c');
+  const burst = `MULTI\r\n${`PUBLISH c ${'v'.repeat(30_000)}\r\n`.repeat(130)}EXEC\r\n`;
+  server.inOneTurn(() => {
+    for (let i = 0; i < 6; i++) {
+      publisher.send(burst);
+      server.iterate();
+    }
+  });
+  assert.equal(subscriber.heard().split('message').length - 1, 6 * 130);
+});
+
 test('COMMAND and COMMAND DOCS run in slices', () => {
   const [sliced, serial] = [new TestServer(tinySlices), new TestServer()];
   for (const line of ['COMMAND', 'COMMAND DOCS']) {
