@@ -1,7 +1,7 @@
 /**
- * Works within Node's permission model (`node --permission`).
+ * Works within Node's permission model (`node --permission`), and Deno's.
  *
- * (1) The model disables fsync. Files are then opened with O_SYNC, so that every write is durable
+ * (1) Node's disables fsync. Files are then opened with O_SYNC, so that every write is durable
  *     when it returns. Directories have no such substitute.
  * (2) A thread gets its permissions from Node's options, so one without them has no restrictions.
  */
@@ -57,6 +57,17 @@ export function withDeferredDenials(disk: Disk): Disk {
     return [name, name.endsWith('Now') ? method : deferred];
   });
   return Object.fromEntries(methods);
+}
+
+interface DenoPermissions {
+  querySync(what: { name: 'net'; host: string }): { state: string };
+}
+
+/** Deno can allow single ports. Using another one ends the process, or stops it at a prompt. */
+export function allowsAnyLoopbackPort(): boolean {
+  const { Deno } = globalThis as { Deno?: { permissions: DenoPermissions } };
+  const status = Deno?.permissions.querySync({ name: 'net', host: '127.0.0.1' });
+  return status === undefined || status.state === 'granted';
 }
 
 /** Keeps the application's loaders and preloaded modules out of a thread, unless (2) applies. */

@@ -11,6 +11,7 @@ import { adviseHugePages, discardPages, trimCHeap } from '../node/direct/system.
 import { exposeGarbageCollector } from '../node/garbage-collector.ts';
 import { memoryProbe, nameProcess, programArguments } from '../node/host.ts';
 import { fitLowLimits } from '../node/limits/low-limits.ts';
+import { allowsAnyLoopbackPort } from '../node/permissions.ts';
 import { nodePlatform } from '../node/platform.ts';
 import { nodeThreads } from '../node/threads.ts';
 import type { LaunchOptions } from '../server/launch.ts';
@@ -90,7 +91,8 @@ export function runServer(): void {
     args: platform.host.args,
     reportError: (text) => process.stderr.write(text, 'latin1'),
     started(server) {
-      if (platform.host.environment('STARLING_WARM_UP') !== 'no') new WarmUp(server).start();
+      const isWanted = platform.host.environment('STARLING_WARM_UP') !== 'no';
+      if (isWanted && allowsAnyLoopbackPort()) new WarmUp(server).start();
     },
   });
 }
