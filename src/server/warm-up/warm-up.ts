@@ -8,6 +8,7 @@
  *     number of times, and not at all for lack of resources.
  */
 import { systemMemory } from '../../base/system-memory.ts';
+import { clientsMax } from '../open-files.ts';
 import type { Server } from '../server.ts';
 import type { Rehearsal } from './rehearsal.ts';
 import * as deferred from './rehearsal.ts';
@@ -69,8 +70,10 @@ export class WarmUp {
   }
 
   get #hasResources(): boolean {
-    const { clients, config, platform } = this.#server;
-    if (systemMemory.isLimited || clients.freeFiles < freeFilesMin) return false;
+    const { config, engine, linkFiles, platform } = this.#server;
+    const files = clientsMax(config, platform.host) ?? Number.POSITIVE_INFINITY;
+    const freeFiles = files - linkFiles - engine.sessions.size;
+    if (systemMemory.isLimited || freeFiles < freeFilesMin) return false;
     const limitBytes = platform.host.memoryLimitBytes() || Number.POSITIVE_INFINITY;
     if (limitBytes - config.integer('maxmemory') < freeBytesMin) return false;
     return limitBytes - platform.host.memoryChargedBytes() >= freeBytesMin;

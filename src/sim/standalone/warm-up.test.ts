@@ -26,7 +26,7 @@ function started(args: readonly string[] = [], opened = (_port: number): void =>
     });
   new WarmUp(sim.server).start();
   const outcome = () => sim.machine.lines.join('\n').match(/(?<=The warm-up ).*/)?.[0];
-  return { network, outcome, ports, sim };
+  return { host, network, outcome, ports, sim };
 }
 
 test('an idle server warms up without changing its data, files or statistics', () => {
@@ -60,6 +60,13 @@ test('the warm-up stops for clients, and continues when they rest', () => {
 
 test('a server does not warm up if its data may need the memory', () => {
   const { ports, sim } = started(['--maxmemory', '800mb']);
+  sim.advance(10_000);
+  assert.deepEqual(ports, []);
+});
+
+test('a server does not warm up if it has few file descriptors left', () => {
+  const { host, ports, sim } = started();
+  host.openFilesMax = () => 100;
   sim.advance(10_000);
   assert.deepEqual(ports, []);
 });
