@@ -41,6 +41,7 @@ const bundler = `
 async function main(words: readonly string[]): Promise<void> {
   const server = process.env.STARLING_RELEASED;
   if (!server) throw new Error('Set STARLING_RELEASED, or use npm run release-check.');
+  process.env.STARLING_WARM_UP ??= 'no';
   await bundleIfOld();
   const tree = combinedTree(resolve(server, '../../../..'));
   const files = Object.keys(JSON.parse(readFileSync(join(tree, 'dist/compiled.json'), 'utf8')))

@@ -132,7 +132,7 @@ export const ownDirectives: Descriptions = {
   'reported-redis-version':
     'The Redis version that `INFO` and `HELLO` report. It does not enable or disable any feature.',
   'warm-up':
-    'Whether an idle server [compiles the code for common requests](../operations/running.md#warm-up) in advance.',
+    'Whether an idle server [compiles the code for common requests](../operations/running.md#warm-up) in advance. Turning it on takes effect at the next start.',
   'scheduler-slice-us':
     'For how many microseconds a slow command or background work runs before other clients are served. 0 runs each command to its end, as Redis does. See [slow commands](../operations/slow-commands.md).',
   'scheduler-slice-elements':

@@ -88,6 +88,10 @@ export class QueryBuffer {
     this.#setIdle(this.#end === 0 && !this.#isShared && this.#bytes.length > spareBytesMax);
   }
 
+  get isLargeAndIdle(): boolean {
+    return this.#isIdle && this.#bytes.length > shrinkBytesMin;
+  }
+
   surrender(): Uint8Array {
     assert(this.#isIdle && this.#end === 0, 'query buffer: only an empty buffer is taken');
     const bytes = this.#bytes;

@@ -6,6 +6,9 @@ import { shippedProgram } from '../../../scripts/bundle.ts';
 import { runSeed, whyImpossible } from './run-seed.ts';
 import { variedSeedMin } from './variations.ts';
 
+// A sequence starts dozens of servers, which are mostly idle.
+process.env.STARLING_WARM_UP ??= 'no';
+
 const usage = `npm run operations -- [SEED]... [option]...
 
 Runs each seed (default: a random one) on Redis and on Starling. Exits with status 1 if one fails.
