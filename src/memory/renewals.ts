@@ -42,6 +42,8 @@ const copiesMax = 4 * chunkPages;
  * Random eviction thins all chunks evenly, so a lower share would be reached too late.
  */
 const copiedShareMax = 0.9;
+/** A copy this small needs no room. Otherwise a full container could never get a page back. */
+const smallCopyBytes = 4 * 1024 * 1024;
 
 /** A chunk whose new memory is being prepared. */
 interface Renewal {
@@ -100,7 +102,8 @@ export class Renewals {
       if (runs === undefined) return;
       runs.beginPeriod();
       if (!isMuch(runs.idlePages, runs) || this.#discards(chunk, runs)) return;
-      if (runs.takenPages > copiedAtOnceMax || !this.#fits(runs)) return;
+      // These copies add up, because nothing is collected between them.
+      if (runs.takenPages > copiedAtOnceMax || !this.#fits(runs, 0)) return;
       this.#finish({ chunk, runs, by: this.#newMemory(chunk), isIncremental: false });
     });
   }
@@ -140,9 +143,9 @@ export class Renewals {
     return true;
   }
 
-  #fits({ takenPages }: PageRuns): boolean {
+  #fits({ takenPages }: PageRuns, roomBytesMin = smallCopyBytes): boolean {
     const bytes = (takenPages - this.touchedPages) * pageBytes;
-    return this.#arena.headroom.isAmple && bytes <= this.roomBytes();
+    return this.#arena.headroom.isAmple && bytes <= Math.max(this.roomBytes(), roomBytesMin);
   }
 
   /**
@@ -158,6 +161,7 @@ export class Renewals {
       const isIdle = isMuch(runs.idlePages, runs) && runs.takenPages <= pagesMax;
       runs.beginPeriod();
       if (isRenewing || !isIdle) return;
+      if (this.discard === undefined && !runs.isEmpty && !this.#fits(runs)) return;
       isRenewing = true;
       if (!this.discardsLater(chunk)) this.begin(chunk);
     });

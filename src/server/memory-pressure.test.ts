@@ -41,6 +41,18 @@ test('a chunk is not copied if the copy would exceed the limit', () => {
   assert.equal(fragmented(12 * MB).residentAfter(20_000), 45);
 });
 
+test('without any room, a nearly empty chunk is still renewed, even behind a fuller one', () => {
+  const { arena } = new TestServer().server.engine.keyspace;
+  arena.compaction.paged.renewals.roomBytes = () => -MB;
+  const refs = Array.from({ length: 120 }, () => arena.alloc(MB));
+  for (const ref of refs.slice(20, -1)) arena.free(ref);
+  for (let period = 0; period < 3; period++) {
+    arena.decay(false);
+    arena.decaySlice();
+  }
+  assert.equal(Math.floor(arena.compaction.paged.residentBytes / MB), 64);
+});
+
 test('discarding pages needs no room, but waits for a snapshot', () => {
   const { arena, residentAfter, subject } = fragmented(MB);
   arena.compaction.paged.renewals.discard = (memory, ranges) =>
