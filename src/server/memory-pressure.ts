@@ -5,10 +5,10 @@
  *
  * (1) A measurement reads files of the kernel. The next one is therefore due only when the fastest
  *     clients could have used up the free memory, and an idle server takes none.
- * (2) Nothing is done without something to gain, so a neighbor that fills the machine costs no
- *     time. Small collections take a limited share of the time, and less if they free nothing.
- * (3) Eviction and compaction normally give way to clients, so fast writers can outrun them. They
- *     get more time as less memory is left.
+ * (2) Nothing is done without something to gain. Small collections take a limited share of the
+ *     time, and less if they free nothing.
+ * (3) Eviction and compaction normally give way to clients, so fast writers can outrun them. After
+ *     each few megabytes of input, they get more time as less memory is left.
  */
 import type { Server } from './server.ts';
 
@@ -58,7 +58,7 @@ export class MemoryPressure {
     if (this.#isScheduled) return;
     const isActive = Math.abs(this.#activity - this.#checkedActivity) >= activityBytesMin;
     if (!isActive && !this.#server.writePace.isNearLimit) return;
-    const spareBytes = this.#check();
+    const spareBytes = this.#check(false);
     const ms = Math.min(Math.max(spareBytes / growthBytesPerMs, periodMs.min), periodMs.max);
     this.#isScheduled = true;
     this.#server.platform.clock.after(Math.round(ms), this.#timerFired);
@@ -68,17 +68,17 @@ export class MemoryPressure {
   keepPace(): void {
     const { gates, running, stats, switches } = this.#server.engine;
     if (stats.bytesIn < this.#dueBytesIn || running !== undefined) return;
-    if (gates.busy === undefined && !switches.pausesCron) this.#check();
+    if (gates.busy === undefined && !switches.pausesCron) this.#check(true);
   }
 
   /** Returns how much memory may be used before there is pressure. */
-  #check(): number {
+  #check(hasInput: boolean): number {
     this.#checkedActivity = this.#activity;
     const spareBytes = this.#freeBytes - this.#thresholdBytes;
     const { bytesIn } = this.#server.engine.stats;
     this.#dueBytesIn = bytesIn + Math.max(spareBytes, gainBytesMin) / inputFactor;
     // More may be left to release, even if the clients stop now.
-    if (spareBytes < 0 && this.#respond()) this.#checkedActivity = Number.NEGATIVE_INFINITY;
+    if (spareBytes < 0 && this.#respond(hasInput)) this.#checkedActivity = Number.NEGATIVE_INFINITY;
     return spareBytes;
   }
 
@@ -107,13 +107,13 @@ export class MemoryPressure {
   }
 
   /** Returns true if it has released pages of the arena. */
-  #respond(): boolean {
+  #respond(hasInput: boolean): boolean {
     const { engine, idleQueries, platform, replyBuffers } = this.#server;
     const { arena } = engine.keyspace;
     const { paged } = arena.compaction;
     const startUs = engine.monotonicUs();
     const gainBytes = Math.max(gainBytesMin, this.#freeBytes / 2);
-    const hasCaughtUp = this.#catchUp();
+    const hasCaughtUp = hasInput && this.#catchUp();
     const { droppedBytes } = arena;
     const hasPages = (): boolean => paged.residentBytes - paged.activeBytes >= gainBytes;
     let renewals = 0;
