@@ -8,12 +8,13 @@
  *     --node PATH                                                   the server's Node.js
  *     --server PATH/starling-server.js                              another build
  */
-import {Connection} from './harness/connection.ts';
+
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { bundleIfOld } from '../scripts/bundle.ts';
+import { Connection } from './harness/connection.ts';
 import { exitOnSignals, Server, starlingProgram } from './harness/server.ts';
 import { fieldBytes, limited } from './peak-memory/cache.ts';
 import { runWorkload } from './peak-memory/traffic.ts';
@@ -53,7 +54,10 @@ async function measure(name: string): Promise<void> {
   const program = limited([options.node, options.server], limitBytes);
   const server = await Server.start('redis', { program, usesBothCores: true });
   const startMs = performance.now();
-  const [failure, info] = await Promise.race([runWorkload(workload, server.port, maxmemory), excess(server, limitBytes)]).then(
+  const [failure, info] = await Promise.race([
+    runWorkload(workload, server.port, maxmemory),
+    excess(server, limitBytes),
+  ]).then(
     (text) => [undefined, text],
     (error: Error) => [error.message, ''],
   );

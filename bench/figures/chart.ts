@@ -18,7 +18,7 @@ export function chartOf(
     const label = `${name}: at most ${Math.round(Math.max(...values))} ms`;
     return [
       `<polyline points="${points}" fill="none" stroke="${colors[i]}" stroke-width="2"/>`,
-      `<text x="${plot.left + 10}" y="${plot.top + 16 * (i + 1)}" fill="${colors[i]}">${label}</text>`,
+      `<text x="${x(0) + 10}" y="${plot.top + 16 * (i + 1)}" fill="${colors[i]}">${label}</text>`,
     ];
   });
   return [

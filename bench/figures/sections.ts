@@ -83,8 +83,8 @@ result, so lower is better.** A client written in C sends the [web mix](#traffic
 requests per second on 20 connections, or BullMQ's recorded scripts for 500 jobs per second on one.
 Server and client share two cores, unless the row confines the server to one. A replica has applied
 the mix's writes for 10 seconds. Only servers that were idle or replicas have had their
-[warm-up](../operations/running.md#warm-up). The rows for first uses give the longest wait of the mix
-in the next 100 ms.`,
+[warm-up](../operations/running.md#warm-up). The rows for first uses give the longest wait of the
+mix in the next 100 ms.`,
   },
   {
     id: 'tail',

@@ -279,7 +279,8 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
   get exemptQueryBytes(): number {
     const { bytes, length, start } = this.#query;
     // Redis would have run a waiting request, and would not keep the buffer of a long one.
-    if (this.session.blocked?.awaitsWork === true || this.#query.isLargeAndIdle) return bytes.length;
+    if (this.session.blocked?.awaitsWork === true || this.#query.isLargeAndIdle)
+      return bytes.length;
     if (bytes.length <= largeQueryBytes && this.throttle.deferredBytes === 0) return 0;
     const { args } = this.#server.engine.context;
     const isInBuffer = this.#isRunning && args.bytes === bytes;

@@ -7,7 +7,8 @@ const script = `local function setting(options, name, default)
   if type(options[name]) ~= 'nil' and options[name] ~= '' then return options[name] end
   return default or 0
 end
-local job = cmsgpack.unpack(cmsgpack.pack({ ARGV[1], tonumber(ARGV[2]), { delay = 1.5, lifo = true } }))
+local packed = cmsgpack.pack({ ARGV[1], tonumber(ARGV[2]), { delay = 1.5, lifo = true } })
+local job = cmsgpack.unpack(packed)
 local options = cjson.decode(cjson.encode(job[3]))
 local id = redis.call('INCR', KEYS[1] .. ':id') % 20
 local key, fields = KEYS[1] .. ':' .. id, {}
@@ -47,10 +48,11 @@ const lines = `GET s:#; GET s:#; GET s:#; GET s:%; GET n:%; SET s:# V; SET s:# V
   PUBLISH c:% v; PING; MULTI, INCR n:#, EXPIRE n:# 60, EXEC; GET s:#, SET s:# V, HGET h:# g;
   GET s:#, GET s:#, GET s:#; SET s:# # EX 60, SET s:# V EX 60; HSET h:# g 1000#;
   ZADD z:% 100# m#; ZADD z 30# m#; ZREVRANGE z:# 0 9 WITHSCORES;
-  HSET h:% f# v, HSET h:# f% v; SET s:# V EX 60; DEL h:% l:%; SET long W, GET long, GET long; EVAL LUA 1 q:% v #`;
+  HSET h:% f# v, HSET h:# f% v; SET s:# V EX 60; DEL h:% l:%; SET long W, GET long, GET long;
+  EVAL LUA 1 q:% v #`;
 
 const requestsOf = (text: string): string[][][] =>
-  text.split(/;\s+/).map((line) => line.split(', ').map((request) => request.split(' ')));
+  text.split(/;[ \n]+/).map((line) => line.split(', ').map((request) => request.split(' ')));
 
 const valueBytesMax = 9000;
 const shortBytesMax = 200;
