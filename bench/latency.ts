@@ -22,7 +22,6 @@ import { PacedClient, type Sample } from './harness/paced-client.ts';
 import { usualPeers } from './harness/peers.ts';
 import { exitOnSignals, Server, starlingProgram } from './harness/server.ts';
 import { percentile } from './harness/statistics.ts';
-import { warmMemory } from './harness/warm-memory.ts';
 
 const { values: options } = parseArgs({
   options: {
@@ -34,7 +33,7 @@ const { values: options } = parseArgs({
 const seconds = sized(3, 0.05);
 const idleMs = sized(10_000, 0);
 const firstUses = ['INFO', 'COMMAND DOCS', 'EVAL "return 1" 0', 'BGSAVE'];
-const firstUseMs = 400;
+const firstUseMs = 250;
 
 exitOnSignals();
 const mix = new MixedRequests(mixes[1]);
@@ -123,8 +122,8 @@ function webSituations(isPinned: boolean): Record<string, Situation> {
       async measure(server) {
         const first = await row(server, 'New server, traffic after 10 s');
         // Redis and Valkey compile nothing.
-        await sendMix(server, sized(server.isStarling ? 300_000 : 60_000, 100));
-        if (server.isStarling) await web.run(server.port, 2 * seconds, isPinned);
+        await sendMix(server, sized(server.isStarling ? 400_000 : 30_000, 100));
+        if (server.isStarling) await web.run(server.port, seconds, isPinned);
         const warm = await row(server, 'Warm server');
         return { ...first, ...warm, ...(isPinned ? {} : await useFirst(server, 'idle before')) };
       },
@@ -149,7 +148,7 @@ const situations: Readonly<Record<string, Situation>> = {
   'jobs promoted': queue('replicates', 'BullMQ, promoted replica'),
 };
 
-/** All servers wait at the same time. Those that are not being measured are then stopped. */
+/** All servers wait at the same time, and are then measured in turn. */
 async function measureAll({ before, isPinned, measure }: Situation): Promise<Results[]> {
   const start = (program: readonly string[]): Promise<Server> =>
     Server.start('starling', { program, usesBothCores: isPinned !== true });
@@ -157,12 +156,9 @@ async function measureAll({ before, isPinned, measure }: Situation): Promise<Res
   for (const program of before === 'nothing' ? [] : programs) waiting.push(await start(program));
   if (before === 'idles') await sleep(idleMs);
   if (before === 'replicates') await replicate(waiting);
-  for (const { pid } of waiting) process.kill(pid, 'SIGSTOP');
   const all: Results[] = [];
   for (const [i, program] of programs.entries()) {
-    if (i === 0) warmMemory(0);
     const server = waiting[i] ?? (await start(program));
-    process.kill(server.pid, 'SIGCONT');
     if (before === 'replicates') await ask(server, 'REPLICAOF NO ONE');
     all.push(await measure(server));
     await server.stop();

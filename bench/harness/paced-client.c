@@ -4,7 +4,7 @@
  *
  *   paced-client FILE PORT CONNECTIONS REQUESTS-PER-SECOND REQUESTS
  *
- * FILE has RESP requests, which are sent in a cycle. Replies must be RESP2 and not errors. For each
+ * FILE has RESP requests, which are sent in a cycle. Replies must not be errors or pushes. For each
  * request, the output has two doubles: its monotonic send time and its latency, in milliseconds.
  */
 #include <arpa/inet.h>
@@ -51,9 +51,9 @@ static char *endOfValue(char *at, char *end) {
     char *newline = memchr(at, '\n', end - at);
     if (newline == NULL) return NULL;
     require(*at != '-', at);
-    long count = *at == '*' || *at == '$' ? atol(at + 1) : -1;
-    if (*at == '*' && count > 0) missing += count;
-    at = newline + 1 + (*at == '$' && count >= 0 ? count + 2 : 0);
+    long count = atol(at + 1);
+    if (strchr("*~%", *at) && count > 0) missing += *at == '%' ? 2 * count : count;
+    at = newline + 1 + (strchr("$=", *at) && count >= 0 ? count + 2 : 0);
     if (at > end) return NULL;
   }
   return at;
@@ -79,6 +79,7 @@ static long receive(Link *link, Sample *samples, long linkCount) {
   require(got > 0, "the connection was closed, or a reply is too long");
   char *at = link->input, *end = at + link->length + got;
   for (char *next; (next = endOfValue(at, end)) != NULL; at = next, replies++) {
+    require(samples[link->oldest].sentMs > 0, "a reply has no request");
     samples[link->oldest].latencyMs = atMs - samples[link->oldest].sentMs;
     link->oldest += linkCount;
   }
@@ -94,7 +95,7 @@ int main(int count, char **args) {
   long bytes = lseek(file, 0, SEEK_END);
   char *first = mmap(NULL, bytes, PROT_READ, MAP_PRIVATE | MAP_POPULATE, file, 0), *at = first;
   require(first != MAP_FAILED, "cannot read the requests");
-  Sample *samples = calloc(total, sizeof(Sample));
+  Sample *samples = calloc(total + linkCount, sizeof(Sample));
   Link *links = calloc(linkCount, sizeof(Link));
   for (long i = 0; i < total; i++) samples[i].latencyMs = -1;
   for (long i = 0; i < linkCount; i++) {
