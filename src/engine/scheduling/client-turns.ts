@@ -21,6 +21,7 @@ import { takesTurns } from './parking.ts';
 const countedUsMin = 20;
 /** See (2). */
 const parkedBytesMax = 8 * 1024 * 1024;
+const uncompiled = { callsMax: 2000, usMax: 8000, meanUsMax: 250 };
 const costlyShare = 1 / 4;
 
 export class ClientTurns {
@@ -57,6 +58,7 @@ export class ClientTurns {
     }
     const { sliceElements, sliceUs } = scheduler;
     if (sliceUs === 0 || !takesTurns(command)) return;
+    if (sliceElements === 0 && this.#isUncompiled(command, durationUs)) return;
     const us = sliceElements > 0 ? sliceUs : durationUs;
     session.recentUs = this.#recentUs(session) + us;
     // Earlier use is forgotten, or a client that has been busy for a day would wait for a day.
@@ -69,6 +71,16 @@ export class ClientTurns {
       this.#costlyUs += us;
     }
     if (this.#costlyUs >= sliceUs || session.recentUs >= sliceUs) gates.set('turn', true);
+  }
+
+  /**
+   * Returns true if a cheap command has probably taken this long because V8 has not compiled it
+   * yet. All clients of a new server would otherwise be parked, which only adds to its work.
+   */
+  #isUncompiled({ id }: Command, durationUs: number): boolean {
+    const { calls, usec } = this.#engine.stats.commands;
+    if (calls[id] > uncompiled.callsMax || durationUs > uncompiled.usMax) return false;
+    return usec[id] + durationUs < uncompiled.usMax + uncompiled.meanUsMax * calls[id];
   }
 
   #recentUs({ recentIteration, recentUs }: Session): number {

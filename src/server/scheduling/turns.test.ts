@@ -176,3 +176,15 @@ test('requests that wait for their turn take limited memory, and evict no key', 
   assert(clients.every((client) => client.heard() === '*0\r\n:0\r\n'));
   assert.equal(keyspace.eviction.evictedKeys, 0);
 });
+
+test('a command that is only slow because it is new does not park its clients', () => {
+  const postponedAt = (readingUs: number): number => {
+    const server = new TestServer();
+    const client = server.connect();
+    server.readingUs = readingUs;
+    client.send('SORT k\r\n'.repeat(40));
+    return server.server.engine.turns.postponed;
+  };
+  assert.equal(postponedAt(200), 0);
+  assert(postponedAt(1500) > 0);
+});
