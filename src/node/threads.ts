@@ -73,10 +73,6 @@ export function nodeThreads({ idleMs, keepsProcess }: ThreadOptions): Threads {
   }
 
   return {
-    rehearse() {
-      const thread = startThread(undefined);
-      if (!(thread instanceof Failure)) thread.stop();
-    },
     run({ isUrgent = false, module, name }, data, owner, done) {
       // A thread cannot raise its priority again, as an urgent job would require.
       const reuses = idleMs !== undefined && !isUrgent && !systemMemory.isLimited;

@@ -19,9 +19,6 @@ import type { Disk, File, OpenHow } from './disk.ts';
 import type { Done, Failure } from './failure.ts';
 
 export interface Threads {
-  /** Loads the code that starts a thread, so that the first job delays clients less. */
-  rehearse?(): void;
-
   run<Data extends ThreadData>(
     kind: JobKind<Data>,
     data: Data,

@@ -109,10 +109,7 @@ export class WarmUp {
     finished.push(rehearsal);
     this.#stepsLeft.shift();
     if (this.#stepsLeft.length > 0) this.#rehearse();
-    else {
-      this.#server.platform.threads.rehearse?.();
-      this.#server.log.write('verbose', 'The warm-up is complete');
-    }
+    else this.#server.log.write('verbose', 'The warm-up is complete');
   }
 
   #close(rehearsal: Rehearsal): void {
