@@ -28,7 +28,12 @@ export class Pods {
 
   constructor(directory: string, tools: string) {
     const PATH = `${directory}:${tools}:/usr/bin:/bin:/usr/sbin:/sbin`;
-    this.env = { PATH, HOME: directory, STARLING_PROTECTED_MODE_DEFAULT: 'no' };
+    this.env = {
+      STARLING_WARM_UP: 'no',
+      PATH,
+      HOME: directory,
+      STARLING_PROTECTED_MODE_DEFAULT: 'no',
+    };
     this.#directory = directory;
     for (const [name, file] of Object.entries({ server: 'server.js', cli: 'cli.cjs' })) {
       const script = fileURLToPath(new URL(`../../package/bin/starling-${file}`, import.meta.url));

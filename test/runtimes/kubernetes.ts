@@ -35,7 +35,7 @@ const names = Array.from({ length: set.spec.replicas }, (_, i) => `${set.metadat
 
 const commandMsMax = 120_000;
 const hosts = join(directory, 'hosts');
-const env = { PATH: `${directory}:/usr/bin:/bin:/usr/sbin:/sbin` };
+const env = { STARLING_WARM_UP: 'no', PATH: `${directory}:/usr/bin:/bin:/usr/sbin:/sbin` };
 const pods = new Map<string, { readonly address: string; readonly child: ChildProcess }>();
 let started = 0;
 

@@ -66,7 +66,12 @@ function command(line: string, registry: Registry = server()): string {
   args.set(bytes, bounds, words.length);
   const reply = new ReplyWriter(new ReplyBuffers());
   reply.resp = 3;
-  const context = { args, reply, engine: { registry } } as unknown as Context;
+  const reads = {
+    continue(_: unknown, step: (output: ReplyWriter) => boolean): void {
+      while (!step(reply));
+    },
+  };
+  const context = { args, reply, engine: { reads, registry } } as unknown as Context;
   const name = words.length === 1 ? 'command' : `command|${words[1]?.toLowerCase()}`;
   const found = registry.findFullName(latin1Bytes(name), 0, name.length);
   try {

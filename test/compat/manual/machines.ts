@@ -144,7 +144,12 @@ export class Machines {
     const enter = ['-t', `${this.#holders[machine - 1]}`, '-n', '-m', '-u'];
     const script = `exec 2>&1\n${this.#exported}\n${command}`;
     const shell = spawn('nsenter', [...enter, 'bash', '-ec', script], {
-      env: { PATH: `${bin}:${process.env.PATH}`, HOME: tmpdir(), TMPDIR: tmpdir() },
+      env: {
+        STARLING_WARM_UP: 'no',
+        PATH: `${bin}:${process.env.PATH}`,
+        HOME: tmpdir(),
+        TMPDIR: tmpdir(),
+      },
       stdio: ['ignore', 'pipe', 'inherit'],
       detached: true,
     });

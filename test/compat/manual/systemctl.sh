@@ -19,7 +19,7 @@ for unit; do
       flock -n "$run.lock" true || continue
       mkdir -p "/var/lib/$(setting StateDirectory)"
       cd "$(setting WorkingDirectory)"
-      env -i PATH="$PATH" setsid flock -F "$run.lock" $(setting ExecStart) >>"$run.log" 2>&1 &
+      env -i PATH="$PATH" STARLING_WARM_UP=no setsid flock -F "$run.lock" $(setting ExecStart) >>"$run.log" 2>&1 &
       echo $! >"$run.pid"
       ;;
     stop)

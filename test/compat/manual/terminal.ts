@@ -167,7 +167,12 @@ export class Terminal {
     const script = [...this.#variables, this.#localize(text)].join('\n');
     const shell = spawn('bash', ['-c', script], {
       cwd: home,
-      env: { HOME: home, TMPDIR: join(home, 'tmp'), PATH: `${home}/.bin:${process.env.PATH}` },
+      env: {
+        STARLING_WARM_UP: 'no',
+        HOME: home,
+        TMPDIR: join(home, 'tmp'),
+        PATH: `${home}/.bin:${process.env.PATH}`,
+      },
       stdio: ['ignore', output, output],
       detached: true,
     });
