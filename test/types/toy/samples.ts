@@ -48,9 +48,7 @@ for (const load of ['disabled', 'swapdb']) {
 test('auxiliary state counts towards maxmemory', async (t) => {
   const { client } = await fixture.empty(t);
   await client.run('TOY.LABEL', 'x'.repeat(1_000_000));
-  // `used_memory` includes the label and the buffer in which the label arrived.
-  const usedBytes = Number(await client.info('used_memory'));
-  await client.run('CONFIG', 'SET', 'maxmemory', usedBytes - 500_000);
+  await client.run('CONFIG', 'SET', 'maxmemory', 900_000);
   await assert.rejects(client.run('SET', 'key', 1), /^ReplyError: OOM/);
   await client.run('FLUSHALL');
   assert.equal(await client.run('SET', 'key', 1), 'OK');
