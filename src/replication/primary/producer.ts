@@ -203,7 +203,9 @@ export class StreamProducer {
   /** Called once a second. */
   pingIfDue(): void {
     const period = this.#server.config.integer('repl-ping-replica-period');
-    if (this.#seconds++ % period === 0 && !this.#isSealed) this.ping();
+    // The final snapshot of a shutdown must end where the replicas do.
+    const isEnding = this.#server.engine.pause.isFrozen && this.#replication.role.is === 'primary';
+    if (this.#seconds++ % period === 0 && !this.#isSealed && !isEnding) this.ping();
   }
 
   /** Frees a primary's backlog after `repl-backlog-ttl` seconds without replicas. */

@@ -50,3 +50,7 @@ test('a replica that resumes at offset 0 knows later which writes of a former pr
 test('a failover while a replica loads its payload does not disturb the next full sync', () => {
   assert.deepEqual(playSeed(maintenance, 424_907_914, 'cluster').violations, []);
 });
+
+test('a primary sends no PING to its replicas while it saves its final snapshot', () => {
+  assert.deepEqual(playSeed(maintenance, 581_716_076, 'replication').violations, []);
+});
