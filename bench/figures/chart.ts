@@ -23,6 +23,7 @@ export function chartOf(
   });
   return [
     '<svg xmlns="http://www.w3.org/2000/svg" width="720" height="260" font-family="sans-serif" font-size="13">',
+    `<title>${title}</title>`,
     '<rect width="720" height="260" fill="white"/>',
     `<text x="${plot.left}" y="25" font-weight="bold">${title}</text>`,
     ...waits.map((ms) => `<path d="M${plot.left} ${y(ms)}h${plot.width}" stroke="#ddd"/>`),
