@@ -172,7 +172,9 @@ export class Formation {
         }
         snapshots.publish(written, (snapshot) => {
           state.version = version;
+          const uncreated = this.#raft.storage.createFirstSegment();
           if (typeof snapshot !== 'object') failed(snapshot);
+          else if (uncreated !== undefined) failed(uncreated.message);
           else if (!this.#enter({ group, key: newKey(this.#raft) })) failed('see above');
           else {
             host.log.write('notice', `Founded the Raft group ${state.group}`);

@@ -7,7 +7,7 @@ import { newestVersion } from '../features.ts';
 import { noBase, RaftLog } from './log.ts';
 import type { LogFilesHost } from './log-files.ts';
 import { recoverLog } from './recovery.ts';
-import { firstIndexOf } from './segment.ts';
+import { firstIndexOf, segmentName } from './segment.ts';
 import { SnapshotStore } from './snapshot-store.ts';
 import { loadState, type MemberState, type StoredState, saveState } from './state-file.ts';
 
@@ -27,6 +27,8 @@ interface Files {
 /** A user who can read the group's key can act as a member. */
 const privateMode = 0o700;
 const corrupt = "the file 'snapshot' is corrupt; the files are kept with the suffix .damaged";
+/** Follows a group's first snapshot. */
+const firstSegment = segmentName(2);
 const abstains = 'This member will not vote until it has caught up.';
 
 export class Storage {
@@ -48,6 +50,16 @@ export class Storage {
     this.log = log;
     this.snapshots = store;
     this.recovered = { hardState: { term, votedFor, integrity }, commitIndex };
+  }
+
+  /** A founder calls this before it saves its state, or a crash would look like a lost log. */
+  createFirstSegment(): Failure | undefined {
+    const { directory, disk } = this.#host;
+    const file = disk.openNow(`${directory}/${firstSegment}`, 'append');
+    if (file instanceof Failure) return file;
+    const failed = file.syncNow();
+    file.closeNow();
+    return failed ?? disk.syncDirectoryNow(directory);
   }
 
   /** Returns false, and does not make the change, if the state could not be saved. */
@@ -107,7 +119,8 @@ function openEmpty(host: StorageHost, store: SnapshotStore): Storage | Failure {
   const { directory, disk } = host;
   const names = disk.readDirectoryNow(directory);
   if (names instanceof Failure) return names;
-  if (names.some((name) => firstIndexOf(name) !== undefined)) {
+  const segments = names.filter((name) => firstIndexOf(name) !== undefined);
+  if (segments.length > 0 && !(segments.length === 1 && removesUnusedSegment(host))) {
     return new Failure('ENOENT', `${directory} has a log, but its state file is missing`);
   }
   // A snapshot without a state file is from an attempt to found a group that did not finish.
@@ -117,4 +130,11 @@ function openEmpty(host: StorageHost, store: SnapshotStore): Storage | Failure {
   const hardState = { term: 0, votedFor: '', integrity: 'sound' } as const;
   const state = { id: host.newId(), group: '', key: '', configured: {}, version: 1, ...hardState };
   return new Storage(host, state, { store, log: new RaftLog(host, noBase), commitIndex: 0 });
+}
+
+/** Returns true if it has deleted the empty file of `createFirstSegment`. */
+function removesUnusedSegment({ directory, disk }: StorageHost): boolean {
+  const path = `${directory}/${firstSegment}`;
+  const stat = disk.statNow(path);
+  return !(stat instanceof Failure) && stat.sizeBytes === 0 && disk.unlinkNow(path) === undefined;
 }

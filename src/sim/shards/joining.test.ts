@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { bytesOf, newHandshake, takeBytes } from '../../shards/links/handshake.ts';
+import { playSeed } from '../harness/topology.ts';
 import type { GroupClient } from '../raft/client.ts';
 import { ShardedCluster } from './cluster.ts';
+import { shards } from './stage.ts';
 
 test('a shard that asks to join a cluster at the moment of its founding is admitted', () => {
   const cluster = new ShardedCluster(1, 0, { size: 1, starts: false });
@@ -61,4 +63,8 @@ test('a removed shard that lacks the latest settings redirects a new shard', () 
   const third = cluster.add();
   third.until('it has slots', () => cluster.slotCounts[2] === 8192);
   assert.match(third.leader.machine.lines.join(), /names a removed shard/);
+});
+
+test('a shard joins although its founder loses power just after founding the group', () => {
+  assert.deepEqual(playSeed(shards, 798_464_680, 'mixed').violations, []);
 });
