@@ -12,7 +12,10 @@ import type { Storage } from './storage/storage.ts';
 
 export interface LocalMember {
   readonly host: RaftHost;
-  readonly storage: Pick<Storage, 'save' | 'snapshots' | 'supportedVersion' | 'unsaved'>;
+  readonly storage: Pick<
+    Storage,
+    'createFirstSegment' | 'save' | 'snapshots' | 'supportedVersion' | 'unsaved'
+  >;
   readonly state: MemberState;
   readonly log: LogReader;
   readonly consensus: Consensus;
