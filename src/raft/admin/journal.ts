@@ -90,6 +90,8 @@ export class RaftJournal {
     const had = this.#hasMajority;
     this.#firstMs ??= consensus.nowMs;
     if (!has && had === undefined && consensus.nowMs - this.#firstMs < transport.timeoutMs) return;
+    // A founding member becomes a voter a moment before its heartbeat says that it is up to date.
+    if (!has && raft.log.membership.awaited.length > 0) return;
     this.#hasMajority = has;
     if (!has && had !== false)
       this.add('majority-lost', raft.nameOf(state.id), whyNoMajority(raft));
