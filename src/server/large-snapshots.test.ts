@@ -29,8 +29,8 @@ for (const command of ['SET #', 'RPUSH k', 'HSET k #', 'SADD k', 'ZADD k #', 'XA
     assert.ok(Buffer.concat(pieces).equals(saved(keyspace, { compresses: false })));
     // Small blocks have another buffer.
     assert.equal(new Set(mock.calls.map(({ result }) => result)).size, 2);
-    // A full sync can wait for its replica only between steps. Scored members come in batches.
-    if (!command.startsWith('ZADD')) assert.ok(steps >= 20, `${steps} steps`);
+    // A full sync can wait for its replica only between steps.
+    assert.ok(steps >= 20, `${steps} steps`);
   });
 }
 

@@ -85,6 +85,9 @@ export class ValueWriter {
   #node = 0;
   /** Members of a sorted set that are still to be written. */
   #left = 0;
+  /** The unwritten part of the cursor's batch of members. */
+  #batchAt = 0;
+  #batchEnd = 0;
 
   constructor(
     view: View,
@@ -340,6 +343,7 @@ export class ValueWriter {
     // Write in descending order, so that a loader inserts each member at the front.
     if (this.#zset.enter(ref, count - 1)) this.#work = 'scored';
     this.#left = count;
+    this.#batchAt = this.#batchEnd;
   }
 
   #nodes(nodes: number): boolean {
@@ -401,16 +405,18 @@ export class ValueWriter {
 
   #scored(members: number): boolean {
     const { records, scores } = this.#zset;
-    for (let left = members; left > 0 && this.#left > 0; ) {
-      const taken = this.#zset.take(Math.min(left, this.#left), false);
-      for (let i = 0; i < taken; i++) {
-        readKey(this.#view, records[i], this.#member);
-        this.#output.element(this.#member);
-        this.#output.double(scores[i]);
-        this.#view.recycle?.();
+    for (let left = members; left > 0 && this.#left > 0; left--) {
+      if (this.#batchAt === this.#batchEnd) {
+        this.#batchAt = 0;
+        this.#batchEnd = this.#zset.take(Math.min(left, this.#left), false);
       }
-      left -= taken;
-      this.#left -= taken;
+      const i = this.#batchAt++;
+      this.#left--;
+      readKey(this.#view, records[i], this.#member);
+      this.#output.element(this.#member);
+      this.#output.double(scores[i]);
+      this.#view.recycle?.();
+      if (this.#view.isSpent === true) break;
     }
     return this.#left === 0;
   }
