@@ -115,6 +115,7 @@ export class Blocking {
   #isServing = false;
   /** The original deadline of the command that is running again. See (6). */
   #keptDeadlineMs: number | undefined;
+  #retried: QueuedCommand | undefined;
 
   constructor(
     keyspace: Keyspace,
@@ -230,7 +231,8 @@ export class Blocking {
     session.isAsking ||= session.hasAsked;
     this.#paused.add(session);
     this.#block(session, {
-      command: keepArgs(command, args),
+      // Each resumption retries all commands, and may let only one pass.
+      command: this.#retried?.bounds === args.bounds ? this.#retried : keepArgs(command, args),
       database: session.database,
       type: undefined,
       keys: noKeys,
@@ -395,7 +397,9 @@ export class Blocking {
 
   #again(session: Session, state: BlockedState): void {
     this.#keptDeadlineMs = state.type === undefined ? undefined : state.deadlineMs;
+    this.#retried = state.command;
     this.#runAgain(session, state.command);
+    this.#retried = undefined;
     this.#keptDeadlineMs = undefined;
   }
 

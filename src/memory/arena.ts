@@ -111,7 +111,8 @@ export class Arena implements View {
   /** Called when the arena becomes low on chunk numbers, or ceases to be. */
   onLowMemory: (isLowOnMemory: boolean) => void = () => {};
   /**
-   * Called in the middle of a write when a snapshot holds `bytes` more. It may end the snapshot.
+   * Called in the middle of some writes during a snapshot, which now holds `bytes` more (possibly
+   * 0). It may end the snapshot.
    */
   onSnapshotGrowth: (bytes: number) => void = () => {};
   /** Released bytes, including request buffers, that might still await garbage collection. */

@@ -44,6 +44,8 @@ const areaBytes = lineBytes << areaSlotShift;
 const spareBytesMax = 32 * 1024 * 1024;
 /** Growth is reported in steps of this many slots. */
 const reportedSlots = 128;
+/** Writes that need no copy also take memory, so there is a report after this many bytes. */
+const reportedBytes = 64 * 1024;
 const notableShare = 1 / 256;
 /** The numbers in `copyOf` must fit in 31 bits. */
 const numberMax = 0x7fff_ffff;
@@ -97,6 +99,7 @@ export class PageCopies implements WriteBarrier {
   #firstSlot = 0;
   #nextSlot = 0;
   #unreportedSlot = 0;
+  #unreportedBytes = 0;
   /** Earlier snapshots have made the slots before this one resident. */
   #residentSlots = 0;
   readonly #isChanging = new Uint8Array(new SharedArrayBuffer(1));
@@ -166,6 +169,8 @@ export class PageCopies implements WriteBarrier {
   }
 
   before(ref: number, at: number, length: number): void {
+    this.#unreportedBytes += length;
+    if (this.#unreportedBytes >= reportedBytes) this.#reportGrowth();
     const watched = this.#watched[ref >>> chunkShift];
     if (watched === undefined) return;
     const unitShift = 4 - fineness(ref);
@@ -233,6 +238,7 @@ export class PageCopies implements WriteBarrier {
     const slots = this.#nextSlot - this.#unreportedSlot;
     assert(this.#nextSlot <= numberMax - this.#firstCopy, 'pages: at most 256 GiB are copied');
     this.#unreportedSlot = this.#nextSlot;
+    this.#unreportedBytes = 0;
     if (this.copiedBytes > notableShare * this.#arena.usedBytes) this.#isChanging[0] = 1;
     this.#arena.onSnapshotGrowth(slots * lineBytes);
   }

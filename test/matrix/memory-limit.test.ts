@@ -199,6 +199,26 @@ function waitingServer(stage: Stage, role = 'a primary'): Node {
   return node;
 }
 
+test('a write that waits again is not copied again', () => {
+  const { server } = waitingServer(new Stage(1));
+  const { blocking, sessions } = server.engine;
+  const session = [...sessions.values()].find(({ blocked }) => blocked !== undefined)!;
+  const before = session.blocked!;
+  server.event(() => blocking.resumePaused());
+  assert.ok(session.blocked !== before && session.blocked?.command === before.command);
+});
+
+test('writes that take new pages are slowed within one pipeline, although they copy nothing', () => {
+  const stage = new Stage(1);
+  const node = stage.add('primary').boot();
+  finish(stage, overwriteAll(node, 'a'));
+  limitMemory(node, 100_000_000);
+  node.order('BGSAVE');
+  node.send(Array.from({ length: 20 }, (_, i) => ['SETRANGE', `new:${i}`, `${MB}`, 'x']));
+  stage.until('writers wait', () => node.server.writePace.isWaiting);
+  assert.ok(Number(node.ask('DBSIZE')) < keys + 4);
+});
+
 test('while writers wait, BLPOP times out, and takes nothing for a client that has left', () => {
   const stage = new Stage(1);
   const node = waitingServer(stage);

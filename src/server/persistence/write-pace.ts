@@ -5,7 +5,7 @@
  *
  * (1) The gate is on only while a snapshot is active, and a timer then checks it again.
  * (2) A check reads files of the kernel, which delays clients. If a copy of all data would fit, or
- *     the data is a small share of the limit, the next check waits until the copies have grown by
+ *     the data is a small share of the limit, the next check waits until the writes have spent
  *     what the budget grants in any case.
  */
 import { assert } from '../../base/assert.ts';
@@ -27,7 +27,7 @@ export class WritePace {
   readonly #server: Server;
   #job: { readonly budget: CopyBudget; readonly progress: JobProgress } | undefined;
   #heldBytes = 0;
-  /** The value of `#heldBytes` at which the next check is due. */
+  /** The value of `#spentBytes` at which the next check is due. */
   #dueBytes = 0;
   #waitingSinceUs = 0;
   /** The periods of the timers that are pending. */
@@ -38,7 +38,7 @@ export class WritePace {
     this.#server = server;
     server.engine.keyspace.arena.onSnapshotGrowth = (bytes) => {
       this.#heldBytes += bytes;
-      if (this.#heldBytes >= this.#dueBytes) this.#check();
+      if (this.#spentBytes >= this.#dueBytes) this.#check();
     };
   }
 
@@ -63,7 +63,7 @@ export class WritePace {
     const dataBytes = arena.usedBytes + auxiliary.heapBytes;
     const budget = new CopyBudget(dataBytes, this.#progressOf(progress), cancellations);
     this.#job = { budget, progress };
-    this.#dueBytes = budget.graceBytes;
+    this.#dueBytes = this.#spentBytes + budget.graceBytes;
     const limitBytes = this.#server.platform.host.memoryLimitBytes('known');
     if (cancellations > 0 || dataBytes > smallDataShare * limitBytes) this.#check();
   }
@@ -94,15 +94,23 @@ export class WritePace {
       log.write('notice', 'Memory is near its limit. Slowing writes until the snapshot is written');
     }
     this.#setWaiting(verdict === 'wait');
-    this.#dueBytes = budget.isTight ? 0 : this.#heldBytes + budget.graceBytes;
+    this.#dueBytes = this.#spentBytes + (budget.isTight ? 1 : budget.graceBytes);
     if (budget.isTight) this.#checkAfter(verdict === 'wait' ? waitingMs : tightMs);
   }
 
   #progressOf({ readBytes }: JobProgress): Progress {
+    return { heldBytes: this.#heldBytes, readBytes, otherBytes: this.#otherBytes };
+  }
+
+  get #spentBytes(): number {
+    return this.#heldBytes + this.#otherBytes;
+  }
+
+  get #otherBytes(): number {
     const { backlog } = this.#server.replication.history;
     const streamBytes = backlog === undefined ? 0 : backlog.end - backlog.start;
     const { residentBytes } = this.#server.engine.keyspace.arena.compaction.paged;
-    return { heldBytes: this.#heldBytes, readBytes, otherBytes: streamBytes + residentBytes };
+    return streamBytes + residentBytes;
   }
 
   #read(progress: JobProgress): Reading {
