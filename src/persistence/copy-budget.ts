@@ -8,6 +8,7 @@
  *   neighbor that fills the machine would stop all writes, or all saves.
  * - Once the reserve has been in use, what a garbage collection frees is not granted,
  *   because the garbage will return.
+ * - Clients that spend little need not wait, unless together they would prolong the wait by much.
  * - No such wait exceeds `waitUsMax`. If the job has not advanced by then, nobody waits until it
  *   does.
  * - The job is cancelled only when memory and swap space have run out, and its copies are large or
@@ -42,6 +43,8 @@ const grace = { share: 1 / 64, bytesMin: 2 * mebibyte };
 const unreadShareMin = 1 / 16;
 /** About how much memory unreferenced buffers take before V8 collects them. */
 const garbageBytesMax = 128 * mebibyte;
+/** What light writers may add during a wait. The share is of the debt that began the wait. */
+const overdraft = { share: 1 / 4, bytesMin: 32 * 1024 };
 const waitUsMax = 2_000_000;
 /** The longest stop is then 32 seconds, which is within the default `repl-timeout`. */
 const doublingsMax = 4;
@@ -51,6 +54,8 @@ export class CopyBudget {
   isTight = false;
   /** True if not even half of that copy would fit, so that writers are likely to wait. */
   isNearLimit = false;
+  /** True if the verdict `wait` does not apply to clients that spend little. */
+  admitsLightWriters = false;
   readonly #dataBytes: number;
   readonly graceBytes: number;
   #last: Progress;
@@ -58,8 +63,8 @@ export class CopyBudget {
   #garbageBytes = 0;
   /** What the snapshot held before memory ran out. */
   #fittingBytes = 0;
-  /** The reading at which the current wait began. */
-  #waitStart: Reading | undefined;
+  /** The reading and the debt with which the current wait began. */
+  #waitStart: (Reading & { readonly debtBytes: number }) | undefined;
   /** The position at which the job was found to be stuck. */
   #stuckAtBytes = -1;
   /** The factor for the distance and the length of the stop, or 1 for a job without one. */
@@ -94,9 +99,12 @@ export class CopyBudget {
     this.isNearLimit = roomBytes < (this.#dataBytes - now.heldBytes) / 2;
     const stops = this.#stops(now, leftBytes < (this.#caution * reserveBytes) / 4);
     this.#settle(now, roomBytes);
+    this.admitsLightWriters = false;
     if (stops) return 'wait';
     if (this.isTight && this.#creditBytes < 0 && now.readBytes !== this.#stuckAtBytes) {
-      this.#waitStart ??= now;
+      this.#waitStart ??= { ...now, debtBytes: -this.#creditBytes };
+      const mostBytes = Math.max(overdraft.bytesMin, overdraft.share * this.#waitStart.debtBytes);
+      this.admitsLightWriters = spentBetween(this.#waitStart, now) < mostBytes;
       if (now.nowUs - this.#waitStart.nowUs < waitUsMax) return 'wait';
       if (now.readBytes === this.#waitStart.readBytes) this.#stuckAtBytes = now.readBytes;
     }
@@ -122,7 +130,11 @@ export class CopyBudget {
     const grantableBytes = Math.max(roomBytes, this.graceBytes * unreadShare);
     const advance = (now.readBytes - last.readBytes) / this.#dataBytes;
     const earned = (grantableBytes * advance) / unreadShare;
-    const spent = now.heldBytes - last.heldBytes + now.otherBytes - last.otherBytes;
+    const spent = spentBetween(last, now);
     this.#creditBytes = Math.min(this.#creditBytes + earned - spent, grantableBytes / 2);
   }
+}
+
+function spentBetween(from: Progress, to: Progress): number {
+  return to.heldBytes - from.heldBytes + to.otherBytes - from.otherBytes;
 }

@@ -188,8 +188,29 @@ test('BLMOVE waits like other writes if it finds an element, and otherwise keeps
   stage.until('the element is moved', () => moving.isDone);
 });
 
-/** Returns a server whose writers have just begun to wait for 2 seconds. */
+test('a light writer does not wait for the copies of others, but many together do', () => {
+  const stage = new Stage(1);
+  const node = floodedServer(stage, 'a primary');
+  const { snapshots, writePace } = node.server;
+  const counter = node.send(Array(100).fill(['INCR', 'count']));
+  stage.world.advance(50);
+  assert.ok(counter.isDone && writePace.isWaiting);
+  const { copiedBytes } = snapshots;
+  const crowd = Array.from({ length: 200 }, (_, key) =>
+    node.send([['SETRANGE', `key:${key}`, '0', 'c'.repeat(3000)]]),
+  );
+  stage.world.advance(300);
+  assert.ok(crowd.some(({ isDone }) => !isDone) && snapshots.copiedBytes < copiedBytes + MB / 8);
+});
+
+/** Returns a server whose writers have all just begun to wait for 2 seconds. */
 function waitingServer(stage: Stage, role = 'a primary'): Node {
+  const node = floodedServer(stage, role);
+  node.server.engine.gates.isLightWriter = undefined;
+  return node;
+}
+
+function floodedServer(stage: Stage, role: string): Node {
   const [node] = roles[role](stage);
   finish(stage, overwriteAll(node, 'a'));
   limitMemory(node, 100_000_000);

@@ -110,6 +110,8 @@ export class ServerGates {
   #noSpace: string | undefined;
   /** The error for a Sentinel's PING, which makes the Sentinel mark this server as down. */
   sentinelRefusal: string | undefined;
+  /** Tells whether the session's small writes may pass the `snapshot` gate. */
+  isLightWriter: ((session: Session) => boolean) | undefined;
   #raft: RaftHooks | undefined;
 
   /** Undefined outside Raft mode. */

@@ -51,11 +51,20 @@ export const snapshotGate: Gate = {
     if (session.isPrimary || !session.isPaced || isQueued) return undefined;
     const flags = flagsWithin(engine, session, command);
     if ((flags & (write | mayReplicate)) === 0) return undefined;
-    if ((command.flags & blocking) !== 0 && !findsData(engine, session, command)) return undefined;
+    if ((command.flags & blocking) !== 0) {
+      if (!findsData(engine, session, command)) return undefined;
+    } else if (isLight(engine, session)) return undefined;
     engine.blocking.awaitWork(session, command, engine.context.args);
     return kept;
   },
 };
+
+const lightRequestBytesMax = 4096;
+
+function isLight({ context: { args }, gates }: Engine, session: Session): boolean {
+  const bytes = session.transaction?.bytesUsed ?? args.end(args.count - 1) - args.start(0);
+  return bytes <= lightRequestBytesMax && gates.isLightWriter?.(session) === true;
+}
 
 const keys = new KeyPositions();
 

@@ -7,8 +7,11 @@
  * (2) A check reads files of the kernel, which delays clients. If a copy of all data would fit, or
  *     the data is a small share of the limit, the next check waits until the writes have spent
  *     what the budget grants in any case.
+ * (3) Growth is reported in steps, and each is charged to the client that completes it. On average,
+ *     that is the client's true share.
  */
 import { assert } from '../../base/assert.ts';
+import type { Session } from '../../engine/session.ts';
 import { CopyBudget, type Progress, type Reading } from '../../persistence/copy-budget.ts';
 import type { JobProgress } from '../../persistence/job-progress.ts';
 import type { Server } from '../server.ts';
@@ -18,6 +21,8 @@ const waitingMs = 1;
 const tightMs = 10;
 /** See (2). */
 const smallDataShare = 1 / 64;
+/** A light writer has caused at most this share of the growth reports. */
+const lightShare = 1 / 256;
 
 export class WritePace {
   /** The number of jobs that were cancelled for lack of memory. */
@@ -29,6 +34,9 @@ export class WritePace {
   #heldBytes = 0;
   /** The value of `#spentBytes` at which the next check is due. */
   #dueBytes = 0;
+  /** See (3). */
+  #reportsOf = new WeakMap<Session, number>();
+  #reports = 0;
   #waitingSinceUs = 0;
   /** The periods of the timers that are pending. */
   readonly #timers = new Set<number>();
@@ -36,7 +44,14 @@ export class WritePace {
 
   constructor(server: Server) {
     this.#server = server;
-    server.engine.keyspace.arena.onSnapshotGrowth = (bytes) => {
+    const { engine } = server;
+    engine.gates.isLightWriter = (session) =>
+      this.#job?.budget.admitsLightWriters === true &&
+      (this.#reportsOf.get(session) ?? 0) <= lightShare * this.#reports;
+    engine.keyspace.arena.onSnapshotGrowth = (bytes) => {
+      const { running } = engine;
+      if (running) this.#reportsOf.set(running, (this.#reportsOf.get(running) ?? 0) + 1);
+      this.#reports++;
       this.#heldBytes += bytes;
       if (this.#spentBytes >= this.#dueBytes) this.#check();
     };
@@ -60,6 +75,8 @@ export class WritePace {
     assert(!this.isWaiting, 'pace: writers wait only for an active snapshot');
     const { arena, auxiliary } = this.#server.engine.keyspace;
     this.#heldBytes = 0;
+    this.#reportsOf = new WeakMap();
+    this.#reports = 0;
     const dataBytes = arena.usedBytes + auxiliary.heapBytes;
     const budget = new CopyBudget(dataBytes, this.#progressOf(progress), cancellations);
     this.#job = { budget, progress };
