@@ -67,6 +67,11 @@ test('without any free memory, both the writers and the job advance', () => {
   assert.ok(!end.isCancelled && end.waitMsMax < 100 && end.heldBytes > 20 * MB);
 });
 
+test('large writes are not forgiven while they use up the reserve', () => {
+  const end = simulate({ freeBytes: 70 * MB, copies: 0, stream: 20 * MB });
+  assert.ok(end.freeBytes >= 30 * MB && end.waitMsMax > 2000, `${end.freeBytes / MB} MB`);
+});
+
 test('writers wait out a short stall, and a long one cancels the job before memory runs out', () => {
   const conditions = { freeBytes: 300 * MB, copies: MB / 4 };
   assert.equal(simulate({ ...conditions, stallMs: 1500 }).isCancelled, false);

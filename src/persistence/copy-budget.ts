@@ -9,8 +9,8 @@
  * - Once the reserve has been in use, what a garbage collection frees is not granted,
  *   because the garbage will return.
  * - Clients that spend little need not wait, unless together they would prolong the wait by much.
- * - No such wait exceeds `waitUsMax`. If the job has not advanced by then, nobody waits until it
- *   does.
+ * - A debt is forgiven after `waitUsMax`, or much later if the reserve is in use. If the job has
+ *   not advanced for that long, nobody waits until it does.
  * - The job is cancelled only when memory and swap space have run out, and its copies are large or
  *   keep growing.
  * - After a cancellation, the next job also *stops* the writers before that point, for as long as
@@ -46,7 +46,7 @@ const garbageBytesMax = 128 * mebibyte;
 /** What light writers may add during a wait. The share is of the debt that began the wait. */
 const overdraft = { share: 1 / 4, bytesMin: 32 * 1024 };
 const waitUsMax = 2_000_000;
-/** The longest stop is then 32 seconds, which is within the default `repl-timeout`. */
+/** The longest wait or stop is then 32 seconds, which is within the default `repl-timeout`. */
 const doublingsMax = 4;
 
 export class CopyBudget {
@@ -92,12 +92,15 @@ export class CopyBudget {
       const isLarge = now.heldBytes > Math.max(reserveBytes, toleratedBytes);
       if (isLarge || now.heldBytes - this.#fittingBytes > toleratedBytes) return 'cancel';
     }
-    if (now.freeBytes < 0.75 * reserveBytes)
-      this.#garbageBytes = Math.min(garbageBytesMax, now.limitBytes / 8);
+    const lowBytes = 0.75 * reserveBytes;
+    if (now.freeBytes < lowBytes) this.#garbageBytes = Math.min(garbageBytesMax, now.limitBytes / 8);
     const roomBytes = now.freeBytes - reserveBytes - this.#garbageBytes;
     this.isTight = roomBytes < this.#dataBytes - now.heldBytes;
     this.isNearLimit = roomBytes < (this.#dataBytes - now.heldBytes) / 2;
-    const stops = this.#stops(now, leftBytes < (this.#caution * reserveBytes) / 4);
+    if (now.readBytes !== this.#last.readBytes) this.#advancedUs = now.nowUs;
+    this.#advancedUs ??= now.nowUs;
+    const isAdvancing = now.nowUs - this.#advancedUs < waitUsMax;
+    const stops = this.#stops(now, leftBytes < (this.#caution * reserveBytes) / 4) && isAdvancing;
     this.#settle(now, roomBytes);
     this.admitsLightWriters = false;
     if (stops) return 'wait';
@@ -105,7 +108,8 @@ export class CopyBudget {
       this.#waitStart ??= { ...now, debtBytes: -this.#creditBytes };
       const mostBytes = Math.max(overdraft.bytesMin, overdraft.share * this.#waitStart.debtBytes);
       this.admitsLightWriters = spentBetween(this.#waitStart, now) < mostBytes;
-      if (now.nowUs - this.#waitStart.nowUs < waitUsMax) return 'wait';
+      const doublings = leftBytes < lowBytes && isAdvancing ? doublingsMax : 0;
+      if (now.nowUs - this.#waitStart.nowUs < waitUsMax * 2 ** doublings) return 'wait';
       if (now.readBytes === this.#waitStart.readBytes) this.#stuckAtBytes = now.readBytes;
     }
     // A debt that nobody waits for is forgiven. It has already reduced the free memory.
@@ -114,13 +118,10 @@ export class CopyBudget {
     return 'run';
   }
 
-  #stops({ nowUs, readBytes }: Reading, isClose: boolean): boolean {
-    if (readBytes !== this.#last.readBytes) this.#advancedUs = nowUs;
-    this.#advancedUs ??= nowUs;
+  #stops({ nowUs }: Reading, isClose: boolean): boolean {
     if (this.#caution === 1 || !isClose || !this.isTight) return false;
     this.#stopStartUs ??= nowUs;
-    const isAdvancing = nowUs - this.#advancedUs < waitUsMax;
-    return isAdvancing && nowUs - this.#stopStartUs < this.#caution * waitUsMax;
+    return nowUs - this.#stopStartUs < this.#caution * waitUsMax;
   }
 
   #settle(now: Reading, roomBytes: number): void {
