@@ -21,6 +21,12 @@ const questionBytes = 16 * 1024;
 /** The address space of a new thread: its code, stack and heaps. */
 export const threadBytes: number = 256 * 1024 * 1024;
 
+/**
+ * glibc gives a buffer of this size its own mapping. Only the pages that are written take memory,
+ * and all are returned with it. Shorter buffers can stay in the C heap after they are freed.
+ */
+export const mappedBytesMin: number = 33 * 1024 * 1024;
+
 /** Thrown instead of making an allocation that would leave too little memory. */
 export class AllocationRefused extends Error {}
 

@@ -16,6 +16,7 @@
  *     have been copied since its last use. `recycle` makes it available for the next such block.
  */
 import { assert } from '../base/assert.ts';
+import { mappedBytesMin } from '../base/system-memory.ts';
 import { type Memory, memoryOf, PageReader } from './page-reader.ts';
 import { chunkPages, pageBytes, pageOf, tablePages } from './page-runs.ts';
 import type { SnapshotMemory } from './pages.ts';
@@ -39,6 +40,8 @@ const halfBytes = slotCount * smallBytesMax + batchBytesMax;
 const indexBits = 12;
 /** Slots up to this many bytes keep their memory for the next block. */
 const keptBytesMax = 256 * 1024;
+/** A buffer up to this size may as well stay in the C heap. */
+const heapBytesMax = 1024 * 1024;
 /** A larger buffer has the exact size of its block. */
 const roundedBytesMax = 32 * 1024 * 1024;
 
@@ -273,13 +276,15 @@ export class SnapshotView implements View {
     let memory = isFull ? slots.pop()?.memory : undefined;
     this.#stepBytes += size;
     this.isSpent = this.#stepBytes > keptBytesMax;
+    let capacity = size > roundedBytesMax ? size : 2 ** Math.ceil(Math.log2(size));
     if (size > keptBytesMax) {
+      // The buffer that is recycled would otherwise leave garbage each time that it grows.
+      if (!this.#hasLargeSlots && size > heapBytesMax) capacity = Math.max(size, mappedBytesMin);
       memory = this.#spare;
       this.#spare = undefined;
       this.#hasLargeSlots = true;
     } else if (memory !== undefined && memory.bytes.length > keptBytesMax) memory = undefined;
     if (memory === undefined || memory.bytes.length < size) {
-      const capacity = size > roundedBytesMax ? size : 2 ** Math.ceil(Math.log2(size));
       memory = memoryOf(new ArrayBuffer(capacity));
     }
     slots.unshift({ ref, memory, used: this.#copies });

@@ -44,3 +44,10 @@ test('values of mixed sizes leave no stream of dead buffers', () => {
   // The C library keeps the memory of shorter buffers.
   assert.ok(memory.areas.every(({ byteLength }) => byteLength > 32 << 20));
 });
+
+test('growing values of several megabytes share one buffer', () => {
+  const { arena } = new TestServer().server.engine.keyspace;
+  const refs = [2, 3, 5, 9].map((megabytes) => arena.alloc(megabytes << 20));
+  const view = new SnapshotView(new PageCopies(arena).begin());
+  assert.equal(new Set(refs.map((ref) => view.recycle() ?? view.bytes(ref))).size, 1);
+});

@@ -7,6 +7,7 @@ import { Crc64 } from '../../base/crc64.ts';
 import { lzfKernel } from '../../base/kernels/lzf-compress.ts';
 import { lzfCompress } from '../../base/lzf.ts';
 import { integerBytesMax, parseSafeInteger, writeInt64 } from '../../base/number.ts';
+import { mappedBytesMin } from '../../base/system-memory.ts';
 import type { Element } from '../../structures/element.ts';
 import type { ByteSink } from './byte-sink.ts';
 import { CompressionSampler } from './compression-sampler.ts';
@@ -264,8 +265,10 @@ export class RdbOutput {
 
   #scratch(bytes: number): Uint8Array {
     if (bytes > scratchBytesKept && this.#sampler === undefined) return new Uint8Array(bytes);
-    if (this.#compressed.length < bytes)
-      this.#compressed = new Uint8Array(Math.max(bytes, 2 * this.#compressed.length, 8192));
+    if (this.#compressed.length < bytes) {
+      const bytesMin = bytes > scratchBytesKept ? mappedBytesMin : 8192;
+      this.#compressed = new Uint8Array(Math.max(bytes, 2 * this.#compressed.length, bytesMin));
+    }
     return this.#compressed;
   }
 
