@@ -492,7 +492,8 @@ export class Arena implements View {
 
   /** Installs a barrier that is notified before every write. Pass null to remove it. */
   setBarrier(barrier: WriteBarrier | null): void {
-    if (barrier !== null) this.#allocator.paged.renewals.snapshotBegins();
+    // A renewal cannot continue during a snapshot, which needs the barrier and the memory.
+    if (barrier !== null) this.#allocator.paged.renewals.drop();
     this.#hasSnapshot = barrier !== null;
     this.#barrier = barrier;
     this.droppedBytes += this.#keptBytes;

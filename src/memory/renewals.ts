@@ -45,6 +45,9 @@ const copiedShareMax = 0.9;
 /** A copy this small needs no room. Otherwise a full container could never get a page back. */
 const smallCopyBytes = 4 * 1024 * 1024;
 
+/** A copy in slices leaves this much more room, because clients and jobs continue meanwhile. */
+const slicedMarginBytes = 40 * 1024 * 1024;
+
 /** A chunk whose new memory is being prepared. */
 interface Renewal {
   readonly chunk: number;
@@ -103,7 +106,7 @@ export class Renewals {
       runs.beginPeriod();
       if (!isMuch(runs.idlePages, runs) || this.#discards(chunk, runs)) return;
       // These copies add up, because nothing is collected between them.
-      if (runs.takenPages > copiedAtOnceMax || !this.#fits(runs, 0)) return;
+      if (runs.takenPages > copiedAtOnceMax || !this.#fits(runs, 0, 0)) return;
       this.#finish({ chunk, runs, by: this.#newMemory(chunk), isIncremental: false });
     });
   }
@@ -122,7 +125,7 @@ export class Renewals {
     for (const { chunk, runs } of sparse) {
       if (this.#discards(chunk, runs)) return true;
       if (runs.isEmpty && chunk > 0) this.#removeChunk(chunk);
-      else if (density(runs) > copiedShareMax || !this.#fits(runs)) continue;
+      else if (density(runs) > copiedShareMax || !this.#fits(runs, 0)) continue;
       else this.#finish({ chunk, runs, by: this.#newMemory(chunk), isIncremental: false });
       return true;
     }
@@ -143,9 +146,10 @@ export class Renewals {
     return true;
   }
 
-  #fits({ takenPages }: PageRuns, roomBytesMin = smallCopyBytes): boolean {
-    const bytes = (takenPages - this.touchedPages) * pageBytes;
-    return this.#arena.headroom.isAmple && bytes <= Math.max(this.roomBytes(), roomBytesMin);
+  #fits(runs: PageRuns, marginBytes = slicedMarginBytes, roomBytesMin = smallCopyBytes): boolean {
+    const bytes = (runs.takenPages - this.touchedPages) * pageBytes;
+    const roomBytes = Math.max(this.roomBytes() - marginBytes, roomBytesMin);
+    return this.#arena.headroom.isAmple && bytes <= roomBytes;
   }
 
   /**
@@ -236,11 +240,6 @@ export class Renewals {
     const renewal = this.#current;
     if (renewal?.chunk !== chunk || !renewal.isIncremental) return;
     renewal.by.changing(page * pageBytes, pages * pageBytes);
-  }
-
-  /** Aborts an incremental renewal, because the snapshot takes over the write barrier. */
-  snapshotBegins(): void {
-    if (this.#current?.isIncremental === true) this.drop();
   }
 
   drop(): void {
