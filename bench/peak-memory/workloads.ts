@@ -96,11 +96,13 @@ export function describe({ phases, policy }: Workload): string {
 
 /** Returns the memory that the manual asks for (docs/operations/running.md). */
 export function limitFor({ phases }: Workload, maxmemory: number, hasFfi = true): number {
+  const hasJob = phases.some(({ job }) => job !== undefined);
+  const jobBytes = hasJob ? Math.max(...phases.map(({ bytes }) => bytes[1])) : 0;
   return requiredBytes({
     maxmemory,
     hasStream: phases.some(({ job }) => job === 'rewrite' || job === 'sync'),
     clients: Math.max(...phases.map(({ clients }) => clients)),
-    transitBytes: Math.max(...phases.map(({ bytes, clients }) => clients * bytes[1])),
+    transitBytes: jobBytes + Math.max(...phases.map(({ bytes, clients }) => clients * bytes[1])),
     copiesChunks: !hasFfi,
   });
 }

@@ -219,7 +219,8 @@ function sizingRisks(node: Node): Risk[] {
   const maxmemory = info.number('maxmemory');
   const limit = info.number('memory_limit_bytes');
   const clients = info.number('connected_clients');
-  const transitBytes = info.number('client_recent_max_input_buffer');
+  // One client sends such a value while a snapshot reads another.
+  const transitBytes = 2 * info.number('client_recent_max_input_buffer');
   // Direct sockets prove that the server has FFI. With libuv, it is assumed not to.
   const copiesChunks = info.text('multiplexing_api') === 'libuv';
   const hasStream =

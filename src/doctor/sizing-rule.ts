@@ -5,7 +5,7 @@ export interface Sizing {
   /** True with the AOF, replication, Raft or backups. */
   readonly hasStream: boolean;
   readonly clients: number;
-  /** The total size of the values that clients send or read at the same time. */
+  /** The total size of the values that clients and a snapshot send or read at the same time. */
   readonly transitBytes: number;
   /** True if the runtime cannot discard pages (memory/renewals.ts). */
   readonly copiesChunks?: boolean;
