@@ -90,15 +90,17 @@ export async function swap(guest: Guest): Promise<void> {
     cli 6379 EVAL "for i = 1, 2000 do redis.call('SET', i, i) end" 0
     head -c 6000000 /dev/urandom >/tmp/value
     cli 6379 -x SET large </tmp/value`);
+  // The emulated CPU needs a second for each SET, and the job gets only the time between them.
   await guest.run(`
     group=/sys/fs/cgroup/system.slice/system-starling.slice/starling@server.service
     (echo $BASHPID >$group/cgroup.procs; head -c 300M /dev/zero >/dev/shm/neighbor)
     expect '[1-9]*' cat $group/memory.swap.current
-    while cli 6379 -x SET large </tmp/value; do sleep 0.5; done &>/dev/null &
+    while cli 6379 -x SET large </tmp/value; do sleep 2; done &>/dev/null &
     trap "kill $! 2>/dev/null" EXIT
     cli 6379 BGSAVE
     await 0 field 6379 rdb_bgsave_in_progress
     expect ok field 6379 rdb_last_bgsave_status
+    expect '[1-9]*' field 6379 rdb_changes_since_last_save
     expect 0 field 6379 snapshot_memory_cancellations
     kill -0 $!
     never_restarted starling@server
