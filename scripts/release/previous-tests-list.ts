@@ -40,6 +40,14 @@ export const expectedFailures: Readonly<Record<string, Readonly<Record<string, s
   'src/commands/list/list.test.ts': {
     'LSET uses only the low 32 bits of the index': 'It overwrote the wrong element',
   },
+  'test/compat/manual/deployment.test.ts': {
+    'the Windows commands name the current package, valid options and the service account':
+      'The old manual names the old version',
+  },
+  'test/package/runners.test.ts': {
+    'the global installation of the manual provides the programs':
+      "The old manual names the old version's tarball",
+  },
   'test/drop-in/runners.test.ts': {
     "clients of a test's own real server keep using it beside the drop-in":
       'createMultiDbClient now warns when it connects to a real server',
