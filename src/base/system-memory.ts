@@ -25,7 +25,9 @@ export const threadBytes: number = 256 * 1024 * 1024;
  * glibc gives a buffer of this size its own mapping. Only the pages that are written take memory,
  * and all are returned with it. Shorter buffers can stay in the C heap after they are freed.
  */
-export const mappedBytesMin: number = 33 * 1024 * 1024;
+export function mappedBytesMin(): number {
+  return systemMemory.isLimited ? 0 : 33 * 1024 * 1024;
+}
 
 /** Thrown instead of making an allocation that would leave too little memory. */
 export class AllocationRefused extends Error {}

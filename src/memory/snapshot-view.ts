@@ -279,7 +279,8 @@ export class SnapshotView implements View {
     let capacity = size > roundedBytesMax ? size : 2 ** Math.ceil(Math.log2(size));
     if (size > keptBytesMax) {
       // The buffer that is recycled would otherwise leave garbage each time that it grows.
-      if (!this.#hasLargeSlots && size > heapBytesMax) capacity = Math.max(size, mappedBytesMin);
+      if (!this.#hasLargeSlots && size > heapBytesMax)
+        capacity = Math.max(capacity, mappedBytesMin());
       memory = this.#spare;
       this.#spare = undefined;
       this.#hasLargeSlots = true;

@@ -93,7 +93,8 @@ export class CopyBudget {
       if (isLarge || now.heldBytes - this.#fittingBytes > toleratedBytes) return 'cancel';
     }
     const lowBytes = 0.75 * reserveBytes;
-    if (now.freeBytes < lowBytes) this.#garbageBytes = Math.min(garbageBytesMax, now.limitBytes / 8);
+    if (now.freeBytes < lowBytes)
+      this.#garbageBytes = Math.min(garbageBytesMax, now.limitBytes / 8);
     const roomBytes = now.freeBytes - reserveBytes - this.#garbageBytes;
     this.isTight = roomBytes < this.#dataBytes - now.heldBytes;
     this.isNearLimit = roomBytes < (this.#dataBytes - now.heldBytes) / 2;

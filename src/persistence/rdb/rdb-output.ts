@@ -266,7 +266,7 @@ export class RdbOutput {
   #scratch(bytes: number): Uint8Array {
     if (bytes > scratchBytesKept && this.#sampler === undefined) return new Uint8Array(bytes);
     if (this.#compressed.length < bytes) {
-      const bytesMin = bytes > scratchBytesKept ? mappedBytesMin : 8192;
+      const bytesMin = bytes > scratchBytesKept ? mappedBytesMin() : 8192;
       this.#compressed = new Uint8Array(Math.max(bytes, 2 * this.#compressed.length, bytesMin));
     }
     return this.#compressed;
