@@ -492,8 +492,7 @@ export class Arena implements View {
 
   /** Installs a barrier that is notified before every write. Pass null to remove it. */
   setBarrier(barrier: WriteBarrier | null): void {
-    // A renewal cannot continue during a snapshot, which needs the barrier and the memory.
-    if (barrier !== null) this.#allocator.paged.renewals.drop();
+    if (barrier !== null) this.#allocator.paged.renewals.snapshotBegins();
     this.#hasSnapshot = barrier !== null;
     this.#barrier = barrier;
     this.droppedBytes += this.#keptBytes;

@@ -242,6 +242,11 @@ export class Renewals {
     renewal.by.changing(page * pageBytes, pages * pageBytes);
   }
 
+  /** Aborts an incremental renewal, because the snapshot takes over the write barrier. */
+  snapshotBegins(): void {
+    if (this.#current?.isIncremental === true) this.drop();
+  }
+
   drop(): void {
     if (this.#current === undefined) return;
     this.#arena.watchWrites(null);
