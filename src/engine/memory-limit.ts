@@ -12,6 +12,7 @@
 import type { EvictionPolicy } from '../keyspace/eviction.ts';
 import type { Config } from './config/config.ts';
 import type { Engine } from './engine.ts';
+import { LargeWrites } from './scheduling/large-writes.ts';
 
 /**
  * `runs`: usage is over the limit, and eviction is in progress. `full`: usage is over the limit,
@@ -38,6 +39,7 @@ const policies: Readonly<Record<string, EvictionPolicy | undefined>> = {
 };
 
 export class MemoryLimit {
+  readonly largeWrites: LargeWrites;
   readonly #engine: Engine;
   /** 0 means no limit. */
   limitBytes = 0;
@@ -50,6 +52,7 @@ export class MemoryLimit {
 
   constructor(engine: Engine, config: Config) {
     this.#engine = engine;
+    this.largeWrites = new LargeWrites(engine);
     const { eviction } = engine.keyspace;
     config.watch(['maxmemory'], () => {
       this.limitBytes = config.integer('maxmemory');

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PageCopies } from '../memory/pages.ts';
+import { impatient } from './scheduling/testing.ts';
 import { requestOf, TestServer } from './testing.ts';
 
 const MB = 2 ** 20;
@@ -137,23 +138,52 @@ test('an idle chunk is discarded in slices, which spare the pages that are alloc
   assert.equal(state.collections + arena.droppedBytes, 0);
 });
 
-test('large writes outrun the eviction of small keys only while memory is plentiful', () => {
+/** A full cache of small keys, which it evicts slowly. */
+function fullCache(freeBytes: number): TestServer {
+  const subject = new TestServer({ maxmemory: '30mb', 'maxmemory-policy': 'allkeys-random' });
+  const { host } = subject.server.platform;
+  host.memoryLimitBytes = () => 30 * MB + freeBytes;
+  host.memoryChargedBytes = () => 30 * MB;
+  const client = subject.connect();
+  for (let i = 0; i < 7000; i++) client.ask('SETRANGE', `${i}`, '4000', 'v');
+  subject.configure({ 'maxmemory-eviction-tenacity': '0' });
+  subject.readingUs = 1;
+  return subject;
+}
+
+test('large writes that cannot wait outrun eviction only while memory is plentiful', () => {
   const excessWith = (freeBytes: number): number => {
-    const subject = new TestServer({ maxmemory: '30mb', 'maxmemory-policy': 'allkeys-random' });
-    const { engine, platform } = subject.server;
-    platform.host.memoryLimitBytes = () => 30 * MB + freeBytes;
-    platform.host.memoryChargedBytes = () => 30 * MB;
-    const client = subject.connect();
-    for (let i = 0; i < 7000; i++) client.ask('SETRANGE', `${i}`, '4000', 'v');
-    subject.configure({ 'maxmemory-eviction-tenacity': '0' });
-    subject.readingUs = 1;
+    const subject = fullCache(freeBytes);
+    const client = impatient(subject);
     let excessBytes = 0;
     subject.inOneTurn(() => {
       for (let i = 0; i < 24; i++) client.send(requestOf('SET', `k${i}`, 'v'.repeat(MB)), 2 * MB);
-      excessBytes = engine.memoryLimit.excessBytes;
+      excessBytes = subject.server.engine.memoryLimit.excessBytes;
     });
     return excessBytes / MB;
   };
   assert.ok(excessWith(400 * MB) > 14);
   assert.ok(excessWith(20 * MB) < 11);
+});
+
+test('near the limit, a large write waits for eviction, and a small one does not', () => {
+  const parkedWith = (freeBytes: number): boolean[] => {
+    const subject = fullCache(freeBytes);
+    const { sessions } = subject.server.engine;
+    const clients = [subject.connect(), subject.connect()];
+    const parked = () => clients.map(({ id }) => sessions.get(id)?.blocked !== undefined);
+    let result: boolean[] = [];
+    subject.inOneTurn(() => {
+      clients[0].send(requestOf('SETRANGE', 'first', `${7 * MB}`, 'v'));
+      clients[0].send(requestOf('SET', 'large', 'v'.repeat(MB)), 2 * MB);
+      clients[1].send(requestOf('SET', 'small', 'v'));
+      result = parked();
+    });
+    subject.advance(100);
+    assert.deepEqual(parked(), [false, false]);
+    assert.match(subject.connect().ask('INFO', 'commandstats'), /cmdstat_set:calls=2,/);
+    return result;
+  };
+  assert.deepEqual(parkedWith(400 * MB), [false, false]);
+  assert.deepEqual(parkedWith(20 * MB), [true, false]);
 });

@@ -75,8 +75,9 @@ export class MemoryPressure {
   #check(hasInput: boolean): number {
     this.#checkedActivity = this.#activity;
     const spareBytes = this.#freeBytes - this.#thresholdBytes;
-    const { bytesIn } = this.#server.engine.stats;
-    this.#dueBytesIn = bytesIn + Math.max(spareBytes, gainBytesMin) / inputFactor;
+    const { memoryLimit, stats } = this.#server.engine;
+    memoryLimit.largeWrites.hasPressure = spareBytes < 0;
+    this.#dueBytesIn = stats.bytesIn + Math.max(spareBytes, gainBytesMin) / inputFactor;
     // More may be left to release, even if the clients stop now.
     if (spareBytes < 0 && this.#respond(hasInput)) this.#checkedActivity = Number.NEGATIVE_INFINITY;
     return spareBytes;

@@ -16,8 +16,13 @@ const endsTransaction = new Set(['exec', 'discard', 'quit', 'reset']);
 export const memoryGate: Gate = {
   concerns: (command) => (command.flags & denyOom) !== 0 || isExec(command),
   stop(engine, session, command) {
-    if (session.isPrimary || engine.memoryLimit.keep() !== 'full') return undefined;
-    if ((flagsOf(session, command) & denyOom) === 0) return undefined;
+    const state = session.isPrimary ? 'fits' : engine.memoryLimit.keep();
+    if (state === 'fits' || (flagsOf(session, command) & denyOom) === 0) return undefined;
+    if (state === 'runs') {
+      if (!mayPostpone(engine, session, command)) return undefined;
+      const bytes = requestBytes(engine, session);
+      return engine.memoryLimit.largeWrites.postpones(session, command, bytes) ? kept : undefined;
+    }
     if (engine.keyspace.reclaimer.isIdle) return replyErrors.oom;
     if (!mayPostpone(engine, session, command)) {
       return engine.memoryLimit.isFull() ? replyErrors.oom : undefined;
@@ -61,9 +66,14 @@ export const snapshotGate: Gate = {
 
 const lightRequestBytesMax = 4096;
 
-function isLight({ context: { args }, gates }: Engine, session: Session): boolean {
-  const bytes = session.transaction?.bytesUsed ?? args.end(args.count - 1) - args.start(0);
-  return bytes <= lightRequestBytesMax && gates.isLightWriter?.(session) === true;
+function isLight(engine: Engine, session: Session): boolean {
+  if (requestBytes(engine, session) > lightRequestBytesMax) return false;
+  return engine.gates.isLightWriter?.(session) === true;
+}
+
+/** For EXEC, this is the size of the transaction. */
+function requestBytes({ context: { args } }: Engine, { transaction }: Session): number {
+  return transaction?.bytesUsed ?? args.end(args.count - 1) - args.start(0);
 }
 
 const keys = new KeyPositions();
