@@ -46,7 +46,7 @@ const copiedShareMax = 0.9;
 const smallCopyBytes = 4 * 1024 * 1024;
 
 /** A copy in slices leaves this much more room, because clients and jobs continue meanwhile. */
-const slicedMarginBytes = 40 * 1024 * 1024;
+const slicedMarginBytes = 32 * 1024 * 1024;
 
 /** A chunk whose new memory is being prepared. */
 interface Renewal {

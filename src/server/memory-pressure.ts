@@ -18,7 +18,7 @@ const threshold = { share: 1 / 16, bytesMin: 96 * mebibyte };
 const gainBytesMin = 8 * mebibyte;
 const renewalsMax = 4;
 /** A copy of a chunk leaves this much free. */
-const copyReserveBytes = 8 * mebibyte;
+const copyReserveBytes = 16 * mebibyte;
 /** See (1). */
 const growthBytesPerMs = mebibyte;
 const periodMs = { min: 10, max: 5000 };
