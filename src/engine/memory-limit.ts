@@ -80,8 +80,8 @@ export class MemoryLimit {
 
   /** True if eviction is currently suspended, regardless of usage. */
   get #isLeft(): boolean {
-    const { config, isLoading, keyspace } = this.#engine;
-    if (isLoading || !keyspace.deletesExpired) return true;
+    const { config, gates, isLoading, keyspace } = this.#engine;
+    if (isLoading || gates.busy !== undefined || !keyspace.deletesExpired) return true;
     if (config.replicaOf() !== undefined) return this.#ignoredByReplicas;
     // A Raft member that waits for another server's deletions must not make its own.
     return keyspace.settings.imports || keyspace.settings.expiry === 'hide';

@@ -187,3 +187,20 @@ test('near the limit, a large write waits for eviction, and a small one does not
   assert.deepEqual(parkedWith(400 * MB), [false, false]);
   assert.deepEqual(parkedWith(20 * MB), [true, false]);
 });
+
+test('no key is evicted in the middle of a slow script', () => {
+  const subject = fullCache(400 * MB);
+  subject.configure({ 'busy-reply-threshold': '1' });
+  subject.readingUs = 100;
+  const client = impatient(subject);
+  const script = `local before = redis.call('DBSIZE')
+    for i = 1, 3e6 do end return before - redis.call('DBSIZE')`;
+  subject.inOneTurn(() => {
+    client.send(requestOf('SETRANGE', 'first', `${7 * MB}`, 'v'));
+    client.send(requestOf('EVAL', script, '0'));
+    assert.notEqual(subject.server.engine.gates.busy, undefined);
+  });
+  subject.advance(3000);
+  assert.equal(client.heard(), `:${7 * MB + 1}\r\n:0\r\n`);
+  assert.ok(subject.server.engine.memoryLimit.excessBytes <= 0);
+});
