@@ -28,7 +28,7 @@ export interface ReplicationHost {
   readonly loading: Loading;
   readonly snapshots: SnapshotJobs;
   /** `holds` returns true if writes must wait for a snapshot, and then calls `resume` later. */
-  readonly writePace: { holds(resume: () => void): boolean };
+  readonly writePace: { readonly isWaiting: boolean; holds(resume: () => void): boolean };
   readonly replication: Replication;
   readonly clients: HostClients;
   readonly aof: HostAof;

@@ -78,6 +78,23 @@ for (const [role, form] of Object.entries(roles)) {
   });
 }
 
+test('a replica that waits for its save does not time out its primary', () => {
+  const stage = new Stage(1);
+  const [replica, primary] = roles['a replica'](stage);
+  finish(stage, overwriteAll(primary, 'a'));
+  primary.order('CONFIG SET repl-ping-replica-period 1');
+  replica.order('CONFIG SET repl-timeout 3');
+  limitMemory(replica, 10_000);
+  replica.order('BGSAVE');
+  primary.ask(`SETRANGE large ${4 * MB} x`);
+  for (let i = 0; i < 30; i++) {
+    stage.wallMs += 500;
+    stage.world.advance(500);
+  }
+  assert.ok(replica.server.writePace.waitedUs > 6e6);
+  assert.ok(!replica.machine.lines.some((line) => line.includes('MASTER timeout')));
+});
+
 test('a small server completes its save on a machine that others have filled', () => {
   const stage = new Stage(1);
   const node = stage.add('primary').boot();

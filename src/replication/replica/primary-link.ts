@@ -563,6 +563,10 @@ export class PrimaryLink extends UpstreamLink {
       this.machine.lastIoMs = this.nowMs;
       this.keepAlive();
     }
+    // The link is not read meanwhile, so its silence means nothing.
+    if (this.state === 'connected' && this.#server.writePace.isWaiting) {
+      this.machine.lastIoMs = this.nowMs;
+    }
     if (this.#pauseSeconds > 0) this.#pauseSeconds--;
     else this.secondPassed();
     this.acknowledge();
