@@ -294,6 +294,19 @@ for (const role of ['a primary', 'a Raft leader']) {
   });
 }
 
+test('the waiting writes of a client that closes its side run at once, with replies', () => {
+  const stage = new Stage(1);
+  const node = waitingServer(stage);
+  const client = node.send(Array(3).fill(['INCR', 'count']));
+  stage.world.advance(100);
+  const { carrier } = [...node.server.engine.sessions.values()].at(-1)!;
+  assert.ok(carrier instanceof ClientConnection && !client.isDone);
+  carrier.finished();
+  stage.world.advance(100);
+  assert.ok(carrier.session.isClosed && node.server.writePace.isWaiting);
+  assert.equal(client.replies.length, 3);
+});
+
 test('a Raft follower completes the waiting pipeline of a client that has closed its side', () => {
   const stage = new Stage(1);
   const leader = waitingServer(stage, 'a Raft leader');

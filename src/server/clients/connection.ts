@@ -213,6 +213,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
       this.close(this.outflow === undefined ? 'afterReplies' : 'now');
     };
     this.#runner.afterRun = closeIfDone;
+    this.throttle.clientFinished();
     closeIfDone();
   }
 

@@ -105,6 +105,23 @@ export class Throttle {
     this.isOn = false;
   }
 
+  /**
+   * The client may have left, so its writes stop waiting for a snapshot. Later writes would
+   * overtake them, and a pause would discard them.
+   */
+  clientFinished(): void {
+    if (!this.#waitsForSnapshot) return;
+    this.#connection.session.isPaced = false;
+    this.#server.engine.blocking.resumePaused();
+  }
+
+  get #waitsForSnapshot(): boolean {
+    const { gates } = this.#server.engine;
+    const { blocked, isClosing } = this.#connection.session;
+    if (isClosing || gates.busy !== undefined) return false;
+    return blocked?.awaitsWork === true && gates.isOn('snapshot');
+  }
+
   /** Returns false if the client is not parked. */
   #runParked(): boolean {
     const { blocking, turns } = this.#server.engine;
@@ -119,11 +136,9 @@ export class Throttle {
 
   /** Returns false if the client has no write that waits for a snapshot. */
   #runPacedWrite(): boolean {
-    const { blocking, gates } = this.#server.engine;
-    const { session } = this.#connection;
-    const isWaiting = session.blocked?.awaitsWork === true && gates.isOn('snapshot');
-    if (!isWaiting || session.isClosing || gates.busy !== undefined) return false;
-    session.replyMode = 'off';
+    if (!this.#waitsForSnapshot) return false;
+    const { blocking } = this.#server.engine;
+    this.#connection.session.replyMode = 'off';
     blocking.resumePaused();
     blocking.serve();
     return true;
