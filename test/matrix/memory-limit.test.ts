@@ -209,7 +209,7 @@ test('a light writer does not wait for the copies of others, but many together d
   const stage = new Stage(1);
   const node = floodedServer(stage, 'a primary');
   const { snapshots, writePace } = node.server;
-  const counter = node.send(Array(100).fill(['INCR', 'count']));
+  const counter = node.send(Array(100).fill(['SET', 'same', 'v'.repeat(2000)]));
   stage.world.advance(50);
   assert.ok(counter.isDone && writePace.isWaiting);
   const { copiedBytes } = snapshots;

@@ -64,7 +64,7 @@ export const snapshotGate: Gate = {
   },
 };
 
-const lightRequestBytesMax = 4096;
+const lightRequestBytesMax = 16 * 1024;
 
 function isLight(engine: Engine, session: Session): boolean {
   if (requestBytes(engine, session) > lightRequestBytesMax) return false;

@@ -8,7 +8,7 @@
  *     the data is a small share of the limit, the next check waits until the writes have spent
  *     what the budget grants in any case.
  * (3) Growth is reported in steps, and each is charged to the client that completes it. On average,
- *     that is the client's true share.
+ *     that is the client's true share. The stream grows after a command, so it is left out.
  */
 import { assert } from '../../base/assert.ts';
 import type { Session } from '../../engine/session.ts';
@@ -21,8 +21,8 @@ const waitingMs = 1;
 const tightMs = 10;
 /** See (2). */
 const smallDataShare = 1 / 64;
-/** A light writer has caused at most this share of the growth reports. */
-const lightShare = 1 / 256;
+/** A light writer has caused at most this share of the growth. */
+const lightShare = 1 / 128;
 
 export class WritePace {
   /** The number of jobs that were cancelled for lack of memory. */
@@ -35,8 +35,9 @@ export class WritePace {
   /** The value of `#spentBytes` at which the next check is due. */
   #dueBytes = 0;
   /** See (3). */
-  #reportsOf = new WeakMap<Session, number>();
-  #reports = 0;
+  #chargedBytesOf = new WeakMap<Session, number>();
+  #chargedBytes = 0;
+  #lastPageBytes = 0;
   #waitingSinceUs = 0;
   /** The periods of the timers that are pending. */
   readonly #timers = new Set<number>();
@@ -47,11 +48,9 @@ export class WritePace {
     const { engine } = server;
     engine.gates.isLightWriter = (session) =>
       this.#job?.budget.admitsLightWriters === true &&
-      (this.#reportsOf.get(session) ?? 0) <= lightShare * this.#reports;
+      (this.#chargedBytesOf.get(session) ?? 0) <= lightShare * this.#chargedBytes;
     engine.keyspace.arena.onSnapshotGrowth = (bytes) => {
-      const { running } = engine;
-      if (running) this.#reportsOf.set(running, (this.#reportsOf.get(running) ?? 0) + 1);
-      this.#reports++;
+      this.#charge(bytes);
       this.#heldBytes += bytes;
       if (this.#spentBytes >= this.#dueBytes) this.#check();
     };
@@ -75,8 +74,9 @@ export class WritePace {
     assert(!this.isWaiting, 'pace: writers wait only for an active snapshot');
     const { arena, auxiliary } = this.#server.engine.keyspace;
     this.#heldBytes = 0;
-    this.#reportsOf = new WeakMap();
-    this.#reports = 0;
+    this.#chargedBytesOf = new WeakMap();
+    this.#chargedBytes = 0;
+    this.#lastPageBytes = this.#pageBytes;
     const dataBytes = arena.usedBytes + auxiliary.heapBytes;
     const budget = new CopyBudget(dataBytes, this.#progressOf(progress), cancellations);
     this.#job = { budget, progress };
@@ -93,6 +93,16 @@ export class WritePace {
   resetStats(): void {
     this.cancellations = 0;
     this.waitedUs = 0;
+  }
+
+  #charge(copiedBytes: number): void {
+    const { running } = this.#server.engine;
+    const pageBytes = this.#pageBytes;
+    const bytes = copiedBytes + Math.max(0, pageBytes - this.#lastPageBytes);
+    this.#lastPageBytes = pageBytes;
+    this.#chargedBytes += bytes;
+    if (running === undefined) return;
+    this.#chargedBytesOf.set(running, (this.#chargedBytesOf.get(running) ?? 0) + bytes);
   }
 
   /** Can be called in the middle of a write, so it runs no commands. */
@@ -126,8 +136,11 @@ export class WritePace {
   get #otherBytes(): number {
     const { backlog } = this.#server.replication.history;
     const streamBytes = backlog === undefined ? 0 : backlog.end - backlog.start;
-    const { residentBytes } = this.#server.engine.keyspace.arena.compaction.paged;
-    return streamBytes + residentBytes;
+    return streamBytes + this.#pageBytes;
+  }
+
+  get #pageBytes(): number {
+    return this.#server.engine.keyspace.arena.compaction.paged.residentBytes;
   }
 
   #read(progress: JobProgress): Reading {
