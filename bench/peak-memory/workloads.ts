@@ -47,6 +47,10 @@ export const namedWorkloads: Readonly<Record<string, readonly Phase[]>> = {
   steady: [strings(33 * KB, MB), strings(33 * KB, MB, { volume: 3, job: 'save' })],
   growth: [50, 150, 500].map((size) => strings(size * KB, size * KB, { volume: 1.5 })),
   index: [strings(2 * KB, 4 * KB, { kind: 'text', volume: 0.3 }), strings(KB, KB, { volume: 3 })],
+  documents: [
+    strings(KB, 40 * KB),
+    strings(350 * KB, 350 * KB, { kind: 'json', clients: 50, job: 'save' }),
+  ],
   crowd: [
     strings(30 * KB, 30 * KB),
     strings(30 * KB, 30 * KB, { clients: 5000, reads: 1, volume: 2 }),

@@ -1,6 +1,6 @@
 /**
- * Releases the memory of a finished job in its worker. An idle worker that still referred to a
- * snapshot would keep the whole data set in memory, even after FLUSHALL.
+ * Releases the memory of jobs in their worker. An idle worker that still referred to a snapshot
+ * would keep the whole data set in memory, even after FLUSHALL.
  */
 import { getHeapStatistics } from 'node:v8';
 import type { Job, ThreadData } from '../platform/threads.ts';
@@ -12,6 +12,25 @@ const pausesMs = [0, 50, 200];
 const ownBytesMax = 48 * 1024 * 1024;
 /** A job may keep shared buffers of this size. */
 const counterBytesMax = 64;
+
+const deadBytesMax = 8 * 1024 * 1024;
+/** The least size of the worker's private buffers since the last collection. */
+let bufferFloorBytes = 0;
+
+/**
+ * Called between the steps of a job. V8 would keep up to 64 MB of dead buffers, which the server's
+ * response to memory pressure cannot reach.
+ */
+export function collectDeadBuffers(): void {
+  // Only Node.js is known to measure its heap quickly.
+  const { bun, deno } = process.versions;
+  if (globalThis.gc === undefined || (bun ?? deno) !== undefined) return;
+  const bytes = getHeapStatistics().external_memory;
+  bufferFloorBytes = Math.min(bufferFloorBytes, bytes);
+  if (bytes - bufferFloorBytes < deadBytesMax) return;
+  globalThis.gc({ type: 'minor' });
+  bufferFloorBytes = bytes;
+}
 
 export type SharedBuffers = readonly WeakRef<SharedArrayBuffer>[];
 

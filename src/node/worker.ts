@@ -23,7 +23,12 @@ import { type CpuYielder, cpuYielder, lowerThreadPriority } from './cpu-yielder.
 import { nodeDisk } from './disk.ts';
 import { heldFiles, noHeldFiles } from './held-files.ts';
 import { importJob } from './job-code.ts';
-import { releaseJobMemory, type SharedBuffers, sharedBuffersIn } from './job-memory.ts';
+import {
+  collectDeadBuffers,
+  releaseJobMemory,
+  type SharedBuffers,
+  sharedBuffersIn,
+} from './job-memory.ts';
 import { installNativeCopy } from './native-copy.ts';
 import type { FromWorker, JobStart, ToWorker, WorkerStart } from './threads.ts';
 import { setImmediate } from './timers.ts';
@@ -85,6 +90,7 @@ async function runNextJob(inbox: MessagePort, gate: Int32Array): Promise<SharedB
   latestJob = behindGate(gate, () => kind.begin(data, { ...host, disk }));
   const yielder = isUrgent ? undefined : cpuYielder(kind.isAwaited === true);
   while (!behindGate(gate, () => runTurn(latestJob, inbox, yielder))) {
+    collectDeadBuffers();
     await new Promise<void>((resolve) => setImmediate(resolve));
   }
   return sharedBuffersIn(data);
