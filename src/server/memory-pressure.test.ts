@@ -198,8 +198,8 @@ test('no key is evicted in the middle of a slow script', () => {
   subject.inOneTurn(() => {
     client.send(requestOf('SETRANGE', 'first', `${7 * MB}`, 'v'));
     client.send(requestOf('EVAL', script, '0'));
-    assert.notEqual(subject.server.engine.gates.busy, undefined);
   });
+  assert.notEqual(subject.server.engine.gates.busy, undefined);
   subject.advance(3000);
   assert.equal(client.heard(), `:${7 * MB + 1}\r\n:0\r\n`);
   assert.ok(subject.server.engine.memoryLimit.excessBytes <= 0);

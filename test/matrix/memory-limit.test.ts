@@ -83,6 +83,7 @@ test('a replica that waits for its save does not time out its primary', () => {
   const [replica, primary] = roles['a replica'](stage);
   finish(stage, overwriteAll(primary, 'a'));
   primary.order('CONFIG SET repl-ping-replica-period 1');
+  stage.world.advance(1500);
   replica.order('CONFIG SET repl-timeout 3');
   limitMemory(replica, 10_000);
   replica.order('BGSAVE');
@@ -91,7 +92,7 @@ test('a replica that waits for its save does not time out its primary', () => {
     stage.wallMs += 500;
     stage.world.advance(500);
   }
-  assert.ok(replica.server.writePace.waitedUs > 6e6);
+  assert.ok(replica.server.writePace.waitedUs > 6e6, replica.machine.lines.join('\n'));
   assert.ok(!replica.machine.lines.some((line) => line.includes('MASTER timeout')));
 });
 
@@ -209,7 +210,7 @@ test('a light writer does not wait for the copies of others, but many together d
   const stage = new Stage(1);
   const node = floodedServer(stage, 'a primary');
   const { snapshots, writePace } = node.server;
-  const counter = node.send(Array(100).fill(['SET', 'same', 'v'.repeat(2000)]));
+  const counter = node.send(Array(100).fill(['SETRANGE', 'key:0', '0', 'v'.repeat(2000)]));
   stage.world.advance(50);
   assert.ok(counter.isDone && writePace.isWaiting);
   const { copiedBytes } = snapshots;
