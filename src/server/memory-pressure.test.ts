@@ -114,7 +114,7 @@ test('only much garbage ends the pause after a slow collection', () => {
   const { host } = subject.server.platform;
   const { releaseMemory } = host;
   host.releaseMemory = () => releaseMemory() ?? host.stall(1_000_000);
-  const collections = [0, 12, 12, 40].map((megabytes) => {
+  const collections = [0, 10, 10, 16].map((megabytes) => {
     state.garbageBytes = megabytes * MB;
     subject.server.engine.stats.bytesIn += MB;
     subject.advance(200);

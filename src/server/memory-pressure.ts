@@ -26,8 +26,8 @@ const activityBytesMin = mebibyte;
 /** The pause after a collection, as a multiple of its duration; see (2). */
 const pauseFactors = { useful: 4, useless: 20 };
 const uselessPauseUsMin = 500_000;
-/** This much garbage ends the pause. */
-const urgentBytesMin = 32 * mebibyte;
+/** The pause ends when the garbage equals the free memory, within these bounds. */
+const urgent = { bytesMin: 12 * mebibyte, bytesMax: 32 * mebibyte };
 /** The longest that (3) pauses the clients, when no memory is left. */
 const catchUpUsMax = 250_000;
 /** How many bytes of memory a byte of input is assumed to take. */
@@ -116,7 +116,9 @@ export class MemoryPressure {
     const gainBytes = Math.max(gainBytesMin, this.#freeBytes / 2);
     const hasCaughtUp = hasInput && this.#catchUp();
     const { droppedBytes } = arena;
-    const hasPages = (): boolean => paged.residentBytes - paged.activeBytes >= gainBytes;
+    // Discarding is cheap, and is no longer possible once a snapshot has begun.
+    const idleBytesMax = paged.renewals.discard ? Math.max(gainBytesMin, gainBytes / 2) : gainBytes;
+    const hasPages = (): boolean => paged.residentBytes - paged.activeBytes >= idleBytesMax;
     let renewals = 0;
     // After a copy, the old memory must be collected before there is room for another.
     while (renewals < renewalsMax && arena.droppedBytes === droppedBytes && hasPages()) {
@@ -125,7 +127,8 @@ export class MemoryPressure {
     }
     const hasRenewed = renewals > 0;
     const isPaused = startUs < this.#collectionDueUs;
-    const dueBytes = Math.max(gainBytes, isPaused ? urgentBytesMin : 0);
+    const urgentBytes = Math.min(Math.max(this.#freeBytes, urgent.bytesMin), urgent.bytesMax);
+    const dueBytes = Math.max(gainBytes, isPaused ? urgentBytes : 0);
     const isDue = arena.droppedBytes > droppedBytes || this.#garbageBytes() >= dueBytes;
     if (isDue && platform.host.memory().heapUsedBytes < heapBytesMax) {
       idleQueries.release();
