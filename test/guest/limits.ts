@@ -98,6 +98,7 @@ export async function swap(guest: Guest): Promise<void> {
     while cli 6379 -x SET large </tmp/value; do sleep 2; done &>/dev/null &
     trap "kill $! 2>/dev/null" EXIT
     cli 6379 BGSAVE
+    until [ -e /var/lib/starling/dump.rdb ]; do sleep 2; done
     await 0 field 6379 rdb_bgsave_in_progress
     expect ok field 6379 rdb_last_bgsave_status
     expect '[1-9]*' field 6379 rdb_changes_since_last_save
