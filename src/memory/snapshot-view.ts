@@ -40,6 +40,8 @@ const halfBytes = slotCount * smallBytesMax + batchBytesMax;
 const indexBits = 12;
 /** Slots up to this many bytes keep their memory for the next block. */
 const keptBytesMax = 256 * 1024;
+/** A full sync waits for its replica, and a job reports its progress, only between steps. */
+const stepBytesMax = 1024 * 1024;
 /** A buffer up to this size may as well stay in the C heap. */
 const heapBytesMax = 1024 * 1024;
 /** A larger buffer has the exact size of its block. */
@@ -56,8 +58,8 @@ export class SnapshotView implements View {
   /** The size of the blocks that have been copied, as a measure of progress. */
   readBytes = 0;
   isSpent = false;
-  /** What has been copied to slots since `beginStep`. */
-  #stepBytes = 0;
+  /** The value of `readBytes` at which the step is spent. */
+  #stepEndBytes = stepBytesMax;
   #hasLargeSlots = false;
   /** The largest recycled buffer. */
   #spare: Memory | undefined;
@@ -148,6 +150,7 @@ export class SnapshotView implements View {
     }
     this.#count(copied);
     this.readBytes += this.#freeAt - at;
+    if (this.readBytes > this.#stepEndBytes) this.isSpent = true;
     this.#pages.readBlocks(batch, sizes, copied, this.#ring, at);
     return copied;
   }
@@ -171,7 +174,7 @@ export class SnapshotView implements View {
 
   beginStep(): void {
     this.isSpent = false;
-    this.#stepBytes = 0;
+    this.#stepEndBytes = this.readBytes + stepBytesMax;
   }
 
   recycle(): void {
@@ -232,6 +235,7 @@ export class SnapshotView implements View {
     const size = this.sizeOf(ref);
     this.#count(1);
     this.readBytes += size;
+    if (size > keptBytesMax || this.readBytes > this.#stepEndBytes) this.isSpent = true;
     if (size <= smallBytesMax) {
       this.#reserve(size);
       this.#use(ref, this.#ring, this.#append(ref, size));
@@ -274,8 +278,6 @@ export class SnapshotView implements View {
     // A large block has no use for the buffer of a smaller one, which would become garbage.
     const isFull = slots.length >= (size > keptBytesMax ? 2 * slotCount : slotCount);
     let memory = isFull ? slots.pop()?.memory : undefined;
-    this.#stepBytes += size;
-    this.isSpent = this.#stepBytes > keptBytesMax;
     let capacity = size > roundedBytesMax ? size : 2 ** Math.ceil(Math.log2(size));
     if (size > keptBytesMax) {
       // The buffer that is recycled would otherwise leave garbage each time that it grows.

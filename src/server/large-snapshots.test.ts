@@ -51,3 +51,19 @@ test('growing values of several megabytes share one buffer', () => {
   const view = new SnapshotView(new PageCopies(arena).begin());
   assert.equal(new Set(refs.map((ref) => view.recycle() ?? view.bytes(ref))).size, 1);
 });
+
+for (const command of ['RPUSH k', 'HSET k #', 'SADD k', 'ZADD k #', 'XADD k * f']) {
+  test(`a step writes about a megabyte of the small values of ${command}`, () => {
+    const subject = new TestServer();
+    const client = subject.connect();
+    for (let i = 0; i < 1000; i++) {
+      client.ask(...command.replace('#', `${i}`).split(' '), ''.padEnd(3000, `${i},`));
+    }
+    const { keyspace } = subject.server.engine;
+    const view = new SnapshotView(new PageCopies(keyspace.arena).begin());
+    const writer = new RdbWriter(view, { write() {} }, { ...testWriterOptions, compresses: false });
+    writer.begin(rootsOf(keyspace));
+    assert.equal(writer.step(256), false);
+    assert.ok(writer.bytes < 1_100_000, `${writer.bytes} bytes`);
+  });
+}
