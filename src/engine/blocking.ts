@@ -116,6 +116,8 @@ export class Blocking {
   /** The original deadline of the command that is running again. See (6). */
   #keptDeadlineMs: number | undefined;
   #retried: QueuedCommand | undefined;
+  /** The size of the postponed commands. */
+  postponedBytes = 0;
 
   constructor(
     keyspace: Keyspace,
@@ -230,9 +232,10 @@ export class Blocking {
     // The command passes the gates again, and the first pass has used up its ASKING.
     session.isAsking ||= session.hasAsked;
     this.#paused.add(session);
+    const kept = this.#keep(command, args);
+    this.postponedBytes += kept.bytes.length;
     this.#block(session, {
-      // Each resumption retries all commands, and may let only one pass.
-      command: this.#retried?.bounds === args.bounds ? this.#retried : keepArgs(command, args),
+      command: kept,
       database: session.database,
       type: undefined,
       keys: noKeys,
@@ -249,7 +252,7 @@ export class Blocking {
 
   park(session: Session, command: Command, args: Args, parking: Parking): void {
     this.#block(session, {
-      command: keepArgs(command, args),
+      command: this.#keep(command, args),
       database: session.database,
       type: undefined,
       keys: noKeys,
@@ -403,6 +406,11 @@ export class Blocking {
     this.#keptDeadlineMs = undefined;
   }
 
+  /** Each resumption retries all commands, and may let only one pass. */
+  #keep(command: Command, args: Args): QueuedCommand {
+    return this.#retried?.bounds === args.bounds ? this.#retried : keepArgs(command, args);
+  }
+
   #block(session: Session, state: BlockedState): void {
     session.blocked = state;
     if (state.needsKey) this.#needing++;
@@ -423,7 +431,7 @@ export class Blocking {
     if (state.needsKey) this.#needing--;
     if (state.awaitsGrowth === true) this.awaitingGrowth--;
     this.#sessions.delete(session);
-    this.#paused.delete(session);
+    if (this.#paused.delete(session)) this.postponedBytes -= state.command.bytes.length;
     session.blocked = undefined;
     state.parking?.left();
     session.carrier.setHeld(false);

@@ -11,11 +11,12 @@ interface Conditions {
   /** What writers that do not wait add in a millisecond. */
   readonly copies: number;
   readonly stream?: number;
+  readonly waitingBytes?: number;
   /** The job takes 8 s, plus a stall of this length after the first second. */
   readonly stallMs?: number;
 }
 
-function simulate({ copies, freeBytes, stallMs = 0, stream = 0 }: Conditions) {
+function simulate({ copies, freeBytes, stallMs = 0, stream = 0, waitingBytes = 0 }: Conditions) {
   let now: Reading = {
     nowUs: 0,
     limitBytes,
@@ -28,7 +29,7 @@ function simulate({ copies, freeBytes, stallMs = 0, stream = 0 }: Conditions) {
   let waitMs = 0;
   let waitMsMax = 0;
   for (let ms = 0; now.readBytes < dataBytes; ms++) {
-    const verdict = budget.judge(now);
+    const verdict = budget.judge({ ...now, waitingBytes });
     if (verdict === 'cancel') return { ...now, waitMsMax, isCancelled: true };
     waitMs = verdict === 'wait' ? waitMs + 1 : 0;
     waitMsMax = Math.max(waitMsMax, waitMs);
@@ -65,6 +66,11 @@ test('fast writers share the free memory in short waits, also with a replication
 test('without any free memory, both the writers and the job advance', () => {
   const end = simulate({ freeBytes: 0, copies: MB / 16 });
   assert.ok(!end.isCancelled && end.waitMsMax < 100 && end.heldBytes > 20 * MB);
+});
+
+test('room is left for the writes that wait', () => {
+  const end = simulate({ freeBytes: 300 * MB, copies: MB / 4, waitingBytes: 80 * MB });
+  assert.ok(end.freeBytes > 130 * MB && end.freeBytes < 160 * MB);
 });
 
 test('large writes are not forgiven while they use up the reserve', () => {

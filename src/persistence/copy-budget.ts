@@ -32,6 +32,8 @@ export interface Reading extends Progress {
   readonly limitBytes: number;
   readonly freeBytes: number;
   readonly swapBytes?: number;
+  /** What the waiting writes will take when the job ends, before its copies are freed. */
+  readonly waitingBytes?: number;
 }
 
 const mebibyte = 1024 * 1024;
@@ -95,7 +97,7 @@ export class CopyBudget {
     const lowBytes = 0.75 * reserveBytes;
     if (now.freeBytes < lowBytes)
       this.#garbageBytes = Math.min(garbageBytesMax, now.limitBytes / 8);
-    const roomBytes = now.freeBytes - reserveBytes - this.#garbageBytes;
+    const roomBytes = now.freeBytes - reserveBytes - this.#garbageBytes - (now.waitingBytes ?? 0);
     this.isTight = roomBytes < this.#dataBytes - now.heldBytes;
     this.isNearLimit = roomBytes < (this.#dataBytes - now.heldBytes) / 2;
     if (now.readBytes !== this.#last.readBytes) this.#advancedUs = now.nowUs;

@@ -76,7 +76,7 @@ export class MemoryPressure {
     this.#checkedActivity = this.#activity;
     const spareBytes = this.#freeBytes - this.#thresholdBytes;
     const { memoryLimit, stats } = this.#server.engine;
-    memoryLimit.largeWrites.hasPressure = spareBytes < 0;
+    memoryLimit.largeWrites.spareBytes = spareBytes;
     this.#dueBytesIn = stats.bytesIn + Math.max(spareBytes, gainBytesMin) / inputFactor;
     // More may be left to release, even if the clients stop now.
     if (spareBytes < 0 && this.#respond(hasInput)) this.#checkedActivity = Number.NEGATIVE_INFINITY;

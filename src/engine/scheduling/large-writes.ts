@@ -8,15 +8,18 @@ import type { Session } from '../session.ts';
 
 const requestBytesMin = 256 * 1024;
 const excessBytesMax = 2 * 1024 * 1024;
+/** During a snapshot, evicting a byte takes about this much for copies and the stream. */
+const evictionFactor = 2;
 /** Other clients, or a lower `maxmemory`, can keep eviction behind for a long time. */
 const waitUsMax = 2_000_000;
 
 export class LargeWrites {
-  /** Set by the server's response to memory pressure. */
-  hasPressure = false;
+  /** How much more memory the process may use before there is pressure. Set by the server. */
+  spareBytes = Number.POSITIVE_INFINITY;
   readonly #engine: Engine;
-  /** The parked clients in their order of arrival, each with the end of its wait. */
-  readonly #deadlinesUs = new Map<Session, number>();
+  /** The parked clients in their order of arrival, and the end of the first one's wait. */
+  readonly #queue = new Set<Session>();
+  #deadlineUs = 0;
   #admitted: Session | undefined;
 
   constructor(engine: Engine) {
@@ -27,28 +30,31 @@ export class LargeWrites {
   postpones(session: Session, command: Command, bytes: number): boolean {
     if (bytes < requestBytesMin || session === this.#admitted || !this.#isBehind) return false;
     const { blocking, context, monotonicUs, scheduler } = this.#engine;
-    this.#deadlinesUs.set(session, monotonicUs() + waitUsMax);
-    blocking.park(session, command, context.args, {
-      left: () => this.#deadlinesUs.delete(session),
-    });
+    if (this.#queue.size === 0) this.#deadlineUs = monotonicUs() + waitUsMax;
+    this.#queue.add(session);
+    blocking.park(session, command, context.args, { left: () => this.#queue.delete(session) });
     scheduler.add(this.#serve);
     return true;
   }
 
   get #isBehind(): boolean {
-    return this.hasPressure && this.#engine.memoryLimit.excessBytes > excessBytesMax;
+    const { keyspace, memoryLimit } = this.#engine;
+    const { excessBytes } = memoryLimit;
+    const neededBytes = keyspace.isKept ? evictionFactor * excessBytes : 0;
+    return excessBytes > excessBytesMax && neededBytes > this.spareBytes;
   }
 
   readonly #serve = (): boolean => {
     const { memoryLimit, monotonicUs, scheduler, turns } = this.#engine;
-    const [first] = this.#deadlinesUs;
-    if (first === undefined) return false;
-    const [session, deadlineUs] = first;
-    if (this.#isBehind && monotonicUs() < deadlineUs && memoryLimit.keep() === 'runs') return true;
+    const [session] = this.#queue;
+    if (session === undefined) return false;
+    const mustWait = this.#isBehind && monotonicUs() < this.#deadlineUs;
+    if (mustWait && memoryLimit.keep() === 'runs') return true;
+    this.#deadlineUs = monotonicUs() + waitUsMax;
     this.#admitted = session;
     turns.resume(session);
     this.#admitted = undefined;
     scheduler.resumeClients();
-    return this.#deadlinesUs.size > 0;
+    return this.#queue.size > 0;
   };
 }

@@ -144,11 +144,12 @@ export class WritePace {
   }
 
   #read(progress: JobProgress): Reading {
-    const { engine, platform, snapshots } = this.#server;
+    const { engine, platform, replication, snapshots } = this.#server;
     const limitBytes = platform.host.memoryLimitBytes();
     const freeBytes = limitBytes - platform.host.memoryChargedBytes() + snapshots.reusableBytes;
     const memory = { limitBytes, freeBytes, swapBytes: platform.host.swapFreeBytes() };
-    return { nowUs: engine.monotonicUs(), ...memory, ...this.#progressOf(progress) };
+    const waitingBytes = (replication.history.backlog ? 2 : 1) * engine.blocking.postponedBytes;
+    return { nowUs: engine.monotonicUs(), ...memory, waitingBytes, ...this.#progressOf(progress) };
   }
 
   #setWaiting(isWaiting: boolean): void {
