@@ -10,10 +10,10 @@ import type { Workload } from './workloads.ts';
 /** Many clients with small values would take minutes, so one client does most of such a phase. */
 const batchesMax = 30_000;
 const pollMs = 100;
-const jobPauseMs = 1000;
 const jobMsMax = 600_000;
 
 export async function runWorkload(workload: Workload, port: number, maxmemory: number) {
+  const { jobPauseMs = 1000 } = workload;
   const control = await Connection.open(port);
   await control.run(['CONFIG', 'SET', 'maxmemory', `${maxmemory}`]);
   await control.run(['CONFIG', 'SET', 'maxmemory-policy', workload.policy]);

@@ -26,6 +26,7 @@ export interface Phase {
 export interface Workload {
   readonly seed: number;
   readonly policy: string;
+  readonly jobPauseMs?: number;
   readonly phases: readonly Phase[];
 }
 

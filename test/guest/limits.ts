@@ -63,9 +63,10 @@ export async function sizing(guest: Guest, names: readonly string[]): Promise<vo
       systemctl start starling@server
       systemd-run -q --unit=workload --remain-after-exit -p LimitNOFILE=16384 \\
         /payload/node /payload/workload.mjs ${name} ${sizedMaxmemory}`);
+    const progress = 'field 6379 total_net_input_bytes';
     const state = 'systemctl show -P SubState workload';
     for (let polls = 0; polls < 6 * workloadMinutesMax; polls++) {
-      if (!(await guest.run(`sleep 10; ${state}`)).includes('running')) break;
+      if (!(await guest.run(`sleep 10; ${progress}; ${state}`)).includes('running')) break;
     }
     await guest.run(`
       journalctl -b -o cat -u workload
