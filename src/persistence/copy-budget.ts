@@ -85,7 +85,8 @@ export class CopyBudget {
   judge(now: Reading): Verdict {
     const { bytesMax, bytesMin, share } = reserve;
     const reserveBytes = Math.min(Math.max(share * now.limitBytes, bytesMin), bytesMax);
-    const leftBytes = now.freeBytes + (now.swapBytes ?? 0);
+    const { swapBytes = 0, waitingBytes = 0 } = now;
+    const leftBytes = now.freeBytes + swapBytes;
     const fits = leftBytes >= reserveBytes / 4;
     // Nothing was paced before memory was found to be tight.
     if (fits || !this.isTight) this.#fittingBytes = now.heldBytes;
@@ -97,7 +98,7 @@ export class CopyBudget {
     const lowBytes = 0.75 * reserveBytes;
     if (now.freeBytes < lowBytes)
       this.#garbageBytes = Math.min(garbageBytesMax, now.limitBytes / 8);
-    const roomBytes = now.freeBytes - reserveBytes - this.#garbageBytes - (now.waitingBytes ?? 0);
+    const roomBytes = now.freeBytes - reserveBytes - this.#garbageBytes - waitingBytes;
     this.isTight = roomBytes < this.#dataBytes - now.heldBytes;
     this.isNearLimit = roomBytes < (this.#dataBytes - now.heldBytes) / 2;
     if (now.readBytes !== this.#last.readBytes) this.#advancedUs = now.nowUs;
@@ -111,7 +112,7 @@ export class CopyBudget {
       this.#waitStart ??= { ...now, debtBytes: -this.#creditBytes };
       const mostBytes = Math.max(overdraft.bytesMin, overdraft.share * this.#waitStart.debtBytes);
       this.admitsLightWriters = spentBetween(this.#waitStart, now) < mostBytes;
-      const doublings = leftBytes < lowBytes && isAdvancing ? doublingsMax : 0;
+      const doublings = leftBytes - waitingBytes < lowBytes && isAdvancing ? doublingsMax : 0;
       if (now.nowUs - this.#waitStart.nowUs < waitUsMax * 2 ** doublings) return 'wait';
       if (now.readBytes === this.#waitStart.readBytes) this.#stuckAtBytes = now.readBytes;
     }
