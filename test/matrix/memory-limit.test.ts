@@ -96,6 +96,19 @@ test('a replica that waits for its save does not time out its primary', () => {
   assert.ok(!replica.machine.lines.some((line) => line.includes('MASTER timeout')));
 });
 
+test('the unsent stream of a replica that is disconnected does not raise maxmemory', () => {
+  const stage = new Stage(1);
+  const node = stage.add('primary', '--maxmemory', '100mb').boot();
+  node.ask('SET a 1');
+  node.order('CONFIG SET rdb-key-save-delay 100000000');
+  follow(stage.add('replica').boot(), node);
+  stage.until('the sync runs', () => node.server.snapshots.keysSeen > 0);
+  finish(stage, overwriteAll(node, 'a'));
+  assert.equal(node.ask('CLIENT KILL TYPE replica'), '1');
+  const { limitedBytes } = node.server.clientMemory;
+  assert.ok(limitedBytes >= 0 && limitedBytes < MB, `${limitedBytes} bytes`);
+});
+
 test('a small server completes its save on a machine that others have filled', () => {
   const stage = new Stage(1);
   const node = stage.add('primary').boot();

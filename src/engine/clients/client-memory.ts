@@ -109,7 +109,7 @@ export class ClientMemory {
   #count(holder: Holder): void {
     const { counted, session } = holder;
     const held = session.isClosed ? 0 : memoryOf(session);
-    const bytes = session.isReplica ? held - overflowBytes(session) : held;
+    const bytes = session.isReplica && !session.isClosed ? held - overflowBytes(session) : held;
     const evictableBytes = isLimited(session) ? held : 0;
     const { carrier, reply } = session;
     const copyBytes = session.isClosed ? 0 : holder.exemptQueryBytes + unsentCopyBytes(session);
