@@ -125,10 +125,14 @@ async function anonymousBytes(pid: number): Promise<number> {
   return bytes + fieldBytes(readFileSync(`/proc/${pid}/status`, 'latin1'), /^RssAnon:\s+(\d+)/m);
 }
 
-/** The limit is a file in a private mount, so an excess is measured instead of being killed. */
+/**
+ * The limit is a file in a private mount, so an excess is measured instead of being killed. Node.js
+ * sizes its heap by the limit, as in a real cgroup, only if it finds the soft limit too.
+ */
 export function limited(program: readonly string[], bytes: number): string[] {
   const script = `mount -t tmpfs none /sys/fs/cgroup && mkdir /sys/fs/cgroup/memory &&
-    echo ${bytes} | tee /sys/fs/cgroup/memory.max \\
+    echo ${bytes} | tee /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.high \\
+      /sys/fs/cgroup/memory/memory.soft_limit_in_bytes \\
       >/sys/fs/cgroup/memory/memory.limit_in_bytes && exec "$@"`;
   return ['unshare', '--mount', 'sh', '-c', script, 'sh', ...program];
 }
