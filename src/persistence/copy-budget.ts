@@ -23,7 +23,7 @@ export interface Progress {
   /** What the snapshot holds, and what the job has read. Neither decreases. */
   readonly heldBytes: number;
   readonly readBytes: number;
-  /** What else the same writes add to: the replication stream, and the arena's pages. */
+  /** What else the same writes add to: the replication stream, the arena's pages and indexes. */
   readonly otherBytes: number;
 }
 

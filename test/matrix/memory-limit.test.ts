@@ -109,6 +109,30 @@ test('the unsent stream of a replica that is disconnected does not raise maxmemo
   assert.ok(limitedBytes >= 0 && limitedBytes < MB, `${limitedBytes} bytes`);
 });
 
+test('the growth of an index slows the writers during a save', () => {
+  const stage = new Stage(1);
+  const node = stage.add('primary').boot();
+  finish(stage, overwriteAll(node, 'a'));
+  node.order('FT.CREATE i PREFIX 1 text: SCHEMA t TEXT NOSTEM');
+  limitMemory(node, 6000);
+  node.order('BGSAVE');
+  const textOf = (key: number): string =>
+    Array.from({ length: 150 }, (_, i) => (150 * key + i).toString(36)).join(' ');
+  const writes = Array.from({ length: keys }, (_, key) => [
+    'HSET',
+    `text:${key}`,
+    't',
+    textOf(key),
+  ]);
+  const { engine, snapshots } = node.server;
+  const { auxiliary } = engine.keyspace;
+  const writer = node.send(writes);
+  stage.until('half is saved', () => snapshots.keysSeen > keys / 2, 100);
+  assert.ok(auxiliary.heapBytes < 3 * MB, `${auxiliary.heapBytes} bytes during the save`);
+  finish(stage, writer);
+  assert.ok(auxiliary.heapBytes > 6 * MB, `${auxiliary.heapBytes} bytes in the end`);
+});
+
 test('a small server completes its save on a machine that others have filled', () => {
   const stage = new Stage(1);
   const node = stage.add('primary').boot();

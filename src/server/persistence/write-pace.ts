@@ -37,7 +37,7 @@ export class WritePace {
   /** See (3). */
   #chargedBytesOf = new WeakMap<Session, number>();
   #chargedBytes = 0;
-  #lastPageBytes = 0;
+  #lastStorageBytes = 0;
   #waitingSinceUs = 0;
   /** The periods of the timers that are pending. */
   readonly #timers = new Set<number>();
@@ -76,7 +76,7 @@ export class WritePace {
     this.#heldBytes = 0;
     this.#chargedBytesOf = new WeakMap();
     this.#chargedBytes = 0;
-    this.#lastPageBytes = this.#pageBytes;
+    this.#lastStorageBytes = this.#storageBytes;
     const dataBytes = arena.usedBytes + auxiliary.heapBytes;
     const budget = new CopyBudget(dataBytes, this.#progressOf(progress), cancellations);
     this.#job = { budget, progress };
@@ -97,9 +97,9 @@ export class WritePace {
 
   #charge(copiedBytes: number): void {
     const { running } = this.#server.engine;
-    const pageBytes = this.#pageBytes;
-    const bytes = copiedBytes + Math.max(0, pageBytes - this.#lastPageBytes);
-    this.#lastPageBytes = pageBytes;
+    const storageBytes = this.#storageBytes;
+    const bytes = copiedBytes + Math.max(0, storageBytes - this.#lastStorageBytes);
+    this.#lastStorageBytes = storageBytes;
     this.#chargedBytes += bytes;
     if (running === undefined) return;
     this.#chargedBytesOf.set(running, (this.#chargedBytesOf.get(running) ?? 0) + bytes);
@@ -136,11 +136,13 @@ export class WritePace {
   get #otherBytes(): number {
     const { backlog } = this.#server.replication.history;
     const streamBytes = backlog === undefined ? 0 : backlog.end - backlog.start;
-    return streamBytes + this.#pageBytes;
+    return streamBytes + this.#storageBytes;
   }
 
-  get #pageBytes(): number {
-    return this.#server.engine.keyspace.arena.compaction.paged.residentBytes;
+  /** An index grows even at `maxmemory`, because it cannot use the blocks of evicted keys. */
+  get #storageBytes(): number {
+    const { arena, auxiliary } = this.#server.engine.keyspace;
+    return arena.compaction.paged.residentBytes + auxiliary.heapBytes;
   }
 
   #read(progress: JobProgress): Reading {
