@@ -143,9 +143,10 @@ export class ActiveDefrag {
     this.#server.engine.scheduler.addOnce(this.#catchUp);
   }
 
-  /** Continues a running cycle beyond its share of the time, because memory is running out. */
-  hurry(us: number): boolean {
-    return this.#isOvergrown && this.#slice(us, () => true);
+  /** Continues a running cycle beyond its share of the time, because only `freeBytes` are left. */
+  hurry(us: number, freeBytes: number): boolean {
+    const isNeeded = this.#isOvergrown || this.#arena.compaction.wastedBytes > freeBytes / 2;
+    return this.#keepsLimit && isNeeded && this.#slice(us, () => true);
   }
 
   /**

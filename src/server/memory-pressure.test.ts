@@ -188,6 +188,21 @@ test('near the limit, a large write waits for eviction, and a small one does not
   assert.deepEqual(parkedWith(20 * MB), [true, false]);
 });
 
+test('compaction is hurried once the gaps are large compared with the free memory', () => {
+  const gapsWith = (freeBytes: number): number => {
+    const subject = fullCache(freeBytes);
+    const { activeDefrag, engine } = subject.server;
+    const { arena } = engine.keyspace;
+    const client = subject.connect();
+    for (let i = 0; i < 7000; i += 9) client.ask('DEL', `${i}`);
+    assert.ok(activeDefrag.cpuPercent > 0);
+    activeDefrag.hurry(250_000, freeBytes);
+    return (arena.activeBytes - arena.usedBytes) / MB;
+  };
+  const [tight, roomy] = [4 * MB, 20 * MB].map(gapsWith);
+  assert.ok(tight < roomy - 1, `${tight} and ${roomy} MB`);
+});
+
 test('no key is evicted in the middle of a slow script', () => {
   const subject = fullCache(400 * MB);
   subject.configure({ 'busy-reply-threshold': '1' });

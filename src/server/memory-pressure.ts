@@ -150,7 +150,7 @@ export class MemoryPressure {
       if (memoryLimit.keep() !== 'runs') break;
       evicts = true;
     }
-    return activeDefrag.hurry(endUs - monotonicUs()) || evicts;
+    return activeDefrag.hurry(endUs - monotonicUs(), this.#freeBytes) || evicts;
   }
 
   #garbageBytes(): number {
