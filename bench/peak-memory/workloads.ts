@@ -106,6 +106,7 @@ export function limitFor({ phases }: Workload, maxmemory: number, hasFfi = true)
   return requiredBytes({
     maxmemory,
     hasStream: phases.some(({ job }) => job === 'rewrite' || job === 'sync'),
+    hasIndex: phases.some(({ kind }) => kind === 'text'),
     clients: Math.max(...phases.map(({ clients }) => clients)),
     transitBytes: jobBytes + Math.max(...phases.map(({ bytes, clients }) => clients * bytes[1])),
     copiesChunks: !hasFfi,

@@ -229,7 +229,9 @@ function sizingRisks(node: Node): Risk[] {
     info.number('connected_slaves') > 0 ||
     info.text('aof_enabled') === '1' ||
     info.text('backup_health') !== '';
-  const needed = requiredBytes({ maxmemory, hasStream, clients, transitBytes, copiesChunks });
+  const hasIndex = info.number('search_number_of_indexes') > 0;
+  const sizing = { maxmemory, hasStream, hasIndex, clients, transitBytes, copiesChunks };
+  const needed = requiredBytes(sizing);
   if (!(maxmemory > 0 && limit > 0 && needed > limit)) return [];
   const text =
     `With a maxmemory of ${bytes(maxmemory)} and its present clients, the server can need ` +

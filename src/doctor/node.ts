@@ -177,7 +177,7 @@ async function readServer(ask: Ask, node: Node, info: Reply): Promise<Partial<No
   const isRaft = isRaftMember(node);
   const [config, ...sections] = await ask(
     ['CONFIG', 'GET', '*', ...(isStarling(node) ? hiddenDirectives : [])],
-    ['INFO', 'config'],
+    ['INFO', 'config', ...(isStarling(node) ? ['search_indexes'] : [])],
   );
   const [users, subscribers, calls] = isRaft
     ? []

@@ -447,6 +447,20 @@ test('a maxmemory beyond the sizing rule is reported', async () => {
   assertFinds(await site.doctor(1), { sizing: /can need/ });
 });
 
+test('the sizing rule asks for more memory with a search index', async () => {
+  const site = new Site('maxmemory 300mb');
+  const transport = site.transport();
+  const limit = `memory_limit_bytes:${490 * 2 ** 20}`;
+  const ask: typeof transport.ask = async (...args) =>
+    (await transport.ask(...args)).map((reply) =>
+      typeof reply === 'string' ? reply.replace(/memory_limit_bytes:\d+/, limit) : reply,
+    );
+  const doctor = async () => diagnose(await survey({ ...transport, ask }, addressAt(1)));
+  assertFinds(await doctor(), {});
+  site.ask(1, 'FT.CREATE i SCHEMA t TEXT');
+  assertFinds(await doctor(), { sizing: /can need/ });
+});
+
 test('a machine or container without room for a save is reported', async () => {
   const site = new Site('');
   const transport = site.transport();
