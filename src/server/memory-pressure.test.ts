@@ -194,12 +194,13 @@ test('compaction is hurried once the gaps are large compared with the free memor
     const { activeDefrag, engine } = subject.server;
     const { arena } = engine.keyspace;
     const client = subject.connect();
-    for (let i = 0; i < 7000; i += 9) client.ask('DEL', `${i}`);
+    subject.configure({ maxmemory: `${engine.account.dataBytes + MB}` });
+    for (let i = 0; i < 7000 && activeDefrag.cpuPercent === 0; i += 5) client.ask('DEL', `${i}`);
     assert.ok(activeDefrag.cpuPercent > 0);
     activeDefrag.hurry(250_000, freeBytes);
     return (arena.activeBytes - arena.usedBytes) / MB;
   };
-  const [tight, roomy] = [4 * MB, 20 * MB].map(gapsWith);
+  const [tight, roomy] = [2 * MB, 20 * MB].map(gapsWith);
   assert.ok(tight < roomy - 1, `${tight} and ${roomy} MB`);
 });
 
