@@ -105,7 +105,7 @@ export const setting = ({ config }: Node, name: string): string => config?.get(n
 
 export const isFlaggedDown = (row: Fields): boolean =>
   /s_down|disconnected/.test(row.get('flags') ?? '') ||
-  Number(row.get('last-ping-sent')) > pingMsMax;
+  Number(row.get('last-ping-sent')) > pingMs.max;
 
 /** The servers and Sentinels that a Sentinel knows. */
 export function watchedRows({ watches = [] }: Node): Fields[] {
@@ -184,11 +184,12 @@ async function readServer(ask: Ask, node: Node, info: Reply): Promise<Partial<No
     : await ask(['ACL', 'LIST'], ['PUBSUB', 'NUMSUB', helloChannel], ['INFO', 'commandstats']);
   const isCluster = node.info.text('cluster_enabled') === '1';
   const [nodes, state] = isCluster ? await ask(['CLUSTER', 'NODES'], ['CLUSTER', 'INFO']) : [];
+  const settings = config ? textFields(config) : undefined;
   return {
     info: new Info([info, ...sections, calls, state].map(bytesOf).join('\n')),
-    config: config ? textFields(config) : undefined,
+    config: settings,
     users: users ? enabledUsers(users) : undefined,
-    cluster: nodes ? clusterEntries(bytesOf(nodes), node) : undefined,
+    cluster: nodes ? clusterEntries(bytesOf(nodes), node, settings) : undefined,
     sentinelCount:
       isRaft || isCluster ? 0 : subscribers ? numberOf(listOf(subscribers)[1]) : undefined,
   };
@@ -222,10 +223,19 @@ function textFields(reply: Reply): Fields {
   return new Map(pairsOf(reply).map(([name, value]) => [bytesOf(name), bytesOf(value)]));
 }
 
-/** A node whose own pings arrive is never flagged, even if those sent to it get no reply. */
-const pingMsMax = 5000;
+/**
+ * A node whose own pings arrive is never flagged, even if those sent to it get no reply. A ping is
+ * therefore late after half of the node timeout, within these bounds.
+ */
+const pingMs = { min: 1000, max: 5000 };
 
-function clusterEntries(text: string, { address: own, info }: Node): ClusterEntry[] {
+function clusterEntries(
+  text: string,
+  { address: own, info }: Node,
+  config?: Fields,
+): ClusterEntry[] {
+  const halfMs = Number(config?.get('cluster-node-timeout')) / 2 || pingMs.max;
+  const pingMsMax = Math.min(Math.max(halfMs, pingMs.min), pingMs.max);
   const isLate = (sentMs: number): boolean =>
     sentMs > 0 && info.number('server_time_usec') / 1000 - sentMs > pingMsMax;
   const lines = text
