@@ -79,8 +79,8 @@ export function memoryOf(session: Session): number {
   const { carrier, heapBytes, transaction } = session;
   return (
     sessionBytes +
-    carrier.queryBytes +
-    carrier.queryFreeBytes +
+    // As in Redis 8, free space in the common receive buffer does not count.
+    Math.max(carrier.queryBytes, carrier.heldBytes - carrier.outputBytes) +
     carrier.replyShareBytes +
     overflowBytes(session) +
     (transaction?.bytesUsed ?? 0) +

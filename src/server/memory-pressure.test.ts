@@ -91,6 +91,12 @@ test('clients that send long requests in turn share one query buffer', () => {
   assert.ok(slow.ask('GET', 'slow').includes(value(99)));
 });
 
+test('a client with short requests is not charged for a query buffer', () => {
+  const subject = new TestServer({ maxmemory: '30mb' });
+  for (let i = 0; i < 100; i++) subject.connect().ask('PING');
+  assert.equal(Math.round(subject.server.clientMemory.limitedBytes / 100 / 1024), 20);
+});
+
 test('long replies to many clients in one turn reuse the pooled buffers', (t) => {
   const subject = new TestServer();
   const clients = Array.from({ length: 300 }, () => subject.connect());

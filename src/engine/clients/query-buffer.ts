@@ -9,8 +9,8 @@
  * A client that sends large values needs a large buffer repeatedly, so the buffer is not released
  * when it becomes empty. Instead, the periodic tick (Redis's `serverCron`) shrinks it to its recent
  * peak usage, and another client can take it (idle-query-buffers.ts). The buffer counts toward the
- * session's memory (`size`). While the client is sending requests, at least `readShareBytes` is
- * counted. That minimum represents the client's share of the receive buffer.
+ * session's memory. While the client is sending requests, CLIENT LIST shows a `size` of at least
+ * `readShareBytes`, which represents the client's share of the receive buffer.
  *
  * A request with a string value over 32 MiB is buffered in shared memory. The arena, which is the
  * allocator for all stored data, can then adopt the buffer as the string's block (`blockAt`). This
@@ -130,7 +130,6 @@ export class QueryBuffer {
     return this.#end - this.#start;
   }
 
-  /** Bytes charged to the session. */
   get size(): number {
     return Math.max(this.#bytes.length, this.#shareBytes);
   }
