@@ -87,6 +87,12 @@ export class MemoryLimit {
     return keyspace.settings.imports || keyspace.settings.expiry === 'hide';
   }
 
+  /** True if usage can fall without a client's command. */
+  get canFree(): boolean {
+    const { eviction, reclaimer } = this.#engine.keyspace;
+    return !reclaimer.isIdle || (!this.#isLeft && eviction.hasCandidates);
+  }
+
   /** Evicts keys until usage is within the limit or the time budget runs out. */
   keep(): MemoryState {
     if (this.limitBytes === 0 || this.excessBytes <= 0 || this.#isLeft) return this.#is('fits');

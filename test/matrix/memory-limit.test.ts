@@ -109,6 +109,44 @@ test('the unsent stream of a replica that is disconnected does not raise maxmemo
   assert.ok(limitedBytes >= 0 && limitedBytes < MB, `${limitedBytes} bytes`);
 });
 
+/** No word is repeated, so the index is much larger than the texts. */
+function writeTexts(node: Node, words: number): Client {
+  const textOf = (key: number): string =>
+    Array.from({ length: words }, (_, i) => `w${(words * key + i).toString(36)}`).join(' ');
+  return node.send(Array.from({ length: keys }, (_, i) => ['HSET', `text:${i}`, 't', textOf(i)]));
+}
+
+/** Starts to build an index that exceeds `maxmemory`, and returns a function that queries it. */
+function buildLargeIndex(isTight: boolean, policy: string) {
+  const stage = new Stage(1);
+  const node = stage.add('primary', '--maxmemory', '8mb', '--maxmemory-policy', policy).boot();
+  if (isTight) limitMemory(node, 0);
+  stage.world.advance(6000);
+  finish(stage, writeTexts(node, 400));
+  // A slice of the build ends after a number of keys, because the clock stands still.
+  node.ask('DEBUG POPULATE 20000 text:other');
+  node.order('FT.CREATE i PREFIX 1 text: SCHEMA t TEXT NOSTEM');
+  const query = (): string => {
+    const client = node.send([['FT.SEARCH', 'i', '*', 'LIMIT', '0', '0']]);
+    stage.until('the query is answered', () => client.isDone, 100);
+    return JSON.stringify(client.replies);
+  };
+  return { node, query };
+}
+
+test('near the limit, the build of an index stops at maxmemory until that is raised', () => {
+  const { node, query } = buildLargeIndex(true, 'noeviction');
+  assert.match(query(), /OOM Index i cannot be built/);
+  assert.match(node.ask('FT.INFO i'), /OOM failure/);
+  node.order('CONFIG SET maxmemory 80mb');
+  assert.match(query(), /1000/);
+});
+
+test('the build of an index finishes if memory is plentiful or keys can be evicted', () => {
+  assert.match(buildLargeIndex(false, 'noeviction').query(), /1000/);
+  assert.doesNotMatch(buildLargeIndex(true, 'allkeys-lru').query(), /error/);
+});
+
 test('the growth of an index slows the writers during a save', () => {
   const stage = new Stage(1);
   const node = stage.add('primary').boot();
@@ -116,17 +154,9 @@ test('the growth of an index slows the writers during a save', () => {
   node.order('FT.CREATE i PREFIX 1 text: SCHEMA t TEXT NOSTEM');
   limitMemory(node, 6000);
   node.order('BGSAVE');
-  const textOf = (key: number): string =>
-    Array.from({ length: 150 }, (_, i) => (150 * key + i).toString(36)).join(' ');
-  const writes = Array.from({ length: keys }, (_, key) => [
-    'HSET',
-    `text:${key}`,
-    't',
-    textOf(key),
-  ]);
   const { engine, snapshots } = node.server;
   const { auxiliary } = engine.keyspace;
-  const writer = node.send(writes);
+  const writer = writeTexts(node, 150);
   stage.until('half is saved', () => snapshots.keysSeen > keys / 2, 100);
   assert.ok(auxiliary.heapBytes < 3 * MB, `${auxiliary.heapBytes} bytes during the save`);
   finish(stage, writer);

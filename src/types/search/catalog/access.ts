@@ -5,6 +5,7 @@ import type { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import { noSuchIndex } from '../errors.ts';
 import type { SearchIndex } from '../index/search-index.ts';
+import { checkBuildContinues } from './build-room.ts';
 import type { IndexEntry } from './catalog.ts';
 import { indexerOf } from './indexer.ts';
 
@@ -43,6 +44,7 @@ export function contentOf(ctx: Context, entry: IndexEntry): SearchIndex | undefi
     entry.content !== undefined && entry.scan === undefined ? Infinity : unblockableKeysMax;
   const content = indexer.complete(entry, deniesBlocking ? unblockableMax : immediateKeysMax);
   if (content !== undefined) return content;
+  checkBuildContinues(ctx.engine, entry);
   if (deniesBlocking) {
     const { name } = entry.definition;
     const state = entry.purge === undefined ? 'built' : 'dropped';

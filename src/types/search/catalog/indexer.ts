@@ -17,6 +17,7 @@ import type { KeyObserver } from '../../../keyspace/observers.ts';
 import { endId } from '../index/reader.ts';
 import { SearchIndex } from '../index/search-index.ts';
 import { searchSettings } from '../settings.ts';
+import { buildRoom } from './build-room.ts';
 import { type Catalog, catalogOf, covers, discardContent, type IndexEntry } from './catalog.ts';
 import { keyRefused } from './permissions.ts';
 import { Purge, type PurgeOptions } from './purge.ts';
@@ -173,11 +174,13 @@ class Indexer implements KeyObserver {
     if (keyspace.databases[entry.database].size <= keysMax) this.#catchUp(entry, () => false);
     // Only the first waiting client runs a slice. Otherwise each waiting client would add a slice
     // to this iteration of the event loop.
-    else if (!this.#awaited.has(entry)) this.#catchUp(entry, this.#slice());
+    else if (!this.#awaited.has(entry) && buildRoom(this.#engine, entry) === 'fits') {
+      this.#catchUp(entry, this.#slice());
+    }
     return isCurrent(entry) ? content : undefined;
   }
 
-  /** Blocks the running command, which runs again when the index is current or dropped. */
+  /** Blocks the running command until the index is current, stopped or dropped. */
   postpone(entry: IndexEntry): void {
     const { blocking, context } = this.#engine;
     blocking.awaitWork(context.session, context.command, context.args);
@@ -273,6 +276,7 @@ class Indexer implements KeyObserver {
     if (entry.purge !== undefined) return this.#continuePurge(entry, entry.purge, shouldYield);
     const settings = searchSettings({ engine });
     const content = this.start(entry);
+    if (buildRoom(engine, entry) !== 'fits') return false;
     this.#catchUp(entry, shouldYield);
     if (!isCurrent(entry)) return true;
     while (content.compact()) if (shouldYield()) return true;
@@ -367,7 +371,8 @@ class Indexer implements KeyObserver {
 
   #wake(): void {
     for (const entry of this.#awaited) {
-      if (!isCurrent(entry) && this.catalog.entries.includes(entry)) continue;
+      const isPending = !isCurrent(entry) && buildRoom(this.#engine, entry) !== 'stopped';
+      if (isPending && this.catalog.entries.includes(entry)) continue;
       this.#awaited.delete(entry);
       this.#engine.blocking.resumePaused();
     }

@@ -14,6 +14,7 @@ import type { SearchIndex } from '../index/search-index.ts';
 import type { Field, IndexDefinition } from '../schema/definition.ts';
 import { searchSettings } from '../settings.ts';
 import { entryOf, immediateKeysMax } from './access.ts';
+import { buildRoom } from './build-room.ts';
 import type { IndexEntry } from './catalog.ts';
 import { indexerOf } from './indexer.ts';
 import { coversIndex, includesKey } from './permissions.ts';
@@ -111,6 +112,7 @@ export function describe(ctx: QueryContext, entry: IndexEntry, index: SearchInde
     const own = readable.filter((one) => field === undefined || one.field === field.name);
     return { count: own.length, last: own.at(-1) };
   };
+  const status = buildRoom(ctx.engine, entry) === 'stopped' ? 'OOM failure' : 'OK';
   const progress = scan === undefined ? 1 : Math.min(0.99, scan.visited / Math.max(1, ctx.db.size));
   return {
     index_name: definition.name,
@@ -136,7 +138,7 @@ export function describe(ctx: QueryContext, entry: IndexEntry, index: SearchInde
     dialect_stats: Object.fromEntries(
       [1, 2, 3, 4].map((n) => [`dialect_${n}`, (dialects >> n) & 1]),
     ),
-    'Index Errors': { ...errorsOf(failed()), 'background indexing status': 'OK' },
+    'Index Errors': { ...errorsOf(failed()), 'background indexing status': status },
     'field statistics': index.stores.map(({ field, index: own }) => ({
       identifier: field.path,
       attribute: field.name,

@@ -65,7 +65,7 @@ function collect({ ctx, entry, index, scope }: Shard): Part {
 
 /**
  * Combines the shards' items, which all have the same structure. For strings, the result is the
- * first string that is not 'N/A'.
+ * first string that is neither 'N/A' nor 'OK'.
  */
 function combine(name: string, items: readonly Item[]): Item {
   const [first] = items;
@@ -74,7 +74,8 @@ function combine(name: string, items: readonly Item[]): Item {
     if (highestOf.test(name)) return Math.max(...values);
     return combiners[name]?.(values) ?? sumOf(values, (value) => value);
   }
-  if (typeof first === 'string') return items.find((item) => item !== 'N/A') ?? first;
+  if (typeof first === 'string')
+    return items.find((item) => item !== 'N/A' && item !== 'OK') ?? first;
   const column = (key: string | number) => items.map((item) => (item as Pairs)[key] as Item);
   if (Array.isArray(first)) return first.map((_, i) => combine(name, column(i)));
   return Object.fromEntries(

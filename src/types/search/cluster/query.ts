@@ -12,6 +12,7 @@ import { fanOut, type KeyScope } from '../../../engine/fan-out.ts';
 import { fail, ReplyError } from '../../../engine/reply-error.ts';
 import type { ReplyWriter } from '../../../resp/reply-writer.ts';
 import { immediateKeysMax } from '../catalog/access.ts';
+import { checkBuildContinues } from '../catalog/build-room.ts';
 import type { IndexEntry } from '../catalog/catalog.ts';
 import { indexerOf } from '../catalog/indexer.ts';
 import { noSuchIndex } from '../errors.ts';
@@ -57,7 +58,10 @@ export function queryShards<Result>(ctx: Context, query: IndexQuery<Result>): vo
     const entry = indexer.catalog.find(db.index, name) ?? noSuchIndex(name);
     entry.usedMs = keyspace.nowMs;
     const content = indexer.complete(entry, immediateKeysMax);
-    if (content === undefined && !query.acceptsIncomplete) return { isBuilding: true };
+    if (content === undefined && !query.acceptsIncomplete) {
+      checkBuildContinues(engine, entry);
+      return { isBuilding: true };
+    }
     if (!scope.isSupplement) entry.uses++;
     const scoped = { engine, keyspace, db, keyRights, includes };
     return { result: query.collect({ ctx: scoped, entry, index: entry.content!, scope }) };
