@@ -12,6 +12,7 @@ import {
   cpSync,
   existsSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -22,7 +23,12 @@ import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundleIfOld } from './bundle.ts';
 import { installLibraries } from './libraries.ts';
-import { expectedFailures, included, omitted } from './release/previous-tests-list.ts';
+import {
+  expectedFailures,
+  extendedReports,
+  included,
+  omitted,
+} from './release/previous-tests-list.ts';
 import { isListed } from './test-groups.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -70,6 +76,7 @@ function combinedTree(released: string): string {
     cpSync(join(root, path), join(tree, path), { recursive: true, filter });
   }
   writeFileSync(join(tree, 'scripts/bundle.ts'), bundler);
+  allowExtendedReports(join(tree, 'docs'));
   symlinkSync(join(root, 'node_modules'), join(tree, 'node_modules'));
   execFileSync(process.execPath, [join(tree, 'scripts/run.js')]);
   for (const directory of ['test/clients', 'test/drop-in']) {
@@ -79,6 +86,16 @@ function combinedTree(released: string): string {
     }
   }
   return tree;
+}
+
+/** In a sample, `...` stands for any number of lines. */
+function allowExtendedReports(docs: string): void {
+  const names = readdirSync(docs, { recursive: true, encoding: 'utf8' });
+  for (const name of names.filter((one) => one.endsWith('.md'))) {
+    let text = readFileSync(join(docs, name), 'utf8');
+    for (const line of extendedReports) text = text.replace(line, '...\n$&');
+    writeFileSync(join(docs, name), text);
+  }
 }
 
 /** See (3). */
