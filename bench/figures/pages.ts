@@ -143,7 +143,10 @@ function readmeFigures(run: Run): string {
         samples ? withUnit(amountText(summaryOf(samples).median), unit) : 'not measured';
       return [title, ...[own, peers?.Redis, peers?.Valkey].map(cell)];
     });
-  const { software } = resultOf(run, sections[0].id).setting;
+  const software = resultOf(run, sections[0].id).setting.software.replace(
+    /(?<=js \d+)\.[\d.]+/,
+    '',
+  );
   const machines = new Set(headlines.flatMap(([, id]) => run.get(id)?.setting.machine ?? []));
   const machine = [...machines].join(' or ');
   return unwrapped(`${table(['Lower is better', 'Starling', 'Redis', 'Valkey'], rows)}
