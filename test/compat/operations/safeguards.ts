@@ -19,6 +19,7 @@ export class Safeguards {
   readonly #site: Processes;
   /** A primary that was killed, and the data that its replicas had. */
   #crash: { readonly server: Instance; readonly data: DataSet } | undefined;
+  #primaryBefore: Instance | undefined;
 
   constructor(operator: HostOperator, site: Processes) {
     this.#operator = operator;
@@ -28,6 +29,7 @@ export class Safeguards {
   *before(step: Step): Task {
     const { deployment } = this.#operator;
     const { isManaged, primary, running, sentinels, settings } = deployment;
+    this.#primaryBefore = primary;
     if (step.is === 'kill' && step.rank === 0 && primary.isUp) {
       const canFailOver =
         isManaged &&
@@ -71,8 +73,11 @@ export class Safeguards {
     }
     // These may lose writes legitimately.
     if (step.is === 'flush' || step.is === 'upgrade' || primary.release !== 'current') return;
+    // A former primary that cannot sync has discarded nothing yet, so it has no ledger.
+    const unsynced = running.filter((it) => it === this.#primaryBefore && !isLinked(it));
+    const holders = [primary, ...(step.is === 'failover' ? unsynced : [])];
     for (const [key, command] of acknowledged) {
-      if (keys.get(primary)?.includes(key) === (command === 'SET')) continue;
+      if (holders.some((it) => keys.get(it)?.includes(key) === (command === 'SET'))) continue;
       const ledgers = servers.flatMap(({ machine }) => this.#site.readAll(machine, /^lost-writes/));
       assert.ok(
         ledgers.some((text) => text.includes(`${command}\r\n$${key.length}\r\n${key}\r\n`)),
