@@ -4,7 +4,8 @@
  *   node scripts/run.js scripts/test.ts [--GROUP [--without-GROUP]...] [WORD]...
  *
  * With words, a file runs only if its path contains one of them. Without a group, the unit tests
- * run, or the unit and system tests that match the words. `--src` runs every test in `src/`.
+ * run, or the unit and system tests that match the words. `--src` runs every test in `src/`,
+ * and `--sim` those in `src/sim`.
  *
  * Files are listed explicitly because some supported Node versions do not accept patterns in
  * `node --test`.
@@ -33,6 +34,7 @@ function groupNamed(name: string, hasWords: boolean): TestGroup {
   const { system, unit } = groups;
   if (name === 'unit' && hasWords) return { ...unit, paths: [...unit.paths, ...system.paths] };
   if (name === 'src') return { paths: ['src'], isParallel: true };
+  if (name === 'sim') return { paths: ['src/sim'], isParallel: true };
   if (Object.hasOwn(groups, name)) return groups[name];
   return fail(`there is no group ${name}: expected one of ${Object.keys(groups).join(', ')}`);
 }
