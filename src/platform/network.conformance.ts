@@ -99,8 +99,11 @@ function finish(trial: Trial, { listening, client, server }: Pair): Promise<void
 function onPair(make: MakeTrial, body: (both: Pair, trial: Trial) => Promise<void>) {
   return on(make, async (trial) => {
     const both = await pair(trial);
-    await body(both, trial);
-    await finish(trial, both);
+    try {
+      await body(both, trial);
+    } finally {
+      await finish(trial, both);
+    }
   });
 }
 
