@@ -47,8 +47,11 @@ export interface Watch {
 
 export interface ClusterEntry {
   readonly address: string;
+  readonly busPort: number;
   /** True if the reporting node cannot reach this one on the cluster bus. */
   readonly isUnreachable: boolean;
+  /** True if the reporting node is waiting for a connection or a reply. */
+  readonly isAwaited: boolean;
   readonly primary: string | undefined;
   /** The first and the last slot of one of its ranges. */
   readonly slots: readonly number[] | undefined;
@@ -75,12 +78,12 @@ export interface Node {
   state: 'read' | 'refused' | 'silent';
   /** Why the node was not read. */
   error: string;
-  readonly info: Info;
+  info: Info;
   readonly peer?: Peer | undefined;
   readonly config?: Fields | undefined;
   readonly users?: readonly User[] | undefined;
-  readonly cluster?: readonly ClusterEntry[] | undefined;
-  readonly watches?: readonly Watch[] | undefined;
+  cluster?: readonly ClusterEntry[] | undefined;
+  watches?: readonly Watch[] | undefined;
   /** The number of Sentinels that are connected to this server. */
   readonly sentinelCount?: number | undefined;
   /** The growth of the replication stream. */
@@ -247,6 +250,8 @@ function clusterEntries(
   const addresses = new Map(lines.map((line) => [line.id, endpoint(line.endpoint)]));
   return lines.map((line) => ({
     address: endpoint(line.endpoint),
+    busPort: Number(/@(\d+)/.exec(line.endpoint)?.[1] ?? 0),
+    isAwaited: !line.isConnected || line.pingSentMs > 0,
     isUnreachable: line.flags.some((flag) => flag.startsWith('fail')) || isLate(line.pingSentMs),
     primary: addresses.get(line.primaryId ?? ''),
     slots: /^(?=(\d+))(?:\d+-)?(\d+)$/

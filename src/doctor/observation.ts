@@ -5,6 +5,7 @@
 import { keySlot } from '../base/crc16.ts';
 import { Info } from '../replies/info.ts';
 import { bytesOf, errorOf } from '../replies/reply.ts';
+import { DoubtfulLinks } from './doubtful-links.ts';
 import { inferredWrites } from './inference.ts';
 import {
   addressOf,
@@ -14,6 +15,7 @@ import {
   isSentinel,
   membersIn,
   type Node,
+  readNode,
   replicaRows,
   setting,
   type Transport,
@@ -24,6 +26,8 @@ import { readPermissions } from './permissions.ts';
 import type { Survey } from './survey.ts';
 
 export const lagSecondsMax = 5;
+/** Enough for a new address to reach some nodes, and for their pings to be late. */
+const linkSecondsMax = 10;
 const sampleMs = 1000;
 const nodesAtOnce = 16;
 /** Enough for a key in every slot. */
@@ -39,6 +43,16 @@ export async function observe(transport: Transport, found: Found): Promise<void>
     if (!isSentinel(node)) node.writes = await tryWrite(transport, node, found);
   });
   await measureReplication(transport, found);
+  await watchLinks(transport, new DoubtfulLinks(found));
+}
+
+async function watchLinks(transport: Transport, links: DoubtfulLinks): Promise<void> {
+  for (let second = 0; second <= linkSecondsMax && links.nodes.length > 0; second++) {
+    if (second > 0) await transport.pause(sampleMs);
+    await forEach(links.nodes, async (node) => {
+      links.update(node, await readNode(transport, node.address));
+    });
+  }
 }
 
 async function forEach(nodes: readonly Node[], run: (node: Node) => Promise<void>): Promise<void> {

@@ -6,10 +6,10 @@ import type { Hosts } from './deployment.ts';
 import { runTrial, seeds } from './trial.ts';
 
 const waitUsMax = 180_000_000;
-/** A primary has announced a wrong bus port three seconds before the report. */
-const busPortSeed = 97_950_931;
+/** A wrong bus port or a network partition breaks a link just before the report. */
+const brokenLinkSeeds = [97_950_931, 1_762_092, 5213, 6446];
 
-for (const seed of new Set([...seeds(extent(30, 200)), busPortSeed])) {
+for (const seed of new Set([...seeds(extent(30, 200)), ...brokenLinkSeeds])) {
   test(`the doctor makes no false promise with seed ${seed}`, async (t) => {
     t.diagnostic(await runTrial(simulatedHosts(), seed));
   });
