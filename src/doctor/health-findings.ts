@@ -30,6 +30,9 @@ function data(info: Info): Finding[] {
     bad('The last AOF rewrite failed. See the server log for the cause.');
   }
   if (info.text('sentinel_tilt') === '1') bad('Sentinel is in TILT mode and starts no failovers.');
+  if (info.text('sentinel_last_save_status') === 'err') {
+    bad('Sentinel cannot write its configuration file, so it does not vote.');
+  }
   if (failures.includes('aof_last_write_status')) {
     bad('The append-only file cannot be written, so writes are rejected.');
   }

@@ -2,8 +2,8 @@
 import type { InfoField, InfoSection } from '../../engine/info/info.ts';
 import type { SentinelNode } from './node.ts';
 
-export function sentinelSection({ sentinel }: SentinelNode): InfoSection {
-  const { state } = sentinel;
+export function sentinelSection(node: SentinelNode): InfoSection {
+  const { state } = node.sentinel;
   return {
     names: ['sentinel'],
     title: 'Sentinel',
@@ -19,6 +19,7 @@ export function sentinelSection({ sentinel }: SentinelNode): InfoSection {
         ['sentinel_scripts_queue_length', scripts.jobs.length],
         ['sentinel_simulate_failure_flags', simulated],
       ];
+      if (node.hasSaveFailed) fields.push(['sentinel_last_save_status', 'err']);
       for (const [i, primary] of [...primaries.values()].entries()) {
         const { address, isDown, isObjectivelyDown, name, peers, replicas } = primary;
         const status = isObjectivelyDown ? 'odown' : isDown ? 'sdown' : 'ok';

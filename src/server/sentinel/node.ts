@@ -40,6 +40,7 @@ export class SentinelNode extends Runtime implements SentinelMachine {
    * a failed save is retried after every event.
    */
   #nextWarningMs = 0;
+  #hasSaveFailed = false;
   /** True once a signal has requested shutdown. */
   #ends = false;
 
@@ -119,11 +120,16 @@ export class SentinelNode extends Runtime implements SentinelMachine {
 
   // Effects.
 
+  get hasSaveFailed(): boolean {
+    return this.#hasSaveFailed;
+  }
+
   /** Writes the state to the configuration file. Returns false on failure. */
   save(): boolean {
     const { state } = this.sentinel;
     const failure = saveState(this);
-    state.isChanged = failure !== undefined;
+    this.#hasSaveFailed = failure !== undefined;
+    state.isChanged = this.#hasSaveFailed;
     if (failure === undefined) {
       this.log.write('notice', 'Sentinel new configuration saved on disk');
       this.#nextWarningMs = 0;

@@ -122,6 +122,11 @@ const fault: Change = async (site, random) => {
   if (site.servers.length === 1) return undefined;
   await hosts[kind](machine);
   if (kind === 'kill' || kind === 'freeze') site.down.add(machine);
-  if (kind === 'breakDisk') await site.ask(member, 'BGSAVE');
+  if (kind === 'breakDisk') {
+    // A process learns of the fault only when it writes.
+    for (const one of site.running.filter((each) => each.machine === machine)) {
+      await site.ask(one, one.isSentinel ? 'SENTINEL FLUSHCONFIG' : 'BGSAVE');
+    }
+  }
   return `${kind} ${member.address}`;
 };

@@ -8,8 +8,10 @@ import { runTrial, seeds } from './trial.ts';
 const waitUsMax = 180_000_000;
 /** A wrong bus port or a network partition breaks a link just before the report. */
 const brokenLinkSeeds = [97_950_931, 1_762_092, 5213, 6446];
+/** The disk of a Sentinel is full. */
+const fullDiskSeeds = [6048, 6053];
 
-for (const seed of new Set([...seeds(extent(30, 200)), ...brokenLinkSeeds])) {
+for (const seed of new Set([...seeds(extent(30, 200)), ...brokenLinkSeeds, ...fullDiskSeeds])) {
   test(`the doctor makes no false promise with seed ${seed}`, async (t) => {
     t.diagnostic(await runTrial(simulatedHosts(), seed));
   });
