@@ -1,11 +1,20 @@
 /**
- * Tracks the links of Sentinels, cluster nodes and Raft members that are not yet known to work or
- * to be broken. A node needs seconds to learn a new address, and more until its ping is late.
+ * Tracks the links between nodes that are not yet known to work or to be broken. A node needs
+ * seconds to learn a new address, and more until a reply is late.
  *
  * (1) Doubt alone is no finding, because working links also reconnect and have pings in flight.
  * (2) A link that was seen working is dropped, so a large deployment does not prolong the wait.
  */
-import { addressOf, isFlaggedDown, isRaftMember, type Node, setting, watchedRows } from './node.ts';
+import {
+  addressOf,
+  isFlaggedDown,
+  isRaftMember,
+  isUnacknowledged,
+  type Node,
+  replicaRows,
+  setting,
+  watchedRows,
+} from './node.ts';
 import type { Survey } from './survey.ts';
 
 interface Link {
@@ -51,7 +60,7 @@ export class DoubtfulLinks {
     if (links.some(({ isBroken }) => isBroken)) {
       node.cluster = later.cluster;
       node.watches = watches;
-      if (isRaftMember(node)) node.info = later.info;
+      node.info = later.info;
     }
     const doubtful = links.filter(({ isBroken, isDoubtful }) => isDoubtful && !isBroken);
     this.#keep(node, doubtful);
@@ -71,6 +80,12 @@ export class DoubtfulLinks {
       }));
     }
     return [
+      ...replicaRows(node).map((row) => ({
+        address: addressOf(row),
+        isBroken: isUnacknowledged(row),
+        isDoubtful:
+          row.get('state') === 'online' && Number(row.get('lag')) >= Math.floor(elapsedMs / 1000),
+      })),
       ...watchedRows(node).map((row) => ({
         address: addressOf(row),
         isBroken: isFlaggedDown(row),

@@ -10,6 +10,8 @@ import {
   helloChannel,
   isFlaggedDown,
   isRaftMember,
+  isUnacknowledged,
+  lagSecondsMax,
   machineOf,
   membersIn,
   type Node,
@@ -17,7 +19,6 @@ import {
   upstreamOf,
   watchedRows,
 } from './node.ts';
-import { lagSecondsMax } from './observation.ts';
 import type { Risk, Rule } from './report.ts';
 import { storageOf } from './restart-rules.ts';
 import { requiredBytes } from './sizing-rule.ts';
@@ -65,7 +66,7 @@ export function nodeRisks(survey: Survey): Risk[] {
 function lagRisks({ at, nodes }: Survey): Risk[] {
   const unacknowledged = nodes
     .flatMap(replicaRows)
-    .filter((row) => row.get('state') === 'online' && Number(row.get('lag')) > lagSecondsMax)
+    .filter(isUnacknowledged)
     .map((row) => at.get(addressOf(row)));
   const text =
     `It is more than ${lagSecondsMax} seconds behind its primary. ` +

@@ -142,6 +142,11 @@ export function replicaRows({ info }: Node): Fields[] {
   return [...info.rows('slave').values()].filter((row) => Number(row.get('port')) > 0);
 }
 
+export const lagSecondsMax = 5;
+
+export const isUnacknowledged = (replica: Fields): boolean =>
+  replica.get('state') === 'online' && Number(replica.get('lag')) > lagSecondsMax;
+
 export function upstreamOf({ info }: Node): string | undefined {
   if (info.text('role') !== 'slave') return undefined;
   return `${info.text('master_host')}:${info.text('master_port')}`;

@@ -13,6 +13,7 @@ import {
   isFlaggedDown,
   isRaftMember,
   isSentinel,
+  lagSecondsMax,
   membersIn,
   type Node,
   readNode,
@@ -25,7 +26,6 @@ import {
 import { readPermissions } from './permissions.ts';
 import type { Survey } from './survey.ts';
 
-export const lagSecondsMax = 5;
 /** Enough for a new address to reach some nodes, and for their pings to be late. */
 const linkSecondsMax = 10;
 const sampleMs = 1000;

@@ -7,7 +7,7 @@ import { runTrial, seeds } from './trial.ts';
 
 const waitUsMax = 180_000_000;
 /** A wrong bus port or a network partition breaks a link just before the report. */
-const brokenLinkSeeds = [97_950_931, 1_762_092, 5213, 6446];
+const brokenLinkSeeds = [97_950_931, 1_762_092, 5213, 6446, 8426];
 /** The disk of a Sentinel is full. */
 const fullDiskSeeds = [6048, 6053];
 

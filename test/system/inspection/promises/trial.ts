@@ -84,7 +84,7 @@ async function steadyReport(
 
 async function causeFailure(
   site: Deployment,
-  { predictions }: Report,
+  { notChecked, predictions }: Report,
   random: Prng,
 ): Promise<string> {
   const { hosts } = site;
@@ -109,6 +109,13 @@ async function causeFailure(
   if (!isManual && !(isPromised && (isPlain || promotes))) return `no promise for the ${claim}`;
   const before = await writable(site, 'app');
   const heirs = await replicasOf(site, lost);
+  if (isManual && heirs.length === 0) {
+    assert.ok(
+      notChecked.some(({ rules }) => rules.length === 0),
+      `no replica for the ${claim}`,
+    );
+    return `no checked replica for the ${claim}`;
+  }
   const expect = async (what: string, holds: () => Promise<boolean>): Promise<void> =>
     assert.ok(await hosts.eventually(holds), `${what} after the ${claim}`);
   if (event === 'restart') {
