@@ -116,31 +116,56 @@ function writeTexts(node: Node, words: number): Client {
   return node.send(Array.from({ length: keys }, (_, i) => ['HSET', `text:${i}`, 't', textOf(i)]));
 }
 
+const clusterArgs = ['--cluster-enabled', 'yes'];
+
+/** Each returns the server with these arguments, the one to write to, and the one to query. */
+const indexers: Record<string, (stage: Stage, args: readonly string[]) => Node[]> = {
+  'a primary': (stage, args) => Array(3).fill(stage.add('primary', ...args).boot()),
+  'a replica': (stage, args) => {
+    const [replica, primary] = [stage.add('replica', ...args).boot(), stage.add('primary').boot()];
+    follow(replica, primary);
+    replica.await('INFO replication', /master_link_status:up/);
+    return [replica, primary, replica];
+  },
+  'another shard': (stage, args) => {
+    const owner = stage.add('a', ...clusterArgs, ...args).boot();
+    const other = stage.add('b', ...clusterArgs).boot();
+    owner.order('CLUSTER ADDSLOTSRANGE 1 16383');
+    other.order('CLUSTER ADDSLOTS 0');
+    other.order(`CLUSTER MEET ${owner.machine.address} 6379`);
+    for (const node of [owner, other]) node.await('CLUSTER INFO', /cluster_state:ok/);
+    return [owner, owner, other];
+  },
+};
+
 /** Starts to build an index that exceeds `maxmemory`, and returns a function that queries it. */
-function buildLargeIndex(isTight: boolean, policy: string) {
+function buildLargeIndex(isTight: boolean, policy: string, form = indexers['a primary']) {
   const stage = new Stage(1);
-  const node = stage.add('primary', '--maxmemory', '8mb', '--maxmemory-policy', policy).boot();
+  const [node, entry, reader] = form(stage, ['--maxmemory', '8mb', '--maxmemory-policy', policy]);
   if (isTight) limitMemory(node, 0);
   stage.world.advance(6000);
-  finish(stage, writeTexts(node, 400));
+  finish(stage, writeTexts(entry, 400));
   // A slice of the build ends after a number of keys, because the clock stands still.
   node.ask('DEBUG POPULATE 20000 text:other');
-  node.order('FT.CREATE i PREFIX 1 text: SCHEMA t TEXT NOSTEM');
+  entry.order('FT.CREATE i PREFIX 1 text: SCHEMA t TEXT NOSTEM');
+  reader.await('FT._LIST', /i/);
   const query = (): string => {
-    const client = node.send([['FT.SEARCH', 'i', '*', 'LIMIT', '0', '0']]);
+    const client = reader.send([['FT.SEARCH', 'i', '*', 'LIMIT', '0', '0']]);
     stage.until('the query is answered', () => client.isDone, 100);
     return JSON.stringify(client.replies);
   };
-  return { node, query };
+  return { node, query, reader };
 }
 
-test('near the limit, the build of an index stops at maxmemory until that is raised', () => {
-  const { node, query } = buildLargeIndex(true, 'noeviction');
-  assert.match(query(), /OOM Index i cannot be built/);
-  assert.match(node.ask('FT.INFO i'), /OOM failure/);
-  node.order('CONFIG SET maxmemory 80mb');
-  assert.match(query(), /1000/);
-});
+for (const [role, form] of Object.entries(indexers)) {
+  test(`near the limit, ${role} stops building an index until maxmemory is raised`, () => {
+    const { node, query, reader } = buildLargeIndex(true, 'noeviction', form);
+    assert.match(query(), /OOM Index i cannot be built/);
+    assert.match(reader.ask('FT.INFO i'), /OOM failure/);
+    node.order('CONFIG SET maxmemory 80mb');
+    assert.match(query(), /1000/);
+  });
+}
 
 test('the build of an index finishes if memory is plentiful or keys can be evicted', () => {
   assert.match(buildLargeIndex(false, 'noeviction').query(), /1000/);
