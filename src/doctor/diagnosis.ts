@@ -126,6 +126,9 @@ function gapsOf(node: Node): Unchecked[] {
   const gap = (applies: boolean, reason: string, ...rules: Rule[]): Unchecked[] =>
     applies ? [{ rules, nodes: [address], reason }] : [];
   if (state !== 'read') return gap(state === 'refused', error);
+  if (node.hasChanged) {
+    return gap(true, 'It stopped responding, or lost a link, during the check. Repeat the check.');
+  }
   if (isSentinel(node)) return gap(watches === undefined, 'SENTINEL was refused.', 'quorum');
   const hidesNodes = info.text('cluster_enabled') === '1' && cluster === undefined;
   const hidesCertificate = Number(setting(node, 'tls-port')) > 0 && !peer?.certificates.length;

@@ -57,6 +57,10 @@ export class DoubtfulLinks {
     const links = this.#linksOf({ ...later, watches }, elapsedMs).filter(({ address }) =>
       this.#targets.get(node)?.has(address),
     );
+    if (new Set(links.map(({ address }) => address)).size !== this.#targets.get(node)?.size) {
+      node.hasChanged = true;
+      if (later.state !== 'read' && node.writes?.is === 'yes') node.writes = undefined;
+    }
     if (links.some(({ isBroken }) => isBroken)) {
       node.cluster = later.cluster;
       node.watches = watches;

@@ -92,6 +92,8 @@ export interface Node {
   /** Whether a primary accepts writes, or a replica applies them. */
   writes?: Evidence | undefined;
   isBehind?: boolean;
+  /** True if a later reading failed, or no longer had one of its links. */
+  hasChanged?: boolean;
   /** Whether it would run the commands of each Sentinel that reaches it. */
   obeys?: Map<Node, Evidence>;
   /** Whether replicas could sync from it as each of these restricted users. */

@@ -36,6 +36,7 @@ const keyTriesMax = 1_000_000;
 type Found = Pick<Survey, 'at' | 'nodes'>;
 
 export async function observe(transport: Transport, found: Found): Promise<void> {
+  await awaitElection(transport, found.nodes.filter(isRaftMember));
   excuseUnreached(found);
   const read = found.nodes.filter(({ state }) => state === 'read');
   await forEach(read, async (node) => {
@@ -44,6 +45,16 @@ export async function observe(transport: Transport, found: Found): Promise<void>
   });
   await measureReplication(transport, found);
   await watchLinks(transport, new DoubtfulLinks(found));
+}
+
+/** A sound Raft group has no leader for a moment during a leadership transfer. */
+async function awaitElection(transport: Transport, members: readonly Node[]): Promise<void> {
+  if (!members.some(({ info }) => info.text('raft_state') === 'unavailable')) return;
+  await transport.pause(sampleMs);
+  await forEach(members, async (node) => {
+    const later = await readNode(transport, node.address);
+    if (later.state === 'read') Object.assign(node, later);
+  });
 }
 
 async function watchLinks(transport: Transport, links: DoubtfulLinks): Promise<void> {

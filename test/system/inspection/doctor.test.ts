@@ -370,6 +370,28 @@ test('a wrong announced bus port is reported, although Starling still fails over
   assert.equal(site.ask(4, 'SET b v'), 'OK');
 });
 
+for (const [role, machine] of [
+  ['primary', 1],
+  ['replica', 2],
+] as const) {
+  test(`the check does not pass if the ${role} exits meanwhile`, async () => {
+    const site = new Site('', replica);
+    const { notChecked, now } = await site.doctor(1, () => site.machine(machine).stop());
+    assert.match(JSON.stringify(notChecked), /10.0.0.1:6379.*during the check/);
+    assert.equal(now.status === 'unknown', role === 'primary');
+  });
+}
+
+test('a Raft group that is about to elect a leader is not reported as failing', async () => {
+  const site = raft('abc');
+  const leader = [1, 2, 3].find((n) => site.info(n, 'raft_role') === 'leader')!;
+  const follower = (leader % 3) + 1;
+  site.machine(leader).stop();
+  let tries = 0;
+  while (site.info(follower, 'raft_state') !== 'unavailable') assert.ok(tries++ < 5000);
+  assert.notEqual((await site.doctor(follower)).now.status, 'failing');
+});
+
 test('a sound Raft group has no findings, and survives one failure but not two', async () => {
   const site = raft('abc');
   site.ask(1, 'CONFIG SET maxmemory 1gb');
