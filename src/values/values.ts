@@ -9,6 +9,7 @@ import { unreachable } from '../base/assert.ts';
 import { Listpacks } from '../structures/listpack-editor.ts';
 import { nodeCount } from '../structures/quicklist.ts';
 import { Quicklists } from '../structures/quicklist-editor.ts';
+import { Fields } from './fields.ts';
 import { Hashes } from './hash.ts';
 import { HllEditor } from './hyperloglog-editor.ts';
 import { Lists } from './list.ts';
@@ -37,6 +38,8 @@ import { zsetRootWords } from './zset/zset-cursor.ts';
 
 type CollectionType = Exclude<ValueType, typeof types.string>;
 
+/** Makes `bytesUsed` leave out the elements of a hash table. */
+const noSamples = -1;
 const itemsAtOnce = 1 << 20;
 
 export class Values {
@@ -184,9 +187,29 @@ export class Values {
   }
 
   /**
-   * Returns the root of a collection's hash table, or 0 if the value has no hash table. DEBUG uses
-   * this.
+   * Like `bytesUsed` with all elements, in steps of one table segment. The function returns
+   * undefined until it is done. There is none if the value is not a core type with a hash table.
    */
+  measure(ref: number): (() => number | undefined) | undefined {
+    const { arena, tables } = this.#host;
+    const type = typeOf(arena, ref);
+    const table = isTypeTag(type) ? 0 : this.tableOf(ref);
+    if (table === 0) return undefined;
+    const fields = new Fields(arena);
+    const records: number[] = [];
+    let bytes = this.bytesUsed(ref, noSamples);
+    let entry = 0;
+    return () => {
+      records.length = 0;
+      entry = tables.recordsOfSegment(table, entry, records);
+      for (const record of records) {
+        bytes += type === types.hash ? fields.bytesUsed(record) : arena.sizeOf(record);
+      }
+      return entry < tables.directorySize(table) ? undefined : bytes;
+    };
+  }
+
+  /** Returns the root of a collection's hash table, or 0 if the value has no hash table. */
   tableOf(ref: number): number {
     const { arena } = this.#host;
     const encoding = encodingOf(arena, ref);

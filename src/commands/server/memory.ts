@@ -61,7 +61,13 @@ function usage(ctx: Context): void {
   }
   const { arena, values } = keyspace;
   const ofExpiry = expiryOf(arena, ref) < 0 ? 0 : slotBytes;
-  reply.integer(values.bytesUsed(ref, samples) + slotBytes + ofExpiry);
+  const measure = samples === 0 ? values.measure(ref) : undefined;
+  const step = (output: ReplyWriter): boolean => {
+    const bytes = measure === undefined ? values.bytesUsed(ref, samples) : measure();
+    if (bytes !== undefined) output.integer(bytes + slotBytes + ofExpiry);
+    return bytes !== undefined;
+  };
+  if (!step(reply)) ctx.engine.reads.continue([ref], step);
 }
 
 function samplesOf({ args }: Context): number {

@@ -199,7 +199,7 @@ export class Zsets {
     const root = rootOf(arena, ref);
     if (!this.#isLarge(ref)) return arena.sizeOf(root);
     const members = this.length(ref);
-    const looked = samples > 0 ? Math.min(samples, members) : members;
+    const looked = samples === 0 ? members : Math.min(samples, members);
     const cursor = this.#inner;
     let sum = 0;
     for (let rank = 0; rank < looked; rank++) {
