@@ -49,8 +49,8 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
     name: 'slices: any number of reads hold one key',
     about,
     file: 'engine/scheduling/long-reads.ts',
-    text: 'similar < similarReadsMax',
-    by: 'similar < 9 * similarReadsMax',
+    text: 'similar.length >= similarReadsMax',
+    by: 'similar.length >= 9 * similarReadsMax',
     test,
   },
   {
@@ -102,11 +102,11 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
     test,
   },
   {
-    name: 'slices: a parked write is lost with its client',
+    name: 'slices: a waiting write is lost with its client',
     about,
-    file: 'server/clients/throttle.ts',
-    text: 'commandFlags.readonly) === 0) turns',
-    by: 'commandFlags.readonly) < 0) turns',
+    file: 'engine/waiting/waits.ts',
+    text: "else if (outcome === 'runs') this.resume(wait);",
+    by: "else if (outcome === 'runs') this.end(session);",
     test,
   },
 ];

@@ -292,7 +292,7 @@ class Move {
     const refused =
       this.#error === undefined ? lost : `ERR Target instance replied with error: ${this.#error}`;
     if (!session.isClosed) engine.unblock(session, refused);
-    if (!order.copies) engine.blocking.resumePaused();
+    if (!order.copies) engine.waits.retry('migration');
   }
 
   /** Gives up if the Raft leader has stepped down; see (4). Returns true if it has. */
@@ -302,7 +302,7 @@ class Move {
     if (leader?.hasEnded !== true) return false;
     if (!order.copies) {
       engine.moving.end(db.index, this.#names);
-      platform.clock.soon(() => event(() => engine.blocking.resumePaused()));
+      platform.clock.soon(() => event(() => engine.waits.retry('migration')));
     }
     return true;
   }

@@ -213,14 +213,13 @@ export class Redirects {
   }
 
   /**
-   * Postpones the command while an atomic slot migration is handing slots over to its target. The
+   * Delays the command while an atomic slot migration is handing slots over to its target. The
    * command waits until the handover succeeds or fails.
    */
   #wait(session: Session, command: Command): string {
     // A running script cannot wait.
     if (session.isScript) return tryAgain;
-    const { blocking, context } = this.#engine;
-    blocking.postpone(session, command, context.args);
+    this.#engine.waits.begin(session, command, 'handover');
     return kept;
   }
 

@@ -1,8 +1,8 @@
 /**
  * Blocked sessions (client connections). A blocking command that finds no data waits on its keys.
  * When one of those keys is created or gains elements, the key becomes "ready", and the whole
- * command is executed again as if it had just arrived. A paused session, such as one delayed by
- * CLIENT PAUSE, blocks in the same way but waits on no keys.
+ * command is executed again as if it had just arrived. A command that has not run yet, such as one
+ * delayed by CLIENT PAUSE, belongs to waiting/waits.ts instead.
  *
  *   runs ──▶ no data ──▶ blocks ──▶ key ready ──▶ runs again (and may block again)
  *                           ├─────▶ deadline: timeout reply
@@ -21,7 +21,6 @@
  *     sessions blocked on the same keys.
  * (6) If a command runs again and blocks again, it keeps its original deadline.
  */
-import { assert } from '../base/assert.ts';
 import { latin1, latin1Bytes, textBytesMax } from '../base/bytes.ts';
 import type { Database } from '../keyspace/database.ts';
 import type { HeapUse } from '../keyspace/heap-use.ts';
@@ -32,6 +31,7 @@ import type { Args } from './args.ts';
 import type { Command } from './command.ts';
 import { keepArgs, type QueuedCommand } from './command-queue.ts';
 import type { Session } from './session.ts';
+import type { WaitReason } from './waiting/reasons.ts';
 
 export interface BlockedState {
   readonly command: QueuedCommand;
@@ -49,19 +49,8 @@ export interface BlockedState {
   readonly ended?: (() => void) | undefined;
   /** If true, CLIENT UNBLOCK cannot end this wait. */
   readonly ignoresClientUnblock?: boolean | undefined;
-  /** True if the command is postponed by `awaitWork`. */
-  readonly awaitsWork?: boolean | undefined;
-  readonly parking?: Parking | undefined;
-}
-
-/** The state of a parked session (scheduling/parking.ts). */
-export interface Parking {
-  /** Called when the session is no longer parked, also if it was closed. */
-  left(): void;
-  /** Set if the command's handler has run. Called after it, with the start of its reply. */
-  readonly started?: ((mark: number) => void) | undefined;
-  /** The memory of an unfinished reply. */
-  bytes?(): number;
+  /** Set if the command has yet to take effect. The state is then a `Wait`. */
+  readonly reason?: WaitReason;
 }
 
 export interface WaitOptions {
@@ -100,24 +89,20 @@ interface ReadyKey {
 export class Blocking {
   /** Number of blocked sessions with `awaitsGrowth`. */
   awaitingGrowth = 0;
+  /** Work for the next call of `serve`, which does it before serving any key. */
+  beforeServing: (() => void) | undefined;
   readonly #keyspace: Keyspace;
   readonly #heap: HeapUse;
   readonly #runAgain: (session: Session, queued: QueuedCommand) => void;
   /** Per database, the sessions blocked on each key, in FIFO order. */
   readonly #waiting: Map<string, Set<Session>>[] = [];
   readonly #sessions = new Set<Session>();
-  readonly #paused = new Set<Session>();
   /** Number of blocked sessions with `needsKey`. */
   #needing = 0;
   #ready = new Map<string, ReadyKey>();
-  /** True if a pause has ended and the paused sessions have yet to be resumed. */
-  #resumes = false;
   #isServing = false;
   /** The original deadline of the command that is running again. See (6). */
   #keptDeadlineMs: number | undefined;
-  #retried: QueuedCommand | undefined;
-  /** The size of the postponed commands. */
-  postponedBytes = 0;
 
   constructor(
     keyspace: Keyspace,
@@ -130,13 +115,8 @@ export class Blocking {
     for (const _ of keyspace.databases) this.#waiting.push(new Map());
   }
 
-  /** Number of blocked sessions, excluding paused ones. */
   get count(): number {
     return this.#sessions.size;
-  }
-
-  get pausedCount(): number {
-    return this.#paused.size;
   }
 
   /** Number of distinct keys that sessions are blocked on. */
@@ -161,7 +141,7 @@ export class Blocking {
   }
 
   get hasReady(): boolean {
-    return this.#ready.size > 0 || this.#resumes;
+    return this.#ready.size > 0 || this.beforeServing !== undefined;
   }
 
   /** The earliest deadline or retry time of any blocked session, or 0. */
@@ -227,64 +207,6 @@ export class Blocking {
     });
   }
 
-  /** Blocks the session until the pause ends. */
-  postpone(session: Session, command: Command, args: Args): void {
-    // The command passes the gates again, and the first pass has used up its ASKING.
-    session.isAsking ||= session.hasAsked;
-    this.#paused.add(session);
-    const kept = this.#keep(command, args);
-    this.postponedBytes += kept.bytes.length;
-    this.#block(session, {
-      command: kept,
-      database: session.database,
-      type: undefined,
-      keys: noKeys,
-      needsKey: false,
-      deadlineMs: 0,
-    });
-  }
-
-  /** Like `postpone`, until the server has finished work of its own, such as building an index. */
-  awaitWork(session: Session, command: Command, args: Args): void {
-    this.postpone(session, command, args);
-    session.blocked = { ...session.blocked!, awaitsWork: true };
-  }
-
-  park(session: Session, command: Command, args: Args, parking: Parking): void {
-    this.#block(session, {
-      command: this.#keep(command, args),
-      database: session.database,
-      type: undefined,
-      keys: noKeys,
-      needsKey: false,
-      deadlineMs: 0,
-      awaitsWork: true,
-      parking,
-    });
-  }
-
-  unpark(session: Session): BlockedState {
-    const state = this.#unblock(session);
-    assert(state?.parking !== undefined, 'blocking: the session is parked');
-    return state;
-  }
-
-  /**
-   * Schedules the paused commands to run after the command that ended the pause. If they ran during
-   * that command, their writes would be counted and propagated as part of that command.
-   */
-  resumePaused(): void {
-    this.#resumes = this.#paused.size > 0;
-  }
-
-  #servePaused(): void {
-    this.#resumes = false;
-    for (const session of [...this.#paused]) {
-      const state = this.#unblock(session);
-      if (state !== undefined) this.#again(session, state);
-    }
-  }
-
   /** Signals that a key was created or gained elements. */
   keyReady(database: number, key: Uint8Array, start: number, end: number): void {
     // Clients such as those in WAIT are blocked without keys.
@@ -343,7 +265,9 @@ export class Blocking {
     if (this.#isServing) return;
     this.#isServing = true;
     while (this.hasReady) {
-      if (this.#resumes) this.#servePaused();
+      const { beforeServing } = this;
+      this.beforeServing = undefined;
+      beforeServing?.();
       const ready = this.#ready;
       this.#ready = new Map();
       for (const key of ready.values()) this.#serveKey(key);
@@ -367,13 +291,9 @@ export class Blocking {
   }
 
   /**
-   * Unblocks the session and returns its command. Returns undefined if the session is not blocked,
-   * or is only waiting for a pause to end.
+   * Unblocks the session and returns its command. Returns undefined if the session is not blocked.
    */
   release(session: Session): QueuedCommand | undefined {
-    const { blocked } = session;
-    if (blocked === undefined) return undefined;
-    if (blocked.type === undefined && blocked.ended === undefined) return undefined;
     return this.#unblock(session)?.command;
   }
 
@@ -399,16 +319,9 @@ export class Blocking {
   }
 
   #again(session: Session, state: BlockedState): void {
-    this.#keptDeadlineMs = state.type === undefined ? undefined : state.deadlineMs;
-    this.#retried = state.command;
+    this.#keptDeadlineMs = state.deadlineMs;
     this.#runAgain(session, state.command);
-    this.#retried = undefined;
     this.#keptDeadlineMs = undefined;
-  }
-
-  /** Each resumption retries all commands, and may let only one pass. */
-  #keep(command: Command, args: Args): QueuedCommand {
-    return this.#retried?.bounds === args.bounds ? this.#retried : keepArgs(command, args);
   }
 
   #block(session: Session, state: BlockedState): void {
@@ -420,7 +333,7 @@ export class Blocking {
 
   #unblock(session: Session): BlockedState | undefined {
     const state = session.blocked;
-    if (state === undefined) return undefined;
+    if (state === undefined || state.reason !== undefined) return undefined;
     const waiting = this.#waiting[state.database];
     for (const name of state.keys) {
       this.#heap.drop(session, 1, name.length);
@@ -431,18 +344,8 @@ export class Blocking {
     if (state.needsKey) this.#needing--;
     if (state.awaitsGrowth === true) this.awaitingGrowth--;
     this.#sessions.delete(session);
-    if (this.#paused.delete(session)) this.postponedBytes -= state.command.bytes.length;
     session.blocked = undefined;
-    state.parking?.left();
     session.carrier.setHeld(false);
     return state;
   }
-}
-
-/**
- * True if the session is blocked until another client or server acts, which may never happen. False
- * if the server is only doing the work of the command in steps, as for MIGRATE or a slow script.
- */
-export function waitsForOthers({ blocked }: Session): boolean {
-  return blocked !== undefined && !blocked.ignoresClientUnblock && !blocked.awaitsWork;
 }

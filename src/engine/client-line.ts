@@ -29,6 +29,8 @@ import { untilNul } from './config/c-text.ts';
 import type { Engine } from './engine.ts';
 import type { Session } from './session.ts';
 import type { SessionTracking } from './tracking.ts';
+import { isShownAsBlocked } from './waiting/reasons.ts';
+import { waitOf } from './waiting/wait.ts';
 
 /** Estimated JavaScript heap size of a session with its connection and socket. */
 const sessionBytes = 4096;
@@ -84,7 +86,7 @@ export function memoryOf(session: Session): number {
     carrier.replyShareBytes +
     overflowBytes(session) +
     (transaction?.bytesUsed ?? 0) +
-    (session.blocked?.parking?.bytes?.() ?? 0) +
+    (waitOf(session)?.replyBytes?.() ?? 0) +
     heapBytes
   );
 }
@@ -107,7 +109,7 @@ export function clientFlags(session: Session): string {
   if (session.isPrimary) flags += 'M';
   if (session.subscriptions !== undefined) flags += 'P';
   if (session.transaction !== undefined) flags += 'x';
-  if (session.blocked !== undefined && session.blocked.parking === undefined) flags += 'b';
+  if (isShownAsBlocked(session.blocked)) flags += 'b';
   if (session.tracking !== undefined) flags += trackingFlags(session.tracking);
   if (session.isDirtyByWatch) flags += 'd';
   if (session.isClosing) flags += carrier.isDestroyed ? 'A' : 'c';

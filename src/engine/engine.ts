@@ -37,9 +37,10 @@ import { MovingKeys } from './moving-keys.ts';
 import { Pause, type PauseReason, type PauseScope } from './pause.ts';
 import { PubSub } from './pubsub.ts';
 import type { Registry } from './registry/registry.ts';
-import { ClientTurns } from './scheduling/client-turns.ts';
+import { ClientTime } from './scheduling/client-time.ts';
 import { Freeing } from './scheduling/freeing.ts';
 import { LongReads } from './scheduling/long-reads.ts';
+import { RunQueue } from './scheduling/run-queue.ts';
 import { Scheduler } from './scheduling/scheduler.ts';
 import type { ScriptGuard } from './script-guard.ts';
 import type { Session } from './session.ts';
@@ -54,6 +55,7 @@ import { Stopwatch } from './stats/stopwatch.ts';
 import { Switches } from './switches.ts';
 import { Tracking } from './tracking.ts';
 import { bindValueLimits } from './value-limits.ts';
+import { Waits } from './waiting/waits.ts';
 import type { WriteWatch } from './watches.ts';
 
 /**
@@ -118,7 +120,9 @@ export class Engine implements KeyspaceListener {
   readonly pubsub = new PubSub(this.heapUse, () => this.running);
   readonly blocking: Blocking;
   readonly scheduler: Scheduler;
-  readonly turns: ClientTurns;
+  readonly waits: Waits = new Waits(this);
+  readonly runQueue: RunQueue = new RunQueue(this);
+  readonly clientTime: ClientTime;
   readonly freeing: Freeing;
   readonly reads: LongReads;
   readonly pause = new Pause();
@@ -174,7 +178,7 @@ export class Engine implements KeyspaceListener {
     this.mode = modeOf(options.config);
     this.monotonicUs = options.monotonicUs;
     this.scheduler = new Scheduler(options.config, options.monotonicUs);
-    this.turns = new ClientTurns(this);
+    this.clientTime = new ClientTime(this);
     this.freeing = new Freeing(this);
     this.reads = new LongReads(this);
     this.acl = new Acl(options.registry, options.config);
@@ -189,7 +193,7 @@ export class Engine implements KeyspaceListener {
     this.log = options.log;
     this.watched = new WatchedKeys(this.keyspace, this.heapUse);
     this.blocking = new Blocking(this.keyspace, this.heapUse, (session, queued) => {
-      executeAgain(this, session, queued);
+      executeAgain(this, session, queued, true);
     });
     this.keyspace.listener = this;
     this.keyspace.arena.onLowMemory = (isLowOnMemory) => this.gates.set('arena', isLowOnMemory);
@@ -402,7 +406,7 @@ export class Engine implements KeyspaceListener {
   resetStats(): void {
     this.stats.reset();
     this.histograms.reset();
-    this.turns.postponed = this.reads.suspended = this.reads.forced = 0;
+    this.waits.postponed = this.reads.suspended = this.reads.forced = 0;
     this.acl.resetStats();
     this.memoryLimit.resetStats();
     this.keyspace.resetStats();
@@ -433,7 +437,7 @@ export class Engine implements KeyspaceListener {
     const { nowMs } = this.keyspace;
     this.blocking.expire(nowMs, (session) => this.unblock(session, undefined));
     if (this.blocking.hasReady && this.gates.busy === undefined) this.blocking.serve();
-    if (this.pause.untilMs !== 0 && this.pause.pass(nowMs)) this.#endHold();
+    if (this.pause.untilMs !== 0 && this.pause.pass(nowMs)) this.#pauseEnded();
   }
 
   /** Unblocks a session with an error or a timeout reply. Returns false if it was not blocked. */
@@ -444,13 +448,14 @@ export class Engine implements KeyspaceListener {
   /** Starts or extends a pause. An `untilMs` of 0 or in the past does not end an active pause. */
   beginPause(reason: PauseReason, scope: PauseScope, untilMs: number): void {
     const { nowMs } = this.keyspace;
+    if (!this.pause.isLikeRedis(nowMs)) this.pause.earlierTicket = this.waits.arrivals.lastTicket;
     this.pause.begin(reason, scope, untilMs, nowMs);
     this.#pauseChanged();
   }
 
   unpause(reason: PauseReason): void {
     this.pause.end(reason);
-    this.#endHold();
+    this.#pauseEnded();
   }
 
   /** Makes all commands wait, and keeps the data unchanged, until `thaw` is called. */
@@ -461,13 +466,13 @@ export class Engine implements KeyspaceListener {
 
   thaw(): void {
     this.pause.thaw();
-    this.#endHold();
+    this.#pauseEnded();
   }
 
-  /** Resumes paused commands. They block again if another pause is still active. */
-  #endHold(): void {
+  /** Resumes paused commands. They wait again if another pause is still active. */
+  #pauseEnded(): void {
     this.#pauseChanged();
-    this.blocking.resumePaused();
+    this.waits.retry('pause', 'overtaken', 'restart', 'raftSnapshot');
   }
 
   #pauseChanged(): void {

@@ -19,6 +19,7 @@ import { argumentIs, type Request } from './registry/key-specs.ts';
 import { ReplyError, wrongArity } from './reply-error.ts';
 import type { Session } from './session.ts';
 import { logUnexpectedError } from './unexpected-error.ts';
+import { waitOf } from './waiting/wait.ts';
 import { mayWrite } from './watches.ts';
 
 /** How many bytes of an unknown command's name and arguments the error quotes. */
@@ -75,12 +76,14 @@ function passes(gates: number, engine: Engine, session: Session, command: Comman
   return answer === undefined;
 }
 
-/** Re-executes a blocked command. The gates are checked again because they may have changed. */
+/**
+ * Executes a blocked or waiting command. The gates are checked again because they may have changed.
+ */
 export function executeAgain(
   engine: Engine,
   session: Session,
   queued: QueuedCommand,
-  hasStarted = true,
+  hasStarted: boolean,
 ): void {
   const { context } = engine;
   const { args } = context;
@@ -151,7 +154,8 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
     reply.rewind(mark);
     replyError(engine, session, error.text);
   }
-  if (session.blocked?.parking !== undefined) session.blocked.parking.started?.(mark);
+  const wait = waitOf(session);
+  if (wait !== undefined) wait.returned?.(mark);
   else if (client.tracking !== undefined) {
     engine.tracking.ran(client, command, context.args, running === undefined);
   }
@@ -159,11 +163,13 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
   engine.running = running;
   if (isAlone && running === undefined) {
     engine.time.pass(engine.stopwatch.lastUs);
-    if (durationUs >= engine.turns.countedUs) engine.turns.used(session, command, durationUs);
+    const { clientTime } = engine;
+    if (durationUs >= clientTime.countedUs) clientTime.used(session, command, durationUs);
   }
   if (hasSpecialLookup) setLookupMode(engine, false, false);
   if (running === undefined) engine.commandEnds();
-  if (engine.monitors.count > 0 && !isAgain) engine.showToMonitors(session, command);
+  if (engine.monitors.count > 0 && !isAgain && (wait === undefined || wait.reason === 'reply'))
+    engine.showToMonitors(session, command);
   if (session.blocked !== undefined) {
     session.blockedUs += durationUs;
     engine.propagateWait();

@@ -14,6 +14,8 @@ export type PauseScope = 'write' | 'all';
 
 export type PauseReason = 'client' | 'shutdown' | 'failover' | 'restart' | 'snapshot';
 
+const reasonsOfRedis = ['client', 'shutdown', 'failover'] as const;
+
 interface Period {
   scope: PauseScope;
   untilMs: number;
@@ -22,6 +24,8 @@ interface Period {
 export class Pause {
   /** Called when CLIENT PAUSE or CLIENT UNPAUSE has changed its pause. */
   clientPauseChanged: ((period: Readonly<Period> | undefined) => void) | undefined;
+  /** The last ticket (waiting/arrivals.ts) from before `isLikeRedis` became true. */
+  earlierTicket = 0;
   readonly #periods = new Map<PauseReason, Period>();
   /**
    * `#untilMs` is when the last pause ends, and `#allUntilMs` is when the last pause with scope
@@ -81,6 +85,11 @@ export class Pause {
   /** Returns true if the pause with this reason is active. */
   holdsFor(reason: PauseReason, nowMs: number): boolean {
     return (this.#periods.get(reason)?.untilMs ?? 0) > nowMs;
+  }
+
+  /** Returns true if a pause is active that Redis would have too. */
+  isLikeRedis(nowMs: number): boolean {
+    return this.#isFrozen || reasonsOfRedis.some((reason) => this.holdsFor(reason, nowMs));
   }
 
   /** Returns true if a command must wait. `mayPropagate` means that it may write or publish. */

@@ -16,6 +16,7 @@ import { gateBits } from './gates/gates.ts';
 import type { Subscriptions } from './pubsub.ts';
 import type { SessionTracking } from './tracking.ts';
 import type { Transaction } from './transaction.ts';
+import type { Arrival } from './waiting/arrivals.ts';
 
 /** The engine's interface to a session's connection. Implemented in `server/`. */
 export interface Carrier {
@@ -43,6 +44,14 @@ export interface Carrier {
    */
   readonly queryBytes: number;
   readonly queryFreeBytes: number;
+  /** The buffered input that follows the running request, or the one that waits. */
+  readonly laterBytes?: number;
+  /** Returns true if the buffered input has a complete request of such a command. */
+  hasBuffered?(isWanted: (command: Command) => boolean): boolean;
+  /** True if requests wait until the client has read its replies. */
+  readonly isThrottled?: boolean;
+  /** Runs those requests now, as far as memory allows. */
+  liftThrottle?(): void;
   /** The part of `queryBytes` taken by the complete arguments of a partial request. */
   readonly queryArgumentBytes: number;
   /** Bytes of buffers actually allocated for the connection, including replies. */
@@ -110,8 +119,8 @@ export class Session implements HeapUser {
   scriptRestriction: ((command: Command, first?: string) => string | undefined) | undefined;
   /** The peer is this server's primary, which has already executed the commands. */
   isPrimary = false;
-  /** False if the session's writes cannot wait for a snapshot, because it has no client. */
-  isPaced = true;
+  /** How the client has left. A session that never had a client counts as reset. */
+  leftBy: 'close' | 'reset' | undefined;
   /** The client is connected to another Raft member, which counts its connection and traffic. */
   isForwarded = false;
   /** The session runs a script's commands. */
@@ -147,7 +156,10 @@ export class Session implements HeapUser {
   watchedKeys = 0;
   /** A watched key has changed, so EXEC will fail. */
   isDirtyByWatch = false;
+  /** The command that is blocked (blocking.ts) or waits to run (waiting/waits.ts). */
   blocked: BlockedState | undefined;
+  /** When the requests arrived that wait, oldest first. */
+  arrivals: Arrival[] | undefined;
   /** Client-side caching state (CLIENT TRACKING). */
   tracking: SessionTracking | undefined;
   /** The field names that HIMPORT PREPARE has stored. */
@@ -157,7 +169,7 @@ export class Session implements HeapUser {
   /** Execution time of the blocked command so far, in microseconds. */
   blockedUs = 0;
   /**
-   * The time that the session's commands have used (scheduling/client-turns.ts). It starts as a
+   * The time that the session's commands have used (scheduling/run-queue.ts). It starts as a
    * fraction, because V8 discards all code that uses sessions when an integer field first gets one.
    */
   usedUs = 0.5;

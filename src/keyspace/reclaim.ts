@@ -3,11 +3,11 @@
  * the memory of another one's keys. A *record* is a stored key with its value.
  *
  *   lazy       UNLINK, FLUSHALL ASYNC and so on     a queue, which rests during a snapshot
- *   deferred   DEL, FLUSHALL SYNC, expiry and so on a stack, which goes first
+ *   deferred   DEL, FLUSHALL SYNC, expiry and so on deletions, which go first
  *
  * Redis frees the second kind at once, so the statistics of lazy freeing leave it out, and its
- * client waits (engine/scheduling/freeing.ts). The latest job goes first, so that a small value
- * does not wait for a whole database.
+ * client waits (engine/scheduling/freeing.ts). Each such *deletion* can be freed on its own, so
+ * that a small value does not wait for a whole database.
  *
  * (1) The reclaimer is the only owner of the data that it is given. No reachable table refers to
  *     that data.
@@ -44,16 +44,16 @@ export interface Reclaimable {
 export interface Deferral {
   /** Returns how many of these blocks may be freed at once. */
   allow(blocks: number): number;
-  /** Called when jobs have been deferred. Returns a function to call when they are done. */
-  deferred(): () => void;
+  deferred(deletion: Deletion): void;
 }
+
+/** The remaining jobs of one deferred deletion. The last one is next. */
+export type Deletion = Job[];
 
 type Job =
   | { readonly is: 'value'; readonly ref: number; readonly isCounted: boolean }
   /** A hash table of keys, whose records are freed too, or a secondary index, whose are not. */
-  | TableJob
-  /** Follows deferred jobs. */
-  | { readonly is: 'end'; done: () => void };
+  | TableJob;
 
 interface TableJob {
   readonly is: 'keys' | 'index';
@@ -71,7 +71,8 @@ export class Reclaimer {
   /** The queue. Jobs before `#first` are finished. */
   readonly #jobs: Job[] = [];
   #first = 0;
-  #deferred: Job[] = [];
+  /** None of them is empty. */
+  #deferred: Deletion[] = [];
   /** The size of the arena when the first job was deferred; see (4). */
   #deferredAtBytes = 0;
   readonly #records: number[] = [];
@@ -131,25 +132,22 @@ export class Reclaimer {
     this.#defer([job('keys', taken.keys), ...taken.indexes.map((root) => job('index', root))]);
   }
 
-  #defer(jobs: readonly Job[]): void {
+  #defer(deletion: Deletion): void {
     const { arena } = this.#host;
     const deferral = this.deferral as Deferral;
-    const stack = this.#deferred;
     while (this.hasDeferred && arena.usedBytes > this.#deferredAtBytes) this.#work(stepItems);
     if (!this.hasDeferred) this.#deferredAtBytes = arena.usedBytes;
-    const end: Job = { is: 'end', done() {} };
-    const depth = stack.push(end);
-    for (const job of jobs) stack.push(job);
-    while (stack.length > depth && deferral.allow(1) > 0) deferral.allow(this.#work(stepItems));
-    if (stack.length === depth) stack.pop();
-    else end.done = deferral.deferred();
+    this.#deferred.push(deletion);
+    while (deletion.length > 0 && deferral.allow(1) > 0) deferral.allow(this.#work(stepItems));
+    if (deletion.length > 0) deferral.deferred(deletion);
   }
 
   /** Makes the deferred databases lazy. A snapshot would copy all the pages that they are in. */
   postponeDatabases(): void {
-    const isTable = ({ is }: Job): boolean => is === 'keys' || is === 'index';
-    for (const job of this.#deferred) if (isTable(job)) this.#jobs.push(job);
-    this.#deferred = this.#deferred.filter((job) => !isTable(job));
+    for (const deletion of this.#deferred) {
+      for (const job of deletion.splice(0)) (job.is === 'value' ? deletion : this.#jobs).push(job);
+    }
+    this.#deferred = this.#deferred.filter(({ length }) => length > 0);
   }
 
   /** Like `freeKeys`, but synchronous. */
@@ -170,9 +168,9 @@ export class Reclaimer {
    * been copied from `other`.
    */
   become(other: Reclaimer): void {
-    for (const job of this.#deferred.splice(0)) if (job.is === 'end') job.done();
+    for (const deletion of this.#deferred.splice(0)) deletion.length = 0;
     this.#jobs.length = 0;
-    for (const job of other.#deferred) if (job.is !== 'end') this.#jobs.push({ ...job });
+    for (const job of other.#deferred.flat()) this.#jobs.push({ ...job });
     for (let i = other.#first; i < other.#jobs.length; i++) this.#jobs.push({ ...other.#jobs[i] });
     this.#first = 0;
     this.pendingObjects = other.pendingObjects;
@@ -200,40 +198,47 @@ export class Reclaimer {
     return this.hasDeferred;
   }
 
-  /** Works on the next job, and returns how much of the budget `items` was used. */
-  #work(items: number): number {
-    const job = this.#deferred.at(-1) ?? this.#jobs[this.#first];
-    if (job.is === 'end') {
-      this.#done();
-      job.done();
-      return 0;
+  /** Like `freeUntil`, for these deletions only. Removes those that are done. */
+  freeDeletions(deletions: Deletion[], isOver: () => boolean): boolean {
+    for (let deletion = deletions.at(-1); deletion !== undefined; deletion = deletions.at(-1)) {
+      if (deletion.length > 0) this.#work(stepItems, deletion);
+      if (deletion.length === 0) deletions.pop();
+      if (isOver()) break;
     }
-    if (job.is !== 'value') return this.#takeSegment(job);
+    return deletions.length > 0;
+  }
+
+  /**
+   * Works on the next job of a deletion, by default the latest one, or else of the queue. Returns
+   * how much of the budget `items` was used.
+   */
+  #work(items: number, deletion = this.#deferred.at(-1)): number {
+    const job = deletion?.at(-1) ?? this.#jobs[this.#first];
+    if (job.is !== 'value') return this.#takeSegment(job, deletion);
     const { values } = this.#host;
     const effort = values.effort(job.ref);
     if (!values.freeSlice(job.ref, items)) return items;
     if (job.isCounted) this.#countFreed();
-    this.#done();
+    this.#done(job, deletion);
     return Math.min(effort, items);
   }
 
-  #takeSegment(job: TableJob): number {
+  #takeSegment(job: TableJob, deletion: Deletion | undefined): number {
     const { tables, values } = this.#host;
     const { isCounted } = job;
-    const jobs = this.hasDeferred ? this.#deferred : this.#jobs;
     const records = this.#records;
     records.length = 0;
     job.entry = tables.takeSegment(job.root, job.entry, records);
-    if (job.entry < 0) this.#done();
-    if (job.is === 'index') return 1;
-    for (const ref of records) {
+    for (const ref of job.is === 'keys' ? records : []) {
       if (values.effort(ref) > effortMax) {
-        jobs.push({ is: 'value', ref, isCounted });
+        (deletion ?? this.#jobs).push({ is: 'value', ref, isCounted });
         continue;
       }
       values.free(ref);
       if (isCounted) this.#countFreed();
     }
+    if (job.entry < 0) this.#done(job, deletion);
+    // The records of an index stay, but listing them takes time too.
     return records.length + 1;
   }
 
@@ -242,8 +247,12 @@ export class Reclaimer {
     this.freedObjects++;
   }
 
-  #done(): void {
-    if (this.#deferred.pop() !== undefined) return;
+  #done(job: Job, deletion: Deletion | undefined): void {
+    if (deletion !== undefined) {
+      deletion.splice(deletion.lastIndexOf(job), 1);
+      if (deletion.length === 0) this.#deferred.splice(this.#deferred.lastIndexOf(deletion), 1);
+      return;
+    }
     this.#first++;
     if (this.#first < jobsKeptMax && !this.isIdle) return;
     this.#jobs.splice(0, this.#first);

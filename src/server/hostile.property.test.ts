@@ -152,7 +152,7 @@ function play(steps: readonly Step[]): void {
   for (const { client } of witnesses) client.link.hangUp();
   const { blocking, monitors, pubsub, sessions, watched } = engine;
   assert.deepEqual(
-    [sessions.size, blocking.count, blocking.keyCount, blocking.pausedCount, monitors.count],
+    [sessions.size, blocking.count, blocking.keyCount, engine.waits.count(), monitors.count],
     [0, 0, 0, 0, 0],
   );
   assert.deepEqual([watched.watchers, pubsub.count('channels')], [0, 0]);

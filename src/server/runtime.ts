@@ -324,8 +324,8 @@ export abstract class Runtime {
     }
     this.#turnEnds = false;
     this.#endTurn();
-    this.engine.turns.iterationEnded();
-    this.engine.freeing.iterationEnded();
+    this.engine.clientTime.iterationEnded();
+    this.engine.freeing.renewAllowance();
     if (this.#isSliceDue) this.#runSliceNow();
   };
 

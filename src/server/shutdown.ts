@@ -106,13 +106,14 @@ export class Shutdown {
 
   /** Shuts down. If that fails, `failed` is called, either synchronously or later. */
   run(options: ShutdownOptions, failed: (error: string) => void): void {
-    const { log } = this.#server;
+    const { engine, log, raft } = this.#server;
+    // For the SHUTDOWN command, a gate has done this.
+    if (engine.running === undefined) engine.waits.runWritesBefore('shutdown');
     this.#waiting.push(failed);
     if (this.#isInProgress) return;
     this.#isInProgress = true;
     log.write('notice', 'User requested shutdown...', 'life');
     if (this.#failsOver(options)) return;
-    const { engine, raft } = this.#server;
     if (raft !== undefined && !options.now && engine.gates.busy === undefined) {
       raft.leaderRole.eligibility.leave(() => this.#end(options));
     } else if (!this.#isSafe(options)) this.#stay();

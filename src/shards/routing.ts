@@ -161,7 +161,7 @@ export class Routing implements ClusterReader, Handovers {
       return undefined;
     }
     if (this.isOverdue || session.isScript) return overdue;
-    server.engine.blocking.postpone(session, command, server.engine.context.args);
+    server.engine.waits.begin(session, command, 'handover');
     return kept;
   }
 }

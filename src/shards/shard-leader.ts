@@ -214,7 +214,7 @@ export class ShardLeader {
       const foreign = new SlotSet();
       for (const [first, last] of [...others, ...overdue]) foreign.addRange(first, last);
       releaseSlots(engine, foreign);
-      engine.blocking.resumePaused();
+      engine.waits.retry('handover');
     });
   }
 

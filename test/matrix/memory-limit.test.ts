@@ -332,10 +332,10 @@ function floodedServer(stage: Stage, role: string): Node {
 
 test('a write that waits again is not copied again', () => {
   const { server } = waitingServer(new Stage(1));
-  const { blocking, sessions } = server.engine;
+  const { sessions, waits } = server.engine;
   const session = [...sessions.values()].find(({ blocked }) => blocked !== undefined)!;
   const before = session.blocked!;
-  server.event(() => blocking.resumePaused());
+  server.event(() => waits.retry('snapshot'));
   assert.ok(session.blocked !== before && session.blocked?.command === before.command);
 });
 

@@ -234,7 +234,7 @@ function establish(ctx: Context, service: ClusterService): void {
   if (others.length > 0) {
     // We have just given these slots away and are still deleting their keys, so ESTABLISH must
     // wait.
-    ctx.engine.blocking.postpone(session, ctx.command, args);
+    ctx.engine.waits.begin(session, ctx.command, 'handover');
     return;
   }
   if (slotsOfRanges(ranges).some((slot) => dataState.keysInSlot(slot) > 0)) {

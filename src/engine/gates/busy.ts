@@ -16,9 +16,9 @@ const endingNames = new Set(['script|kill', 'shutdown']);
 /** Synchronous script debugging: other clients wait until the script ends. */
 export const debugGate: Gate = {
   concerns: ({ name }) => !endingNames.has(name),
-  stop({ blocking, context }, session, command) {
+  stop({ waits }, session, command) {
     if (session.isPrimary) return undefined;
-    blocking.postpone(session, command, context.args);
+    waits.begin(session, command, 'debugger');
     return kept;
   },
 };

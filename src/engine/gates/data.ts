@@ -16,13 +16,13 @@ const { denyOom, loading, noAsyncLoading, readonly, stale, write } = commandFlag
 export const redirectGate: Gate = {
   concerns: (command) => (command.flags & (readonly | write)) !== 0 || isExec(command),
   stop(engine, session, command) {
-    const { blocking, context, pause } = engine;
+    const { context, pause, waits } = engine;
     const primary = engine.role?.primary;
     if (primary === undefined || session.isPrimary) return undefined;
     const wanted = session.readsReplicas ? write : readonly | write;
     if ((flagsOf(session, command) & wanted) === 0) return undefined;
     if (!pause.holdsCommand(context.nowMs, true)) return `REDIRECT ${primary}`;
-    blocking.postpone(session, command, context.args);
+    waits.begin(session, command, 'pause');
     return kept;
   },
 };

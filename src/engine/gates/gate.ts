@@ -1,5 +1,5 @@
 /**
- * A gate is a check that runs before a command and can reject, postpone or queue it. gates.ts lists
+ * A gate is a check that runs before a command and can reject, delay or queue it. gates.ts lists
  * the gates in order.
  *
  * (1) A gate is evaluated only if it is enabled and applies to the command. One bit mask holds the

@@ -1,5 +1,5 @@
 /**
- * The ordered list of gates. A gate is a check that runs before a command and can reject, postpone
+ * The ordered list of gates. A gate is a check that runs before a command and can reject, delay
  * or queue the command. The order decides which error a client sees when several apply, so it
  * follows Redis's processCommand. To add a gate, write it in this directory and add it to `rows`.
  *
@@ -27,7 +27,7 @@ import {
 import type { Gate } from './gate.ts';
 import { memoryGate, memoryQueueGate, snapshotGate } from './memory.ts';
 import { type RaftHooks, raftGate, sentinelPortGate, sharedSettingGate } from './raft.ts';
-import { freeingGate, readingGate, turnGate } from './scheduling.ts';
+import { earlierWritesGate, freeingGate, lockGate, timeGate } from './scheduling.ts';
 import {
   movingGate,
   noMultiGate,
@@ -63,8 +63,9 @@ const rows = {
   pause: pauseGate,
   moving: movingGate,
   snapshot: snapshotGate,
-  reading: readingGate,
-  turn: turnGate,
+  lock: lockGate,
+  time: timeGate,
+  earlierWrites: earlierWritesGate,
   sharedSetting: sharedSettingGate,
   queue: queueGate,
 } as const satisfies Record<string, Gate>;
@@ -105,7 +106,7 @@ export function stopAt(
 
 /** The gates that are enabled server-wide. */
 export class ServerGates {
-  bits = gateBits.protected;
+  bits = gateBits.protected | gateBits.earlierWrites;
   #busy: string | undefined;
   #noSpace: string | undefined;
   /** The error for a Sentinel's PING, which makes the Sentinel mark this server as down. */

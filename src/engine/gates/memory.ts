@@ -4,7 +4,7 @@ import { type Command, commandFlags } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import { findKeys, KeyPositions, keyFlags } from '../registry/key-specs.ts';
 import { replyErrors } from '../reply-error.ts';
-import { mayPostpone } from '../scheduling/parking.ts';
+import { mayDefer } from '../scheduling/deferrable.ts';
 import type { Session } from '../session.ts';
 import { flagsOf, flagsWithin, type Gate, isExec, kept } from './gate.ts';
 
@@ -19,15 +19,15 @@ export const memoryGate: Gate = {
     const state = session.isPrimary ? 'fits' : engine.memoryLimit.keep();
     if (state === 'fits' || (flagsOf(session, command) & denyOom) === 0) return undefined;
     if (state === 'runs') {
-      if (!mayPostpone(engine, session, command)) return undefined;
+      if (!mayDefer(engine, session, command, 'eviction')) return undefined;
       const bytes = requestBytes(engine, session);
-      return engine.memoryLimit.largeWrites.postpones(session, command, bytes) ? kept : undefined;
+      return engine.memoryLimit.largeWrites.delays(session, command, bytes) ? kept : undefined;
     }
     if (engine.keyspace.reclaimer.isIdle) return replyErrors.oom;
-    if (!mayPostpone(engine, session, command)) {
+    if (!mayDefer(engine, session, command, 'eviction')) {
       return engine.memoryLimit.isFull() ? replyErrors.oom : undefined;
     }
-    engine.turns.postpone(session, command);
+    engine.waits.begin(session, command, 'eviction', { work: {} });
     return kept;
   },
 };
@@ -45,7 +45,7 @@ export const memoryQueueGate: Gate = {
 };
 
 /**
- * Postpones writes while a snapshot has no memory for more copies (persistence/copy-budget.ts).
+ * Delays writes while a snapshot has no memory for more copies (persistence/copy-budget.ts).
  * A blocking command waits only if it finds data on arrival. Otherwise it would lose its deadline
  * and its place in the queue. The writes that serve it later are slowed themselves.
  */
@@ -53,13 +53,14 @@ export const snapshotGate: Gate = {
   concerns: (command) => command.isWrite || command.group === 'scripting' || isExec(command),
   stop(engine, session, command) {
     const isQueued = session.transaction !== undefined && !isExec(command);
-    if (session.isPrimary || !session.isPaced || isQueued) return undefined;
+    if (session.isPrimary || isQueued || !engine.waits.allows(session, 'snapshot'))
+      return undefined;
     const flags = flagsWithin(engine, session, command);
     if ((flags & (write | mayReplicate)) === 0) return undefined;
     if ((command.flags & blocking) !== 0) {
       if (!findsData(engine, session, command)) return undefined;
     } else if (isLight(engine, session)) return undefined;
-    engine.blocking.awaitWork(session, command, engine.context.args);
+    engine.waits.begin(session, command, 'snapshot');
     return kept;
   },
 };

@@ -4,8 +4,11 @@
  */
 import { systemMemory } from '../../base/system-memory.ts';
 import { commandFlags } from '../command.ts';
+import type { Engine } from '../engine.ts';
 import { replyErrors } from '../reply-error.ts';
+import type { Session } from '../session.ts';
 import { queuedHeapBytes } from '../transaction.ts';
+import type { WaitReason } from '../waiting/reasons.ts';
 import { flagsWithin, type Gate, kept } from './gate.ts';
 
 const { mayReplicate, noMulti, readonly, write } = commandFlags;
@@ -54,10 +57,10 @@ export const replicaGate: Gate = {
 /** A write to a key that MIGRATE is transferring waits until the transfer ends. */
 export const movingGate: Gate = {
   concerns: ({ flags, name }) => (flags & (write | mayReplicate)) !== 0 || name === 'exec',
-  stop({ blocking, context, moving }, session, command) {
+  stop({ context, moving, waits }, session, command) {
     const { args } = context;
     if (session.isPrimary || !moving.concerns(session, command, args)) return undefined;
-    blocking.awaitWork(session, command, args);
+    waits.begin(session, command, 'migration');
     return kept;
   },
 };
@@ -65,7 +68,7 @@ export const movingGate: Gate = {
 export const pauseGate: Gate = {
   concerns: () => true,
   stop(engine, session, command) {
-    const { blocking, context, pause } = engine;
+    const { context, pause, waits } = engine;
     // PUBLISH on a replica is not propagated, so a write pause lets it run. If PUBLISH had to wait
     // during a failover, Sentinels would mark the server as down. The same holds after a restart.
     const mayPublish =
@@ -73,10 +76,18 @@ export const pauseGate: Gate = {
     const propagating = command.group === 'pubsub' && mayPublish ? write : write | mayReplicate;
     const propagates = (flagsWithin(engine, session, command) & propagating) !== 0;
     if (session.isMonitor || !pause.holdsCommand(context.nowMs, propagates)) return undefined;
-    blocking.postpone(session, command, context.args);
+    const reason = reasonOf(engine, session);
+    if (!waits.allows(session, reason)) return undefined;
+    waits.begin(session, command, reason);
     return kept;
   },
 };
+
+function reasonOf({ context: { nowMs }, pause, waits }: Engine, session: Session): WaitReason {
+  if (!pause.isLikeRedis(nowMs))
+    return pause.holdsFor('snapshot', nowMs) ? 'raftSnapshot' : 'restart';
+  return waits.arrivals.ticketOf(session) <= pause.earlierTicket ? 'overtaken' : 'pause';
+}
 
 /** The last gate, so that all other errors are reported before a command is queued. */
 export const queueGate: Gate = {

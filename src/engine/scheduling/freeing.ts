@@ -1,38 +1,39 @@
 /**
  * Frees the memory of DEL, overwrites, expiry and synchronous flushes in slices, once an iteration
- * of the event loop has used up its allowance (keyspace/reclaim.ts).
+ * of the event loop or a step of the run queue has used up its allowance (keyspace/reclaim.ts).
  *
- * (1) Only the client that deleted the data waits. Its next command is parked, and its output stays
- *     behind the commit barrier, so it sees the memory as freed.
+ * (1) Only the client that deleted the data waits. The freeing is its job in the run queue. Its
+ *     next command waits, and its output stays behind the commit barrier, so it sees the memory as
+ *     freed.
  */
 import { systemMemory } from '../../base/system-memory.ts';
-import type { Deferral } from '../../keyspace/reclaim.ts';
+import type { Deferral, Deletion } from '../../keyspace/reclaim.ts';
 import {
   type CommitBarrier,
   type CommitPolicy,
   type Hold,
   OffsetHold,
 } from '../clients/commit-barrier.ts';
-import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import { gateBits } from '../gates/gates.ts';
 import type { Session } from '../session.ts';
-import { isClient } from './parking.ts';
+import { isClient } from './deferrable.ts';
+import type { Job } from './run-queue.ts';
 
 /** About this many blocks are freed in a microsecond. */
 const blocksPerUs = 8;
 
-interface Wait {
-  /** The number of the client's deletions that have not been freed. */
-  pending: number;
-  isParked: boolean;
+interface Owner {
+  /** The client's deletions that may not have been freed. */
+  readonly deletions: Deletion[];
+  readonly job: Job;
 }
 
 export class Freeing implements Deferral, CommitPolicy {
   /** Undefined in Raft mode, where a failover must be able to release a committed reply at once. */
   barrier: CommitBarrier | undefined;
   readonly #engine: Engine;
-  readonly #waits = new Map<Session, Wait>();
+  readonly #owners = new Map<Session, Owner>();
   #freedBlocks = 0;
 
   constructor(engine: Engine) {
@@ -40,7 +41,7 @@ export class Freeing implements Deferral, CommitPolicy {
     engine.keyspace.reclaimer.deferral = this;
   }
 
-  iterationEnded(): void {
+  renewAllowance(): void {
     this.#freedBlocks = 0;
   }
 
@@ -54,31 +55,26 @@ export class Freeing implements Deferral, CommitPolicy {
     return allowed;
   }
 
-  deferred(): () => void {
-    const { context, running, scheduler } = this.#engine;
-    scheduler.add(this.#free);
+  deferred(deletion: Deletion): void {
+    const { context, running, runQueue, scheduler, waits } = this.#engine;
     // A read that finds an expired key does not wait.
-    if (running === undefined || !isClient(running) || !context.command.isWrite) return () => {};
-    const wait = this.#waits.get(running) ?? { pending: 0, isParked: false };
-    wait.pending++;
-    if (this.#waits.size === 0) this.barrier?.use(this, 'first');
-    this.#waits.set(running, wait);
-    running.gates |= gateBits.freeing;
-    return () => {
-      wait.pending--;
+    if (running === undefined || !isClient(running) || !context.command.isWrite) {
+      scheduler.add(this.#freeAll);
+      return;
+    }
+    const owner = this.#owners.get(running) ?? {
+      deletions: [],
+      job: runQueue.add(running, waits.arrivals.issue(running), { run: () => this.#free(running) }),
     };
+    owner.deletions.push(deletion);
+    if (this.#owners.size === 0) this.barrier?.use(this, 'first');
+    this.#owners.set(running, owner);
+    running.gates |= gateBits.freeing;
   }
 
-  /** Parks the request that is in the context until the client's memory has been freed. */
-  postpone(session: Session, command: Command): void {
-    const { blocking, context } = this.#engine;
-    const wait = this.#waits.get(session) as Wait;
-    wait.isParked = true;
-    blocking.park(session, command, context.args, {
-      left() {
-        wait.isParked = false;
-      },
-    });
+  /** Returns the job that frees the client's deletions, if any are left. */
+  jobOf(session: Session): Job | undefined {
+    return this.#owners.get(session)?.job;
   }
 
   /** Lets the client's next command run at once. Its output still waits. */
@@ -87,24 +83,28 @@ export class Freeing implements Deferral, CommitPolicy {
   }
 
   holdFor(session: Session): Hold | undefined {
-    const wait = this.#waits.get(session);
-    return wait && new OffsetHold(0, () => -wait.pending);
+    const owner = this.#owners.get(session);
+    return owner && new OffsetHold(0, () => -owner.deletions.length);
   }
 
-  readonly #free = (): boolean => {
-    const { keyspace, scheduler, turns } = this.#engine;
-    const { reclaimer } = keyspace;
-    if (keyspace.isKept) reclaimer.postponeDatabases();
-    reclaimer.freeDeferredUntil(scheduler.isCommandOver);
-    for (const [session, wait] of [...this.#waits]) {
-      if (wait.pending > 0) continue;
-      this.#waits.delete(session);
-      this.forget(session);
-      // The end of the turn releases its output.
-      session.carrier.wake();
-      if (wait.isParked) turns.resume(session);
-    }
-    if (this.#waits.size === 0) this.barrier?.use(this, 'off');
-    return reclaimer.hasDeferred || this.#waits.size > 0;
+  #free(session: Session): void {
+    const { keyspace, runQueue } = this.#engine;
+    const { deletions, job } = this.#owners.get(session) as Owner;
+    if (keyspace.isKept) keyspace.reclaimer.postponeDatabases();
+    if (keyspace.reclaimer.freeDeletions(deletions, runQueue.isStepOver)) return;
+    this.#owners.delete(session);
+    runQueue.remove(job);
+    this.forget(session);
+    if (this.#owners.size === 0) this.barrier?.use(this, 'off');
+    // The end of the turn releases its output.
+    session.carrier.wake();
+  }
+
+  readonly #freeAll = (): boolean => {
+    const { keyspace, scheduler } = this.#engine;
+    if (keyspace.isKept) keyspace.reclaimer.postponeDatabases();
+    return keyspace.reclaimer.freeDeferredUntil(
+      () => scheduler.sliceElements > 0 || scheduler.isOver(),
+    );
   };
 }

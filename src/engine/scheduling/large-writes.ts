@@ -1,10 +1,11 @@
 /**
- * Parks large writes (parking.ts) while eviction is behind and the process has little memory left.
- * Eviction gives way to clients, and one large value can displace thousands of small keys.
+ * Makes large writes wait while eviction is behind and the process has little memory left. Eviction
+ * gives way to clients, and one large value can displace thousands of small keys.
  */
 import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import type { Session } from '../session.ts';
+import type { Wait } from '../waiting/wait.ts';
 
 const requestBytesMin = 256 * 1024;
 const excessBytesMax = 2 * 1024 * 1024;
@@ -17,23 +18,22 @@ export class LargeWrites {
   /** How much more memory the process may use before there is pressure. Set by the server. */
   spareBytes = Number.POSITIVE_INFINITY;
   readonly #engine: Engine;
-  /** The parked clients in their order of arrival, and the end of the first one's wait. */
-  readonly #queue = new Set<Session>();
+  /** When the next write is admitted, even if eviction is still behind. */
   #deadlineUs = 0;
-  #admitted: Session | undefined;
 
   constructor(engine: Engine) {
     this.#engine = engine;
   }
 
-  /** Called while eviction runs. Returns true if it has parked the request in the context. */
-  postpones(session: Session, command: Command, bytes: number): boolean {
-    if (bytes < requestBytesMin || session === this.#admitted || !this.#isBehind) return false;
-    const { blocking, context, monotonicUs, scheduler } = this.#engine;
-    if (this.#queue.size === 0) this.#deadlineUs = monotonicUs() + waitUsMax;
-    this.#queue.add(session);
-    blocking.park(session, command, context.args, { left: () => this.#queue.delete(session) });
-    scheduler.add(this.#serve);
+  /** Called while eviction runs. Returns true if it has made the request in the context wait. */
+  delays(session: Session, command: Command, bytes: number): boolean {
+    const { monotonicUs, waits } = this.#engine;
+    if (bytes < requestBytesMin || waits.resuming?.reason === 'eviction') return false;
+    if (!this.#isBehind) return false;
+    if (waits.commandBytes('eviction') === 0) this.#deadlineUs = monotonicUs() + waitUsMax;
+    const wait = waits.begin(session, command, 'eviction', {
+      work: { run: () => this.#serve(wait) },
+    });
     return true;
   }
 
@@ -44,17 +44,11 @@ export class LargeWrites {
     return excessBytes > excessBytesMax && neededBytes > this.spareBytes;
   }
 
-  readonly #serve = (): boolean => {
-    const { memoryLimit, monotonicUs, scheduler, turns } = this.#engine;
-    const [session] = this.#queue;
-    if (session === undefined) return false;
+  #serve(wait: Wait): void {
+    const { memoryLimit, monotonicUs, waits } = this.#engine;
     const mustWait = this.#isBehind && monotonicUs() < this.#deadlineUs;
-    if (mustWait && memoryLimit.keep() === 'runs') return true;
+    if (mustWait && memoryLimit.keep() === 'runs') return;
     this.#deadlineUs = monotonicUs() + waitUsMax;
-    this.#admitted = session;
-    turns.resume(session);
-    this.#admitted = undefined;
-    scheduler.resumeClients();
-    return this.#queue.size > 0;
-  };
+    waits.resume(wait);
+  }
 }

@@ -1,24 +1,27 @@
 /**
  * Continues long reads in slices (docs/internals/scheduling.md). A handler writes the first step of
- * its reply itself, and passes the rest to `continue`. If that takes longer than a slice, the
- * client is parked and the read *holds* its keys.
+ * its reply itself, and passes the rest to `continue`. If that takes longer than a slice, the read
+ * becomes a job of the run queue and *locks* its keys.
  *
- * (1) A held value neither changes nor moves. A client that wants to write it waits, and anything
+ * (1) A locked value neither changes nor moves. A client that wants to write it waits, and anything
  *     that cannot wait finishes the read first. So a step may run in the middle of another command,
  *     and must not use shared cursors, the context or the current time.
  * (2) The reply is built apart from the client's output, however slowly the client reads. It joins
  *     that output, and its keys are tracked, before they can change.
- * (3) Waiting readers and writers continue in their order of arrival, and no read begins on a key
- *     that an earlier waiting client has named.
+ * (3) The waiting writers of a key continue in their order of arrival, and before any later read.
+ *     They also overtake waiting reads, and those take turns, until that makes the run queue
+ *     uneven.
  * (4) The number of reads is limited. A read that finds no room discards its first step and waits.
  */
 
 import { assert } from '../../base/assert.ts';
 import { systemMemory } from '../../base/system-memory.ts';
 import type { Database } from '../../keyspace/database.ts';
+import { eventClasses } from '../../keyspace/events.ts';
 import type { KeyListing } from '../../keyspace/key-listing.ts';
 import type { KeyspaceReaders } from '../../keyspace/readers.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
+import { keyAt, keyLength } from '../../structures/record.ts';
 import { ReadCursors } from '../../values/read-cursors.ts';
 import { finishBlocked } from '../blocked-commands.ts';
 import type { Command } from '../command.ts';
@@ -26,8 +29,11 @@ import type { Engine } from '../engine.ts';
 import { findKeys, KeyPositions } from '../registry/key-specs.ts';
 import type { Session } from '../session.ts';
 import { blockingUsMin } from '../stats/blocker-log.ts';
-import { isParkable } from './parking.ts';
-import { type WrittenKeys, writtenKeys } from './written-keys.ts';
+import type { Wait, WaitOptions } from '../waiting/wait.ts';
+import { dependsOnArrival, mayDefer } from './deferrable.ts';
+import { KeyQueues } from './key-queues.ts';
+import type { Job } from './run-queue.ts';
+import { type NumberOfKey, type WrittenKeys, writtenKeys } from './written-keys.ts';
 
 /** A step ends after this many elements, or when it has written `stepBytes`. */
 const elementsPerStep = 512;
@@ -43,10 +49,13 @@ export type ReadStep = (reply: ReplyWriter, mayDelete: boolean) => boolean;
 interface Subject {
   readonly command: Command;
   readonly db: Database;
-  readonly refs: ReadonlySet<number>;
+  /** The hashes of the keys, for the queues of (3). */
+  readonly keys: ReadonlySet<number>;
 }
 
 interface Read extends Subject {
+  readonly refs: ReadonlySet<number>;
+  readonly wait: Wait;
   readonly session: Session;
   readonly step: ReadStep;
   readonly listing: KeyListing<ReplyWriter> | undefined;
@@ -54,11 +63,16 @@ interface Read extends Subject {
   output: ReplyWriter;
   mark: number;
   isStepping: boolean;
-  /** The keys of the clients that wait for this read; see (3). */
-  wanted: Set<number> | 'all';
+}
+
+interface LockWait extends WaitOptions {
+  readonly queues: KeyQueues;
+  readonly keys: WrittenKeys;
+  readonly blocker: (own: Job) => Job | undefined;
 }
 
 const positions = new KeyPositions();
+const refOf: NumberOfKey = (db, bytes, start, end) => db.find(bytes, start, end);
 
 export class LongReads implements KeyspaceReaders {
   /** The cursors for the running handler. A read that is suspended keeps them. */
@@ -70,12 +84,8 @@ export class LongReads implements KeyspaceReaders {
   readonly #engine: Engine;
   /** Replaced on each change, because a read can end during an iteration. */
   #reads: readonly Read[] = [];
-  #turn = 0;
-  /** Each client has a test of whether it can continue. */
-  readonly #waiting = new Map<Session, () => boolean>();
-  /** The waiting clients that have not been tested since a read ended. */
-  #untested: Iterator<[Session, () => boolean]> | undefined;
-  #resumed: Session | undefined;
+  readonly #writers = new KeyQueues('ticket');
+  readonly #readers = new KeyQueues('sequence');
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -93,59 +103,123 @@ export class LongReads implements KeyspaceReaders {
 
   /** Ends a handler. `refs` are the keys that the steps read. */
   continue(refs: readonly number[], step: ReadStep, listing?: KeyListing<ReplyWriter>): void {
-    const { blocking, context, keyspace, monotonicUs, scheduler } = this.#engine;
-    const { args, command, db, reply, session } = context;
-    if (!this.#maySuspend(refs)) {
+    const engine = this.#engine;
+    const { context, monotonicUs, runQueue, scheduler, waits } = engine;
+    const { command, reply, session } = context;
+    const subject = this.#maySuspend(refs) ? this.#subjectOf(refs) : undefined;
+    const hasRoom = subject !== undefined && this.#hasRoom(session, subject);
+    if (subject === undefined || (!hasRoom && !this.#mayWaitForRoom(session, command))) {
       while (!reply.isOverflown && !step(reply, true));
       return;
     }
-    const subject = { command, db, refs: new Set(refs) };
-    if (!this.#hasRoom(subject) || (this.#untested !== undefined && session !== this.#resumed)) {
-      // The keys will be looked up again.
-      keyspace.hits -= refs.length;
-      this.#wait(session, command, true, () => {
-        if (this.#hasRoom(subject)) return true;
-        this.#isAwaited(refs);
-        return false;
-      });
+    if (!hasRoom) {
+      this.#waitForRoom(session, subject);
       return;
     }
     const endUs = monotonicUs() + scheduler.sliceUs;
     while (scheduler.sliceElements === 0 && monotonicUs() < endUs) {
       if (step(reply, true) || session.isClosing) return;
     }
-    const state = { output: reply, mark: 0, isStepping: false, wanted: new Set<number>() };
-    const read: Read = { ...subject, ...state, session, step, listing };
-    blocking.park(session, command, args, {
-      started: (mark) => this.#suspend(read, mark),
+    const wait = waits.begin(session, command, 'reply', {
+      work: {
+        run: () => this.#advance(read, runQueue.isStepOver, engine.gates.busy === undefined),
+      },
+      returned: (mark) => this.#suspend(read, mark),
+      finish: () => this.#finish(read),
       left: () => this.#remove(read),
-      bytes: () => Math.max(0, read.output.length - read.mark - read.output.largeValueBytes),
+      replyBytes: () => Math.max(0, read.output.length - read.mark - read.output.largeValueBytes),
     });
+    const state = { output: reply, mark: 0, isStepping: false };
+    const read: Read = { ...subject, ...state, refs: new Set(refs), wait, session, step, listing };
   }
 
   #maySuspend(refs: readonly number[]): boolean {
     const engine = this.#engine;
     const { args, command, reply, session } = engine.context;
     // Under a limit on its address space, a read must be able to fail (allocation-guard.ts).
-    if (!isParkable(engine, session) || reply !== session.reply || systemMemory.isLimited)
-      return false;
-    // A client that was blocked must get the data that woke it, so it cannot wait for room.
-    if (engine.blocking.isServingKey) return false;
+    if (reply !== session.reply || systemMemory.isLimited) return false;
+    if (!mayDefer(engine, session, command, 'reply')) return false;
     const hasPushes = session.tracking !== undefined || session.subscriptions !== undefined;
     if (!hasPushes && !engine.tracking.isTarget(session)) return true;
-    // A message about a key that is not held could overtake a reply that predates the change.
+    // A message about a key that is not locked could overtake a reply that predates the change.
     findKeys(command, args, positions);
     return refs.length > 0 && refs.length === positions.count;
   }
 
-  #hasRoom({ command, db, refs }: Subject): boolean {
-    let similar = 0;
-    for (const other of this.#reads) {
-      if (other.wanted === 'all' || hasAny(other.wanted, refs)) return false;
-      const isSameListing = refs.size === 0 && other.command === command && other.db === db;
-      if (isSameListing || hasAny(other.refs, refs)) similar++;
-    }
-    return similar < similarReadsMax && this.#reads.length < readsMax;
+  #subjectOf(refs: readonly number[]): Subject {
+    const { command, db, keyspace } = this.#engine.context;
+    const { arena } = keyspace;
+    const keys = refs.map((ref) => {
+      const start = arena.base(ref) + keyAt(arena, ref);
+      return this.#hashOf(db, arena.bytes(ref), start, start + keyLength(arena, ref));
+    });
+    return { command, db, keys: new Set(keys) };
+  }
+
+  readonly #hashOf: NumberOfKey = (db, bytes, start, end) =>
+    this.#engine.keyspace.hasher.hash(bytes, start, end) ^ db.index;
+
+  #hasRoom(session: Session, subject: Subject): boolean {
+    const { runQueue, waits } = this.#engine;
+    // New reads could otherwise keep locking the keys of the oldest client's pipeline.
+    if (runQueue.isUneven && !runQueue.serves(session)) return false;
+    const sequence = waits.resuming?.job?.sequence ?? Number.POSITIVE_INFINITY;
+    const place = { sequence, ticket: waits.arrivals.ticketOf(session) };
+    return this.#blockerOfReader(place, subject) === undefined;
+  }
+
+  #blockerOfReader(
+    { sequence, ticket }: Pick<Job, 'sequence' | 'ticket'>,
+    { command, db, keys }: Subject,
+  ): Job | undefined {
+    const named = [...keys];
+    const earlier = this.#engine.runQueue.isUneven
+      ? this.#writers.before(ticket, named)
+      : (this.#writers.before(Number.POSITIVE_INFINITY, named) ??
+        this.#readers.before(sequence, named));
+    if (earlier !== undefined) return earlier;
+    const similar = this.#reads.filter((other) =>
+      keys.size === 0 ? other.command === command && other.db === db : hasAny(other.keys, keys),
+    );
+    if (similar.length >= similarReadsMax) return oldestOf(similar);
+    return this.#reads.length >= readsMax ? oldestOf(this.#reads) : undefined;
+  }
+
+  #mayWaitForRoom(session: Session, command: Command): boolean {
+    return this.#engine.waits.allows(session, 'lock') && !dependsOnArrival(this.#engine, command);
+  }
+
+  #waitForRoom(session: Session, subject: Subject): void {
+    const engine = this.#engine;
+    this.#wait(session, subject.command, {
+      queues: this.#readers,
+      keys: [...subject.keys],
+      blocker: (job) => this.#blockerOfReader(job, subject),
+      returned: (mark) => session.reply.rewind(mark),
+      // The handler's first run has counted its lookups, and published the misses.
+      finish(resume) {
+        const { keyspace, notifyFlags } = engine;
+        const { hits, misses } = keyspace;
+        engine.notifyFlags &= ~eventClasses.keyMiss;
+        resume();
+        engine.notifyFlags = notifyFlags;
+        keyspace.hits = hits;
+        keyspace.misses = misses;
+      },
+    });
+  }
+
+  #wait(session: Session, command: Command, { blocker, keys, queues, ...options }: LockWait): void {
+    const wait: Wait = this.#engine.waits.begin(session, command, 'lock', {
+      ...options,
+      work: { blocker: () => blocker(wait.job as Job) },
+      left: () => {
+        queues.remove(wait.job as Job, keys);
+        this.#updateGate();
+      },
+    });
+    queues.add(wait.job as Job, keys, (key) => this.#isLocked(key));
+    this.#updateGate();
   }
 
   #suspend(read: Read, mark: number): void {
@@ -158,30 +232,20 @@ export class LongReads implements KeyspaceReaders {
 
   #remove(read: Read): void {
     if (!read.isStepping) read.output.reset();
-    if (this.#waiting.size > 0) {
-      // The clients name their keys again in order, so that none waits for a later one.
-      for (const other of this.#reads) other.wanted = new Set();
-      this.#untested = this.#waiting.entries();
-      this.#engine.scheduler.add(this.#resumeWaiting);
-    }
     this.#setReads(this.#reads.filter((other) => other !== read));
+    // A reader that waits for room follows one of the reads, but any of them makes room.
+    for (const { wait } of this.#reads) this.#engine.runQueue.wakeFollowers(wait.job as Job);
   }
 
   #setReads(reads: readonly Read[]): void {
-    const { keyspace, scheduler } = this.#engine;
     this.#reads = reads;
-    keyspace.readers = reads.length > 0 ? this : undefined;
-    this.#engine.gates.set('reading', reads.length > 0);
-    scheduler.add(this.#work);
+    this.#engine.keyspace.readers = reads.length > 0 ? this : undefined;
+    this.#updateGate();
   }
 
-  readonly #work = (): boolean => {
-    const { gates, scheduler } = this.#engine;
-    if (this.#reads.length === 0) return false;
-    this.#turn = (this.#turn + 1) % this.#reads.length;
-    this.#advance(this.#reads[this.#turn], scheduler.isCommandOver, gates.busy === undefined);
-    return this.#reads.length > 0;
-  };
+  #updateGate(): void {
+    this.#engine.gates.set('lock', this.#reads.length > 0 || !this.#writers.isEmpty);
+  }
 
   #advance(read: Read, isOver: () => boolean, mayDelete: boolean): void {
     const { monotonicUs } = this.#engine;
@@ -208,12 +272,13 @@ export class LongReads implements KeyspaceReaders {
     if (!this.#reads.includes(read)) read.output.reset();
   }
 
-  #complete({ command, mark, output, session }: Read): void {
+  #complete({ command, mark, output, session, wait }: Read): void {
     const engine = this.#engine;
     const { commandTiming, context, logs } = engine;
     const replyBytes = output.length - mark;
     session.reply.rejoin(output);
-    const request = engine.blocking.unpark(session).command;
+    const request = wait.command;
+    engine.waits.end(session);
     context.args.during(request, () => {
       if (session.tracking !== undefined) engine.tracking.ran(session, command, context.args, true);
       if (replyBytes >= logs.replyBytes) logs.replied(session, command, replyBytes);
@@ -224,8 +289,8 @@ export class LongReads implements KeyspaceReaders {
 
   #finish(read: Read): void {
     const { keyspace, logs, monotonicUs } = this.#engine;
-    const request = read.session.blocked?.command;
-    if (request === undefined || !this.#reads.includes(read)) return;
+    const request = read.wait.command;
+    if (!this.#reads.includes(read)) return;
     const startUs = monotonicUs();
     this.forced++;
     this.#advance(read, () => false, false);
@@ -236,64 +301,36 @@ export class LongReads implements KeyspaceReaders {
 
   // Writers.
 
-  /** Parks the request that is in the context, and returns true, if it names a held key. */
-  postponesWriter(session: Session, command: Command): boolean {
-    if (!this.#isAwaited(this.#keysOf(session, command))) return false;
-    this.#wait(session, command, false, () => {
-      const request = session.blocked?.command;
-      assert(request !== undefined, 'long reads: a waiting writer is parked');
-      return !this.#isAwaited(writtenKeys(this.#engine, session, request));
-    });
+  /** Makes the request in the context wait, and returns true, if it names a locked key. */
+  delaysWriter(session: Session, command: Command): boolean {
+    const keys = writtenKeys(this.#engine, session, command, this.#hashOf);
+    const ticket = this.#engine.waits.arrivals.ticketOf(session);
+    const mustWait =
+      keys === 'all'
+        ? this.#blockerOfWriter(ticket, keys) !== undefined
+        : keys.some((key) => this.#isLocked(key) || this.#writers.isContested(ticket, key));
+    if (!mustWait) return false;
+    const blocker = (job: Job): Job | undefined => this.#blockerOfWriter(job.ticket, keys);
+    this.#wait(session, command, { queues: this.#writers, keys, blocker });
     return true;
+  }
+
+  #isLocked(key: number): boolean {
+    return this.#reads.some(({ keys }) => keys.has(key));
+  }
+
+  #blockerOfWriter(ticket: number, keys: WrittenKeys): Job | undefined {
+    return (
+      this.#writers.before(ticket, keys) ??
+      oldestOf(this.#reads.filter((read) => keys === 'all' || hasAny(read.keys, keys)))
+    );
   }
 
   /** Called just before a write command runs, whatever its origin. */
   beforeWrite(session: Session, command: Command): void {
-    const keys = this.#keysOf(session, command);
+    const keys = writtenKeys(this.#engine, session, command, refOf);
     if (keys !== 'all') for (const ref of keys) this.changing(ref);
   }
-
-  #keysOf(session: Session, command: Command): WrittenKeys {
-    const { bounds, bytes, count } = this.#engine.context.args;
-    return writtenKeys(this.#engine, session, { command, bytes, bounds, count });
-  }
-
-  /** Returns true if one of these keys is held, and then applies (3). */
-  #isAwaited(keys: WrittenKeys): boolean {
-    let waits = false;
-    for (const read of this.#reads) {
-      if (keys === 'all') read.wanted = keys;
-      else if (!hasAny(read.refs, keys)) continue;
-      else if (read.wanted !== 'all') for (const ref of keys) read.wanted.add(ref);
-      waits = true;
-    }
-    return waits;
-  }
-
-  #wait(session: Session, command: Command, hasStarted: boolean, isReady: () => boolean): void {
-    const { blocking, context } = this.#engine;
-    this.#waiting.set(session, isReady);
-    blocking.park(session, command, context.args, {
-      started: hasStarted ? (mark) => session.reply.rewind(mark) : undefined,
-      left: () => this.#waiting.delete(session),
-    });
-  }
-
-  readonly #resumeWaiting = (): boolean => {
-    const { scheduler, turns } = this.#engine;
-    for (let next = this.#untested?.next(); next?.done === false; next = this.#untested?.next()) {
-      const [session, isReady] = next.value;
-      if (!isReady()) continue;
-      this.#resumed = session;
-      turns.resume(session);
-      this.#resumed = undefined;
-      // A writer's whole pipeline runs before the next read takes the key.
-      scheduler.resumeClients();
-      if (scheduler.isCommandOver()) return true;
-    }
-    this.#untested = undefined;
-    return false;
-  };
 
   // The keyspace.
 
@@ -334,6 +371,10 @@ export class LongReads implements KeyspaceReaders {
       if (listing.isFull) this.#finish(read);
     }
   }
+}
+
+function oldestOf(reads: readonly Read[]): Job | undefined {
+  return [...reads].sort((one, other) => one.wait.ticket - other.wait.ticket).at(0)?.wait.job;
 }
 
 function hasAny(set: ReadonlySet<number>, refs: Iterable<number>): boolean {

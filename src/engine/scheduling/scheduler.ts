@@ -3,8 +3,9 @@
  * Each iteration of the event loop runs one *slice*, in which the tasks take turns.
  *
  * (1) All tasks share the budget of a slice, so their delays do not add up.
- * (2) A slice is longer than `scheduler-slice-us` only if other work keeps taking as long. Tasks
- *     thus get half of a saturated server's time, and keep up with the clients that cause them.
+ * (2) Tasks are owed as much time as other work takes, so they get half of a saturated server's
+ *     time. A slice is longer than `scheduler-slice-us` only if other work has taken as long twice
+ *     before that time was repaid. A single pause, such as a garbage collection, lengthens none.
  * (3) A task that uses up a slice goes to the end of the queue.
  */
 import type { Config } from '../config/config.ts';
@@ -14,12 +15,10 @@ export type Task = () => boolean;
 
 /** The budget of background work if commands are not sliced. */
 const unslicedBudgetUs = 2500;
-/** The limit of (2). */
-const budgetUsMax = 25_000;
-/** A single pause, such as a garbage collection, must not be followed by an equally long slice. */
-const latestShare = 1 / 8;
+/** The limit of (2) for background work. Redis would not have done it before a later request. */
+const backgroundUsMax = 25_000;
 /** A step of a task counts as at least this long, because a simulated clock stands still. */
-const stepUsMin = 0.5;
+export const stepUsMin = 0.5;
 
 export class Scheduler {
   /** `scheduler-slice-us`. If it is 0, every command runs to its end when it arrives. */
@@ -34,9 +33,11 @@ export class Scheduler {
   readonly #tasks = new Set<Task>();
   #isWoken = false;
   #wokenUs = 0;
-  /** The moving average of the time between slices. */
-  #othersUs = 0;
+  /** See (2). */
+  #owedUs = 0;
+  /** The end of the slice for background work, and for commands. */
   #endUs = 0;
+  #commandEndUs = 0;
   #stepsLeft = 0;
 
   constructor(config: Config, monotonicUs: () => number) {
@@ -47,7 +48,7 @@ export class Scheduler {
     });
   }
 
-  /** True if commands may be postponed or continued in slices. */
+  /** True if commands may wait for time, or continue in slices. */
   get slicesCommands(): boolean {
     return this.sliceUs > 0 && this.wake !== undefined;
   }
@@ -60,8 +61,11 @@ export class Scheduler {
   /** A task calls this after each step. */
   readonly isOver = (): boolean => --this.#stepsLeft <= 0 || this.#monotonicUs() >= this.#endUs;
 
-  /** Like `isOver`, for a task that runs commands. */
-  readonly isCommandOver = (): boolean => this.sliceElements > 0 || this.isOver();
+  /** Like `isOver`, for a task that runs commands. `untilUs` can set an earlier end. */
+  isCommandOver(untilUs = Number.POSITIVE_INFINITY): boolean {
+    if (this.sliceElements > 0 || --this.#stepsLeft <= 0) return true;
+    return this.#monotonicUs() >= Math.min(untilUs, this.#commandEndUs);
+  }
 
   has(task: Task): boolean {
     return this.#tasks.has(task);
@@ -83,14 +87,18 @@ export class Scheduler {
 
   /** Runs one slice. Must be called in an event, between commands. */
   run(): void {
-    const othersUs = Math.min(budgetUsMax, this.#monotonicUs() - this.#wokenUs);
-    this.#othersUs += Math.round((othersUs - this.#othersUs) * latestShare);
-    this.#begin(this.#othersUs);
+    const startUs = this.#monotonicUs();
+    const othersUs = startUs - this.#wokenUs;
+    this.#begin(Math.min(this.#owedUs, othersUs));
     for (const task of [...this.#tasks]) {
       this.#tasks.delete(task);
       if (task()) this.#tasks.add(task);
-      if (this.isOver()) break;
+      if (this.#stepsLeft <= 0 || this.#monotonicUs() >= this.#commandEndUs) break;
     }
+    const owedUs = this.#owedUs + othersUs - (this.#monotonicUs() - startUs);
+    // Background work can end a slice early, which must not add up.
+    const owedUsMax = this.#tasks.size > 0 ? Math.max(this.#owedUs, othersUs) : 0;
+    this.#owedUs = Math.max(0, Math.min(owedUs, owedUsMax));
     this.#isWoken = false;
     if (this.#tasks.size > 0) this.#wake();
   }
@@ -102,8 +110,11 @@ export class Scheduler {
   }
 
   #begin(earnedUs: number): void {
-    const budgetUs = Math.max(earnedUs, this.sliceUs || unslicedBudgetUs);
-    this.#endUs = this.#monotonicUs() + budgetUs;
+    const leastUs = this.sliceUs || unslicedBudgetUs;
+    const budgetUs = Math.max(earnedUs, leastUs);
+    const nowUs = this.#monotonicUs();
+    this.#endUs = nowUs + Math.max(leastUs, Math.min(earnedUs, backgroundUsMax));
+    this.#commandEndUs = nowUs + budgetUs;
     this.#stepsLeft = Math.ceil(budgetUs / stepUsMin);
   }
 

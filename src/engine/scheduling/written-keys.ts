@@ -1,11 +1,14 @@
-/** Finds the existing keys that a request declares it may write, before it runs. */
+/** Finds the keys that a request declares it may write, before it runs. */
+import type { Database } from '../../keyspace/database.ts';
 import { type Command, commandFlags } from '../command.ts';
 import type { Engine } from '../engine.ts';
-import { findKeys, KeyPositions, type Request } from '../registry/key-specs.ts';
+import { findKeys, KeyPositions } from '../registry/key-specs.ts';
 import type { Session } from '../session.ts';
 
-/** The records of the keys, or `all` for a command on whole databases. */
+/** A number for each key, or `all` for a command on whole databases. */
 export type WrittenKeys = readonly number[] | 'all';
+
+export type NumberOfKey = (db: Database, bytes: Uint8Array, start: number, end: number) => number;
 
 const databaseCommands = new Set(['flushall', 'flushdb', 'swapdb']);
 const positions = new KeyPositions();
@@ -16,25 +19,36 @@ export function mayWriteKeys({ flags, group, isWrite, name }: Command): boolean 
   );
 }
 
+/** Returns true if other clients could miss the command's effect: it may write or publish. */
+export function mayChangeData(command: Command): boolean {
+  return mayWriteKeys(command) || (command.flags & commandFlags.mayReplicate) !== 0;
+}
+
+/** Returns the keys of the request in the context. */
 export function writtenKeys(
-  { keyspace }: Engine,
+  { context: { args }, keyspace }: Engine,
   { database, transaction }: Session,
-  request: Request & { readonly command: Command },
+  command: Command,
+  numberOf: NumberOfKey,
 ): WrittenKeys {
-  const queue = request.command.name === 'exec' ? transaction?.queue : undefined;
+  const queue = command.name === 'exec' ? transaction?.queue : undefined;
   const db = keyspace.databases[database];
-  const refs: number[] = [];
+  const keys: number[] = [];
   for (let i = 0; i < (queue?.length ?? 1); i++) {
-    const part = queue?.at(i) ?? request;
-    const { bounds, bytes, command } = part;
-    if (databaseCommands.has(command.name)) return 'all';
-    if (!mayWriteKeys(command)) continue;
-    findKeys(command, part, positions);
+    const part = queue?.at(i) ?? {
+      command,
+      bytes: args.bytes,
+      bounds: args.bounds,
+      count: args.count,
+    };
+    const { bounds, bytes } = part;
+    if (databaseCommands.has(part.command.name)) return 'all';
+    if (!mayWriteKeys(part.command)) continue;
+    findKeys(part.command, part, positions);
     for (let k = 0; k < positions.count; k++) {
       const at = 2 * positions.indexes[k];
-      const ref = db.find(bytes, bounds[at], bounds[at + 1]);
-      if (ref !== 0) refs.push(ref);
+      keys.push(numberOf(db, bytes, bounds[at], bounds[at + 1]));
     }
   }
-  return refs;
+  return keys;
 }

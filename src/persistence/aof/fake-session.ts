@@ -9,6 +9,6 @@ export function fakeSession(nowMs: number): Session {
   session.isAuthenticated = true;
   session.replyMode = 'off';
   session.deniesBlocking = true;
-  session.isPaced = false;
+  session.leftBy = 'reset';
   return session;
 }

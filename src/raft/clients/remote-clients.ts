@@ -270,7 +270,7 @@ export class RemoteClient implements Connection {
   }
 
   disconnected(): void {
-    if (this.#owner.leader.isServing) this.#connection?.runThrottledWrites();
+    if (this.#owner.leader.isServing) this.#connection?.runReceivedWrites();
     this.abandon();
   }
 

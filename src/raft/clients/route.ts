@@ -29,6 +29,7 @@ import { detach, endPushes } from '../../engine/clients/detach.ts';
 import type { InputRoute, RoutedConnection } from '../../engine/clients/input-route.ts';
 import type { Command } from '../../engine/command.ts';
 import type { Session } from '../../engine/session.ts';
+import { isOwnWait } from '../../engine/waiting/reasons.ts';
 import { needMore, protocolError } from '../../resp/request-parser.ts';
 import type { MessageOf } from '../transport/messages.ts';
 import { type Attachment, noTurn, type Outcome, TurnHold } from './attachment.ts';
@@ -314,7 +315,7 @@ export class ClientRoute implements InputRoute {
     }
     this.#send();
     if (this.#intake !== 'finished' || session.isClosing) return;
-    if (session.blocked?.awaitsWork === true) return;
+    if (isOwnWait(session.blocked)) return;
     if (this.#state.blocked !== undefined && this.#state.modes.awaitsWork === true) return;
     const isAnswered = input.routedBytes === 0 && (isIncomplete || input.length === 0);
     const isBlocked = this.#state.blocked !== undefined || session.blocked !== undefined;

@@ -10,6 +10,7 @@ import type { Engine } from '../../engine/engine.ts';
 import type { SubscriptionKind } from '../../engine/pubsub.ts';
 import type { Session } from '../../engine/session.ts';
 import type { Transaction } from '../../engine/transaction.ts';
+import { isOwnWait } from '../../engine/waiting/reasons.ts';
 import {
   type BlockedRequest,
   ChangeWriter,
@@ -97,7 +98,7 @@ export class SessionRecorder {
       (modes.isRedirectTarget ?? false) === this.#engine.tracking.isTarget(session) &&
       (modes.hasFieldSets ?? false) === hasFieldSets(session) &&
       (modes.hasChangedUser ?? false) === (session.subscriptions?.hasChangedUser ?? false) &&
-      (modes.awaitsWork ?? false) === (session.blocked?.awaitsWork ?? false) &&
+      (modes.awaitsWork ?? false) === isOwnWait(session.blocked) &&
       this.#hasSameKill(session) &&
       this.#tracking === session.tracking &&
       modes.tracking?.isAfterClientCaching === session.tracking?.isAfterClientCaching
@@ -168,7 +169,7 @@ function modesOf(engine: Engine, session: Session): Modes {
     isRedirectTarget: engine.tracking.isTarget(session),
     hasFieldSets: hasFieldSets(session),
     hasChangedUser: session.subscriptions?.hasChangedUser === true,
-    awaitsWork: session.blocked?.awaitsWork === true,
+    awaitsWork: isOwnWait(session.blocked),
     lastKill: user && { user: user.name, mark: engine.acl.lastKills.get(user.name) ?? '' },
   };
   if (tracking === undefined) return modes;

@@ -315,7 +315,7 @@ export class DebugSession implements Inflow {
       caller.carrier.close('afterReplies');
     }
     this.#ended();
-    if (this.#mode === 'sync') engine.blocking.resumePaused();
+    if (this.#mode === 'sync') engine.waits.retry('debugger');
     if (engine.blocking.hasReady) engine.blocking.serve();
   }
 

@@ -222,14 +222,14 @@ export class Clients {
     const canTimeOut = this.#timeoutMs > 0 && connection.route?.isAway !== true;
     if (canTimeOut && isIdle(connection.session, nowMs - this.#timeoutMs)) {
       this.#server.log.write('verbose', 'Closing idle client');
-      connection.runThrottledWrites();
+      connection.runReceivedWrites();
       connection.close('now');
       return;
     }
     const stalledMs = connection.stalledMs(nowMs);
     if (stalledMs >= throttledMsMax) connection.throttle.clientStalled();
     if (stalledMs >= stalledMsMax && this.#server.clientMemory.isExcessive(connection)) {
-      connection.runThrottledWrites();
+      connection.runReceivedWrites();
       this.#evict(connection.session, ' that does not read its replies');
       return;
     }

@@ -20,17 +20,17 @@
  */
 
 import { assert } from '../../base/assert.ts';
-import { waitsForOthers } from '../../engine/blocking.ts';
 import { Counted, largeQueryBytes } from '../../engine/clients/client-memory.ts';
-import { detach } from '../../engine/clients/detach.ts';
 import type { InputRoute, RoutedConnection } from '../../engine/clients/input-route.ts';
 import { QueryBuffer } from '../../engine/clients/query-buffer.ts';
 import { ReplyShare } from '../../engine/clients/reply-share.ts';
+import type { Command } from '../../engine/command.ts';
 import { execute, replyError } from '../../engine/execute.ts';
 import { replyErrors } from '../../engine/reply-error.ts';
 import type { RequestBatch } from '../../engine/request-batch.ts';
 import type { Inflow } from '../../engine/session.ts';
 import { Session } from '../../engine/session.ts';
+import { isOwnWait } from '../../engine/waiting/reasons.ts';
 import { ownChunkBytes } from '../../memory/arena.ts';
 import {
   type Connection,
@@ -43,6 +43,7 @@ import { RequestParser } from '../../resp/request-parser.ts';
 import { blockHeadBytes } from '../../values/records.ts';
 import type { Runtime } from '../runtime.ts';
 import { addressText, isLocalAddress } from './addresses.ts';
+import { Departure } from './departure.ts';
 import { RequestRunner } from './request-runner.ts';
 import { Throttle } from './throttle.ts';
 import type { TurnRequests } from './turn-requests.ts';
@@ -78,6 +79,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
   /** The length of the read whose requests are running in place; see (1). */
   #inPlaceBytes = 0;
   #inflow: Inflow | undefined;
+  #departure: Departure | undefined;
   #isRunning = false;
   #isHeld = false;
   /** The bytes that had left the server when `stalledMs` last saw progress, and when that was. */
@@ -190,11 +192,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     this.#server.clients.checkOutput(this);
   }
 
-  /**
-   * The peer sends no more requests, but may still read replies. The connection closes once the
-   * received requests have run. A command that waits for other clients is abandoned, because the
-   * peer may be gone.
-   */
+  /** The peer sends no more requests, but may still read replies. */
   finished(): void {
     this.#server.event(() => {
       if (this.route?.finished() !== true) this.closeWhenDone();
@@ -202,28 +200,24 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
   }
 
   closeWhenDone(): void {
-    const { session } = this;
-    const server = this.#server;
-    const closeIfDone = (): void => {
-      const willResume =
-        !session.isClosing && !waitsForOthers(session) && this.#inflow === undefined;
-      if (session.isClosed || (!this.mayRun() && willResume)) return;
-      server.clients.lost(this, '');
-      detach(server.engine, session);
-      this.close(this.outflow === undefined ? 'afterReplies' : 'now');
-    };
-    this.#runner.afterRun = closeIfDone;
-    this.throttle.clientFinished();
-    closeIfDone();
+    this.#departure ??= new Departure(this.#server, this);
+    this.#runner.afterRun = () => this.#departure?.closeIfDone(this.#inflow !== undefined);
+    this.#server.engine.waits.clientLeft(this.session, 'close');
+    this.#runner.afterRun();
   }
 
   closed(reason: string): void {
     this.#server.beginEvent();
-    this.runThrottledWrites();
     if (!this.session.isClosed) this.#server.clients.lost(this, reason);
+    this.#departure ??= new Departure(this.#server, this);
+    this.#finishDeparture(this.#departure);
+    this.#server.endEvent();
+  }
+
+  #finishDeparture(departure: Departure): void {
+    if (!departure.runWrites()) return;
     this.#isDestroyed = true;
     this.#dispose();
-    this.#server.endEvent();
   }
 
   // Called by the engine.
@@ -273,6 +267,26 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     return this.#query.length + this.#inPlaceBytes;
   }
 
+  get laterBytes(): number {
+    const { bytes, end, length } = this.#query;
+    if (!this.#isRunning || length === 0) return length;
+    const { args } = this.#server.engine.context;
+    const at = args.bytes === bytes ? args.end(args.count - 1) : this.#parser.position;
+    return Math.max(0, Math.min(length, end - at));
+  }
+
+  hasBuffered(isWanted: (command: Command) => boolean): boolean {
+    return this.throttle.has(isWanted);
+  }
+
+  get isThrottled(): boolean {
+    return this.throttle.isOn;
+  }
+
+  liftThrottle(): void {
+    this.throttle.clientStalled();
+  }
+
   get queryFreeBytes(): number {
     return Math.max(0, this.#query.size - this.queryBytes);
   }
@@ -280,8 +294,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
   get exemptQueryBytes(): number {
     const { bytes, length, start } = this.#query;
     // Redis would have run a waiting request, and would not keep the buffer of a long one.
-    if (this.session.blocked?.awaitsWork === true || this.#query.isLargeAndIdle)
-      return bytes.length;
+    if (isOwnWait(this.session.blocked) || this.#query.isLargeAndIdle) return bytes.length;
     if (bytes.length <= largeQueryBytes && this.throttle.deferredBytes === 0) return 0;
     const { args } = this.#server.engine.context;
     const isInBuffer = this.#isRunning && args.bytes === bytes;
@@ -365,6 +378,10 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
 
   /** Runs the buffered requests after the client has been unblocked or unpaused. */
   resume(): void {
+    if (this.#departure?.isOrphan === true) {
+      this.#finishDeparture(this.#departure);
+      return;
+    }
     if (this.throttle.isOn) this.throttle.update();
     if (!this.session.isClosing && !this.throttle.isOn) {
       if (this.#query.length > 0) this.#runTail();
@@ -417,10 +434,10 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     }
   }
 
-  runThrottledWrites(): void {
+  runReceivedWrites(hasWaited = false): void {
     this.#runner.afterRun = undefined;
     this.#parser.forget();
-    this.throttle.clientLeft((bytes, start, end) => this.#run(bytes, start, end));
+    this.throttle.clientLeft((bytes, start, end) => this.#run(bytes, start, end), hasWaited);
   }
 
   /** Returns for how long pending output has made no progress. Must be called regularly. */
@@ -502,6 +519,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     if (this.route?.takes(batch.bytes, start, end) === true) return;
     if (this.#query.length > 0 || !this.mayRun()) {
       this.#keep(batch.bytes, start, end);
+      this.throttle.paceInput();
       return;
     }
     const { engine } = this.#server;

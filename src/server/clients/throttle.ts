@@ -4,11 +4,12 @@
  *
  * (1) Requests that only read may wait indefinitely. Any other request is called a write here.
  * (2) If the client stops reading and a write waits, its requests run while memory allows it.
- * (3) If the client disconnects, its waiting writes run without replies. So do those that wait for
- *     a snapshot (persistence/write-pace.ts) or are parked (engine/scheduling/parking.ts).
+ * (3) If the client disconnects, its waiting writes run without replies. So do those behind a
+ *     command that waits for the server (departure.ts).
  */
 import type { QueryBuffer } from '../../engine/clients/query-buffer.ts';
-import { commandFlags } from '../../engine/command.ts';
+import { type Command, commandFlags } from '../../engine/command.ts';
+import { isOwnWait } from '../../engine/waiting/reasons.ts';
 import { RequestParser } from '../../resp/request-parser.ts';
 import type { Runtime } from '../runtime.ts';
 import type { ClientConnection } from './connection.ts';
@@ -21,6 +22,7 @@ const pacedQueryBytesMax = 256 * 1024;
 interface WaitingRequest {
   readonly start: number;
   readonly end: number;
+  readonly command: Command | undefined;
   readonly isWrite: boolean;
 }
 
@@ -61,16 +63,12 @@ export class Throttle {
       !(this.#isLifted && this.#hasRoom);
   }
 
-  /**
-   * Stops reading while input piles up behind a parked command, or one that waits for a snapshot.
-   */
+  /** Stops reading while input piles up behind a command that Redis would have run. */
   paceInput(): void {
     const { isDestroyed, link, session } = this.#connection;
-    const isReading =
-      this.#query.length < pacedQueryBytesMax ||
-      session.blocked?.awaitsWork !== true ||
-      (session.blocked.parking === undefined && !this.#server.engine.gates.isOn('snapshot'));
-    if ((isReading && this.#isReading) || isDestroyed) return;
+    this.#server.engine.waits.inputChanged(session);
+    const isReading = this.#query.length < pacedQueryBytesMax || !isOwnWait(session.blocked);
+    if ((isReading && this.#isReading) || isDestroyed || session.leftBy === 'reset') return;
     this.#isReading = isReading;
     if (isReading) link.resume();
     else link.pause();
@@ -89,59 +87,37 @@ export class Throttle {
     this.update();
   }
 
-  /** See (3). `run` runs one request. Reads are skipped, because their replies could be huge. */
-  clientLeft(run: (bytes: Uint8Array, start: number, end: number) => void): void {
+  /**
+   * See (3). `run` runs one request. Reads are skipped, because their replies could be huge.
+   * `hasWaited` is true if the input has been behind a command that no longer waits.
+   */
+  clientLeft(
+    run: (bytes: Uint8Array, start: number, end: number) => void,
+    hasWaited: boolean,
+  ): void {
     const { route, session } = this.#connection;
     if (route?.isDirect === false) return;
-    session.isPaced = false;
-    if (!this.#runParked() && !this.#runPacedWrite() && !this.isOn) return;
+    if (!hasWaited && !this.isOn && session.blocked?.reason === undefined) return;
+    session.replyMode = 'off';
+    this.#server.engine.waits.clientLeft(session, 'reset');
+    let doneAt = this.#query.start;
     for (const { end, isWrite, start } of this.#waiting(0)) {
       this.isOn = false;
-      if (!this.#connection.mayRun()) return;
+      if (!this.#connection.mayRun()) break;
       session.replyMode = 'off';
       // A read that is refused aborts its transaction.
       if (isWrite || session.transaction !== undefined) run(this.#query.bytes, start, end);
+      doneAt = end;
     }
     this.isOn = false;
+    if (!session.isClosed) this.#query.doneUntil(doneAt);
   }
 
-  /**
-   * The client may have left, so its writes stop waiting for a snapshot. Later writes would
-   * overtake them, and a pause would discard them.
-   */
-  clientFinished(): void {
-    if (!this.#waitsForSnapshot) return;
-    this.#connection.session.isPaced = false;
-    this.#server.engine.blocking.resumePaused();
-  }
-
-  get #waitsForSnapshot(): boolean {
-    const { gates } = this.#server.engine;
-    const { blocked, isClosing } = this.#connection.session;
-    if (isClosing || gates.busy !== undefined) return false;
-    return blocked?.awaitsWork === true && gates.isOn('snapshot');
-  }
-
-  /** Returns false if the client is not parked. */
-  #runParked(): boolean {
-    const { blocking, turns } = this.#server.engine;
-    const { session } = this.#connection;
-    const { blocked, isClosing } = session;
-    if (blocked?.parking === undefined || isClosing) return false;
-    session.replyMode = 'off';
-    if ((blocked.command.command.flags & commandFlags.readonly) === 0) turns.resume(session);
-    else blocking.unpark(session);
-    return true;
-  }
-
-  /** Returns false if the client has no write that waits for a snapshot. */
-  #runPacedWrite(): boolean {
-    if (!this.#waitsForSnapshot) return false;
-    const { blocking } = this.#server.engine;
-    this.#connection.session.replyMode = 'off';
-    blocking.resumePaused();
-    blocking.serve();
-    return true;
+  /** Returns true if the waiting input has a complete request of such a command. */
+  has(isWanted: (command: Command) => boolean): boolean {
+    for (const { command } of this.#waiting(0))
+      if (command !== undefined && isWanted(command)) return true;
+    return false;
   }
 
   #hasWrite(): boolean {
@@ -160,9 +136,9 @@ export class Throttle {
       const count = parser.next(bytes, start, end);
       if (count < 0) return;
       if (count === 0) continue;
-      const command = engine.registry.find(parser.source, parser.bounds[0], parser.bounds[1]);
+      const command = engine.registry.findRequested(parser.source, parser.bounds, count);
       const reads = ((command?.flags ?? 0) & commandFlags.readonly) !== 0;
-      yield { start, end: parser.position, isWrite: !reads && command?.name !== 'ping' };
+      yield { start, end: parser.position, command, isWrite: !reads && command?.name !== 'ping' };
     }
   }
 }

@@ -180,6 +180,8 @@ export class Bus implements BusOwner {
 
   packet(link: BusLink, packet: Packet): void {
     if (packet.body.is === this.unheard) return;
+    // The reply gives the offset at which writes were paused, so this cannot be left to the effect.
+    if (packet.body.is === 'mfstart') this.#server.engine.waits.runWritesBefore('roleChange');
     this.#mode.run(() => this.#mode.cluster.reception.receive(link, packet));
   }
 

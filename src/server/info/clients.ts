@@ -22,7 +22,7 @@ export function clientsSection(node: Runtime): InfoSection {
     shown: 'default',
     fields: () => {
       const { clients, config, engine, peers } = node;
-      const { blocking, sessions } = engine;
+      const { blocking, sessions, waits } = engine;
       let inputMax = 0;
       let outputMax = 0;
       let deadlines = 0;
@@ -42,7 +42,7 @@ export function clientsSection(node: Runtime): InfoSection {
         ['maxclients', config.integer('maxclients')],
         ['client_recent_max_input_buffer', inputMax],
         ['client_recent_max_output_buffer', outputMax],
-        ['blocked_clients', blocking.count + blocking.pausedCount],
+        ['blocked_clients', blocking.count + waits.count('blocked')],
         ['tracking_clients', engine.tracking.clients],
         ['pubsub_clients', subscribers],
         ['watching_clients', engine.watched.watchers],
@@ -52,6 +52,7 @@ export function clientsSection(node: Runtime): InfoSection {
         ['total_blocking_keys', blocking.keyCount],
         ['total_blocking_keys_on_nokey', blocking.neededKeyCount],
         ...pauseFields(engine),
+        ['waiting_clients', waits.count('waiting')],
       ];
     },
   };

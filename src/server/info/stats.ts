@@ -175,9 +175,9 @@ function slowCommands({ engine: { stats } }: Runtime): InfoField[] {
   ];
 }
 
-function scheduling({ engine: { reads, turns } }: Runtime): InfoField[] {
+function scheduling({ engine: { reads, waits } }: Runtime): InfoField[] {
   return [
-    ['postponed_commands', turns.postponed],
+    ['postponed_commands', waits.postponed],
     ['sliced_reads', reads.suspended],
     ['sliced_reads_forced', reads.forced],
   ];

@@ -150,18 +150,19 @@ export class WritePace {
     const limitBytes = platform.host.memoryLimitBytes();
     const freeBytes = limitBytes - platform.host.memoryChargedBytes() + snapshots.reusableBytes;
     const memory = { limitBytes, freeBytes, swapBytes: platform.host.swapFreeBytes() };
-    const waitingBytes = (replication.history.backlog ? 2 : 1) * engine.blocking.postponedBytes;
+    const waitingBytes =
+      (replication.history.backlog ? 2 : 1) * engine.waits.commandBytes('snapshot');
     return { nowUs: engine.monotonicUs(), ...memory, waitingBytes, ...this.#progressOf(progress) };
   }
 
   #setWaiting(isWaiting: boolean): void {
     if (isWaiting === this.isWaiting) return;
-    const { blocking, gates, monotonicUs } = this.#server.engine;
+    const { gates, monotonicUs, waits } = this.#server.engine;
     gates.set('snapshot', isWaiting);
     if (isWaiting) this.#waitingSinceUs = monotonicUs();
     else {
       this.waitedUs += monotonicUs() - this.#waitingSinceUs;
-      blocking.resumePaused();
+      waits.retry('snapshot');
     }
   }
 

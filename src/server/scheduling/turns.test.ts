@@ -57,7 +57,7 @@ for (const sliceUs of ['1000', '0']) {
       assert.equal(replies(second), 3);
       assert(replies(first) <= 5);
     });
-    assert.equal(server.server.engine.gates.isOn('turn'), false);
+    assert.equal(server.server.engine.gates.isOn('time'), false);
   });
 }
 
@@ -71,7 +71,7 @@ test('a command that waited for its turn is monitored once, and EXEC still sees 
   });
   assert.equal(client.heard(), '+OK\r\n*0\r\n+OK\r\n+QUEUED\r\n*-1\r\n*0\r\n');
   assert.equal(monitor.heard().split('"SORT"').length, 3);
-  assert.equal(server.server.engine.turns.postponed, 2);
+  assert.equal(server.server.engine.waits.postponed, 2);
 });
 
 for (const line of ['DEL k', 'SET k 1', 'FLUSHDB', 'FLUSHALL SYNC', 'RENAME a k', 'EXPIRE k -1']) {
@@ -165,13 +165,13 @@ test('requests that wait for their turn take limited memory, and evict no key', 
     maxmemory: '12mb',
     'maxmemory-policy': 'allkeys-lru',
   });
-  const { keyspace, turns } = server.server.engine;
+  const { keyspace, waits } = server.server.engine;
   const clients = Array.from({ length: 200 }, () => server.connect());
   ask(clients[0], 'SETRANGE kept 2000000 v');
-  const before = turns.postponed;
+  const before = waits.postponed;
   server.inOneTurn(() => {
     for (const client of clients) client.send(`SORT k\r\nEXISTS ${'k'.repeat(60_000)}\r\n`);
-    assert(turns.postponed - before > 100 && turns.postponed - before < 150);
+    assert(waits.postponed - before > 100 && waits.postponed - before < 150);
   });
   assert(clients.every((client) => client.heard() === '*0\r\n:0\r\n'));
   assert.equal(keyspace.eviction.evictedKeys, 0);
@@ -183,7 +183,7 @@ test('a command that is only slow because it is new does not park its clients', 
     const client = server.connect();
     server.readingUs = readingUs;
     client.send('SORT k\r\n'.repeat(40));
-    return server.server.engine.turns.postponed;
+    return server.server.engine.waits.postponed;
   };
   assert.equal(postponedAt(200), 0);
   assert(postponedAt(1500) > 0);

@@ -292,7 +292,7 @@ export class ScopeClock implements TimeSource {
     if (this.#alarm === undefined) return;
     const isAwaited =
       (this.#place?.delaying.size ?? 0) > 0 ||
-      engine.blocking.pausedCount > 0 ||
+      engine.waits.count() > 0 ||
       engine.gates.busy !== undefined ||
       engine.isLoading ||
       (!this.#isFake && hasSubscriber(server) && isNear(awaitedExpiryMs(server), server));

@@ -99,7 +99,7 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
   heapBytesMax = 512 * 1024 * 1024;
   readonly #keyspace: Keyspace;
   #heap: HeapUse | undefined;
-  /** True if a command has been postponed until an index is complete. */
+  /** True if a command waits until an index is complete. */
   #isAwaited = false;
   /** The index of each database, or null if that index was dropped for being too large. */
   readonly #postings = new Map<number, Postings | null>();
@@ -110,27 +110,27 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
   }
 
   /**
-   * Returns true if the index of the command's database is complete. Otherwise postpones the
+   * Returns true if the index of the command's database is complete. Otherwise delays the
    * command, which runs again when it is.
    */
-  isReadyFor({ args, command, db, engine, session }: Context): boolean {
+  isReadyFor({ command, db, engine, session }: Context): boolean {
     this.#heap = engine.heapUse;
     this.heapBytesMax = Math.min(this.heapBytesMax, engine.heapUse.bytesMax);
     // While others are waiting, only `work` runs slices, so that the slices do not add up.
     if (this.#build(db, this.#isAwaited ? 0 : sliceWork)) return true;
     this.#isAwaited = true;
-    engine.blocking.awaitWork(session, command, args);
+    engine.waits.begin(session, command, 'index');
     engine.hasWork?.();
     return false;
   }
 
   /** Runs a slice of a build. Returns true if more remains to be done. */
-  work({ blocking }: Engine): boolean {
+  work({ waits }: Engine): boolean {
     const [database] =
       [...this.#postings].find(([, postings]) => postings?.cursor !== undefined) ?? [];
     if (database !== undefined && !this.#build(this.#keyspace.databases[database], sliceWork))
       return true;
-    if (this.#isAwaited) blocking.resumePaused();
+    if (this.#isAwaited) waits.retry('index');
     this.#isAwaited = false;
     return database !== undefined;
   }

@@ -105,7 +105,7 @@ export class SlotEnds implements MigrationEnds {
    */
   #release(): void {
     const { engine, platform } = this.#server;
-    const release = (): void => engine.blocking.resumePaused();
+    const release = (): void => engine.waits.retry('handover');
     if (engine.running === undefined) release();
     else platform.clock.soon(() => this.#server.event(release));
   }

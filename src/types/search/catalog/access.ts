@@ -50,6 +50,6 @@ export function contentOf(ctx: Context, entry: IndexEntry): SearchIndex | undefi
     const state = entry.purge === undefined ? 'built' : 'dropped';
     fail(`LOADING Index ${name} is being ${state}, and a transaction or script cannot wait for it`);
   }
-  indexer.postpone(entry);
+  indexer.waitFor(entry);
   return undefined;
 }

@@ -232,7 +232,7 @@ function purge(ctx: Context, entry: IndexEntry): boolean {
   if (engine.cluster !== undefined) {
     if (mayDelete !== undefined) checkMayWrite(ctx, keysOf(entry.content!));
     if (!indexer.empty(entry)) return false;
-    indexer.postpone(entry);
+    indexer.waitFor(entry);
     return true;
   }
   const ended = (): void => reply.ok();

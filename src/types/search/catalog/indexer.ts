@@ -180,10 +180,10 @@ class Indexer implements KeyObserver {
     return isCurrent(entry) ? content : undefined;
   }
 
-  /** Blocks the running command until the index is current, stopped or dropped. */
-  postpone(entry: IndexEntry): void {
-    const { blocking, context } = this.#engine;
-    blocking.awaitWork(context.session, context.command, context.args);
+  /** Makes the running command wait until the index is current, stopped or dropped. */
+  waitFor(entry: IndexEntry): void {
+    const { context, waits } = this.#engine;
+    waits.begin(context.session, context.command, 'index');
     this.#awaited.add(entry);
     this.#engine.hasWork?.();
   }
@@ -374,7 +374,7 @@ class Indexer implements KeyObserver {
       const isPending = !isCurrent(entry) && buildRoom(this.#engine, entry) !== 'stopped';
       if (isPending && this.catalog.entries.includes(entry)) continue;
       this.#awaited.delete(entry);
-      this.#engine.blocking.resumePaused();
+      this.#engine.waits.retry('index');
     }
   }
 
