@@ -149,12 +149,12 @@ export class Context {
    * a byte array or an integer.
    */
   propagateAs(...parts: (string | Uint8Array | number)[]): void {
-    this.engine.propagateAs(this.db.index, parts);
+    this.engine.propagation.replace(this.db.index, parts);
   }
 
   /** Prevents the command from being propagated to replicas and the AOF. */
   propagateNothing(): void {
-    this.engine.propagateNothing();
+    this.engine.propagation.suppress();
   }
 }
 

@@ -21,20 +21,21 @@ import { Blocking, type KeylessBlockOptions, type WaitOptions } from './blocking
 import { clientLine } from './client-line.ts';
 import { detach } from './clients/detach.ts';
 import type { ClusterHooks } from './cluster-hooks.ts';
-import { type Command, commandFlags } from './command.ts';
+import type { Command } from './command.ts';
 import type { Config } from './config/config.ts';
 import type { Mode } from './config/mode.ts';
 import { modeOf } from './config/mode.ts';
 import { Context } from './context.ts';
 import { EventTime } from './event-time.ts';
 import { executeAgain } from './execute.ts';
-import type { Feed, FeedPart } from './feed.ts';
+import type { Feed } from './feed.ts';
 import { ServerGates } from './gates/gates.ts';
 import { fieldClasses, publishFieldEvent, publishKeyEvent } from './key-event.ts';
 import { bindKeyspaceSettings } from './keyspace-settings.ts';
 import { MemoryLimit } from './memory-limit.ts';
 import { MovingKeys } from './moving-keys.ts';
 import { Pause, type PauseReason, type PauseScope } from './pause.ts';
+import { Propagation } from './propagation.ts';
 import { PubSub } from './pubsub.ts';
 import type { Registry } from './registry/registry.ts';
 import { ClientTime } from './scheduling/client-time.ts';
@@ -126,6 +127,7 @@ export class Engine implements KeyspaceListener {
   readonly freeing: Freeing;
   readonly reads: LongReads;
   readonly pause = new Pause();
+  readonly propagation: Propagation = new Propagation(this);
   readonly monitors = new Monitors();
   readonly logs: CommandLogs;
   readonly commandTiming: CommandTiming;
@@ -166,7 +168,6 @@ export class Engine implements KeyspaceListener {
   #writeRefusal: string | undefined;
   #role: RoleGuard | undefined;
   #cluster: ClusterHooks | undefined;
-  #propagated = false;
   /** Sink for discarded replies. */
   readonly #silence = new ReplyWriter(new ReplyBuffers());
   #tracksLatency = true;
@@ -583,53 +584,5 @@ export class Engine implements KeyspaceListener {
     if (this.blocking.needsKeys) this.blocking.keyRemoved(database, ref);
     const { observers } = this.keyspace;
     if (observers.isOn) observers.removing(database, ref);
-  }
-
-  // Propagation.
-
-  propagateAs(database: number, parts: readonly FeedPart[]): void {
-    this.#propagated = true;
-    this.feed?.command(database, parts);
-  }
-
-  propagateNothing(): void {
-    this.#propagated = true;
-  }
-
-  /**
-   * Propagates a finished command if it changed data, unless its handler has called `propagateAs`
-   * or `propagateNothing`.
-   */
-  propagate(database: number, args: Args, isDirty: boolean): void {
-    if (this.#propagated) this.#propagated = false;
-    else if (isDirty) this.feed?.verbatim(database, args);
-    if (this.feed !== undefined && this.running === undefined) this.#unitEnds(this.feed);
-  }
-
-  /** Propagates any changes that a command made before it blocked. */
-  propagateWait(): void {
-    this.#propagated = false;
-    if (this.feed !== undefined && this.running === undefined) this.#unitEnds(this.feed);
-  }
-
-  /**
-   * Ends the unit of the running command, whose handler has propagated all of its changes. Returns
-   * false in a transaction or a script, whose unit must stay whole.
-   */
-  endUnitEarly(): boolean {
-    if (this.context.session.deniesBlocking) return false;
-    if (this.feed !== undefined) this.#unitEnds(this.feed);
-    return true;
-  }
-
-  /**
-   * Ends the current unit, which is a group of changes that replicas and the AOF apply atomically.
-   * If the command touches arbitrary keys, as SCAN does when it deletes expired keys, its changes
-   * are not wrapped in MULTI.
-   */
-  #unitEnds(feed: Feed): void {
-    const { command, session } = this.context;
-    const hasFed = feed.unitEnds((command.flags & commandFlags.touchesArbitraryKeys) === 0);
-    if (hasFed) this.fed?.(session);
   }
 }

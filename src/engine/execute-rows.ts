@@ -63,7 +63,7 @@ export function executeSimilar(
   if (stopwatch.ran(command, count)) engine.time.pass(stopwatch.lastUs);
   for (let i = 0; i < count && engine.feed !== undefined; i++) {
     batch.open(engine, first + i);
-    engine.propagate(session.database, context.args, true);
+    engine.propagation.commandEnded(session.database, context.args, true);
   }
   if (engine.blocking.hasReady) engine.blocking.serve();
   return count;
@@ -118,7 +118,7 @@ export function executeSame(
   stats.commands.calls[command.id] += count;
   if (stopwatch.ran(command, count)) engine.time.pass(stopwatch.lastUs);
   // Without an AOF or a replica, nothing has cleared the propagation state yet.
-  engine.propagateWait();
+  engine.propagation.settle();
   if (blocking.hasReady) blocking.serve();
   return count;
 }
@@ -142,7 +142,7 @@ function runAndPropagate(engine: Engine, session: Session, command: Command): vo
     engine.unchanged?.(command);
   }
   engine.running = undefined;
-  engine.propagate(session.database, context.args, stats.dirty > dirtyBefore);
+  engine.propagation.commandEnded(session.database, context.args, stats.dirty > dirtyBefore);
   engine.running = session;
 }
 

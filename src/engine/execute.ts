@@ -172,7 +172,7 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
     engine.showToMonitors(session, command);
   if (session.blocked !== undefined) {
     session.blockedUs += durationUs;
-    engine.propagateWait();
+    engine.propagation.settle();
     return;
   }
   const replyBytes = reply.length - mark;
@@ -196,7 +196,7 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
   }
   // Only an increase counts as a change, because SAVE lowers the dirty counter.
   const isDirty = stats.dirty > dirtyBefore;
-  engine.propagate(database, context.args, isDirty);
+  engine.propagation.commandEnded(database, context.args, isDirty);
   if (engine.writeWatch !== undefined && running === undefined && (isDirty || isWatched)) {
     engine.writeWatch.wrote(session, reply === session.reply ? mark : -1, isDirty);
   }
@@ -247,7 +247,7 @@ export function replay(engine: Engine, session: Session, command: Command): void
   }
   engine.running = undefined;
   engine.commandEnds();
-  engine.propagateWait();
+  engine.propagation.settle();
   engine.feed = feed;
 }
 

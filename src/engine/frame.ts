@@ -40,7 +40,7 @@ export function frame(engine: Engine, inner: Session, work: () => void): void {
     context.reply = reply;
     context.command = command;
     context.db = db;
-    engine.propagateNothing();
+    engine.propagation.suppress();
   }
 }
 

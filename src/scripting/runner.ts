@@ -194,12 +194,12 @@ export class ScriptRunner {
     keyspace.setTime(nowMs);
     if (!hasEnded) {
       engine.feed?.holdUnit();
-      engine.propagateWait();
+      engine.propagation.settle();
       this.machine.scheduleSlice(this.#slice);
       return;
     }
     engine.gates.busy = undefined;
-    engine.propagateWait();
+    engine.propagation.settle();
     // The client may have disconnected in the meantime.
     if (run.caller.blocked !== undefined) {
       const { caller, hasWritten } = run;

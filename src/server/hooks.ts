@@ -26,7 +26,7 @@ export function installHooks(server: Server): void {
       if (engine.isLoading || server.raft !== undefined) return;
       if (config.savePoints().length === 0) return;
       // With an offset from before the command, replicas would take a restart for a rollback.
-      const isInOffset = !server.replication.isReplica && engine.endUnitEarly();
+      const isInOffset = !server.replication.isReplica && engine.propagation.endUnitEarly();
       saving.save(isInOffset ? 'file' : 'flushed');
     },
   };

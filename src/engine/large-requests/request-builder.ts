@@ -60,7 +60,7 @@ export class RequestBuilder extends Args {
 
   /** Like `ctx.propagateAs`. */
   propagate({ db, engine }: Context): void {
-    engine.propagateNothing();
+    engine.propagation.suppress();
     engine.feed?.verbatim(db.index, this);
     this.release();
   }

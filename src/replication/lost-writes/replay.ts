@@ -117,7 +117,7 @@ export function replay(
     count = run(ctx, plan, chosen);
     for (const line of done.lines) {
       divergence.replayed.read(line);
-      engine.propagateAs(session.database, ['PING', replayMark + line]);
+      engine.propagation.replace(session.database, ['PING', replayMark + line]);
     }
   });
   const digester = new Digester(engine.keyspace);

@@ -207,7 +207,7 @@ export class DebugSession implements Inflow {
     engine.feed?.resumeUnit();
     const hasEnded = this.#work();
     if (!hasEnded) engine.feed?.holdUnit();
-    engine.propagateWait();
+    engine.propagation.settle();
     return hasEnded;
   }
 

@@ -103,7 +103,7 @@ export const requests = {
     mergeArgument(ctx, leader, peer);
     const isDue = version === leader.map.settings && !leader.map.plan.removed.includes(peer);
     const result = isDue ? leader.changes.maker.make({ kind, origin, words }) : undefined;
-    ctx.engine.propagateNothing();
+    ctx.engine.propagation.suppress();
     replyParts(reply, leader, result ?? '');
   }),
 } satisfies Record<string, Handler>;

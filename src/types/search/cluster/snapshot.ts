@@ -146,14 +146,14 @@ function complete(ctx: Context, index: IndexSnapshot, skipsScan: boolean): void 
     // also an index name. The snapshot can contain such an alias, because an index with the same
     // name may have been created after the alias.
     entry.aliases.add(alias);
-    ctx.engine.propagateAs(database, ['FT._ALIASADDIFNX', alias, name]);
+    ctx.engine.propagation.replace(database, ['FT._ALIASADDIFNX', alias, name]);
   }
   // If this shard receives the index only after FT.CREATE has finished, scan the keys despite
   // SKIPINITIALSCAN. Keys that belong in the index may have been written here in the meantime.
   const isUnscanned = isNew && entry.definition.skipsInitialScan;
   if (!skipsScan && (isUnscanned || fields.length + synonyms.length > 0)) {
     indexerOf(ctx.engine).rescan(entry);
-    ctx.engine.propagateAs(database, ['FT._SYNC', 'RESCAN', name]);
+    ctx.engine.propagation.replace(database, ['FT._SYNC', 'RESCAN', name]);
   }
 }
 
