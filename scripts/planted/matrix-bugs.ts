@@ -2,7 +2,7 @@
 import type { PlantedBug } from './bugs.ts';
 
 const about = 'a former bug';
-const database = 'keyspace/database.ts';
+const traversal = 'keyspace/traversal.ts';
 const keyspace = 'keyspace/keyspace.ts';
 
 export const plantedMatrixBugs: readonly PlantedBug[] = [
@@ -25,7 +25,7 @@ export const plantedMatrixBugs: readonly PlantedBug[] = [
   {
     name: 'matrix: RANDOMKEY looks for a visible key forever',
     about,
-    file: database,
+    file: traversal,
     text: 'if (hiddenSize === size) return 0; for (let i = 0; i < randomTriesMax; i++) {',
     by: 'for (;;) {',
     matrix: { cases: 'cluster-target-copied/data', commands: 'key' },

@@ -251,7 +251,7 @@ function listKeys({ args, db, keyspace, reply }: Context): void {
   const count = args.integer(3);
   if (slot < 0 || slot >= slotCount || count < 0) fail('ERR Invalid slot or number of keys');
   const found: number[] = [];
-  db.collectSlot(slot, count, found);
+  db.traversal.collectSlot(slot, count, found);
   reply.array(found.length);
   for (const ref of found) {
     const key = keyspace.keyOf(ref);

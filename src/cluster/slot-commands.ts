@@ -72,7 +72,7 @@ export function clusterScan(ctx: Context, service: ClusterReader): void {
   const found: number[] = [];
   const { handovers, myself, slots } = service.cluster;
   for (;;) {
-    at = db.scanSlot(slot, at, count - found.length, found);
+    at = db.traversal.scanSlot(slot, at, count - found.length, found);
     if (at !== 0) break;
     slot++;
     const isOurs = only < 0 && slot < slotCount && slots.owners[slot] === myself.head;
@@ -164,7 +164,7 @@ export function flushSlot(ctx: Context): void {
   ctx.propagateNothing();
   for (const db of keyspace.databases) {
     const found: number[] = [];
-    db.collectSlot(slot, Number.POSITIVE_INFINITY, found);
+    db.traversal.collectSlot(slot, Number.POSITIVE_INFINITY, found);
     for (const ref of found) {
       const key = keyspace.keyOf(ref);
       keyspace.remove(db, ref, isLazy);

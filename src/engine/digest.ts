@@ -64,7 +64,7 @@ export class Digester {
       const found: number[] = [];
       for (let place = 0; place >= 0; ) {
         found.length = 0;
-        place = db.collect(place, found, 'stored');
+        place = db.traversal.collect(place, found, 'stored');
         for (const ref of found) {
           own.reset();
           this.#mixKey(own, ref);

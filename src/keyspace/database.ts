@@ -2,7 +2,7 @@
  * One numbered database. Each key is stored in a record, a block of the arena (the off-heap data
  * memory) that a numeric `ref` identifies. This file keeps the hash table of all records consistent
  * with three indexes: keys with an expiry, hashes with expiring fields and, in cluster mode, keys
- * by hash slot. Traversal methods push the refs that they find onto `found`.
+ * by hash slot. traversal.ts lists and samples the keys.
  *
  * (1) A record is in `keys` exactly once. It is in `expiring` if and only if it has the flag
  *     `hasExpiry`.
@@ -11,24 +11,19 @@
  * (3) Nothing here reads the clock. keyspace.ts decides whether a key has expired.
  * (4) A new key gets the initial access clock (LRU or LFU data). Its `new` event is published
  *     before any other event of the command that created it.
- * (5) Traversals skip hidden keys (keyspace.ts), unless the caller asks for all `stored` keys.
  */
 
-import type { Prng } from '../base/prng.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Hasher } from '../structures/hasher.ts';
 import { keyAt, keyLength } from '../structures/record.ts';
 import type { Tables } from '../structures/table.ts';
-import { sampleTable, segmentHolds } from '../structures/table-sample.ts';
 import { type TableStatistics, tableStatistics } from '../structures/table-statistics.ts';
-import { scanTable } from '../structures/table-walk.ts';
 import type { Records } from '../values/records.ts';
 import {
   accessClock,
   copyExpiry,
   type Encoding,
   expires,
-  expiryOf,
   expiryWords,
   isNoEvict,
   isTypeTag,
@@ -46,6 +41,7 @@ import type { DatabaseRoots } from './key-walk.ts';
 import type { OwnKeys } from './own-keys.ts';
 import type { KeyspaceReaders } from './readers.ts';
 import { SlotIndex } from './slot-index.ts';
+import { Traversal } from './traversal.ts';
 
 /** Dependencies shared by all databases of a server. */
 export interface DatabaseHost {
@@ -67,12 +63,6 @@ export interface DatabaseHost {
   mayExpire(ref: number): boolean;
 }
 
-/** Which keys a traversal finds. See (5). */
-type Scope = 'visible' | 'stored';
-
-/** After this many hidden keys in a row, `randomKey` takes the slower way through the slots. */
-const randomTriesMax = 16;
-
 /** The main table and index tables that `Database.take` returns for `Reclaimer` to free. */
 export interface TakenKeys {
   readonly keys: number;
@@ -84,6 +74,7 @@ export class Database {
   /** The average TTL for INFO, as estimated by active expiry; 0 if no key has an expiry. */
   averageTtlMs: number;
   sizes: KeySizes;
+  readonly traversal: Traversal;
   readonly #host: DatabaseHost;
   #keys: number;
   #expiring: number;
@@ -97,6 +88,7 @@ export class Database {
   constructor(host: DatabaseHost, index: number) {
     this.#host = host;
     this.index = index;
+    this.traversal = new Traversal(host, this);
     // These two can exceed 31 bits. With an initializer, V8 would lay them out as small integers,
     // and the first large value would deoptimize all code that uses a database.
     this.averageTtlMs = 0;
@@ -126,6 +118,19 @@ export class Database {
   /** The number of hashes with expiring fields, and sets with expiring members. */
   get timedHashes(): number {
     return this.#fields.size;
+  }
+
+  get keysRoot(): number {
+    return this.#keys;
+  }
+
+  get expiringRoot(): number {
+    return this.#expiring;
+  }
+
+  /** Undefined unless keys are indexed by hash slot. */
+  get slots(): SlotIndex | undefined {
+    return this.#slots;
   }
 
   /** The locations of the tables, for a `KeyWalk` over the arena or a snapshot of it. */
@@ -189,35 +194,6 @@ export class Database {
     return this.#host.tables.candidate(this.#keys, hash) !== 0;
   }
 
-  // Walks.
-
-  /**
-   * Pushes the records of the hash table segment at position `place`, which is 0 in the first call.
-   * Returns the next position, or -1 at the end. Do not add or remove keys during the traversal.
-   */
-  collect(place: number, found: number[], scope: Scope = 'visible'): number {
-    const { tables } = this.#host;
-    const first = found.length;
-    const next = tables.recordsOfSegment(this.#keys, place, found);
-    if (scope === 'visible') this.#dropHidden(found, first);
-    return next < tables.directorySize(this.#keys) ? next : -1;
-  }
-
-  /**
-   * Runs one SCAN call, pushing about `count` records. Returns the next cursor, or 0 at the end.
-   */
-  scan(cursor: number, count: number, found: number[], scope: Scope = 'visible'): number {
-    const first = found.length;
-    const next = scanTable(this.#host.tables, this.#keys, cursor, count, found);
-    if (scope === 'visible') this.#dropHidden(found, first);
-    return next;
-  }
-
-  #dropHidden(found: number[], first: number): void {
-    if (this.hiddenSize === 0) return;
-    for (const ref of found.splice(first)) if (!this.#host.isHidden(ref)) found.push(ref);
-  }
-
   /**
    * Pushes the next few records that have an expiry. Returns false at the end of the table; the
    * next call then starts over and may return the same records.
@@ -226,17 +202,6 @@ export class Database {
     const { tables } = this.#host;
     this.#expiryCursor = tables.sweep(this.#expiring, this.#expiryCursor, found);
     return this.#expiryCursor !== 0;
-  }
-
-  /** Returns the earliest expiry of a key, or Infinity. It reads every key that has an expiry. */
-  earliestExpiryMs(): number {
-    const { arena, tables } = this.#host;
-    const found: number[] = [];
-    let cursor = 0;
-    do cursor = tables.sweep(this.#expiring, cursor, found);
-    while (cursor !== 0);
-    this.#dropHidden(found, 0);
-    return found.reduce((ms, ref) => Math.min(ms, expiryOf(arena, ref)), Number.POSITIVE_INFINITY);
   }
 
   // Hash field expiry.
@@ -261,27 +226,6 @@ export class Database {
   /** The stored keys in a hash slot. */
   sizeOfSlot(slot: number): number {
     return this.#slots?.count(slot) ?? 0;
-  }
-
-  /** Pushes the records of up to `limit` keys of a hash slot. */
-  collectSlot(slot: number, limit: number, found: number[], scope: Scope = 'visible'): void {
-    if (scope === 'stored' || !this.#host.hidesSlot(slot)) this.#slots?.collect(slot, limit, found);
-  }
-
-  /** As `scan`, for the keys of one slot. */
-  scanSlot(slot: number, cursor: number, count: number, found: number[]): number {
-    const root = this.#slots?.rootOf(slot) ?? 0;
-    if (root === 0 || this.#host.hidesSlot(slot)) return 0;
-    return scanTable(this.#host.tables, root, cursor, count, found);
-  }
-
-  /** Returns the table locations that a `KeyWalk` needs to visit only the keys of these slots. */
-  rootsOf(slots: readonly number[]): DatabaseRoots[] {
-    const expiringRoot = this.#expiring;
-    const roots = slots.map((slot) => this.#slots?.rootOf(slot) ?? 0);
-    return roots
-      .filter((root) => root !== 0)
-      .map((keysRoot) => ({ index: this.index, keysRoot, expiringRoot }));
   }
 
   // Adding keys.
@@ -540,44 +484,6 @@ export class Database {
     this.#fields.update(ref);
     if (isTypeTag(typeOf(arena, ref))) values.storeOf(ref).attached?.(ref, this);
     this.#announce(ref, arena.bytes(ref), start, end);
-  }
-
-  /** A key chosen uniformly, or 0 when there is none. */
-  randomKey(prng: Prng): number {
-    const { hiddenSize, size } = this;
-    if (hiddenSize === size) return 0;
-    for (let i = 0; i < randomTriesMax; i++) {
-      const ref = this.#host.tables.random(this.#keys, prng);
-      if (hiddenSize === 0 || !this.#host.isHidden(ref)) return ref;
-    }
-    return this.#slots?.randomVisible(size - hiddenSize, prng) ?? 0;
-  }
-
-  /** Returns a uniformly random key that has an expiry, or 0. */
-  randomExpiring(prng: Prng): number {
-    return this.#host.tables.random(this.#expiring, prng);
-  }
-
-  /**
-   * Fills `refs` and `hashes` with keys that are adjacent in the table, from a random position.
-   * With `isExpiring`, samples only keys with an expiry. Returns the number of keys sampled.
-   */
-  sample(
-    isExpiring: boolean,
-    prng: Prng,
-    count: number,
-    refs: Int32Array,
-    hashes: Int32Array,
-  ): number {
-    const root = isExpiring ? this.#expiring : this.#keys;
-    return sampleTable(this.#host.arena, root, prng, count, refs, hashes);
-  }
-
-  /** Returns true if the record is in the main table or, with `isExpiring`, the expiry table. */
-  holds(isExpiring: boolean, hash: number, ref: number): boolean {
-    const { arena, tables } = this.#host;
-    const segment = tables.segmentFor(isExpiring ? this.#expiring : this.#keys, hash);
-    return segmentHolds(arena, segment, hash, ref);
   }
 
   /** Empties the database and returns its old tables, which `Reclaimer` must free. */

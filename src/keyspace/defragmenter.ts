@@ -164,7 +164,7 @@ export class Defragmenter {
    */
   #find(db: Database, hash: number, ref: number): number {
     const { readers, tables } = this.#host;
-    const found = db.holds(false, hash, ref) ? ref : tables.candidate(db.roots.keysRoot, hash);
+    const found = db.traversal.holds(false, hash, ref) ? ref : tables.candidate(db.roots.keysRoot, hash);
     return readers?.holds(found) ? 0 : found;
   }
 

@@ -109,7 +109,7 @@ export class Eviction {
     for (let i = 0; i < rounds * databases.length; i++) {
       this.#nextDatabase = (this.#nextDatabase + 1) % databases.length;
       const db = databases[this.#nextDatabase];
-      const ref = isVolatile ? db.randomExpiring(random) : db.randomKey(random);
+      const ref = isVolatile ? db.traversal.randomExpiring(random) : db.traversal.randomKey(random);
       if (ref === 0) continue;
       if (this.#mayEvict(ref)) return { database: db.index, ref };
       rounds = fillsMax;
@@ -122,7 +122,7 @@ export class Eviction {
     for (let fills = fillsMax; fills > 0 && this.#fill(policy); fills--) {
       for (let best = this.#pool.pop(); best !== undefined; best = this.#pool.pop()) {
         const { database, hash, ref } = best;
-        const isThere = databases[database].holds(policy.isVolatile, hash, ref);
+        const isThere = databases[database].traversal.holds(policy.isVolatile, hash, ref);
         if (isThere && this.#mayEvict(ref)) return best;
       }
     }
@@ -139,7 +139,7 @@ export class Eviction {
     for (const db of databases) {
       if ((isVolatile ? db.expiringSize : db.size) === 0) continue;
       isAny = true;
-      const count = db.sample(isVolatile, random, wanted, refs, hashes);
+      const count = db.traversal.sample(isVolatile, random, wanted, refs, hashes);
       for (let i = 0; i < count; i++) {
         if (!this.#mayEvict(refs[i])) continue;
         this.#consider(db.index, hashes[i], refs[i], this.#scoreOf(order, refs[i]));

@@ -420,7 +420,7 @@ export class Keyspace {
    */
   emptySlot(db: Database, slot: number, limit: number): number {
     const found: number[] = [];
-    db.collectSlot(slot, limit, found, 'stored');
+    db.traversal.collectSlot(slot, limit, found, 'stored');
     const isLazy = this.settings.lazyServerDel;
     for (const ref of found) {
       const key = this.keyOf(ref);

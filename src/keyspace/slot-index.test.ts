@@ -24,7 +24,7 @@ function slotOf(name: string): number {
 
 function namesIn(keyspace: Keyspace, db: Database, slot: number): string[] {
   const found: number[] = [];
-  db.collectSlot(slot, Number.POSITIVE_INFINITY, found);
+  db.traversal.collectSlot(slot, Number.POSITIVE_INFINITY, found);
   return found
     .map((ref) => {
       const key = keyspace.keyOf(ref);
@@ -122,12 +122,12 @@ test('the keys of a hidden slot exist only for replicated commands', () => {
   for (let i = 1; i < 2000; i++) put(keyspace, db, `{a}${i}`);
   keyspace.setTime(10);
   assert.equal(keyspace.read(db, key, 0, key.length), 0);
-  assert.equal(db.randomKey(keyspace.random), 0);
+  assert.equal(db.traversal.randomKey(keyspace.random), 0);
   assert.deepEqual(namesIn(keyspace, db, slotOf('a')), []);
   put(keyspace, db, '{b}');
   const found: number[] = [];
-  db.scan(0, 10_000, found);
-  assert.deepEqual(found, [db.randomKey(keyspace.random)]);
+  db.traversal.scan(0, 10_000, found);
+  assert.deepEqual(found, [db.traversal.randomKey(keyspace.random)]);
   assert.deepEqual([keyspace.sizeOf(db), db.size], [1, 2001]);
   keyspace.settings.expiry = 'off';
   assert.equal(keyspace.read(db, key, 0, key.length), hidden);

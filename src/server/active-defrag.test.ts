@@ -191,7 +191,7 @@ test('the keys of a cluster node are found by slot after they have moved', () =>
   while (defragmenter.step(1000));
   assert.equal(defragmenter.keyHits, keys.length);
   const bySlot: number[] = [];
-  for (let slot = 0; slot < 16_384; slot++) db.collectSlot(slot, keys.length, bySlot);
+  for (let slot = 0; slot < 16_384; slot++) db.traversal.collectSlot(slot, keys.length, bySlot);
   assert.deepEqual(new Set(bySlot), new Set(keys.map((key) => db.find(key, 0, key.length))));
 });
 

@@ -98,7 +98,7 @@ export function addKeys(server: Server, keyspace: Keyspace): void {
     if (db.size > 0) requests.run('SELECT', db.index);
     for (let cursor = db.size > 0 ? 0 : -1; cursor >= 0; ) {
       found.length = 0;
-      cursor = db.collect(cursor, found);
+      cursor = db.traversal.collect(cursor, found);
       for (const ref of found) {
         const start = arena.base(ref) + keyAt(arena, ref);
         const key = arena.bytes(ref).slice(start, start + keyLength(arena, ref));

@@ -29,7 +29,7 @@ export class LinkedSlots {
     if (nowMs < this.#dueMs) return this.#result;
     const database = databases[this.#database];
     const refs: number[] = [];
-    this.#cursor = database.scan(this.#cursor, keysPerSlice, refs);
+    this.#cursor = database.traversal.scan(this.#cursor, keysPerSlice, refs);
     for (const ref of refs) {
       if (typeOf(arena, ref) !== timeSeriesTag) continue;
       const reason = values.store(timeSeriesTag).crossSlotLink(ref, database);

@@ -122,7 +122,7 @@ export const payloads: Target = {
     chance.source = random;
     fillAtRandom(source, random, 1);
     const found: number[] = [];
-    for (const db of source.databases) db.collect(0, found);
+    for (const db of source.databases) db.traversal.collect(0, found);
     writer.write(found[0]);
     for (const db of source.databases) source.empty(db, false);
     const made = writer.bytes.slice(0, writer.length);
@@ -280,7 +280,7 @@ function assertReadAgain({ keyspace, second }: Bench): void {
 function assertUsable({ bytesBefore, keyspace }: Bench): void {
   for (const db of keyspace.databases) {
     const found: number[] = [];
-    for (let place = 0; place >= 0; ) place = db.collect(place, found);
+    for (let place = 0; place >= 0; ) place = db.traversal.collect(place, found);
     for (const ref of found) use(keyspace, ref);
     keyspace.empty(db, false);
   }

@@ -20,7 +20,7 @@ export function contentsOf(node: Node): Contents {
   const streams: string[] = [];
   for (const db of keyspace.databases) {
     const found: number[] = [];
-    for (let place = 0; place >= 0; ) place = db.collect(place, found, 'stored');
+    for (let place = 0; place >= 0; ) place = db.traversal.collect(place, found, 'stored');
     for (const ref of found) {
       const key = keyspace.keyOf(ref);
       const name = `${latin1(key, 0, key.length)}${db.index === 0 ? '' : ` in db${db.index}`}`;

@@ -116,7 +116,7 @@ function migratingSlots(
       count += database.sizeOfSlot(slot);
       if (count > openKeysMax) fail(slotsMoving);
       const refs: number[] = [];
-      database.collectSlot(slot, openKeysMax, refs);
+      database.traversal.collectSlot(slot, openKeysMax, refs);
       const keys = refs
         .filter((ref) => !keyspace.isExpired(ref))
         .map((ref) => keyspace.keyOf(ref))

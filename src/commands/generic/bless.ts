@@ -42,7 +42,7 @@ function scan(ctx: Context): void {
   const count = hasCount ? args.integer(5) : scanCountDefault;
   if (count < 1) fail(replyErrors.syntax);
   const found: number[] = [];
-  const next = db.sizes.noEvictKeys === 0 ? 0 : db.scan(cursor, count, found);
+  const next = db.sizes.noEvictKeys === 0 ? 0 : db.traversal.scan(cursor, count, found);
   const mark = beginScanReply(ctx, next);
   let replied = 0;
   for (const ref of found) {

@@ -190,11 +190,11 @@ export function randomkey(ctx: Context): void {
   const { db, keyspace, reply } = ctx;
   const { arena } = keyspace;
   const { size } = db;
-  let ref = db.randomKey(keyspace.random);
+  let ref = db.traversal.randomKey(keyspace.random);
   for (let tries = 1; ref !== 0 && !keyspace.isLive(db, ref); tries++) {
     const deleted = size - db.size;
     if (tries - deleted === randomTriesMax) break;
-    ref = db.randomKey(keyspace.random);
+    ref = db.traversal.randomKey(keyspace.random);
   }
   if (ref === 0) {
     reply.nullBulk();

@@ -44,7 +44,7 @@ export function* pass(options: PassOptions): Generator<Subject, void> {
     for (const { name } of auxiliary.indexes(db.index)) yield subjectOf('index', name, db.index);
     for (let cursor = 0; db.size > 0; ) {
       const found: number[] = [];
-      cursor = db.scan(cursor, keysPerScan, found);
+      cursor = db.traversal.scan(cursor, keysPerScan, found);
       for (const name of namesOf(options.keyspace, found)) yield* keySubjects(options, db, name);
       if (cursor === 0) break;
     }

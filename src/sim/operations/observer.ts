@@ -158,7 +158,7 @@ function dataOf({ engine }: Server): DataSet {
   const { arena, databases } = engine.keyspace;
   const refs: number[] = [];
   for (let cursor = 0; cursor >= 0 && databases[0].size > 0; )
-    cursor = databases[0].collect(cursor, refs);
+    cursor = databases[0].traversal.collect(cursor, refs);
   const keys = refs.map((ref) => {
     const start = arena.base(ref) + keyAt(arena, ref);
     return latin1(arena.bytes(ref), start, start + keyLength(arena, ref));

@@ -25,7 +25,7 @@ export function dataOf(keyspace: Keyspace): Data {
     if (db.size === 0) continue;
     for (let cursor = 0; cursor >= 0; ) {
       const found: number[] = [];
-      cursor = db.collect(cursor, found);
+      cursor = db.traversal.collect(cursor, found);
       for (const ref of found) {
         const bytes = arena.bytes(ref);
         const start = arena.base(ref) + keyAt(arena, ref);

@@ -342,7 +342,7 @@ function awaitedExpiryMs(server: Server): number {
   let ms = Number.POSITIVE_INFINITY;
   for (const db of mayNotify(server) ? databases : []) {
     const isSearched = db.expiringSize > 0 && db.expiringSize <= searchedKeysMax;
-    if (isSearched) ms = Math.min(ms, db.earliestExpiryMs());
+    if (isSearched) ms = Math.min(ms, db.traversal.earliestExpiryMs());
     const hashRef = db.nextTimedHash(ms);
     if (hashRef !== 0) ms = indexedAt(arena, hashRef);
   }

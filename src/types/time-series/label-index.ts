@@ -147,7 +147,7 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
       if (postings?.cursor === undefined) return true;
       if (work >= workMax) return false;
       const refs: number[] = [];
-      postings.cursor = db.scan(postings.cursor, keysPerScan, refs, 'stored') || undefined;
+      postings.cursor = db.traversal.scan(postings.cursor, keysPerScan, refs, 'stored') || undefined;
       work += keysPerScan;
       for (const ref of refs) {
         if (typeOf(arena, ref) === timeSeriesTag)
@@ -264,7 +264,7 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
     const { arena } = this.#keyspace;
     const refs: number[] = [];
     for (let position = 0; position >= 0; refs.length = 0) {
-      position = db.collect(position, refs, 'stored');
+      position = db.traversal.collect(position, refs, 'stored');
       for (const ref of refs) if (typeOf(arena, ref) === timeSeriesTag) visit(rootOf(arena, ref));
     }
   }

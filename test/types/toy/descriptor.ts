@@ -176,7 +176,7 @@ function keys(ctx: Context): void {
   fanOut<string[]>(ctx, {
     collect({ database, includes }) {
       const refs: number[] = [];
-      for (let slot = 0; slot < slotCount; slot++) database.collectSlot(slot, 1000, refs);
+      for (let slot = 0; slot < slotCount; slot++) database.traversal.collectSlot(slot, 1000, refs);
       return refs
         .map((ref) => keyspace.keyOf(ref))
         .filter((key) => includes?.(key, 0, key.length) ?? true)

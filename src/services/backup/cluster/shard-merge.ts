@@ -77,7 +77,7 @@ function save(
     directory: platform.host.currentDirectory(),
     temporary: name,
     target: name,
-    databases: engine.keyspace.databases.flatMap((database) => database.rootsOf(slots)),
+    databases: engine.keyspace.databases.flatMap((database) => database.traversal.rootsOf(slots)),
     format: isFirst ? format : { ...format, libraries: [], auxiliary: '' },
     syncsOften: false,
   });

@@ -41,7 +41,7 @@ export class Scan {
       const found: number[] = [];
       // Imported keys must be in the index by the time that their slots are served.
       const db = databases[entry.database];
-      this.#cursor = db.scan(this.#cursor, keysPerStep, found, 'stored') || -1;
+      this.#cursor = db.traversal.scan(this.#cursor, keysPerStep, found, 'stored') || -1;
       this.visited += found.length;
       for (const ref of found) {
         const bytes = arena.bytes(ref);
