@@ -6,15 +6,15 @@ const test = 'server/scheduling/long-reads.test.ts';
 
 export const plantedSliceBugs: readonly PlantedBug[] = [
   {
-    name: 'slices: a write from the primary changes a held value',
+    name: 'slices: a write from the primary changes a locked value',
     about,
     file: 'engine/scheduling/long-reads.ts',
     text: "if (keys !== 'all') for (const ref of keys) this.changing(ref);",
-    by: "if (keys !== 'all') for (const ref of keys) this.holds(ref);",
+    by: "if (keys !== 'all') for (const ref of keys) this.locks(ref);",
     test,
   },
   {
-    name: 'slices: a held key is evicted',
+    name: 'slices: a locked key is evicted',
     about,
     file: 'engine/scheduling/long-reads.ts',
     text: 'hash: number, ref: number): void { this.changing(ref);',
@@ -46,7 +46,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
     test,
   },
   {
-    name: 'slices: any number of reads hold one key',
+    name: 'slices: any number of reads lock one key',
     about,
     file: 'engine/scheduling/long-reads.ts',
     text: 'similar.length >= similarReadsMax',
@@ -62,10 +62,10 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
     test,
   },
   {
-    name: 'slices: compaction moves a held key',
+    name: 'slices: compaction moves a locked key',
     about,
     file: 'keyspace/defragmenter.ts',
-    text: 'if (this.#host.readers?.holds(record)) return record;',
+    text: 'if (this.#host.readers?.locks(record)) return record;',
     by: '',
     test,
   },

@@ -11,7 +11,7 @@
  * (1) Sessions blocked on a key are served in FIFO order, by running their commands again. If a
  *     command pops an element, the next session does not see that element. If the command only
  *     reads the element, the next session sees it too.
- * (2) A blocked session's connection executes no further requests (`Carrier.setHeld`).
+ * (2) A blocked session's connection executes no further requests (`Carrier.setSuspended`).
  * (3) If a key becomes ready during a command, the sessions blocked on it are served after that
  *     command. If the command is part of a transaction, they are served after the transaction.
  * (4) A command that requires its key to exist (`needsKey`) also runs again when the key is deleted
@@ -328,7 +328,7 @@ export class Blocking {
     session.blocked = state;
     if (state.needsKey) this.#needing++;
     if (state.awaitsGrowth === true) this.awaitingGrowth++;
-    session.carrier.setHeld(true);
+    session.carrier.setSuspended(true);
   }
 
   #unblock(session: Session): BlockedState | undefined {
@@ -345,7 +345,7 @@ export class Blocking {
     if (state.awaitsGrowth === true) this.awaitingGrowth--;
     this.#sessions.delete(session);
     session.blocked = undefined;
-    session.carrier.setHeld(false);
+    session.carrier.setSuspended(false);
     return state;
   }
 }

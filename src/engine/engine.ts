@@ -478,7 +478,7 @@ export class Engine implements KeyspaceListener {
 
   #pauseChanged(): void {
     this.gates.set('pause', this.pause.untilMs !== 0);
-    this.keyspace.deletesExpired = !this.pause.holds(this.keyspace.nowMs);
+    this.keyspace.deletesExpired = !this.pause.isActive(this.keyspace.nowMs);
   }
 
   // Changes.

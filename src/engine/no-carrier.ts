@@ -21,5 +21,5 @@ export const noCarrier: Carrier = {
   outputBytes: 0,
   replyShareBytes: 0,
   replyPeakBytes: 0,
-  setHeld() {},
+  setSuspended() {},
 };

@@ -78,22 +78,22 @@ export class Pause {
   }
 
   /** Returns true if any pause is active. */
-  holds(nowMs: number): boolean {
+  isActive(nowMs: number): boolean {
     return this.#isFrozen || this.#untilMs > nowMs;
   }
 
   /** Returns true if the pause with this reason is active. */
-  holdsFor(reason: PauseReason, nowMs: number): boolean {
+  isActiveFor(reason: PauseReason, nowMs: number): boolean {
     return (this.#periods.get(reason)?.untilMs ?? 0) > nowMs;
   }
 
   /** Returns true if a pause is active that Redis would have too. */
   isLikeRedis(nowMs: number): boolean {
-    return this.#isFrozen || reasonsOfRedis.some((reason) => this.holdsFor(reason, nowMs));
+    return this.#isFrozen || reasonsOfRedis.some((reason) => this.isActiveFor(reason, nowMs));
   }
 
   /** Returns true if a command must wait. `mayPropagate` means that it may write or publish. */
-  holdsCommand(nowMs: number, mayPropagate: boolean): boolean {
+  delays(nowMs: number, mayPropagate: boolean): boolean {
     return this.#isFrozen || (mayPropagate ? this.#untilMs : this.#allUntilMs) > nowMs;
   }
 

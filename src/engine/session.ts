@@ -64,9 +64,9 @@ export interface Carrier {
    */
   readonly replyShareBytes: number;
   readonly replyPeakBytes: number;
-  /** Suspends or resumes the session's requests. While the session is held, none of them runs. */
-  setHeld(held: boolean): void;
-  /** Redirects input to `inflow` while the session is held. Pass undefined to stop. */
+  /** Suspends or resumes the session's requests. None of them runs meanwhile. */
+  setSuspended(isSuspended: boolean): void;
+  /** Redirects input to `inflow` while the session is suspended. Pass undefined to stop. */
   divert?(inflow: Inflow | undefined): void;
 }
 

@@ -127,7 +127,7 @@ export class Defragmenter {
       mover,
       () => db.roots.keysRoot,
       (record, hash) => {
-        if (this.#host.readers?.holds(record)) return record;
+        if (this.#host.readers?.locks(record)) return record;
         const { hits } = mover;
         const ref = this.#moveRecord(db, hash, record);
         if (relocation.moveSmall(ref)) this.#count(hits);
@@ -165,7 +165,7 @@ export class Defragmenter {
   #find(db: Database, hash: number, ref: number): number {
     const { readers, tables } = this.#host;
     const found = db.traversal.holds(false, hash, ref) ? ref : tables.candidate(db.roots.keysRoot, hash);
-    return readers?.holds(found) ? 0 : found;
+    return readers?.locks(found) ? 0 : found;
   }
 
   *#largeValue(db: Database, key: LargeKey, relocation: ValueRelocation): Walk {

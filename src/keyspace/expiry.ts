@@ -147,7 +147,7 @@ export class ActiveExpiry {
     for (let steps = 1; ; steps++) {
       const ref = db.nextTimedHash(nowMs + expiryLeadMs);
       if (ref === 0) return false;
-      if (this.#host.readers?.holds(ref) && nowMs - indexedAt(arena, ref) < readWaitMsMax)
+      if (this.#host.readers?.locks(ref) && nowMs - indexedAt(arena, ref) < readWaitMsMax)
         return false;
       const before = fieldExpiry.expired;
       fieldExpiry.deleteOldest(db, ref, fieldsPerStep);
@@ -203,7 +203,7 @@ export class ActiveExpiry {
         living++;
       }
       if (ttlMs >= this.#host.expiryLeadMs || !this.#host.mayExpire(ref)) continue;
-      if (this.#host.readers?.holds(ref)) continue;
+      if (this.#host.readers?.locks(ref)) continue;
       this.#host.expire(db, ref);
       this.#expired++;
     }

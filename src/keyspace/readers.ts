@@ -7,7 +7,7 @@ import type { Database } from './database.ts';
 
 export interface KeyspaceReaders {
   /** Returns true if the key's value is being read. Optional work leaves such a key alone. */
-  holds(ref: number): boolean;
+  locks(ref: number): boolean;
   /** The key's value is about to change. */
   changing(ref: number): void;
   adding(db: Database, hash: number, ref: number): void;

@@ -257,7 +257,7 @@ function monitorNamed(
   machine: SentinelMachine,
   plan: PrimaryPlan,
 ): void {
-  session.carrier.setHeld(true);
+  session.carrier.setSuspended(true);
   machine.lookUp(plan.host, (isFound) => {
     const { state } = machine.sentinel;
     const added = isFound ? addPrimary(state, plan) : unknownHost.slice('ERR '.length);
@@ -268,7 +268,7 @@ function monitorNamed(
     if (session.isClosed) return;
     if (isDone) session.reply.ok();
     else replyError(engine, session, `ERR ${typeof added === 'string' ? added : notSaved}`);
-    session.carrier.setHeld(false);
+    session.carrier.setSuspended(false);
     session.carrier.wake();
   });
 }

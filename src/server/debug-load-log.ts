@@ -11,7 +11,7 @@ export function debugLoadLog(server: () => Server): Handler {
     const { aof, log, platform, scripting } = server();
     keyspace.emptyAll(false);
     scripting.functions.clear();
-    session.carrier.setHeld(true);
+    session.carrier.setSuspended(true);
     const finish = (failed: Failure | undefined): void => {
       const isWhole = failed === undefined;
       if (!isWhole && failed.message !== '') log.write('warning', failed.message);
@@ -23,7 +23,7 @@ export function debugLoadLog(server: () => Server): Handler {
       if (isWhole) session.reply.ok();
       else
         replyError(engine, session, 'ERR Error trying to load the AOF files, check server logs.');
-      session.carrier.setHeld(false);
+      session.carrier.setSuspended(false);
       session.carrier.wake();
     };
     server().backups.interrupt('DEBUG LOADAOF');

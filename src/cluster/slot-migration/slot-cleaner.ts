@@ -23,7 +23,7 @@ export function cleanSlots(server: SlotHost, cleaning: Cleaning): void {
   };
   const slice = (): boolean => {
     if (!cleaning.isWanted()) return false;
-    if (pause.holds(keyspace.nowMs)) {
+    if (pause.isActive(keyspace.nowMs)) {
       later(pausedMs);
       return false;
     }

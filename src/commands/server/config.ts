@@ -106,9 +106,9 @@ function setListening(ctx: Context, pairs: Pairs, caller: Caller, machine: Confi
     if (session.isClosed) return;
     if (failure === undefined && !isMuted) session.reply.ok();
     else if (failure !== undefined && !isMuted) replyError(engine, session, failure);
-    session.carrier.setHeld(false);
+    session.carrier.setSuspended(false);
     session.carrier.wake();
   });
   if (error !== undefined) fail(error);
-  session.carrier.setHeld(true);
+  session.carrier.setSuspended(true);
 }

@@ -21,7 +21,7 @@ export const redirectGate: Gate = {
     if (primary === undefined || session.isPrimary) return undefined;
     const wanted = session.readsReplicas ? write : readonly | write;
     if ((flagsOf(session, command) & wanted) === 0) return undefined;
-    if (!pause.holdsCommand(context.nowMs, true)) return `REDIRECT ${primary}`;
+    if (!pause.delays(context.nowMs, true)) return `REDIRECT ${primary}`;
     waits.begin(session, command, 'pause');
     return kept;
   },

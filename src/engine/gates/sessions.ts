@@ -75,7 +75,7 @@ export const pauseGate: Gate = {
       engine.role?.primary !== undefined || pause.strongest(context.nowMs)?.reason === 'restart';
     const propagating = command.group === 'pubsub' && mayPublish ? write : write | mayReplicate;
     const propagates = (flagsWithin(engine, session, command) & propagating) !== 0;
-    if (session.isMonitor || !pause.holdsCommand(context.nowMs, propagates)) return undefined;
+    if (session.isMonitor || !pause.delays(context.nowMs, propagates)) return undefined;
     const reason = reasonOf(engine, session);
     if (!waits.allows(session, reason)) return undefined;
     waits.begin(session, command, reason);
@@ -85,7 +85,7 @@ export const pauseGate: Gate = {
 
 function reasonOf({ context: { nowMs }, pause, waits }: Engine, session: Session): WaitReason {
   if (!pause.isLikeRedis(nowMs))
-    return pause.holdsFor('snapshot', nowMs) ? 'raftSnapshot' : 'restart';
+    return pause.isActiveFor('snapshot', nowMs) ? 'raftSnapshot' : 'restart';
   return waits.arrivals.ticketOf(session) <= pause.earlierTicket ? 'overtaken' : 'pause';
 }
 

@@ -334,7 +334,7 @@ export class LongReads implements KeyspaceReaders {
 
   // The keyspace.
 
-  holds(ref: number): boolean {
+  locks(ref: number): boolean {
     return this.#reads.some(({ refs }) => refs.has(ref));
   }
 

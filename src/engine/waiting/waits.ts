@@ -120,7 +120,7 @@ export class Waits {
     if (reason === 'time') this.postponed++;
     session.blocked = wait;
     this.#charge(wait);
-    session.carrier.setHeld(true);
+    session.carrier.setSuspended(true);
     return wait;
   }
 
@@ -149,7 +149,7 @@ export class Waits {
     session.blocked = undefined;
     wait.left?.();
     if (wait.job !== undefined) this.#engine.runQueue.remove(wait.job);
-    session.carrier.setHeld(false);
+    session.carrier.setSuspended(false);
   }
 
   /**

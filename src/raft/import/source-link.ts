@@ -101,7 +101,7 @@ export class SourceLink extends UpstreamLink {
   get #mayWrite(): boolean {
     const { engine, replication } = this.#raft.host;
     if (engine.gates.noSpace !== undefined) return false;
-    if (engine.gates.busy !== undefined || engine.pause.holds(engine.keyspace.nowMs)) return false;
+    if (engine.gates.busy !== undefined || engine.pause.isActive(engine.keyspace.nowMs)) return false;
     return replication.offset - replication.history.committedOffset < uncommittedBytesMax;
   }
 
@@ -115,7 +115,7 @@ export class SourceLink extends UpstreamLink {
     if (this.#isReadPaused) machine.lastIoMs = this.nowMs;
     if (this.#committedOffset > this.#acknowledged) this.#acknowledge();
     // A leader transfer waits for the log to stop growing.
-    if (engine.pause.holds(engine.keyspace.nowMs)) return;
+    if (engine.pause.isActive(engine.keyspace.nowMs)) return;
     this.perform(machine.soon(this.nowMs));
     if (this.nowMs - this.#secondMs < secondMs) return;
     this.#secondMs = this.nowMs;

@@ -154,7 +154,7 @@ export class StreamProducer {
     const { keyspace, pause } = this.#server.engine;
     const replication = this.#replication;
     const { isWaiting } = replication.handover.failover;
-    if (!isWaiting && pause.holds(keyspace.nowMs)) return;
+    if (!isWaiting && pause.isActive(keyspace.nowMs)) return;
     this.#wantsAcks = false;
     const request = replication.syncWrites.state === 'off' ? getAck : semiSyncGetAck;
     if (isWaiting) this.inject(request);
@@ -232,7 +232,7 @@ export class StreamProducer {
   get #isSealed(): boolean {
     if (this.#replication.role.is !== 'primary') return false;
     const { keyspace, pause } = this.#server.engine;
-    return pause.holdsFor('failover', keyspace.nowMs) || pause.holdsFor('shutdown', keyspace.nowMs);
+    return pause.isActiveFor('failover', keyspace.nowMs) || pause.isActiveFor('shutdown', keyspace.nowMs);
   }
 
   get #isActive(): boolean {

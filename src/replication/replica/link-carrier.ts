@@ -45,7 +45,7 @@ export class LinkCarrier implements Carrier {
     this.#closed();
   }
 
-  setHeld(): void {}
+  setSuspended(): void {}
 }
 
 function addressText(address: Address | undefined): string {

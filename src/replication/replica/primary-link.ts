@@ -433,7 +433,7 @@ export class PrimaryLink extends UpstreamLink {
 
   #apply(bytes: Uint8Array, at: number, end: number): void {
     const { engine, replication } = this.#server;
-    if (engine.pause.holds(engine.keyspace.nowMs)) {
+    if (engine.pause.isActive(engine.keyspace.nowMs)) {
       this.#isDeferred = true;
       this.stream.hold(bytes, at, end);
       if (this.stream.pendingBytes > deferredBytesMax) this.connection?.pause();
@@ -458,7 +458,7 @@ export class PrimaryLink extends UpstreamLink {
     if (this.#fence.isOver(this.#server.engine.monotonicUs())) this.fence(0);
     if (!this.#isDeferred) return;
     this.machine.lastIoMs = keyspace.nowMs;
-    if (pause.holds(keyspace.nowMs)) return;
+    if (pause.isActive(keyspace.nowMs)) return;
     this.#isDeferred = false;
     this.connection?.resume();
     this.takeStream(nothing, 0, 0);

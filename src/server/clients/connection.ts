@@ -11,7 +11,7 @@
  *     the end of the read is copied to the query buffer.
  * (2) A turn's replies are sent at the end of the turn, through the commit barrier. If earlier
  *     replies are still unsent, the new replies wait until the link has drained.
- * (3) A session runs no requests while it is blocked, suspended by `setHeld`, throttled
+ * (3) A session runs no requests while it is blocked, suspended, throttled
  *     (throttle.ts) or closing. Input that arrives meanwhile stays in the query buffer,
  *     subject to client-query-buffer-limit.
  * (4) If a session is closed by its own request, it is freed and removed from the engine when that
@@ -81,7 +81,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
   #inflow: Inflow | undefined;
   #departure: Departure | undefined;
   #isRunning = false;
-  #isHeld = false;
+  #isSuspended = false;
   /** The bytes that had left the server when `stalledMs` last saw progress, and when that was. */
   #progressBytes = 0;
   #progressMs: number;
@@ -150,7 +150,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
       if (server.clients.allowsQuery(this)) this.#runTail();
     }
     server.clients.allowsQuery(this);
-    if (this.#isHeld) this.throttle.paceInput();
+    if (this.#isSuspended) this.throttle.paceInput();
   }
 
   /**
@@ -360,9 +360,9 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     }
   }
 
-  setHeld(held: boolean): void {
-    this.#isHeld = held;
-    if (!held) this.#server.needsResume(this);
+  setSuspended(isSuspended: boolean): void {
+    this.#isSuspended = isSuspended;
+    if (!isSuspended) this.#server.needsResume(this);
   }
 
   divert(inflow: Inflow | undefined): void {
@@ -582,7 +582,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
 
   /** Returns true if the next request may run. */
   mayRun(): boolean {
-    return !this.session.isClosing && !this.#isHeld && !this.throttle.isOn;
+    return !this.session.isClosing && !this.#isSuspended && !this.throttle.isOn;
   }
 
   /** Passes buffered input to `inflow`, followed by `latest`. */

@@ -28,7 +28,7 @@ export class EarlyClients {
   accepted(connection: ClientConnection): void {
     if (this.#waiting === undefined) return;
     this.#waiting.push(connection);
-    connection.setHeld(true);
+    connection.setSuspended(true);
   }
 
   /** Called when the data is loaded. */
@@ -41,7 +41,7 @@ export class EarlyClients {
     this.#waiting = undefined;
     if (waiting.length === 0) return;
     this.#server.event(() => {
-      for (const connection of waiting) connection.setHeld(false);
+      for (const connection of waiting) connection.setSuspended(false);
     });
   }
 }

@@ -19,7 +19,7 @@ export function migrationOf(server: Server): Migration {
       if (server.replication.isReplica) return 'never';
       // A failover pauses writes to compare replication offsets. Deleting a key would change our
       // offset, so deletions must wait until the pause ends.
-      return engine.pause.holdsCommand(engine.keyspace.nowMs, true) ? 'later' : 'yes';
+      return engine.pause.delays(engine.keyspace.nowMs, true) ? 'later' : 'yes';
     },
   });
 }

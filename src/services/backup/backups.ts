@@ -416,7 +416,7 @@ export class Backups implements BackupActivity {
       snapshots.running === 'raft' && engine.monotonicUs() - this.#unblockedUs > blockedUsMax;
     if (saving.isRunning || (isBlocked && !isExporting && !isStarved)) return;
     // Writes are paused, for example before a shutdown.
-    if (engine.pause.holds(nowMs)) return;
+    if (engine.pause.isActive(nowMs)) return;
     if (isContinuous && this.#isListDue(target)) {
       this.#list(target);
       return;

@@ -37,7 +37,7 @@ export class StallMonitor {
       log.notes.count('evicted', nowMs, evictedKeys - this.#evicted);
     }
     this.#evicted = evictedKeys;
-    const isPaused = pause.holds(nowMs);
+    const isPaused = pause.isActive(nowMs);
     if (isPaused && !this.#isPaused) {
       const untilMs = Math.min(pause.untilMs, nowMs + 1e12) - nowMs;
       log.notes.add('paused', nowMs, '', Math.round(untilMs));

@@ -252,7 +252,7 @@ export class Export {
     if (gates.busy !== undefined || gates.isOn('moving') || raft.leaderRole.transfer.isRunning)
       return;
     // The target would accept the writes that CLIENT PAUSE holds back here.
-    if (pause.holdsFor('client', keyspace.nowMs)) return;
+    if (pause.isActiveFor('client', keyspace.nowMs)) return;
     // The last piece counts toward the rate too, or small batches would not be throttled.
     if (this.#rounds === 0 && this.#isThrottled()) return;
     const copied = (why?: string): void => (why ? this.end(why) : this.#advance());

@@ -203,7 +203,7 @@ for (const [mistake, masterauth, port, cause] of [
     for (const words of [[], to]) {
       assert.equal(primary.client.ask('FAILOVER', ...words), 'OK');
       pair.until(() => {
-        assert.ok(!engine.pause.holds(engine.keyspace.nowMs) && !replication.isReplica);
+        assert.ok(!engine.pause.isActive(engine.keyspace.nowMs) && !replication.isReplica);
         return replication.handover.failover.isIdle;
       });
       assert.match(failoverErrorOf(primary), cause);

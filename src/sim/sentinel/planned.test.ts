@@ -39,7 +39,7 @@ function startWriter({ servers, world }: Group): { acknowledged: number } {
 }
 
 function isPaused({ servers: [{ server }] }: Group): boolean {
-  return server?.engine.pause.holds(server.engine.keyspace.nowMs) === true;
+  return server?.engine.pause.isActive(server.engine.keyspace.nowMs) === true;
 }
 
 test('without a handover, the old primary of a single replica is demoted at once', () => {

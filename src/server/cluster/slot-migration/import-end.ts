@@ -46,7 +46,7 @@ export class ImportEnd implements Inflow {
     const carrier = new LinkCarrier(() => this.#listener.lost('The connection was closed'));
     this.#intake = new SlotIntake(server, carrier);
     this.session = this.#intake.session;
-    connection.setHeld(true);
+    connection.setSuspended(true);
     connection.divert(this);
   }
 
@@ -70,7 +70,7 @@ export class ImportEnd implements Inflow {
   received(bytes: Uint8Array): void {
     const { pause, keyspace } = this.#server.engine;
     if (this.#isClosed) return;
-    if (this.#isHeld || pause.holds(keyspace.nowMs)) {
+    if (this.#isHeld || pause.isActive(keyspace.nowMs)) {
       this.#isHeld = true;
       this.#intake.stream.hold(bytes, 0, bytes.length);
       if (this.#intake.stream.pendingBytes > heldBytesMax)
@@ -83,7 +83,7 @@ export class ImportEnd implements Inflow {
   /** Applies the buffered data once a pause has ended. Called on every tick. */
   check(): void {
     const { pause, keyspace } = this.#server.engine;
-    if (!this.#isHeld || this.#isClosed || pause.holds(keyspace.nowMs)) return;
+    if (!this.#isHeld || this.#isClosed || pause.isActive(keyspace.nowMs)) return;
     this.#isHeld = false;
     this.#run(nothing);
   }
