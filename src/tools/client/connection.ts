@@ -109,18 +109,17 @@ export class Connection {
 
   /** Sends a command. Each word holds one character per byte. */
   send(words: readonly string[]): void {
-    if (this.#lost === undefined) this.#socket.write(encodeRequest(words));
+    this.#transmit(encodeRequest(words));
   }
 
   /** Sends several commands in one write. */
   sendAll(commands: readonly (readonly string[])[]): void {
-    if (this.#lost !== undefined) return;
-    this.#socket.write(Buffer.concat(commands.map(encodeRequest)));
+    this.#transmit(Buffer.concat(commands.map(encodeRequest)));
   }
 
   /** Sends raw bytes. Resolves when the socket accepts more or the connection is lost. */
   async write(bytes: Uint8Array): Promise<void> {
-    if (this.#lost !== undefined || this.#socket.write(bytes)) return;
+    if (this.#transmit(bytes)) return;
     await new Promise<void>((resolve) => {
       this.#wakeWriter = resolve;
     });
@@ -190,6 +189,11 @@ export class Connection {
   close(): void {
     this.#lose(new ConnectionLost('Connection closed', false));
     this.#socket.destroy();
+  }
+
+  /** Returns false if the socket's buffer is full. On Deno, an empty write over TLS is an error. */
+  #transmit(bytes: Uint8Array): boolean {
+    return this.#lost !== undefined || bytes.length === 0 || this.#socket.write(bytes);
   }
 
   #receive(bytes: Uint8Array): void {
