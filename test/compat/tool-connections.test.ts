@@ -82,6 +82,14 @@ test('a certificate from a default CA gets the password only if it has a known n
   for (const args of [['doctor'], ['compare', url], ['backup', 'now']]) {
     assert.match((await run(...args, url)).errors, /certificate is for .* not for 127.0.0.2/);
   }
+  const hashed = scratchDirectory(t);
+  writeFileSync(join(hashed, '00000000.0'), rootCertificates[0]);
+  writeFileSync(join(hashed, '00000001.0'), readFileSync(cacert));
+  for (const args of [['doctor'], ['compare', url], ['backup', 'now']]) {
+    for (const option of [`--cacert=${bundle}`, `--cacertdir=${hashed}`]) {
+      assert.match((await runStarling(...args, url, option)).errors, /not for 127.0.0.2/);
+    }
+  }
   const system = { NODE_OPTIONS: '--use-openssl-ca', SSL_CERT_FILE: cacert };
   const withPrivate = (file: string) =>
     runWith({ ...system, NODE_EXTRA_CA_CERTS: file }, 'doctor', url);
@@ -91,6 +99,13 @@ test('a certificate from a default CA gets the password only if it has a known n
   for (const option of ['--sni=localhost', '--tls-name=localhost', `--cacert=${cacert}`]) {
     assert.match((await run('doctor', url, option)).out, /Found 1 server/);
   }
+  for (const options of [
+    [`--cacert=${bundle}`, '--sni=127.0.0.1'],
+    [`--cacert=${cacert}`, `--cacertdir=${hashed}`],
+  ]) {
+    assert.match((await runStarling('doctor', url, ...options)).out, /Found 1 server/);
+  }
+  assert.match((await run('doctor', url, `--sni=${'a'.repeat(256)}`)).errors, /name is too long/);
   await run('benchmark', '-u', url, ...oneRequest, 'SET', 'k', 'v');
   const kit = await startKitServer();
   t.after(() => kit.close());

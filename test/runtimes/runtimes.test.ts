@@ -11,6 +11,7 @@ import { extent } from '../../src/base/extent.conformance.ts';
 import { embeddedRun } from './embedded-run.ts';
 import { installRuntimes } from './installed.ts';
 import { type Runtime, shortRun, useServices } from './short-run.ts';
+import { useTools } from './tools-run.ts';
 
 const program = await shippedProgram('starling-server');
 const { STARLING_RUNTIME: runtime, STARLING_SERVER: server } = process.env;
@@ -37,7 +38,13 @@ async function runtimes(): Promise<readonly Tested[]> {
 test('runtimes', { concurrency: 3 }, async (t) => {
   const runAll = async (runtime: Tested): Promise<void> => {
     const { words } = runtime;
-    if (words !== undefined) await embeddedRun(t, { name: runtime.name, words });
+    if (words !== undefined) {
+      const installed = { name: runtime.name, words };
+      await embeddedRun(t, installed);
+      await t.test(`${runtime.name}: the tools over TLS`, { timeout: 120_000 }, (t) =>
+        useTools(t, installed),
+      );
+    }
     await shortRun(t, runtime);
     if (runtime.repeats && extent(true, false)) return;
     const name = `${runtime.name}: backups in S3, a restore, metrics`;

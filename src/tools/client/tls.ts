@@ -73,7 +73,9 @@ function trustOf(options: TlsOptions): Trust {
   if (options.givenHost === undefined || options.isInsecure) {
     return { secureContext, checksNames: false, privateBundles: [] };
   }
-  const privateBundles = bundles.map((files) => files.join('\n')).filter((one) => !hasPublicCa(one));
+  const privateBundles = bundles
+    .map((files) => files.join('\n'))
+    .filter((one) => !hasPublicCa(one));
   const checksNames = bundles.length === 0 || privateBundles.length < bundles.length;
   return { secureContext, checksNames, privateBundles };
 }
