@@ -86,6 +86,7 @@ export function nodeDisk(
     freeBytes(path, done) {
       fs.statfs(at(path), (error, stats) => done(error ? failureOf(error) : freeBytesOf(stats)));
     },
+    freeBytesNow: (path) => attempt(() => freeBytesOf(fs.statfsSync(at(path)))),
     readDirectory(path, done) {
       fs.readdir(at(path), 'latin1', (error, names) =>
         done(error ? failureOf(error) : names.sort()),

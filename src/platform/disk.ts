@@ -55,6 +55,7 @@ export interface Disk {
 
   /** Returns the space available in the directory's file system. Absent if that is not known. */
   freeBytes?(directory: string, done: Done<number>): void;
+  freeBytesNow?(directory: string): number | Failure;
 
   /** Returns the sorted names of the entries, without the directory's path. */
   readDirectory(path: string, done: Done<readonly string[]>): void;

@@ -43,6 +43,7 @@ export class ServerConfig implements ConfigMachine {
 
   rewrite(): string | undefined {
     const { config, configFile, directory, engine, log, raft } = this.#server();
+    engine.stats.hasRewriteFailed = true;
     if (configFile === '') return 'ERR The server is running without a config file';
     const { disk } = directory;
     const old = oldConfiguration(disk, configFile);
@@ -53,6 +54,7 @@ export class ServerConfig implements ConfigMachine {
         ? old
         : disk.replaceTextNow(configFile, rewriteConfig(old, config, options));
     if (failure === undefined) {
+      engine.stats.hasRewriteFailed = false;
       raft?.settings.ownConfiguration.written({ directives: true, users: users.length > 0 });
       log.write('notice', 'CONFIG REWRITE executed with success.');
       return undefined;

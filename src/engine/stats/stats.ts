@@ -1,6 +1,8 @@
 /** Server-wide counters, and per-command counters indexed by command id. */
 import type { Session } from '../session.ts';
 
+const outputLimitTimesMax = 100;
+
 export class CommandStats {
   readonly calls: Float64Array;
   readonly usec: Float64Array;
@@ -37,6 +39,10 @@ export class Stats {
   connectionsReceived = 0;
   connectionsRejected = 0;
   outputLimitDisconnections = 0;
+  /** The monotonic times of the latest of those disconnections. */
+  readonly outputLimitTimesUs: number[] = [];
+  /** True if the last CONFIG REWRITE has failed. */
+  hasRewriteFailed = false;
   queryLimitDisconnections = 0;
   evictedClients = 0;
   bytesIn = 0;
@@ -99,6 +105,11 @@ export class Stats {
     this.pipelinedRequests += requests;
   }
 
+  countOutputLimitDisconnection(nowUs: number): void {
+    this.outputLimitDisconnections++;
+    if (this.outputLimitTimesUs.push(nowUs) > outputLimitTimesMax) this.outputLimitTimesUs.shift();
+  }
+
   /** Changes to the data set since start-up. */
   get changes(): number {
     return this.#savedChanges + this.dirty;
@@ -123,6 +134,8 @@ export class Stats {
     this.connectionsReceived = 0;
     this.connectionsRejected = 0;
     this.outputLimitDisconnections = 0;
+    this.outputLimitTimesUs.length = 0;
+    this.hasRewriteFailed = false;
     this.queryLimitDisconnections = 0;
     this.evictedClients = 0;
     this.bytesIn = 0;

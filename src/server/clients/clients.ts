@@ -391,7 +391,7 @@ export class Clients {
       'warning',
       `Client ${info} scheduled to be closed ASAP for overcoming of output buffer limits.`,
     );
-    engine.stats.outputLimitDisconnections++;
+    engine.stats.countOutputLimitDisconnection(engine.monotonicUs());
     connection.outflow?.overflowed();
     connection.close('now');
   }

@@ -1,6 +1,6 @@
 /**
  * The Config section of INFO: how the running server differs from one that would start now, with
- * the same command line and the current files.
+ * the same command line and the current files, and what else only the doctor needs to know.
  *
  * (1) It has no values and no error messages, because both can contain passwords.
  */
@@ -8,13 +8,19 @@ import { Users } from '../../engine/acl/users.ts';
 import type { Config } from '../../engine/config/config.ts';
 import { isLoadFailure, type LoadedLines } from '../../engine/config/config-file.ts';
 import type { InfoField, InfoSection } from '../../engine/info/info.ts';
+import { rdbVersions } from '../../persistence/rdb/types.ts';
 import { isSharedDirective } from '../../raft/settings/shared-directives.ts';
 import { loadModule } from '../../types/module.ts';
 import { registeredTypes } from '../../types/registry.ts';
+import { requiredVersion } from '../persistence/rdb-format.ts';
+import { saveSpace } from '../persistence/save-space.ts';
 import type { Runtime } from '../runtime.ts';
+import type { Server } from '../server.ts';
 import { rereadFile } from '../startup-config.ts';
 
-export function configSection(server: Runtime): InfoSection {
+const hourUs = 3_600_000_000;
+
+export function configSection(server: Server): InfoSection {
   return {
     names: ['config'],
     title: 'Config',
@@ -22,9 +28,30 @@ export function configSection(server: Runtime): InfoSection {
     fields: () => [
       ['config_memory_limit', server.platform.host.memoryLimitBytes()],
       ['config_stale_sentinel_logins', staleSentinelLogins(server)],
+      ['config_last_rewrite_status', server.engine.stats.hasRewriteFailed ? 'err' : 'ok'],
+      ['config_recent_output_disconnections', recentOutputDisconnections(server)],
+      [
+        'config_rdb_version_needed',
+        requiredVersion(server.engine.keyspace, false) ?? rdbVersions.redis70,
+      ],
+      ...spaceFields(server),
       ...differences(server),
     ],
   };
+}
+
+function recentOutputDisconnections({ engine }: Runtime): number {
+  const sinceUs = engine.monotonicUs() - hourUs;
+  return engine.stats.outputLimitTimesUs.filter((atUs) => atUs >= sinceUs).length;
+}
+
+function spaceFields(server: Server): InfoField[] {
+  const space = saveSpace(server);
+  if (space === undefined) return [];
+  return [
+    ['config_save_needed_bytes', space.neededBytes],
+    ['config_save_available_bytes', space.availableBytes],
+  ];
 }
 
 /** A connection outlives its password, so a Sentinel notices the change only when it reconnects. */

@@ -70,7 +70,10 @@ export function rdbFormat(
 }
 
 /** The oldest RDB version that can hold the data, or undefined if Redis 7.2's is sufficient. */
-function requiredVersion(keyspace: Keyspace, hasStreamState: boolean): RdbVersion | undefined {
+export function requiredVersion(
+  keyspace: Keyspace,
+  hasStreamState: boolean,
+): RdbVersion | undefined {
   const { hasTimedHashes, needsRedis812, values } = keyspace;
   if (needsRedis812) return rdbVersions.redis812;
   if (hasStreamState) return rdbVersions.redis88;
