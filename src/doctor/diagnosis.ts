@@ -5,6 +5,8 @@
  */
 import { counted } from '../replies/units.ts';
 import { promotionRisks, reconnectionRisks } from './failover-rules.ts';
+import { diskSpaceRisks, outputBufferGaps, outputBufferRisks } from './limit-rules.ts';
+import { loopbackRisks } from './loopback-rule.ts';
 import { type Evidence, isRaftMember, isSentinel, machineOf, type Node, setting } from './node.ts';
 import { nodeRisks } from './node-rules.ts';
 import { domainsOf } from './outages.ts';
@@ -15,6 +17,7 @@ import { configRisks, isConfigUnknown, persistenceRisks } from './restart-rules.
 import { sentinelRisks } from './sentinel-rules.ts';
 import { isUnlisted, type Shard, shardsOf } from './shards.ts';
 import { addressesMax, type Survey } from './survey.ts';
+import { versionRisks } from './version-rule.ts';
 
 const presentRules: readonly Rule[] = ['writes', 'health', 'address', 'sentinel'];
 
@@ -26,10 +29,12 @@ export function diagnose(survey: Survey, ignored: readonly Rule[] = []): Report 
       shard.candidates.map((node) => [node, promotionRisks(shard, node)] as const),
     ),
   );
-  const reconnections = replicated.flatMap(reconnectionRisks);
+  const reconnections = [...replicated.flatMap(reconnectionRisks), ...versionRisks(survey)];
   const risks = [
     ...writeRisks(survey, shards),
     ...nodeRisks(survey),
+    ...loopbackRisks(survey),
+    ...survey.nodes.flatMap((node) => [...diskSpaceRisks(node), ...outputBufferRisks(node)]),
     ...sentinelRisks(survey, shards),
     ...[...promotions.values()].flat(),
     ...reconnections,
@@ -59,10 +64,10 @@ export function diagnose(survey: Survey, ignored: readonly Rule[] = []): Report 
   for (const node of survey.nodes.filter(({ state }) => state === 'read')) {
     const unsaved = configRisks(node, isManaged);
     risks.push(...unsaved);
-    const logins = reconnections.filter(
-      ({ nodes, rule }) => rule === 'replication-login' && nodes.includes(node.address),
+    const obstacles = reconnections.filter(
+      ({ nodes, rule }) => rule !== 'backlog' && nodes.includes(node.address),
     );
-    const text = afterRestart(node, [...unsaved, ...logins], known);
+    const text = afterRestart(node, [...unsaved, ...obstacles], known);
     predictions.push({ event: 'restart', subjects: [node.address], text });
   }
   const isWanted = (rule: Rule): boolean => !ignored.includes(rule);
@@ -89,7 +94,11 @@ function summaryOf({ nodes, sentinels: { length: sentinels } }: Survey): string 
 }
 
 function notChecked({ isComplete, nodes }: Survey, shards: readonly Shard[]): Unchecked[] {
-  const found = nodes.flatMap((node) => [...gapsOf(node), ...openQuestions(node)]);
+  const found = nodes.flatMap((node) => [
+    ...gapsOf(node),
+    ...openQuestions(node),
+    ...outputBufferGaps(node),
+  ]);
   for (const { candidates, manager, primary } of shards) {
     for (const { address } of manager === 'sentinel' ? candidates.filter(isUnlisted) : []) {
       const reason = 'With replica-announced no, Sentinel does not report whether it reaches it.';

@@ -6,6 +6,7 @@ import { bytes, listed, span } from '../replies/units.ts';
 import { type Node, replicationUser, setting, type User } from './node.ts';
 import type { Risk } from './report.ts';
 import type { Shard } from './shards.ts';
+import { futureVersionRisks } from './version-rule.ts';
 
 /** A backlog should outlast a failover or a quick restart. */
 const backlogSecondsMin = 30;
@@ -15,6 +16,7 @@ export function promotionRisks({ primary, replicas }: Shard, successor: Node): R
   const others = [primary, ...replicas].filter((node) => node !== successor);
   return [
     ...others.flatMap((node) => loginRisks(node, successor)),
+    ...others.flatMap((node) => futureVersionRisks(node, successor, primary)),
     ...userRisks(primary, successor),
     ...memoryRisks(primary, successor),
     ...settingRisks(primary, successor),

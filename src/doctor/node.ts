@@ -124,9 +124,17 @@ export function membersIn({ info }: Node, state: string): string[] {
 }
 
 /** True if the command has succeeded since the server's start or CONFIG RESETSTAT. */
-export function hasRun({ info }: Node, command: string): boolean {
+export function hasRun(node: Node, command: string): boolean {
+  return callsOf(node, command, 'calls') > callsOf(node, command, 'failed_calls');
+}
+
+/** True if the command has run and failed in that time. */
+export const hasFailed = (node: Node, command: string): boolean =>
+  callsOf(node, command, 'failed_calls') > 0;
+
+function callsOf({ info }: Node, command: string, field: string): number {
   const row = info.rows('cmdstat_').get(command.toLowerCase().replace(' ', '|'));
-  return Number(row?.get('calls')) > Number(row?.get('failed_calls') ?? 0);
+  return Number(row?.get(field) ?? 0);
 }
 
 export function replicationUser(node: Node): string {
@@ -135,8 +143,16 @@ export function replicationUser(node: Node): string {
 
 /** Nodes with the same IP address count as one machine. */
 export function machineOf({ address, peer }: Node): string {
-  const host = peer?.ip ?? address.slice(0, address.lastIndexOf(':'));
-  return /^(?:localhost|::1|127\.[\d.]+)$/.test(host) ? '127.0.0.1' : host;
+  const host = peer?.ip ?? hostOf(address);
+  return isLoopback(host) ? '127.0.0.1' : host;
+}
+
+export const hostOf = (address: string): string =>
+  address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '');
+
+/** True if a connection to this host stays on the client's machine, as it does for 0.0.0.0. */
+export function isLoopback(host: string): boolean {
+  return /^(?:(?:.*\.)?localhost\.?|[0:]+:1?|(?:::ffff:)?(?:127\.[\d.]+|0\.0\.0\.0))$/i.test(host);
 }
 
 /** The replicas in a server's INFO. Backup tools announce port 0, and are left out. */

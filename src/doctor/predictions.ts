@@ -26,7 +26,7 @@ interface Forecast {
   readonly gaps: readonly Unchecked[];
 }
 
-const unrelatedToFailures: readonly Rule[] = ['certificate', 'unsaved-config'];
+const unrelatedToFailures: readonly Rule[] = ['certificate', 'unsaved-config', 'output-buffer'];
 
 export function afterFailure(lost: Domain, known: Knowledge): Forecast {
   const { now, promotions, shards, troubles } = known;

@@ -9,6 +9,7 @@ export const rules = [
   ...(['unsaved-config', 'persistence', 'save-memory', 'backups', 'certificate'] as const),
   'migration',
   'sizing',
+  ...(['version', 'disk-space', 'output-buffer'] as const),
 ] as const;
 export type Rule = (typeof rules)[number];
 
@@ -21,8 +22,9 @@ export interface Risk extends Pick<Finding, 'level' | 'text'> {
 
 export interface Unchecked {
   /**
-   * The check needs more than the permissions of 0.4.0, and nothing suggests a problem. It
-   * withdraws promises, but does not change the exit code.
+   * The check needs more than the permissions of 0.4.0, or more than the server reports, and
+   * nothing suggests a present problem. It can withdraw promises, but does not change the exit
+   * code.
    */
   readonly isOptional?: boolean;
   /** Empty if no rule could be checked. */

@@ -1,6 +1,7 @@
 /** The rules about what a server has after a restart: its data and its configuration. */
 import { counted, listed, span } from '../replies/units.ts';
 import {
+  hasFailed,
   hasRun,
   isRaftMember,
   isSentinel,
@@ -71,6 +72,9 @@ export function persistenceRisks({ candidates, primary, replicas }: Shard): Risk
 /** `isManaged` is true if Sentinel or the cluster corrects the server's role after a restart. */
 export function configRisks(node: Node, isManaged: boolean): Risk[] {
   const { address, info } = node;
+  // Sentinel saves a new role with CONFIG REWRITE, and ignores the reply.
+  const hasRewriteFailed = lastRewrite(node) === 'err';
+  const isRoleSaved = isManaged && !hasRewriteFailed;
   const risk = (level: Risk['level'], text: string, fix: string): Risk[] => [
     { rule: 'unsaved-config', level, nodes: [address], text, fix },
   ];
@@ -79,13 +83,21 @@ export function configRisks(node: Node, isManaged: boolean): Risk[] {
       'It would not start, because its configuration file or ACL file is missing or invalid.';
     return risk('bad', text, 'Run starling-server FILE --check-config to see the error.');
   }
+  if (hasRewriteFailed && info.text('config_file') !== '') {
+    return risk(
+      'warn',
+      'CONFIG REWRITE has failed, so a restart would undo changes of its settings and its role.',
+      'Let the server write to its configuration file and to the directory of that file, and run ' +
+        'CONFIG REWRITE again. Its log has the cause.',
+    );
+  }
   const save = setting(node, 'aclfile') === '' ? 'CONFIG REWRITE' : 'CONFIG REWRITE and ACL SAVE';
   const fix =
     info.text('config_file') === ''
       ? 'Put the current settings into its command line or a configuration file.'
       : `To keep the current settings, run ${save}. Command-line options override the file.`;
   if (!comparesConfig(node)) {
-    const unsaved = runtimeChanges(node, isManaged).filter(({ maybeSaved }) => !maybeSaved);
+    const unsaved = runtimeChanges(node, isRoleSaved).filter(({ maybeSaved }) => !maybeSaved);
     if (unsaved.length === 0) return [];
     const commands = listed(unsaved.map(({ command }) => command));
     return risk(
@@ -97,7 +109,7 @@ export function configRisks(node: Node, isManaged: boolean): Risk[] {
   const names = info
     .text('config_unsaved_directives')
     .split(',')
-    .filter((name) => name !== '' && !(isManaged && name === 'replicaof'));
+    .filter((name) => name !== '' && !(isRoleSaved && name === 'replicaof'));
   if (info.text('config_unsaved_users') === '1') names.unshift('the ACL users');
   return names.length === 0
     ? []
@@ -107,7 +119,16 @@ export function configRisks(node: Node, isManaged: boolean): Risk[] {
 /** True if settings were changed and saved, and the server does not report in which order. */
 export function isConfigUnknown(node: Node): boolean {
   if (comparesConfig(node)) return false;
-  return isRaftMember(node) || runtimeChanges(node, true).some(({ maybeSaved }) => maybeSaved);
+  if (isRaftMember(node) || lastRewrite(node) === 'unknown') return true;
+  return runtimeChanges(node, true).some(({ maybeSaved }) => maybeSaved);
+}
+
+/** The result of the last CONFIG REWRITE. Command statistics count failures, but have no order. */
+function lastRewrite(node: Node): 'ok' | 'err' | 'unknown' {
+  const status = node.info.text('config_last_rewrite_status');
+  if (status === 'ok' || status === 'err') return status;
+  if (!hasFailed(node, 'CONFIG REWRITE')) return 'ok';
+  return hasRun(node, 'CONFIG REWRITE') ? 'unknown' : 'err';
 }
 
 function comparesConfig(node: Node): boolean {
@@ -117,9 +138,9 @@ function comparesConfig(node: Node): boolean {
 /** Without INFO config, the command statistics are the only evidence. */
 function runtimeChanges(
   node: Node,
-  isManaged: boolean,
+  isRoleSaved: boolean,
 ): { command: string; maybeSaved: boolean }[] {
-  const roleChanges = isManaged ? [] : ['REPLICAOF', 'SLAVEOF', 'FAILOVER'];
+  const roleChanges = isRoleSaved ? [] : ['REPLICAOF', 'SLAVEOF', 'FAILOVER'];
   return ['CONFIG SET', 'ACL SETUSER', 'ACL DELUSER', ...roleChanges]
     .filter((command) => hasRun(node, command))
     .map((command) => {

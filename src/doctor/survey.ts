@@ -25,6 +25,8 @@ export interface Survey {
   readonly sentinels: readonly Node[];
   /** Every address that was read. */
   readonly at: ReadonlyMap<string, Node>;
+  /** The IP address to which an address has led, if the transport knows it. */
+  readonly ips: ReadonlyMap<string, string | undefined>;
   /** False if there are more than `addressesMax` addresses. */
   readonly isComplete: boolean;
 }
@@ -85,7 +87,8 @@ export async function survey(transport: Transport, first: string, name?: string)
     .sort((a, b) => rankOf(a) - rankOf(b) || (a.address < b.address ? -1 : 1));
   await observe(transport, { at, nodes });
   const sentinels = nodes.filter((node) => isSentinel(node) || named.has(node.address));
-  return { nodes, sentinels, at, isComplete: unread().length === 0 };
+  const ips = new Map([...at.keys()].map((address) => [address, transport.peer?.(address)?.ip]));
+  return { nodes, sentinels, at, ips, isComplete: unread().length === 0 };
 }
 
 async function readSeed(transport: Transport, address: string, name?: string): Promise<Node> {

@@ -4,9 +4,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { Prng } from '../../../src/base/prng.ts';
 import { diagnose } from '../../../src/doctor/diagnosis.ts';
 import type { Report, Rule } from '../../../src/doctor/report.ts';
 import { survey } from '../../../src/doctor/survey.ts';
+import type { Reply } from '../../../src/replies/reply.ts';
 import { linesOf } from '../../../src/tools/doctor/report-text.ts';
 import { addressAt, password, Site } from './site.ts';
 
@@ -616,6 +618,126 @@ test("a replica's full disk is the first finding, and the network is not blamed"
   const report = await after(site, 2, 'BGSAVE').doctor(1);
   assert.match(report.findings[0].text, /RDB save failed/);
   assert.doesNotMatch(JSON.stringify(report), /firewall|takes over/);
+});
+
+test('a disk without room for the next save is reported, whatever its data takes in memory', async () => {
+  for (const lines of ['appendonly no', '', `raft-members ${addressAt(1)}; raft-log-size 1mb`]) {
+    const site = new Site(lines);
+    const { disk } = site.machine(1);
+    const found = async (): Promise<string> =>
+      (await site.doctor(1)).findings.find(({ rule }) => rule === 'disk-space')?.text ?? '';
+    const save = (): string => after(site, 1, 'BGSAVE').info(1, 'rdb_last_bgsave_status');
+    fill(site, 100);
+    assert.equal(save(), 'ok');
+    // These 10 MB compress well.
+    disk.quotaBytes = disk.usedBytes + 5_000_000;
+    assert.equal(await found(), '');
+    assert.equal(save(), 'ok');
+    disk.quotaBytes = Number.POSITIVE_INFINITY;
+    const random = new Prng(1);
+    const noise = () =>
+      Array.from({ length: 100_000 }, () => random.below(36).toString(36)).join('');
+    for (let i = 0; i < 60; i++) site.ask(1, `SET noise${i} ${noise()}`);
+    site.world.advance(5000);
+    disk.quotaBytes = disk.usedBytes + 3_000_000;
+    assert.match(await found(), /next save can need/);
+    assert.equal(save(), 'err');
+  }
+});
+
+test('a server that writes no files needs no disk space', async () => {
+  const site = new Site(noPersistence);
+  site.machine(1).disk.quotaBytes = 0;
+  fill(site, 10);
+  assertFinds(await site.doctor(1), { persistence: /no persistence/ });
+});
+
+test('a failover that could not be saved is reported until it is saved', async () => {
+  const site = new Site('', `${replica} appendonly no`, sentinel(), sentinel(), sentinel());
+  const unsaved = async (): Promise<string[]> =>
+    (await site.doctor(2)).findings
+      .filter(({ rule }) => rule === 'unsaved-config')
+      .flatMap(({ nodes }) => nodes);
+  site.machine(2).disk.quotaBytes = 0;
+  site.fail(1);
+  site.machine(2).disk.quotaBytes = Number.POSITIVE_INFINITY;
+  site.world.advance(5000);
+  assert.equal(site.info(2, 'role'), 'master');
+  assert.deepEqual(await unsaved(), [addressAt(2)]);
+  site.ask(2, 'CONFIG REWRITE');
+  assert.deepEqual(await unsaved(), []);
+});
+
+test('disconnections for the output buffer limit count for an hour', async () => {
+  const site = new Site('client-output-buffer-limit normal 50kb 0 0');
+  site.ask(1, 'SETRANGE large 5000000 x');
+  for (let i = 0; i < 3; i++) assert.throws(() => site.send(1, [['GET', 'large']]));
+  assertFinds(await site.doctor(1), { 'output-buffer': /at least 3 connections/ });
+  site.world.advance(3_600_000);
+  assertFinds(await site.doctor(1), {});
+});
+
+/** Runs the doctor with edited replies. `real` returns the simulated address for an edited one. */
+async function doctorThrough(
+  site: Site,
+  first: string,
+  {
+    edit,
+    real = (address) => address,
+  }: { edit(text: string): string; real?(address: string): string },
+): Promise<Report> {
+  const direct = site.transport();
+  const edited = (reply: Reply): Reply =>
+    typeof reply === 'string' ? edit(reply) : Array.isArray(reply) ? reply.map(edited) : reply;
+  const ask: typeof direct.ask = async (address, commands) =>
+    (await direct.ask(real(address), commands)).map(edited);
+  return diagnose(await survey({ ask, pause: direct.pause }, first));
+}
+
+test('a total of disconnections without their times counts by its average', async () => {
+  const site = new Site('');
+  const afterTenDays = (total: number) =>
+    doctorThrough(site, addressAt(1), {
+      edit: (text) =>
+        text
+          .replace(/config_recent_output_disconnections:\d+/, '')
+          .replace(/(?<=output_buffer_limit_disconnections:)\d+/, `${total}`)
+          .replace(/(?<=uptime_in_seconds:)\d+/, '864000'),
+    });
+  const { findings, notChecked } = await afterTenDays(20);
+  assert.deepEqual([findings, notChecked.map(({ isOptional }) => isOptional)], [[], [true]]);
+  assertFinds(await afterTenDays(2000), { 'output-buffer': /2000 connections in the past 10 d/ });
+});
+
+test('a loopback address for clients is reported, unless everything is on loopback', async () => {
+  for (const [site, port] of [
+    [watched(), 26_379],
+    [cluster(3), 6379],
+  ] as const) {
+    for (const host of [
+      '127.0.1.1',
+      '127.0.0.1',
+      'localhost',
+      '::1',
+      '::ffff:127.0.0.1',
+      '0.0.0.0',
+    ]) {
+      const report = await doctorThrough(site, `10.0.0.2:${port}`, {
+        edit: (text) => text.replaceAll('10.0.0.1', host),
+        real: (address) => (address.startsWith(host) ? address.replace(host, '10.0.0.1') : address),
+      });
+      assertFinds(report, { address: new RegExp(`It gives clients ${host}:`) });
+    }
+    const local = {
+      edit: (text: string) => text.replaceAll('10.0.0.', '127.0.1.'),
+      real: (address: string) => address.replace('127.0.1.', '10.0.0.'),
+    };
+    const isReported = async (first: string): Promise<boolean> =>
+      (await doctorThrough(site, `${first}:${port}`, local)).findings.some(
+        ({ rule }) => rule === 'address',
+      );
+    assert.deepEqual([await isReported('127.0.1.2'), await isReported('10.0.0.2')], [false, true]);
+  }
 });
 
 test("a password that Sentinel's open connections no longer have is reported", async () => {
