@@ -17,7 +17,6 @@ const commandExceptions: Exceptions = [
   [/^cluster\|\S+ flags$/, 'Redis 8.8 allows some of them while it is loading'],
   [/^cluster\|replicate arity$/, "Starling has Valkey's CLUSTER REPLICATE NO ONE"],
   [/^(cluster\|syncslots|hotkeys\|\S+) (tips|categories)$/, 'hints for proxies'],
-  [/^wait(aof)? (flags|categories)$/, 'stored ACL rules with -@blocking keep their meaning'],
   [/^sinterstore specs$/, 'RW as in Redis 7.2; the permissions required are the same'],
 ];
 

@@ -66,7 +66,7 @@ export const replicationRows = {
   },
   wait: {
     arity: 3,
-    flags: '',
+    flags: 'blocking',
     traits: 'waits',
     group: 'generic',
     categories: 'connection',

@@ -3,9 +3,7 @@ import { asciiUpper } from '../../base/ascii.ts';
 import { type Command, commandFlags } from '../../engine/command.ts';
 
 export function mayBlock({ flags, name }: Command, words: readonly string[]): boolean {
-  if (!name.startsWith('xread')) {
-    return (flags & commandFlags.blocking) !== 0 || name === 'wait' || name === 'waitaof';
-  }
+  if (!name.startsWith('xread')) return (flags & commandFlags.blocking) !== 0;
   // Parse the options in order, because a group, a consumer or a key may be named "block".
   for (let i = 1; i < words.length; i++) {
     const option = asciiUpper(words[i].slice(0, 8));
