@@ -300,6 +300,7 @@ function suspectAttack(engine: Engine, { carrier }: Session): void {
 
 export function unknownCommand(args: Args): string {
   const name = untilNul(args, 0, quotedBytesMax);
+  if (args.count === 1) return `ERR unknown command '${name}'`;
   let quoted = '';
   for (let i = 1; i < args.count && quoted.length < quotedBytesMax; i++) {
     quoted += `'${untilNul(args, i, quotedBytesMax - quoted.length)}' `;

@@ -4,7 +4,7 @@
  * cases Starling differs from 7.2 as well. Any difference not listed here is a bug.
  */
 import { readFileSync } from 'node:fs';
-import { newerDifferences, withoutLag } from './newer-differences.ts';
+import { newerDifferences, withoutLag, withoutServer } from './newer-differences.ts';
 import { type Kind, type Version, valkeyFrom } from './servers.ts';
 import { newestNames } from './sources/newest-names.ts';
 import { valkeyDifferences } from './valkey-differences.ts';
@@ -32,7 +32,17 @@ export interface KnownDifference {
 const redis72 = 70_200;
 const redis8 = 80_000;
 
+const bareUnknownCommand = {
+  name: 'an unknown command without arguments',
+  reason: 'Redis 8.8 does not mention the arguments then; earlier versions and Valkey do',
+  concerns: () => true,
+  isKnown: (peer: string, own: string) =>
+    withoutServer(peer).replace(/, with args beginning with: (?=\r)/g, '') === withoutServer(own),
+};
+
 export const knownDifferences: readonly KnownDifference[] = [
+  { ...bareUnknownCommand, since: 80_800 },
+  { ...bareUnknownCommand, from: valkeyFrom, since: Number.POSITIVE_INFINITY },
   {
     name: 'OBJECT ENCODING of lists and sets',
     reason: 'lists and sets are listpacks while they are small since 7.2',

@@ -170,14 +170,6 @@ export const newerDifferences: readonly KnownDifference[] = [
   },
   {
     ...ofRedis88,
-    name: 'an unknown command without arguments',
-    reason: 'Redis 8.8 does not mention the arguments then; Redis 7 and Valkey do',
-    concerns: () => true,
-    isKnown: (peer, own) =>
-      withoutServer(peer) === withoutServer(own).replace(/, with args beginning with: (?=\r)/g, ''),
-  },
-  {
-    ...ofRedis88,
     name: 'fields about IDMP and XNACK in XINFO STREAM',
     reason: 'Starling shows them only for streams that use these: older clients refuse them',
     concerns: isOne('xinfo'),
