@@ -229,8 +229,15 @@ export interface CommandDefinition {
   /** Undefined for a container that cannot run without a subcommand. */
   readonly run: Handler | undefined;
   readonly runSimilar?: BatchHandler | undefined;
+  readonly deniedKey?: KeyCheck | undefined;
   readonly subcommands: readonly CommandDefinition[];
 }
+
+/** A request that ACL DRYRUN does not run, with the rights of the user in question. */
+export type DryRun = Pick<Context, 'args' | 'command' | 'db' | 'keyRights' | 'keyspace'>;
+
+/** Returns the key or pattern for which the handler's own ACL checks would refuse the request. */
+export type KeyCheck = (request: DryRun) => string | undefined;
 
 /** Pairs each row of a command family with its handler. */
 export function family<const Rows extends CommandRows>(
@@ -305,6 +312,7 @@ export class Command {
   readonly run: Handler | undefined;
   /** The batch handler, for a command that is often repeated many times in a pipeline. */
   readonly runSimilar: BatchHandler | undefined;
+  readonly deniedKey: KeyCheck | undefined;
   readonly parent: Command | undefined;
   /** Empty unless the command is a container. */
   readonly subcommands: readonly Command[];
@@ -334,6 +342,7 @@ export class Command {
     this.keyStep = legacy.step;
     this.run = definition.run;
     this.runSimilar = definition.runSimilar;
+    this.deniedKey = definition.deniedKey;
     this.parent = parent;
     this.group = definition.group;
     this.row = row;

@@ -7,7 +7,7 @@
 
 import type { KeyRights } from '../engine/acl/key-rights.ts';
 import { access } from '../engine/acl/selector.ts';
-import type { CommandDefinition } from '../engine/command.ts';
+import type { Command, CommandDefinition, DryRun } from '../engine/command.ts';
 import type { Context } from '../engine/context.ts';
 import { findRoutedKeys, KeyPositions } from '../engine/registry/key-specs.ts';
 import { fail } from '../engine/reply-error.ts';
@@ -33,8 +33,12 @@ export function checkAccess(
   return fail('NOPERM No permissions to access a key');
 }
 
-/** Write commands whose reply contains stored data: counts, or the items that were displaced. */
-const revealing: ReadonlySet<string> = new Set(['cms.incrby', 'topk.add', 'topk.incrby']);
+/** Write commands that reveal stored data: values, counts, or the items that were displaced. */
+const revealing: ReadonlySet<string> = new Set([
+  ...['cms.incrby', 'topk.add', 'topk.incrby', 'ts.createrule'],
+  ...['json.arrpop', 'json.numincrby', 'json.nummultby', 'json.numpowby', 'json.toggle'],
+]);
+const writingAllKeys: ReadonlySet<string> = new Set(['json.mset', 'ts.madd', 'ts.createrule', 'ts.deleterule']);
 
 /**
  * Wraps a command so that access to its keys is checked first. A write command needs write access
@@ -45,6 +49,7 @@ export function withKeyAccess(definition: CommandDefinition): CommandDefinition 
   const run = definition.run!;
   return {
     ...definition,
+    deniedKey,
     run(ctx) {
       if (ctx.session.user?.isFree === false) checkKeys(ctx);
       run(ctx);
@@ -52,19 +57,38 @@ export function withKeyAccess(definition: CommandDefinition): CommandDefinition 
   };
 }
 
+/** For a command whose handler calls `checkAccess` itself, so that ACL DRYRUN agrees with it. */
+export function withDryRun(definition: CommandDefinition): CommandDefinition {
+  return { ...definition, deniedKey };
+}
+
 function checkKeys(ctx: Context): void {
-  const { args, command } = ctx;
-  const written = revealing.has(command.name) ? access.all : access.write;
+  let rights = ctx.keyRights;
+  for (const index of keysOf(ctx)) {
+    rights = checkAccess(ctx, index, accessTo(ctx.command, index), rights);
+  }
+}
+
+function deniedKey(request: DryRun): string | undefined {
+  const { args, command } = request;
+  let rights = request.keyRights;
+  for (const index of keysOf(request)) {
+    rights = rights?.alongWith(args.slice(index), accessTo(command, index));
+    if (rights?.isEmpty) return args.shown(index, loggedKeyBytesMax);
+  }
+  return undefined;
+}
+
+/** The key specs of two JSON commands omit keys, as in Redis. */
+function keysOf({ args, command }: DryRun): number[] {
+  if (command.name === 'json.mget') return Array.from({ length: args.count - 2 }, (_, i) => i + 1);
+  if (command.name === 'json.debug') return args.count > 2 && args.is(1, 'memory') ? [2] : [];
   const keys = new KeyPositions();
   findRoutedKeys(command, args, keys);
-  let rights = ctx.keyRights;
-  for (let i = 0; i < keys.count; i++) {
-    const index = keys.indexes[i];
-    rights = checkAccess(
-      ctx,
-      index,
-      index === 1 && command.isWrite ? written : access.read,
-      rights,
-    );
-  }
+  return Array.from({ length: keys.count }, (_, i) => keys.indexes[i]);
+}
+
+function accessTo({ isWrite, name }: Command, index: number): number {
+  if (index > 1) return writingAllKeys.has(name) ? access.write : access.read;
+  return !isWrite ? access.read : revealing.has(name) ? access.all : access.write;
 }

@@ -83,6 +83,7 @@ export function commandsOf(type: TypeDescriptor): CommandDefinition[] {
       row,
       group,
       run,
+      deniedKey: (request) => loaded().deniedKey?.(request),
       subcommands: Object.entries(subcommands ?? {}).map(subcommand),
     };
   });

@@ -81,8 +81,9 @@ function runnerOf(n: 3 | 4, patterns: string) {
       assert.doesNotMatch(admin.ask(...words(line)), /^-/, line);
     }
     const before = digest();
+    const dryRun = admin.ask('ACL', 'DRYRUN', 'u', ...call);
     const reply = user.ask(...call);
-    return { reply: reply.replace(/vset-uid\s+:\d+/, ''), isChanged: digest() !== before };
+    return { dryRun, reply: reply.replace(/vset-uid\s+:\d+/, ''), isChanged: digest() !== before };
   };
 }
 
@@ -112,6 +113,32 @@ test('a user with write access only learns nothing about the stored values', () 
 test('a user with read access only changes nothing', () => {
   const run = runnerOf(3, '%R~*');
   for (const call of callsOf(reading + blind)) assert.ok(!run(call).isChanged, call.join(' '));
+});
+
+test('ACL DRYRUN refuses the calls that are refused when they run', () => {
+  const changes = `
+    FT.ALTER idx SCHEMA ADD g TAG;FT.DROPINDEX idx;FT.ALIASADD a idx;FT.SYNUPDATE idx g a b
+    FT.CREATE i SCHEMA f TAG;FT.CREATE i PREFIX 1 j SCHEMA f TAG;FT.CREATE idx SCHEMA f TAG
+    FT.CREATE i PREFIX 1 j TEMPORARY 9 SCHEMA f TAG;FT.CREATE i a b c;FT.ALTER none SCHEMA ADD g TAG
+    FT.DICTADD d a;FT.ALTER;FT._RESTOREIFNX;FT._RESTOREIFNX a b c;JSON.MGET j t $;JSON.DEBUG HELP`;
+  // Only the handler evaluates the filters of JSON paths and of time series queries.
+  const calls = callsOf(reading + blind + changes).filter((call) => !/\?\(|FILTER/.test(`${call}`));
+  for (const patterns of ['%R~*', '%W~*', '~j*', '~*']) {
+    const run = runnerOf(3, patterns);
+    const wrong = calls.filter((call) => {
+      const { dryRun, reply } = run(call);
+      return dryRun.includes('has no permissions') !== reply.startsWith('-NOPERM');
+    });
+    assert.deepEqual(wrong.map((call) => `${patterns} ${call.join(' ')}`), []);
+  }
+});
+
+test('a user without @blocking may not WAIT, unless a later rule allows it', () => {
+  const admin = new TestServer().connect();
+  for (const [rule, expected] of [['-@blocking', /no permissions/], ['+wait', /OK/]] as const) {
+    admin.ask('ACL', 'SETUSER', 'u', '+@all', '-@blocking', rule);
+    assert.match(admin.ask('ACL', 'DRYRUN', 'u', 'WAIT', '0', '0'), expected);
+  }
 });
 
 test('a read-only REST token allows only commands that are known to read', () => {

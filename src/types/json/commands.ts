@@ -1,5 +1,6 @@
 /** Pairs the command table entries of the JSON commands with their handlers. */
 import { family } from '../../engine/command.ts';
+import { withDryRun } from '../key-access.ts';
 import { arrappend, arrinsert, arrpop, arrtrim } from './commands/array.ts';
 import { clear, del } from './commands/delete.ts';
 import { get, mget } from './commands/get.ts';
@@ -34,4 +35,4 @@ export const jsonCommands = family(jsonRows, {
   'json.strlen': strlen,
   'json.toggle': toggle,
   'json.type': type,
-});
+}).map(withDryRun);

@@ -91,13 +91,14 @@ export function searchWork(engine: Engine, isOver?: () => boolean): boolean {
 
 /** Adds the arity check. As in Redis, the error message names the command in upper case. */
 function withArity(definition: CommandDefinition): CommandDefinition {
-  const { name, run } = definition;
+  const { deniedKey, name, run } = definition;
   const arity = arities[name.replace(/^_?ft\._?|ifn?x$/g, '')] ?? -1;
+  const takes = (count: number): boolean => (arity > 0 ? count === arity : count >= -arity);
   return {
     ...definition,
+    deniedKey: (request) => (takes(request.args.count) ? deniedKey?.(request) : undefined),
     run(ctx) {
-      const { count } = ctx.args;
-      if (arity > 0 ? count !== arity : count < -arity) fail(wrongArity(asciiUpper(name)));
+      if (!takes(ctx.args.count)) fail(wrongArity(asciiUpper(name)));
       run!(ctx);
     },
   };

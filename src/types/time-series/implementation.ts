@@ -2,6 +2,7 @@
 
 import { family } from '../../engine/command.ts';
 import type { TypeImplementation } from '../descriptor.ts';
+import { withDryRun } from '../key-access.ts';
 import { multiGet, multiRange, queryIndex } from './query-commands.ts';
 import { TimeSeriesReader } from './rdb-reader.ts';
 import { TimeSeriesWriter } from './rdb-writer.ts';
@@ -31,7 +32,7 @@ export const implementation: TypeImplementation = {
     'ts.queryindex': queryIndex,
     'ts.range': (ctx) => range(ctx, false),
     'ts.revrange': (ctx) => range(ctx, true),
-  }),
+  }).map(withDryRun),
   work: (engine) => engine.keyspace.values.store(timeSeriesTag).index?.work(engine) ?? false,
   createStore: ({ arena }) => new TimeSeriesStore(arena),
   createReader: (builder, input) => new TimeSeriesReader(builder, input),

@@ -3,8 +3,9 @@
  * user must be able to read all keys with the index's prefixes.
  */
 import { access } from '../../../engine/acl/selector.ts';
+import type { DryRun } from '../../../engine/command.ts';
 import type { Context } from '../../../engine/context.ts';
-import { fail } from '../../../engine/reply-error.ts';
+import { fail, ReplyError } from '../../../engine/reply-error.ts';
 import type { IndexDefinition } from '../schema/definition.ts';
 import { parseDefinition } from '../schema/index-parser.ts';
 import { Words } from '../schema/words.ts';
@@ -20,7 +21,28 @@ const loggedPrefixBytesMax = 1024;
  * node calls it after the handler has returned, when it has the current definitions.
  */
 export function changeCheckOf(ctx: Context): (() => void) | undefined {
-  const { args, command, db, engine, keyRights, keyspace, session } = ctx;
+  const { engine, session } = ctx;
+  return checkOf(ctx, (object) => {
+    engine.acl.note(engine, session, { reason: 'key', object });
+    fail('NOPERM User does not have the required permissions to query the index');
+  });
+}
+
+/** Returns the pattern of the keys that the user lacks for the change, for ACL DRYRUN. */
+export function deniedPattern(request: DryRun): string | undefined {
+  let denied: string | undefined;
+  try {
+    checkOf(request, (pattern) => { denied ??= pattern; })?.();
+  } catch (error) {
+    if (!(error instanceof ReplyError)) throw error;
+    // A TEMPORARY index needs all keys. The other errors are about the syntax.
+    if (error.text.startsWith('NOPERM')) return '*';
+  }
+  return denied;
+}
+
+function checkOf(request: DryRun, refuse: (pattern: string) => void): (() => void) | undefined {
+  const { args, command, db, keyRights, keyspace } = request;
   if (keyRights === undefined || command.name.includes('.dict')) return undefined;
   const restored = command.name.includes('restore') ? parseSchemaDump(args).definition : undefined;
   const [name, ...rest] = restored === undefined ? args.texts(1) : [restored.name];
@@ -28,9 +50,7 @@ export function changeCheckOf(ctx: Context): (() => void) | undefined {
   const check = (definition: IndexDefinition | undefined): void => {
     if (definition === undefined || coversIndex({ keyRights }, definition)) return;
     const prefix = definition.prefixes.find((one) => !keyRights.covers(one, access.read))!;
-    const object = `${prefix.slice(0, loggedPrefixBytesMax)}*`;
-    engine.acl.note(engine, session, { reason: 'key', object });
-    fail('NOPERM User does not have the required permissions to query the index');
+    refuse(`${prefix.slice(0, loggedPrefixBytesMax)}*`);
   };
   return () => {
     const catalog = catalogOf(keyspace);

@@ -1,7 +1,7 @@
 /** Chooses what a search command does in a cluster. Commands that are not listed run locally. */
 import type { CommandDefinition, Handler } from '../../../engine/command.ts';
 import type { Context } from '../../../engine/context.ts';
-import { changeCheckOf } from '../catalog/change-permissions.ts';
+import { changeCheckOf, deniedPattern } from '../catalog/change-permissions.ts';
 import { parseProfile } from '../execute/profile.ts';
 import { aggregate, hybrid } from './aggregate.ts';
 import { changeDefinitions } from './change.ts';
@@ -31,6 +31,7 @@ export function withCluster(definition: CommandDefinition): CommandDefinition {
   if (query === undefined && !changes.test(name)) return definition;
   return {
     ...definition,
+    deniedKey: query === undefined ? deniedPattern : undefined,
     run(ctx) {
       const { engine, session } = ctx;
       const shards = session.repeats ? undefined : engine.cluster?.shards();
