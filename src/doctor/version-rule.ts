@@ -29,10 +29,11 @@ export function versionRisks({ at, nodes }: Survey): Risk[] {
     const primary = at.get(upstreamOf(replica) ?? '');
     if (primary === undefined || !refusesSync(replica, primary)) return [];
     const text =
-      `${productOf(replica)} cannot load a full sync from its primary, ${productOf(primary)}. After a ` +
-      'restart or a long disconnection, it can stop replicating, lose its data, and still be promoted.';
+      `${productOf(replica)} cannot load a full sync from its primary, ${productOf(primary)}. ` +
+      'After a restart or a long disconnection, it can stop replicating and lose its data.';
     const fix =
-      'Upgrade or replace it. Until then, set its replica-priority to 0, or in a cluster cluster-replica-no-failover to yes.';
+      'Upgrade or replace it. Until then, prevent its promotion with replica-priority 0, or in a ' +
+      'cluster with cluster-replica-no-failover yes.';
     return [{ rule: 'version', level: 'bad', nodes: [replica.address], text, fix }];
   });
 }

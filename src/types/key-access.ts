@@ -38,7 +38,12 @@ const revealing: ReadonlySet<string> = new Set([
   ...['cms.incrby', 'topk.add', 'topk.incrby', 'ts.createrule'],
   ...['json.arrpop', 'json.numincrby', 'json.nummultby', 'json.numpowby', 'json.toggle'],
 ]);
-const writingAllKeys: ReadonlySet<string> = new Set(['json.mset', 'ts.madd', 'ts.createrule', 'ts.deleterule']);
+const writingAllKeys: ReadonlySet<string> = new Set([
+  'json.mset',
+  'ts.madd',
+  'ts.createrule',
+  'ts.deleterule',
+]);
 
 /**
  * Wraps a command so that access to its keys is checked first. A write command needs write access

@@ -61,7 +61,7 @@ describe('the doctor reports a replica exactly if its full sync fails', options,
       assert.doesNotMatch(await primary.client.run(...write.split(' ')), /^-/);
       const replica = await start(t, to, '--replicaof', '127.0.0.1', `${primary.port}`);
       const outcome = found.includes('bad')
-        ? /Can't handle RDB format|Wrong signature|PSYNC.*(?:-?ERR|error)|Unexpected reply/
+        ? /Can't handle RDB format|I\/O error reading bulk count|cannot load the data set/
         : /Finished with success/;
       await until(async () => outcome.test(replica.program.output));
       assert.deepEqual(await verdicts(replica, 'version'), found);

@@ -129,13 +129,19 @@ test('ACL DRYRUN refuses the calls that are refused when they run', () => {
       const { dryRun, reply } = run(call);
       return dryRun.includes('has no permissions') !== reply.startsWith('-NOPERM');
     });
-    assert.deepEqual(wrong.map((call) => `${patterns} ${call.join(' ')}`), []);
+    assert.deepEqual(
+      wrong.map((call) => `${patterns} ${call.join(' ')}`),
+      [],
+    );
   }
 });
 
 test('a user without @blocking may not WAIT, unless a later rule allows it', () => {
   const admin = new TestServer().connect();
-  for (const [rule, expected] of [['-@blocking', /no permissions/], ['+wait', /OK/]] as const) {
+  for (const [rule, expected] of [
+    ['-@blocking', /no permissions/],
+    ['+wait', /OK/],
+  ] as const) {
     admin.ask('ACL', 'SETUSER', 'u', '+@all', '-@blocking', rule);
     assert.match(admin.ask('ACL', 'DRYRUN', 'u', 'WAIT', '0', '0'), expected);
   }

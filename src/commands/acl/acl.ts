@@ -333,7 +333,9 @@ function dryRun(ctx: Context): void {
   if (!takes(command, request)) {
     fail(`ERR wrong number of arguments for '${command.name}' command`);
   }
-  const denied = engine.acl.denied(user, command, request, ctx.db.index) ?? deniedByHandler(ctx, user, { command, request });
+  const denied =
+    engine.acl.denied(user, command, request, ctx.db.index) ??
+    deniedByHandler(ctx, user, { command, request });
   if (denied === undefined) {
     reply.ok();
     return;

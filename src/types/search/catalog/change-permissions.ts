@@ -32,7 +32,9 @@ export function changeCheckOf(ctx: Context): (() => void) | undefined {
 export function deniedPattern(request: DryRun): string | undefined {
   let denied: string | undefined;
   try {
-    checkOf(request, (pattern) => { denied ??= pattern; })?.();
+    checkOf(request, (pattern) => {
+      denied ??= pattern;
+    })?.();
   } catch (error) {
     if (!(error instanceof ReplyError)) throw error;
     // A TEMPORARY index needs all keys. The other errors are about the syntax.
