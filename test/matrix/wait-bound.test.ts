@@ -27,8 +27,11 @@ const kinds: Record<string, (random: Prng, own: () => string) => string[][]> = {
   'cheap script': () => [script(30)],
   script: (random) => [script(random.pick([2000, 10_000, 50_000]))],
   'scripts in a pipeline': (random) => [script(random.pick([3000, 50_000])), script(30)],
-  'short commands in a pipeline': (random) =>
-    repeated(random.pick([200, 900]), words('MSET us:10 1')),
+  // The first one stands for a garbage collection.
+  'short commands in a pipeline': (random) => [
+    words('MSET us:1500 1'),
+    ...repeated(random.pick([200, 900]), words('MSET us:10 1')),
+  ],
   'command that cannot wait': (random) => [words(`SET us:${random.pick([4000, 50_000])} 1`)],
   'long read': (random) => [words(`HKEYS h${random.below(2)}`)],
   'shorter read': () => [words('ZRANGE z 0 -1'), words('SET us:5 1')],

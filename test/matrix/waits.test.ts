@@ -214,7 +214,8 @@ function outcomeOf({ reason, request, sequence }: Case, order?: Order) {
   };
   const send = (sent: readonly (string | undefined)[]): void => {
     client.send(sent.map((line) => (line === undefined ? '' : `${line}\r\n`)).join(''));
-    server.iterate();
+    // This runs the input, but no slice.
+    server.server.event(() => {});
   };
   const sendOther = (when: Order['other']): void => {
     if (when === other && request[1] !== undefined) say(server, request[1]);

@@ -439,10 +439,9 @@ test('a replica that returns after the primary has served for a while causes no 
   const [old, ...replicas] = group.servers;
   for (const { machine } of replicas) machine.pause();
   restart(group, old);
-  group.advance(2500);
   send(group, old, 'SET', 'new', '1');
-  assert.equal(old.hasKeys, false, 'the write is held');
-  group.advance(8500);
+  assert.equal(old.hasKeys, false, 'the write is held, and outlasts its client');
+  group.advance(11_000);
   for (const { machine } of replicas) machine.resume();
   group.advance(8000);
   assert.deepEqual(keysOf(group), [1, 1, 1]);
