@@ -44,6 +44,7 @@ function* filled(head: string, element: (i: number) => string, count = elements,
 const vector = (): string => Array.from({ length: 128 }, () => random.below(200) - 100).join(' ');
 const dataSets = {
   keys: () => [`DEBUG POPULATE ${3 * elements} key 64`],
+  expiring: () => filled('SET', (i) => `key:${i} value EX 9999`, 3 * elements, 1),
   hash: () => filled('HSET big', (i) => `field:${i} value:${i}`),
   zset: () => filled('ZADD big', (i) => `${i} member:${i}`),
   stream: () => filled('XADD big *', (i) => `sensor ${i % 100} value ${i}`, elements, 1),
@@ -74,6 +75,8 @@ const rows: readonly Row[] = [
   { name: 'KEYS with a pattern', data: 'keys', lines: keys, isCharted: true, afterMs: 300 },
   { name: 'KEYS from ten clients', data: 'keys', lines: keys, clients: 10 },
   { name: 'FLUSHDB', data: 'keys', lines: ['FLUSHDB'], deletes: true },
+  { name: 'FLUSHDB of keys with TTLs', data: 'expiring', lines: ['FLUSHDB'], deletes: true },
+  { name: 'MEMORY USAGE with SAMPLES 0', data: 'hash', lines: ['MEMORY USAGE big SAMPLES 0'] },
   { name: 'HGETALL', data: 'hash', lines: ['HGETALL big'] },
   {
     name: 'HGETALL, for a writer of that hash',

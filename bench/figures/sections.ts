@@ -107,6 +107,16 @@ result, so lower is better.** There are 3 million keys, a collection of a millio
 vectors. The server and the clients share two cores.`,
   },
   {
+    id: 'mixed-load',
+    title: 'Mixed load',
+    program: ['mixed-load'],
+    runsOnce: true,
+    isAbsolute: true,
+    text: `The longest wait of the clients that are [made to wait](../operations/slow-commands.md#how-long-a-client-can-wait),
+in milliseconds, while another client keeps the server busy. **Every column gives that server's own result,
+so lower is better.** The scripts run for a fixed time. The server and the clients share two cores.`,
+  },
+  {
     id: 'large',
     title: 'A large data set',
     program: ['large'],
