@@ -147,7 +147,8 @@ const backups: Field[] = [
 ];
 
 const stats: Field[] = [
-  ['postponed_commands', 'Commands that waited for their turn among expensive commands'],
+  ['postponed_commands', 'Commands that waited because expensive commands had used up a slice'],
+  ['waiting_clients', 'Clients whose command waits for the server, and not for other clients'],
   ['sliced_reads', 'Reads that continued in slices while other clients were served'],
   [
     'sliced_reads_forced',

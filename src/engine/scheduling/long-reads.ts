@@ -9,7 +9,7 @@
  * (2) The reply is built apart from the client's output, however slowly the client reads. It joins
  *     that output, and its keys are tracked, before they can change.
  * (3) The waiting writers of a key continue in their order of arrival, and before any later read.
- *     They also overtake waiting reads, and those take turns, until that makes the run queue
+ *     They also overtake waiting reads, and those run in rotation, until that makes the run queue
  *     uneven.
  * (4) The number of reads is limited. A read that finds no room discards its first step and waits.
  */

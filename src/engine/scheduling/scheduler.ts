@@ -1,6 +1,6 @@
 /**
  * Owns the time that the main thread spends on anything but cheap commands. Such work is a *task*.
- * Each iteration of the event loop runs one *slice*, in which the tasks take turns.
+ * Each iteration of the event loop runs one *slice*, in which the tasks run in rotation.
  *
  * (1) All tasks share the budget of a slice, so their delays do not add up.
  * (2) Tasks are owed as much time as other work takes, so they get half of a saturated server's
