@@ -36,7 +36,7 @@ export class Requests {
 
   constructor(seed: number) {
     this.#random = new Prng(seed);
-    const word = (): string => `vocabulary${drawSize(this.#random, [1, 200_000]).toString(36)} `;
+    const word = (): string => `w${drawSize(this.#random, [1, 200_000]).toString(36)} `;
     this.#bytes.fill(Array.from({ length: 300_000 }, word).join(''), 0, textBytes);
   }
 

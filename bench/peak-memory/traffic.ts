@@ -40,11 +40,11 @@ export async function runWorkload(workload: Workload, port: number, maxmemory: n
     };
     const repeatJob = async (): Promise<void> => {
       if (phase.job === undefined) return;
-      while (lasts() && requests.writtenBytes < 0.9 * maxmemory) await sleep(pollMs);
-      do {
+      for (let isLast = false; !isLast; ) {
+        await sleep(jobPauseMs);
+        isLast = !lasts();
         await jobs[phase.job](control, port);
-        if (lasts()) await sleep(jobPauseMs);
-      } while (lasts());
+      }
     };
     await Promise.all([writeAll(), repeatJob()]);
     for (const client of clients) client.close();

@@ -4,9 +4,6 @@ import { requiredBytes } from '../../src/doctor/sizing-rule.ts';
 
 export const kinds = ['string', 'hash', 'list', 'set', 'zset', 'stream', 'json', 'text'] as const;
 
-/** The first phase fills the cache, which would take minutes with indexed text. */
-const fillingKinds = kinds.filter((kind) => kind !== 'text');
-
 /** A period of uniform traffic. */
 export interface Phase {
   /** `text` is a hash in a search index. */
@@ -19,7 +16,7 @@ export interface Phase {
   /** The probabilities that a write is followed by a read, and by the deletion of an older key. */
   readonly reads?: number;
   readonly deletions?: number;
-  /** Starts once the cache is nearly full. It is repeated while the phase lasts. */
+  /** Is repeated while the phase lasts, and once more after it. */
   readonly job?: 'save' | 'rewrite' | 'sync' | undefined;
 }
 
@@ -45,7 +42,7 @@ function strings(min: number, max: number, more: Partial<Phase> = {}): Phase {
 export const namedWorkloads: Readonly<Record<string, readonly Phase[]>> = {
   'large-save': [strings(6 * MB, 6 * MB), strings(10, 10, { volume: 0, job: 'save' })],
   'large-sync': [strings(6 * MB, 6 * MB), strings(10, 10, { volume: 0, job: 'sync' })],
-  steady: [strings(33 * KB, MB), strings(33 * KB, MB, { volume: 3, job: 'save' })],
+  steady: [strings(33 * KB, MB), strings(33 * KB, MB, { volume: 10, job: 'save' })],
   growth: [50, 150, 500].map((size) => strings(size * KB, size * KB, { volume: 1.5 })),
   index: [strings(2 * KB, 4 * KB, { kind: 'text', volume: 0.3 }), strings(KB, KB, { volume: 3 })],
   documents: [
@@ -67,12 +64,12 @@ export function workloadOf(name: string): Workload {
   const seed = Number(name);
   const random = new Prng(seed);
   const policy = random.pick(['allkeys-lru', 'allkeys-lfu', 'allkeys-random']);
-  const phases = Array.from({ length: 2 + random.below(2) }, (_, i) => drawPhase(random, i === 0));
+  const phases = Array.from({ length: 2 + random.below(2) }, () => drawPhase(random));
   return { seed, policy, phases };
 }
 
-function drawPhase(random: Prng, isFirst: boolean): Phase {
-  const kind = random.chance(0.3) ? 'string' : random.pick(isFirst ? fillingKinds : kinds);
+function drawPhase(random: Prng): Phase {
+  const kind = random.chance(0.3) ? 'string' : random.pick(kinds);
   const top = kind === 'text' ? 64 * KB : valueBytesMax;
   const min = drawSize(random, [10, top]);
   const max = Math.min(top, min * random.pick([1, 2, 30, 1000]));
@@ -81,7 +78,7 @@ function drawPhase(random: Prng, isFirst: boolean): Phase {
     kind,
     bytes: [min, max],
     clients,
-    volume: kind === 'text' ? 0.12 : random.pick(isFirst ? [1.3] : [0.6, 1.1]),
+    volume: kind === 'text' ? 0.4 : random.pick([1.3, 2]),
     reads: random.pick([0, 0.2, 1]),
     deletions: random.pick([0, 0, 0.2]),
     job: random.pick([undefined, 'save', 'save', 'rewrite', 'sync']),
