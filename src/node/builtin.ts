@@ -13,7 +13,6 @@ interface Builtins {
   'node:crypto': typeof import('node:crypto');
   'node:http': typeof import('node:http');
   'node:https': typeof import('node:https');
-  'node:inspector': typeof import('node:inspector');
   'node:net': typeof import('node:net');
   'node:tls': typeof import('node:tls');
   'node:zlib': typeof import('node:zlib');

@@ -26,7 +26,7 @@ import { builtin } from './builtin.ts';
 import { collation } from './collation.ts';
 import { trimCHeap } from './direct/system.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
-import { garbageCollector } from './garbage-collector.ts';
+import { collectGarbage, suggestCollection } from './garbage-collector.ts';
 import { forgetHeapStatistics, heapStatistics, oldGenerationBytesMax } from './heap-statistics.ts';
 import { currentTextOf, textOf } from './limits/kernel-text.ts';
 import { MemoryGauge } from './limits/memory-gauge.ts';
@@ -226,42 +226,26 @@ function daemonizer(directory: string): Host['daemonize'] {
   };
 }
 
-let collect: (() => void) | undefined;
-
-/** Replaces the way in which this thread collects garbage, which by default sets a V8 flag. */
-export function useGarbageCollector(collector: () => void): void {
-  collect = collector;
-}
-
 function releaseMemory(trims = false): void {
-  collect ??= garbageCollector();
-  collect();
+  collectGarbage();
   if (trims) {
     // V8 frees dead buffers on another thread. A second collection waits for that.
-    collect();
+    collectGarbage();
     trimCHeap();
   }
   forgetHeapStatistics();
 }
 
-/** V8 starts an incremental collection after more than 64 MiB of ArrayBuffers were allocated. */
-const beginningBytes = 80 * 1024 * 1024;
 const steppedMs = 1000;
 let isStepping = false;
 
-/**
- * Triggers an incremental garbage collection by allocating a large buffer. The buffer is never
- * written, so it uses no physical memory. On a busy server with a 26 MB heap, the longest pause is
- * 7 ms, compared with 23 ms for a full collection.
- */
+/** Falls back to a full collection if the runtime ignores two suggestions. */
 function releaseMemorySoon(isRetry = false): void {
-  // If memory is limited, the buffer could take what V8 needs for its heap.
   if (systemMemory.isLimited) memoryProbe.collect(false);
   if (isStepping || systemMemory.isLimited) return;
   isStepping = true;
   const mark = new WeakRef({});
-  // Allocate later: the target of a new WeakRef survives any collection in the current task.
-  setImmediate(() => attemptVoid(() => void new ArrayBuffer(beginningBytes)));
+  suggestCollection();
   const timer = setTimeout(() => {
     isStepping = false;
     if (mark.deref() === undefined) return;

@@ -28,6 +28,11 @@ export interface Host {
   readonly isTerminal: boolean;
   /** True if this process was started by `daemonize`. */
   readonly isDaemon: boolean;
+  /**
+   * What the server shares with an application: the process, or also its thread and heap. Absent if
+   * the server owns the process.
+   */
+  readonly sharing?: 'process' | 'heap';
 
   environment(name: string): string | undefined;
 
@@ -66,7 +71,7 @@ export interface Host {
   releaseMemory(trims?: boolean): void;
   /**
    * Like `releaseMemory`, but the collection happens within about a second, and is incremental if
-   * the runtime supports that.
+   * the runtime supports that. For a shared heap, it is a hint that the runtime may ignore.
    */
   releaseMemorySoon(): void;
   /**

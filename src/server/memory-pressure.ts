@@ -9,6 +9,8 @@
  *     time, and less if they free nothing.
  * (3) Eviction and compaction normally give way to clients, so fast writers can outrun them. After
  *     each few megabytes of input, they get more time as less memory is left.
+ * (4) Only the server's own memory counts as garbage. Inside an application, the growth of the
+ *     process is not the server's. With a shared heap, neither is that of the thread's buffers.
  */
 import type { Server } from './server.ts';
 
@@ -130,7 +132,8 @@ export class MemoryPressure {
     const urgentBytes = Math.min(Math.max(this.#freeBytes, urgent.bytesMin), urgent.bytesMax);
     const dueBytes = Math.max(gainBytes, isPaused ? urgentBytes : 0);
     const isDue = arena.droppedBytes > droppedBytes || this.#garbageBytes() >= dueBytes;
-    if (isDue && platform.host.memory().heapUsedBytes < heapBytesMax) {
+    const { host } = platform;
+    if (isDue && (host.sharing === 'heap' || host.memory().heapUsedBytes < heapBytesMax)) {
       idleQueries.release();
       replyBuffers.decay();
       this.#collect();
@@ -153,13 +156,17 @@ export class MemoryPressure {
     return activeDefrag.hurry(endUs - monotonicUs(), this.#freeBytes) || evicts;
   }
 
+  /** See (4). */
   #garbageBytes(): number {
     const { engine, platform, snapshots } = this.#server;
+    const { host } = platform;
     const { arena } = engine.keyspace;
-    const { bufferBytes = 0 } = platform.host.memory();
+    if (host.sharing === 'heap') return arena.droppedBytes;
+    const { bufferBytes = 0, heapUsedBytes } = host.memory();
     const copiedBytes = arena.hasSnapshot ? snapshots.copiedBytes : 0;
     const knownBytes = engine.account.dataBytes + arena.compaction.wastedBytes + copiedBytes;
-    const unexplainedBytes = platform.host.memoryChargedBytes() - knownBytes;
+    const unexplainedBytes =
+      host.sharing === 'process' ? heapUsedBytes : host.memoryChargedBytes() - knownBytes;
     this.#bufferFloorBytes = Math.min(this.#bufferFloorBytes, bufferBytes);
     this.#unexplainedFloorBytes = Math.min(this.#unexplainedFloorBytes, unexplainedBytes);
     return Math.max(
@@ -173,7 +180,7 @@ export class MemoryPressure {
     const startUs = engine.monotonicUs();
     const garbageBytes = this.#garbageBytes();
     this.#server.forgetRequests();
-    memoryReturn.collectNow();
+    memoryReturn.collectUrgently();
     const isUseful = garbageBytes - this.#garbageBytes() >= gainBytesMin / 2;
     const tookUs = engine.monotonicUs() - startUs;
     const pauseUs = isUseful

@@ -12,6 +12,9 @@
  * memory only if the previous collection was at least 5 seconds earlier and little has been
  * allocated since. To meet that condition, two collections run more than 5 seconds apart after the
  * server becomes idle.
+ *
+ * A heap that is shared with an application is the application's to collect. The server only tells
+ * the runtime about its dropped memory, in the amounts at which V8 reacts to ordinary buffers.
  */
 import type { Engine } from '../engine/engine.ts';
 import type { Host } from '../platform/host.ts';
@@ -23,6 +26,7 @@ const pauseUs = 1_000_000;
  */
 const negligibleShare = 0.01;
 const negligibleBytes = 4 * 1024 * 1024;
+const sharedHeapNegligibleBytes = 64 * 1024 * 1024;
 const significantBytes = 256 * 1024 * 1024;
 /** Collections take at most 1 / `shareMin` of the time. */
 const shareMin = 20;
@@ -30,10 +34,7 @@ const shareMin = 20;
 const quietPeriodUs = 5_500_000;
 const quietCommandsMax = 600;
 const quietCollections = 2;
-/**
- * Idle collections are skipped if the JavaScript heap is larger than this. They would take too
- * long, and the heap might belong to an application that embeds the server.
- */
+/** Idle collections would take too long with a larger JavaScript heap. */
 const quietHeapBytesMax = 64 * 1024 * 1024;
 /** The C heap is checked this often, and trimmed if the runtime has grown by this much. */
 const trim = { periodUs: 10_000_000, growthBytesMin: 8 * 1024 * 1024 };
@@ -69,9 +70,10 @@ export class MemoryReturn {
     this.#trimIfGrown();
     if (isWorking) this.collectWhenIdle();
     const { droppedBytes, spareBytes, usedBytes } = this.#engine.keyspace.arena;
-    if (droppedBytes <= Math.max(negligibleBytes, usedBytes * negligibleShare)) {
+    const bytesMin = this.#sharesHeap ? sharedHeapNegligibleBytes : negligibleBytes;
+    if (droppedBytes <= Math.max(bytesMin, usedBytes * negligibleShare)) {
       if (droppedBytes + spareBytes > 0) this.#quietLeft = Math.max(1, this.#quietLeft);
-      this.#collectWhenQuiet();
+      if (!this.#sharesHeap) this.#collectWhenQuiet();
       return;
     }
     const sinceUs = this.#engine.monotonicUs() - this.#lastUs;
@@ -95,8 +97,13 @@ export class MemoryReturn {
     this.#quietLeft = quietCollections;
   }
 
-  collectNow(): void {
-    this.#collect('thorough');
+  /** Called under memory pressure. */
+  collectUrgently(): void {
+    this.#collect(this.#sharesHeap ? 'incremental' : 'thorough');
+  }
+
+  get #sharesHeap(): boolean {
+    return this.#host.sharing === 'heap';
   }
 
   /** glibc keeps what the compilers, the threads of jobs and dead buffers have freed. */

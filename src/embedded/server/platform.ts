@@ -6,12 +6,9 @@
  *     thread, `Resources` does the same.
  */
 import { byteText, unicodeText } from '../../base/byte-text.ts';
-import { builtin } from '../../node/builtin.ts';
 import { trimCHeap } from '../../node/direct/system.ts';
-import { attemptVoid } from '../../node/failures.ts';
 import { guestHost, guestLog } from '../../node/guest/process.ts';
 import { Resources } from '../../node/guest/resources.ts';
-import { useGarbageCollector } from '../../node/host.ts';
 import { releaseLocks } from '../../node/locks/locks.ts';
 import { skipProbeIfTested } from '../../node/network/socket-internals-probe.ts';
 import { nodePlatform } from '../../node/platform.ts';
@@ -42,7 +39,6 @@ export class EmbeddedPlatform {
   constructor(options: PlatformOptions) {
     const { soon } = options;
     const real = nodePlatform(guestDirectory(), soon === undefined);
-    useGarbageCollector(collectGarbage);
     skipProbeIfTested();
     trimCHeap();
     const own = {
@@ -130,7 +126,7 @@ export class EmbeddedPlatform {
 
 function hostOf(real: Host, options: PlatformOptions): Host {
   return {
-    ...guestHost(real, options.exit),
+    ...guestHost(real, options.soon === undefined ? 'process' : 'heap', options.exit),
     onCrash: (run) => {
       if (options.soon !== undefined) return;
       real.onCrash((report) => {
@@ -139,20 +135,4 @@ function hostOf(real: Host, options: PlatformOptions): Host {
       });
     },
   };
-}
-
-/**
- * V8's `gc` function needs a flag, and flags apply to the whole process. A heap query of the
- * thread's own inspector also starts with a full collection.
- */
-function collectGarbage(): void {
-  attemptVoid(() => {
-    const session = new (builtin('node:inspector').Session)();
-    session.connect();
-    session.post('Runtime.evaluate', { expression: '({})' }, (_error, found) => {
-      const prototypeObjectId = found?.result.objectId ?? '';
-      session.post('Runtime.queryObjects', { prototypeObjectId }, () => {});
-    });
-    session.disconnect();
-  });
 }

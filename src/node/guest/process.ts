@@ -6,11 +6,14 @@ import { randomBytes } from 'node:crypto';
 import { failure } from '../../platform/failure.ts';
 import type { Host } from '../../platform/host.ts';
 import type { Log } from '../../platform/log.ts';
+import { suggestCollection } from '../garbage-collector.ts';
 
 /** `exit` stops only the guest. */
-export function guestHost(real: Host, exit: (code: number) => void): Host {
+export function guestHost(real: Host, sharing: 'process' | 'heap', exit: (code: number) => void): Host {
   return {
     ...real,
+    sharing,
+    releaseMemorySoon: sharing === 'heap' ? suggestCollection : real.releaseMemorySoon,
     args: [],
     // Guests share a PID, also across threads, and can share a directory.
     fileMark: `${real.pid}-${randomBytes(4).toString('hex')}`,

@@ -199,17 +199,18 @@ export class Guest {
 
   #host(real: Host): Host {
     const { world } = this.#options;
+    const host = guestHost(real, 'heap', (code) => {
+      if (this.isOver) return;
+      this.end();
+      this.#options.exited(code);
+    });
     return {
-      ...guestHost(real, (code) => {
-        if (this.isOver) return;
-        this.end();
-        this.#options.exited(code);
-      }),
+      ...host,
       releaseMemory: () => {
-        if (!world.isPassing && mayRelease()) real.releaseMemory();
+        if (!world.isPassing && mayRelease()) host.releaseMemory();
       },
       releaseMemorySoon: () => {
-        if (!world.isPassing && mayRelease()) real.releaseMemorySoon();
+        if (!world.isPassing && mayRelease()) host.releaseMemorySoon();
       },
     };
   }
