@@ -106,3 +106,13 @@ test('once the reserve is in use, writers do not get what a collection frees', (
     assert.equal(budget.judge({ ...start, ...later }), verdict);
   }
 });
+
+test('a small data set on a large, busy machine needs no more room than in a container', () => {
+  const first = { nowUs: 0, limitBytes: 16_000 * MB, heldBytes: 0, readBytes: 0, otherBytes: 0 };
+  const verdicts = [460, 50].map((free) => {
+    const budget = new CopyBudget(40 * MB, first);
+    budget.judge({ ...first, freeBytes: free * MB });
+    return budget.judge({ ...first, heldBytes: 20 * MB, freeBytes: (free - 20) * MB });
+  });
+  assert.deepEqual(verdicts, ['run', 'wait']);
+});

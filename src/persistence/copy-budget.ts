@@ -16,6 +16,7 @@
  * - After a cancellation, the next job also *stops* the writers before that point, for as long as
  *   it advances. Each cancellation doubles the distance from that point and the longest stop.
  */
+import { marginBaseBytes } from '../platform/free-memory.ts';
 
 export type Verdict = 'run' | 'wait' | 'cancel';
 
@@ -84,7 +85,8 @@ export class CopyBudget {
 
   judge(now: Reading): Verdict {
     const { bytesMax, bytesMin, share } = reserve;
-    const reserveBytes = Math.min(Math.max(share * now.limitBytes, bytesMin), bytesMax);
+    const baseBytes = marginBaseBytes(now.limitBytes, this.#dataBytes);
+    const reserveBytes = Math.min(Math.max(share * baseBytes, bytesMin), bytesMax);
     const { swapBytes = 0, waitingBytes = 0 } = now;
     const leftBytes = now.freeBytes + swapBytes;
     const fits = leftBytes >= reserveBytes / 4;

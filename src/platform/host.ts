@@ -56,10 +56,10 @@ export interface Host {
   /**
    * The memory that counts against that limit and that the kernel cannot drop. It includes other
    * processes under the same limit, but no page cache. It follows the growth of this process
-   * within 5 ms, and most calls only read the clock.
+   * within 5 ms, and most calls only read the clock. For what is left, see `free-memory.ts`.
    */
   memoryChargedBytes(): number;
-  /** How much more the kernel can swap out at that limit, instead of killing a process. */
+  /** How much of this process the kernel can swap out at that limit, instead of killing it. */
   swapFreeBytes(): number;
   /**
    * Runs the garbage collector to return unreferenced memory to the system. The runtime collects

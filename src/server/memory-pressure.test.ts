@@ -77,6 +77,33 @@ test('garbage is collected near the limit without a snapshot, and only if there 
   assert.deepEqual([0, 2 * MB, 12 * MB, 0].map(collectionsFor), [0, 0, 1, 0]);
 });
 
+test('a small server is under no pressure on a large machine with a few hundred MB free', () => {
+  const { arena, residentAfter, subject } = fragmented(16_000 * MB);
+  subject.server.platform.host.memoryChargedBytes = () => 15_540 * MB + arena.residentBytes;
+  assert.equal(residentAfter(200), 45);
+});
+
+test("an application's memory is not taken for garbage, and its heap is not collected", (t) => {
+  for (const sharing of ['process', 'heap']) {
+    const { arena, state, subject } = fragmented(20 * MB);
+    const { host } = subject.server.platform;
+    const releaseMemorySoon = t.mock.fn();
+    Object.assign(host, { sharing, releaseMemorySoon });
+    const collections = (): number[] => {
+      subject.server.engine.stats.bytesIn += MB;
+      subject.advance(600);
+      return [state.collections, releaseMemorySoon.mock.callCount()];
+    };
+    const before = collections();
+    state.garbageBytes = 15 * MB;
+    assert.deepEqual(collections(), before);
+    arena.droppedBytes += 20 * MB;
+    const [full, incremental] = collections();
+    if (sharing === 'heap') assert.deepEqual([full, incremental], [0, before[1] + 1]);
+    else assert.equal(full, before[0] + 1);
+  }
+});
+
 test('clients that send long requests in turn share one query buffer', () => {
   const subject = new TestServer();
   const clients = Array.from({ length: 50 }, () => subject.connect());

@@ -12,6 +12,7 @@
  * (4) Only the server's own memory counts as garbage. Inside an application, the growth of the
  *     process is not the server's. With a shared heap, neither is that of the thread's buffers.
  */
+import { freeMemory, marginBaseBytes } from '../platform/free-memory.ts';
 import type { Server } from './server.ts';
 
 const mebibyte = 1024 * 1024;
@@ -100,13 +101,13 @@ export class MemoryPressure {
   }
 
   get #freeBytes(): number {
-    const { host } = this.#server.platform;
-    return (host.memoryLimitBytes() || Number.POSITIVE_INFINITY) - host.memoryChargedBytes();
+    return freeMemory(this.#server.platform.host).bytes;
   }
 
   get #thresholdBytes(): number {
-    const limitBytes = this.#server.platform.host.memoryLimitBytes();
-    return Math.max(threshold.bytesMin, threshold.share * limitBytes);
+    const { engine, platform } = this.#server;
+    const baseBytes = marginBaseBytes(platform.host.memoryLimitBytes(), engine.account.dataBytes);
+    return Math.max(threshold.bytesMin, threshold.share * baseBytes);
   }
 
   /** Returns true if it has released pages of the arena. */

@@ -19,6 +19,21 @@ test('background work postpones the garbage collections of an idle server', () =
   assert.equal(subject.garbageBytes, 0);
 });
 
+test("a server on an application's heap only reports dropped memory, in large amounts", (t) => {
+  const subject = new TestServer();
+  const { engine, platform } = subject.server;
+  const releaseMemorySoon = t.mock.fn();
+  Object.assign(platform.host, { sharing: 'heap', releaseMemorySoon });
+  subject.garbageBytes = 1000;
+  const reports = [0, 40, 40, 0].map((megabytes) => {
+    engine.keyspace.arena.droppedBytes += megabytes * 2 ** 20;
+    subject.advance(20_000);
+    return releaseMemorySoon.mock.callCount();
+  });
+  assert.deepEqual(reports, [0, 0, 1, 1]);
+  assert.equal(subject.garbageBytes, 1000);
+});
+
 test('a busy server trims the C heap when the runtime has grown, and not otherwise', () => {
   const subject = new TestServer();
   const { engine, memoryReturn, platform } = subject.server;

@@ -90,9 +90,12 @@ test('swap space counts as far as the machine and every cgroup allow it', (t) =>
   const swap = (files: Files): number => after(files) && gauge.swapBytes();
   assert.deepEqual(after({ 'a/memory.max': '500', 'a/memory.stat': 'anon 490' }), [500, 490]);
   assert.equal(swap({ 'a/memory.swap.max': 'max' }), 0);
-  assert.equal(swap({ '/proc/meminfo': 'SwapFree: 2 kB' }), 2048);
-  assert.equal(swap({ 'memory.swap.max': '300', 'memory.swap.current': '100' }), 200);
+  // The other processes, which have 483 bytes, are swapped out first.
+  assert.equal(swap({ '/proc/meminfo': 'SwapFree: 2 kB' }), 2048 - 483);
+  assert.equal(gauge.usedBytes(), 7);
+  assert.equal(swap({ 'memory.swap.max': '300', 'memory.swap.current': '100' }), 0);
   assert.equal(gauge.usedBytes(), 290);
+  assert.equal(swap({ 'a/memory.stat': 'anon 7' }), 200);
   assert.equal(swap({ 'a/memory.swap.max': '0' }), 0);
   assert.equal(swap({ 'a/memory.swap.max': 'max', '/proc/sys/vm/swappiness': '0' }), 0);
 });

@@ -5,6 +5,8 @@
  * (1) The statistics of a cgroup are costly to read, and the size of this process is not. Usage is
  *     therefore a recent size of the process plus an older sample of everything else.
  * (2) A measurement that fails, as it does without free file descriptors, changes nothing.
+ * (3) Swap space counts once. Other processes are assumed to move there first, so they do not count
+ *     as usage. Only the rest is reported as swap space.
  */
 import type { TextOf } from './kernel-text.ts';
 import { cgroups } from './quota.ts';
@@ -40,14 +42,17 @@ export class MemoryGauge {
   #groups: readonly LimitedGroup[] = [];
   readonly #ownBytes: () => number;
   readonly #otherBytes: () => number;
+  readonly #swapBytes: () => number;
   readonly limitBytes: (age?: 'known') => number;
-  readonly swapBytes: () => number;
-  readonly usedBytes = (): number => this.#otherBytes() + this.#ownBytes();
+  /** See (3). */
+  readonly swapBytes = (): number => Math.max(0, this.#swapBytes() - this.#otherBytes());
+  readonly usedBytes = (): number =>
+    Math.max(0, this.#otherBytes() - this.#swapBytes()) + this.#ownBytes();
 
   constructor(sources: GaugeSources) {
     this.#sources = sources;
     this.limitBytes = this.#sampled(limitPeriodMs, sources.physicalBytes(), () => this.#limit());
-    this.swapBytes = this.#sampled(othersPeriodMs, 0, () => this.#swap());
+    this.#swapBytes = this.#sampled(othersPeriodMs, 0, () => this.#swap());
     this.#otherBytes = this.#sampled(othersPeriodMs, 0, () => this.#others());
     this.#ownBytes = this.#sampled(ownPeriodMs, 0, () => this.#own());
   }
@@ -107,16 +112,13 @@ export class MemoryGauge {
     return Math.max(0, Math.min(bytes, ...cgroups(textOf, 'memory').map(swapInGroup)));
   }
 
-  /**
-   * An ancestor with a higher limit can have less room, if other processes fill it. They can move
-   * to swap space.
-   */
+  /** An ancestor with a higher limit can have less room, if other processes fill it. */
   #others(): number {
     const limit = this.limitBytes();
     const free =
       this.#groups.length === 0
         ? freeInMachine(this.#sources.textOf)
-        : Math.min(...this.#groups.map(freeInGroup)) + this.swapBytes();
+        : Math.min(...this.#groups.map(freeInGroup));
     return Math.max(0, limit - free - this.#own());
   }
 }
@@ -145,7 +147,7 @@ function freeInMachine(textOf: TextOf): number {
   const text = textOf('/proc/meminfo');
   const available = field(text, 'MemAvailable:') ?? Number.POSITIVE_INFINITY;
   const zfsBytes = field(textOf('/proc/spl/kstat/zfs/arcstats'), 'size +4') ?? 0;
-  return (available + (field(text, 'SwapFree:') ?? 0)) * 1024 + zfsBytes;
+  return available * 1024 + zfsBytes;
 }
 
 function field(text: string | undefined, name: string): number | undefined {

@@ -14,6 +14,7 @@ import { assert } from '../../base/assert.ts';
 import type { Session } from '../../engine/session.ts';
 import { CopyBudget, type Progress, type Reading } from '../../persistence/copy-budget.ts';
 import type { JobProgress } from '../../persistence/job-progress.ts';
+import { freeMemory } from '../../platform/free-memory.ts';
 import type { Server } from '../server.ts';
 
 /** The periods of checks while writers wait, and while they might have to. */
@@ -147,9 +148,8 @@ export class WritePace {
 
   #read(progress: JobProgress): Reading {
     const { engine, platform, replication, snapshots } = this.#server;
-    const limitBytes = platform.host.memoryLimitBytes();
-    const freeBytes = limitBytes - platform.host.memoryChargedBytes() + snapshots.reusableBytes;
-    const memory = { limitBytes, freeBytes, swapBytes: platform.host.swapFreeBytes() };
+    const { bytes, limitBytes, swapBytes } = freeMemory(platform.host);
+    const memory = { limitBytes, freeBytes: bytes + snapshots.reusableBytes, swapBytes };
     const waitingBytes = (replication.history.backlog ? 2 : 1) * engine.blocking.postponedBytes;
     return { nowUs: engine.monotonicUs(), ...memory, waitingBytes, ...this.#progressOf(progress) };
   }

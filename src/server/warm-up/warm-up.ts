@@ -7,6 +7,7 @@
  * (2) A rehearsal that has to give way releases its memory and sockets. It is repeated a limited
  *     number of times, and not at all for lack of resources.
  */
+import { freeMemory } from '../../platform/free-memory.ts';
 import { systemMemory } from '../../base/system-memory.ts';
 import { clientsMax } from '../open-files.ts';
 import type { Server } from '../server.ts';
@@ -74,9 +75,8 @@ export class WarmUp {
     const files = clientsMax(config, platform.host) ?? Number.POSITIVE_INFINITY;
     const freeFiles = files - linkFiles - engine.sessions.size;
     if (systemMemory.isLimited || freeFiles < freeFilesMin) return false;
-    const limitBytes = platform.host.memoryLimitBytes() || Number.POSITIVE_INFINITY;
-    if (limitBytes - config.integer('maxmemory') < freeBytesMin) return false;
-    return limitBytes - platform.host.memoryChargedBytes() >= freeBytesMin;
+    const { bytes, limitBytes } = freeMemory(platform.host);
+    return Math.min(bytes, limitBytes - config.integer('maxmemory')) >= freeBytesMin;
   }
 
   #rehearse(): void {

@@ -14,6 +14,7 @@
  * (4) A Raft leader uploads a segment only when it is committed.
  */
 
+import { freeMemory } from '../../platform/free-memory.ts';
 import { backoffAfter } from '../../base/cron.ts';
 import { FeedStream } from '../../engine/feed.ts';
 import { pieceBytes, skewMsMax } from './change-buffer.ts';
@@ -129,9 +130,8 @@ export class ChangeSender {
   #holdsTooMuch(): boolean {
     const { unsentBytes } = this;
     if (unsentBytes <= shortageBytes) return false;
-    const { host } = this.#options.server.platform;
-    const freeBytes = host.memoryLimitBytes() - host.memoryChargedBytes();
-    return unsentBytes > unsentBytesMax || freeBytes < 2 * shortageBytes;
+    const { bytes, swapBytes } = freeMemory(this.#options.server.platform.host);
+    return unsentBytes > unsentBytesMax || bytes + swapBytes < 2 * shortageBytes;
   }
 
   /** The size of the open segment. */
