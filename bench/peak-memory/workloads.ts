@@ -1,6 +1,6 @@
 /** The workloads that test the sizing rule: generated ones, and those that once broke it. */
 import { Prng } from '../../src/base/prng.ts';
-import { requiredBytes } from '../../src/doctor/sizing-rule.ts';
+import { requiredBytes } from '../../src/memory/sizing-rule.ts';
 
 export const kinds = ['string', 'hash', 'list', 'set', 'zset', 'stream', 'json', 'text'] as const;
 
@@ -100,8 +100,7 @@ export function describe({ phases, policy }: Workload): string {
 export function limitFor({ phases }: Workload, maxmemory: number, hasFfi = true): number {
   const hasJob = phases.some(({ job }) => job !== undefined);
   const jobBytes = hasJob ? Math.max(...phases.map(({ bytes }) => bytes[1])) : 0;
-  return requiredBytes({
-    maxmemory,
+  return requiredBytes(maxmemory, {
     hasStream: phases.some(({ job }) => job === 'rewrite' || job === 'sync'),
     hasIndex: phases.some(({ kind }) => kind === 'text'),
     clients: Math.max(...phases.map(({ clients }) => clients)),

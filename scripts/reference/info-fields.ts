@@ -44,6 +44,11 @@ const memory: Field[] = [
     'mem_runtime_other',
     'The rest of RSS: the C heap, threads, garbage and the copies of a snapshot',
   ],
+  [
+    'mem_not_counted_for_evict_peak',
+    'The highest sample of `mem_not_counted_for_evict` since the start or CONFIG RESETSTAT',
+  ],
+  ['allocator_discards_pages', '1 if the server can return free pages without copying data'],
   ['memory_pressure_ms', 'Total time spent returning memory near the memory limit'],
   [
     'memory_limit_bytes',

@@ -1,6 +1,7 @@
 /** The rules about the present state of nodes and machines, including the Overview's findings. */
 
 import { diskFailures } from '../base/promotion.ts';
+import { fittingMebibytes, requiredBytes } from '../memory/sizing-rule.ts';
 import { bytes, span } from '../replies/units.ts';
 import { backupFindings } from './backup-findings.ts';
 import { type Finding, healthFindings } from './health-findings.ts';
@@ -21,7 +22,6 @@ import {
 } from './node.ts';
 import type { Risk, Rule } from './report.ts';
 import { storageOf } from './restart-rules.ts';
-import { requiredBytes } from './sizing-rule.ts';
 import type { Survey } from './survey.ts';
 
 const certificateWarningMs = 30 * 86_400_000;
@@ -222,8 +222,10 @@ function sizingRisks(node: Node): Risk[] {
   const clients = info.number('connected_clients');
   // One client sends such a value while a snapshot reads another.
   const transitBytes = 2 * info.number('client_recent_max_input_buffer');
-  // Direct sockets prove that the server has FFI. With libuv, it is assumed not to.
-  const copiesChunks = info.text('multiplexing_api') === 'libuv';
+  // Up to 0.5.0, a server does not report this, but direct sockets prove that it has FFI.
+  const discards = info.text('allocator_discards_pages');
+  const copiesChunks = discards === '' ? info.text('multiplexing_api') === 'libuv' : discards === '0';
+  const bufferPeakBytes = info.number('mem_not_counted_for_evict_peak') || 0;
   const hasStream =
     isRaftMember(node) ||
     upstreamOf(node) !== undefined ||
@@ -231,13 +233,14 @@ function sizingRisks(node: Node): Risk[] {
     info.text('aof_enabled') === '1' ||
     info.text('backup_health') !== '';
   const hasIndex = info.number('search_number_of_indexes') > 0;
-  const sizing = { maxmemory, hasStream, hasIndex, clients, transitBytes, copiesChunks };
-  const needed = requiredBytes(sizing);
+  const load = { hasStream, hasIndex, copiesChunks, clients, transitBytes, bufferPeakBytes };
+  const needed = requiredBytes(maxmemory, load);
   if (!(maxmemory > 0 && limit > 0 && needed > limit)) return [];
   const text =
     `With a maxmemory of ${bytes(maxmemory)} and its present clients, the server can need ` +
     `${bytes(needed)}, but its memory limit is ${bytes(limit)}. The system might kill it.`;
-  const fix = 'Add memory, or lower maxmemory.';
+  const fitting = fittingMebibytes(limit, load);
+  const fix = fitting === 0 ? 'Add memory.' : `Add memory, or lower maxmemory to ${fitting}mb.`;
   return [{ rule: 'sizing', level: 'warn', nodes: [address], text, fix }];
 }
 

@@ -7,7 +7,7 @@
 import { byteText } from '../base/byte-text.ts';
 import { tuneCompilers } from '../node/compiler.ts';
 import { disableInspectorSignal } from '../node/debugger.ts';
-import { adviseHugePages, discardPages, trimCHeap } from '../node/direct/system.ts';
+import { adviseHugePages, canAdvise, discardPages, trimCHeap } from '../node/direct/system.ts';
 import { exposeGarbageCollector } from '../node/garbage-collector.ts';
 import { memoryProbe, nameProcess, programArguments } from '../node/host.ts';
 import { fitLowLimits } from '../node/limits/low-limits.ts';
@@ -86,7 +86,7 @@ export function runServer(): void {
     platform: {
       ...platform,
       threads,
-      host: { ...platform.host, adviseHugePages, discardPages, trimCHeap },
+      host: { ...platform.host, adviseHugePages, trimCHeap, ...(canAdvise() && { discardPages }) },
     },
     args: platform.host.args,
     reportError: (text) => process.stderr.write(text, 'latin1'),

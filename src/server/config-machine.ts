@@ -72,6 +72,7 @@ export class ServerConfig implements ConfigMachine {
     snapshots.begun = 0;
     this.#server().writePace.resetStats();
     this.#server().memoryPressure.spentUs = 0;
+    this.#server().memory.exemptPeakBytes = 0;
   }
 
   #next(): void {

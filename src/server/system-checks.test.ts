@@ -19,6 +19,22 @@ test('a Node version that is open to hash flooding causes a warning', () => {
   }
 });
 
+test('in a small container, the warning follows the sizing rule and says what fits', () => {
+  const adviceFor = (...args: string[]): string | undefined => {
+    const server = new SimServer(1);
+    server.start(args, (platform) => {
+      Object.assign(platform.host, { memoryLimitBytes: () => 2 ** 28, discardPages: () => false });
+      return platform;
+    });
+    assert(server.isReady());
+    return /WARNING: maxmemory .* container's .* below (\w+)/.exec(server.machine.lines.join())?.[1];
+  };
+  assert.equal(adviceFor('--maxmemory', '60%'), '96mb');
+  assert.equal(adviceFor('--maxmemory', '96mb'), undefined);
+  assert.equal(adviceFor('--maxmemory', '96mb', '--appendonly', 'yes'), '57mb');
+  assert.equal(adviceFor('--maxmemory', '20mb', '--appendonly', 'yes'), undefined);
+});
+
 test('a maxmemory that leaves no room for the runtime causes a warning', () => {
   const logOf = (maxmemory: string): string => {
     const server = new SimServer(1);

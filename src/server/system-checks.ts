@@ -2,6 +2,7 @@
  * Checks for harmful kernel settings and vulnerable Node versions. The results are logged at
  * start-up and printed by `--check-system`.
  */
+import { fittingMebibytes, requiredBytes } from '../memory/sizing-rule.ts';
 import type { Host } from '../platform/host.ts';
 import type { Runtime } from './runtime.ts';
 
@@ -99,26 +100,28 @@ export function warnOfBacklog({ config, log, platform }: Runtime): void {
   );
 }
 
-const mebibyte = 1024 * 1024;
-/** An allowance for the growth of the JavaScript heap and the compiled code under load. */
-const runtimeGrowthBytes = 48 * mebibyte;
-
-/** Warns if a full server would not fit in memory. Call it before the data is loaded. */
-export function warnOfMaxmemory({ config, log, platform: { host } }: Runtime): void {
+/** Warns if `maxmemory` breaks the sizing rule, as far as the configuration shows the load. */
+export function warnOfMaxmemory({ config, engine, log, platform: { host } }: Runtime): void {
   const maxmemory = config.integer('maxmemory');
   if (maxmemory === 0) return;
-  // RSS includes the pages of the executable, which a container can drop.
-  const overhead = Math.min(host.memory().rssBytes, host.memoryChargedBytes()) + runtimeGrowthBytes;
+  const hasStream =
+    config.bool('appendonly') ||
+    config.replicaOf() !== undefined ||
+    config.text('backup-to') !== '' ||
+    engine.mode.isRaft;
+  const copiesChunks = host.discardPages === undefined;
+  const load = { hasStream, copiesChunks, clients: 0, transitBytes: 0 };
+  const overhead = requiredBytes(maxmemory, load) - maxmemory;
   const limit = host.memoryLimitBytes();
   if (maxmemory + overhead <= limit) return;
-  const size = (bytes: number): string => `${Math.floor(bytes / mebibyte)}mb`;
+  const size = (bytes: number): string => `${Math.floor(bytes / 2 ** 20)}mb`;
   const owner = limit < host.systemMemoryBytes ? 'container' : 'machine';
-  const advice =
-    limit - overhead < mebibyte ? '' : `, or set maxmemory below ${size(limit - overhead)}`;
+  const fitting = fittingMebibytes(limit, load);
+  const advice = fitting === 0 ? '' : `, or set maxmemory below ${fitting}mb`;
   log.write(
     'warning',
     `WARNING: maxmemory (${size(maxmemory)}) and the server's overhead (${size(overhead)}) do ` +
-      `not fit in the ${owner}'s memory (${size(limit)}), so the server may be killed before it ` +
-      `reaches maxmemory. Add memory${advice}.`,
+      `not fit in the ${owner}'s memory (${size(limit)}), so the server may be killed when it ` +
+      `is full. Add memory${advice}.`,
   );
 }

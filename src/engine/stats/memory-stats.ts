@@ -50,6 +50,8 @@ export class MemoryWatch {
   readonly #host: Host;
   /** Usage before any key or client existed. */
   readonly startupBytes: number;
+  /** The most that buffers outside `maxmemory` have held, at the times of the samples. */
+  exemptPeakBytes = 0;
   #peakBytes = 0;
   #peakAtMs = 0;
 
@@ -67,6 +69,7 @@ export class MemoryWatch {
   /** Updates the peak. Must be called in every tick (round of periodic work). */
   sample(): void {
     this.#notePeak(this.usedBytes);
+    this.exemptPeakBytes = Math.max(this.exemptPeakBytes, this.#engine.account.exemptBytes);
   }
 
   #notePeak(bytes: number): void {

@@ -121,10 +121,13 @@ export const discardPages: NonNullable<Host['discardPages']> = (memory, ranges) 
   );
 };
 
-const advise: Advise = (bytes, advice, pageBytes) => {
+export function canAdvise(): boolean {
   if (madvise === undefined) madvise = withFfi(findMadvise) ?? null;
-  return madvise?.(bytes, advice, pageBytes) ?? false;
-};
+  return madvise !== null;
+}
+
+const advise: Advise = (bytes, advice, pageBytes) =>
+  canAdvise() && madvise?.(bytes, advice, pageBytes) === true;
 
 function findMadvise(ffi: Ffi): Advise {
   type Functions = { madvise: Call<[bigint, bigint, number]>; getpagesize: Call<[]> };

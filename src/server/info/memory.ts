@@ -34,6 +34,8 @@ export function memorySection(server: Server): InfoSection {
         ['mem_runtime_code', figures.unaccounted.code],
         ['mem_runtime_heap', figures.unaccounted.heap],
         ['mem_runtime_other', figures.unaccounted.other],
+        ['mem_not_counted_for_evict_peak', server.memory.exemptPeakBytes],
+        ['allocator_discards_pages', server.platform.host.discardPages === undefined ? 0 : 1],
         ['memory_pressure_ms', Math.round(server.memoryPressure.spentUs / 1000)],
         ['memory_limit_bytes', server.platform.host.memoryLimitBytes()],
         ['memory_limit_used_bytes', server.platform.host.memoryChargedBytes()],

@@ -236,6 +236,8 @@ mem_index_free Free memory that search indexes keep for reuse
 mem_runtime_code Resident pages of the executable and its libraries, which the kernel can drop
 mem_runtime_heap Resident size of the JavaScript heap of the main thread
 mem_runtime_other The rest of RSS: the C heap, threads, garbage and the copies of a snapshot
+mem_not_counted_for_evict_peak Peak size of the buffers that do not count toward maxmemory
+allocator_discards_pages 1 if the server can return free pages without copying data
 memory_pressure_ms Total time spent returning memory near the memory limit
 memory_limit_used_bytes Memory that counts against that limit, without page cache
 snapshot_write_delay_ms Total time for which writes waited for a snapshot near the memory limit

@@ -483,6 +483,21 @@ test('the sizing rule asks for more memory with a search index', async () => {
   assertFinds(await doctor(), { sizing: /can need/ });
 });
 
+test('a small server fits a small container, unless its buffers have been large', async () => {
+  const site = new Site('maxmemory 20mb\nappendonly yes');
+  const transport = site.transport();
+  const doctor = async (peakBytes: number) => {
+    const fields = `memory_limit_bytes:${2 ** 28}\r\nmem_not_counted_for_evict_peak:${peakBytes}`;
+    const ask: typeof transport.ask = async (...args) =>
+      (await transport.ask(...args)).map((reply) =>
+        typeof reply === 'string' ? reply.replace(/memory_limit_bytes:\d+/, fields) : reply,
+      );
+    return diagnose(await survey({ ...transport, ask }, addressAt(1)));
+  };
+  assertFinds(await doctor(0), {});
+  assertFinds(await doctor(150e6), { sizing: /can need/ });
+});
+
 test('a machine or container without room for a save is reported', async () => {
   const site = new Site('');
   const transport = site.transport();
