@@ -9,6 +9,8 @@ export interface MemoryProbe {
   freeBytes(): number;
   /** Runs a garbage collection. Unless `isUrgent`, does nothing if one ran recently. */
   collect(isUrgent: boolean): void;
+  /** Returns true if this thread's unshared buffers are large compared with its heap limit. */
+  hasManyBuffers?(): boolean;
 }
 
 /** The memory that is left for the JavaScript heap and for small buffers. */
@@ -74,6 +76,15 @@ class SystemMemory {
   spareBytes(): number {
     if (this.isLimited) this.measure();
     return Math.max(0, this.#freeBytes - runtimeBytes);
+  }
+
+  /**
+   * Allocates memory for a backlog, which can grow without bound. V8 can count unshared buffers
+   * toward a multiple of the heap limit, and ends the process there. It does not count shared ones,
+   * but they are slower to fill and their owner must report them as dropped memory.
+   */
+  newRegion(bytes: number): ArrayBufferLike {
+    return this.#probe?.hasManyBuffers?.() ? new SharedArrayBuffer(bytes) : new ArrayBuffer(bytes);
   }
 
   /** Announces an allocation. While `mayRefuse` is set, throws if there is no room for it. */

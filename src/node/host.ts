@@ -363,6 +363,10 @@ export const memoryProbe: MemoryProbe = {
     return Math.min(...free.filter((bytes) => !Number.isNaN(bytes)));
   },
   collect: (isUrgent) => (isUrgent ? freeBuffers() : freeBuffersRarely()),
+  hasManyBuffers() {
+    const { bufferBytes = 0, heapLimitBytes } = memory();
+    return bufferBytes > heapLimitBytes;
+  },
 };
 
 /** The second collection waits until the buffers that the first one found have been freed. */

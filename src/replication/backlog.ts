@@ -17,6 +17,7 @@
  *     memory returns to the operating system when the region is garbage collected. The memory of
  *     small, separately allocated blocks would not return; `resp/reply-regions.ts` explains why.
  */
+import { systemMemory } from '../base/system-memory.ts';
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';
 
@@ -153,7 +154,7 @@ export class Backlog {
     const region =
       this.#region !== undefined && this.#region.length >= size
         ? this.#region
-        : new Uint8Array(regionBytes);
+        : new Uint8Array(systemMemory.newRegion(regionBytes));
     this.#region = region.subarray(size);
     return region.subarray(0, size);
   }

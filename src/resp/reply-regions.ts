@@ -17,7 +17,7 @@ import { replyLargeBufferBytes } from './limits.ts';
 const regionBlocks = 513;
 
 export class ReplyRegion {
-  readonly memory = new ArrayBuffer(regionBlocks * replyLargeBufferBytes);
+  readonly memory = systemMemory.newRegion(regionBlocks * replyLargeBufferBytes);
   /** Offsets of the free blocks. */
   readonly #free: number[] = [];
   /** The blocks from this offset on were never written to, and take no memory. */
