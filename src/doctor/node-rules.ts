@@ -224,7 +224,8 @@ function sizingRisks(node: Node): Risk[] {
   const transitBytes = 2 * info.number('client_recent_max_input_buffer');
   // Up to 0.5.0, a server does not report this, but direct sockets prove that it has FFI.
   const discards = info.text('allocator_discards_pages');
-  const copiesChunks = discards === '' ? info.text('multiplexing_api') === 'libuv' : discards === '0';
+  const copiesChunks =
+    discards === '' ? info.text('multiplexing_api') === 'libuv' : discards === '0';
   const bufferPeakBytes = info.number('mem_not_counted_for_evict_peak') || 0;
   const hasStream =
     isRaftMember(node) ||

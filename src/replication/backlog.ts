@@ -17,9 +17,10 @@
  *     memory returns to the operating system when the region is garbage collected. The memory of
  *     small, separately allocated blocks would not return; `resp/reply-regions.ts` explains why.
  */
-import { systemMemory } from '../base/system-memory.ts';
+
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';
+import { systemMemory } from '../base/system-memory.ts';
 
 const blockBytesMin = 16 * 1024;
 const blockBytesMax = 256 * 1024;

@@ -27,7 +27,9 @@ test('in a small container, the warning follows the sizing rule and says what fi
       return platform;
     });
     assert(server.isReady());
-    return /WARNING: maxmemory .* container's .* below (\w+)/.exec(server.machine.lines.join())?.[1];
+    return /WARNING: maxmemory .* container's .* below (\w+)/.exec(
+      server.machine.lines.join(),
+    )?.[1];
   };
   assert.equal(adviceFor('--maxmemory', '60%'), '96mb');
   assert.equal(adviceFor('--maxmemory', '96mb'), undefined);

@@ -9,7 +9,11 @@ import type { Log } from '../../platform/log.ts';
 import { suggestCollection } from '../garbage-collector.ts';
 
 /** `exit` stops only the guest. */
-export function guestHost(real: Host, sharing: 'process' | 'heap', exit: (code: number) => void): Host {
+export function guestHost(
+  real: Host,
+  sharing: 'process' | 'heap',
+  exit: (code: number) => void,
+): Host {
   return {
     ...real,
     sharing,

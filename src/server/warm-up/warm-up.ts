@@ -7,8 +7,9 @@
  * (2) A rehearsal that has to give way releases its memory and sockets. It is repeated a limited
  *     number of times, and not at all for lack of resources.
  */
-import { freeMemory } from '../../platform/free-memory.ts';
+
 import { systemMemory } from '../../base/system-memory.ts';
+import { freeMemory } from '../../platform/free-memory.ts';
 import { clientsMax } from '../open-files.ts';
 import type { Server } from '../server.ts';
 import type { Rehearsal } from './rehearsal.ts';

@@ -14,9 +14,9 @@
  * (4) A Raft leader uploads a segment only when it is committed.
  */
 
-import { freeMemory } from '../../platform/free-memory.ts';
 import { backoffAfter } from '../../base/cron.ts';
 import { FeedStream } from '../../engine/feed.ts';
+import { freeMemory } from '../../platform/free-memory.ts';
 import { pieceBytes, skewMsMax } from './change-buffer.ts';
 import { idleUs } from './continuity.ts';
 import { appliesStream, type BackupHost, isCommitted } from './host.ts';
