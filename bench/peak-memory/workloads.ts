@@ -1,4 +1,7 @@
-/** The workloads that test the sizing rule: generated ones, and those that once broke it. */
+/**
+ * The workloads that test the sizing rule: generated ones, typical ones, and those that once broke
+ * it.
+ */
 import { Prng } from '../../src/base/prng.ts';
 import { requiredBytes } from '../../src/memory/sizing-rule.ts';
 
@@ -49,6 +52,12 @@ export const namedWorkloads: Readonly<Record<string, readonly Phase[]>> = {
     strings(KB, 40 * KB),
     strings(350 * KB, 350 * KB, { kind: 'json', clients: 50, job: 'save' }),
   ],
+  ...Object.fromEntries(
+    (['save', 'rewrite', 'sync'] as const).map((job) => [
+      `typical-${job}`,
+      [strings(100, 4 * KB, { clients: 200, reads: 1, volume: 4, job })],
+    ]),
+  ),
   crowd: [
     strings(30 * KB, 30 * KB),
     strings(30 * KB, 30 * KB, { clients: 5000, reads: 1, volume: 2 }),
