@@ -28,6 +28,11 @@ export interface Host {
   readonly isTerminal: boolean;
   /** True if this process was started by `daemonize`. */
   readonly isDaemon: boolean;
+  /**
+   * What the server shares with an application: the process, or also its thread and heap. Absent if
+   * the server owns the process.
+   */
+  readonly sharing?: 'process' | 'heap';
 
   environment(name: string): string | undefined;
 
@@ -51,10 +56,10 @@ export interface Host {
   /**
    * The memory that counts against that limit and that the kernel cannot drop. It includes other
    * processes under the same limit, but no page cache. It follows the growth of this process
-   * within 5 ms, and most calls only read the clock.
+   * within 5 ms, and most calls only read the clock. For what is left, see `free-memory.ts`.
    */
   memoryChargedBytes(): number;
-  /** How much more the kernel can swap out at that limit, instead of killing a process. */
+  /** How much of this process the kernel can swap out at that limit, instead of killing it. */
   swapFreeBytes(): number;
   /**
    * Runs the garbage collector to return unreferenced memory to the system. The runtime collects
@@ -66,7 +71,7 @@ export interface Host {
   releaseMemory(trims?: boolean): void;
   /**
    * Like `releaseMemory`, but the collection happens within about a second, and is incremental if
-   * the runtime supports that.
+   * the runtime supports that. For a shared heap, it is a hint that the runtime may ignore.
    */
   releaseMemorySoon(): void;
   /**
@@ -76,7 +81,8 @@ export interface Host {
   readonly adviseHugePages?: (memory: SharedArrayBuffer, length: number) => void;
   /**
    * Returns the whole pages within each range of `memory` to the system, which destroys their
-   * contents. Returns false if that is impossible. Absent if the server runs inside an application.
+   * contents. Returns false if that fails. Absent if the runtime cannot do it, or if the server
+   * runs inside an application.
    */
   readonly discardPages?: (
     memory: SharedArrayBuffer,

@@ -17,8 +17,10 @@
  *     memory returns to the operating system when the region is garbage collected. The memory of
  *     small, separately allocated blocks would not return; `resp/reply-regions.ts` explains why.
  */
+
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';
+import { systemMemory } from '../base/system-memory.ts';
 
 const blockBytesMin = 16 * 1024;
 const blockBytesMax = 256 * 1024;
@@ -153,7 +155,7 @@ export class Backlog {
     const region =
       this.#region !== undefined && this.#region.length >= size
         ? this.#region
-        : new Uint8Array(regionBytes);
+        : new Uint8Array(systemMemory.newRegion(regionBytes));
     this.#region = region.subarray(size);
     return region.subarray(0, size);
   }
