@@ -43,8 +43,9 @@ export class DataFiles {
   readonly #server: Server;
   /** The fingerprints of the RDB files that may be overwritten, by path. */
   readonly #own = new Map<string, string>();
-  /** The fingerprint of the RDB file at start-up. Undefined if the AOF was loaded. */
-  #loadedRdb: string | undefined = '';
+  /** The fingerprint of the RDB file at start-up, or empty if there was none. */
+  #foundRdb = '';
+  #hasLoadedAof = false;
   #descendsFromAof = true;
   #startedWithoutAof = false;
   /** True if another server is writing the AOF and the record. */
@@ -98,7 +99,8 @@ export class DataFiles {
     }
     const { because, isOtherUnique, loads } = choice;
     if (loads === 'aof' && isOtherUnique) this.#own.clear();
-    this.#loadedRdb = loads === 'rdb' ? (this.rdb?.fingerprint ?? '') : undefined;
+    this.#foundRdb = this.rdb?.fingerprint ?? '';
+    this.#hasLoadedAof = loads === 'aof';
     this.keepsAof = loads === 'rdb' && isOtherUnique;
     this.#descendsFromAof = !this.keepsAof || because !== undefined;
     if (because !== undefined || isOtherUnique) log.write('warning', this.#explain(choice));
@@ -138,8 +140,8 @@ export class DataFiles {
 
   /** Has the file that start-up loaded kept when it is replaced, unless that has happened. */
   keepLoaded(): void {
-    if (this.#loadedRdb === undefined) this.keepsAof = true;
-    else if (this.#own.get(this.rdbPath) === this.#loadedRdb) this.#own.delete(this.rdbPath);
+    if (this.#hasLoadedAof) this.keepsAof = true;
+    else if (this.#own.get(this.rdbPath) === this.#foundRdb) this.#own.delete(this.rdbPath);
   }
 
   /** The relation of a snapshot that is taken now. */
@@ -174,10 +176,11 @@ export class DataFiles {
     if (this.keepsAof) this.#server.previousData.keepAof(old);
     this.keepsAof = false;
     this.#descendsFromAof = true;
-    const { rdb } = this;
+    const rdb = this.rdb?.fingerprint ?? '';
     const aof = this.#aof?.extent;
-    const matters =
-      rdb === undefined ? this.#isSwitchedOn : rdb.fingerprint === this.#own.get(this.rdbPath);
+    // Only an RDB file that someone has put there during this run may be newer.
+    const isOlder = rdb === '' || rdb === this.#foundRdb;
+    const matters = rdb === this.#own.get(this.rdbPath) || (this.#isSwitchedOn && isOlder);
     if (aof !== undefined && matters) this.#record({ aof, newer: 'aof' });
   }
 

@@ -202,6 +202,19 @@ test('an AOF that only CONFIG SET enabled is loaded once, since it misses later 
   assert.equal(node.restart('no'), 0);
 });
 
+test('an AOF that CONFIG SET enables again after that load is loaded again', () => {
+  const node = nodeWith(1, 'no');
+  node.ask('SAVE');
+  for (const keys of [1000, 1001, 1002]) {
+    node.setAof('yes');
+    node.fill(keys);
+    assert.equal(node.restart('no'), keys);
+  }
+  copyIn(dumpOf(5))(node.platform as Platform);
+  node.setAof('yes');
+  assert.equal(node.restart('no'), 5);
+});
+
 test('a snapshot that is put back wins over an AOF that only CONFIG SET enabled', () => {
   for (const isPutBack of [false, true]) {
     const node = nodeWith(10, 'no');
