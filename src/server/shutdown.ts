@@ -280,7 +280,11 @@ export class Shutdown {
       const choosesFiles = nosave && this.#asked === undefined;
       if (choosesFiles) dataFiles.preferRdb();
       else dataFiles.backdateRdb();
-      this.#exit(choosesFiles ? 'nosave' : withoutSnapshot);
+      // Replicas that will not give up their writes would wait for an operator, not fail over.
+      const keepsWrites =
+        config.integer('repl-sync-replicas') > 0 ||
+        config.enumeration('replica-on-rollback') === 'refuse';
+      this.#exit(choosesFiles && !keepsWrites ? 'nosave' : withoutSnapshot);
       return;
     }
     log.write('notice', 'Saving the final RDB snapshot before exiting.');

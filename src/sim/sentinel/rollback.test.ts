@@ -337,6 +337,17 @@ test('SHUTDOWN NOSAVE goes back to the last snapshot, but a later crash does not
   assert.deepEqual(keysOf(group), [2, 2, 2]);
 });
 
+for (const line of ['repl-sync-replicas 1', 'replica-on-rollback refuse']) {
+  test(`with ${line}, a failover follows SHUTDOWN NOSAVE`, () => {
+    const group = groupOf(9, 'older', line);
+    const old = group.primary;
+    shutDown(group, old, 'NOSAVE');
+    restart(group, old);
+    awaitSuccessor(group, old, 10_000);
+    assert.deepEqual(keysOf(group), [2, 2, 2]);
+  });
+}
+
 for (const appendonly of ['no', 'yes']) {
   test(`a displaced primary keeps the file that it loaded (appendonly ${appendonly})`, () => {
     const group = groupOf(9, 'older', `appendonly ${appendonly}`);
