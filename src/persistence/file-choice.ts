@@ -28,7 +28,7 @@ export interface FilesRecord {
   /** A file time that tells the recorded files from later copies; see (3). */
   readonly rdbChangedMs: number;
   /** The modification time that a shutdown gave the older file. No earlier copy has it. */
-  readonly backdatedMs?: number;
+  readonly markedMs?: number | undefined;
 }
 
 export interface FoundRdb {
@@ -104,8 +104,8 @@ function isPutBack(file: FoundRdb | FoundAof | undefined, { rdbChangedMs }: File
 
 /** Applies (3) to the older of the two files. */
 function isRestored(older: FoundRdb | FoundAof | undefined, record: FilesRecord): boolean {
-  const { backdatedMs = older?.modifiedMs } = record;
-  return isPutBack(older, record) || older?.modifiedMs !== backdatedMs;
+  const { markedMs = older?.modifiedMs } = record;
+  return isPutBack(older, record) || older?.modifiedMs !== markedMs;
 }
 
 function withAofEnabled(found: FoundFiles): FileChoice {
@@ -150,11 +150,11 @@ function compare(one: AofExtent, other: AofExtent): number {
 }
 
 export function formatRecord(record: FilesRecord): string {
-  const { aof, isSwitchedOn, newer, rdb, rdbChangedMs, backdatedMs } = record;
+  const { aof, isSwitchedOn, newer, rdb, rdbChangedMs, markedMs } = record;
   return (
     `rdb ${rdb}\naof ${aof.join(' ')}\nnewer ${newer}\nswitched-on ${Number(isSwitchedOn)}\n` +
     (rdbChangedMs === unrecordedMs ? '' : `rdb-changed ${rdbChangedMs}\n`) +
-    (backdatedMs === undefined ? '' : `backdated ${backdatedMs}\n`)
+    (markedMs === undefined ? '' : `backdated ${markedMs}\n`)
   );
 }
 
@@ -172,6 +172,6 @@ export function parseRecord(text: string): FilesRecord | undefined {
     isSwitchedOn: found[6] === '1',
     // Release 0.3.0 wrote no such line.
     rdbChangedMs: Number(found[7] ?? unrecordedMs),
-    ...(found[8] === undefined ? {} : { backdatedMs: Number(found[8]) }),
+    markedMs: found[8] === undefined ? undefined : Number(found[8]),
   };
 }

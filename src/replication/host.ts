@@ -90,8 +90,8 @@ interface HostDataFiles {
   rdbMove(from: string, to: string): Move;
   /** Has the file that start-up loaded kept as a copy when it is replaced. */
   keepLoaded(): void;
-  /** Makes the RDB file differ from its backups by its modification time. */
-  backdateRdb(): void;
+  /** Makes the RDB file differ from its backups, if a replica or the AOF could overrule it. */
+  markRdb(yieldsToReplica: boolean): void;
 }
 
 interface HostSaving {

@@ -279,7 +279,6 @@ export class Shutdown {
       // The `nosave` of a signal comes from the configuration, and says nothing about this stop.
       const choosesFiles = nosave && this.#asked === undefined;
       if (choosesFiles) dataFiles.preferRdb();
-      else dataFiles.backdateRdb();
       // Replicas that will not give up their writes would wait for an operator, not fail over.
       const keepsWrites =
         config.integer('repl-sync-replicas') > 0 ||
@@ -304,8 +303,8 @@ export class Shutdown {
 
   #exit(end: RunEnd): void {
     const { dataFiles, log, platform, replication } = this.#server;
-    dataFiles.backdateAof();
     replication.restart.ownFiles.exiting(end);
+    dataFiles.markAof();
     replication.ledger.exiting();
     this.#removePidFile();
     this.#closeListeners();

@@ -102,21 +102,21 @@ export class OwnFiles {
     return recorded === stamp || recorded === stampOf040 ? stamp : '';
   }
 
-  /** True if the RDB file is still the one in the record. */
-  get hasRecordedRdb(): boolean {
-    return this.#text !== '' && this.#verified(this.#server.dataFiles.rdbPath, this.#rdb) !== '';
-  }
-
   /** Called when the server has replaced its RDB file. */
   rdbWritten(): void {
     this.restoredPosition = '';
-    this.stampRdb();
+    this.#stampRdb();
+    this.#record();
   }
 
-  /** Records the RDB file, as it is now, as the server's own. */
-  stampRdb(): void {
+  #stampRdb(): void {
     this.#rdb = this.#stampOf(this.#server.dataFiles.rdbPath);
-    this.#record();
+  }
+
+  /** True if a replica could replace this server after a restart. */
+  get #canBeReplaced(): boolean {
+    const { cluster, replication } = this.#server;
+    return replication.role.is === 'primary' && (this.sentinels > 0 || cluster !== undefined);
   }
 
   /** Called regularly while the server is in sync with a primary or a replica. */
@@ -147,13 +147,18 @@ export class OwnFiles {
       this.restoredPosition = formatDataPosition({ id, offset, lastWrite });
     }
     if (this.#rdb !== '') return;
-    this.stampRdb();
     // The same backup may be restored again.
-    dataFiles.backdateRdb();
+    if (this.#canBeReplaced) dataFiles.markRdb(true);
+    this.#stampRdb();
   }
 
   /** Called just before the process exits. */
   exiting(end: RunEnd): void {
+    const { dataFiles, engine } = this.#server;
+    const isOwn = this.#verified(dataFiles.rdbPath, this.#rdb) !== '';
+    const lacksWrites = end !== 'nosave' && this.#wasInSync && engine.stats.dirty > 0;
+    dataFiles.markRdb(isOwn && lacksWrites && this.#canBeReplaced);
+    if (isOwn) this.#stampRdb();
     // Until the replicas have judged what this run loaded, a shutdown does not change its origin.
     if (end === 'nosave' || this.#wasInSync) this.#end = end;
     this.#hasExited = true;

@@ -32,8 +32,8 @@ export type AofRelation = Pick<FilesRecord, 'aof' | 'newer'> | undefined;
 const recordBytesMax = 256;
 /** CONFIG SET can change the path of the RDB file. This many paths are remembered. */
 const pathsMax = 64;
-/** The coarsest resolution of modification times, that of FAT. */
-const backdatingMs = 2000;
+/** The smallest difference between modification times that `rsync` notices. */
+const markMs = 1000;
 
 export class DataFiles {
   /** True if a rewrite must not delete the AOF that is on disk. */
@@ -196,48 +196,44 @@ export class DataFiles {
   }
 
   /**
-   * Called for any other shutdown that saves no snapshot, and at the end of a restore. If the AOF
-   * or a replica could overrule the RDB file, its modification time is changed. A backup of this
-   * very file then differs from it, so that even `cp -p` and `rsync -a` leave evidence.
+   * Marks the RDB file if a restart would prefer the AOF or a replica to it. A mark advances the
+   * modification time. Without it, `cp -p` or `rsync -a` of this very file would change nothing.
    */
-  backdateRdb(): void {
-    const { ownFiles } = this.#server.replication.restart;
-    const { hasRecordedRdb } = ownFiles;
+  markRdb(yieldsToReplica: boolean): void {
     const yieldsToAof = this.#isSwitchedOn && chooseFile(this.#found, false).loads === 'aof';
-    if (!hasRecordedRdb && !yieldsToAof) return;
-    const { rdb, record } = this.#found;
-    // During loading, the record of the previous run still applies, and must stay valid.
-    if (rdb === undefined || (record?.isSwitchedOn === true && !yieldsToAof)) return;
-    this.#backdate(this.rdbPath, rdb);
-    if (hasRecordedRdb) ownFiles.stampRdb();
-    if (yieldsToAof) this.#recordBackdating(record, this.rdb);
+    const { rdb, rdbPath } = this;
+    if (rdb === undefined) return;
+    if (yieldsToAof) this.#markOlder([rdbPath], () => this.rdb);
+    else if (yieldsToReplica) this.#setModified(rdbPath, rdb.modifiedMs + markMs);
   }
 
-  /**
-   * Called for every shutdown. Does the same to a disabled AOF that the RDB file would overrule.
-   */
-  backdateAof(): void {
+  /** Called for every shutdown. Marks a disabled AOF, once, if the RDB file would overrule it. */
+  markAof(): void {
     const { directory, manifest, state } = this.#server.aof.log;
     if (state !== 'off' || this.#isAofTaken || this.#server.raft !== undefined) return;
-    const aof = this.#aof;
-    if (aof?.isUnused !== false || chooseFile(this.#found, true).loads === 'aof') return;
+    const found = this.#found;
+    if (found.aof?.isUnused !== false || found.record?.markedMs !== undefined) return;
+    const paths = loadedFiles(manifest).map(({ name }) => directory.pathOf(name));
+    if (chooseFile(found, true).loads === 'rdb') this.#markOlder(paths, () => this.#aof);
+  }
+
+  #markOlder(paths: readonly string[], survey: () => FoundRdb | FoundAof | undefined): void {
     const record = this.#readRecord();
-    // A crash before the record is replaced must not leave one that contradicts the files.
-    if (record?.backdatedMs !== undefined) return;
-    for (const { name } of loadedFiles(manifest)) this.#backdate(directory.pathOf(name), aof);
-    this.#recordBackdating(record, this.#aof);
+    if (record === undefined) return;
+    const toMs = (survey()?.modifiedMs ?? 0) + markMs;
+    const rdbChangedMs = Math.max(record.rdbChangedMs, toMs, this.rdb?.changedMs ?? 0);
+    const amend = (markedMs: number | undefined): Failure | undefined => {
+      const text = formatRecord({ ...record, rdbChangedMs, markedMs });
+      return this.#server.platform.disk.replaceTextNow(this.#recordPath, text);
+    };
+    // Wherever this is interrupted, the record must still select the newer file.
+    if (amend(undefined) !== undefined) return;
+    for (const path of paths) this.#setModified(path, toMs);
+    amend(survey()?.modifiedMs);
   }
 
-  #backdate(path: string, { modifiedMs }: FoundRdb | FoundAof): void {
-    this.#server.platform.disk.setModifiedNow?.(path, Math.max(0, modifiedMs - backdatingMs));
-  }
-
-  #recordBackdating(record: FilesRecord | undefined, file: FoundRdb | FoundAof | undefined): void {
-    if (record === undefined || file === undefined) return;
-    const rdbChangedMs = Math.max(record.rdbChangedMs, file.placedMs, this.rdb?.changedMs ?? 0);
-    const text = formatRecord({ ...record, rdbChangedMs, backdatedMs: file.modifiedMs });
-    // If this fails, the old record still selects the newer file.
-    this.#server.platform.disk.replaceTextNow(this.#recordPath, text);
+  #setModified(path: string, ms: number): void {
+    this.#server.platform.disk.setModifiedNow?.(path, ms);
   }
 
   get #isSwitchedOn(): boolean {
