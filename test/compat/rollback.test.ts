@@ -160,6 +160,9 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     await replicateFrom(replica, primary);
     await fill(primary, replica, 'older');
     await watch(t, ownSentinel, [`sentinel monitor ours 127.0.0.1 ${primary.port} ${quorum}`]);
+    await until('the primary knows of its Sentinel', () =>
+      shell(primary, 'cat .dump.rdb.own').includes('sentinel 1'),
+    );
     return [primary, replica];
   }
 
@@ -189,6 +192,46 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     shell(primary, 'cp -pR backup/. .');
     await started(t, primary);
     await hasKeys(replica, 1);
+  });
+
+  test('a directory that is restored in place after a save and a crash stays', async (t) => {
+    const [primary, replica] = await watchedPair(t);
+    shell(primary, 'mkdir backup && cp -p dump.rdb .dump.rdb.own backup');
+    await primary.peer.text('SAVE');
+    await kill(primary);
+    shell(primary, 'cp -pR backup/. .');
+    await started(t, primary);
+    await hasKeys(replica, 1);
+  });
+
+  test('cp -p of the latest snapshot after a shutdown without a save is a restore', async (t) => {
+    const [primary, replica] = await watchedPair(t);
+    await primary.peer.text('CONFIG', 'SET', 'save', '');
+    shell(primary, 'cp -p dump.rdb backup');
+    await primary.peer.end();
+    assert.equal(shell(primary, 'find backup -newer dump.rdb'), '');
+    shell(primary, 'cp -p backup dump.rdb');
+    await started(t, primary);
+    await hasKeys(replica, 1);
+  });
+
+  test('a shutdown without a save leaves the file time alone in plain replication', async (t) => {
+    const [primary, replica] = await Promise.all([nodeOf(t, starling), nodeOf(t, starling)]);
+    await replicateFrom(replica, primary);
+    await fill(primary, replica, 'older');
+    await primary.peer.text('CONFIG', 'SET', 'save', '');
+    const modifiedMs = () => statSync(join(primary.peer.directory, 'dump.rdb')).mtimeMs;
+    const before = modifiedMs();
+    await primary.peer.end();
+    assert.equal(modifiedMs(), before);
+  });
+
+  test('with semi-synchronous writes, a failover follows SHUTDOWN NOSAVE', async (t) => {
+    const [primary, replica] = await watchedPair(t);
+    await primary.peer.run(['CONFIG', 'SET', 'repl-sync-replicas', '1'], ['SET', 'later', '2']);
+    const client = await Client.connect(t, primary.port);
+    await assert.rejects(client.run('SHUTDOWN', 'NOSAVE'));
+    await isReplaced(await started(t, primary, ['--repl-sync-replicas', '1']), replica);
   });
 
   test('without a quorum, the primary takes writes while the replica still waits', async (t) => {
@@ -246,6 +289,18 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
       }
     });
   }
+
+  test('an AOF that CONFIG SET enables after each restart is loaded each time', async (t) => {
+    let node = await nodeOf(t, starling);
+    await node.peer.run(['INCR', 'runs'], ['SAVE']);
+    for (const runs of ['2', '3']) {
+      await node.peer.text('CONFIG', 'SET', 'appendonly', 'yes');
+      await until(async () => (await info(node, 'aof_rewrite_in_progress')) === '0');
+      await node.peer.text('INCR', 'runs');
+      node = await restarted(t, node);
+      assert.equal(await node.peer.text('GET', 'runs'), runs);
+    }
+  });
 
   for (const [line, keys] of [
     ['cp -p backup dump.rdb', '1'],

@@ -108,6 +108,14 @@ export class StartupData {
     return { ...this.#loaded, hasNewWrites, isEmpty: this.#wasEmpty, seconds: this.seconds };
   }
 
+  /** Called with the version of this server's files that a replica remembers. */
+  filesRecalled(version: string): void {
+    if (this.source !== 'own' || !this.#replication.restart.ownFiles.recalled(version)) return;
+    this.#loaded = { ...this.#loaded, source: 'other' };
+    const line = 'The data files count as restored: a replica knows that later ones were saved.';
+    this.#server.log.write('notice', line);
+  }
+
   /** Called before a full sync. Some restores look like a crash, and must not lose their file. */
   keepLoadedFile(): void {
     const { hasLoadedRdb, ownFiles } = this.#replication.restart;

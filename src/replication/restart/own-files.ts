@@ -8,8 +8,8 @@
  *     file identify it.
  * (2) After SHUTDOWN NOSAVE, the operator wants the files as they are, so they count as restored.
  *     So does the AOF after any shutdown: it was complete, and lacks a write only if it was edited.
- * (3) The record contains its own creation time, which no copy preserves. A record that was
- *     restored together with the files is therefore ignored.
+ * (3) A record that was restored together with the files is ignored. It has another creation time
+ *     than it states, or a replica remembers a later version (`files-version.ts`).
  * (4) A lost or torn record only makes the replicas behave as in Redis, so no client waits for the
  *     record's fsync.
  * (5) A restore ends when the server is in sync with another. The RDB file then counts as saved at
@@ -23,9 +23,11 @@ import {
   parseManifest,
 } from '../../persistence/aof/manifest.ts';
 import { readPart, surveyRdb } from '../../persistence/file-survey.ts';
+import type { FileStat } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ReplicationHost } from '../host.ts';
 import { formatDataPosition } from './data-position.ts';
+import { isEarlier } from './files-version.ts';
 
 type FileOrigin = 'none' | 'own' | 'other';
 
@@ -34,7 +36,7 @@ export type RunEnd = 'crash' | 'saved' | 'unsaved' | 'nosave';
 
 /** Release 0.4.0 wrote only the first three lines. */
 const recordPattern =
-  /^rdb (.*)\naof (.*)\nsentinel (\d+)\n(?:replicas (\d+)\nend (crash|saved|unsaved|nosave)\n(?:restored (.*)\n)?created (\d+)\n)?$/;
+  /^rdb (.*)\naof (.*)\nsentinel (\d+)\n(?:replicas (\d+)\nend (crash|saved|unsaved|nosave)\n(?:restored (.*)\n)?(?:primary ([\d.]+)\n)?created (\d+)\n)?$/;
 const recordBytesMax = 512;
 const manifestBytesMax = 64 * 1024;
 
@@ -51,10 +53,16 @@ export class OwnFiles {
   replicas = 0;
   /** The position that replaces the one in a restored RDB file, or empty; see (5). */
   restoredPosition = '';
+  /** The version of its files that this server's primary has last reported, or empty. */
+  primaryVersion = '';
   readonly #server: ReplicationHost;
+  #atStart = { path: '', rdb: '', version: '' };
+  /** The record's modification time. */
+  #writtenMs = 0;
+  /** The same, once a crash cannot bring back an earlier record that matches the files. */
+  #durableMs = 0;
   #rdb = '';
   #aof = '';
-  #rdbAtStart = '';
   /** That of the previous run until this one is in sync, so that a restore outlasts a restart. */
   #end: RunEnd = 'crash';
   #wasInSync = false;
@@ -71,32 +79,54 @@ export class OwnFiles {
   survey(): void {
     const { dataFiles, platform } = this.#server;
     this.#text = readPart(platform.disk, this.#path, [0, recordBytesMax]);
-    const [, rdb, aof, sentinels = 0, replicas = 0, end, restored = '', createdMs = '0'] =
+    const [, rdb, aof, sentinels = 0, replicas = 0, end, restored = '', primary = '', created = 0] =
       recordPattern.exec(this.#text) ?? [];
-    const isCopy = createdMs !== '0' && Number(createdMs) !== this.#createdMsOf(this.#path);
+    const { createdMs = 0, modifiedMs = 0 } = this.#statOf(this.#path) ?? {};
+    const version = `${modifiedMs}.${this.#increment?.sizeBytes ?? 0}`;
+    this.#atStart = { path: this.#path, rdb: this.#stampOf(dataFiles.rdbPath), version };
     this.isSurveyed = true;
     this.sentinels = Number(sentinels);
     this.replicas = Number(replicas);
-    this.lastEnd = isCopy ? undefined : (end as RunEnd | undefined);
+    this.primaryVersion = primary;
+    this.lastEnd = end as RunEnd | undefined;
     this.#end = this.lastEnd ?? 'crash';
-    this.#rdb = isCopy ? '' : this.#verified(dataFiles.rdbPath, rdb);
-    this.#aof = isCopy ? '' : this.#verified(this.#manifestPath, aof);
-    this.#rdbAtStart = this.#stampOf(dataFiles.rdbPath);
+    this.#rdb = this.#verified(dataFiles.rdbPath, rdb);
+    this.#aof = this.#verified(this.#manifestPath, aof);
     this.restoredPosition = this.#rdb === '' ? '' : restored;
     const originOf = (path: string, isOwn: boolean): FileOrigin => {
       if (isOwn) return 'own';
-      return platform.disk.statNow(path) instanceof Failure ? 'none' : 'other';
+      return this.#statOf(path) === undefined ? 'none' : 'other';
     };
     this.found = {
       rdb: originOf(dataFiles.rdbPath, this.#rdb !== '' && this.#end !== 'nosave'),
       aof: originOf(this.#manifestPath, this.#aof !== '' && this.#end === 'crash'),
     };
+    if (Number(created) !== 0 && Number(created) !== createdMs) this.#disown();
+  }
+
+  /** Takes the version that a replica remembers. Returns true if that proves a restore. */
+  recalled(version: string): boolean {
+    // From its first sync on, this run reports versions itself.
+    const isRestored = !this.#wasInSync && isEarlier(this.#atStart.version, version);
+    if (isRestored) this.#disown();
+    return isRestored;
+  }
+
+  /** See (3). */
+  #disown(): void {
+    const disowned = (origin: FileOrigin) => (origin === 'own' ? 'other' : origin);
+    this.found = { rdb: disowned(this.found.rdb), aof: disowned(this.found.aof) };
+    this.lastEnd = undefined;
+    this.#end = 'crash';
+    this.#rdb = '';
+    this.#aof = '';
+    this.restoredPosition = '';
   }
 
   /** Returns the file's stamp if it is the recorded one, and otherwise an empty string. */
   #verified(path: string, recorded: string | undefined): string {
-    const stat = this.#server.platform.disk.statNow(path);
-    if (recorded === undefined || stat instanceof Failure) return '';
+    const stat = this.#statOf(path);
+    if (recorded === undefined || stat === undefined) return '';
     const stamp = this.#stampOf(path);
     const stampOf040 = `${stat.sizeBytes} ${stat.changedMs}`;
     return recorded === stamp || recorded === stampOf040 ? stamp : '';
@@ -107,6 +137,22 @@ export class OwnFiles {
     this.restoredPosition = '';
     this.#stampRdb();
     this.#record();
+  }
+
+  /** Called when a save is durable. A client may kill the server as soon as it knows. */
+  saved(): void {
+    this.#durableMs = this.#writtenMs;
+    this.#report();
+  }
+
+  #report(): void {
+    const { aof, replication } = this.#server;
+    if (!this.#wasInSync || !this.#canBeReplaced || this.#durableMs === 0) return;
+    const { state, writer } = aof.log;
+    // What the previous run left unsynced is on disk only after this run's first fsync.
+    const bytes = state === 'on' && writer.syncedAt > 0 ? writer.syncedFileBytes : 0;
+    const version = `${this.#durableMs}.${bytes}`;
+    for (const replica of replication.replicas.all()) replica.reportFiles(version);
   }
 
   #stampRdb(): void {
@@ -131,15 +177,17 @@ export class OwnFiles {
     this.replicas = replication.replicas.countAt(0);
     this.#end = 'crash';
     if (!this.#wasInSync) this.#adoptRdb();
+    // A new version outdates the one that a replica remembers from before a restore.
+    this.#record({ isForced: !this.#wasInSync });
     this.#wasInSync = true;
-    this.#record();
+    this.#report();
   }
 
   /** See (5). */
   #adoptRdb(): void {
     const { dataFiles, replication } = this.#server;
     const { id, isReplica, restart, startupData } = replication;
-    if (!restart.hasLoadedRdb || this.#stampOf(dataFiles.rdbPath) !== this.#rdbAtStart) return;
+    if (!restart.hasLoadedRdb || this.#stampOf(dataFiles.rdbPath) !== this.#atStart.rdb) return;
     const isRestored = this.found.rdb === 'other' || this.restoredPosition !== '';
     if (isRestored && !isReplica && startupData.report !== undefined) {
       const offset = restart.origin.isKnown ? restart.origin.offset : 0;
@@ -163,9 +211,11 @@ export class OwnFiles {
     if (end === 'nosave' || this.#wasInSync) this.#end = end;
     this.#hasExited = true;
     this.#record();
+    this.saved();
+    for (const { connection } of this.#server.replication.replicas.all()) connection.flush();
   }
 
-  #record(): void {
+  #record({ isForced = false } = {}): void {
     const { platform, replication } = this.#server;
     const isReplicated = replication.isReplica || replication.history.backlog !== undefined;
     const hasFacts = this.#rdb + this.#aof !== '' || this.sentinels > 0;
@@ -173,17 +223,23 @@ export class OwnFiles {
     const text =
       `rdb ${this.#rdb}\naof ${this.#aof}\nsentinel ${this.sentinels}\n` +
       `replicas ${this.replicas}\nend ${this.#end}\n` +
-      (this.restoredPosition === '' ? '' : `restored ${this.restoredPosition}\n`);
-    if (text === this.#text) return;
+      (this.restoredPosition === '' ? '' : `restored ${this.restoredPosition}\n`) +
+      (this.#hasExited && this.primaryVersion !== '' ? `primary ${this.primaryVersion}\n` : '');
+    if (text === this.#text && !isForced) return;
     this.#text = text;
     // A new file has a new creation time, even if a copy of the old one is then written over it.
     if (this.#end !== 'crash') platform.disk.unlinkNow(this.#path);
     const file = platform.disk.openNow(this.#path, 'write');
     if (file instanceof Failure) return;
-    const createdMs = this.#hasCreationTimes ? this.#createdMsOf(this.#path) : 0;
-    const bytes = latin1Bytes(`${text}created ${createdMs}\n`);
+    const bytes = latin1Bytes(`${text}created ${this.#createdMsOf(this.#statOf(this.#path))}\n`);
     file.writeNow(bytes, 0, bytes.length);
-    file.sync(() => file.close(() => {}));
+    // After CONFIG SET dir or dbfilename, a restart may return to the previous record.
+    const writtenMs = this.#path === this.#atStart.path ? this.#statOf(this.#path)?.modifiedMs : 0;
+    this.#writtenMs = writtenMs ?? 0;
+    file.sync((failed) => {
+      if (failed === undefined && this.#writtenMs === writtenMs) this.#durableMs = writtenMs;
+      file.close(() => {});
+    });
     platform.disk.syncDirectory(platform.host.currentDirectory(), () => {});
   }
 
@@ -192,28 +248,26 @@ export class OwnFiles {
     const found = surveyRdb(this.#server.platform.disk, path);
     if (found === undefined) return '';
     const stamp = `${found.fingerprint} ${found.modifiedMs}`;
-    return path === this.#manifestPath ? `${stamp} ${this.#incrementCreatedMs}` : stamp;
+    return path === this.#manifestPath ? `${stamp} ${this.#createdMsOf(this.#increment)}` : stamp;
   }
 
-  get #incrementCreatedMs(): number {
+  get #increment(): FileStat | undefined {
     const { directory } = this.#server.aof.log;
     const text = readPart(directory.disk, this.#manifestPath, [0, manifestBytesMax]);
     const manifest = parseManifest(text);
     const last = 'error' in manifest ? undefined : lastIncrement(manifest);
-    if (last === undefined || !this.#hasCreationTimes) return 0;
-    return this.#createdMsOf(directory.pathOf(last.name));
-  }
-
-  #createdMsOf(path: string): number {
-    const stat = this.#server.platform.disk.statNow(path);
-    return stat instanceof Failure ? 0 : (stat.createdMs ?? 0);
+    return last && this.#statOf(directory.pathOf(last.name));
   }
 
   /** A system without creation times reports the change time instead, as the directory shows. */
-  get #hasCreationTimes(): boolean {
-    const { disk, host } = this.#server.platform;
-    const stat = disk.statNow(host.currentDirectory());
-    return !(stat instanceof Failure) && (stat.createdMs ?? -1) !== stat.changedMs;
+  #createdMsOf(file: FileStat | undefined): number {
+    const directory = this.#statOf(this.#server.platform.host.currentDirectory());
+    return directory === undefined || (directory.createdMs ?? -1) === directory.changedMs ? 0 : (file?.createdMs ?? 0);
+  }
+
+  #statOf(path: string): FileStat | undefined {
+    const stat = this.#server.platform.disk.statNow(path);
+    return stat instanceof Failure ? undefined : stat;
   }
 
   get #manifestPath(): string {

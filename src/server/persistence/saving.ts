@@ -348,6 +348,7 @@ export class Saving {
     this.#savedAtSeconds = this.#monotonicSeconds;
     this.failuresInARow = 0;
     this.#refuseWrites();
+    this.#server.replication.restart.ownFiles.saved();
   }
 
   /** Applies `stop-writes-on-bgsave-error`. */

@@ -324,6 +324,109 @@ for (const isReplaced of [true, false]) {
   });
 }
 
+/** Copies files, and returns a function that writes them back in place, with their times. */
+function backUp({ machine }: DataMember, paths: readonly string[]): () => void {
+  const copies = paths.map((path) => {
+    const stat = machine.disk.stat(path);
+    assert.ok(!(stat instanceof Failure), path);
+    return { bytes: machine.disk.contentOf(path)?.slice() ?? new Uint8Array(), path, stat };
+  });
+  return () => {
+    const { disk } = machine.boot();
+    for (const { bytes, path, stat } of copies) {
+      const file = disk.openNow(path, 'write');
+      assert.ok(!(file instanceof Failure));
+      file.writeNow(bytes, 0, bytes.length);
+      disk.setModifiedNow?.(path, stat.modifiedMs);
+    }
+    machine.stop();
+  };
+}
+
+function backUpDirectory(member: DataMember, ...more: string[]): () => void {
+  const names = ['dump.rdb', '.dump.rdb.own', ...more];
+  return backUp(
+    member,
+    names.map((name) => dumpPath(member).replace('dump.rdb', name)),
+  );
+}
+
+for (const replicasRestart of [false, true]) {
+  test(`a directory that is restored in place stays (replicas restart: ${replicasRestart})`, () => {
+    const group = groupOf(9, 'older', 'save 3600 1');
+    const [old, ...replicas] = group.servers;
+    const restore = backUpDirectory(old);
+    send(group, old, 'SAVE');
+    old.machine.stop();
+    if (replicasRestart) for (const replica of replicas) shutDown(group, replica, 'SAVE');
+    restore();
+    old.boot();
+    if (replicasRestart) for (const replica of replicas) replica.boot();
+    group.advance(15_000);
+    assert.ok(old.isPrimary);
+    assert.deepEqual(keysOf(group), [1, 1, 1]);
+  });
+}
+
+test('a directory that is restored in place stays if its AOF lacks synced writes', () => {
+  const group = groupOf(9, 'older', 'appendonly yes');
+  const old = group.primary;
+  group.advance(2000);
+  const restore = backUpDirectory(old, 'appendonlydir/appendonly.aof.1.incr.aof');
+  send(group, old, 'SET', 'last', '1');
+  group.advance(2000);
+  old.machine.stop();
+  restore();
+  old.boot();
+  group.advance(15_000);
+  assert.deepEqual(keysOf(group), [2, 2, 2]);
+});
+
+test('a replica that has missed such a restore does not make a later crash look like one', () => {
+  const group = groupOf(9, 'older');
+  const [old, follower, late] = group.servers;
+  const restore = backUpDirectory(old);
+  send(group, old, 'SAVE');
+  old.machine.stop();
+  late.machine.pause();
+  restore();
+  old.boot();
+  group.advance(8000);
+  send(group, old, 'MSET', 'a', '1', 'b', '1');
+  follower.machine.pause();
+  restart(group, old);
+  late.machine.resume();
+  group.advance(1500);
+  follower.machine.resume();
+  awaitSuccessor(group, old, 20_000);
+  assert.deepEqual(keysOf(group), [3, 3, 3]);
+});
+
+test('a save under another name does not make a crash look like a restore', () => {
+  const group = groupOf(9, 'older', 'enable-protected-configs yes');
+  const old = group.primary;
+  send(group, old, 'CONFIG', 'SET', 'dbfilename', 'backup.rdb');
+  send(group, old, 'SAVE');
+  assert.notEqual(old.machine.disk.contentOf(dumpPath(old)), undefined);
+  restart(group, old);
+  awaitSuccessor(group, old, 10_000);
+  assert.deepEqual(keysOf(group), [2, 2, 2]);
+});
+
+test('a shutdown leaves the time of a complete snapshot, and that of a replica, alone', () => {
+  const group = groupOf(9, 'empty', 'save ""');
+  const [primary, replica] = group.servers;
+  send(group, replica, 'SAVE');
+  send(group, primary, 'SET', 'last', '1');
+  send(group, primary, 'SAVE');
+  for (const member of [replica, primary]) {
+    const before = member.machine.disk.stat(dumpPath(member));
+    send(group, member, 'SHUTDOWN');
+    group.until(() => !member.machine.isRunning);
+    assert.deepEqual(member.machine.disk.stat(dumpPath(member)), before);
+  }
+});
+
 test('SHUTDOWN NOSAVE goes back to the last snapshot, but a later crash does not', () => {
   const group = groupOf(9, 'older');
   const old = group.primary;
