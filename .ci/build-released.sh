@@ -6,7 +6,7 @@
 # The release's own sources and bundler are used, with this checkout's compiler and libraries. That
 # takes seconds, where its own `npm ci` takes minutes.
 set -eu
-released=${2:-d3eda863}
+released=${2:-0439645b}
 dest=${1:?usage: build-released.sh DEST [COMMIT]}
 root=$(dirname "$(readlink -f "$0")")/..
 mkdir -p "$dest"

@@ -31,6 +31,7 @@ function provideServers(directory: string): void {
   const { env } = process;
   const releases = {
     STARLING_RELEASED: [],
+    STARLING_RELEASED_0_4: ['d3eda863'],
     STARLING_RELEASED_0_3: ['348d2c59'],
     STARLING_RELEASED_0_2: ['1410a7c0'],
   };

@@ -48,7 +48,7 @@ describe('generated operations', { concurrency: 3, skip: whyImpossible() }, () =
     // The last seed depends on a race between the client and the replica.
     [
       '0.4.0',
-      process.env.STARLING_RELEASED,
+      process.env.STARLING_RELEASED_0_4,
       extent(laterFaults.slice(2, 3), laterFaults.slice(0, -1)),
     ],
   ] as const;
