@@ -73,6 +73,13 @@ export const plantedRollbackBugs: readonly PlantedBug[] = [
   },
   {
     ...underSentinel,
+    name: 'rollback: a restored directory vouches for itself',
+    file: 'replication/restart/own-files.ts',
+    text: 'isEarlier(this.#atStart.version, version)',
+    by: 'isEarlier(version, version)',
+  },
+  {
+    ...underSentinel,
     name: 'rollback: a displaced primary overwrites its file',
     file: 'replication/primary/startup-data.ts',
     text: 'mayBeRestored || this.wasRolledBack',

@@ -34,6 +34,8 @@ export interface Settings {
   readonly release: Release;
   /** True if real servers know each other by host name. */
   readonly usesNames?: boolean;
+  /** True if the file system of real servers records no birth times. */
+  readonly lacksBirthTimes?: boolean;
 }
 
 export type Action = Readonly<

@@ -15,6 +15,16 @@ export const copyTools = {
   tar: 'tar -C "$1" -cf - "$2" | tar -xf -',
 };
 
+/** Each copies the contents of the directory $1 to the current one. */
+export const directoryTools = {
+  cp: 'cp -r "$1/." .',
+  'cp-a': 'cp -a "$1/." .',
+  replace: 'find . -mindepth 1 -delete && cp -a "$1/." .',
+  rsync: 'rsync -a --modify-window=-1 --delete "$1/" .',
+  inplace: 'rsync -a --inplace --modify-window=-1 --delete "$1/" .',
+  tar: 'tar -C "$1" -cf - . | tar -xf -',
+};
+
 /** None of these changes a file's contents or modification time. */
 export const touchTools = {
   chown: 'chown -R 0:0 .',

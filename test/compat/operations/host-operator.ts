@@ -8,7 +8,7 @@ import { Deployment, type Instance } from '../../../src/sim/operations/deploymen
 import { Operator } from '../../../src/sim/operations/operator.ts';
 import type { Settings } from '../../../src/sim/operations/sequence.ts';
 import type { Command, Task } from '../../../src/sim/operations/site.ts';
-import { copyTools, type FileKind, fileNames, fingerprintOf, shell, touchTools } from './files.ts';
+import { copyTools, directoryTools, type FileKind, fileNames, fingerprintOf, shell, touchTools } from './files.ts';
 import type { DnsState } from './name-server.ts';
 import type { Processes } from './processes.ts';
 import type { Step } from './variations.ts';
@@ -23,6 +23,8 @@ export class HostOperator extends Operator {
   readonly copied = new Map<Instance, { readonly file: FileKind; readonly isSkipped: boolean }>();
   readonly #site: Processes;
   readonly #copies: string;
+  /** The server whose whole directory was copied, and whether it has been killed since. */
+  #directoryCopy: { readonly server: Instance; wasKilled: boolean } | undefined;
   #migrationTarget: number | undefined;
 
   constructor(settings: Settings, site: Processes) {
@@ -38,6 +40,7 @@ export class HostOperator extends Operator {
     if (server.isUp && ['stop', 'kill', 'nosave'].includes(step.is)) {
       this.unsaved.delete(server);
       this.copied.delete(server);
+      if (this.#directoryCopy !== undefined) this.#directoryCopy.wasKilled = step.is === 'kill';
     }
     if (step.is === 'wipe' || step.is === 'restore') this.copied.delete(server);
     switch (step.is) {
@@ -49,6 +52,10 @@ export class HostOperator extends Operator {
         return yield* this.#copyOut(server);
       case 'copy-back':
         return this.#copyBack(server, step.file, copyTools[step.tool]);
+      case 'copy-directory-out':
+        return yield* this.#copyDirectoryOut(server);
+      case 'copy-directory-back':
+        return this.#copyDirectoryBack(server, directoryTools[step.tool]);
       case 'move':
         return yield* this.#move(server, step.dns);
       case 'migrate':
@@ -96,6 +103,24 @@ export class HostOperator extends Operator {
     this.copied.set(server, { file, isSkipped: isSame && script === copyTools.rsync });
     // Otherwise nothing distinguishes the restore from a restart.
     if (!isSame || this.unsaved.has(server)) server.files = 'restored';
+  }
+
+  *#copyDirectoryOut(server: Instance): Task {
+    if (!server.isUp) return;
+    yield* super.perform({ is: 'backup' });
+    shell(this.#copies, 'cp -a "$1" directory', this.#dataOf(server));
+    this.#directoryCopy = { server, wasKilled: false };
+  }
+
+  #copyDirectoryBack(server: Instance, script: string): void {
+    if (server.isUp || this.#directoryCopy?.server !== server) return;
+    const snapshot = join(this.#dataOf(server), fileNames.rdb);
+    const before = fingerprintOf(snapshot);
+    shell(this.#dataOf(server), script, join(this.#copies, 'directory'));
+    this.copied.set(server, { file: 'rdb', isSkipped: false });
+    // A crash before the next save can leave exactly the same directory.
+    if (!this.#directoryCopy.wasKilled || before !== fingerprintOf(snapshot))
+      server.files = 'restored';
   }
 
   *#move({ isUp, machine, name }: Instance, dns: DnsState): Task {

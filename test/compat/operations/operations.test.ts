@@ -30,12 +30,19 @@ const laterFaults: typeof faults = [
   [100_368, 'a restore with rsync that is undone', /a restore was undone/],
   [100_311, 'a lost DEL', /DEL .* is in no ledger/],
 ];
+/** The same for 0.5.0. Only a thorough run uses more than the first two. */
+const latestFaults: typeof faults = [
+  [200_643, 'a restore of the whole directory that is undone', /a restore was undone/],
+  [200_114, 'a stall after SHUTDOWN NOSAVE', /no failover saved/],
+  [201_341, 'an undone restore without birth times', /a restore was undone/],
+  [202_355, 'an undone restore of a directory with an AOF', /a restore was undone/],
+];
 /** A cluster on small volumes, and a planned failover without `masterauth`. */
 const furtherSeeds = [12, 629];
 const server = await shippedProgram('starling-server');
 
 describe('generated operations', { concurrency: 3, skip: whyImpossible() }, () => {
-  const sample = [...faults, ...extent(laterFaults.slice(0, 3), laterFaults)];
+  const sample = [...faults, ...extent(laterFaults.slice(0, 3), laterFaults), ...extent(latestFaults.slice(0, 2), latestFaults)];
   for (const seed of [...furtherSeeds, ...sample.map(([it]) => it)]) {
     test(`seed ${seed} leaves a user no worse off than on Redis`, async () => {
       const { report, verdict } = await runSeed(seed, server);
@@ -51,6 +58,7 @@ describe('generated operations', { concurrency: 3, skip: whyImpossible() }, () =
       process.env.STARLING_RELEASED_0_4,
       extent(laterFaults.slice(2, 3), laterFaults.slice(0, -1)),
     ],
+    ['0.5.0', process.env.STARLING_RELEASED, extent(latestFaults.slice(0, 1), latestFaults)],
   ] as const;
   for (const [release, program = '', known] of releases) {
     for (const [seed, fault, expected] of known) {

@@ -1,6 +1,6 @@
 /**
  * A `Site` of real processes. It needs its own network and mount namespaces, because it uses fixed
- * ports and mounts a tmpfs as each server's volume.
+ * ports and mounts a tmpfs as each server's volume, or a ramfs, which has no birth times.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import {
@@ -45,12 +45,13 @@ export class Processes implements Site {
     this.#settings = settings;
     this.#paths = paths;
     const size = `size=${Math.ceil((settings.volume ?? 1024) * this.unitBytes)}`;
+    const type = settings.lacksBirthTimes ? 'ramfs' : 'tmpfs';
     for (let machine = 0; machine < settings.servers + settings.sentinels; machine++) {
       const root = this.rootOf(machine);
       for (const path of machine < settings.servers ? [root, join(root, 'data')] : [root]) {
         mkdirSync(path);
         if (path === root || settings.volume !== undefined) {
-          execFileSync('mount', ['-n', '-t', 'tmpfs', '-o', size, 'none', path]);
+          execFileSync('mount', ['-n', '-t', type, '-o', size, 'none', path]);
         }
       }
       if (settings.usesNames) this.assignAddress(`server${machine}`);

@@ -30,7 +30,9 @@ export class Safeguards {
     const { deployment } = this.#operator;
     const { isManaged, primary, running, sentinels, settings } = deployment;
     this.#primaryBefore = primary;
-    if (step.is === 'kill' && step.rank === 0 && primary.isUp) {
+    // SHUTDOWN NOSAVE does not give up confirmed writes.
+    const isCrash = step.is === 'kill' || (step.is === 'nosave' && settings.isSemiSync);
+    if (isCrash && step.rank === 0 && primary.isUp) {
       const canFailOver =
         isManaged &&
         settings.drift === undefined &&

@@ -5,7 +5,7 @@
  */
 import { Prng } from '../../../src/base/prng.ts';
 import { type Action, drawSequence, type Settings } from '../../../src/sim/operations/sequence.ts';
-import { copyTools, type FileKind, touchTools } from './files.ts';
+import { copyTools, directoryTools, type FileKind, touchTools } from './files.ts';
 import type { DnsState } from './name-server.ts';
 
 export type Step =
@@ -16,6 +16,9 @@ export type Step =
       /** Copies the primary's files elsewhere, with their times. */
       | { is: 'copy-out' }
       | { is: 'copy-back'; rank: number; file: FileKind; tool: keyof typeof copyTools }
+      /** The same for the primary's whole directory. */
+      | { is: 'copy-directory-out' }
+      | { is: 'copy-directory-back'; tool: keyof typeof directoryTools }
       /** A stopped server's name gets a new address, and an empty server gets the old one. */
       | { is: 'move'; rank: number; dns: DnsState }
       /** Sends a key to a name, before and after the name moves to another server. */
@@ -32,6 +35,8 @@ export interface Plan {
 
 /** Lower seeds mean the same as in the simulator. */
 export const variedSeedMin = 100_000;
+/** Lower seeds keep the meaning that they had when they found the faults of 0.4.0. */
+const directorySeedMin = 200_000;
 const dnsStates = ['healthy', 'slow', 'failing'] as const;
 
 export function drawPlan(seed: number): Plan {
@@ -54,7 +59,32 @@ export function drawPlan(seed: number): Plan {
     { is: 'start', rank: 0, isRepointed: true },
   );
   const steps = actions.flatMap((action) => vary(action, settings, random));
-  return { settings, steps, hasTraffic: random.chance(0.5) };
+  const plan = { settings, steps, hasTraffic: random.chance(0.5) };
+  return seed < directorySeedMin ? plan : withDirectoryRestore(plan, random);
+}
+
+/** Also draws the file system, and upgrades from 0.5.0. */
+function withDirectoryRestore(plan: Plan, random: Prng): Plan {
+  const { release, volume } = plan.settings;
+  // A ramfs has no size limit.
+  const hasRoom = volume === undefined;
+  const settings: Settings = {
+    ...plan.settings,
+    release: release !== 'current' && random.chance(0.6) ? '0.5' : release,
+    lacksBirthTimes: hasRoom && random.chance(0.4),
+  };
+  const tools = Object.keys(directoryTools) as (keyof typeof directoryTools)[];
+  const restore: Step[] = [
+    { is: 'copy-directory-out' },
+    { is: random.pick(['write', 'delete', 'delete-all'] as const) },
+    ...(random.chance(0.6) ? [{ is: 'save', rank: 0 } as const] : []),
+    { is: random.pick(['stop', 'kill', 'kill', 'nosave'] as const), rank: 0, isAhead: false },
+    { is: 'copy-directory-back', tool: random.pick(tools) },
+    { is: 'start', rank: 0, isRepointed: true },
+    { is: 'write' },
+  ];
+  const steps = hasRoom && random.chance(0.7) ? [...plan.steps, ...restore] : plan.steps;
+  return { ...plan, settings, steps };
 }
 
 function vary(action: Action, settings: Settings, random: Prng): Step[] {
