@@ -204,6 +204,33 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     await hasKeys(replica, 1);
   });
 
+  for (const [line, isRestore] of [
+    ['cp -pR backup/. .', true],
+    ['for f in appendonlydir/*.incr.aof; do cat backup/$f >$f; done', false],
+  ] as const) {
+    test(`the AOF loses a synced write by ${line} (a restore: ${isRestore})`, async (t) => {
+      const args = ['--appendonly', 'yes', '--appendfsync', 'always'];
+      const [primary, replica] = await Promise.all([
+        nodeOf(t, starling, args),
+        nodeOf(t, starling),
+      ]);
+      await replicateFrom(replica, primary);
+      await watch(t, ownSentinel, [`sentinel monitor ours 127.0.0.1 ${primary.port} 1`]);
+      await primary.peer.text('SET', 'saved', '1');
+      await until(() => shell(primary, 'cat .dump.rdb.own').includes('sentinel 1'));
+      shell(primary, 'mkdir backup && cp -pR appendonlydir .dump.rdb.own backup');
+      await primary.peer.text('SET', 'later', '1');
+      // The next tick reports the fsync.
+      const uptime = async () => Number(await info(primary, 'uptime_in_seconds'));
+      const seconds = await uptime();
+      await until(async () => (await uptime()) > seconds + 1);
+      await kill(primary);
+      shell(primary, line);
+      const old = await started(t, primary, args);
+      await (isRestore ? hasKeys(replica, 1) : isReplaced(old, replica));
+    });
+  }
+
   test('cp -p of the latest snapshot after a shutdown without a save is a restore', async (t) => {
     const [primary, replica] = await watchedPair(t);
     await primary.peer.text('CONFIG', 'SET', 'save', '');

@@ -8,7 +8,8 @@
  * (1) The offset counts only the bytes of applied units.
  * (2) `StreamOwner.applied` receives exactly those bytes, once and in order. They form the stream
  *     for this server's own replicas.
- * (3) Newlines and the lines of `restart/files-version.ts` between units are not part of the stream.
+ * (3) Newlines and the lines of `restart/files-version.ts` between units are not part of the
+ *     stream.
  * (4) A unit that is incomplete when the connection closes is discarded; PSYNC requests it again.
  * (5) The stream stops before a command that cannot be run, because later commands might depend on
  *     that command. `propagation-error-behavior` can make the replica skip the command instead,

@@ -82,7 +82,10 @@ export class OwnFiles {
     const [, rdb, aof, sentinels = 0, replicas = 0, end, restored = '', primary = '', created = 0] =
       recordPattern.exec(this.#text) ?? [];
     const { createdMs = 0, modifiedMs = 0 } = this.#statOf(this.#path) ?? {};
-    const version = `${modifiedMs}.${this.#increment?.sizeBytes ?? 0}`;
+    const last = this.#increment;
+    // A copy gets its time after it is written. An AOF that is merely short may have been damaged.
+    const mayBeCopy = last !== undefined && last.changedMs !== last.modifiedMs;
+    const version = `${modifiedMs}.${mayBeCopy ? last.sizeBytes : Number.MAX_SAFE_INTEGER}`;
     this.#atStart = { path: this.#path, rdb: this.#stampOf(dataFiles.rdbPath), version };
     this.isSurveyed = true;
     this.sentinels = Number(sentinels);
@@ -262,7 +265,9 @@ export class OwnFiles {
   /** A system without creation times reports the change time instead, as the directory shows. */
   #createdMsOf(file: FileStat | undefined): number {
     const directory = this.#statOf(this.#server.platform.host.currentDirectory());
-    return directory === undefined || (directory.createdMs ?? -1) === directory.changedMs ? 0 : (file?.createdMs ?? 0);
+    return directory === undefined || (directory.createdMs ?? -1) === directory.changedMs
+      ? 0
+      : (file?.createdMs ?? 0);
   }
 
   #statOf(path: string): FileStat | undefined {

@@ -382,6 +382,18 @@ test('a directory that is restored in place stays if its AOF lacks synced writes
   assert.deepEqual(keysOf(group), [2, 2, 2]);
 });
 
+test('a crash that destroys the AOF is no restore of the snapshot', () => {
+  const group = groupOf(9, 'older', 'appendonly yes');
+  const old = group.primary;
+  group.advance(2000);
+  old.machine.stop();
+  const manifest = dumpPath(old).replace('dump.rdb', 'appendonlydir/appendonly.aof.manifest');
+  assert.equal(old.machine.disk.unlink(manifest), undefined);
+  old.boot();
+  group.advance(15_000);
+  assert.deepEqual(keysOf(group), [2, 2, 2]);
+});
+
 test('a replica that has missed such a restore does not make a later crash look like one', () => {
   const group = groupOf(9, 'older');
   const [old, follower, late] = group.servers;

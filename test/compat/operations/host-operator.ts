@@ -8,7 +8,15 @@ import { Deployment, type Instance } from '../../../src/sim/operations/deploymen
 import { Operator } from '../../../src/sim/operations/operator.ts';
 import type { Settings } from '../../../src/sim/operations/sequence.ts';
 import type { Command, Task } from '../../../src/sim/operations/site.ts';
-import { copyTools, directoryTools, type FileKind, fileNames, fingerprintOf, shell, touchTools } from './files.ts';
+import {
+  copyTools,
+  directoryTools,
+  type FileKind,
+  fileNames,
+  fingerprintOf,
+  shell,
+  touchTools,
+} from './files.ts';
 import type { DnsState } from './name-server.ts';
 import type { Processes } from './processes.ts';
 import type { Step } from './variations.ts';

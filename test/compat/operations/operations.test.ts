@@ -42,7 +42,11 @@ const furtherSeeds = [12, 629];
 const server = await shippedProgram('starling-server');
 
 describe('generated operations', { concurrency: 3, skip: whyImpossible() }, () => {
-  const sample = [...faults, ...extent(laterFaults.slice(0, 3), laterFaults), ...extent(latestFaults.slice(0, 2), latestFaults)];
+  const sample = [
+    ...faults,
+    ...extent(laterFaults.slice(0, 3), laterFaults),
+    ...extent(latestFaults.slice(0, 2), latestFaults),
+  ];
   for (const seed of [...furtherSeeds, ...sample.map(([it]) => it)]) {
     test(`seed ${seed} leaves a user no worse off than on Redis`, async () => {
       const { report, verdict } = await runSeed(seed, server);
