@@ -280,8 +280,11 @@ export class Shutdown {
       // The `nosave` of a signal comes from the configuration, and says nothing about this stop.
       const choosesFiles = nosave && this.#asked === undefined;
       if (choosesFiles) dataFiles.preferRdb();
-      else dataFiles.backdateRdb();
-      this.#exit(choosesFiles ? 'nosave' : withoutSnapshot);
+      // Replicas that will not give up their writes would wait for an operator, not fail over.
+      const keepsWrites =
+        config.integer('repl-sync-replicas') > 0 ||
+        config.enumeration('replica-on-rollback') === 'refuse';
+      this.#exit(choosesFiles && !keepsWrites ? 'nosave' : withoutSnapshot);
       return;
     }
     log.write('notice', 'Saving the final RDB snapshot before exiting.');
@@ -301,8 +304,8 @@ export class Shutdown {
 
   #exit(end: RunEnd): void {
     const { dataFiles, log, platform, replication } = this.#server;
-    dataFiles.backdateAof();
     replication.restart.ownFiles.exiting(end);
+    dataFiles.markAof();
     replication.ledger.exiting();
     this.#removePidFile();
     this.#closeListeners();

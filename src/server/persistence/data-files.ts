@@ -32,8 +32,8 @@ export type AofRelation = Pick<FilesRecord, 'aof' | 'newer'> | undefined;
 const recordBytesMax = 256;
 /** CONFIG SET can change the path of the RDB file. This many paths are remembered. */
 const pathsMax = 64;
-/** The coarsest resolution of modification times, that of FAT. */
-const backdatingMs = 2000;
+/** The smallest difference between modification times that `rsync` notices. */
+const markMs = 1000;
 
 export class DataFiles {
   /** True if a rewrite must not delete the AOF that is on disk. */
@@ -43,8 +43,9 @@ export class DataFiles {
   readonly #server: Server;
   /** The fingerprints of the RDB files that may be overwritten, by path. */
   readonly #own = new Map<string, string>();
-  /** The fingerprint of the RDB file at start-up. Undefined if the AOF was loaded. */
-  #loadedRdb: string | undefined = '';
+  /** The fingerprint of the RDB file at start-up, or empty if there was none. */
+  #foundRdb = '';
+  #hasLoadedAof = false;
   #descendsFromAof = true;
   #startedWithoutAof = false;
   /** True if another server is writing the AOF and the record. */
@@ -98,7 +99,8 @@ export class DataFiles {
     }
     const { because, isOtherUnique, loads } = choice;
     if (loads === 'aof' && isOtherUnique) this.#own.clear();
-    this.#loadedRdb = loads === 'rdb' ? (this.rdb?.fingerprint ?? '') : undefined;
+    this.#foundRdb = this.rdb?.fingerprint ?? '';
+    this.#hasLoadedAof = loads === 'aof';
     this.keepsAof = loads === 'rdb' && isOtherUnique;
     this.#descendsFromAof = !this.keepsAof || because !== undefined;
     if (because !== undefined || isOtherUnique) log.write('warning', this.#explain(choice));
@@ -138,8 +140,8 @@ export class DataFiles {
 
   /** Has the file that start-up loaded kept when it is replaced, unless that has happened. */
   keepLoaded(): void {
-    if (this.#loadedRdb === undefined) this.keepsAof = true;
-    else if (this.#own.get(this.rdbPath) === this.#loadedRdb) this.#own.delete(this.rdbPath);
+    if (this.#hasLoadedAof) this.keepsAof = true;
+    else if (this.#own.get(this.rdbPath) === this.#foundRdb) this.#own.delete(this.rdbPath);
   }
 
   /** The relation of a snapshot that is taken now. */
@@ -174,10 +176,11 @@ export class DataFiles {
     if (this.keepsAof) this.#server.previousData.keepAof(old);
     this.keepsAof = false;
     this.#descendsFromAof = true;
-    const { rdb } = this;
+    const rdb = this.rdb?.fingerprint ?? '';
     const aof = this.#aof?.extent;
-    const matters =
-      rdb === undefined ? this.#isSwitchedOn : rdb.fingerprint === this.#own.get(this.rdbPath);
+    // Only an RDB file that someone has put there during this run may be newer.
+    const isOlder = rdb === '' || rdb === this.#foundRdb;
+    const matters = rdb === this.#own.get(this.rdbPath) || (this.#isSwitchedOn && isOlder);
     if (aof !== undefined && matters) this.#record({ aof, newer: 'aof' });
   }
 
@@ -193,48 +196,44 @@ export class DataFiles {
   }
 
   /**
-   * Called for any other shutdown that saves no snapshot, and at the end of a restore. If the AOF
-   * or a replica could overrule the RDB file, its modification time is changed. A backup of this
-   * very file then differs from it, so that even `cp -p` and `rsync -a` leave evidence.
+   * Marks the RDB file if a restart would prefer the AOF or a replica to it. A mark advances the
+   * modification time. Without it, `cp -p` or `rsync -a` of this very file would change nothing.
    */
-  backdateRdb(): void {
-    const { ownFiles } = this.#server.replication.restart;
-    const { hasRecordedRdb } = ownFiles;
+  markRdb(yieldsToReplica: boolean): void {
     const yieldsToAof = this.#isSwitchedOn && chooseFile(this.#found, false).loads === 'aof';
-    if (!hasRecordedRdb && !yieldsToAof) return;
-    const { rdb, record } = this.#found;
-    // During loading, the record of the previous run still applies, and must stay valid.
-    if (rdb === undefined || (record?.isSwitchedOn === true && !yieldsToAof)) return;
-    this.#backdate(this.rdbPath, rdb);
-    if (hasRecordedRdb) ownFiles.stampRdb();
-    if (yieldsToAof) this.#recordBackdating(record, this.rdb);
+    const { rdb, rdbPath } = this;
+    if (rdb === undefined) return;
+    if (yieldsToAof) this.#markOlder([rdbPath], () => this.rdb);
+    else if (yieldsToReplica) this.#setModified(rdbPath, rdb.modifiedMs + markMs);
   }
 
-  /**
-   * Called for every shutdown. Does the same to a disabled AOF that the RDB file would overrule.
-   */
-  backdateAof(): void {
+  /** Called for every shutdown. Marks a disabled AOF, once, if the RDB file would overrule it. */
+  markAof(): void {
     const { directory, manifest, state } = this.#server.aof.log;
     if (state !== 'off' || this.#isAofTaken || this.#server.raft !== undefined) return;
-    const aof = this.#aof;
-    if (aof?.isUnused !== false || chooseFile(this.#found, true).loads === 'aof') return;
+    const found = this.#found;
+    if (found.aof?.isUnused !== false || found.record?.markedMs !== undefined) return;
+    const paths = loadedFiles(manifest).map(({ name }) => directory.pathOf(name));
+    if (chooseFile(found, true).loads === 'rdb') this.#markOlder(paths, () => this.#aof);
+  }
+
+  #markOlder(paths: readonly string[], survey: () => FoundRdb | FoundAof | undefined): void {
     const record = this.#readRecord();
-    // A crash before the record is replaced must not leave one that contradicts the files.
-    if (record?.backdatedMs !== undefined) return;
-    for (const { name } of loadedFiles(manifest)) this.#backdate(directory.pathOf(name), aof);
-    this.#recordBackdating(record, this.#aof);
+    if (record === undefined) return;
+    const toMs = (survey()?.modifiedMs ?? 0) + markMs;
+    const rdbChangedMs = Math.max(record.rdbChangedMs, toMs, this.rdb?.changedMs ?? 0);
+    const amend = (markedMs: number | undefined): Failure | undefined => {
+      const text = formatRecord({ ...record, rdbChangedMs, markedMs });
+      return this.#server.platform.disk.replaceTextNow(this.#recordPath, text);
+    };
+    // Wherever this is interrupted, the record must still select the newer file.
+    if (amend(undefined) !== undefined) return;
+    for (const path of paths) this.#setModified(path, toMs);
+    amend(survey()?.modifiedMs);
   }
 
-  #backdate(path: string, { modifiedMs }: FoundRdb | FoundAof): void {
-    this.#server.platform.disk.setModifiedNow?.(path, Math.max(0, modifiedMs - backdatingMs));
-  }
-
-  #recordBackdating(record: FilesRecord | undefined, file: FoundRdb | FoundAof | undefined): void {
-    if (record === undefined || file === undefined) return;
-    const rdbChangedMs = Math.max(record.rdbChangedMs, file.placedMs, this.rdb?.changedMs ?? 0);
-    const text = formatRecord({ ...record, rdbChangedMs, backdatedMs: file.modifiedMs });
-    // If this fails, the old record still selects the newer file.
-    this.#server.platform.disk.replaceTextNow(this.#recordPath, text);
+  #setModified(path: string, ms: number): void {
+    this.#server.platform.disk.setModifiedNow?.(path, ms);
   }
 
   get #isSwitchedOn(): boolean {

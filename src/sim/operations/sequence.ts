@@ -12,7 +12,7 @@ import { Prng } from '../../base/prng.ts';
 
 export const layouts = ['single', 'replicas', 'chain', 'sentinel', 'cluster'] as const;
 export type Layout = (typeof layouts)[number];
-export type Release = '0.2' | '0.3' | '0.4' | 'current';
+export type Release = '0.2' | '0.3' | '0.4' | '0.5' | 'current';
 /** The ways in which one server can be configured differently from the others. */
 type Drift = 'no-masterauth' | 'no-user' | 'limit' | 'backlog' | 'no-persistence';
 
@@ -34,6 +34,8 @@ export interface Settings {
   readonly release: Release;
   /** True if real servers know each other by host name. */
   readonly usesNames?: boolean;
+  /** True if the file system of real servers records no birth times. */
+  readonly lacksBirthTimes?: boolean;
 }
 
 export type Action = Readonly<
