@@ -26,7 +26,8 @@ const { values } = parseArgs({
 
 const numbered = <T>(count: number, make: (i: number) => T): T[] =>
   Array.from({ length: count }, (_, i) => make(i));
-const bytesOf = (commands: readonly Command[]): Buffer => Buffer.from(commands.map(encode).join(''));
+const bytesOf = (commands: readonly Command[]): Buffer =>
+  Buffer.from(commands.map(encode).join(''));
 
 /** A script that keeps the server busy for this long. */
 function script(ms: number): Command {
@@ -99,7 +100,12 @@ class Sender {
       this.#tail = text.slice(-4);
       return true;
     };
-    this.#socket = connect({ port, host: '127.0.0.1', noDelay: true, onread: { buffer, callback } });
+    this.#socket = connect({
+      port,
+      host: '127.0.0.1',
+      noDelay: true,
+      onread: { buffer, callback },
+    });
   }
 
   /** Returns the time until the last reply, in milliseconds. */

@@ -164,7 +164,9 @@ export class Defragmenter {
    */
   #find(db: Database, hash: number, ref: number): number {
     const { readers, tables } = this.#host;
-    const found = db.traversal.holds(false, hash, ref) ? ref : tables.candidate(db.roots.keysRoot, hash);
+    const found = db.traversal.holds(false, hash, ref)
+      ? ref
+      : tables.candidate(db.roots.keysRoot, hash);
     return readers?.locks(found) ? 0 : found;
   }
 

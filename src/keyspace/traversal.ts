@@ -66,7 +66,8 @@ export class Traversal {
 
   /** Pushes the records of up to `limit` keys of a hash slot. */
   collectSlot(slot: number, limit: number, found: number[], scope: Scope = 'visible'): void {
-    if (scope === 'stored' || !this.#host.hidesSlot(slot)) this.#db.slots?.collect(slot, limit, found);
+    if (scope === 'stored' || !this.#host.hidesSlot(slot))
+      this.#db.slots?.collect(slot, limit, found);
   }
 
   /** As `scan`, for the keys of one slot. */

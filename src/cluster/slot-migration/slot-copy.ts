@@ -69,7 +69,9 @@ export class SlotCopy {
       return;
     }
     const pieces = pieceMemory(engine.keyspace.arena.usedBytes);
-    const databases = engine.keyspace.databases.flatMap((one) => one.traversal.rootsOf(this.#slots));
+    const databases = engine.keyspace.databases.flatMap((one) =>
+      one.traversal.rootsOf(this.#slots),
+    );
     const failed = snapshots.run('slots', {
       kind: slotJob,
       threads,

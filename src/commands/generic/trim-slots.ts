@@ -58,7 +58,8 @@ function readSlots(args: Args): Set<number> {
 function recordsIn({ keyspace }: Context, db: Database, slots: ReadonlySet<number>): number[] {
   const found: number[] = [];
   if (keyspace.knowsSlots) {
-    for (const slot of slots) db.traversal.collectSlot(slot, Number.POSITIVE_INFINITY, found, 'stored');
+    for (const slot of slots)
+      db.traversal.collectSlot(slot, Number.POSITIVE_INFINITY, found, 'stored');
     return found;
   }
   for (let position = 0; position >= 0; ) position = db.traversal.collect(position, found);

@@ -49,7 +49,9 @@ export class SlotFiles {
 
   save(slots: readonly number[], keys: number, saved: Saved): void {
     const { engine } = this.#server;
-    const databases = engine.keyspace.databases.flatMap((database) => database.traversal.rootsOf(slots));
+    const databases = engine.keyspace.databases.flatMap((database) =>
+      database.traversal.rootsOf(slots),
+    );
     const text = keys > keysAtOnceMax ? undefined : this.#textOf(databases);
     if (text === undefined) this.#write(databases, keys, saved);
     else this.#share(text, keys, saved);

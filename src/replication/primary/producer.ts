@@ -232,7 +232,9 @@ export class StreamProducer {
   get #isSealed(): boolean {
     if (this.#replication.role.is !== 'primary') return false;
     const { keyspace, pause } = this.#server.engine;
-    return pause.isActiveFor('failover', keyspace.nowMs) || pause.isActiveFor('shutdown', keyspace.nowMs);
+    return (
+      pause.isActiveFor('failover', keyspace.nowMs) || pause.isActiveFor('shutdown', keyspace.nowMs)
+    );
   }
 
   get #isActive(): boolean {

@@ -147,7 +147,8 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
       if (postings?.cursor === undefined) return true;
       if (work >= workMax) return false;
       const refs: number[] = [];
-      postings.cursor = db.traversal.scan(postings.cursor, keysPerScan, refs, 'stored') || undefined;
+      postings.cursor =
+        db.traversal.scan(postings.cursor, keysPerScan, refs, 'stored') || undefined;
       work += keysPerScan;
       for (const ref of refs) {
         if (typeOf(arena, ref) === timeSeriesTag)
