@@ -70,7 +70,11 @@ const rows: readonly Row[] = [
   {
     name: 'A script of 100 ms and a trivial one, beside a stream of MSETs',
     setup: [],
-    load: numbered(2000, (i) => ['MSET', `a:${i}`, '1', `b:${i}`, '2']),
+    // Like a garbage collection, the larger one makes the stream's client wait too.
+    load: [
+      ['MSET', ...numbered(8000, (i) => `${i}`)],
+      ...numbered(4000, (i) => ['MSET', `a:${i}`, '1', `b:${i}`, '2']),
+    ],
     depth: 4,
     measured: [[script(100), ['EVAL', 'return 1', '0']]],
   },
