@@ -132,7 +132,7 @@ const events: Readonly<Record<string, (server: TestServer, client: TestClient) =
   REPLICAOF: (server) => say(server, 'REPLICAOF 127.0.0.1 1'),
 };
 const leaving = ['close', 'reset'];
-const sequences = Object.keys(events).flatMap((name) =>
+const eventSequences = Object.keys(events).flatMap((name) =>
   leaving.includes(name)
     ? [[name]]
     : [
@@ -143,6 +143,8 @@ const sequences = Object.keys(events).flatMap((name) =>
         ]),
       ],
 );
+
+const sequences = [[], ...eventSequences];
 
 function serverWith(reason: Reason, directives: Readonly<Record<string, string>>): TestServer {
   const server = new TestServer({
@@ -266,8 +268,9 @@ function otherOrders({ reason, request, sequence }: Case): Order[] {
   const isUnseen = reason.isBehind === true && request[1] !== undefined;
   const mayBeLate = isUnseen || sequence.some((name) => reason.outlasts?.includes(name));
   const earlies = [count, ...Array(mayBeLate ? count : 0).keys()];
-  // The other client's write can have to wait too, and has then not been answered.
-  const others = request[1] === undefined ? [0] : [...sequence.keys(), sequence.length];
+  // If the reason is server-wide, the other client's write waits too, and has then not been answered.
+  const mayWait = request[1] !== undefined && (reason.begin ?? reason.after) !== undefined;
+  const others = mayWait || isUnseen ? [...sequence.keys(), sequence.length] : [0];
   if (isUnseen) others.push(-1);
   return earlies.flatMap((early) => others.map((other) => ({ early, other })));
 }
@@ -294,7 +297,7 @@ for (const [name, reason] of Object.entries(reasons)) {
     const problems: string[] = [];
     for (const [i, sequence] of sequences.entries()) {
       for (const [k, request] of requests.entries()) {
-        if (extent(i > 1 && (i + k) % 3 !== 0, false)) continue;
+        if (extent(i > 2 && (i + k) % 3 !== 0, false)) continue;
         const problem = problemOf({ reason, request, sequence });
         if (problem !== undefined) problems.push(`${sequence.join(', ')}: ${problem}`);
       }
