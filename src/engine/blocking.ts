@@ -89,8 +89,6 @@ interface ReadyKey {
 export class Blocking {
   /** Number of blocked sessions with `awaitsGrowth`. */
   awaitingGrowth = 0;
-  /** Work for the next call of `serve`, which does it before serving any key. */
-  beforeServing: (() => void) | undefined;
   readonly #keyspace: Keyspace;
   readonly #heap: HeapUse;
   readonly #runAgain: (session: Session, queued: QueuedCommand) => void;
@@ -141,7 +139,7 @@ export class Blocking {
   }
 
   get hasReady(): boolean {
-    return this.#ready.size > 0 || this.beforeServing !== undefined;
+    return this.#ready.size > 0;
   }
 
   /** The earliest deadline or retry time of any blocked session, or 0. */
@@ -265,9 +263,6 @@ export class Blocking {
     if (this.#isServing) return;
     this.#isServing = true;
     while (this.hasReady) {
-      const { beforeServing } = this;
-      this.beforeServing = undefined;
-      beforeServing?.();
       const ready = this.#ready;
       this.#ready = new Map();
       for (const key of ready.values()) this.#serveKey(key);

@@ -293,8 +293,9 @@ export abstract class Runtime {
    * because keys can also disappear through expiry, eviction or a full resync.
    */
   #serveWaiting(): void {
-    const { blocking, gates, isLoading } = this.engine;
+    const { blocking, gates, isLoading, waits } = this.engine;
     if (blocking.hasReady && gates.busy === undefined && !isLoading) blocking.serve();
+    if (waits.hasDue) waits.runDue();
   }
 
   #limitClients(): void {
@@ -376,13 +377,14 @@ export abstract class Runtime {
     for (const connection of flushing) connection.flush();
   }
 
-  /** Resumes the sessions that are no longer blocked. */
+  /** Resumes the sessions that no longer wait or are blocked. */
   resume(): void {
     while (this.#resuming.length > 0) {
       const resuming = this.#resuming;
       this.#resuming = [];
       for (const connection of resuming) connection.resume();
     }
+    if (this.engine.waits.hasDue) this.engine.waits.runDue();
   }
 
   /** Runs `work` as a separate event. */

@@ -84,7 +84,7 @@ const reasons: Readonly<Record<string, Reason>> = {
     },
     outlasts: stopping,
   },
-  restart: { ...pauseOf('restart'), outlasts: ['REPLICAOF'] },
+  restart: { ...pauseOf('restart'), outlasts: stopping },
   raftSnapshot: { ...pauseOf('snapshot'), outlasts: stopping },
   overtaken: {
     before: 'HGETALL other',
@@ -312,3 +312,24 @@ test('every reason is crossed with the events', () => {
   assert.deepEqual(waitRules.handover, waitRules.pause);
   assert.deepEqual([...Object.keys(reasons), 'handover'].sort(), Object.keys(waitRules).sort());
 });
+
+for (const name of ['time', 'lock', 'freeing', 'snapshot', 'migration', 'restart']) {
+  for (const leaves of leaving) {
+    test(`a write that waits for ${name} is not overtaken after a ${leaves}`, () => {
+      const reason = reasons[name];
+      const server = serverWith(reason, tinySlices);
+      const client = server.connect();
+      server.inOneTurn(() => {
+        reason.begin?.(server);
+        for (const line of reason.others ?? []) say(server, line);
+        const lines = [reason.before ?? 'PING', 'HMSET hash m1 old', 'MSET count old'];
+        client.send(`${lines.join('\r\n')}\r\n`);
+        server.server.event(() => {});
+        events[leaves](server, client);
+        say(server, 'SET count new');
+      });
+      reason.end?.(server);
+      assert.equal(ask(server.connect(), 'GET count'), '$3\r\nnew\r\n');
+    });
+  }
+}

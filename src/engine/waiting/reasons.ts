@@ -5,7 +5,8 @@
 import type { BlockedState } from '../blocking.ts';
 
 /**
- * `runs`: the command stops waiting, and so do the requests behind it. `waits`: nothing changes.
+ * `runs`: the command stops waiting, and so do the requests behind it, if one of them writes.
+ * `waits`: nothing changes.
  * `drops`: the command and the requests behind it never run.
  */
 type Outcome = 'runs' | 'waits' | 'drops';
@@ -43,26 +44,26 @@ export const waitRules = {
   debugger:     rule('drops', 'drops', 'waits', 'waits', 'waits', 'waits', 'blocked'),
   /** The command's slot is being handed over to another node. */
   handover:     rule('drops', 'drops', 'waits', 'waits', 'waits', 'waits', 'blocked'),
-  /** The replicas have yet to judge the data of this restarted primary. */
-  restart:      rule('waits', 'waits', 'waits', 'runs',  'waits', 'waits', 'blocked'),
+  /** The replicas have yet to judge this restarted primary, whose first write can decide that. */
+  restart:      rule('waits', 'waits', 'waits', 'waits', 'waits', 'waits', 'blocked'),
   /** A Raft snapshot is late. */
   raftSnapshot: rule('waits', 'waits', 'waits', 'waits', 'waits', 'waits', 'blocked'),
   /** MIGRATE is transferring a key that the command writes. */
   migration:    rule('waits', 'waits', 'waits', 'waits', 'waits', 'waits', 'waiting'),
   /** An index that the command needs is being built or emptied. */
   index:        rule('waits', 'waits', 'waits', 'waits', 'waits', 'waits', 'waiting'),
-  /** A snapshot has no memory for more copies. Until it ends, later writes would overtake. */
+  /** A snapshot has no memory for more copies. */
   snapshot:     rule('runs',  'runs',  'runs',  'runs',  'runs',  'waits', 'waiting'),
   /** Eviction or lazy freeing has yet to make room. */
-  eviction:     rule('waits', 'runs',  'runs',  'runs',  'runs',  'waits', 'waiting'),
+  eviction:     rule('runs',  'runs',  'runs',  'runs',  'runs',  'waits', 'waiting'),
   /** The data that the client has deleted is being freed. */
-  freeing:      rule('waits', 'runs',  'runs',  'runs',  'runs',  'runs',  'waiting'),
+  freeing:      rule('runs',  'runs',  'runs',  'runs',  'runs',  'runs',  'waiting'),
   /** A long read has locked a key of the command, or there is no room for another long read. */
-  lock:         rule('waits', 'runs',  'runs',  'runs',  'runs',  'runs',  'waiting'),
+  lock:         rule('runs',  'runs',  'runs',  'runs',  'runs',  'runs',  'waiting'),
   /** The client has used its share of this iteration of the event loop. */
-  time:         rule('waits', 'runs',  'runs',  'runs',  'runs',  'runs',  'waiting'),
+  time:         rule('runs',  'runs',  'runs',  'runs',  'runs',  'runs',  'waiting'),
   /** The command is a long read that has begun. Its reply is being built. */
-  reply:        rule('waits', 'runs',  'runs',  'runs',  'runs',  'waits', 'waiting'),
+  reply:        rule('runs',  'runs',  'runs',  'runs',  'runs',  'waits', 'waiting'),
 } as const satisfies Record<string, WaitRule>;
 
 export type WaitReason = keyof typeof waitRules;

@@ -24,8 +24,8 @@ import { type Wait, type WaitOptions, waitOf } from './wait.ts';
 /** Waiting requests take memory that Redis would have freed. */
 const budgetBytes = 8 * 1024 * 1024;
 /**
- * Before a pause, a shutdown or a change of role, each client runs as much input as Redis takes in
- * one read, and more while this time lasts. A long pipeline of slow writes cannot delay the event.
+ * After a close, and before a pause, a shutdown or a change of role, each client runs as much input as Redis takes in
+ * one read, and more while this time lasts. A long pipeline of slow writes cannot block the server.
  */
 const catchUp = { bytesMin: 16 * 1024, usMax: 100_000 };
 
@@ -45,12 +45,15 @@ export class Waits {
   postponed = 0;
   /** The wait whose command is passing the gates again, or running. */
   resuming: Wait | undefined;
+  /** True if the server must call `runDue` once no request is running. */
+  hasDue = false;
   readonly #engine: Engine;
   readonly #queues = new Map<WaitReason, Queue>();
-  readonly #retried = new Set<WaitReason>();
+  readonly #due = new Set<Wait>();
+  #isRunningDue = false;
   #chargedBytes = 0;
   /** Set while a client's requests, and those that they unblock, run because of an event. */
-  #urged: { session: Session; event: ServerEvent; endBytes: number; endUs: number } | undefined;
+  #urged: { session: Session; event: ServerEvent | 'close'; endBytes: number; endUs: number } | undefined;
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -74,7 +77,7 @@ export class Waits {
   allows(session: Session, reason: WaitReason): boolean {
     const rule = waitRules[reason];
     const { bytesRead, carrier, leftBy } = session;
-    if (leftBy !== undefined && rule[leftBy] === 'runs') return false;
+    if (leftBy === 'reset' && rule.reset === 'runs') return false;
     if (rule.overflow === 'runs' && this.#chargedBytes + carrier.queryBytes > budgetBytes)
       return false;
     const urged = this.#urged;
@@ -177,24 +180,40 @@ export class Waits {
     this.resuming = outer;
   }
 
-  /**
-   * Resumes the commands that wait for these reasons. That happens after the running command, or
-   * their writes would be counted and propagated as part of it.
-   */
+  /** Has the commands that wait for these reasons resumed by `runDue`. */
   retry(...reasons: WaitReason[]): void {
     for (const reason of reasons) {
-      if ((this.#queues.get(reason)?.waits.size ?? 0) > 0) this.#retried.add(reason);
+      for (const wait of this.#queues.get(reason)?.waits ?? []) this.#due.add(wait);
     }
-    if (this.#retried.size > 0) this.#engine.blocking.beforeServing = this.#retryNow;
+    this.hasDue = this.#due.size > 0;
   }
 
-  readonly #retryNow = (): void => {
-    const waits = [...this.#retried].flatMap((reason) => [
-      ...(this.#queues.get(reason)?.waits ?? []),
-    ]);
-    this.#retried.clear();
-    for (const wait of waits) this.#execute(wait);
-  };
+  /**
+   * Resumes the retried commands in their order of arrival, each with the requests behind it. No
+   * request may be running.
+   */
+  runDue(): void {
+    const { gates, monotonicUs, scheduler } = this.#engine;
+    if (gates.busy !== undefined || this.#isRunningDue) return;
+    this.#isRunningDue = true;
+    const endUs = monotonicUs() + catchUp.usMax;
+    while (this.hasDue) {
+      const waits = [...this.#due].sort((one, other) => one.ticket - other.ticket);
+      this.#due.clear();
+      this.hasDue = false;
+      for (const wait of waits) {
+        const { session } = wait;
+        if (session.blocked !== wait) continue;
+        if (session.leftBy === 'close' && hasWrite(session)) {
+          this.#urge(session, 'close', endUs);
+        } else {
+          this.resume(wait);
+          scheduler.resumeClients();
+        }
+      }
+    }
+    this.#isRunningDue = false;
+  }
 
   // Events.
 
@@ -206,7 +225,9 @@ export class Waits {
     const outcome = waitRules[wait.reason][event];
     const isRead = (wait.command.command.flags & commandFlags.readonly) !== 0;
     if (event === 'close') {
-      if (outcome === 'runs') this.retry(wait.reason);
+      // The application may go on with another connection, which must not overtake this one.
+      if (outcome === 'runs' && hasWrite(session)) this.#due.add(wait);
+      this.hasDue = this.#due.size > 0;
     } else if (outcome !== 'drops' && (isRead || wait.reason === 'reply')) {
       // No one will see the reply. MONITOR has shown a read that has begun, so that one counts.
       this.end(session);
@@ -223,25 +244,28 @@ export class Waits {
       if (session === sender || isClosing) return false;
       if (blocked === undefined) return carrier.isThrottled === true && hasWrite(session);
       if (blocked.reason === undefined || waitRules[blocked.reason][event] !== 'runs') return false;
-      return mayChangeData(blocked.command.command) || hasWrite(session);
+      return hasWrite(session);
     });
   }
 
   /** Runs those clients' requests in their order of arrival. No request may be running. */
   runWritesBefore(event: ServerEvent, sender?: Session): void {
-    const { monotonicUs, scheduler } = this.#engine;
-    const endUs = monotonicUs() + catchUp.usMax;
+    const endUs = this.#engine.monotonicUs() + catchUp.usMax;
     const ticketOf = (session: Session): number => waitOf(session)?.ticket ?? 0;
     const writers = this.writersBefore(event, sender);
-    for (const session of writers.sort((one, other) => ticketOf(one) - ticketOf(other))) {
-      const endBytes = session.bytesRead - session.carrier.queryBytes + catchUp.bytesMin;
-      this.#urged = { session, event, endBytes, endUs };
-      const wait = waitOf(session);
-      if (wait !== undefined) this.resume(wait);
-      scheduler.resumeClients();
-      session.carrier.liftThrottle?.();
-      this.#urged = undefined;
-    }
+    writers.sort((one, other) => ticketOf(one) - ticketOf(other));
+    for (const session of writers) this.#urge(session, event, endUs);
+  }
+
+  #urge(session: Session, event: ServerEvent | 'close', endUs: number): void {
+    const outer = this.#urged;
+    const endBytes = session.bytesRead - session.carrier.queryBytes + catchUp.bytesMin;
+    this.#urged = { session, event, endBytes, endUs };
+    const wait = waitOf(session);
+    if (wait !== undefined) this.resume(wait);
+    this.#engine.scheduler.resumeClients();
+    session.carrier.liftThrottle?.();
+    this.#urged = outer;
   }
 
   /** Runs the waiting commands, reads included, of a Raft follower that becomes the leader. */
@@ -257,6 +281,8 @@ export class Waits {
   }
 }
 
-function hasWrite({ carrier }: Session): boolean {
+/** Returns true if the client's waiting command, or a request behind it, may change data. */
+function hasWrite({ blocked, carrier }: Session): boolean {
+  if (blocked !== undefined && mayChangeData(blocked.command.command)) return true;
   return carrier.hasBuffered?.(mayChangeData) === true;
 }
