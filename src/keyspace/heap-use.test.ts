@@ -44,3 +44,18 @@ test('in a full heap, clients keep what they had and lose only their growth', ()
   heap.keep(client, 0, unit);
   assert.equal(heap.checkClients(), 10 * unit);
 });
+
+test('collections that make no room leave most of the time to the application', () => {
+  const heap = new HeapUse(() => false);
+  const state = { live: 90, nowUs: 0, collectingUs: 0 };
+  const memory = () => ({ rssBytes: 0, heapLimitBytes: 100, heapUsedBytes: state.live });
+  const releaseMemory = (): void => {
+    state.nowUs += 100;
+    state.collectingUs += 100;
+  };
+  heap.measureWith({ memory, releaseMemory }, () => state.nowUs);
+  for (; state.nowUs < 10_000; state.nowUs++) assert.equal(heap.hasRoom(1), false);
+  assert.ok(state.collectingUs > 2000 && state.collectingUs < 3000, `${state.collectingUs}`);
+  state.live = 50;
+  assert.equal(heap.hasRoom(1), true);
+});

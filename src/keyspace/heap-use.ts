@@ -31,6 +31,11 @@ const fullShare = 0.85;
 const discardableShareMax = 0.25;
 /** The heap is measured each time that client state has grown by this share. */
 const clientStepShare = 1 / 64;
+/**
+ * V8 ends the process after four collections in a row that free little and take most of the time.
+ * After this many that made no room, the next one waits for a multiple of their duration.
+ */
+const backoff = { failuresMin: 2, factor: 3 };
 const unmeasuredBytesMax = 256 * 1024;
 
 export class HeapUse {
@@ -43,13 +48,17 @@ export class HeapUse {
   /** The lowest value of `bytes` since the heap was last measured for it. */
   #measuredClientBytes = 0;
   #unmeasuredBytes = 0;
+  #monotonicUs = (): number => 0;
+  #failures = 0;
+  #nextCollectionUs = 0;
 
   constructor(dropCache: (bytes: number) => boolean) {
     this.#dropCache = dropCache;
   }
 
   /** Until this is called, there are no limits. */
-  measureWith(host: HeapHost): void {
+  measureWith(host: HeapHost, monotonicUs = this.#monotonicUs): void {
+    this.#monotonicUs = monotonicUs;
     this.#host = host;
     this.limitBytes = host.memory().heapLimitBytes;
     this.bytesMax = this.limitBytes * discardableShareMax;
@@ -91,6 +100,18 @@ export class HeapUse {
   #obtains(bytes: number, share: number): boolean {
     if (bytes <= this.#bytesBelow(share)) return true;
     if (bytes > this.limitBytes * share) return false;
+    const startUs = this.#monotonicUs();
+    if (startUs < this.#nextCollectionUs) return false;
+    const hasRoom = this.#makesRoom(bytes, share);
+    this.#failures = hasRoom ? 0 : this.#failures + 1;
+    if (this.#failures >= backoff.failuresMin) {
+      const endUs = this.#monotonicUs();
+      this.#nextCollectionUs = endUs + backoff.factor * (endUs - startUs);
+    }
+    return hasRoom;
+  }
+
+  #makesRoom(bytes: number, share: number): boolean {
     for (;;) {
       this.#host?.releaseMemory();
       const missingBytes = bytes - this.#bytesBelow(share);

@@ -86,7 +86,7 @@ export class Clients {
     this.#place = this.#connections.values();
     const { config, platform } = server;
     this.#files = new ClientFiles(server);
-    server.engine.heapUse.measureWith(platform.host);
+    server.engine.heapUse.measureWith(platform.host, server.engine.monotonicUs);
     this.#outputLimits = config.outputLimits();
     config.watch(['client-output-buffer-limit'], () => {
       this.#outputLimits = config.outputLimits();
