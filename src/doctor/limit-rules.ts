@@ -17,7 +17,9 @@ export function diskSpaceRisks({ address, info }: Node): Risk[] {
   const text =
     `Its next save can need ${bytes(needed)}, but its disk has only ${bytes(available)} left. ` +
     'A save that fails can stop writes and prevent a shutdown.';
-  const fix = 'Free or add disk space. A new file is written before the previous one is deleted.';
+  const fix =
+    'Free or add disk space. A new file is written before the previous one is deleted. If the ' +
+    'data compresses well, run BGSAVE, because the estimate follows the latest file.';
   return [{ rule: 'disk-space', level: 'warn', nodes: [address], text, fix }];
 }
 

@@ -5,8 +5,8 @@
 import type { BlockedState } from '../blocking.ts';
 
 /**
- * `runs`: the command stops waiting, and so do the requests behind it, if one of them writes.
- * `waits`: nothing changes.
+ * `runs`: the command stops waiting, and so do the requests behind it. Except at a reset or an
+ * overflow, that is only if one of them writes. `waits`: nothing changes.
  * `drops`: the command and the requests behind it never run.
  */
 type Outcome = 'runs' | 'waits' | 'drops';
