@@ -21,6 +21,8 @@ export const omitted = [
   // Tests of internals.
   'src/tools/cli/statistics',
   ...below('test/system', 'code-cache memory-return spill-files'),
+  // The module that it tests was removed. Remove this entry after a release.
+  'src/scripting/journal',
   // It imports modules that have moved. Remove this entry after a release.
   'test/system/inspection/doctor',
   // Long searches for crashes and lost writes.

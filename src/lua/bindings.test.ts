@@ -15,8 +15,8 @@ function runs(text: string, inputs: readonly LuaValue[], isScript: boolean): Lua
   }
   globals.set('INPUT', lua.newTable(0, 0));
   const main = isScript
-    ? lua.compileScript(text, '=test', ['INPUT'])
-    : lua.functionOf(lua.compile(text, '=test'));
+    ? lua.compileScript(text, '=test', { globals, inputs: ['INPUT'] })
+    : lua.compile(text, '=test');
   return inputs.map((input) => {
     globals.set('INPUT', input);
     try {

@@ -1,25 +1,28 @@
 /**
- * Records what the compiler knows about the names in a script. A script's globals are read-only,
- * its executions (*runs*) never overlap, and no state survives a run. Some work can therefore be
- * done once instead of in every run:
+ * Tells the code generator which names in a script are constants. A script's globals are read-only,
+ * and its executions (*runs*) never overlap. Some work can therefore be done once instead of in
+ * every run:
  *
  * - `redis.call`, `tonumber` and other library values become constants. So do local variables that
  *   are initialized with such a value and never reassigned.
- * - If the main chunk defines a function outside any loop, that function is created only once, when
- *   the chunk is compiled. This helps because V8 can specialize a function only if it has a single
- *   closure. The variables that the function captures are *static*: like the function itself, they
- *   are declared outside the chunk's main function.
+ * - A local function that the main chunk defines outside any loop becomes a constant if it captures
+ *   nothing but constants.
  *
- * (1) Static variables are cleared when a run ends, so that they keep no values alive.
- * (2) The script never changes the environment of a function.
+ * (1) The script never changes the environment of a function.
  */
-import type { Chunk, Expression, Variable } from './syntax.ts';
+import type { FunctionCode } from './function-code.ts';
+import { inext, ipairs, next, pairs } from './library/iterators.ts';
+import type { Chunk, Expression } from './syntax.ts';
 import { LuaTable } from './table.ts';
-import { LuaFunction, type LuaObject } from './value.ts';
+import { emptyResults, type LuaFunction, type LuaObject } from './value.ts';
 
 /** The environment of all runs of a script. */
 export interface ScriptEnvironment {
-  readonly globals: LuaTable;
+  /**
+   * The table in which the script's globals are found from now on. It is undefined while a function
+   * library is being loaded, because the library's functions see other globals afterwards.
+   */
+  readonly globals: LuaTable | undefined;
   /** The script's *inputs*: the globals that the host sets before each run. */
   readonly inputs: readonly string[];
 }
@@ -29,38 +32,40 @@ const reflectionNames = ['_G', 'getfenv', 'load', 'loadstring', 'setfenv'];
 
 /**
  * Returns undefined if the chunk is not a script, or if it names a global through which it could
- * reach `setfenv` and so violate invariant (2).
+ * reach `setfenv` and so violate invariant (1).
  */
 export function bindingsOf(
   { globalNames }: Chunk,
+  env: LuaTable,
   script: ScriptEnvironment | undefined,
 ): Bindings | undefined {
   const reflects = reflectionNames.some((name) => globalNames.has(name));
-  return script === undefined || reflects ? undefined : new Bindings(script);
+  return script === undefined || reflects ? undefined : new Bindings(env, script);
 }
 
 export class Bindings {
-  readonly globals: LuaTable;
-  /** Maps each input that the script uses to the static variable that holds its value. */
-  readonly usedInputs = new Map<string, string>();
-  readonly #inputs: readonly string[];
-  readonly #values = new Map<Variable, LuaObject>();
-  readonly #functions = new Set<Variable>();
-  readonly #statics: string[] = [];
-  readonly #definitions: string[] = [];
+  readonly #env: LuaTable;
+  readonly #script: ScriptEnvironment;
+  readonly #globals: LuaTable | undefined;
 
-  constructor({ globals, inputs }: ScriptEnvironment) {
-    this.globals = globals;
-    this.#inputs = inputs;
+  constructor(env: LuaTable, script: ScriptEnvironment) {
+    this.#env = env;
+    this.#script = script;
+    this.#globals = script.globals;
   }
 
-  /** Returns the library table or function that the expression always evaluates to, if any. */
+  /** The bindings for a function whose code is generated now. */
+  get current(): Bindings {
+    return this.#script.globals === this.#globals ? this : new Bindings(this.#env, this.#script);
+  }
+
+  /** Returns the table or function that the expression always evaluates to, if any. */
   constantOf(expression: Expression): LuaObject | undefined {
     switch (expression.is) {
       case 'global':
-        return this.#field(this.globals, expression.name);
+        return this.#field(this.#globals, expression.name);
       case 'local':
-        return this.#values.get(expression.variable);
+        return expression.variable.constant;
       case 'index': {
         const { key, object } = expression;
         const isNamed = key.is === 'constant' && typeof key.value === 'string';
@@ -73,63 +78,27 @@ export class Bindings {
 
   #field(table: LuaObject | undefined, name: string): LuaObject | undefined {
     if (!(table instanceof LuaTable && table.isReadOnly)) return undefined;
-    if (table === this.globals && this.#inputs.includes(name)) return undefined;
+    if (table === this.#globals && this.#script.inputs.includes(name)) return undefined;
     const value = table.get(name);
     return typeof value === 'object' ? value : undefined;
   }
 
-  /** Returns true if the expression always evaluates to a function. */
-  isFunction(expression: Expression): boolean {
-    if (expression.is === 'local' && this.#functions.has(expression.variable)) return true;
-    return this.constantOf(expression) instanceof LuaFunction;
+  /** Returns the iterator of a generic `for` if its values are a call of `pairs` or `ipairs`. */
+  iteratorOf(values: readonly Expression[]): LuaFunction | undefined {
+    const [call] = values;
+    if (values.length > 1 || call.is !== 'call' || call.method !== undefined) return undefined;
+    const called = this.constantOf(call.called);
+    if (called === pairs) return next;
+    return called === ipairs ? inext : undefined;
   }
 
-  /** Records the initial value of a variable. */
-  declare(variable: Variable, initial: Expression): void {
-    const value = variable.isAssigned ? undefined : this.constantOf(initial);
-    if (value !== undefined) this.#values.set(variable, value);
+  /** Returns a closure that all runs can share, if the function captures no variable. */
+  functionOf(code: FunctionCode): LuaFunction | undefined {
+    return code.upvalues.length === 0 ? code.close(this.#env, emptyResults()) : undefined;
   }
 
-  /** Returns true if all uses of the variable are replaced by a constant. */
-  isConstant(variable: Variable): boolean {
-    return this.#values.has(variable);
-  }
-
-  /** Records that a variable always holds a function. */
-  declareFunction(variable: Variable): void {
-    this.#functions.add(variable);
-  }
-
-  /**
-   * Returns the static variable that holds the global `name`, or undefined if that global is not
-   * one of the script's inputs.
-   */
-  input(name: string): string | undefined {
-    const index = this.globals.isReadOnly ? this.#inputs.indexOf(name) : -1;
-    if (index < 0) return undefined;
-    const code = `g${index}`;
-    if (!this.usedInputs.has(name)) this.addStatic(code);
-    this.usedInputs.set(name, code);
-    return code;
-  }
-
-  addStatic(name: string): void {
-    this.#statics.push(name);
-  }
-
-  /** Defines a value that is created once, when the chunk is compiled. Returns the value's name. */
-  define(code: string, name = `c${this.#definitions.length}`): string {
-    this.#definitions.push(`var ${name}=${code};`);
-    return name;
-  }
-
-  /** Generates the declarations that precede the main function. */
-  declarations(): string {
-    return this.#statics.map((name) => `var ${name};`).join('') + this.#definitions.join('');
-  }
-
-  /** Generates the code that clears the static variables (1). */
-  resetCode(): string {
-    return this.#statics.map((name) => `${name}=void 0;`).join('');
+  /** Returns -1 if the global is not one of the script's inputs. */
+  inputIndex(name: string): number {
+    return this.#globals?.isReadOnly === true ? this.#script.inputs.indexOf(name) : -1;
   }
 }

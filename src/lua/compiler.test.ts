@@ -1,25 +1,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { translate } from './compiler.ts';
+import { FunctionCode } from './function-code.ts';
+import { linkageNames } from './linkage.ts';
 import { newLua } from './testing.ts';
+import { LuaFunction } from './value.ts';
 
-const { globals, heap } = newLua({});
-globals.isReadOnly = true;
-const script = { globals, inputs: ['x'] };
-
-/** Every word that the compiler's code templates contain, except numbered names such as `l5`. */
-const words = new Set(
-  (
-    'const var new return function try catch throw finally let if else while for break void typeof ' +
-    'instanceof true false yield this number T S V K H e a b c f s p run suspends isNative env ' +
-    'steps budget slots caller setString push valueAt keyAt getNumber use strict pass ' +
-    'O R F B Q W Z one all yes floor pow isList close table list arg count tick deep seek next ' +
-    'G D J line site begins sees enter leave follows ' +
-    'inext callable field index setField setIndex arithmetic concat concatInner length equal less lessEqual ' +
+/** Every word that the compiler's code templates contain, except numbered names such as `r5`. */
+const words = new Set([
+  ...linkageNames,
+  ...(
+    'var return function try catch throw if else for break continue switch case void typeof null ' +
+    'instanceof true false this number use strict A C G K P S T U V d e f o v run isReady env ' +
+    'upvalues budget slots saved mustPause caller set setString push pop valueAt keyAt getNumber ' +
+    'pass line site begins scope registers calls enter leave hasJumped hasLeft ' +
+    'callable field index setField setIndex arithmetic concat concatInner length equal less lessEqual ' +
     '__add __sub __mul __div __mod __pow __unm'
   ).split(' '),
-);
-const numbered = /^[cghklt]\d+$/;
+]);
+const numbered = /^[bghkrx]\d+$/;
 
 /** Returns the parts of the code that are not template words, numbered names or punctuation. */
 function unexpectedTokens(code: string): string[] {
@@ -42,7 +40,7 @@ const names = [
   'await',
   'class',
   'T1',
-  'l1',
+  'r1',
   'Function',
 ];
 
@@ -59,19 +57,40 @@ const programs: readonly string[] = [
   'local t, a = type, x local function f() return t(a) end return f(function() end)',
 ];
 
+/** Returns the JavaScript of both entries of a function and of all its inner functions. */
+function allCode(code: FunctionCode): string[] {
+  assert.equal(typeof code.start, 'function');
+  const { out, text } = code.translate('start');
+  const inner = out.constants
+    .map((value) => (value instanceof LuaFunction ? value.code : value))
+    .filter((value) => value instanceof FunctionCode && value !== code) as FunctionCode[];
+  return [text, code.translate('resume').text, ...inner.flatMap(allCode)];
+}
+
+function codeOf(program: string, form: 'chunk' | 'script' | 'traced'): string[] {
+  const lua = newLua(form === 'traced' ? { listener: { lineBegins: () => false } } : {});
+  const { globals } = lua;
+  globals.isReadOnly = true;
+  const script = form === 'script' ? { globals, inputs: ['x'] } : undefined;
+  return allCode(lua.compileScript(program, '=test', script).code as FunctionCode);
+}
+
 test('generated code contains no text from the script', () => {
   for (const program of programs) {
-    for (const [canPause, traces] of [
-      [false, false],
-      [true, false],
-      [true, true],
-    ]) {
-      for (const form of [{}, { script }]) {
-        const { code } = translate(program, '=test', { canPause, traces, heap, ...form });
+    for (const form of ['chunk', 'script', 'traced'] as const) {
+      for (const code of codeOf(program, form)) {
         assert.deepEqual(unexpectedTokens(code), [], `${program}\n${code}`);
       }
     }
   }
+});
+
+test('a function has the same code wherever it is, and whatever its names and constants are', () => {
+  const one = codeOf('local function f(a) return a.y + 1 end return f', 'script');
+  const other = codeOf('local b = {}\n\nlocal function g(c) return c.z + 2 end return g', 'script');
+  assert.notEqual(one[0], other[0]);
+  assert.deepEqual(one.slice(2), other.slice(2));
+  assert.equal(one.length, 4);
 });
 
 test('the token check detects injected text', () => {
@@ -80,5 +99,5 @@ test('the token check detects injected text', () => {
     'exit',
     '1234567',
   ]);
-  assert.deepEqual(unexpectedTokens('l1=`x`'), ['x', '`', '`']);
+  assert.deepEqual(unexpectedTokens('r1=`x`'), ['x', '`', '`']);
 });

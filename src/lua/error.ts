@@ -26,10 +26,10 @@ export interface Site {
   readonly first: Name | undefined;
   readonly second: Name | undefined;
   /**
-   * True if the site is an explicit function call, and false for a metamethod call. A "bad
-   * argument" error can name the called function only if the call is explicit.
+   * A "bad argument" error can name the called function only if the call is explicit, and not a
+   * metamethod call by an operator.
    */
-  readonly isCall: boolean;
+  readonly kind: 'operator' | 'call' | 'tail';
 }
 
 /** The parts of a message that can be formatted only when the site is known. */
@@ -72,6 +72,11 @@ export class LuaError {
 
   /** Called when the error unwinds through a Lua function. */
   pass(source: string, site: Site): void {
+    // A tail call of a library function keeps its caller, whose position the error reports.
+    if (site.kind === 'tail' && this.source !== undefined) {
+      this.passTailCalls(1);
+      return;
+    }
     if (this.source === undefined) {
       this.source = source;
       this.line = site.line;
@@ -82,6 +87,12 @@ export class LuaError {
     if (--this.#level === 0 && (typeof this.value === 'string' || typeof this.value === 'number')) {
       this.value = `${source}:${site.line}: ${textOf(this.value)}`;
     }
+  }
+
+  /** Called for functions that were replaced by tail calls. Each is a level without a position. */
+  passTailCalls(count: number): void {
+    if (this.#level > count) this.#level -= count;
+    else if (count > 0) this.finalize();
   }
 
   /** Finalises the message when the error reaches a library function such as `pcall`. */
@@ -115,7 +126,7 @@ function describe(detail: Detail, site: Site | undefined): string {
       ? `attempt to ${detail.verb} a ${detail.type} value`
       : `attempt to ${detail.verb} ${name.kind} '${name.name}' (a ${detail.type} value)`;
   }
-  const called = site?.isCall === true ? site.first : undefined;
+  const called = site?.kind === 'operator' ? undefined : site?.first;
   const name = called?.name ?? '?';
   if (called?.kind !== 'method') {
     return `bad argument #${detail.index} to '${name}' (${detail.text})`;

@@ -1,15 +1,17 @@
 /**
- * Generates JavaScript for expressions. `writer.ts` explains the names in the generated code.
+ * Generates JavaScript for expressions. `writer.ts` explains the generated code.
  *
- * An expression can be generated in four forms: a single value, the results of a call (one value or
- * a list), a boolean condition, or the elements of a list.
+ * Each operation becomes a statement that leaves its result in the lowest free register. The
+ * methods return an *operand*: a JavaScript expression without effects, such as a register or a
+ * constant. It stays valid until the caller releases the registers.
  *
- * A *site* is a source position. The generated code records the current site for error messages. In
- * a *traced* chunk, the code also emits *line events*, which tell the debugger that a line is about
- * to run. A function that can *suspend* is a generator, which lets the script pause.
+ * A variable that is both captured and assigned lives in a *box*, `{v}`, which closures and
+ * suspended calls share. All other variables are copied.
  */
 import { assert } from '../base/assert.ts';
 import type { Name } from './error.ts';
+import type { FunctionCode } from './function-code.ts';
+import { calledName, nameOf } from './operand-name.ts';
 import type {
   BinaryExpression,
   CallExpression,
@@ -19,9 +21,10 @@ import type {
   TableExpression,
   Target,
   UnaryExpression,
+  Variable,
 } from './syntax.ts';
-import { isTrue } from './value.ts';
-import { type ChunkWriter, Temporaries } from './writer.ts';
+import { isTrue, LuaFunction } from './value.ts';
+import type { CodeWriter } from './writer.ts';
 
 const events = {
   '+': '__add',
@@ -32,35 +35,39 @@ const events = {
   '^': '__pow',
 } as const;
 
-/** Code that waits for the result of a metamethod that can suspend. */
-const finish = 'one(yield R.steps)';
+const comparisons: ReadonlySet<string> = new Set(['==', '~=', '<', '<=', '>', '>=']);
 
-/** Library functions that may need to know which Lua function called them. */
-const environmentNames: ReadonlySet<string> = new Set(['getfenv', 'setfenv']);
+/** A list is collected in an array once it occupies this many registers or has this many values. */
+const listRegistersMax = 32;
+const listOperandsMax = 256;
 
 export abstract class ExpressionWriter {
-  /** The right operand of the `..` operator whose code is being generated. */
-  #innerConcat: Expression | undefined;
-  protected readonly chunk: ChunkWriter;
-  protected readonly temporaries: Temporaries = new Temporaries();
-  /** True if the code generated so far can call a function or a metamethod. */
-  protected calls = false;
+  protected readonly out: CodeWriter;
+  protected readonly code: FunctionCode;
+  /** The registers of the function's own variables. */
+  protected readonly registers = new Map<Variable, string>();
+  /** Maps each of the host's globals that the function uses to the variable that holds it. */
+  protected readonly inputs = new Map<string, string>();
 
-  constructor(chunk: ChunkWriter) {
-    this.chunk = chunk;
+  constructor(out: CodeWriter, code: FunctionCode) {
+    this.out = out;
+    this.code = code;
   }
 
-  /** Generates an inner function. */
-  protected abstract closure(body: FunctionBody): string;
-
-  /** Generates a single value. */
-  value(expression: Expression): string {
-    const known = this.chunk.bindings?.constantOf(expression);
-    if (known !== undefined) return this.chunk.constant(known);
+  /** Generates a single value. Later code cannot change the operand. */
+  protected value(expression: Expression): string {
+    const { out } = this;
+    const known = this.code.bindings?.constantOf(expression);
+    if (known !== undefined) return out.constant(known);
     switch (expression.is) {
       case 'constant':
-      case 'local':
-        return this.#withLineEvent(expression.line, this.#operand(expression));
+        out.mark(expression.line);
+        return out.constant(expression.value);
+      case 'local': {
+        out.mark(expression.line);
+        const operand = this.variable(expression.variable);
+        return isBoxed(expression.variable) ? out.push(operand) : operand;
+      }
       case 'temporary':
         return expression.code;
       case 'global':
@@ -68,339 +75,355 @@ export abstract class ExpressionWriter {
       case 'index':
         return this.#index(expression);
       case 'variadic':
-        return this.#withLineEvent(expression.line, 'V[0]');
+        out.mark(expression.line);
+        return 'V[0]';
       case 'function':
-        return this.#withLineEvent(expression.body.endLine, this.closure(expression.body));
+        out.mark(expression.body.endLine);
+        return out.push(this.closure(expression.body));
       case 'parentheses':
         return this.value(expression.inner);
       case 'call':
-        return `one(${this.results(expression)})`;
+        return out.push(`one(${this.results(expression)})`);
       case 'and':
       case 'or':
         return this.#logical(expression.is, expression.left, expression.right);
       case 'unary':
-        return expression.operator === 'not' ? this.condition(expression) : this.#unary(expression);
+        return this.#unary(expression);
       case 'table':
         return this.#table(expression);
       case 'binary':
-        return this.#binary(expression);
+        return this.#binary(expression, 'concat');
     }
   }
 
-  /** Returns the name by which the generated code refers to a constant or a variable. */
-  #operand(expression: Extract<Expression, { is: 'constant' | 'local' | 'temporary' }>): string {
-    if (expression.is === 'temporary') return expression.code;
-    if (expression.is === 'constant') return this.chunk.constant(expression.value);
-    const known = this.chunk.bindings?.constantOf(expression);
-    return known === undefined ? `l${expression.variable.id}` : this.chunk.constant(known);
-  }
-
-  /**
-   * Like `value`, but generates no line event for a constant, or for a local variable that is not
-   * an upvalue. The instructions of PUC Lua, the reference implementation, refer to such operands
-   * directly, without loading them first.
-   */
-  #direct(expression: Expression): string {
-    const isNamed = expression.is === 'constant' || isUncapturedLocal(expression);
-    return isNamed ? this.#operand(expression) : this.value(expression);
-  }
-
-  /** Prefixes `code` with a line event if the chunk is traced. */
-  #withLineEvent(line: number, code: string): string {
-    const { chunk } = this;
-    return chunk.traces ? `(${chunk.mark(line, ',')}${code})` : code;
-  }
-
-  /** Generates all results of the expression: a value if there is exactly one, or else a list. */
-  results(expression: Expression): string {
-    if (expression.is === 'variadic') return this.#withLineEvent(expression.line, 'V');
-    if (expression.is !== 'call') return this.value(expression);
-    return this.temporaries.scoped(() => {
-      const { code, called } = this.call(expression);
-      return this.chunk.canPause ? `(${code},${called}.suspends?yield T:T)` : `(${code})`;
-    });
-  }
-
-  /**
-   * Generates a call. If the callee can suspend, the code assigns the callee's generator to `T`.
-   * Otherwise it assigns the callee's results to `T`.
-   */
-  protected call(call: CallExpression): { readonly code: string; readonly called: string } {
-    this.calls = true;
-    const name = calledName(call);
-    const recordCaller = environmentNames.has(name?.name ?? '') ? 'R.caller=this,' : '';
-    const site = `${recordCaller}${this.chunk.callSite(call.line, name)}`;
-    if (call.method === undefined && this.chunk.bindings?.isFunction(call.called) === true) {
-      const known = this.value(call.called);
-      return { code: this.#run(known, '', call.args, site), called: known };
-    }
-    const called = this.temporaries.take();
-    const find = `${called} instanceof F||(${called}=O.callable(${called}))`;
-    if (call.method === undefined) {
-      const run = this.#run(called, '', call.args, site);
-      return { code: `${called}=${this.value(call.called)},${find},${run}`, called };
-    }
-    const object = this.temporaries.take();
-    const getSite = this.chunk.site(call.line, nameOf(call.called));
-    const method = this.#awaitMetamethod(
-      `O.field(${object},${this.chunk.key(call.method)},${getSite})`,
-    );
-    const run = this.#run(called, object, call.args, site);
-    const code = `${object}=${this.#direct(call.called)},${called}=${method},${find},${run}`;
-    return { code, called };
-  }
-
-  /**
-   * Generates the call of `called`. The arguments may record sites of their own, so the call's site
-   * is recorded after they have been evaluated.
-   */
-  #run(called: string, self: string, args: readonly Expression[], site: string): string {
-    const start = self === '' ? '' : `${self}${args.length > 0 ? ',' : ''}`;
-    const last = args.at(-1);
-    if (last === undefined || (!this.chunk.traces && args.every(hasNoSite))) {
-      return `${site},T=${called}.run(${start}${this.list(args)})`;
-    }
-    const before = args.slice(0, -1).map((arg) => `${this.value(arg)},`);
-    const isMultiValue = last.is === 'call' || last.is === 'variadic';
-    const value = isMultiValue ? `all(${this.results(last)})` : this.value(last);
-    const end = `${isMultiValue ? '...' : ''}(T=${value},${site},T)`;
-    return `T=${called}.run(${start}${before.join('')}${end})`;
-  }
-
-  /** Generates comma-separated values. The last expression is expanded to all its results. */
-  protected list(expressions: readonly Expression[]): string {
-    return expressions
-      .map((expression, i) => {
-        const isLast = i === expressions.length - 1;
-        const isMultiValue = expression.is === 'call' || expression.is === 'variadic';
-        return isLast && isMultiValue
-          ? `...all(${this.results(expression)})`
-          : this.value(expression);
-      })
-      .join(',');
-  }
-
-  /**
-   * Generates a JavaScript boolean that is true unless the value is nil or false. `jumpsIf` is the
-   * truth value on which PUC Lua's bytecode would jump. A constant with the opposite truth value
-   * never causes a jump. PUC Lua emits no instruction for such a constant, so it gets no line
-   * event.
-   */
-  condition(expression: Expression, jumpsIf = false): string {
-    switch (expression.is) {
-      case 'constant': {
-        const isKept = isTrue(expression.value);
-        return isKept === jumpsIf ? this.#withLineEvent(expression.line, `${isKept}`) : `${isKept}`;
-      }
-      case 'parentheses':
-        return this.condition(expression.inner, jumpsIf);
-      case 'function':
-      case 'table':
-        return `(${this.value(expression)},true)`;
-      case 'and':
-      case 'or': {
-        const isOr = expression.is === 'or';
-        const left = this.condition(expression.left, isOr);
-        return `(${left}${isOr ? '||' : '&&'}${this.condition(expression.right, jumpsIf)})`;
-      }
-      case 'unary':
-        if (expression.operator === 'not') return `!${this.condition(expression.operand)}`;
-        break;
-      case 'binary': {
-        const comparison = this.#comparison(expression);
-        if (comparison !== undefined) return comparison;
-        break;
-      }
-      case 'local': {
-        const local = this.#operand(expression);
-        return `(${this.chunk.mark(expression.line, ',')}${local}!==void 0&&${local}!==false)`;
-      }
-    }
+  /** Like `value`, but always allocates exactly one register for the result. */
+  protected pushed(expression: Expression): string {
+    const { top } = this.out;
     const value = this.value(expression);
-    const mark = expression.is === 'call' ? this.chunk.mark(expression.endLine, ',') : '';
-    return `((T=${mark === '' ? value : `(T=${value},${mark}T)`})!==void 0&&T!==false)`;
+    this.out.top = top;
+    return this.out.push(value);
+  }
+
+  /**
+   * Like `value`, but a constant or a local variable is read only when the operand is used, and has
+   * no line event. The instructions of PUC Lua, the reference implementation, refer to such
+   * operands directly, without loading them first.
+   */
+  protected direct(expression: Expression): string {
+    if (expression.is === 'constant') return this.out.constant(expression.value);
+    const isOwn = expression.is === 'local' && !expression.isUpvalue;
+    return isOwn ? this.variable(expression.variable) : this.value(expression);
+  }
+
+  /** Generates the place that holds a variable's value. */
+  protected variable(variable: Variable): string {
+    if (variable.constant !== undefined) return this.out.constant(variable.constant);
+    return isBoxed(variable) ? `${this.#holder(variable)}.v` : this.#holder(variable);
+  }
+
+  /** Generates what a closure captures of a variable: its box or its value. */
+  #holder(variable: Variable): string {
+    const register = this.registers.get(variable);
+    if (register !== undefined) return register;
+    const index = this.code.upvalues.indexOf(variable);
+    if (index >= 0) return `U[${index}]`;
+    assert(variable === this.code.body.self, 'lua: a variable is in scope');
+    return 'this';
+  }
+
+  protected closure(body: FunctionBody): string {
+    const inner = this.code.inner(body);
+    const upvalues = inner.upvalues.map((variable) => this.#holder(variable));
+    const list = upvalues.length === 0 ? 'Z' : `[${upvalues.join(',')}]`;
+    return `close(this,${this.out.constant(inner)},${list})`;
+  }
+
+  /**
+   * Generates all results of a call or of `...`. The operand is valid only until the next statement
+   * is emitted.
+   */
+  protected results(expression: Expression): string {
+    if (expression.is === 'call') {
+      this.call(expression, 'call');
+      return 'T';
+    }
+    assert(expression.is === 'variadic', 'lua: only calls and varargs have several results');
+    this.out.mark(expression.line);
+    return 'V';
+  }
+
+  /** Generates a call, which leaves its results in `T`. */
+  protected call(call: CallExpression, kind: 'call' | 'tail'): void {
+    const { out } = this;
+    const { top } = out;
+    const { args, line, method } = call;
+    let called: string;
+    let self = '';
+    if (method === undefined) called = this.value(call.called);
+    else {
+      const object = this.value(call.called);
+      const operation = `O.field(${object},${out.key(method)})`;
+      called = this.#operation(operation, line, nameOf(call.called));
+      self = args.length > 0 ? `${object},` : object;
+    }
+    const list = self + this.list(args, 'wide');
+    const name = calledName(call);
+    out.mark(line);
+    const site = out.callSite(line, name, kind);
+    if (name?.name === 'getfenv' || name?.name === 'setfenv') out.emit('R.caller=this;');
+    const known = method === undefined ? this.code.bindings?.constantOf(call.called) : undefined;
+    const isNative = known instanceof LuaFunction && known.isNative;
+    out.emit(`${out.at(site)};`);
+    if (!isNative) {
+      out.emit(`f=${called};if(f?.isReady!==true)f=O.callable(f);`);
+      if (out.traces) out.emit(`G.calls(f,${called},${kind === 'tail'});`);
+      called = 'f';
+    }
+    out.top = top;
+    const stays = kind === 'tail' && !isNative ? '&&stays(f)' : '';
+    out.point(site, `(T=${called}.run(${list}))===null${stays}`);
+    if (list.includes('...')) out.emit('R.slots=d;');
+  }
+
+  /**
+   * Generates comma-separated values. The last expression is expanded to all its results, by the
+   * function `spread`. Like that of `results`, the operand must be used at once.
+   */
+  protected list(expressions: readonly Expression[], spread: 'all' | 'wide'): string {
+    const { out } = this;
+    const { top } = out;
+    let array: string | undefined;
+    let operands: string[] = [];
+    for (let i = 0; i < expressions.length; i++) {
+      if (out.top - top >= listRegistersMax || operands.length >= listOperandsMax) {
+        out.top = top;
+        if (array === undefined) array = out.push(`[${operands.join(',')}]`);
+        else out.emit(`${out.take()}.push(${operands.join(',')});`);
+        operands = [];
+      }
+      const expression = expressions[i];
+      const isOpen = i === expressions.length - 1 && isMultiValue(expression);
+      operands.push(isOpen ? `...${spread}(${this.results(expression)})` : this.value(expression));
+    }
+    return (array === undefined ? '' : `...${spread}(${array}),`) + operands.join(',');
+  }
+
+  /**
+   * Generates a jump to `label` that is taken if the expression's truth value equals `sense`.
+   * `jumpsIf` is the truth value on which PUC Lua's bytecode would jump. PUC Lua emits no
+   * instruction for a constant with the opposite truth value, so it gets no line event.
+   */
+  protected jump(expression: Expression, sense: boolean, label: number, jumpsIf = false): void {
+    const { out } = this;
+    const { top } = out;
+    if (expression.is === 'parentheses') this.jump(expression.inner, sense, label, jumpsIf);
+    else if (expression.is === 'constant') {
+      if (isTrue(expression.value) === jumpsIf) out.mark(expression.line);
+      if (isTrue(expression.value) === sense) out.emit(out.exit(label));
+    } else if (expression.is === 'and' || expression.is === 'or') {
+      const isOr = expression.is === 'or';
+      const decided = isOr === sense ? label : out.open();
+      this.jump(expression.left, isOr, decided, isOr);
+      this.jump(expression.right, sense, label, jumpsIf);
+      if (decided !== label) out.close(decided);
+    } else if (expression.is === 'unary' && expression.operator === 'not') {
+      this.jump(expression.operand, !sense, label);
+    } else if (expression.is === 'binary' && comparisons.has(expression.operator)) {
+      out.emit(`if(${sense ? '' : '!'}${this.#comparison(expression)})${out.exit(label)}`);
+    } else {
+      const value = this.value(expression);
+      if (expression.is === 'call') out.mark(expression.endLine);
+      out.emit(`if(${truthTest(value, sense)})${out.exit(label)}`);
+    }
+    out.top = top;
   }
 
   #logical(is: 'and' | 'or', left: Expression, right: Expression): string {
-    const test = is === 'and' ? 'T===void 0||T===false' : 'T!==void 0&&T!==false';
-    return `(T=${this.value(left)},${test}?T:${this.value(right)})`;
+    const { out } = this;
+    const result = this.pushed(left);
+    const end = out.open();
+    out.emit(`if(${truthTest(result, is === 'or')})${out.exit(end)}`);
+    out.top--;
+    this.pushed(right);
+    out.close(end);
+    return result;
   }
 
-  /** Wraps an operator's code so that it waits for the result if a metamethod suspends. */
-  #awaitMetamethod(operator: string): string {
-    this.calls = true;
-    return this.chunk.canPause ? `((T=${operator})===Q?${finish}:T)` : operator;
+  /** Emits an operation that may call a metamethod. Returns the register of its result. */
+  #operation(code: string, line: number, first?: Name, second?: Name): string {
+    const { out } = this;
+    const site = out.site(line, first, second);
+    out.emit(`${out.at(site)};`);
+    return out.result(site, code);
   }
 
-  /** Like `#awaitMetamethod`, for a comparison. The code evaluates to a JavaScript boolean. */
-  #awaitComparison(operator: string): string {
-    this.calls = true;
-    return this.chunk.canPause ? `((T=${operator})===Q?yes(yield R.steps):T)` : operator;
+  /** Emits the line event of an operator, and then releases the registers of its operands. */
+  #release(top: number, line: number): void {
+    this.out.mark(line);
+    this.out.top = top;
   }
 
   #global(name: string, line: number): string {
-    const input = this.chunk.bindings?.input(name);
-    if (input !== undefined) return input;
-    const site = this.chunk.site(line, undefined);
-    return this.#awaitMetamethod(`O.field(this.env,${this.chunk.key(name)},${site})`);
+    const index = this.code.bindings?.inputIndex(name) ?? -1;
+    if (index >= 0) {
+      this.inputs.set(name, `g${index}`);
+      return `g${index}`;
+    }
+    this.out.mark(line);
+    return this.#operation(`O.field(this.env,${this.out.key(name)})`, line);
   }
 
   #index({ object, key, line }: IndexExpression): string {
-    const site = this.chunk.site(line, nameOf(object));
-    const target = this.#direct(object);
-    return this.#awaitMetamethod(
-      key.is === 'constant' && typeof key.value === 'string'
-        ? `O.field(${target},${this.chunk.key(key.value)},${site})`
-        : `O.index(${target},${this.#direct(key)},${site})`,
-    );
+    const { top } = this.out;
+    const target = this.direct(object);
+    const code = isName(key)
+      ? `O.field(${target},${this.out.key(key.value)})`
+      : `O.index(${target},${this.direct(key)})`;
+    this.#release(top, line);
+    return this.#operation(code, line, nameOf(object));
   }
 
-  /**
-   * Generates a store to a global or a field. The code evaluates to `Q` if the store must wait for
-   * a metamethod.
-   */
-  protected storeCode(target: Target, value: string, line: number): string {
-    if (target.is === 'index') {
-      const site = this.chunk.site(line, nameOf(target.object));
-      const object = this.#direct(target.object);
-      const { key } = target;
-      return key.is === 'constant' && typeof key.value === 'string'
-        ? `O.setField(${object},${this.chunk.key(key.value)},${value},${site})`
-        : `O.setIndex(${object},${this.#direct(key)},${value},${site})`;
-    }
-    assert(target.is === 'global', 'lua: a local variable is stored into directly');
-    const site = this.chunk.site(line, undefined);
-    return `O.setField(this.env,${this.chunk.key(target.name)},${value},${site})`;
+  /** Generates a store to a global or a field. `value` is called after the target is evaluated. */
+  protected store(target: Target, value: () => string, line: number): void {
+    assert(target.is !== 'local', 'lua: a local variable is stored into directly');
+    const { out } = this;
+    const { top } = out;
+    let start: string;
+    if (target.is === 'global') start = `O.setField(this.env,${out.key(target.name)}`;
+    else if (isName(target.key)) {
+      start = `O.setField(${this.direct(target.object)},${out.key(target.key.value)}`;
+    } else start = `O.setIndex(${this.direct(target.object)},${this.direct(target.key)}`;
+    const code = `${start},${value()})`;
+    this.#release(top, line);
+    const site = out.site(line, target.is === 'index' ? nameOf(target.object) : undefined);
+    out.emit(`${out.at(site)};`);
+    out.point(site, `${code}===null`);
   }
 
   #unary({ operator, operand, line }: UnaryExpression): string {
+    const { out } = this;
+    const { top } = out;
+    if (operator === 'not') {
+      const value = this.value(operand);
+      out.top = top;
+      return out.push(truthTest(value, false));
+    }
     const name = nameOf(operand);
-    const site = this.chunk.site(line, name, name);
-    if (operator === '#')
-      return this.#awaitMetamethod(`O.length(${this.#direct(operand)},${site})`);
-    return this.temporaries.scoped(() => {
-      const { code, before } = this.#spill(operand, undefined);
-      const slow = this.#awaitMetamethod(`O.arithmetic('__unm',${code},${code},${site})`);
-      return `(${before}typeof ${code}==='number'?-${code}:${slow})`;
-    });
+    const a = this.direct(operand);
+    this.#release(top, line);
+    if (operator === '#') return this.#operation(`O.length(${a})`, line, name, name);
+    const site = out.site(line, name, name);
+    const slow = `(${out.at(site)},O.arithmetic('__unm',${a},${a}))`;
+    return out.result(site, `typeof ${a}==='number'?-(${a}):${slow}`);
   }
 
-  /**
-   * Prepares an operand that the generated code uses several times. The operand is stored in a
-   * temporary, unless it is a constant or a variable that can safely be read later
-   * (`needsNoTemporary`). `next` is the expression that is evaluated between this operand and its
-   * use.
-   */
-  #spill(
-    operand: Expression,
-    next: Expression | undefined,
-  ): { readonly code: string; readonly before: string } {
-    if (needsNoTemporary(operand, next)) {
-      const isUpvalue = operand.is === 'local' && operand.isUpvalue;
-      const before = isUpvalue ? this.chunk.mark(operand.line, ',') : '';
-      return { code: this.#operand(operand), before };
-    }
-    const value = this.value(operand);
-    const code = this.temporaries.take();
-    return { code, before: `${code}=${value},` };
-  }
-
-  #binary(expression: BinaryExpression): string {
+  /** `concat` is the method for `..`. A chain of concatenations is flattened only once. */
+  #binary(expression: BinaryExpression, concat: 'concat' | 'concatInner'): string {
+    const { out } = this;
+    const { top } = out;
     const { operator, left, right, line } = expression;
-    const comparison = this.#comparison(expression);
-    if (comparison !== undefined) return comparison;
-    const site = this.chunk.site(line, nameOf(left), nameOf(right));
-    if (operator === '..') {
-      const method = this.#innerConcat === expression ? 'concatInner' : 'concat';
-      const first = this.value(left);
-      this.#innerConcat = right;
-      return this.#awaitMetamethod(`O.${method}(${first},${this.value(right)},${site})`);
+    if (comparisons.has(operator)) {
+      const result = this.#comparison(expression);
+      out.top = top;
+      return out.push(result);
     }
-    return this.temporaries.scoped(() => {
-      const a = this.#spill(left, right);
-      const b = this.#spill(right, undefined);
-      const event = events[operator as keyof typeof events];
-      const fast = numericFastPath(operator, a.code, b.code);
-      const before = `${a.before}${b.before}${this.chunk.mark(line, ',')}`;
-      const tests = numberTests(left, a.code, right, b.code);
-      if (tests === '') return `(${before}${fast})`;
-      const slow = this.#awaitMetamethod(`O.arithmetic('${event}',${a.code},${b.code},${site})`);
-      return `(${before}${tests}?${fast}:${slow})`;
-    });
+    if (operator === '..') {
+      const a = this.value(left);
+      const b = right.is === 'binary' ? this.#binary(right, 'concatInner') : this.value(right);
+      this.#release(top, line);
+      return this.#operation(`O.${concat}(${a},${b})`, line, nameOf(left), nameOf(right));
+    }
+    const a = this.direct(left);
+    const b = this.direct(right);
+    this.#release(top, line);
+    const fast = numericFastPath(operator, a, b);
+    const tests = numberTests(left, a, right, b);
+    if (tests === '') return out.push(fast);
+    const site = out.site(line, nameOf(left), nameOf(right));
+    const event = events[operator as keyof typeof events];
+    const slow = `(${out.at(site)},O.arithmetic('${event}',${a},${b}))`;
+    return out.result(site, `${tests}?${fast}:${slow}`);
   }
 
-  /** Generates a comparison as a JavaScript boolean. Returns undefined for other operators. */
-  #comparison({ operator, left, right, line }: BinaryExpression): string | undefined {
+  /** Generates a comparison as a JavaScript boolean, which must be used at once. */
+  #comparison({ operator, left, right, line }: BinaryExpression): string {
+    const { out } = this;
+    const { top } = out;
+    const a = this.direct(left);
+    const b = this.direct(right);
+    this.#release(top, line);
     if (operator === '==' || operator === '~=') {
       const not = operator === '~=' ? '!' : '';
-      if (left.is === 'constant' || right.is === 'constant') {
-        const equal = `${this.#direct(left)}${not === '' ? '=' : '!'}==${this.#direct(right)}`;
-        const mark = this.chunk.mark(line, ',');
-        return mark === '' ? `(${equal})` : `(T=${equal},${mark}T)`;
-      }
-      const site = this.chunk.site(line, undefined);
-      const operands = `${this.#direct(left)},${this.#direct(right)}`;
-      return `${not}${this.#awaitComparison(`O.equal(${operands},${site})`)}`;
+      if (left.is === 'constant' || right.is === 'constant') return `${not}(${a}===${b})`;
+      return not + this.#operation(`O.equal(${a},${b})`, line);
     }
-    if (operator !== '<' && operator !== '>' && operator !== '<=' && operator !== '>=') {
-      return undefined;
-    }
-    return this.temporaries.scoped(() => {
-      const a = this.#spill(left, right);
-      const b = this.#spill(right, undefined);
-      const before = `${a.before}${b.before}${this.chunk.mark(line, ',')}`;
-      const fast = `${a.code}${operator}${b.code}`;
-      const tests = numberTests(left, a.code, right, b.code);
-      if (tests === '') return `(${before}${fast})`;
-      const [x, y] = operator[0] === '<' ? [a.code, b.code] : [b.code, a.code];
-      const method = operator.length === 1 ? 'less' : 'lessEqual';
-      const call = `O.${method}(${x},${y},${this.chunk.site(line, undefined)})`;
-      return `(${before}${tests}?${fast}:${this.#awaitComparison(call)})`;
-    });
+    const fast = `${a}${operator}${b}`;
+    const tests = numberTests(left, a, right, b);
+    if (tests === '') return `(${fast})`;
+    const method = operator.length === 1 ? 'less' : 'lessEqual';
+    const operands = operator[0] === '<' ? `${a},${b}` : `${b},${a}`;
+    const site = out.site(line);
+    return out.result(site, `${tests}?${fast}:(${out.at(site)},O.${method}(${operands}))`);
   }
 
-  #table({ endLine, items, line }: TableExpression): string {
-    const positional = items.filter(({ key }) => key === undefined);
+  #table(expression: TableExpression): string {
+    const { out } = this;
+    const { top } = out;
+    const { endLine, items, line } = expression;
+    const positional = items.filter(({ key }) => key === undefined).map(({ value }) => value);
     const last = items.at(-1);
-    const isOpen =
-      last?.key === undefined && (last?.value.is === 'call' || last?.value.is === 'variadic');
+    const isOpen = last !== undefined && last.key === undefined && isMultiValue(last.value);
     const arraySize = roundedSize(positional.length - (isOpen ? 1 : 0));
-    const hashSize = roundedSize(items.length - positional.length);
-    const table = this.#withLineEvent(line, `table(${arraySize},${hashSize})`);
-    if (items.length === 0) return table;
-    if (positional.length === items.length) {
-      const values = `[${this.list(items.map(({ value }) => value))}]`;
-      const end = this.chunk.mark(endLine, ',');
-      return `list(${table},${end === '' ? values : `(T=${values},${end}T)`})`;
+    const table = `table(${arraySize},${roundedSize(items.length - positional.length)})`;
+    out.mark(line);
+    if (positional.length < items.length || items.length === 0) {
+      return this.#keyedTable(expression, out.push(table), positional.length > 0);
     }
-    return this.temporaries.scoped(() => this.#mixedTable({ endLine, items }, table, isOpen));
+    const list = this.list(positional, 'all');
+    out.top = top;
+    const result = out.push(`list(${table},[${list}])`);
+    out.mark(endLine);
+    return result;
   }
 
-  #mixedTable(
-    { endLine, items }: Pick<TableExpression, 'endLine' | 'items'>,
-    table: string,
-    isOpen: boolean,
-  ): string {
-    const target = this.temporaries.take();
-    const values = this.temporaries.take();
-    let hasValues = false;
-    const steps = items.map(({ key, value, line }, i) => {
-      if (key?.is === 'constant' && typeof key.value === 'string' && !this.chunk.traces) {
-        return `${target}.setString(${this.chunk.key(key.value)},${this.#direct(value)})`;
+  #keyedTable({ endLine, items }: TableExpression, table: string, hasList: boolean): string {
+    const { out } = this;
+    const list = hasList ? out.push('[]') : '';
+    const { top } = out;
+    for (const [i, { key, value, line }] of items.entries()) {
+      if (key === undefined) {
+        const pushed = i === items.length - 1 ? this.list([value], 'all') : this.value(value);
+        out.emit(`${list}.push(${pushed});`);
+      } else {
+        const start = isName(key) ? `setString(${out.key(key.value)}` : `set(${this.direct(key)}`;
+        const code = `${table}.${start},${this.direct(value)});`;
+        out.mark(line);
+        out.emit(isName(key) ? code : `${out.at(out.site(line))};${code}`);
       }
-      if (key !== undefined) {
-        const site = this.chunk.site(line, undefined);
-        return `O.setIndex(${target},${this.#direct(key)},${this.#direct(value)},${site})`;
-      }
-      hasValues = true;
-      const isMultiValue = isOpen && i === items.length - 1;
-      const pushed = isMultiValue ? `...all(${this.results(value)})` : this.value(value);
-      return `${values}.push(${pushed})`;
-    });
-    const start = hasValues ? `${target}=${table},${values}=[]` : `${target}=${table}`;
-    const end = hasValues ? `${this.chunk.mark(endLine, ',')}list(${target},${values})` : target;
-    return `(${start},${steps.join(',')},${end})`;
+      out.top = top;
+    }
+    if (!hasList) return table;
+    out.mark(endLine);
+    out.emit(`list(${table},${list});`);
+    out.top--;
+    return table;
   }
+}
+
+export function isBoxed({ isAssigned, isCaptured }: Variable): boolean {
+  return isAssigned && isCaptured;
+}
+
+export function isMultiValue({ is }: Expression): boolean {
+  return is === 'call' || is === 'variadic';
+}
+
+function isName(key: Expression): key is Expression & { is: 'constant'; value: string } {
+  return key.is === 'constant' && typeof key.value === 'string';
+}
+
+function truthTest(value: string, sense: boolean): string {
+  return sense ? `${value}!==void 0&&${value}!==false` : `${value}===void 0||${value}===false`;
 }
 
 function numericFastPath(operator: string, a: string, b: string): string {
@@ -410,95 +433,14 @@ function numericFastPath(operator: string, a: string, b: string): string {
 
 /** Generates the test that both operands are numbers, or '' if that is known statically. */
 function numberTests(left: Expression, a: string, right: Expression, b: string): string {
-  const tests: string[] = [];
-  if (!isNumber(left)) tests.push(`typeof ${a}==='number'`);
-  if (!isNumber(right) && a !== b) tests.push(`typeof ${b}==='number'`);
-  return tests.join('&&');
+  const first = isNumber(left) ? '' : `typeof ${a}==='number'`;
+  const second = isNumber(right) || a === b ? '' : `typeof ${b}==='number'`;
+  return first !== '' && second !== '' ? `${first}&&${second}` : first + second;
 }
 
 function isNumber(expression: Expression): boolean {
   if (expression.is === 'constant') return typeof expression.value === 'number';
   return expression.is === 'local' && expression.variable.isCounter;
-}
-
-/** Returns true for a local variable that is not an upvalue. */
-function isUncapturedLocal(
-  expression: Expression,
-): expression is Extract<Expression, { is: 'local' }> {
-  return expression.is === 'local' && !expression.isUpvalue;
-}
-
-/** Returns true if evaluating the expression records no site. */
-function hasNoSite({ is }: Expression): boolean {
-  return is === 'constant' || is === 'local' || is === 'variadic' || is === 'temporary';
-}
-
-/**
- * Returns true if the operand needs no temporary, because reading it after `next` has been
- * evaluated gives the correct result. This holds for every local variable that is not an upvalue,
- * because PUC Lua also reads such a variable only when the operator runs.
- */
-function needsNoTemporary(
-  operand: Expression,
-  next: Expression | undefined,
-): operand is Extract<Expression, { is: 'constant' | 'local' | 'temporary' }> {
-  if (operand.is === 'constant' || operand.is === 'temporary') return true;
-  if (operand.is !== 'local') return false;
-  if (!operand.isUpvalue || !operand.variable.isAssigned) return true;
-  return next === undefined || next.is === 'constant' || next.is === 'local';
-}
-
-/** Returns the name that error messages use for the expression's value. */
-export function nameOf(expression: Expression): Name | undefined {
-  switch (expression.is) {
-    case 'local': {
-      const { name } = expression.variable;
-      return { kind: expression.isUpvalue ? 'upvalue' : 'local', name };
-    }
-    case 'global':
-      return { kind: 'global', name: expression.name };
-    case 'index': {
-      const { key } = expression;
-      const isKnown = key.is === 'constant' && typeof key.value === 'string';
-      return { kind: 'field', name: isKnown ? (key.value as string) : '?' };
-    }
-    case 'parentheses':
-      return nameOf(expression.inner);
-    case 'and':
-    case 'or':
-      return jumpsToRight(expression.is, expression.left) ? nameOf(expression.right) : undefined;
-    case 'temporary':
-      return nameOf(expression.origin);
-    default:
-      return undefined;
-  }
-}
-
-/**
- * Returns true if error messages use the right operand's name for an `and` or `or` expression. PUC
- * Lua finds the name by following the first jump in the expression's bytecode. In `(a and b) or c`
- * that jump leads to `c`, so the name of `c` is used. In `a or c` the jump skips `c`, so there is
- * no name.
- */
-function jumpsToRight(is: 'and' | 'or', left: Expression): boolean {
-  const other = is === 'and' ? 'or' : 'and';
-  const outer = withoutParentheses(left);
-  // If the left operand is a constant that does not short-circuit, PUC Lua emits no jump. It emits
-  // only the right operand.
-  if (outer.is === 'constant') {
-    return (outer.value !== undefined && outer.value !== false) === (is === 'and');
-  }
-  let first: Expression = outer;
-  while (first.is === other) first = withoutParentheses(first.left);
-  return first !== outer && first.is !== is;
-}
-
-function withoutParentheses(expression: Expression): Expression {
-  return expression.is === 'parentheses' ? withoutParentheses(expression.inner) : expression;
-}
-
-function calledName(call: CallExpression): Name | undefined {
-  return call.method === undefined ? nameOf(call.called) : { kind: 'method', name: call.method };
 }
 
 /** Rounds a size up to 4 significant bits, as Lua's NEWTABLE instruction does. */

@@ -1,14 +1,13 @@
 /**
- * Generates JavaScript for functions and statements. `writer.ts` explains the names in the
- * generated code. A *traced* chunk emits *line events*, which tell the debugger that a line is
- * about to run.
- *
- * Lua variables become `let` variables in the corresponding blocks. Each loop iteration therefore
- * has its own variables, which matters when closures capture them.
+ * Generates JavaScript for a function and its statements. `writer.ts` explains the generated code.
+ * A *traced* chunk emits *line events*, which tell the debugger that a line is about to run.
  */
-import type { Bindings } from './bindings.ts';
-import { ExpressionWriter } from './expression-writer.ts';
+import { ExpressionWriter, isBoxed, isMultiValue } from './expression-writer.ts';
+import type { FunctionCode } from './function-code.ts';
+import { inext, next } from './library/iterators.ts';
+import { frameSlots, slotsMax } from './state.ts';
 import type {
+  Arm,
   Block,
   Expression,
   FunctionBody,
@@ -19,393 +18,378 @@ import type {
   Variable,
 } from './syntax.ts';
 import { TraceWriter } from './trace-writer.ts';
-import type { ChunkWriter } from './writer.ts';
+import type { CodeWriter, Entry } from './writer.ts';
 
-/** The approximate number of JavaScript stack slots that a call needs besides its variables. */
-const frameSlots = 24;
-/** The stack limit in slots. It is half of Node's stack, to leave room for the script's host. */
-const slotsMax = 60_000;
-/** A function or loop body costs one extra step (see `#count`) per this many characters of code. */
+/** A function or loop body costs one extra step (see `#spend`) per this many characters of code. */
 const stepCodeLength = 256;
 const stepsMax = 2000;
 
-const loops: ReadonlySet<Statement['is']> = new Set([
-  'while',
-  'repeat',
-  'numeric-for',
-  'generic-for',
-]);
-
-export function writeMain(chunk: ChunkWriter, body: FunctionBody): string {
-  return new FunctionWriter(chunk, chunk.bindings).function(body);
+/** Returns the body of a JavaScript function that returns the entry. */
+export function writeFunction(out: CodeWriter, code: FunctionCode, entry: Entry): string {
+  return new FunctionWriter(out, code).function(entry);
 }
 
 class FunctionWriter extends ExpressionWriter {
-  #variables = 0;
-  readonly #trace = new TraceWriter(this.chunk);
-  /** Set only while generating code that runs at most once each time the script is executed. */
-  #runOnceBindings: Bindings | undefined;
+  readonly #trace = new TraceWriter(this.out);
+  /** The label of the innermost loop. */
+  #loop: number | undefined;
 
-  constructor(chunk: ChunkWriter, runOnceBindings: Bindings | undefined) {
-    super(chunk);
-    this.#runOnceBindings = runOnceBindings;
-  }
-
-  /**
-   * Generates the budget check for a call or loop iteration whose code is `body`. Calls and
-   * iterations count as *steps*, and the budget is the number of steps until the next clock check.
-   * If the script is stopped at this check, the error reports `line`. A long body counts as several
-   * steps, because it can allocate more memory (`heap.ts`).
-   */
-  #count(line: number, body: string, isVariadic = false): string {
-    this.calls = true;
-    const steps = Math.min(1 + Math.floor(body.length / stepCodeLength), stepsMax);
-    const test = `(R.budget-=${steps}${isVariadic ? '+V.length' : ''})<0`;
-    return this.chunk.canPause ? `if(${test}){${this.chunk.pause(line)}}` : `if(${test})tick();`;
-  }
-
-  /** Generates the function expression, a comma, and a boolean that is true if it can suspend. */
-  function(body: FunctionBody): string {
-    const parameters = body.parameters.map(declared);
-    if (body.isVariadic) parameters.push('...V');
-    const arg = body.arg === undefined ? '' : `let ${declared(body.arg)}${argOf(body)};`;
-    this.#trace.activate(body.arg === undefined ? body.parameters : [...body.parameters, body.arg]);
-    const block = this.#block(body.block);
-    const implicitReturn =
-      body.block.at(-1)?.is === 'return' ? '' : `${this.#trace.end(body)}return Z;`;
-    const code = `${arg}${this.#inputs()}${block}${implicitReturn}`;
-    const resetCode = this.#runOnceBindings?.resetCode() ?? '';
-    const head = `let S=0,T${this.temporaries.declarations()};`;
-    const list = parameters.join(',');
-    const catchClause = `catch(e){throw pass(e,S)}`;
-    const count = (): string => this.#count(body.line, code, body.isVariadic);
-    if (this.chunk.traces) {
-      const enter = `${head}let J=0;const G=D.enter();try{${count()}`;
-      return `function*(${list}){${enter}${code}}${catchClause}finally{G.leave()}},true`;
-    }
-    if (!this.calls && resetCode === '') return `function(${list}){${head}${code}},false`;
-    if (this.chunk.canPause) {
-      return `function*(${list}){${head}try{${count()}${code}}${catchClause}},true`;
-    }
+  function(entry: Entry): string {
+    const { out } = this;
+    const { body, upvalues } = this.code;
+    const parameters = body.parameters.map(() => out.take());
+    const code = out.capture(() => this.#body(body, parameters));
+    out.top = parameters.length;
+    // A function without points cannot run long or call anything, so it needs no check.
+    const check = out.capture(() => {
+      const site = out.site(Math.max(body.line, 1));
+      const spend = this.#spend(code, body.isVariadic ? '+V.length' : '');
+      if (out.hasPoints) out.point(site, `(S=${site},${spend}&&R.mustPause()||d>${slotsMax})`);
+    });
     // The JavaScript stack is small and its free space is unknown, so each call counts its slots.
-    const slots = frameSlots + this.#variables + this.temporaries.peak;
-    const enter = `if((R.slots+=${slots})>${slotsMax})deep();${count()}`;
-    const leave = `finally{R.slots-=${slots};${resetCode}}`;
-    return `function(${list}){${head}try{${enter}${code}}${catchClause}${leave}},false`;
-  }
-
-  protected override closure(body: FunctionBody): string {
-    return (
-      this.#runOnceBindings?.define(this.#shared(body, this.#runOnceBindings)) ??
-      `close(this,${this.#inner(body)})`
-    );
-  }
-
-  #inner(body: FunctionBody): string {
-    return new FunctionWriter(this.chunk, undefined).function(body);
-  }
-
-  /** Generates a function that is created once and shared by all executions of a script. */
-  #shared(body: FunctionBody, { globals }: Bindings): string {
-    return `new F(${this.#inner(body)},${this.chunk.constant(globals)},false)`;
-  }
-
-  /** Generates code that copies the host-provided globals into JavaScript variables. */
-  #inputs(): string {
-    const inputs = [...(this.#runOnceBindings?.usedInputs ?? [])];
-    return inputs
-      .map(([name, code]) => `${code}=O.field(this.env,${this.chunk.key(name)});`)
-      .join('');
-  }
-
-  #block(block: Block): string {
-    const write = (statement: Statement): string => {
-      const runOnceBindings = this.#runOnceBindings;
-      if (loops.has(statement.is)) this.#runOnceBindings = undefined;
-      const code = this.#trace.statement() + this.#statement(statement);
-      this.#runOnceBindings = runOnceBindings;
-      return code;
-    };
-    return this.#trace.block(() =>
-      block.map((statement) => this.temporaries.scoped(() => write(statement))).join(''),
-    );
-  }
-
-  #statement(statement: Statement): string {
-    if (statement.is !== 'declare' || !statement.values.every(isNil)) this.#trace.noteInstruction();
-    switch (statement.is) {
-      case 'declare': {
-        const { line, values, variables } = statement;
-        const isEmpty = this.chunk.traces && values.every(isNil);
-        const code = this.#declare(variables, isEmpty ? [] : values);
-        this.#trace.activate(variables);
-        return isEmpty ? this.#trace.nil(line) + code : code;
-      }
-      case 'declare-function':
-        return this.#declareFunction(statement.variable, statement.body);
-      case 'assign':
-        return this.#assign(statement.targets, statement.values, statement.line);
-      case 'call':
-        return `${this.results(statement.call)};`;
-      case 'block':
-        return `{${this.#block(statement.block)}}`;
-      case 'while': {
-        const { block, endLine, line } = statement;
-        const condition = this.condition(statement.condition);
-        const code = this.#block(block);
-        const body = `${this.#count(line, condition + code)}${code}`;
-        const backEdge = this.#trace.jump(endLine) + this.#trace.backEdge();
-        return `while(${condition}){${body}${backEdge}}${this.#trace.setJumpFlag(true)}`;
-      }
-      case 'repeat': {
-        const block = this.#block(statement.block);
-        const condition = this.condition(statement.condition);
-        const end = `{${this.#trace.setJumpFlag(false)}break;}`;
-        const count = this.#count(statement.line, block + condition);
-        return `for(;;){${count}${block}if(${condition})${end}${this.#trace.backEdge()}}`;
-      }
-      case 'if':
-        return this.#if(statement);
-      case 'numeric-for':
-        return this.#numericFor(statement);
-      case 'generic-for':
-        return this.#genericFor(statement);
-      case 'return':
-        return `${this.#return(statement.values, statement.line)};`;
-      case 'break':
-        return `${this.#trace.mark(statement.line)}${this.#trace.setJumpFlag(true)}break;`;
+    const slots = frameSlots + out.peak;
+    let head = `var f,d=R.slots+=${slots}${upvalues.length > 0 ? ',U=this.upvalues' : ''}`;
+    for (const [name, input] of this.inputs) head += `,${input}=O.field(this.env,${out.key(name)})`;
+    let list = 'S,T,A,V,G';
+    if (entry === 'resume') {
+      head += ',P=S';
+      for (let i = 0; i < out.peak; i++) head += `,r${i}=A.pop()`;
+    } else {
+      list = (body.isVariadic ? [...parameters, '...V'] : parameters).join(',');
+      head += `,S=0,T${out.traces ? ',G=C.enter()' : ''}`;
+      for (let i = parameters.length; i < out.peak; i++) head += `,r${i}`;
     }
+    const frame = out.traces ? ',G' : '';
+    const suspend = `T=suspend(this,S,${body.isVariadic ? 'V' : 'Z'}${frame})`;
+    const guarded = `o:try{${out.withExits(check + code, suspend)}}`;
+    const failed = `catch(e){throw C.pass(e,S${frame})}`;
+    const leave = `${out.traces ? 'if(T!==null)G.leave();' : ''}R.slots=d-${slots};return T`;
+    const text = `${head};${this.#trace.registers()}${guarded}${failed}${leave}`;
+    // The parentheses make V8 compile the function at once, instead of parsing it twice.
+    return `'use strict';${out.declarations}return(function(${list}){${text}})`;
   }
 
-  #declare(variables: readonly Variable[], values: readonly Expression[]): string {
-    const [only] = values;
-    const isSingle = variables.length === 1 && values.length === 1;
-    if (isSingle && only.is === 'function' && this.#runOnceBindings !== undefined) {
-      return this.#declareFunction(variables[0], only.body);
+  #body(body: FunctionBody, parameters: readonly string[]): void {
+    const { out } = this;
+    this.#activate(body.parameters, parameters);
+    if (body.arg !== undefined) {
+      // The `arg` table exists only if the body does not use `...`.
+      this.#activate([body.arg], [out.push(body.usesVarargs ? 'void 0' : 'arg(V)')]);
     }
-    this.#variables += variables.length;
-    if (values.length === 0) return variables.map((each) => this.#let(each, 'void 0')).join('');
-    for (const [i, value] of values.slice(0, variables.length).entries()) {
-      this.chunk.bindings?.declare(variables[i], value);
-    }
-    if (isSingle) return this.#let(variables[0], this.value(only));
-    const { code, names } = this.#adjustValues(values, variables.length);
-    return code + variables.map((variable, i) => this.#let(variable, names[i])).join('');
-  }
-
-  #declareFunction(variable: Variable, body: FunctionBody): string {
-    const name = declared(variable);
-    const runOnceBindings = this.#runOnceBindings;
-    if (!variable.isAssigned) this.chunk.bindings?.declareFunction(variable);
-    if (runOnceBindings === undefined) {
-      this.#trace.activate([variable]);
-      const mark = this.#trace.mark(body.endLine);
-      return `let ${name};${mark}${name}=${this.closure(body)};`;
-    }
-    if (variable.isAssigned) return this.#let(variable, this.closure(body));
-    runOnceBindings.define(this.#shared(body, runOnceBindings), name);
-    return '';
-  }
-
-  /** Generates the declaration of a variable. */
-  #let(variable: Variable, value: string): string {
-    const name = declared(variable);
-    if (this.chunk.bindings?.isConstant(variable) === true) return '';
-    if (this.#runOnceBindings === undefined || !variable.isCaptured) return `let ${name}=${value};`;
-    this.#runOnceBindings.addStatic(name);
-    return `${name}=${value};`;
+    this.#block(body.block);
+    if (body.block.at(-1)?.is === 'return') return;
+    this.#trace.end(body);
+    out.emit('T=Z;break o;');
   }
 
   /**
-   * Returns `code`, which evaluates all values, and `names`, which has a JavaScript expression for
-   * each result. `names` is padded with nil up to `wanted` results.
+   * Generates a test that charges a call or loop iteration, whose code is `body`, to the *budget*:
+   * the number of *steps* until the next clock check. A long body counts as several steps, because
+   * it can allocate more memory (`heap.ts`).
    */
-  #adjustValues(
-    values: readonly Expression[],
-    wanted: number,
-  ): { readonly code: string; readonly names: readonly string[] } {
-    const names: string[] = [];
-    const steps: string[] = [];
-    for (const [i, value] of values.entries()) {
-      const isLast = i === values.length - 1;
-      const isMultiValue = value.is === 'call' || value.is === 'variadic';
-      if (isLast && isMultiValue && wanted > values.length) {
-        const list = this.#toTemporary(`all(${this.results(value)})`, steps);
-        for (let at = 0; i + at < wanted; at++) names.push(`${list}[${at}]`);
-      } else names.push(this.#toTemporary(this.value(value), steps));
+  #spend(body: string, extra = ''): string {
+    const steps = Math.min(1 + Math.floor(body.length / stepCodeLength), stepsMax);
+    return `(R.budget-=${steps}${extra})<0`;
+  }
+
+  /** Emits a loop whose iterations `write` generates. A script that is killed there reports `line`. */
+  #repeatedly(line: number, write: (end: number) => void): void {
+    const { out } = this;
+    const outer = this.#loop;
+    const end = out.label();
+    this.#loop = end;
+    const body = out.capture(() => this.#scoped(() => write(end)));
+    this.#loop = outer;
+    const site = out.site(line);
+    const test = `${this.#spend(body)}&&(S=${site},R.mustPause())`;
+    out.loop(end, out.capture(() => out.point(site, test)) + body);
+  }
+
+  /** Runs `write` in a new scope, and then releases its variables. */
+  #scoped(write: () => void): void {
+    const { top } = this.out;
+    this.#trace.block(write);
+    this.out.top = top;
+  }
+
+  /** Brings variables into scope. Their values are in `registers`. */
+  #activate(variables: readonly Variable[], registers: readonly string[]): void {
+    for (let i = 0; i < variables.length; i++) {
+      const register = registers[i];
+      this.registers.set(variables[i], register);
+      if (isBoxed(variables[i])) this.out.emit(`${register}={v:${register}};`);
+      this.#trace.activate(variables[i].name, register, isBoxed(variables[i]));
     }
-    while (names.length < wanted) names.push('void 0');
-    return { code: `${steps.join(',')};`, names };
   }
 
-  #toTemporary(value: string, steps: string[]): string {
-    const name = this.temporaries.take();
-    steps.push(`${name}=${value}`);
-    return name;
+  #block(block: Block): void {
+    this.#scoped(() => this.#statements(block));
   }
 
-  #assign(targets: readonly Target[], values: readonly Expression[], line: number): string {
+  #statements(block: Block): void {
+    for (const statement of block) {
+      const { top } = this.out;
+      this.#trace.statement();
+      if (statement.is === 'declare') this.#declare(statement);
+      else {
+        this.#trace.noteInstruction();
+        this.#statement(statement);
+        if (statement.is !== 'declare-function') this.out.top = top;
+      }
+    }
+  }
+
+  #statement(statement: Exclude<Statement, { is: 'declare' }>): void {
+    const trace = this.#trace;
+    switch (statement.is) {
+      case 'declare-function':
+        this.#declareFunction(statement.variable, statement.body);
+        break;
+      case 'assign':
+        this.#assign(statement.targets, statement.values, statement.line);
+        break;
+      case 'call':
+        this.call(statement.call, 'call');
+        break;
+      case 'block':
+        this.#block(statement.block);
+        break;
+      case 'while':
+        this.#repeatedly(statement.line, (end) => {
+          this.jump(statement.condition, false, end);
+          this.#block(statement.block);
+          trace.jump(statement.endLine);
+          trace.backEdge();
+        });
+        trace.setJumpFlag(true);
+        break;
+      case 'repeat':
+        this.#repeatedly(statement.line, (end) => {
+          this.#statements(statement.block);
+          const again = this.out.open();
+          this.jump(statement.condition, false, again);
+          trace.setJumpFlag(false);
+          this.out.emit(this.out.exit(end));
+          this.out.close(again);
+          trace.backEdge();
+        });
+        break;
+      case 'if':
+        this.#if(statement);
+        break;
+      case 'numeric-for':
+        this.#scoped(() => this.#numericFor(statement));
+        break;
+      case 'generic-for':
+        this.#scoped(() => this.#genericFor(statement));
+        break;
+      case 'return':
+        this.#return(statement.values, statement.line);
+        break;
+      case 'break':
+        trace.mark(statement.line);
+        trace.setJumpFlag(true);
+        this.out.emit(this.out.exit(this.#loop as number));
+    }
+  }
+
+  #declare({ line, values, variables }: Extract<Statement, { is: 'declare' }>): void {
+    const isEmpty = values.every(isNil);
+    if (isEmpty) this.#trace.nil(line);
+    else this.#trace.noteInstruction();
+    if (variables.length === 1 && values.length === 1) {
+      if (this.#bind(variables[0], values[0])) return;
+    }
+    this.#activate(variables, this.#adjustValues(isEmpty ? [] : values, variables.length));
+  }
+
+  /** Returns true if the variable is replaced by a constant (`bindings.ts`). */
+  #bind(variable: Variable, value: Expression): boolean {
+    const { bindings, isMain } = this.code;
+    if (bindings === undefined || variable.isAssigned) return false;
+    if (value.is !== 'function') variable.constant = bindings.constantOf(value);
+    else if (isMain && this.#loop === undefined) {
+      variable.constant ??= bindings.functionOf(this.code.inner(value.body));
+    }
+    return variable.constant !== undefined;
+  }
+
+  #declareFunction(variable: Variable, body: FunctionBody): void {
+    if (this.#bind(variable, { is: 'function', body })) return;
+    this.#activate([variable], [this.out.push('void 0')]);
+    this.#trace.mark(body.endLine);
+    this.out.emit(`${this.variable(variable)}=${this.closure(body)};`);
+  }
+
+  /** Evaluates all values, and returns `wanted` new registers that hold them, padded with nil. */
+  #adjustValues(values: readonly Expression[], wanted: number): string[] {
+    const { out } = this;
+    const registers: string[] = [];
+    for (let i = 0; i < values.length; i++) {
+      if (i === values.length - 1 && isMultiValue(values[i]) && wanted > values.length) {
+        out.emit(`T=all(${this.results(values[i])});`);
+        for (let at = 0; i + at < wanted; at++) registers.push(out.push(`T[${at}]`));
+      } else {
+        const register = this.pushed(values[i]);
+        if (i < wanted) registers.push(register);
+        else out.top--;
+      }
+    }
+    while (registers.length < wanted) registers.push(out.push('void 0'));
+    return registers;
+  }
+
+  #assign(targets: readonly Target[], values: readonly Expression[], line: number): void {
     if (targets.length === 1 && values.length === 1) {
-      if (this.chunk.traces && isSame(targets[0], values[0])) return '';
-      const value = this.value(values[0]);
-      const mark = targets[0].is === 'local' ? this.chunk.mark(line, ',') : '';
-      return this.#store(targets[0], mark === '' ? value : `(T=${value},${mark}T)`, line);
+      if (!isSame(targets[0], values[0])) this.#store(targets[0], () => this.value(values[0]), line);
+      return;
     }
     // Objects and keys are evaluated before the values. The stores run from last to first.
-    const steps: string[] = [];
-    const spilledTargets = targets.map((target): Target => {
+    const spilled = targets.map((target): Target => {
       if (target.is !== 'index') return target;
-      const object = this.#spill(target.object, steps);
-      return { ...target, object, key: this.#spill(target.key, steps) };
+      return { ...target, object: this.#spill(target.object), key: this.#spill(target.key) };
     });
-    const { code, names } = this.#adjustValues(values, targets.length);
-    const stores = spilledTargets.map((target, i) => this.#store(target, names[i], line)).reverse();
-    const before = steps.length === 0 ? '' : `${steps.join(',')};`;
-    const mark = targets.at(-1)?.is === 'local' ? this.chunk.mark(line, ';') : '';
-    return `${before}${code}${mark}${stores.join('')}`;
+    const registers = this.#adjustValues(values, targets.length);
+    for (let i = targets.length - 1; i >= 0; i--) this.#store(spilled[i], () => registers[i], line);
   }
 
-  /**
-   * Stores the expression's value in a temporary. Error messages about the temporary still use the
-   * name of the original expression.
-   */
-  #spill(expression: Expression, steps: string[]): Expression {
+  /** Stores the value in a register. Error messages still use the name of the expression. */
+  #spill(expression: Expression): Expression {
     if (expression.is === 'constant') return expression;
-    return {
-      is: 'temporary',
-      code: this.#toTemporary(this.value(expression), steps),
-      origin: expression,
-    };
+    return { is: 'temporary', code: this.pushed(expression), origin: expression };
   }
 
-  #store(target: Target, value: string, line: number): string {
-    if (target.is === 'local') return `${declared(target.variable)}=${value};`;
-    this.calls = true;
-    const store = this.storeCode(target, value, line);
-    return this.chunk.canPause ? `if(${store}===Q)yield R.steps;` : `${store};`;
-  }
-
-  #if({ arms, otherwise }: Extract<Statement, { is: 'if' }>): string {
-    const parts = arms.map(({ block, condition, endLine }, i) => {
-      const isLast = i === arms.length - 1 && otherwise === undefined;
-      const [test, code] = this.#conditionalBreak(condition, block) ?? [
-        this.condition(condition),
-        this.#block(block),
-      ];
-      const end = isLast ? '' : this.#trace.leave(endLine);
-      return `if(${test}){${code}${end}}`;
-    });
-    const skip = this.#trace.setJumpFlag(true);
-    const none = skip === '' ? '' : `else{${skip}}`;
-    const last = otherwise === undefined ? none : `else{${this.#block(otherwise)}}`;
-    return `${parts.join('else ')}${last}`;
-  }
-
-  /**
-   * Generates `if a or b then break` for a traced chunk, and returns undefined for anything else.
-   * If `a` is true, Lua jumps out of the loop directly, so there is no line event for the `break`.
-   */
-  #conditionalBreak(
-    condition: Expression,
-    [first]: Block,
-  ): [test: string, code: string] | undefined {
-    if (!this.chunk.traces || first?.is !== 'break' || condition.is !== 'or') return undefined;
-    const left = this.condition(condition.left);
-    const right = this.condition(condition.right);
-    const test = `(${left}?(J=1,true):(J=0,${right}))`;
-    return [test, `${this.#trace.leave(first.line)}break;`];
-  }
-
-  #numericFor({ variable, from, to, step, block, line, loopLine }: NumericFor): string {
-    this.#variables += 4;
-    const site = this.chunk.site(line, undefined);
-    const stepValue = step === undefined ? '1' : this.value(step);
-    const start = `let a=${this.value(from)},b=${this.value(to)},c=${stepValue};`;
-    const check =
-      `${site};if(typeof a!=='number')a=count(a,0);if(typeof b!=='number')b=count(b,1);` +
-      "if(typeof c!=='number')c=count(c,2);";
-    const isAscending = step === undefined || (step.is === 'constant' && Number(step.value) > 0);
-    const loopCondition = isAscending ? 'a<=b' : '(c>0?a<=b:b<=a)';
-    return this.#trace.block(() => {
-      this.#trace.activateHidden({ '(for index)': 'a', '(for limit)': 'b', '(for step)': 'c' });
-      const loopEvent = this.#trace.loopTest(loopLine);
-      this.#trace.activate([variable]);
-      const code = this.#block(block);
-      const body = `${this.#count(loopLine, code)}let ${declared(variable)}=a;${code}`;
-      if (this.chunk.traces) {
-        const next = `a+=c;${loopEvent}if(!(${loopCondition}))break;${this.#trace.backEdge()}`;
-        return `{${start}${check}for(a-=c;;){${next}${body}}}`;
-      }
-      // As in Lua, the first value is computed as (start - step) + step.
-      return `{${start}${check}for(a-=c;a+=c,${loopCondition};){${body}}}`;
-    });
-  }
-
-  #genericFor({ variables, values, block, line, startLine }: GenericFor): string {
-    this.#variables += 4 + variables.length;
-    const { code, names } = this.#adjustValues(values, 3);
-    const start = `${code}let f=${names[0]},s=${names[1]},c=${names[2]},p=0;`;
-    const [key, value] = variables.map(declared);
-    const others = variables.map(declared).slice(value === undefined ? 1 : 2);
-    const fill = value === undefined ? '' : `${value}=s.valueAt(p);`;
-    const site = this.chunk.callSite(line, { kind: 'hidden', name: '(for generator)' });
-    const byNext = `if((p=seek(s,p,c))<0)break;${key}=c=s.keyAt(p);${fill}p++;`;
-    const fillFromT = value === undefined ? '' : `${value}=T;`;
-    const byIndex = `T=s.getNumber(c+1);if(T===void 0)break;${key}=++c;${fillFromT}`;
-    const rest = [value ?? '', ...others].filter((name) => name !== '');
-    const spread = rest.map((name, i) => `${name}=T[${i + 1}];`).join('');
-    const single = rest.length === 0 ? '' : `${rest.join('=')}=void 0;`;
-    const called = this.temporaries.take();
-    const byCall =
-      `${called}=f;${called} instanceof F||(${called}=O.callable(${called}));` +
-      `T=${called}.run(s,c);${this.chunk.canPause ? `if(${called}.suspends)T=yield T;` : ''}` +
-      `if(isList(T)){${key}=T[0];${spread}}else{${key}=T;${single}}` +
-      `if(${key}===void 0)break;c=${key};`;
-    const declare = `let ${variables.map(declared).join(',')};`;
-    const step =
-      `${site};if(f===next&&s instanceof B){${byNext}}` +
-      `else if(f===inext&&s instanceof B&&typeof c==='number'){${byIndex}}else{${byCall}}`;
-    return this.#trace.block(() => {
-      const enter = this.#trace.mark(startLine);
-      this.#trace.activateHidden({
-        '(for generator)': 'f',
-        '(for state)': 's',
-        '(for control)': 'c',
-      });
-      const loopEvent = this.#trace.loopTest(line);
-      this.#trace.activate(variables);
-      const body = `${this.#trace.backEdge()}${this.#block(block)}`;
-      const count = this.#count(line, body);
-      return `{${start}${enter}for(;;){${count}${declare}${loopEvent}${step}${body}}}`;
-    });
-  }
-
-  #return(values: readonly Expression[], line: number): string {
-    const [only] = values;
-    const mark = this.chunk.mark(line, ',');
-    if (only?.is !== 'call' || values.length > 1) {
-      const result = values.length > 1 ? `[${this.list(values)}]` : this.#result(only);
-      return mark === '' ? `return ${result}` : `return T=${result},${mark}T`;
+  #store(target: Target, value: () => string, line: number): void {
+    if (target.is !== 'local') {
+      this.store(target, value, line);
+      return;
     }
-    const { code, called } = this.call(only);
-    if (!this.chunk.canPause) return `return ${code}`;
-    // A call of a library function is never made as a tail call, because the library function's
-    // errors must report the position in the calling function.
-    const nativeCall = `${called}.suspends?${called}.isNative?yield T:`;
-    if (mark === '') return `return ${code},${nativeCall}(R.steps=T,W):T`;
-    const awaitResults = `T=${called}.suspends?yield T:T,${mark}T`;
-    const isTail = `${called}.suspends&&!${called}.isNative`;
-    return `return ${code},${isTail}?(D.follows(),R.steps=T,W):(${awaitResults})`;
+    const operand = value();
+    this.out.mark(line);
+    this.out.emit(`${this.variable(target.variable)}=${operand};`);
   }
 
-  #result(only: Expression | undefined): string {
-    if (only === undefined) return 'Z';
-    return only.is === 'variadic' ? 'V' : this.value(only);
+  #if({ arms, otherwise }: Extract<Statement, { is: 'if' }>): void {
+    const { out } = this;
+    const isSimple = arms.length === 1 && otherwise === undefined && !out.traces;
+    const end = isSimple ? undefined : out.open();
+    for (const arm of arms) {
+      const skip = out.open();
+      this.#arm(arm, skip);
+      if (arm !== arms.at(-1) || otherwise !== undefined) this.#trace.leave(arm.endLine);
+      if (end !== undefined) out.emit(out.exit(end));
+      out.close(skip);
+    }
+    if (otherwise === undefined) this.#trace.setJumpFlag(true);
+    else this.#block(otherwise);
+    if (end !== undefined) out.close(end);
   }
-}
 
-function declared(variable: Variable): string {
-  return `l${variable.id}`;
+  #arm({ block, condition }: Arm, skip: number): void {
+    const { out } = this;
+    const [first] = block;
+    if (!out.traces || first?.is !== 'break' || condition.is !== 'or') {
+      this.jump(condition, false, skip);
+      this.#block(block);
+      return;
+    }
+    // In `if a or b then break`, a true `a` jumps out of the loop directly, so the `break` has no
+    // line event.
+    const taken = out.open();
+    this.#trace.setJumpFlag(true);
+    this.jump(condition.left, true, taken);
+    this.#trace.setJumpFlag(false);
+    this.jump(condition.right, false, skip);
+    out.close(taken);
+    this.#trace.leave(first.line);
+    out.emit(out.exit(this.#loop as number));
+  }
+
+  #numericFor({ variable, from, to, step, block, line, loopLine }: NumericFor): void {
+    const { out } = this;
+    const a = this.pushed(from);
+    const b = this.pushed(to);
+    const c = step === undefined ? out.push('1') : this.pushed(step);
+    out.mark(line);
+    out.emit(`${out.at(out.site(line))};`);
+    for (const [i, part] of (step === undefined ? [a, b] : [a, b, c]).entries()) {
+      out.emit(`if(typeof ${part}!=='number')${part}=count(${part},${i});`);
+    }
+    const isAscending = step === undefined || (step.is === 'constant' && Number(step.value) > 0);
+    const test = isAscending ? `${a}<=${b}` : `${c}>0?${a}<=${b}:${b}<=${a}`;
+    this.#trace.activate('(for index)', a, false);
+    this.#trace.activate('(for limit)', b, false);
+    this.#trace.activate('(for step)', c, false);
+    // As in Lua, the first value is computed as (start - step) + step.
+    out.emit(`${a}-=${c};`);
+    this.#repeatedly(loopLine, (end) => {
+      out.emit(`${a}+=${c};`);
+      this.#trace.loopTest(loopLine);
+      out.emit(`if(!(${test}))${out.exit(end)}`);
+      this.#trace.backEdge();
+      this.#activate([variable], [out.push(a)]);
+      this.#statements(block);
+    });
+  }
+
+  /** Loops over `next` and over the iterator of `ipairs` are inlined. */
+  #genericFor({ variables, values, block, line, startLine }: GenericFor): void {
+    const { out } = this;
+    const known = this.code.bindings?.iteratorOf(values);
+    const [f, s, c] = this.#adjustValues(values, 3);
+    const p = out.push('0');
+    this.#trace.mark(startLine);
+    this.#trace.activate('(for generator)', f, false);
+    this.#trace.activate('(for state)', s, false);
+    this.#trace.activate('(for control)', c, false);
+    this.#repeatedly(line, (end) => {
+      this.#trace.loopTest(line);
+      const site = out.callSite(line, { kind: 'hidden', name: '(for generator)' }, 'call');
+      const registers = variables.map(() => out.take());
+      const exit = out.exit(end);
+      const fill = (key: string, value: string): string =>
+        registers.map((name, i) => `${name}=${[key, value][i] ?? 'void 0'};`).join('');
+      const seek = `if((${p}=seek(${s},${p},${c}))<0)${exit}`;
+      const byNext = `${seek}${fill(`${c}=${s}.keyAt(${p})`, `${s}.valueAt(${p})`)}${p}++;`;
+      const byIndex = `if((T=${s}.getNumber(${c}+1))===void 0)${exit}${fill(`++${c}`, 'T')}`;
+      out.emit(`${out.at(site)};`);
+      if (known === next) out.emit(byNext);
+      else if (known === inext) out.emit(byIndex);
+      else {
+        const found = out.open();
+        const isIndexed = `${f}===inext&&${s} instanceof B&&typeof ${c}==='number'`;
+        out.emit(`if(${f}===next&&${s} instanceof B){${byNext}${out.exit(found)}}`);
+        out.emit(`if(${isIndexed}){${byIndex}${out.exit(found)}}`);
+        out.emit(`f=${f};if(f?.isReady!==true)f=O.callable(f);`);
+        if (out.traces) out.emit(`G.calls(f,${f},false);`);
+        out.point(site, `(T=f.run(${s},${c}))===null`);
+        const spread = registers.map((name, i) => `${name}=T[${i}];`).join('');
+        out.emit(`if(isList(T)){${spread}}else{${fill('T', 'void 0')}}`);
+        out.emit(`if((${c}=${registers[0]})===void 0)${exit}`);
+        out.close(found);
+      }
+      this.#activate(variables, registers);
+      this.#trace.backEdge();
+      this.#statements(block);
+    });
+  }
+
+  #return(values: readonly Expression[], line: number): void {
+    const { out } = this;
+    const [only] = values;
+    let result = 'T';
+    if (only === undefined) result = 'Z';
+    else if (values.length > 1) result = `[${this.list(values, 'all')}]`;
+    else if (only.is === 'call') {
+      this.call(only, 'tail');
+      if (out.traces) out.emit('if(G.hasLeft)break o;');
+    } else result = only.is === 'variadic' ? 'V' : this.value(only);
+    if (out.traces) {
+      result = out.push(result);
+      out.mark(line);
+    }
+    out.emit(result === 'T' ? 'break o;' : `T=${result};break o;`);
+  }
 }
 
 function isNil(value: Expression): boolean {
@@ -414,13 +398,6 @@ function isNil(value: Expression): boolean {
 
 /** Returns true if a local is assigned to itself, for which Lua emits no instruction. */
 function isSame(target: Target, value: Expression): boolean {
-  const isUncapturedLocal = target.is === 'local' && !target.isUpvalue;
-  return isUncapturedLocal && value.is === 'local' && value.variable === target.variable;
-}
-
-/**
- * Generates the initializer of the `arg` table, which exists only if the body does not use `...`.
- */
-function argOf(body: FunctionBody): string {
-  return body.usesVarargs ? '' : '=arg(V)';
+  const isOwn = target.is === 'local' && !target.isUpvalue;
+  return isOwn && value.is === 'local' && value.variable === target.variable;
 }

@@ -2,79 +2,67 @@
  * The run-time support for compiled code: the helper functions, and the short names by which the
  * code refers to everything outside itself. `writer.ts` explains the generated code.
  */
-import { LuaError, type Site } from './error.ts';
+import { SuspendedCall } from './continuation.ts';
+import { LuaError } from './error.ts';
+import type { FunctionCode } from './function-code.ts';
 import { objectBytes } from './heap.ts';
-import { type Operators, toNumber } from './operators.ts';
-import { pending, type State, tail } from './state.ts';
-import { Stop } from './stop.ts';
-import { LuaTable } from './table.ts';
+import { inext, next } from './library/iterators.ts';
+import { type Operators, power, toNumber } from './operators.ts';
+import type { State } from './state.ts';
+import { hashOfString, LuaTable } from './table.ts';
+import type { Frame } from './trace.ts';
 import {
   allResults,
   emptyResults,
   first,
-  isTrue,
-  LuaFunction,
+  type LuaFunction,
   type LuaValue,
+  type Outcome,
   type Results,
-  type Run,
 } from './value.ts';
 
-/** The bindings that a chunk's code receives. */
+/** The bindings that a function's code receives. */
 export interface Linkage {
   /** Operators. */
   readonly O: Operators;
   readonly R: State;
-  readonly F: typeof LuaFunction;
   readonly B: typeof LuaTable;
-  readonly Q: typeof pending;
-  readonly W: typeof tail;
   readonly Z: readonly LuaValue[];
+  readonly hash: typeof hashOfString;
   readonly one: typeof first;
   readonly all: typeof allResults;
-  /** The first result of a call, as a boolean. */
-  readonly yes: (results: Results) => boolean;
+  /** Like `all`, for arguments, which take room on the JavaScript stack. */
+  readonly wide: typeof allResults;
   readonly floor: (value: number) => number;
   readonly pow: (base: number, exponent: number) => number;
   readonly isList: (results: Results) => boolean;
-  readonly close: (outer: LuaFunction, run: Run, suspends: boolean) => LuaFunction;
+  readonly close: (outer: LuaFunction, code: FunctionCode, upvalues: unknown[]) => LuaFunction;
   readonly table: (arraySize: number, hashSize: number) => LuaTable;
   readonly list: (table: LuaTable, values: LuaValue[]) => LuaTable;
   readonly arg: (values: readonly LuaValue[]) => LuaTable;
   readonly count: (value: LuaValue, which: 0 | 1 | 2) => number;
+  /** Suspends the running function, which has saved its registers. */
+  readonly suspend: (called: LuaFunction, site: number, varargs: LuaValue[], frame?: Frame) => Outcome;
   /**
-   * Called when a script that cannot pause is due to check the clock. A check is due after a
-   * certain number of loop iterations and function calls.
+   * Called when the callee of a tail call was suspended. Returns true if the caller must be
+   * suspended too. Otherwise the caller is dropped, so that tail calls use no memory.
    */
-  readonly tick: () => void;
-  /** Called when a script that cannot pause exceeds the stack limit. */
-  readonly deep: () => never;
+  readonly stays: (called: LuaFunction) => boolean;
   readonly seek: (table: LuaTable, position: number, key: LuaValue) => number;
   readonly next: LuaFunction;
   readonly inext: LuaFunction;
 }
 
+export const linkageNames = (
+  'O R B Z hash one all wide floor pow isList close table list arg count suspend stays seek next inext'
+).split(' ') as readonly (keyof Linkage)[];
+
+/** More arguments would not fit on the JavaScript stack. */
+const argumentsMax = 30_000;
+
 const loopParts = ['initial value', 'limit', 'step'] as const;
 
-/**
- * Records the source position (`site`) in a Lua error that is leaving a function. Other exceptions
- * are returned unchanged.
- */
-export function recordUnwind(thrown: unknown, source: string, site: Site): unknown {
-  if (thrown instanceof LuaError) thrown.pass(source, site);
-  return thrown;
-}
-
-export interface LinkageParts {
-  readonly state: State;
-  readonly operators: Operators;
-  readonly power: (base: number, exponent: number) => number;
-  readonly tick: () => void;
-  /** `next` and the iterator of `ipairs`. Loops over them are inlined. */
-  readonly next: LuaFunction;
-  readonly inext: LuaFunction;
-}
-
-export function linkageOf({ state, operators, power, tick, next, inext }: LinkageParts): Linkage {
+export function linkageOf(state: State, operators: Operators): Linkage {
   const { heap } = state;
   const list = (table: LuaTable, values: LuaValue[]): LuaTable => {
     table.fill(values);
@@ -83,20 +71,23 @@ export function linkageOf({ state, operators, power, tick, next, inext }: Linkag
   return {
     O: operators,
     R: state,
-    F: LuaFunction,
     B: LuaTable,
-    Q: pending,
-    W: tail,
+    hash: hashOfString,
     Z: emptyResults(),
     one: first,
     all: allResults,
-    yes: (results) => isTrue(first(results)),
+    wide: (results) => {
+      const values = allResults(results);
+      if (values.length > argumentsMax) throw LuaError.runtime('stack overflow');
+      state.slots += values.length;
+      return values;
+    },
     floor: Math.floor,
     pow: power,
     isList: Array.isArray,
-    close: (outer, run, suspends) => {
-      heap.charge(objectBytes.closure);
-      return new LuaFunction(run, suspends, outer.env, false);
+    close: (outer, code, upvalues) => {
+      heap.charge(objectBytes.closure + upvalues.length * objectBytes.slot);
+      return code.close(outer.env, upvalues);
     },
     table: (arraySize, hashSize) => new LuaTable(heap, arraySize, hashSize),
     list,
@@ -110,9 +101,15 @@ export function linkageOf({ state, operators, power, tick, next, inext }: Linkag
       if (number !== undefined) return number;
       throw LuaError.runtime(`'for' ${loopParts[which]} must be a number`);
     },
-    tick,
-    deep: () => {
-      throw new Stop('depth');
+    suspend: (called, site, varargs, frame) => {
+      const { saved } = state;
+      state.saved = [];
+      heap.reserve(saved.length * objectBytes.slot);
+      return state.suspend(new SuspendedCall(called, site, saved, varargs, frame));
+    },
+    stays: (called) => {
+      if (!called.isNative) (state.suspended.at(-1) as SuspendedCall).tailCalls++;
+      return called.isNative;
     },
     seek,
     next,

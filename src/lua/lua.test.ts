@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { getHeapStatistics } from 'node:v8';
 import { LuaError } from './error.ts';
-import { newLua, type Printed, print } from './testing.ts';
+import { newLua, type Printed, print, runModes } from './testing.ts';
 
 /** Lua programs, each with the output that PUC Lua 5.1 prints for it. */
 const programs: readonly (readonly [program: string, output: string])[] = [
@@ -113,6 +113,25 @@ const programs: readonly (readonly [program: string, output: string])[] = [
     "print(not nil, not 0, pcall(function() local e = 'x' return 1 * ((not nil) and e) end))",
     "true\tfalse\tfalse\ttest.lua:1: attempt to perform arithmetic on local 'e' (a string value)",
   ],
+  [
+    'local function g(n) error("up", n) end local function f(n) return g(n) end\n' +
+      'for n = 2, 3 do print(pcall(function() f(n) end)) end',
+    'false\tup\nfalse\ttest.lua:2: up',
+  ],
+  [
+    'local a = 1 local function f() a = a + 1 return 10 end print(a + f(), a .. f(), a, f(), a)',
+    '12\t210\t3\t10\t4',
+  ],
+  [
+    `local function f(x) return x end local t = {${'f(1), 2, '.repeat(300)}f(3)}\n` +
+      `print(#t, t[599], t[600], t[601], select('#', ${'f(1), '.repeat(100)}unpack(t)))`,
+    '601\t1\t2\t3\t701',
+  ],
+  [
+    'local m = {__lt = function(a, b) return a[1] < b[1] and 1 end, __eq = function(a) return a[1] end}\n' +
+      'local a, b = setmetatable({1}, m), setmetatable({2}, m) print(a < b, a <= b, b <= a, a == b, a ~= b)',
+    'true\ttrue\tfalse\ttrue\tfalse',
+  ],
   ['print(loadstring("\\0"))', 'nil\t[string ""]:1: unexpected symbol'],
   ['print(unpack({1, 2, 3}, 2), (pcall(unpack, {}, 1, 8000)))', '2\tfalse'],
   [
@@ -130,13 +149,13 @@ const programs: readonly (readonly [program: string, output: string])[] = [
   ['print(math.ldexp(1, -1074) == 5e-324, math.ldexp(5e-324, 2090) == 2^1016)', 'true\ttrue'],
 ];
 
-function plainAndPausing(program: string): readonly Printed[] {
-  return [false, true].map((canPause) => print(program, 'test.lua', { canPause }));
+function inAllModes(program: string): readonly Printed[] {
+  return runModes.map((mode) => print(program, 'test.lua', mode));
 }
 
-test('programs print what PUC Lua prints, in plain and pausable mode', () => {
+test('programs print what PUC Lua prints, with and without pauses', () => {
   for (const [program, expected] of programs) {
-    for (const { output, stopped } of plainAndPausing(program)) {
+    for (const { output, stopped } of inAllModes(program)) {
       assert.equal(stopped, undefined);
       assert.equal(output, `${expected}\n`, program);
     }
@@ -157,9 +176,7 @@ print(coroutine.status(co))
 for n in coroutine.wrap(function() for i = 1, 3 do coroutine.yield(i) end end) do print(n) end
 `;
 
-test('coroutines switch in pausable mode; a plain script has to restart', () => {
-  const [plain, pausing] = plainAndPausing(coroutines);
-  assert.equal(plain.stopped, 'coroutine');
+test('coroutines pass values and errors to each other', () => {
   const expected = [
     'true\t3',
     'true\t20',
@@ -170,20 +187,23 @@ test('coroutines switch in pausable mode; a plain script has to restart', () => 
     '2',
     '3',
   ];
-  assert.deepEqual(pausing.output.trim().split('\n'), expected);
+  for (const { output } of inAllModes(coroutines)) {
+    assert.deepEqual(output.trim().split('\n'), expected);
+  }
 });
 
 test('calls may be as deep as in PUC Lua, and tail calls are unlimited', () => {
-  const deep =
-    'local function f(n) if n == 0 then return 0 end return 1 + f(n - 1) end print(f(19000))';
-  const [plain, pausing] = plainAndPausing(deep);
-  assert.equal(plain.stopped, 'depth');
-  assert.equal(pausing.output, '19000\n');
-  const tails =
-    'local function f(n) if n == 0 then return "done" end return f(n - 1) end print(f(1e5))';
-  assert.equal(plainAndPausing(tails)[1].output, 'done\n');
-  const endless = 'local function f() return 1 + f() end print(pcall(f))';
-  assert.equal(plainAndPausing(endless)[1].output, 'false\ttest.lua:1: stack overflow\n');
+  const tail = 'local function f(n) if n == 0 then return "done" end return f(n - 1) end';
+  const expected = {
+    'local function f(n) if n == 0 then return 0 end return 1 + f(n - 1) end print(f(19000))': '19000',
+    [`${tail} print(f(1e5))`]: 'done',
+    'local function f()\nreturn 1 + f() end print(pcall(f))': 'false\ttest.lua:2: stack overflow',
+    'local t = {} for i = 1, 7000 do t[i] = i end local n = 0\nlocal function f() n = n + 1 if n < 300 then f(unpack(t)) end end f() print(n)': '300',
+    'local t = {} for i = 1, 3000 do t[i] = pcall end t[3001] = type print(select("#", pcall(unpack(t))))': '3002',
+  };
+  for (const [program, printed] of Object.entries(expected)) {
+    for (const { output } of inAllModes(program)) assert.equal(output, `${printed}\n`, program);
+  }
 });
 
 const endless: readonly string[] = [
@@ -192,6 +212,7 @@ const endless: readonly string[] = [
   'for i = 1, 1 / 0 do end',
   'local function f() return f() end f()',
   'while true do pcall(error) end',
+  'while true do pcall(function() while true do end end) end',
   'pcall(function() while true do end end)',
   'table.sort({3, 2, 1}, function() while true do end end)',
   '("x"):gsub(".", function() while true do end end)',
@@ -203,9 +224,9 @@ const endless: readonly string[] = [
 
 test('a script can be paused at any loop or call, resumed, and discarded', () => {
   for (const program of endless) {
-    const lua = newLua({ canPause: true });
-    const run = lua.functionOf(lua.compile(program, '=test'));
-    assert.equal(lua.machine.begin(run, []), false);
+    const lua = newLua({});
+    const run = lua.compile(program, '=test');
+    lua.machine.begin(run, []);
     for (let i = 0; i < 3; i++)
       assert.equal(
         lua.machine.run(() => true),
@@ -213,7 +234,7 @@ test('a script can be paused at any loop or call, resumed, and discarded', () =>
         program,
       );
     lua.machine.discard();
-    lua.call(lua.functionOf(lua.compile('return 42', '=test')), []);
+    lua.call(lua.compile('return 42', '=test'), []);
     assert.equal(lua.machine.results, 42);
   }
 });
@@ -237,7 +258,7 @@ const packing: readonly (readonly [program: string, printed: string])[] = [
 
 test('random numbers and packed values are those of Redis', () => {
   for (const [program, expected] of packing) {
-    for (const { output } of plainAndPausing(program)) {
+    for (const { output } of inAllModes(program)) {
       assert.equal(output, `${expected}\n`, program);
     }
   }
@@ -253,8 +274,8 @@ test('a script that is killed at a pause reports its line', () => {
     ['local f\nfunction f() return f() end\n\nf()', 2],
   ];
   for (const [program, line] of lines) {
-    const lua = newLua({ canPause: true });
-    lua.machine.begin(lua.functionOf(lua.compile(program, '=test')), []);
+    const lua = newLua({});
+    lua.machine.begin(lua.compile(program, '=test'), []);
     assert.equal(
       lua.machine.run(() => true),
       false,
@@ -263,11 +284,6 @@ test('a script that is killed at a pause reports its line', () => {
     lua.machine.abort(end);
     assert.deepEqual([end.source, end.line], ['test', line], program);
   }
-});
-
-test('a plain script that takes too long is stopped, whatever it catches', () => {
-  const program = 'while true do pcall(function() while true do end end) end';
-  assert.equal(print(program, 'test.lua', { shouldStop: () => true }).stopped, 'time');
 });
 
 test('large tables keep their entries when the array or hash part grows', () => {
@@ -296,7 +312,7 @@ test('large tables keep their entries when the array or hash part grows', () => 
     '13332 133317667 0\tnil\t19002\tnil',
     '1\tnil\t13333 133317668 0',
   ];
-  for (const { output } of plainAndPausing(program)) {
+  for (const { output } of inAllModes(program)) {
     assert.deepEqual(output.trim().split('\n'), expected);
   }
 });
@@ -308,8 +324,8 @@ test('repeated pausing does not change the result of a script', () => {
     for i = 1, 20000 do t[i] = (i * 7919) % 10007 end
     table.sort(t, function(a, b) return a < b end)
     return fib(21) + t[500]`;
-  const lua = newLua({ canPause: true });
-  assert.equal(lua.machine.begin(lua.functionOf(lua.compile(program, '=test')), []), false);
+  const lua = newLua({});
+  lua.machine.begin(lua.compile(program, '=test'), []);
   let pauses = 0;
   while (!lua.machine.run(() => true)) pauses++;
   assert.ok(pauses > 5);
@@ -327,14 +343,14 @@ test('a script that fills memory is stopped long before it runs out', () => {
     'pcall(string.rep, "abc", 5e8) pcall(string.rep, "abc", 5e8)',
   ];
   for (const program of memoryHogs) {
-    for (const canPause of [false, true]) {
+    for (const isFunction of [false, true]) {
       let left = 50_000_000;
       const allowance = (): number => {
         const given = Math.min(left, 1_000_000);
         left -= given;
         return given;
       };
-      assert.equal(print(program, 'test.lua', { canPause, allowance }).stopped, 'memory', program);
+      assert.equal(print(program, 'test.lua', { isFunction, allowance }).stopped, 'memory', program);
     }
   }
 });

@@ -7,10 +7,11 @@
  * This module knows nothing about its host, the program that embeds it. The host adds its functions
  * to `globals`, limits memory, and decides when a script must pause.
  */
-import { type CompiledChunk, type Compiler, compile, functionOf } from './compiler.ts';
+import type { ScriptEnvironment } from './bindings.ts';
+import { compile } from './compiler.ts';
 import { type Allowance, Heap } from './heap.ts';
 import type { Library } from './library/arguments.ts';
-import { baseLibrary, inext, next } from './library/base.ts';
+import { baseLibrary } from './library/base.ts';
 import { bitLibrary } from './library/bit.ts';
 import { coroutineLibrary } from './library/coroutine.ts';
 import { type JsonSettings, jsonPinnedInstances, jsonTable } from './library/json.ts';
@@ -19,24 +20,19 @@ import { messagePackLibrary } from './library/message-pack.ts';
 import { stringLibrary } from './library/string.ts';
 import { structLibrary } from './library/struct.ts';
 import { tableLibrary } from './library/table.ts';
-import { linkageOf } from './linkage.ts';
-import { budgetMax, Machine, runToCompletion } from './machine.ts';
-import { Operators, power } from './operators.ts';
+import { type Linkage, linkageOf } from './linkage.ts';
+import { Machine } from './machine.ts';
+import { Operators } from './operators.ts';
 import { RecordBuilder } from './record.ts';
-import type { State } from './state.ts';
-import { Stop } from './stop.ts';
+import { State } from './state.ts';
 import { LuaTable } from './table.ts';
 import { type LineListener, Tracer } from './trace.ts';
 import type { LuaFunction, LuaValue } from './value.ts';
 
 export interface LuaOptions {
-  /** Makes scripts pausable, at the cost of speed. See `writer.ts`. */
-  readonly canPause: boolean;
-  /** Notified at the start of each line. Requires `canPause`. */
+  /** Notified at the start of each line. */
   readonly listener?: LineListener;
   readonly allowance: Allowance;
-  /** Polled while a script that cannot pause is running. Returns true to stop the script. */
-  readonly shouldStop: () => boolean;
   readonly json: JsonSettings;
   readonly random: Random;
   /** Maps an error to the value that `pcall` returns for it. */
@@ -49,47 +45,23 @@ export class Lua {
   readonly operators: Operators;
   readonly machine: Machine;
   readonly tracer: Tracer | undefined;
-  readonly #canPause: boolean;
-  readonly #state: State;
-  readonly #compiler: Compiler;
+  readonly state: State;
+  readonly #linkage: Linkage;
 
-  constructor({ canPause, allowance, shouldStop, json, caught, listener, random }: LuaOptions) {
-    this.#canPause = canPause;
+  constructor({ allowance, json, caught, listener, random }: LuaOptions) {
     this.heap = new Heap(allowance);
-    const { heap } = this;
-    this.#state = {
-      budget: 0,
-      slots: 0,
-      steps: undefined,
-      heap,
-      stringMeta: undefined,
-      caller: undefined,
-    };
-    const state = this.#state;
-    this.operators = new Operators(state);
-    const { operators } = this;
-    this.machine = new Machine(state);
-    this.globals = new LuaTable(heap, 0, 0);
-    const { globals } = this;
-    const tick = (): void => {
-      heap.chargeTick();
-      if (shouldStop()) throw new Stop('time');
-      state.budget = budgetMax;
-    };
-    const linkage = linkageOf({ state, operators, power, tick, next, inext });
-    this.tracer = listener === undefined ? undefined : new Tracer(this.machine, listener);
-    this.#compiler = { canPause, linkage, tracer: this.tracer };
-    const compiler = (): Compiler => this.#compiler;
+    this.state = new State(this.heap);
+    this.operators = new Operators(this.state);
+    this.machine = new Machine(this.state);
+    this.globals = new LuaTable(this.heap, 0, 0);
+    const { globals, heap, machine, operators, state } = this;
+    this.#linkage = linkageOf(state, operators);
+    this.tracer = listener === undefined ? undefined : new Tracer(machine, state, listener);
+    const compile = (text: string, name: string): LuaFunction => this.compile(text, name);
     globals.set('_G', globals);
     globals.set('_VERSION', 'Lua 5.1');
-    this.#add(
-      globals,
-      baseLibrary({ canPause, state, operators, next, inext, compiler, globals, caught }),
-    );
-    this.addLibrary(
-      'coroutine',
-      coroutineLibrary(() => this.machine, canPause, heap),
-    );
+    this.#add(globals, baseLibrary({ state, operators, compile, globals, caught }));
+    this.addLibrary('coroutine', coroutineLibrary(machine, state));
     this.addLibrary('table', tableLibrary(state, operators));
     const strings = this.addLibrary('string', stringLibrary(state, operators));
     state.stringMeta = new LuaTable(heap, 0, 1);
@@ -121,9 +93,7 @@ export class Lua {
   }
 
   #add(table: LuaTable, library: Library): void {
-    for (const [name, value] of Object.entries(library)) {
-      table.set(name, this.#canPause ? value : runToCompletion(value));
-    }
+    for (const [name, value] of Object.entries(library)) table.set(name, value);
   }
 
   /**
@@ -131,7 +101,7 @@ export class Lua {
    * next clock check comes sooner.
    */
   spend(loops: number): void {
-    this.#state.budget -= loops;
+    this.state.budget -= loops;
   }
 
   newTable(arraySize: number, hashSize: number): LuaTable {
@@ -142,27 +112,26 @@ export class Lua {
    * Throws a `LuaError` on a syntax error. `name` identifies the chunk in error messages; see
    * `chunk-name.ts` for its format.
    */
-  compile(text: string, name: string): CompiledChunk {
-    return compile(text, name, this.#compiler);
+  compile(text: string, name: string): LuaFunction {
+    return this.compileScript(text, name, undefined);
   }
 
   /**
-   * Compiles a chunk that only the host calls and that keeps no state between runs. `inputs` are
-   * the globals that the host sets before each run. Apart from setting those globals, the host must
-   * not change any read-only table.
+   * Compiles a chunk that only the host calls. Apart from setting the script's inputs, the host
+   * must not change any read-only table. `env` holds the chunk's global variables.
    */
-  compileScript(text: string, name: string, inputs: readonly string[]): LuaFunction {
-    const script = { globals: this.globals, inputs };
-    return this.functionOf(compile(text, name, { ...this.#compiler, script }));
-  }
-
-  functionOf(chunk: CompiledChunk): LuaFunction {
-    return functionOf(chunk, this.globals);
+  compileScript(
+    text: string,
+    name: string,
+    script: ScriptEnvironment | undefined,
+    env = this.globals,
+  ): LuaFunction {
+    return compile(text, name, { linkage: this.#linkage, tracer: this.tracer, env, script });
   }
 
   /** Runs a function to its end, however long that takes. */
   call(called: LuaFunction, args: readonly LuaValue[]): void {
-    const { machine } = this;
-    if (!machine.begin(called, args)) machine.run(() => false);
+    this.machine.begin(called, args);
+    this.machine.run(() => false);
   }
 }

@@ -1,22 +1,27 @@
 /**
- * The `Machine` class runs Lua scripts. A pausable script is one whose functions are compiled to
- * generators. The machine keeps the call stack of such a script in an array instead of on
- * JavaScript's stack. The script can therefore pause at any loop or call, at any depth, and later
- * be resumed or discarded.
+ * Runs Lua scripts. Lua functions call each other on the JavaScript stack. To pause, to switch to a
+ * coroutine or to make room on that stack, the active calls suspend themselves (`continuation.ts`).
+ * The machine keeps them in the thread's array, and later continues them one at a time, innermost
+ * first. Nothing is run twice.
  *
  * (1) One script runs at a time. Between calls of `run`, no function of the script is on the
  *     JavaScript stack.
  * (2) A discarded script runs no more code, not even error handlers.
  */
 import { assert } from '../base/assert.ts';
+import { type Continuation, continuation, SuspendedCall } from './continuation.ts';
 import { LuaError } from './error.ts';
 import type { Heap } from './heap.ts';
-import { type State, tail } from './state.ts';
-import { Switch, Thread } from './thread.ts';
-import { LuaFunction, type LuaValue, type Results, type Steps } from './value.ts';
-
-/** A script's budget: the loop iterations and calls between two clock checks (about 50 µs). */
-export const budgetMax = 10_000;
+import { frameSlots, type State, slotsMax } from './state.ts';
+import { type Switch, Thread } from './thread.ts';
+import {
+  allResults,
+  type LuaFunction,
+  type LuaValue,
+  type Outcome,
+  pending,
+  type Results,
+} from './value.ts';
 
 /** The maximum call depth, as in Lua. */
 const framesMax = 20_000;
@@ -24,10 +29,8 @@ const framesMax = 20_000;
 export class Machine {
   readonly #state: State;
   #thread = new Thread(undefined);
-  /** The value with which the top frame is resumed. */
-  #input: Results = undefined;
   #results: Results = undefined;
-  /** An error to throw into the top frame when it is resumed. */
+  /** An error to raise in the innermost call when the script is resumed. */
   #raised: LuaError | undefined;
 
   constructor(state: State) {
@@ -51,94 +54,84 @@ export class Machine {
     return results;
   }
 
-  /**
-   * Calls a function. Returns true if the function has already finished. Otherwise the caller must
-   * continue it with `run`.
-   */
-  begin(called: LuaFunction, args: readonly LuaValue[]): boolean {
-    this.#state.budget = budgetMax;
-    this.#state.slots = 0;
-    const results = called.run(...args);
-    if (!called.suspends) {
-      this.#results = results as Results;
-      return true;
-    }
-    this.#thread = new Thread(undefined);
+  /** Prepares a call, which `run` then performs. */
+  begin(called: LuaFunction, args: readonly LuaValue[]): void {
+    if (this.#thread.resumer !== undefined || this.#thread.frames.length > 0) this.discard();
     this.#thread.status = 'running';
-    this.#thread.frames.push(results as Steps);
-    this.#input = undefined;
-    return false;
+    this.#thread.frames.push(continuation(() => called.run(...args)));
   }
 
   /**
-   * Runs the function that `begin` called. Returns true when the function finishes, and rethrows
-   * any error that the script does not catch. Calls `shouldStop` whenever the budget is used up. If
-   * `shouldStop` returns true, the script is paused and `run` returns false.
+   * Starts or continues the call. Returns true when it finishes, and rethrows any error that the
+   * script does not catch. Calls `shouldStop` whenever the budget is used up. If `shouldStop`
+   * returns true, the script is paused and `run` returns false.
    */
   run(shouldStop: () => boolean): boolean {
     const state = this.#state;
-    let { frames } = this.#thread;
-    let steps = frames[frames.length - 1];
-    let input = this.#input;
-    let error: unknown = this.#raised;
+    state.shouldStop = shouldStop;
+    state.budget = state.fullBudget;
+    let input: Results;
+    let error = this.#raised;
     this.#raised = undefined;
     for (;;) {
-      let step: IteratorResult<unknown, Results>;
-      try {
-        step = error === undefined ? steps.next(input) : steps.throw(error);
+      const { frames, resumer } = this.#thread;
+      const frame = frames.pop();
+      if (frame === undefined) {
+        if (resumer === undefined) break;
+        input =
+          error === undefined
+            ? [true, ...allResults(input)]
+            : [false, errorValue(error, state.heap)];
         error = undefined;
-      } catch (thrown) {
-        error = thrown;
-        frames.pop();
-        if (frames.length === 0) {
-          if (this.#thread.resumer === undefined) throw thrown;
-          input = [false, errorValue(thrown, state.heap)];
-          error = undefined;
-          frames = this.#leave('dead');
-        }
-        steps = frames[frames.length - 1];
+        this.#leave('dead');
         continue;
       }
-      const { value } = step;
-      if (step.done === true) {
-        if (value === tail) {
-          steps = state.steps as Steps;
-          frames[frames.length - 1] = steps;
-          input = undefined;
-          continue;
+      // Near the depth limit, the stack seems full early, so that `#keep` can count the calls.
+      state.slots = Math.max(0, slotsMax - (framesMax - frames.length) * frameSlots);
+      let outcome: Outcome;
+      try {
+        outcome = error === undefined ? frame.resume(input) : frame.raise(error);
+        error = undefined;
+      } catch (thrown) {
+        if (!(thrown instanceof LuaError)) {
+          this.discard();
+          throw thrown;
         }
-        input = value as Results;
-        frames.pop();
-        if (frames.length === 0) {
-          if (this.#thread.resumer === undefined) {
-            this.#results = input;
-            return true;
-          }
-          input = Array.isArray(input) ? [true, ...input] : [true, input as LuaValue];
-          frames = this.#leave('dead');
-        }
-        steps = frames[frames.length - 1];
-      } else if (value === undefined) {
-        input = undefined;
-        state.heap.chargeTick();
-        if (shouldStop()) {
-          this.#input = undefined;
-          return false;
-        }
-        state.budget = budgetMax;
-      } else if (value instanceof Switch) {
-        input = this.#switch(value);
-        ({ frames } = this.#thread);
-        steps = frames[frames.length - 1];
-      } else {
-        input = undefined;
-        if (frames.length >= framesMax) error = LuaError.runtime('stack overflow');
-        else {
-          steps = value as Steps;
-          frames.push(steps);
-        }
+        if (frame instanceof SuspendedCall) thrown.passTailCalls(frame.tailCalls);
+        error = thrown;
+        continue;
       }
+      if (outcome !== pending) {
+        input = outcome;
+        continue;
+      }
+      const { request } = state;
+      error = this.#keep(frame);
+      if (request === 'pause') return false;
+      input = request === undefined ? undefined : this.#switch(request);
     }
+    if (error !== undefined) throw error;
+    this.#results = input;
+    return true;
+  }
+
+  /**
+   * Moves the calls that were suspended while `resumed` ran to the thread. Returns an error if the
+   * innermost one is too deep.
+   */
+  #keep(resumed: Continuation): LuaError | undefined {
+    const state = this.#state;
+    const { request, suspended } = state;
+    const { frames } = this.#thread;
+    if (resumed instanceof SuspendedCall) {
+      (suspended[suspended.length - 1] as SuspendedCall).tailCalls += resumed.tailCalls;
+    }
+    while (suspended.length > 0) frames.push(suspended.pop() as Continuation);
+    state.request = undefined;
+    if (request !== undefined || frames.length <= framesMax) return undefined;
+    const refused = frames.pop();
+    if (refused instanceof SuspendedCall) refused.frame?.leave();
+    return LuaError.runtime('stack overflow');
   }
 
   /** Makes the paused script raise this error when it is resumed. */
@@ -149,35 +142,30 @@ export class Machine {
   /** Runs `work`, which may call other Lua functions, and preserves the paused script. */
   runIsolated(work: () => void): void {
     const thread = this.#thread;
-    const input = this.#input;
+    this.discard();
     try {
       work();
     } finally {
       this.#thread = thread;
-      this.#input = input;
     }
   }
 
-  /**
-   * Discards the script. `error` is first thrown into the innermost function, only so that the
-   * function records its current line in the error. The script cannot catch the error.
-   */
+  /** Discards the paused script, and records its current line in `error`. */
   abort(error: LuaError): void {
-    try {
-      this.#thread.frames.at(-1)?.throw(error);
-    } catch (thrown) {
-      assert(thrown === error, 'lua: an error leaves the function that it ends');
-    }
+    const innermost = this.#thread.frames.findLast((frame) => frame instanceof SuspendedCall);
+    innermost?.pass(error);
     this.discard();
   }
 
   discard(): void {
     this.#thread = new Thread(undefined);
-    this.#input = undefined;
+    // The script may have run out of memory while it was being suspended.
+    this.#state.suspended.length = 0;
+    this.#state.request = undefined;
   }
 
-  /** Switches from the running thread to its resumer, and returns the resumer's frames. */
-  #leave(status: 'dead' | 'suspended'): Steps[] {
+  /** Switches from the running thread to its resumer. */
+  #leave(status: 'dead' | 'suspended'): void {
     const thread = this.#thread;
     const { resumer } = thread;
     assert(resumer !== undefined, 'lua: a coroutine has a thread that waits for it');
@@ -185,7 +173,6 @@ export class Machine {
     thread.resumer = undefined;
     resumer.status = 'running';
     this.#thread = resumer;
-    return resumer.frames;
   }
 
   /** Switches threads, and returns the values with which the new thread is resumed. */
@@ -199,35 +186,10 @@ export class Machine {
     to.status = 'running';
     this.#thread = to;
     const { body } = to;
-    if (body === undefined) return values;
     to.body = undefined;
-    const called = body;
-    to.frames.push(coroutineEntry(called, values));
-    return undefined;
+    if (body !== undefined) to.frames.push(continuation(() => body.run(...values)));
+    return values;
   }
-}
-
-/** The first frame of a coroutine. A frame must be a generator, and `body` might not be one. */
-function* coroutineEntry(body: LuaFunction, args: readonly LuaValue[]): Steps {
-  const results = body.run(...args);
-  return body.suspends ? ((yield results) as Results) : (results as Results);
-}
-
-/**
- * Wraps a library function that can suspend, for use by scripts that cannot pause. The wrapper runs
- * the function's generator to completion in one call.
- */
-export function runToCompletion(called: LuaFunction): LuaFunction {
-  if (!called.suspends) return called;
-  const run = (...args: LuaValue[]): Results => {
-    const steps = called.run(...args) as Steps;
-    for (;;) {
-      const { done, value } = steps.next(undefined);
-      if (done === true) return value as Results;
-      assert(value === undefined, 'lua: functions of a plain script cannot stop');
-    }
-  };
-  return new LuaFunction(run, false, undefined, true);
 }
 
 /** Returns the Lua value of a caught error. Rethrows anything that is not a Lua error. */

@@ -2,14 +2,14 @@
  * The slow paths of Lua's operators. Compiled code handles numbers inline and calls these functions
  * for everything else: other types, metatables and string-to-number coercion.
  *
- * (1) An operator never runs the body of a metamethod that can suspend. Instead it stores the
- *     metamethod's generator in `State.steps` and returns the special value `pending`. The caller
- *     then runs that generator to get the result.
+ * (1) An operator returns `pending` if its metamethod was suspended. The operator's result is then
+ *     delivered when the caller is resumed (`continuation.ts`).
  */
+import { continuation } from './continuation.ts';
 import { LuaError } from './error.ts';
 import { flat } from './heap.ts';
 import { numberText, parseNumber } from './number-text.ts';
-import { pending, type State } from './state.ts';
+import type { State } from './state.ts';
 import { hashOfString, LuaTable } from './table.ts';
 import { typeName } from './type-name.ts';
 import {
@@ -17,8 +17,9 @@ import {
   isTrue,
   LuaFunction,
   type LuaValue,
-  type Results,
-  type Steps,
+  nativeFunction,
+  type Outcome,
+  pending,
   Userdata,
 } from './value.ts';
 
@@ -26,6 +27,12 @@ import {
 const chainMax = 100;
 
 export type Arithmetic = '__add' | '__sub' | '__mul' | '__div' | '__mod' | '__pow' | '__unm';
+
+type Operated = LuaValue | typeof pending;
+
+const toFirst = continuation(first);
+const toBoolean = continuation((results) => isTrue(first(results)));
+const toNegation = continuation((results) => !isTrue(first(results)));
 
 const eventHashes = new Map<string, number>();
 
@@ -87,13 +94,10 @@ export class Operators {
     return value instanceof LuaTable || value instanceof Userdata ? value.meta : undefined;
   }
 
-  /** Calls a metamethod. Returns its first result, or `pending` if the metamethod can suspend. */
-  invoke(called: LuaValue, ...args: LuaValue[]): LuaValue {
-    const run = this.callable(called);
-    const results = run.run(...args);
-    if (!run.suspends) return first(results as Results);
-    this.#state.steps = results as Steps;
-    return pending;
+  /** Calls a metamethod and returns its first result. */
+  invoke(called: LuaValue, ...args: LuaValue[]): Operated {
+    const results = this.callable(called).run(...args);
+    return results === pending ? this.#state.suspend(toFirst) : first(results);
   }
 
   /**
@@ -101,19 +105,18 @@ export class Operators {
    * function that throws the error. This delays the error until the arguments have been evaluated.
    */
   callable(value: LuaValue): LuaFunction {
-    if (value instanceof LuaFunction) return value;
+    if (value instanceof LuaFunction) return value.prepare();
     const target = metaEvent(this.metatable(value), '__call');
     if (!(target instanceof LuaFunction)) {
       const fail = (): never => {
         throw LuaError.operand('call', typeName(value), 0);
       };
-      return new LuaFunction(fail, false, undefined, true);
+      return nativeFunction(fail);
     }
-    const run = (...args: LuaValue[]): Results | Steps => target.run(value, ...args);
-    return new LuaFunction(run, target.suspends, undefined, true);
+    return nativeFunction((...args): Outcome => target.run(value, ...args));
   }
 
-  index(object: LuaValue, key: LuaValue): LuaValue {
+  index(object: LuaValue, key: LuaValue): Operated {
     if (object instanceof LuaTable) {
       const value = typeof key === 'number' ? object.getNumber(key) : object.get(key);
       if (value !== undefined || object.meta === undefined) return value;
@@ -122,7 +125,7 @@ export class Operators {
   }
 
   /** Like `index`, for a key that is a string constant with a precomputed hash. */
-  field(object: LuaValue, key: string, hash: number): LuaValue {
+  field(object: LuaValue, key: string, hash: number): Operated {
     if (object instanceof LuaTable) {
       const value = object.getString(key, hash);
       if (value !== undefined || object.meta === undefined) return value;
@@ -130,7 +133,7 @@ export class Operators {
     return this.#indexByMeta(object, key);
   }
 
-  #indexByMeta(object: LuaValue, key: LuaValue): LuaValue {
+  #indexByMeta(object: LuaValue, key: LuaValue): Operated {
     let at = object;
     for (let i = 0; i < chainMax; i++) {
       let handler: LuaValue;
@@ -150,7 +153,7 @@ export class Operators {
   }
 
   /** Assigns `object[key]`. Returns `pending` if a metamethod still has to run. */
-  setIndex(object: LuaValue, key: LuaValue, value: LuaValue): LuaValue {
+  setIndex(object: LuaValue, key: LuaValue, value: LuaValue): Operated {
     if (object instanceof LuaTable && object.meta === undefined && !object.isReadOnly) {
       object.set(key, value);
       return undefined;
@@ -158,14 +161,14 @@ export class Operators {
     return this.#setByMeta(object, key, value);
   }
 
-  setField(object: LuaValue, key: string, hash: number, value: LuaValue): LuaValue {
+  setField(object: LuaValue, key: string, hash: number, value: LuaValue): Operated {
     if (object instanceof LuaTable && !object.isReadOnly) {
       if (object.replaceString(key, hash, value)) return undefined;
     }
     return this.setIndex(object, key, value);
   }
 
-  #setByMeta(object: LuaValue, key: LuaValue, value: LuaValue): LuaValue {
+  #setByMeta(object: LuaValue, key: LuaValue, value: LuaValue): Operated {
     let at = object;
     for (let i = 0; i < chainMax; i++) {
       let handler: LuaValue;
@@ -187,7 +190,7 @@ export class Operators {
     throw LuaError.runtime('loop in settable');
   }
 
-  arithmetic(event: Arithmetic, a: LuaValue, b: LuaValue): LuaValue {
+  arithmetic(event: Arithmetic, a: LuaValue, b: LuaValue): Operated {
     const left = toNumber(a);
     const right = left === undefined ? undefined : toNumber(b);
     if (left !== undefined && right !== undefined) return compute(event, left, right);
@@ -198,7 +201,7 @@ export class Operators {
       : LuaError.operand('perform arithmetic on', typeName(b), 1);
   }
 
-  concat(a: LuaValue, b: LuaValue): LuaValue {
+  concat(a: LuaValue, b: LuaValue): Operated {
     const result = this.concatInner(a, b);
     return typeof result === 'string' ? flat(result) : result;
   }
@@ -208,7 +211,7 @@ export class Operators {
    * right operand of another `..`, so that a chain of concatenations is flattened only once, by the
    * outermost `..`.
    */
-  concatInner(a: LuaValue, b: LuaValue): LuaValue {
+  concatInner(a: LuaValue, b: LuaValue): Operated {
     if (isText(a) && isText(b)) {
       const left = typeof a === 'string' ? a : numberText(a);
       const right = typeof b === 'string' ? b : numberText(b);
@@ -223,7 +226,7 @@ export class Operators {
       : LuaError.operand('concatenate', typeName(a), 0);
   }
 
-  length(value: LuaValue): LuaValue {
+  length(value: LuaValue): Operated {
     if (value instanceof LuaTable) return value.length;
     if (typeof value === 'string') return value.length;
     const handler = metaEvent(this.metatable(value), '__len');
@@ -231,11 +234,7 @@ export class Operators {
     throw LuaError.operand('get length of', typeName(value), 0);
   }
 
-  /**
-   * Returns true, false or `pending`. After `pending`, the caller must convert the metamethod's
-   * result to a boolean.
-   */
-  equal(a: LuaValue, b: LuaValue): LuaValue {
+  equal(a: LuaValue, b: LuaValue): Operated {
     if (a === b) return true;
     const areTables = a instanceof LuaTable && b instanceof LuaTable;
     if (!areTables && !(a instanceof Userdata && b instanceof Userdata)) return false;
@@ -243,40 +242,37 @@ export class Operators {
     return handler === undefined ? false : this.#test(handler, a, b);
   }
 
-  less(a: LuaValue, b: LuaValue): LuaValue {
+  less(a: LuaValue, b: LuaValue): Operated {
     if (typeof a === 'number' && typeof b === 'number') return a < b;
     if (typeof a === 'string' && typeof b === 'string') return a < b;
-    return this.#order('__lt', a, b) ?? failToCompare(a, b);
+    const result = this.#order('__lt', a, b);
+    return result === undefined ? failToCompare(a, b) : result;
   }
 
-  /**
-   * Like `less`, for `<=`. Without a `__le` metamethod, it computes `not (b < a)`. If `b < a`
-   * returns `pending`, the generator is wrapped so that its result is negated.
-   */
-  lessEqual(a: LuaValue, b: LuaValue): LuaValue {
+  /** Like `less`, for `<=`. Without a `__le` metamethod, it computes `not (b < a)`. */
+  lessEqual(a: LuaValue, b: LuaValue): Operated {
     if (typeof a === 'number' && typeof b === 'number') return a <= b;
     if (typeof a === 'string' && typeof b === 'string') return a <= b;
-    return this.#order('__le', a, b) ?? this.#notLess(b, a);
+    const result = this.#order('__le', a, b);
+    return result === undefined ? this.#notLess(b, a) : result;
   }
 
-  #notLess(a: LuaValue, b: LuaValue): LuaValue {
+  #notLess(a: LuaValue, b: LuaValue): Operated {
     const result = this.#order('__lt', a, b);
     if (result === undefined) return failToCompare(b, a);
-    if (result !== pending) return !isTrue(result);
-    this.#state.steps = negated(this.#state.steps as Steps);
-    return pending;
+    return result === pending ? this.#state.suspend(toNegation) : !isTrue(result);
   }
 
-  #order(event: string, a: LuaValue, b: LuaValue): LuaValue {
+  #order(event: string, a: LuaValue, b: LuaValue): Operated {
     if (typeName(a) !== typeName(b)) return undefined;
     const handler = metaEvent(this.metatable(a), event);
     if (handler === undefined || handler !== metaEvent(this.metatable(b), event)) return undefined;
     return this.#test(handler, a, b);
   }
 
-  #test(handler: LuaValue, a: LuaValue, b: LuaValue): LuaValue {
+  #test(handler: LuaValue, a: LuaValue, b: LuaValue): Operated {
     const result = this.invoke(handler, a, b);
-    return result === pending ? pending : isTrue(result);
+    return result === pending ? this.#state.suspend(toBoolean) : isTrue(result);
   }
 
   #sharedEvent(a: LuaValue, b: LuaValue, event: string): LuaValue {
@@ -302,8 +298,4 @@ function failToCompare(a: LuaValue, b: LuaValue): never {
       ? `attempt to compare two ${left} values`
       : `attempt to compare ${left} with ${right}`,
   );
-}
-
-function* negated(steps: Steps): Steps {
-  return !isTrue(first((yield steps) as Results));
 }

@@ -20,15 +20,9 @@ import type {
 /** The limit on the sum of an assignment's target count and the current nesting depth. */
 const targetsMax = 200;
 
-/** The peak memory, per source token, needed to generate and compile a chunk's JavaScript. */
-const codeBytesPerToken = 400;
-
 /** Parses `text`. `source` is the name of the chunk, as shown in error messages. */
 export function parse(text: string, source: string, heap: Heap): Chunk {
-  const lexer = new Lexer(text, source, heap);
-  const chunk = new Parser(lexer).chunk();
-  heap.reserve(lexer.tokenCount * codeBytesPerToken);
-  return chunk;
+  return new Parser(new Lexer(text, source, heap)).chunk();
 }
 
 class Parser extends ExpressionParser {
@@ -38,6 +32,9 @@ class Parser extends ExpressionParser {
       isVariadic: true,
       arg: undefined,
       usesVarargs: true,
+      upvalues: [],
+      self: undefined,
+      tokenCount: 0,
       block: [],
       line: 0,
       endLine: 0,
@@ -46,6 +43,7 @@ class Parser extends ExpressionParser {
     body.block = this.statements();
     this.check(tokens.end);
     body.endLine = this.lexer.lastLine;
+    this.scopes.leaveFunction();
     return { body, globalNames: this.scopes.globalNames };
   }
 
@@ -218,7 +216,9 @@ class Parser extends ExpressionParser {
   #localFunction(): Statement {
     const variable = this.scopes.create(this.name(), 0);
     this.scopes.activate([variable]);
-    return { is: 'declare-function', variable, body: this.body(false, this.lexer.line) };
+    const body = this.body(false, this.lexer.line);
+    body.self = variable;
+    return { is: 'declare-function', variable, body };
   }
 
   #local(): Statement {

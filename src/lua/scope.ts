@@ -11,7 +11,9 @@ class FunctionScope {
   readonly outer: FunctionScope | undefined;
   /** The variables in scope. A later one shadows an earlier one with the same name. */
   readonly visible: Variable[] = [];
-  readonly upvalues: Set<Variable> = new Set();
+  /** The number of tokens before this function, and in its inner functions. */
+  earlierTokens = 0;
+  innerTokens = 0;
   /** The number of registers that PUC Lua uses for the control variables of enclosing loops. */
   hidden = 0;
   loops = 0;
@@ -32,7 +34,6 @@ export class Scopes {
   readonly globalNames = new Set<string>();
   readonly #lexer: Lexer;
   #current: FunctionScope | undefined;
-  #count = 0;
 
   constructor(lexer: Lexer) {
     this.#lexer = lexer;
@@ -48,10 +49,15 @@ export class Scopes {
 
   enterFunction(body: FunctionBody): void {
     this.#current = new FunctionScope(body, this.#current);
+    this.#current.earlierTokens = this.#lexer.tokenCount;
   }
 
   leaveFunction(): void {
-    this.#current = this.#scope.outer;
+    const { body, outer, earlierTokens, innerTokens } = this.#scope;
+    const count = this.#lexer.tokenCount - earlierTokens;
+    body.tokenCount = count - innerTokens;
+    if (outer !== undefined) outer.innerTokens += count;
+    this.#current = outer;
   }
 
   /**
@@ -59,16 +65,9 @@ export class Scopes {
    * earlier variables in the same declaration, which are not in scope yet either.
    */
   create(name: string, pending: number): Variable {
-    const { body, visible, hidden } = this.#scope;
+    const { visible, hidden } = this.#scope;
     this.#limit(visible.length + hidden + pending + 1, localsMax, 'local variables');
-    return {
-      id: ++this.#count,
-      name,
-      owner: body,
-      isAssigned: false,
-      isCaptured: false,
-      isCounter: false,
-    };
+    return { name, isAssigned: false, isCaptured: false, isCounter: false, constant: undefined };
   }
 
   activate(variables: readonly Variable[]): void {
@@ -102,8 +101,11 @@ export class Scopes {
   /** Resolves a name in the current scope. Returns undefined for a global. */
   find(name: string): ResolvedVariable | undefined {
     for (let scope = this.#current; scope !== undefined; scope = scope.outer) {
-      const variable = scope.visible.findLast((candidate) => candidate.name === name);
-      if (variable === undefined) continue;
+      const { visible } = scope;
+      let at = visible.length - 1;
+      while (at >= 0 && visible[at].name !== name) at--;
+      if (at < 0) continue;
+      const variable = visible[at];
       const isUpvalue = scope !== this.#current;
       if (isUpvalue) this.#capture(variable, scope);
       return { variable, isUpvalue };
@@ -119,8 +121,9 @@ export class Scopes {
   #capture(variable: Variable, owner: FunctionScope): void {
     variable.isCaptured = true;
     for (let scope = this.#scope; scope !== owner; scope = scope.outer as FunctionScope) {
-      scope.upvalues.add(variable);
-      this.#limit(scope.upvalues.size, upvaluesMax, 'upvalues', scope.body);
+      const { upvalues } = scope.body;
+      if (!upvalues.includes(variable)) upvalues.push(variable);
+      this.#limit(upvalues.length, upvaluesMax, 'upvalues', scope.body);
     }
   }
 

@@ -1,30 +1,54 @@
 /** The state that is shared by the compiled code, operators and libraries of one Lua instance. */
+import type { Continuation } from './continuation.ts';
 import type { Heap } from './heap.ts';
 import type { LuaTable } from './table.ts';
-import type { LuaFunction, LuaObject, Steps } from './value.ts';
+import type { Switch } from './thread.ts';
+import { type LuaFunction, pending } from './value.ts';
 
-/**
- * Returned by an operator whose result depends on a function that can suspend, such as a
- * metamethod. `State.steps` then holds the generator that computes the result.
- */
-export const pending: LuaObject = { address: 0 };
+/** The approximate number of JavaScript stack slots that a call needs besides its registers. */
+export const frameSlots = 24;
+/** The stack limit in slots. It is half of Node's stack, to leave room for the script's host. */
+export const slotsMax = 60_000;
 
-/** Returned by a function that makes a tail call. The callee's generator is in `State.steps`. */
-export const tail: LuaObject = { address: 0 };
+/** A script's budget: the loop iterations and calls between two clock checks (about 50 µs). */
+const budgetMax = 10_000;
 
-export interface State {
+export class State {
   /** Loop iterations and calls left until the next clock check. */
-  budget: number;
-  /** The generator to run after an operator returns `pending` or a function returns `tail`. */
-  steps: Steps | undefined;
-  /**
-   * The JavaScript stack slots in use by a script that is compiled to ordinary functions instead of
-   * generators (plain mode, see `writer.ts`).
-   */
-  slots: number;
+  budget = 0;
+  /** The budget after a clock check. Tests set it to 0, to pause a script wherever it can pause. */
+  fullBudget = budgetMax;
+  /** The JavaScript stack slots that the script uses. */
+  slots = 0;
+  /** The registers that the function being suspended has saved, from the highest to the lowest. */
+  saved: unknown[] = [];
+  /** The calls that have been suspended since the machine last had control, innermost first. */
+  readonly suspended: Continuation[] = [];
+  /** Why they were suspended. Undefined means that the JavaScript stack was full. */
+  request: 'pause' | Switch | undefined = undefined;
+  shouldStop: () => boolean = () => false;
   readonly heap: Heap;
   /** The metatable that all strings share. */
-  stringMeta: LuaTable | undefined;
+  stringMeta: LuaTable | undefined = undefined;
   /** The Lua function that called `getfenv` or `setfenv`. Other calls do not set this field. */
-  caller: LuaFunction | undefined;
+  caller: LuaFunction | undefined = undefined;
+
+  constructor(heap: Heap) {
+    this.heap = heap;
+  }
+
+  /** Called when the budget is used up. If this returns true, the caller must suspend itself. */
+  mustPause(): boolean {
+    this.budget = this.fullBudget;
+    this.heap.chargeTick();
+    if (!this.shouldStop()) return false;
+    this.request = 'pause';
+    return true;
+  }
+
+  /** Suspends a call, which `rest` continues. The caller must return the result. */
+  suspend(rest: Continuation): typeof pending {
+    this.suspended.push(rest);
+    return pending;
+  }
 }

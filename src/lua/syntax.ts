@@ -3,7 +3,7 @@
  * node has the line number that PUC Lua gives to the corresponding instruction, so that errors
  * report the same lines as in PUC Lua.
  */
-import type { LuaValue } from './value.ts';
+import type { LuaObject, LuaValue } from './value.ts';
 
 export interface Chunk {
   readonly body: FunctionBody;
@@ -13,10 +13,7 @@ export interface Chunk {
 
 /** A local variable or a parameter. */
 export interface Variable {
-  /** Unique within the chunk. */
-  readonly id: number;
   readonly name: string;
-  readonly owner: FunctionBody;
   /** True if the variable is assigned after its declaration. */
   isAssigned: boolean;
   /** True if an inner function uses the variable. */
@@ -26,6 +23,8 @@ export interface Variable {
    * is always a number.
    */
   isCounter: boolean;
+  /** The variable's value, if the code generator has found it to be constant (`bindings.ts`). */
+  constant: LuaObject | undefined;
 }
 
 export interface FunctionBody {
@@ -37,6 +36,12 @@ export interface FunctionBody {
    */
   readonly arg: Variable | undefined;
   usesVarargs: boolean;
+  /** The variables of outer functions that this function or its inner functions use. */
+  readonly upvalues: Variable[];
+  /** The variable that `local function` declares for this function. */
+  self: Variable | undefined;
+  /** The number of the function's tokens, without those of inner functions. */
+  tokenCount: number;
   block: Block;
   readonly line: number;
   /** The line of the function's last token, which is also the line of the implicit return. */
@@ -62,7 +67,7 @@ export type Expression =
   | BinaryExpression
   | UnaryExpression
   | TableExpression
-  /** A value that the code generator (`function-writer.ts`) has put into a temporary variable. */
+  /** A value that the code generator (`function-writer.ts`) has put into a register. */
   | { readonly is: 'temporary'; readonly code: string; readonly origin: Expression };
 
 export interface IndexExpression {

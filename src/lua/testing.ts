@@ -6,16 +6,14 @@ import { JsonSettings } from './library/json.ts';
 import { Random } from './library/math.ts';
 import { Lua, type LuaOptions } from './lua.ts';
 import { Stop } from './stop.ts';
-import { emptyResults } from './value.ts';
+import { emptyResults, first, type LuaFunction } from './value.ts';
 
 const largeAllowance = 2 ** 30;
 
 export function newLua(options: Partial<LuaOptions>): Lua {
   const json = new JsonSettings();
   return new Lua({
-    canPause: false,
     allowance: () => largeAllowance,
-    shouldStop: () => false,
     json,
     random: new Random(),
     caught: (error) => error,
@@ -29,11 +27,23 @@ export interface Printed {
   readonly stopped: Stop['reason'] | undefined;
 }
 
+/** How a program is run. */
+export interface RunMode {
+  /** True to run it as a function that a chunk has returned, as FCALL does. */
+  readonly isFunction: boolean;
+  /** True to pause it wherever it can pause. */
+  readonly pauses: boolean;
+}
+
+export const runModes: readonly RunMode[] = [false, true].flatMap((isFunction) =>
+  [false, true].map((pauses) => ({ isFunction, pauses })),
+);
+
 /**
  * Runs a program and returns its output, including any uncaught error. `name` is the file name for
  * error messages.
  */
-export function print(text: string, name: string, options: Partial<LuaOptions>): Printed {
+export function print(text: string, name: string, options: Partial<LuaOptions & RunMode>): Printed {
   const lua = newLua(options);
   const lines: string[] = [];
   const show = plain((...args) => {
@@ -43,7 +53,16 @@ export function print(text: string, name: string, options: Partial<LuaOptions>):
   lua.globals.set('print', show);
   let stopped: Stop['reason'] | undefined;
   try {
-    lua.call(lua.compileScript(text, `@${name}`, []), []);
+    const source = options.isFunction === true ? `return function(...) ${text}\nend` : text;
+    let main = lua.compileScript(source, `@${name}`, { globals: lua.globals, inputs: [] });
+    if (options.isFunction === true) {
+      lua.call(main, []);
+      main = first(lua.machine.results) as LuaFunction;
+    }
+    if (options.pauses === true) lua.state.fullBudget = 0;
+    lua.machine.begin(main, []);
+    let isDone = false;
+    while (!isDone) isDone = lua.machine.run(() => options.pauses === true);
   } catch (error) {
     if (error instanceof Stop) stopped = error.reason;
     else if (error instanceof LuaError) lines.push(`error: ${describe(error.value, lua.heap)}`);

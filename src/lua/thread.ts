@@ -1,11 +1,13 @@
 /** The call stack of a script or a coroutine. */
-import type { LuaFunction, LuaObject, LuaValue, Steps } from './value.ts';
+import type { Continuation } from './continuation.ts';
+import type { LuaFunction, LuaObject, LuaValue } from './value.ts';
 
 export type ThreadStatus = 'suspended' | 'running' | 'normal' | 'dead';
 
 export class Thread implements LuaObject {
   address = 0;
-  readonly frames: Steps[] = [];
+  /** The suspended calls, with the innermost last. */
+  readonly frames: Continuation[] = [];
   status: ThreadStatus = 'suspended';
   /** The function to run, or undefined once it has started. */
   body: LuaFunction | undefined;
@@ -17,7 +19,7 @@ export class Thread implements LuaObject {
   }
 }
 
-/** Yielded by a library function to switch to another thread. */
+/** A library function's request to switch to another thread. */
 export class Switch {
   /** The thread to resume, or undefined to return to the resumer. */
   readonly to: Thread | undefined;

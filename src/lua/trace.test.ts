@@ -13,8 +13,8 @@ function traced<T>(text: string, look: (frame: Frame) => T): T[] {
       return false;
     },
   };
-  const lua = newLua({ canPause: true, listener });
-  lua.call(lua.functionOf(lua.compile(text, '@test')), []);
+  const lua = newLua({ listener });
+  lua.call(lua.compile(text, '@test'), []);
   return seen;
 }
 

@@ -11,14 +11,20 @@
  * returns an array. No Lua value is a JavaScript array, so this is unambiguous. Result arrays are
  * never modified.
  */
+import type { FunctionCode } from './function-code.ts';
 import type { LuaTable } from './table.ts';
 
 export type LuaValue = undefined | boolean | number | string | LuaObject;
 
 export type Results = LuaValue | readonly LuaValue[];
 
-/** The generator of a running function that can suspend. `Machine` interprets what it yields. */
-export type Steps = Generator<unknown, Results, Results>;
+/**
+ * Returned instead of results by a call or an operator that was suspended (`continuation.ts`). No
+ * Lua value is null, and V8 tests for it in a single instruction.
+ */
+export const pending = null;
+
+export type Outcome = Results | typeof pending;
 
 /**
  * Any value with an identity. `LuaObject` is an interface rather than a base class, because the
@@ -29,27 +35,53 @@ export interface LuaObject {
   address: number;
 }
 
-export type Run = (this: LuaFunction, ...args: LuaValue[]) => Results | Steps;
+export type Run = (this: LuaFunction, ...args: LuaValue[]) => Outcome;
 
 export class LuaFunction implements LuaObject {
   address = 0;
+  /** Called with this `LuaFunction` as `this`. */
+  run: Run;
   /**
-   * Called with this `LuaFunction` as `this`. Returns the results. If `suspends` is set, it instead
-   * returns a generator that computes the results.
+   * False while `run` is a stand-in that generates the code. Generated code then calls `prepare`
+   * first, because V8 inlines a call only if it has always had the same target.
    */
-  readonly run: Run;
-  readonly suspends: boolean;
+  isReady: boolean;
+  /** Undefined for a function written in TypeScript. It has no environment or line numbers. */
+  readonly code: FunctionCode | undefined;
   /** The function's environment: the table that holds its global variables. */
   env: LuaTable | undefined;
-  /** True for a function written in TypeScript. It has no environment or line numbers. */
-  readonly isNative: boolean;
+  /** The values or boxes of the variables in `code.upvalues`. */
+  readonly upvalues: readonly unknown[];
 
-  constructor(run: Run, suspends: boolean, env: LuaTable | undefined, isNative: boolean) {
+  constructor(
+    run: Run,
+    isReady: boolean,
+    code: FunctionCode | undefined,
+    env: LuaTable | undefined,
+    upvalues: readonly unknown[],
+  ) {
     this.run = run;
-    this.suspends = suspends;
+    this.isReady = isReady;
+    this.code = code;
     this.env = env;
-    this.isNative = isNative;
+    this.upvalues = upvalues;
   }
+
+  get isNative(): boolean {
+    return this.code === undefined;
+  }
+
+  prepare(): this {
+    if (this.isReady) return this;
+    this.run = (this.code as FunctionCode).start;
+    this.isReady = true;
+    return this;
+  }
+}
+
+/** Wraps a function that is written in TypeScript. */
+export function nativeFunction(run: Run): LuaFunction {
+  return new LuaFunction(run, true, undefined, undefined, noResults);
 }
 
 /** An opaque host value, such as cjson.null. */

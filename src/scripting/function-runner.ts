@@ -1,11 +1,4 @@
-/**
- * Loads function libraries and calls their functions. All libraries live in one Lua state that is
- * pausable: it can suspend a slow function and resume it later.
- *
- * Functions always run in this pausable mode. In contrast, an EVAL script starts in a faster mode
- * that cannot pause, and is restarted in pausable mode if necessary (`scripts.ts`). A function
- * cannot be restarted, because its library keeps variables between calls.
- */
+/** Loads function libraries and calls their functions. All libraries live in one Lua state. */
 import type { Args } from '../engine/args.ts';
 import type { Context } from '../engine/context.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -101,14 +94,14 @@ export class FunctionRunner {
     const { name, body } = readMetadata(code);
     const library: FunctionLibrary = { name, code, functions: new Map() };
     const { env, lua, meta } = this.#lua;
+    const script = { globals: undefined as LuaTable | undefined, inputs: [] };
     let main: LuaFunction;
     try {
-      main = lua.functionOf(lua.compile(body, chunkName));
+      main = lua.compileScript(body, chunkName, script, env);
     } catch (error) {
       if (!(error instanceof LuaError)) rethrowAsReply(error);
       return fail(`ERR Error compiling function: ${String(error.value)}`);
     }
-    main.env = env;
     this.#loading = library;
     meta.set('__index', this.#libraryGlobals);
     try {
@@ -117,6 +110,7 @@ export class FunctionRunner {
       this.#loading = undefined;
       meta.set('__index', lua.globals);
     }
+    script.globals = lua.globals;
     if (library.functions.size === 0) fail('ERR No functions registered');
     return library;
   }
@@ -125,7 +119,7 @@ export class FunctionRunner {
     const { machine } = lua;
     const endUs = isBound ? Infinity : this.#runner.monotonicUs + loadUsMax;
     try {
-      if (machine.begin(main, [])) return;
+      machine.begin(main, []);
       if (machine.run(() => this.#runner.monotonicUs > endUs)) return;
       machine.discard();
     } catch (error) {
@@ -153,9 +147,9 @@ export class FunctionRunner {
       isFunction: true,
       flags: found.flags,
       isReadOnlyCommand,
-      startedUs: this.#runner.monotonicUs,
+      startedUs: this.#engine.stopwatch.lastUs,
     });
-    this.#runner.start(run, () => this.#runner.begin(lua, found.run, args));
+    this.#runner.start(run, lua, found.run, args);
   }
 
   /**
@@ -165,7 +159,7 @@ export class FunctionRunner {
    */
   get #lua(): { readonly lua: Lua; readonly env: LuaTable; readonly meta: LuaTable } {
     if (this.#runtime !== undefined) return this.#runtime;
-    const lua = this.#runner.newLua(true, new JsonSettings());
+    const lua = this.#runner.newLua(new JsonSettings());
     const env = lua.newTable(0, 0);
     const meta = lua.newTable(0, 1);
     meta.set('__index', lua.globals);

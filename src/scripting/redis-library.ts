@@ -9,9 +9,8 @@ import { type Args, type Library, large, plain } from '../lua/library/arguments.
 import type { Lua } from '../lua/lua.ts';
 import { numberText, parseNumber } from '../lua/number-text.ts';
 import { LuaTable } from '../lua/table.ts';
-import { emptyResults, type LuaFunction, type LuaValue } from '../lua/value.ts';
+import { emptyResults, type LuaValue } from '../lua/value.ts';
 import { argumentErrors, type ScriptCalls } from './calls.ts';
-import { type Entry, type Journal, okEntry } from './journal.ts';
 import { errorTable, ReplyReader } from './reply-value.ts';
 import { propagationTargets, type ScriptRun } from './run.ts';
 
@@ -19,15 +18,8 @@ import { propagationTargets, type ScriptRun } from './run.ts';
 export interface ScriptHost {
   readonly engine: Engine;
   readonly calls: ScriptCalls;
-  readonly journal: Journal;
   /** The running script. */
   readonly run: ScriptRun;
-  /**
-   * Aborts a script in plain mode (fast, but unable to pause), so that it restarts in pausable
-   * mode. Called when the journal, which records the results to replay after a restart, is full.
-   * The restarted script adds nothing more to the journal.
-   */
-  readonly restartPausable: () => never;
   /** Reports an error from a function of the `redis` table to the debugger. */
   readonly failed?: (text: string) => void;
 }
@@ -39,28 +31,11 @@ export interface ScriptHost {
 const loopsPerCall = 100;
 
 const levels = ['debug', 'verbose', 'notice', 'warning'] as const;
-const dollar = 36;
-const colon = 58;
 const minus = 45;
-const plus = 43;
-
-/**
- * Wraps a function so that its calls are not repeated if the script restarts in pausable mode. The
- * restarted script gets the result of each earlier call from the journal (`journal.ts`).
- */
-function once(host: ScriptHost, run: (args: Args) => LuaValue): LuaFunction {
-  return plain((...args) => {
-    const { journal } = host;
-    if (journal.isReading) return journal.next() as LuaValue;
-    const value = run(args);
-    if (journal.isWriting) journal.add(value);
-    return value;
-  });
-}
 
 /** Creates the `os` table. It contains only `os.clock`, with which scripts can time their code. */
 export function osLibrary(host: ScriptHost): Library {
-  return { clock: once(host, () => host.engine.monotonicUs() / 1e6) };
+  return { clock: plain(() => host.engine.monotonicUs() / 1e6) };
 }
 
 export function redisLibrary(lua: Lua, host: ScriptHost): Library {
@@ -83,8 +58,8 @@ export function redisLibrary(lua: Lua, host: ScriptHost): Library {
       lua.spend(loopsPerCall);
       return callCommand(host, reader, args, false);
     }),
-    log: once(host, (args) => log(host.engine, lua, args, raise)),
-    setresp: once(host, (args) => {
+    log: plain((...args) => log(host.engine, lua, args, raise)),
+    setresp: plain((...args) => {
       if (args.length !== 1) raise('redis.setresp() requires one argument.');
       const version = Math.trunc(numberOf(args[0]));
       if (version !== 2 && version !== 3) return raise('RESP version must be 2 or 3.');
@@ -109,7 +84,7 @@ export function redisLibrary(lua: Lua, host: ScriptHost): Library {
       table.set('ok', args[0]);
       return table;
     }),
-    set_repl: once(host, (args) => {
+    set_repl: plain((...args) => {
       if (args.length !== 1) raise('redis.set_repl() requires one argument.');
       const flags = Math.trunc(numberOf(args[0]));
       if ((flags & ~propagationTargets.all) !== 0) {
@@ -118,7 +93,7 @@ export function redisLibrary(lua: Lua, host: ScriptHost): Library {
       host.run.followers = flags;
       return undefined;
     }),
-    acl_check_cmd: once(host, (args) => {
+    acl_check_cmd: plain((...args) => {
       const permission = host.calls.mayRun(host.run, args);
       return typeof permission === 'string' ? raise(permission) : permission;
     }),
@@ -157,42 +132,13 @@ function textOf(value: LuaValue): string | undefined {
 
 /** Implements `redis.call` and `redis.pcall`. The latter returns errors instead of raising them. */
 function callCommand(host: ScriptHost, reader: ReplyReader, args: Args, raises: boolean): LuaValue {
-  const { journal } = host;
-  const entry = journal.isReading ? journal.next() : executeCommand(host, args);
-  if (!(entry instanceof Uint8Array)) {
-    if (typeof entry !== 'object') return entry;
-    if ('status' in entry) return reader.ok();
-    if (!('error' in entry)) return entry;
-    const error = reader.error(entry.error, entry.isCounted);
-    if (raises) throw new LuaError(error, 0);
-    return error;
-  }
-  const isStatusOk = isOk(entry);
-  const value = isStatusOk ? reader.ok() : reader.read(entry);
-  if (journal.isWriting) {
-    const type = entry[0];
-    if (type === dollar || type === colon) journal.add(value);
-    else if (isStatusOk) journal.add(okEntry);
-    else journal.addReply(entry, reader.end);
-    if (journal.isFull) host.restartPausable();
-  }
-  if (raises && entry[0] === minus) throw new LuaError(value, 0);
+  const reply = host.calls.call(host.run, args);
+  const isRefused = typeof reply === 'string';
+  const value = isRefused
+    ? reader.error(reply.startsWith('-') ? reply.slice(1) : `ERR ${reply}`, !argumentErrors.has(reply))
+    : reader.read(reply);
+  if (raises && (isRefused || reply[0] === minus)) throw new LuaError(value, 0);
   return value;
-}
-
-/** Runs a command. Returns the reply's bytes, or an error if the command was refused. */
-function executeCommand({ calls, journal, run }: ScriptHost, args: Args): Entry {
-  const reply = calls.call(run, args);
-  if (typeof reply !== 'string') return reply;
-  const text = reply.startsWith('-') ? reply.slice(1) : `ERR ${reply}`;
-  const error = { error: text, isCounted: !argumentErrors.has(reply) };
-  if (journal.isWriting) journal.add(error);
-  return error;
-}
-
-/** Returns true if the reply is `+OK`. */
-function isOk(bytes: Uint8Array): boolean {
-  return bytes[0] === plus && bytes[1] === 79 && bytes[2] === 75 && bytes[3] === 13;
 }
 
 function log(engine: Engine, lua: Lua, args: Args, raise: (text: string) => never): LuaValue {

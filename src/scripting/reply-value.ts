@@ -29,6 +29,8 @@ const hash = 35;
 const bar = 124;
 const carriageReturn = 13;
 const zero = 48;
+const upperK = 75;
+const upperO = 79;
 /** The overhead that each reply element counts against the script's memory allowance. */
 const valueBytes = 48;
 const okHash = hashOfString('ok');
@@ -50,14 +52,13 @@ export class ReplyReader {
     return this.#value();
   }
 
-  /** The position after the last reply that was read. */
-  get end(): number {
-    return this.#at;
-  }
-
-  ok(): LuaValue {
+  #status(): LuaValue {
+    const bytes = this.#bytes;
+    const at = this.#at;
+    const isOk = bytes[at] === upperO && bytes[at + 1] === upperK && bytes[at + 2] === carriageReturn;
+    if (isOk) this.#at += 4;
     const table = this.#lua.newTable(0, 1);
-    table.setString('ok', okHash, 'OK');
+    table.setString('ok', okHash, isOk ? 'OK' : this.#line());
     return table;
   }
 
@@ -75,7 +76,7 @@ export class ReplyReader {
       case colon:
         return this.#integer();
       case plus:
-        return this.#labelled('ok', this.#line());
+        return this.#status();
       case minus:
         return errorTable(this.#lua, this.#line(), true);
       case star:

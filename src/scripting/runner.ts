@@ -1,8 +1,7 @@
 /**
  * Runs scripts and functions. The runner sets up the context for the commands that a script calls
  * (engine/frame.ts), freezes the time that the script sees, and sends the script's reply. A slow
- * script runs in short time slices, between which the server replies BUSY to other clients. This
- * requires a pausable Lua state, that is, one that can suspend a script and resume it later.
+ * script runs in short time slices, between which the server replies BUSY to other clients.
  *
  * (1) Only one script runs at a time, and its changes are propagated to replicas and the AOF as one
  *     atomic unit.
@@ -19,7 +18,6 @@ import { Stop } from '../lua/stop.ts';
 import { first, type LuaFunction, type LuaValue } from '../lua/value.ts';
 import { replyResult, replyScriptFailure } from './answer.ts';
 import { ScriptCalls } from './calls.ts';
-import { Journal } from './journal.ts';
 import type { ScriptHost } from './redis-library.ts';
 import { errorTable } from './reply-value.ts';
 import type { ScriptRun } from './run.ts';
@@ -37,7 +35,6 @@ export interface ScriptMachine {
 const sliceUs = 4000;
 
 export class ScriptRunner {
-  readonly journal = new Journal();
   readonly random = new Random();
   readonly calls: ScriptCalls;
   readonly #engine: Engine;
@@ -46,10 +43,11 @@ export class ScriptRunner {
   #kill: (() => void) | undefined;
   readonly #host: ScriptHost;
   #run: ScriptRun | undefined;
-  /** The pausable Lua state in use. */
+  /** The Lua state of the running script. */
   #lua: Lua | undefined;
-  /** Sends the reply of a finished script. */
-  #sendResult: (() => void) | undefined;
+  /** The error that ended the script, if any. */
+  #failure: LuaError | Stop | undefined;
+  #isPaused = false;
   #thresholdUs = 0;
   /** When the current slice ends. */
   #sliceEndUs = 0;
@@ -74,19 +72,16 @@ export class ScriptRunner {
   }
 
   /** Creates a Lua state. `json` holds the `cjson` settings for its scripts. */
-  newLua(canPause: boolean, json: JsonSettings): Lua {
+  newLua(json: JsonSettings): Lua {
     const { allowance } = this.machine;
-    const shouldStop = (): boolean => this.#shouldStop();
-    const options = { allowance, canPause, shouldStop, json, random: this.random };
-    return newScriptLua(options, this.#host);
+    return newScriptLua({ allowance, json, random: this.random }, this.#host);
   }
 
-  /**
-   * Starts a script by calling `work`. If `work` returns false, the script has not finished, and it
-   * continues in time slices.
-   */
-  start(run: ScriptRun, work: () => boolean): void {
+  /** Runs a script or a function. If it is slow, it continues in time slices. */
+  start(run: ScriptRun, lua: Lua, called: LuaFunction, args: readonly LuaValue[]): void {
     const { caller } = run;
+    this.#lua = lua;
+    lua.machine.begin(called, args);
     this.#run = run;
     this.calls.begin(caller);
     const { time } = this.#engine;
@@ -95,15 +90,13 @@ export class ScriptRunner {
     // A script in a transaction or in the replication stream cannot pause, because the commands
     // after it do not wait.
     this.#sliceEndUs = caller.deniesBlocking || caller.isPrimary ? Infinity : busyFromUs;
-    let hasEnded = true;
+    this.#isPaused = false;
     try {
-      frame(this.#engine, this.calls.session, () => {
-        hasEnded = work();
-      });
+      frame(this.#engine, this.calls.session, this.#advance);
     } finally {
-      if (hasEnded) this.#ended();
+      if (!this.#isPaused) this.#ended();
     }
-    if (!hasEnded) this.#becomeBusy(run);
+    if (this.#isPaused) this.#becomeBusy(run);
   }
 
   /** Registers the script being debugged as the running script. `kill` terminates that script. */
@@ -119,36 +112,24 @@ export class ScriptRunner {
 
   #ended(): void {
     this.#run = undefined;
-    this.journal.end();
+    this.#lua?.machine.takeResults();
+    this.#lua = undefined;
+    this.#failure = undefined;
   }
 
-  /** Calls a function in a pausable Lua state. Returns true if the function has finished. */
-  begin(lua: Lua, called: LuaFunction, args: readonly LuaValue[]): boolean {
-    this.#lua = lua;
-    return this.#attempt(() => lua.machine.begin(called, args) || this.#resume(lua));
-  }
-
-  #resume(lua: Lua): boolean {
-    return lua.machine.run(() => this.#shouldStop());
-  }
-
-  /**
-   * Runs part of the script. Returns true if the script has finished, in which case `#sendResult`
-   * is set to the function that sends its reply.
-   */
-  #attempt(part: () => boolean): boolean {
+  /** Runs the script until it ends or must pause. A slow script replies when it is unblocked. */
+  readonly #advance = (): void => {
     const lua = this.#lua as Lua;
+    this.#isPaused = false;
     try {
-      if (!part()) return false;
-      this.#sendResult = () => this.reply(first(lua.machine.takeResults()));
+      if (this.#run?.isKilled === true) this.#killed(lua);
+      this.#isPaused = !lua.machine.run(this.#shouldStop);
     } catch (error) {
-      lua.machine.discard();
       if (!(error instanceof LuaError || error instanceof Stop)) throw error;
-      this.#sendResult = () => this.replyFailure(lua, error);
+      this.#failure = error;
     }
-    if (this.#engine.gates.busy === undefined) this.#sendResult();
-    return true;
-  }
+    if (!this.#isPaused && this.#engine.gates.busy === undefined) this.#reply();
+  };
 
   /** Blocks the caller, makes other clients get BUSY, and continues the script in slices. */
   #becomeBusy(run: ScriptRun): void {
@@ -166,7 +147,9 @@ export class ScriptRunner {
     engine.blockWithoutKeys(caller, {
       timeoutMs: 0,
       ignoresClientUnblock: true,
-      ended: () => this.#sendResult?.(),
+      ended: () => {
+        if (!this.#isPaused) this.#reply();
+      },
     });
     this.machine.scheduleSlice(this.#slice);
   }
@@ -175,7 +158,6 @@ export class ScriptRunner {
     const engine = this.#engine;
     const run = this.#run;
     if (run === undefined || engine.gates.busy === undefined) return;
-    const lua = this.#lua as Lua;
     const { keyspace } = engine;
     const { nowMs } = keyspace;
     this.#sliceEndUs = this.machine.monotonicUs() + sliceUs;
@@ -183,16 +165,10 @@ export class ScriptRunner {
     // Time is frozen for a script.
     keyspace.setTime(run.startedMs);
     engine.running = this.calls.session;
-    let hasEnded = true;
-    frame(engine, this.calls.session, () => {
-      hasEnded = this.#attempt(() => {
-        if (run.isKilled) return this.#killed(lua);
-        return this.#resume(lua);
-      });
-    });
+    frame(engine, this.calls.session, this.#advance);
     engine.running = undefined;
     keyspace.setTime(nowMs);
-    if (!hasEnded) {
+    if (this.#isPaused) {
       engine.feed?.holdUnit();
       engine.propagateWait();
       this.machine.scheduleSlice(this.#slice);
@@ -207,7 +183,6 @@ export class ScriptRunner {
       if (hasWritten) engine.writeWatch?.wrote(caller, mark, true);
       engine.unblock(caller, undefined);
     }
-    this.#sendResult = undefined;
     this.#ended();
     if (engine.blocking.hasReady) engine.blocking.serve();
   };
@@ -246,18 +221,14 @@ export class ScriptRunner {
     this.#slice();
   }
 
-  #shouldStop(): boolean {
-    return this.#sliceEndUs !== Infinity && this.machine.monotonicUs() >= this.#sliceEndUs;
-  }
+  readonly #shouldStop = (): boolean =>
+    this.#sliceEndUs !== Infinity && this.machine.monotonicUs() >= this.#sliceEndUs;
 
-  // Replies.
-
-  reply(value: LuaValue): void {
-    replyResult(this.#engine, this.#run as ScriptRun, value, this.calls.session.reply.resp);
-  }
-
-  replyFailure(lua: Lua, error: unknown): void {
-    replyScriptFailure(this.#engine, this.#run as ScriptRun, lua, error);
+  #reply(): void {
+    const lua = this.#lua as Lua;
+    const run = this.#run as ScriptRun;
+    if (this.#failure !== undefined) replyScriptFailure(this.#engine, run, lua, this.#failure);
+    else replyResult(this.#engine, run, first(lua.machine.results), this.calls.session.reply.resp);
   }
 }
 
@@ -265,22 +236,16 @@ export class ScriptRunner {
 class RunnerHost implements ScriptHost {
   readonly engine: Engine;
   readonly calls: ScriptCalls;
-  readonly journal: Journal;
   readonly #runner: ScriptRunner;
 
   constructor(engine: Engine, runner: ScriptRunner) {
     this.engine = engine;
     this.calls = runner.calls;
-    this.journal = runner.journal;
     this.#runner = runner;
   }
 
   get run(): ScriptRun {
     return this.#runner.run as ScriptRun;
-  }
-
-  restartPausable(): never {
-    throw new Stop('time');
   }
 }
 

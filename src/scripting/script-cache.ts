@@ -18,13 +18,10 @@ export interface Script {
   readonly body: string;
   readonly flags: number;
   /**
-   * The script compiled for plain mode, which is fast but cannot pause. The compiled function
-   * belongs to one Lua state, so the script must be compiled again if a copy of the cache is used
-   * with a different state.
+   * The compiled script. It belongs to one Lua state, so the script must be compiled again if a
+   * copy of the cache is used with a different state.
    */
-  plain: LuaFunction;
-  /** The script compiled for the mode that can pause and resume it. Compiled on demand. */
-  pausing: LuaFunction | undefined;
+  main: LuaFunction;
   /** A logical timestamp for LRU eviction. */
   lastUse: number;
 }

@@ -1,11 +1,6 @@
 /**
  * Compiles and runs EVAL scripts.
  *
- * A script first runs in plain mode, which is fast but cannot pause. If the script exceeds
- * `busy-reply-threshold`, or needs coroutines or a deeper stack, it restarts from the beginning in
- * a second Lua state that can pause. The commands that it has already called do not run again:
- * their results were recorded in a journal and are replayed from there.
- *
  * (1) No state passes from one script to the next, because globals are read-only.
  */
 import { latin1, latin1Bytes } from '../base/bytes.ts';
@@ -17,9 +12,8 @@ import { fail } from '../engine/reply-error.ts';
 import { LuaError } from '../lua/error.ts';
 import { JsonSettings } from '../lua/library/json.ts';
 import type { Lua } from '../lua/lua.ts';
-import { Stop } from '../lua/stop.ts';
 import { LuaTable } from '../lua/table.ts';
-import { first, type LuaFunction } from '../lua/value.ts';
+import { emptyResults, type LuaFunction } from '../lua/value.ts';
 import { admit } from './admission.ts';
 import { requireHeapSpace, rethrowAsReply } from './memory-refusal.ts';
 import { newRun, type ScriptRun } from './run.ts';
@@ -34,9 +28,7 @@ export class Scripts {
   readonly #engine: Engine;
   readonly #runner: ScriptRunner;
   readonly cache = new ScriptCache();
-  #plainLua: Lua | undefined;
-  #pausing: Lua | undefined;
-  #json = new JsonSettings();
+  #state: Lua | undefined;
 
   constructor(engine: Engine, runner: ScriptRunner) {
     this.#engine = engine;
@@ -66,15 +58,14 @@ export class Scripts {
     const known = this.cache.find(sha);
     if (known !== undefined) return known;
     const { body, flags } = readShebang(text);
-    const plain = this.#compile(body);
+    const main = this.#compile(body);
     const script: Script = {
       sha,
       shaBytes: latin1Bytes(sha),
       text,
       body,
       flags,
-      plain,
-      pausing: undefined,
+      main,
       lastUse: 0,
     };
     this.cache.add(script);
@@ -83,22 +74,19 @@ export class Scripts {
 
   flush(): void {
     this.cache.clear();
-    this.#plainLua = undefined;
-    this.#pausing = undefined;
-    this.#json = new JsonSettings();
+    this.#state = undefined;
   }
 
-  /**
-   * The Lua state for plain mode. Created on first use, because most servers never run a script.
-   */
-  get #plain(): Lua {
-    this.#plainLua ??= this.#runner.newLua(false, this.#json);
-    return this.#plainLua;
+  /** Created on first use, because most servers never run a script. */
+  get #lua(): Lua {
+    this.#state ??= this.#runner.newLua(new JsonSettings());
+    return this.#state;
   }
 
   #compile(body: string): LuaFunction {
     try {
-      return this.#plain.compileScript(body, chunkName, inputs);
+      const lua = this.#lua;
+      return lua.compileScript(body, chunkName, { globals: lua.globals, inputs });
     } catch (error) {
       if (!(error instanceof LuaError)) rethrowAsReply(error);
       return fail(`ERR Error compiling script (new function): ${String(error.value)}`);
@@ -123,46 +111,17 @@ export class Scripts {
   /** Runs a script on behalf of the client in `ctx`, and replies to that client. */
   eval(ctx: Context, script: Script, keyCount: number): void {
     this.cache.use(script);
-    if (script.plain.env !== this.#plain.globals) {
-      script.plain = this.#compile(script.body);
-      script.pausing = undefined;
-    }
+    const lua = this.#lua;
+    if (script.main.env !== lua.globals) script.main = this.#compile(script.body);
     const run = this.#admit(ctx, script);
     requireHeapSpace(this.#runner.machine.allowance, ctx.args);
-    const [keys, values] = argumentsOf(ctx, keyCount);
-    this.#runner.start(run, () => this.#evaluate(script, keys, values));
-  }
-
-  /** Returns true if the script has finished and its reply is written. */
-  #evaluate(script: Script, keys: readonly string[], values: readonly string[]): boolean {
-    const runner = this.#runner;
-    const { journal, random } = runner;
-    const { state } = random;
-    const plain = this.#plain;
-    journal.write();
     try {
-      setArguments(plain, keys, values);
-      plain.call(script.plain, []);
-      runner.reply(first(plain.machine.takeResults()));
-      return true;
-    } catch (error) {
-      if (!(error instanceof Stop) || error.reason === 'memory') {
-        runner.replyFailure(plain, error);
-        return true;
-      }
-    }
-    random.state = state;
-    journal.read();
-    this.#pausing ??= runner.newLua(true, this.#json);
-    const lua = this.#pausing;
-    try {
-      script.pausing ??= lua.compileScript(script.body, chunkName, inputs);
+      const [keys, values] = argumentsOf(ctx, keyCount);
       setArguments(lua, keys, values);
     } catch (error) {
-      runner.replyFailure(lua, error);
-      return true;
+      rethrowAsReply(error);
     }
-    return runner.begin(lua, script.pausing, []);
+    this.#runner.start(run, lua, script.main, emptyResults());
   }
 }
 

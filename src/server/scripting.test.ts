@@ -48,7 +48,7 @@ test('only the keys that a script reads are tracked', () => {
   assert.equal(client.heard(), '>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nb\r\n');
 });
 
-test('a restarted script does not repeat its side effects', () => {
+test('a script with a coroutine does not repeat its side effects', () => {
   const client = new TestServer().connect();
   const script = `
     local first = redis.call('INCR', KEYS[1])
@@ -60,7 +60,7 @@ test('a restarted script does not repeat its side effects', () => {
   assert.equal(client.heard(), '$1\r\n2\r\n');
 });
 
-test('a restarted script keeps the protocol that it selected', () => {
+test('a script with a coroutine keeps the protocol that it selected', () => {
   const client = new TestServer().connect();
   client.ask('HSET', 'h', 'f', 'v');
   const script = `

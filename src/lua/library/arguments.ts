@@ -11,8 +11,9 @@ import {
   first,
   LuaFunction,
   type LuaValue,
+  nativeFunction,
+  type Outcome,
   type Results,
-  type Steps,
 } from '../value.ts';
 
 export type Args = readonly LuaValue[];
@@ -20,9 +21,9 @@ export type Args = readonly LuaValue[];
 /** The functions of a library by their names. */
 export type Library = Readonly<Record<string, LuaFunction>>;
 
-/** Wraps a native function that never suspends. */
-export function plain(run: (...args: LuaValue[]) => Results): LuaFunction {
-  return new LuaFunction(run, false, undefined, true);
+/** Wraps a library function. */
+export function plain(run: (...args: LuaValue[]) => Outcome): LuaFunction {
+  return nativeFunction(run);
 }
 
 /**
@@ -40,11 +41,6 @@ export function large(run: (args: Args) => Results): LuaFunction {
 
 function callFirst(holder: readonly ((args: Args) => Results)[], args: Args): Results {
   return holder[0](args);
-}
-
-/** Wraps a native function that calls other functions and may suspend. */
-export function suspendingFunction(run: (...args: LuaValue[]) => Steps): LuaFunction {
-  return new LuaFunction(run, true, undefined, true);
 }
 
 function wrongType(args: Args, index: number, expected: string): never {

@@ -1,11 +1,11 @@
 /** Lua's basic functions, except those that access files or the console. */
-import { type Compiler, compile, functionOf } from '../compiler.ts';
+import { callBack, continuation, runSteps, type Steps } from '../continuation.ts';
 import { LuaError } from '../error.ts';
 import { type Heap, objectBytes } from '../heap.ts';
 import { errorValue } from '../machine.ts';
 import { numberText, parseNumber } from '../number-text.ts';
 import type { Operators } from '../operators.ts';
-import { pending, type State } from '../state.ts';
+import { type State, slotsMax } from '../state.ts';
 import { LuaTable } from '../table.ts';
 import { TextBuilder } from '../text-builder.ts';
 import { typeName } from '../type-name.ts';
@@ -17,8 +17,9 @@ import {
   type LuaObject,
   type LuaValue,
   nullPointer,
+  type Outcome,
+  pending,
   type Results,
-  type Steps,
   Userdata,
 } from '../value.ts';
 import {
@@ -30,26 +31,22 @@ import {
   type Library,
   plain,
   stringArg,
-  suspendingFunction,
   tableArg,
 } from './arguments.ts';
+import { ipairs, next, pairs } from './iterators.ts';
 import { resultsMax } from './string.ts';
 
 export interface BaseParts {
-  readonly canPause: boolean;
   readonly state: State;
   readonly operators: Operators;
-  readonly next: LuaFunction;
-  readonly inext: LuaFunction;
-  /** A getter, because the compiler is created after this library, whose functions it needs. */
-  readonly compiler: () => Compiler;
+  readonly compile: (text: string, name: string) => LuaFunction;
   readonly globals: LuaTable;
   /** Maps an error to the value that `pcall` returns for it. */
   readonly caught: (error: LuaValue) => LuaValue;
 }
 
 export function baseLibrary(parts: BaseParts): Library {
-  const { canPause, state, operators, next, inext, globals } = parts;
+  const { state, operators, globals } = parts;
   return {
     assert: plain((...args) => assertTrue(args)),
     collectgarbage: plain((...args) => collectGarbage(args, state)),
@@ -60,18 +57,16 @@ export function baseLibrary(parts: BaseParts): Library {
       const meta = operators.metatable(anyArg(args, 0));
       return meta?.get('__metatable') ?? meta;
     }),
-    ipairs: plain((...args) => [inext, tableArg(args, 0), 0]),
-    load: suspendingFunction((...args) => load(args, parts)),
+    ipairs,
+    load: plain((...args) => runSteps(state, load(args, parts))),
     loadstring: plain((...args) => {
       const text = stringArg(args, 0);
       return loadText(text, isAbsent(args, 1) ? text : stringArg(args, 1), parts);
     }),
     newproxy: plain((...args) => newProxy(args, state)),
     next,
-    pairs: plain((...args) => [next, tableArg(args, 0), undefined]),
-    pcall: canPause
-      ? suspendingFunction((...args) => protectedCall(args, parts))
-      : plain((...args) => protectedPlainCall(args, parts)),
+    pairs,
+    pcall: plain((...args) => protectedCall(args, parts)),
     rawequal: plain((...args) => anyArg(args, 0) === anyArg(args, 1)),
     rawget: plain((...args) => {
       const table = tableArg(args, 0);
@@ -82,29 +77,12 @@ export function baseLibrary(parts: BaseParts): Library {
     setfenv: plain((...args) => setEnvironment(args, state)),
     setmetatable: plain((...args) => setMetatable(args)),
     tonumber: plain((...args) => toNumber(args)),
-    tostring: canPause
-      ? suspendingFunction((...args) => pausableToString(args, operators, state))
-      : plain((...args) => text(args, operators, state.heap)),
+    tostring: plain((...args) => text(args, operators, state.heap)),
     type: plain((...args) => typeName(anyArg(args, 0))),
     unpack: plain((...args) => unpack(args, state.heap)),
-    xpcall: suspendingFunction((...args) => callWithHandler(args, parts)),
+    xpcall: plain((...args) => runSteps(state, callWithHandler(args, parts))),
   };
 }
-
-export const next: LuaFunction = plain((...args) => {
-  const table = tableArg(args, 0);
-  const from = table.positionAfter(args[1]);
-  if (from < 0) throw new LuaError("invalid key to 'next'", 0);
-  const position = table.seek(from);
-  return position < 0 ? undefined : [table.keyAt(position), table.valueAt(position)];
-});
-
-/** The iterator that `ipairs` returns. */
-export const inext: LuaFunction = plain((...args) => {
-  const index = (intArg(args, 1) + 1) | 0;
-  const value = tableArg(args, 0).getNumber(index);
-  return value === undefined ? emptyResults() : [index, value];
-});
 
 function assertTrue(args: Args): Results {
   if (isTrue(anyArg(args, 0))) return args;
@@ -165,9 +143,9 @@ function setEnvironment(args: Args, state: State): Results {
   return target;
 }
 
-function loadText(text: string, name: string, { compiler, globals, state }: BaseParts): Results {
+function loadText(text: string, name: string, { compile, state }: BaseParts): Results {
   try {
-    return functionOf(compile(text, name, compiler()), globals);
+    return compile(text, name);
   } catch (error) {
     return [undefined, errorValue(error, state.heap)];
   }
@@ -178,9 +156,8 @@ function* load(args: Args, parts: BaseParts): Steps {
   const reader = functionArg(args, 0);
   const text = new TextBuilder(parts.state.heap);
   for (;;) {
-    const results = reader.run();
-    const values = reader.suspends ? ((yield results) as Results) : (results as Results);
-    const piece = Array.isArray(values) ? values[0] : values;
+    const results = callBack(reader);
+    const piece = first(results === pending ? yield : results);
     if (piece === undefined || piece === '') break;
     if (typeof piece !== 'string' && typeof piece !== 'number') {
       throw LuaError.runtime('reader function must return a string');
@@ -198,38 +175,47 @@ function newProxy(args: Args, { heap }: State): LuaValue {
   throw LuaError.argument(1, 'boolean or proxy expected');
 }
 
-function* protectedCall(args: Args, { operators, caught, state }: BaseParts): Steps {
-  const called = operators.callable(anyArg(args, 0));
+/** The JavaScript stack slots that `pcall` needs besides its arguments. */
+const protectedCallSlots = 64;
+
+function protectedCall(args: Args, parts: BaseParts): Outcome {
+  const { operators, state } = parts;
+  const called = anyArg(args, 0);
+  const { slots } = state;
+  state.slots += protectedCallSlots + args.length;
+  let results: Outcome;
   try {
-    const results = called.run(...args.slice(1));
-    const values = called.suspends ? ((yield results) as Results) : (results as Results);
-    return Array.isArray(values) ? [true, ...values] : [true, values as LuaValue];
+    // `pcall(pcall, pcall, ...)` can fill the stack without calling a Lua function.
+    results =
+      state.slots > slotsMax
+        ? state.suspend(continuation(() => operators.callable(called).run(...args.slice(1))))
+        : operators.callable(called).run(...args.slice(1));
   } catch (error) {
-    return [false, caught(errorValue(error, state.heap))];
+    return failure(error, parts);
+  } finally {
+    state.slots = slots;
   }
+  if (results !== pending) return success(results);
+  return state.suspend({ resume: success, raise: (error) => failure(error, parts) });
 }
 
-/**
- * Like `protectedCall`, for scripts whose functions cannot suspend (plain mode, see `writer.ts`).
- */
-function protectedPlainCall(args: Args, { operators, caught, state }: BaseParts): Results {
-  const called = operators.callable(anyArg(args, 0));
-  try {
-    const values = called.run(...args.slice(1)) as Results;
-    return Array.isArray(values) ? [true, ...values] : [true, values as LuaValue];
-  } catch (error) {
-    return [false, caught(errorValue(error, state.heap))];
-  }
+function success(results: Results): Results {
+  return Array.isArray(results) ? [true, ...results] : [true, results as LuaValue];
+}
+
+function failure(error: unknown, { caught, state }: BaseParts): Results {
+  return [false, caught(errorValue(error, state.heap))];
 }
 
 function* callWithHandler(args: Args, { operators, state }: BaseParts): Steps {
   anyArg(args, 1);
-  const called = operators.callable(args[0]);
+  const { slots } = state;
   try {
-    const results = called.run();
-    const values = called.suspends ? ((yield results) as Results) : (results as Results);
-    return Array.isArray(values) ? [true, ...values] : [true, values as LuaValue];
+    const results = operators.callable(args[0]).run();
+    return success(results === pending ? yield : results);
   } catch (error) {
+    // Calls that end with an error do not release their slots.
+    state.slots = slots;
     return yield* handle(errorValue(error, state.heap), args[1], state.heap);
   }
 }
@@ -242,8 +228,7 @@ function* handle(error: LuaValue, handler: LuaValue, heap: Heap): Steps {
   for (let i = 0; i < handlersMax && handler instanceof LuaFunction; i++) {
     try {
       const results = handler.run(value);
-      const values = handler.suspends ? ((yield results) as Results) : (results as Results);
-      return [false, first(values)];
+      return [false, first(results === pending ? yield : results)];
     } catch (thrown) {
       value = errorValue(thrown, heap);
     }
@@ -314,15 +299,10 @@ function integerOf(text: string, base: number): number | undefined {
   return Number(BigInt.asUintN(64, sign === '-' ? -value : value));
 }
 
-function text(args: Args, operators: Operators, heap: Heap): Results {
+function text(args: Args, operators: Operators, heap: Heap): Outcome {
   const value = anyArg(args, 0);
   const handler = operators.metatable(value)?.get('__tostring');
   return handler === undefined ? describe(value, heap) : operators.invoke(handler, value);
-}
-
-function* pausableToString(args: Args, operators: Operators, state: State): Steps {
-  const found = text(args, operators, state.heap);
-  return found === pending ? first((yield state.steps) as Results) : found;
 }
 
 export function describe(value: LuaValue, heap: Heap): string {

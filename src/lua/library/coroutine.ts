@@ -2,35 +2,30 @@
  * Lua's `coroutine` library. Each coroutine has its own stack, and `Machine` switches between the
  * stacks.
  */
+import { continuation } from '../continuation.ts';
 import { LuaError } from '../error.ts';
-import { type Heap, objectBytes } from '../heap.ts';
+import { objectBytes } from '../heap.ts';
 import type { Machine } from '../machine.ts';
-import { Stop } from '../stop.ts';
+import type { State } from '../state.ts';
 import { Switch, Thread } from '../thread.ts';
-import { isTrue, LuaFunction, type LuaValue, type Steps } from '../value.ts';
-import { type Args, type Library, plain, suspendingFunction } from './arguments.ts';
+import { isTrue, LuaFunction, type LuaValue, type Outcome, pending, type Results } from '../value.ts';
+import { type Args, type Library, plain } from './arguments.ts';
 
-/**
- * Only a script that is compiled to generators (pausable mode, see `writer.ts`) can switch stacks.
- * If `canPause` is false, creating a coroutine stops the script, so that the host can restart it in
- * pausable mode.
- */
-export function coroutineLibrary(machine: () => Machine, canPause: boolean, heap: Heap): Library {
+export function coroutineLibrary(machine: Machine, state: State): Library {
   const create = (args: Args): Thread => {
-    if (!canPause) throw new Stop('coroutine');
-    heap.charge(objectBytes.thread);
+    state.heap.charge(objectBytes.thread);
     return threadOf(args);
   };
   return {
     create: plain((...args) => create(args)),
-    resume: suspendingFunction((...args) => resume(threadArg(args), args.slice(1))),
+    resume: plain((...args) => resume(state, threadArg(args), args.slice(1))),
     running: plain(() => {
-      const { thread } = machine();
+      const { thread } = machine;
       return thread.resumer === undefined ? undefined : thread;
     }),
     status: plain((...args) => threadArg(args).status),
-    wrap: plain((...args) => wrap(create(args))),
-    yield: suspendingFunction((...args) => leave(machine(), args)),
+    wrap: plain((...args) => wrap(state, create(args))),
+    yield: plain((...args) => leave(state, machine, args)),
   };
 }
 
@@ -48,22 +43,31 @@ function threadArg(args: Args): Thread {
   throw LuaError.argument(1, 'coroutine expected');
 }
 
-function* resume(thread: Thread, values: readonly LuaValue[]): Steps {
+function resume(state: State, thread: Thread, values: readonly LuaValue[]): Outcome {
   if (thread.status !== 'suspended') return [false, `cannot resume ${thread.status} coroutine`];
-  return (yield new Switch(thread, values)) as LuaValue[];
+  state.request = new Switch(thread, values);
+  return pending;
 }
 
-function wrap(thread: Thread): LuaFunction {
-  return suspendingFunction(function* (...args): Steps {
-    const [isOk, ...values] = (yield* resume(thread, args)) as LuaValue[];
-    if (isTrue(isOk)) return values;
-    throw new LuaError(values[0], 1);
+function wrap(state: State, thread: Thread): LuaFunction {
+  return plain((...args) => {
+    const results = resume(state, thread, args);
+    return results === pending ? state.suspend(toUnwrapped) : unwrapped(results);
   });
 }
 
-function* leave({ thread }: Machine, values: readonly LuaValue[]): Steps {
+const toUnwrapped = continuation(unwrapped);
+
+function unwrapped(results: Results): Results {
+  const values = results as readonly LuaValue[];
+  if (isTrue(values[0])) return values.slice(1);
+  throw new LuaError(values[1], 1);
+}
+
+function leave(state: State, { thread }: Machine, values: readonly LuaValue[]): Outcome {
   if (thread.resumer === undefined) {
     throw LuaError.runtime('attempt to yield across metamethod/C-call boundary');
   }
-  return (yield new Switch(undefined, values)) as LuaValue[];
+  state.request = new Switch(undefined, values);
+  return pending;
 }

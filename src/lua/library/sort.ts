@@ -2,9 +2,10 @@
  * `table.sort`: quicksort with a median-of-three pivot. It follows PUC Lua step by step, because
  * scripts can observe the comparisons and the order of equal elements.
  */
+import type { Steps } from '../continuation.ts';
 import { finalized, LuaError } from '../error.ts';
 import type { Operators } from '../operators.ts';
-import { pending, type State } from '../state.ts';
+import type { State } from '../state.ts';
 import type { LuaTable } from '../table.ts';
 import {
   emptyResults,
@@ -12,21 +13,15 @@ import {
   isTrue,
   type LuaFunction,
   type LuaValue,
+  pending,
   type Results,
-  type Steps,
 } from '../value.ts';
 import { type Args, functionArg, isAbsent, tableArg } from './arguments.ts';
-
-/**
- * After this many comparisons, the sort yields before it partitions the next range, so that the
- * script can pause.
- */
-const comparisonsMax = 10_000;
 
 export function* sort(args: Args, state: State, operators: Operators): Steps {
   const table = tableArg(args, 0);
   const { length } = table;
-  const order = isAbsent(args, 1) ? undefined : functionArg(args, 1);
+  const order = isAbsent(args, 1) ? undefined : functionArg(args, 1).prepare();
   if (table.isReadOnly && length > 1) throw new LuaError('Attempt to modify a readonly table', 0);
   const sorting = new Sorting(table, order, state, operators);
   yield* sorting.range(1, length);
@@ -38,7 +33,6 @@ class Sorting {
   readonly #order: LuaFunction | undefined;
   readonly #state: State;
   readonly #operators: Operators;
-  #comparisons = 0;
 
   constructor(table: LuaTable, order: LuaFunction | undefined, state: State, operators: Operators) {
     this.#table = table;
@@ -47,24 +41,21 @@ class Sorting {
     this.#operators = operators;
   }
 
-  *range(from: number, to: number): Generator<unknown, void, Results> {
+  *range(from: number, to: number): Steps<void> {
     const table = this.#table;
     let low = from;
     let high = to;
     while (low < high) {
-      if (this.#comparisons > comparisonsMax) {
-        this.#comparisons = 0;
-        yield undefined;
-      }
+      if (this.#state.budget < 0 && this.#state.mustPause()) yield;
       const ends = this.#less(table.getNumber(high), table.getNumber(low));
-      if (ends === true || (ends !== false && isFirstTrue(yield ends))) this.#swap(low, high);
+      if (ends === true || (ends !== false && isFirstTrue(yield))) this.#swap(low, high);
       if (high - low === 1) return;
       const middle = Math.floor((low + high) / 2);
       const left = this.#less(table.getNumber(middle), table.getNumber(low));
-      if (left === true || (left !== false && isFirstTrue(yield left))) this.#swap(middle, low);
+      if (left === true || (left !== false && isFirstTrue(yield))) this.#swap(middle, low);
       else {
         const right = this.#less(table.getNumber(high), table.getNumber(middle));
-        if (right === true || (right !== false && isFirstTrue(yield right)))
+        if (right === true || (right !== false && isFirstTrue(yield)))
           this.#swap(middle, high);
       }
       if (high - low === 2) return;
@@ -83,19 +74,19 @@ class Sorting {
   }
 
   /** Moves elements less than the pivot to the left, and returns the boundary index. */
-  *#partition(low: number, high: number, pivot: LuaValue): Generator<unknown, number, Results> {
+  *#partition(low: number, high: number, pivot: LuaValue): Steps<number> {
     const table = this.#table;
     let i = low;
     let j = high - 1;
     for (;;) {
       for (;;) {
         const less = this.#less(table.getNumber(++i), pivot);
-        if (less === false || (less !== true && !isFirstTrue(yield less))) break;
+        if (less === false || (less !== true && !isFirstTrue(yield))) break;
         if (i > high) throw invalidOrder();
       }
       for (;;) {
         const less = this.#less(pivot, table.getNumber(--j));
-        if (less === false || (less !== true && !isFirstTrue(yield less))) break;
+        if (less === false || (less !== true && !isFirstTrue(yield))) break;
         if (j < low) throw invalidOrder();
       }
       if (j < i) return i;
@@ -110,20 +101,13 @@ class Sorting {
     table.setNumber(b, value);
   }
 
-  /**
-   * Returns true if `a` sorts before `b`. If the comparison can suspend, returns a generator that
-   * computes the result instead.
-   */
-  #less(a: LuaValue, b: LuaValue): boolean | Steps {
+  /** Returns true if `a` sorts before `b`, or `pending` if the comparison was suspended. */
+  #less(a: LuaValue, b: LuaValue): boolean | typeof pending {
     const order = this.#order;
-    this.#comparisons++;
+    this.#state.budget--;
     try {
-      if (order !== undefined) {
-        const results = order.run(a, b);
-        return order.suspends ? (results as Steps) : isFirstTrue(results as Results);
-      }
-      const result = this.#operators.less(a, b);
-      return result === pending ? (this.#state.steps as Steps) : isTrue(result);
+      const results = order === undefined ? this.#operators.less(a, b) : order.run(a, b);
+      return results === pending ? pending : isFirstTrue(results);
     } catch (error) {
       // The caller is native code, so no line number is added to an error from a comparison.
       throw finalized(error);

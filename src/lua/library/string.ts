@@ -3,11 +3,12 @@
  * `format.ts`.
  */
 import { asciiLower, asciiUpper } from '../../base/ascii.ts';
+import { runSteps, type Steps } from '../continuation.ts';
 import { finalized, LuaError } from '../error.ts';
 import { flat, type Heap, objectBytes } from '../heap.ts';
 import { numberText } from '../number-text.ts';
 import type { Operators } from '../operators.ts';
-import { pending, type State } from '../state.ts';
+import type { State } from '../state.ts';
 import { LuaTable } from '../table.ts';
 import { TextBuilder } from '../text-builder.ts';
 import { typeName } from '../type-name.ts';
@@ -17,8 +18,8 @@ import {
   isTrue,
   LuaFunction,
   type LuaValue,
+  pending,
   type Results,
-  type Steps,
 } from '../value.ts';
 import {
   type Args,
@@ -29,7 +30,6 @@ import {
   type Library,
   plain,
   stringArg,
-  suspendingFunction,
 } from './arguments.ts';
 import { format } from './format.ts';
 import { Matcher } from './pattern.ts';
@@ -58,7 +58,7 @@ export function stringLibrary(state: State, operators: Operators): Library {
     format: plain((...args) => format(args, heap)),
     gfind: gmatch,
     gmatch,
-    gsub: suspendingFunction((...args) => substitute(args, state, operators)),
+    gsub: plain((...args) => runSteps(state, substitute(args, state, operators))),
     len: plain((...args) => stringArg(args, 0).length),
     lower: plain((...args) => converted(stringArg(args, 0), asciiLower, heap)),
     match: plain((...args) => find(args, false)),
@@ -200,7 +200,7 @@ function* substitute(args: Args, state: State, operators: Operators): Steps {
       if (typeof replacement === 'string') expand(result, replacement, matcher, at, end);
       else {
         let value = lookUp(replacement, matcher, at, end, operators);
-        if (value === pending) value = first((yield state.steps) as Results);
+        if (value === pending) value = first(yield);
         result.add(textOf(value, text.slice(at, end)));
       }
       copied = end;
@@ -234,26 +234,22 @@ function expand(
   result.add(replacement.slice(copied));
 }
 
-/**
- * Returns the replacement value for a match. Returns `pending` if a function that can suspend must
- * run first; that function's generator is then in `State.steps`.
- */
+/** Returns the replacement value for a match, or `pending` if a function was suspended. */
 function lookUp(
   replacement: LuaFunction | LuaTable,
   matcher: Matcher,
   from: number,
   to: number,
   operators: Operators,
-): LuaValue {
-  if (replacement instanceof LuaFunction) {
-    const captures = matcher.captures(from, to);
-    try {
-      return operators.invoke(replacement, ...captures);
-    } catch (error) {
-      throw finalized(error);
-    }
+): LuaValue | typeof pending {
+  const isCall = replacement instanceof LuaFunction;
+  const captures = isCall ? matcher.captures(from, to) : [matcher.capture(0, from, to)];
+  try {
+    if (isCall) return operators.invoke(replacement, ...captures);
+    return operators.index(replacement, captures[0]);
+  } catch (error) {
+    throw finalized(error);
   }
-  return operators.index(replacement, matcher.capture(0, from, to));
 }
 
 function textOf(value: LuaValue, original: string): string {

@@ -1,4 +1,5 @@
 /** Lua's `table` library. */
+import { callBack, runSteps, type Steps } from '../continuation.ts';
 import { LuaError } from '../error.ts';
 import type { Heap } from '../heap.ts';
 import { numberText } from '../number-text.ts';
@@ -7,7 +8,7 @@ import type { State } from '../state.ts';
 import type { LuaTable } from '../table.ts';
 import { TextBuilder } from '../text-builder.ts';
 import { typeName } from '../type-name.ts';
-import { emptyResults, first, type LuaValue, type Results, type Steps } from '../value.ts';
+import { emptyResults, first, type LuaValue, pending, type Results } from '../value.ts';
 import {
   type Args,
   functionArg,
@@ -16,7 +17,6 @@ import {
   type Library,
   plain,
   stringArg,
-  suspendingFunction,
   tableArg,
 } from './arguments.ts';
 import { sort } from './sort.ts';
@@ -24,8 +24,8 @@ import { sort } from './sort.ts';
 export function tableLibrary(state: State, operators: Operators): Library {
   return {
     concat: plain((...args) => concat(args, state.heap)),
-    foreach: suspendingFunction((...args) => forEach(args)),
-    foreachi: suspendingFunction((...args) => forEachIndex(args)),
+    foreach: plain((...args) => runSteps(state, forEach(args))),
+    foreachi: plain((...args) => runSteps(state, forEachIndex(args))),
     getn: plain((...args) => tableArg(args, 0).length),
     insert: plain((...args) => insert(args)),
     maxn: plain((...args) => largestKey(tableArg(args, 0))),
@@ -34,7 +34,7 @@ export function tableLibrary(state: State, operators: Operators): Library {
       tableArg(args, 0);
       throw LuaError.runtime("'setn' is obsolete");
     }),
-    sort: suspendingFunction((...args) => sort(args, state, operators)),
+    sort: plain((...args) => runSteps(state, sort(args, state, operators))),
   };
 }
 
@@ -62,8 +62,8 @@ function* forEach(args: Args): Steps {
   let position = table.seek(0);
   while (position >= 0) {
     const key = table.keyAt(position);
-    const results = run.run(key, table.valueAt(position));
-    const value = first(run.suspends ? ((yield results) as Results) : (results as Results));
+    const results = callBack(run, key, table.valueAt(position));
+    const value = first(results === pending ? yield : results);
     if (value !== undefined) return value;
     const next = table.positionAfter(key);
     if (next < 0) throw new LuaError("invalid key to 'next'", 0);
@@ -77,8 +77,8 @@ function* forEachIndex(args: Args): Steps {
   const run = functionArg(args, 1);
   const { length } = table;
   for (let i = 1; i <= length; i++) {
-    const results = run.run(i, table.getNumber(i));
-    const value = first(run.suspends ? ((yield results) as Results) : (results as Results));
+    const results = callBack(run, i, table.getNumber(i));
+    const value = first(results === pending ? yield : results);
     if (value !== undefined) return value;
   }
   return emptyResults();

@@ -24,7 +24,6 @@ import type { Lua } from '../../lua/lua.ts';
 import { Stop } from '../../lua/stop.ts';
 import { first } from '../../lua/value.ts';
 import { replyResult, replyScriptFailure } from '../answer.ts';
-import { Journal } from '../journal.ts';
 import { errorTable } from '../reply-value.ts';
 import type { ScriptRun } from '../run.ts';
 import { busyText, type ScriptMachine } from '../runner.ts';
@@ -98,17 +97,11 @@ export class DebugSession implements Inflow {
     const host = {
       engine,
       calls: this.#calls,
-      journal: new Journal(),
       run,
-      restartPausable: (): never => {
-        throw new Stop('time');
-      },
       failed: (text: string) => this.#debugger.libraryFailed(text),
     };
     const options = {
-      canPause: true,
       allowance: machine.allowance,
-      shouldStop: () => false,
       json: new JsonSettings(),
       random: new Random(),
       listener: this.#debugger,
@@ -116,7 +109,7 @@ export class DebugSession implements Inflow {
     this.#lua = newScriptLua(options, host, this.#debugger.library);
     this.#debugger.lua = this.#lua;
     setArguments(this.#lua, keys, values);
-    const main = this.#lua.functionOf(this.#lua.compile(body, chunkName));
+    const main = this.#lua.compile(body, chunkName);
     this.#lua.machine.begin(main, []);
   }
 

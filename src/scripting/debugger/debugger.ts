@@ -50,12 +50,12 @@ export class Debugger implements LineListener {
     this.#shouldStop = shouldStop;
   }
 
-  lineBegins({ chunk, line }: Frame): boolean {
+  lineBegins({ line, source }: Frame): boolean {
     if (this.#isEvaluating || this.#isDetached) return false;
     const { listing } = this;
     listing.line = line;
     const isStop = this.#isBreakRequested || listing.hasBreakpoint(line);
-    if (!chunk.source.includes(scriptName) || !(this.steps || isStop)) return false;
+    if (!source.includes(scriptName) || !(this.steps || isStop)) return false;
     const byScript = this.#isBreakRequested ? 'redis.breakpoint() called' : 'break point';
     this.stop(isStop ? byScript : 'step over');
     return true;
@@ -172,7 +172,7 @@ export class Debugger implements LineListener {
   #trace(): void {
     const frames = this.#frames;
     for (let i = frames.length - 1; i >= 0; i--) {
-      if (!frames[i].chunk.source.includes(scriptName)) continue;
+      if (!frames[i].source.includes(scriptName)) continue;
       const name = calledName(frames[i], frames[i - 1]) ?? 'top level';
       this.listing.log(`${i === frames.length - 1 ? 'In' : 'From'} ${name}:`);
       this.listing.logLine(frames[i].line);
@@ -208,16 +208,15 @@ export class Debugger implements LineListener {
 
   /** Runs `code` as an expression or, if it does not compile as one, as a statement. */
   #eval(code: string): void {
-    const { lua } = this;
     try {
-      const results = this.#callIsolated(lua.functionOf(this.#compile(code)), []);
+      const results = this.#callIsolated(this.#compile(code), []);
       this.#logValue('<retval> ', results);
     } catch (error) {
       this.listing.log(`<error> ${this.#messageOf(error)}`);
     }
   }
 
-  #compile(code: string): ReturnType<Lua['compile']> {
+  #compile(code: string): LuaFunction {
     try {
       return this.lua.compile(`return ${code}`, evalName);
     } catch (error) {
@@ -246,7 +245,8 @@ export class Debugger implements LineListener {
     this.#isEvaluating = true;
     try {
       machine.runIsolated(() => {
-        if (!machine.begin(called, args) && !machine.run(this.#shouldStop)) throw new Stop('time');
+        machine.begin(called, args);
+        if (!machine.run(this.#shouldStop)) throw new Stop('time');
         result = first(machine.results);
       });
     } finally {
@@ -269,7 +269,7 @@ function wholeNumber(word: string | undefined, otherwise = 0): number {
 
 /** Returns the name by which `caller` called the function in `frame`, if the name is known. */
 function calledName(frame: Frame, caller: Frame | undefined): string | undefined {
-  if (caller === undefined || frame.isTail || caller.depth !== frame.depth - 1) return undefined;
-  const site = caller.chunk.sites[caller.site];
-  return site.isCall ? site.first?.name : undefined;
+  if (caller === undefined || frame.isTail || caller.callsLibrary) return undefined;
+  const site = caller.code.sites[caller.site];
+  return site?.kind === 'operator' ? undefined : site?.first?.name;
 }

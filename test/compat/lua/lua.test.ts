@@ -3,9 +3,8 @@
  * `LUA_PROGRAMS` sets the number of programs and `LUA_SEED` the first seed. Each program has many
  * functions, to amortize start-up time.
  *
- * Our Lua can compile a script in a fast mode or in a pausable mode (`canPause`). Every second
- * program uses coroutines and runs only in the pausable mode, because the fast mode stops a script
- * that creates a coroutine. The other programs run in both modes.
+ * Each program runs as a script and as a function, without pauses and with a pause wherever one is
+ * possible. Every second program uses coroutines.
  */
 import assert from 'node:assert/strict';
 import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
@@ -17,7 +16,7 @@ import { repetitions } from '../../../src/base/extent.conformance.ts';
 import { Prng } from '../../../src/base/prng.ts';
 import { chunkName, nameLengthMax } from '../../../src/lua/chunk-name.ts';
 import { plain } from '../../../src/lua/library/arguments.ts';
-import { newLua, print } from '../../../src/lua/testing.ts';
+import { newLua, print, runModes } from '../../../src/lua/testing.ts';
 import type { Frame } from '../../../src/lua/trace.ts';
 import { ProgramWriter } from './programs.ts';
 
@@ -55,11 +54,11 @@ test('random programs print the same as with PUC Lua 5.1', { skip: isMissing }, 
       const peer = runByPeer(file);
       assert.equal(peer.status, 0, `lua5.1 runs the program of seed ${seed}: ${peer.stderr}`);
       const expected = comparable(peer.stdout);
-      for (const canPause of hasCoroutines ? [true] : [false, true]) {
-        const { output, stopped } = print(text, file, { canPause });
+      for (const mode of runModes) {
+        const { output, stopped } = print(text, file, mode);
         const found = comparable(output);
         const at = expected.findIndex((line, i) => line !== found[i]);
-        assert.equal(found[at], expected[at], `seed ${seed}, canPause ${canPause}, line ${at + 1}`);
+        assert.equal(found[at], expected[at], `seed ${seed}, ${JSON.stringify(mode)}, line ${at + 1}`);
         assert.deepEqual([found.length, stopped], [expected.length, undefined], `seed ${seed}`);
       }
     }
@@ -96,28 +95,32 @@ test('line events match those of PUC Lua 5.1', { skip: isMissing }, () => {
       const text = new ProgramWriter(new Prng(seed), true).program(linedFunctions);
       writeFileSync(file, text, 'latin1');
       const peer = runByPeer(hook, file);
-      assert.equal(linesOf(text, file), peer.stdout, `seed ${seed}`);
+      for (const pauses of [false, true]) {
+        assert.equal(linesOf(text, file, pauses), peer.stdout, `seed ${seed}`);
+      }
     }
   } finally {
     rmSync(directory, { recursive: true });
   }
 });
 
-function linesOf(text: string, file: string): string {
+function linesOf(text: string, file: string, pauses: boolean): string {
   const lines: number[] = [];
   const listener = {
-    lineBegins: ({ chunk, line }: Frame): boolean => {
+    lineBegins: ({ line, source }: Frame): boolean => {
       // Lua's hook applies to one thread only.
       const isMain = lua.machine.thread.resumer === undefined;
-      if (isMain && chunk.source === chunkName(`@${file}`, nameLengthMax.run)) lines.push(line);
-      return false;
+      if (isMain && source === chunkName(`@${file}`, nameLengthMax.run)) lines.push(line);
+      return pauses;
     },
   };
-  const lua = newLua({ canPause: true, listener });
+  const lua = newLua({ listener });
   lua.globals.set(
     'print',
     plain(() => undefined),
   );
-  lua.call(lua.functionOf(lua.compile(text, `@${file}`)), []);
+  lua.machine.begin(lua.compile(text, `@${file}`), []);
+  let isDone = false;
+  while (!isDone) isDone = lua.machine.run(() => false);
   return lines.join(' ');
 }
