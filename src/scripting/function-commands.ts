@@ -63,7 +63,7 @@ export function functionFamily(
         if (args.count === 3 && !isMode) {
           fail('ERR FUNCTION FLUSH only supports SYNC|ASYNC option');
         }
-        functions().functions.clear();
+        functions().clear();
         ctx.dirty(1);
         ctx.reply.ok();
       },

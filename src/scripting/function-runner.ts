@@ -27,11 +27,21 @@ import { argumentsOf, listOf } from './scripts.ts';
 const chunkName = '@user_function';
 /** Time limit for loading a library. */
 const loadUsMax = 500_000;
+/**
+ * A library from Valkey may read these while it loads. They name the version whose scripting API
+ * Starling has. Running scripts do not see them, so that they do not mistake the server for Valkey.
+ */
+const valkeyConstants = {
+  SERVER_NAME: 'starling',
+  VALKEY_VERSION: '8.0.0',
+  VALKEY_VERSION_NUM: 0x08_00_00,
+};
 
 export class FunctionRunner {
   functions = new Functions();
   readonly #engine: Engine;
   readonly #runner: ScriptRunner;
+  readonly #json = new JsonSettings();
   #runtime: { readonly lua: Lua; readonly env: LuaTable; readonly meta: LuaTable } | undefined;
   /** The library that is being loaded. */
   #loading: FunctionLibrary | undefined;
@@ -49,11 +59,12 @@ export class FunctionRunner {
 
   clear(): void {
     this.functions.clear();
+    Object.assign(this.#json, new JsonSettings());
   }
 
   /** Replaces all libraries with those of `others`. */
   become(others: Functions): void {
-    this.functions.clear();
+    this.clear();
     this.functions.join(others, false);
   }
 
@@ -159,7 +170,7 @@ export class FunctionRunner {
    */
   get #lua(): { readonly lua: Lua; readonly env: LuaTable; readonly meta: LuaTable } {
     if (this.#runtime !== undefined) return this.#runtime;
-    const lua = this.#runner.newLua(new JsonSettings());
+    const lua = this.#runner.newLua(this.#json);
     const env = lua.newTable(0, 0);
     const meta = lua.newTable(0, 1);
     meta.set('__index', lua.globals);
@@ -173,6 +184,7 @@ export class FunctionRunner {
     );
     redis.set('log', (lua.globals.get('redis') as LuaTable).get('log'));
     addConstants(redis);
+    for (const [name, value] of Object.entries(valkeyConstants)) redis.set(name, value);
     const globals = lua.newTable(0, 2);
     const shown = guarded(lua, redis);
     globals.set('redis', shown);

@@ -406,3 +406,34 @@ test('errors without a message or with line breaks are counted as ERR', () => {
   evaluate(client, "error({err = 'ERR\\r\\n-FAKE error'})");
   assert.match(client.ask('INFO', 'errorstats'), /Errorstats\r\nerrorstat_ERR:count=2\r\n\r\n$/);
 });
+
+test('FUNCTION FLUSH resets the cjson settings of functions', () => {
+  const client = new TestServer().connect();
+  const library = `#!lua name=l
+    redis.register_function('digits', function(_, a) return cjson.encode_number_precision(a[1]) end)`;
+  client.ask('FUNCTION', 'LOAD', library);
+  assert.equal(client.ask('FCALL', 'digits', '0', '3'), ':3\r\n');
+  assert.equal(client.ask('FCALL', 'digits', '0'), ':3\r\n');
+  client.ask('FUNCTION', 'FLUSH');
+  client.ask('FUNCTION', 'LOAD', library);
+  assert.equal(client.ask('FCALL', 'digits', '0'), ':14\r\n');
+});
+
+test('cjson keeps empty arrays on request, and encodes large integer keys as an object', () => {
+  const client = new TestServer().connect();
+  const roundTrip = `return cjson.encode(cjson.decode('{"a":[[],{},[1]]}'))`;
+  const text = (script: string): string => evaluate(client, script).split('\r\n')[1];
+  assert.equal(text(roundTrip), '{"a":[{},{},[1]]}');
+  assert.equal(text(`cjson.decode_array_with_array_mt(true) ${roundTrip}`), '{"a":[[],{},[1]]}');
+  assert.equal(text('return cjson.encode({[1700000000000] = 1})'), '{"1700000000000":1}');
+  assert.match(evaluate(client, 'return cjson.encode({[2^31 - 1] = 1})'), /excessively sparse/);
+});
+
+test("a library can read Valkey's constants while it loads", () => {
+  const client = new TestServer().connect();
+  const library = `#!lua name=l
+    local known = server.VALKEY_VERSION_NUM .. ' ' .. server.VALKEY_VERSION .. server.SERVER_NAME
+    server.register_function('known', function() return known end)`;
+  client.ask('FUNCTION', 'LOAD', library);
+  assert.equal(client.ask('FCALL', 'known', '0'), '$20\r\n524288 8.0.0starling\r\n');
+});

@@ -12,6 +12,9 @@ import { TextBuilder } from '../text-builder.ts';
 import { type LuaValue, nullPointer } from '../value.ts';
 import type { JsonSettings } from './json.ts';
 
+/** The field of a metatable that makes `cjson.encode` write a table as an array. */
+export const arrayMark = '__is_cjson_array';
+
 type Token =
   | 'T_OBJ_BEGIN'
   | 'T_OBJ_END'
@@ -285,6 +288,11 @@ export class JsonReader {
 
   #array(): LuaTable {
     const table = new LuaTable(this.#heap, 0, 0);
+    if (this.#settings.marksArrays) {
+      table.meta = new LuaTable(this.#heap, 0, 1);
+      table.meta.set(arrayMark, true);
+      table.meta.isReadOnly = true;
+    }
     if (this.#next() === 'T_ARR_END') return table;
     for (let i = 1; ; i++) {
       table.setNumber(i, this.#read());

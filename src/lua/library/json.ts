@@ -9,9 +9,9 @@ import type { Heap } from '../heap.ts';
 import { numberText } from '../number-text.ts';
 import { LuaTable } from '../table.ts';
 import { typeName } from '../type-name.ts';
-import { type LuaFunction, type LuaValue, nullPointer } from '../value.ts';
+import { isTrue, type LuaFunction, type LuaValue, nullPointer } from '../value.ts';
 import { type Args, intArg, isAbsent, type Library, large, plain, stringArg } from './arguments.ts';
-import { JsonReader } from './json-reader.ts';
+import { arrayMark, JsonReader } from './json-reader.ts';
 
 /** Settings that scripts can change. They persist across scripts until the scripts are flushed. */
 export class JsonSettings {
@@ -24,6 +24,8 @@ export class JsonSettings {
   keepsBuffer = true;
   encodesInvalid: boolean | 'null' = false;
   decodesInvalid = true;
+  /** True to give decoded arrays a metatable, by which an empty one is encoded as an array again. */
+  marksArrays = false;
 }
 
 type Names<T> = {
@@ -31,6 +33,7 @@ type Names<T> = {
 }[keyof JsonSettings];
 
 const intMax = 0x7fffffff;
+const inheritanceMax = 100;
 
 /**
  * Returns a reader and a writer to keep alive, so that V8 does not discard their hidden classes and
@@ -74,6 +77,9 @@ function jsonLibrary(settings: JsonSettings, heap: Heap): Library {
         setNumber(settings, 'sparseSafe', { args, index: 2, min: 0, max: intMax }),
       ];
     }),
+    decode_array_with_array_mt: plain((...args) =>
+      setFlag(settings, 'marksArrays', checkArgumentCount(args, 1)),
+    ),
     encode_max_depth: number('encodeDepthMax', 1, intMax),
     decode_max_depth: number('decodeDepthMax', 1, intMax),
     encode_number_precision: number('precision', 1, 14),
@@ -122,7 +128,7 @@ function setNumber(
 
 function setFlag(
   settings: JsonSettings,
-  name: 'sparseConvert' | 'keepsBuffer' | 'decodesInvalid',
+  name: 'sparseConvert' | 'keepsBuffer' | 'decodesInvalid' | 'marksArrays',
   args: Args,
 ): boolean {
   const value = args[0];
@@ -238,15 +244,17 @@ class JsonWriter {
     if (this.#depth > this.#settings.encodeDepthMax) {
       throw LuaError.runtime(`Cannot serialise, excessive nesting (${this.#depth})`);
     }
-    const length = this.#arrayLength(table);
-    if (length > 0) this.#array(table, length);
+    const isMarked = isMarkedArray(table);
+    const length = isMarked ? table.length : this.#arrayLength(table);
+    if (isMarked || length > 0) this.#array(table, length);
     else this.#object(table);
     this.#depth--;
   }
 
   #array(table: LuaTable, length: number): void {
+    this.output.byte(openBracket);
     for (let i = 1; i <= length; i++) {
-      this.output.byte(i === 1 ? openBracket : comma);
+      if (i > 1) this.output.byte(comma);
       this.write(table.getNumber(i));
     }
     this.output.byte(closeBracket);
@@ -272,7 +280,7 @@ class JsonWriter {
   }
 
   /**
-   * Returns the largest key if all keys are positive integers. Returns -1 if the table must be
+   * Returns the largest key if all keys are positive 32-bit integers. Returns -1 if the table must be
    * encoded as an object.
    */
   #arrayLength(table: LuaTable): number {
@@ -281,7 +289,7 @@ class JsonWriter {
     let items = 0;
     for (let position = table.seek(0); position >= 0; position = table.seek(position + 1)) {
       const key = table.keyAt(position);
-      if (typeof key !== 'number' || !(key >= 1) || Math.floor(key) !== key) return -1;
+      if (typeof key !== 'number' || key < 1 || (key | 0) !== key) return -1;
       if (key > largest) largest = key;
       items++;
     }
@@ -290,6 +298,17 @@ class JsonWriter {
     }
     return largest;
   }
+}
+
+/** The mark can also be inherited through `__index` tables. */
+function isMarkedArray(table: LuaTable): boolean {
+  let holder: LuaValue = table.meta;
+  for (let i = 0; i < inheritanceMax && holder instanceof LuaTable; i++) {
+    const mark = holder.get(arrayMark);
+    if (mark !== undefined) return isTrue(mark);
+    holder = holder.meta?.get('__index');
+  }
+  return false;
 }
 
 function fail(value: LuaValue, reason: string): never {
