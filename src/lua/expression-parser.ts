@@ -17,7 +17,7 @@ import { isTrue } from './value.ts';
 const depthMax = 200;
 
 /** The left and right binding priority of each operator. */
-const priorities: Readonly<Record<string, readonly [left: number, right: number]>> = {
+const priorities = new Map<string, readonly [left: number, right: number]>(Object.entries<[number, number]>({
   '+': [6, 6],
   '-': [6, 6],
   '*': [7, 7],
@@ -33,7 +33,7 @@ const priorities: Readonly<Record<string, readonly [left: number, right: number]
   '>=': [3, 3],
   and: [2, 2],
   or: [1, 1],
-};
+}));
 const unaryPriority = 8;
 
 export abstract class ExpressionParser {
@@ -131,7 +131,7 @@ export abstract class ExpressionParser {
     let left = this.#operand();
     for (;;) {
       const operator = lexer.token;
-      const priority = Object.hasOwn(priorities, operator) ? priorities[operator] : undefined;
+      const priority = priorities.get(operator);
       if (priority === undefined || priority[0] <= limit) break;
       lexer.next();
       this.load(left);

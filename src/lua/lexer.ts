@@ -8,6 +8,7 @@ import { LuaError } from './error.ts';
 import type { Heap } from './heap.ts';
 import { parseNumber } from './number-text.ts';
 import { TextBuilder } from './text-builder.ts';
+import { internalized } from './value.ts';
 
 export const tokens = {
   number: '<number>',
@@ -16,11 +17,14 @@ export const tokens = {
   end: '<eof>',
 } as const;
 
-const reserved: ReadonlySet<string> = new Set(
+/** Maps each keyword to itself, because V8 compares these copies by address. */
+const reserved: ReadonlyMap<string, string> = new Map(
   (
     'and break do else elseif end false for function if in local nil not or repeat return then ' +
     'true until while'
-  ).split(' '),
+  )
+    .split(' ')
+    .map((word) => [word, internalized(word)]),
 );
 
 const escapes: Readonly<Record<string, string>> = {
@@ -33,11 +37,14 @@ const escapes: Readonly<Record<string, string>> = {
   v: '\v',
 };
 
-const space = /[ \t\v\f]*/y;
-const word = /[A-Za-z_]\w*/y;
 const numeral = /[\d.]+(?:[Ee][+-]?)?\w*/y;
 const plainText = /[^\\"'\n\r]+/y;
-const operators = /\.\.\.|\.\.|==|>=|<=|~=|./sy;
+const restOfLine = /[^\n\r]*/y;
+const longText = /[^[\]\n\r]*/y;
+
+const lineFeed = 10;
+const carriageReturn = 13;
+const backslash = 92;
 
 /** An upper bound on the syntax tree's memory per token. */
 const treeBytesPerToken = 128;
@@ -116,31 +123,55 @@ export class Lexer {
   }
 
   #match(pattern: RegExp): string {
+    const start = this.#at;
+    this.#skip(pattern);
+    return this.#text.slice(start, this.#at);
+  }
+
+  #skip(pattern: RegExp): void {
     pattern.lastIndex = this.#at;
-    const found = pattern.exec(this.#text)?.[0] ?? '';
-    this.#at += found.length;
-    return found;
+    if (pattern.test(this.#text)) this.#at = pattern.lastIndex;
+  }
+
+  /** Returns -1 after the end. V8 deoptimizes code that reads beyond a string. */
+  #codeAt(at: number): number {
+    return at < this.#text.length ? this.#text.charCodeAt(at) : -1;
   }
 
   #read(): string {
-    const text = this.#text;
     for (;;) {
-      this.#match(space);
-      if (this.#at >= text.length) return tokens.end;
-      const character = text[this.#at];
-      if (character === '\n' || character === '\r') this.#newLine();
-      else if (character === '-' && text[this.#at + 1] === '-') this.#comment();
-      else if (/[A-Za-z_]/.test(character)) return this.#word();
-      else if (/\d/.test(character) || /^\.\d/.test(text.substr(this.#at, 2))) {
-        return this.#number();
-      } else if (character === '"' || character === "'") return this.#quoted(character);
+      let at = this.#at;
+      let code = this.#codeAt(at);
+      while (isBlank(code)) code = this.#codeAt(++at);
+      this.#at = at;
+      if (code < 0) return tokens.end;
+      if (isLetter(code)) return this.#word();
+      const character = this.#text[at];
+      const next = this.#codeAt(at + 1);
+      if (code === lineFeed || code === carriageReturn) this.#newLine();
+      else if (character === '-' && next === code) this.#comment();
+      else if (isDigit(code) || (character === '.' && isDigit(next))) return this.#number();
+      else if (character === '"' || character === "'") return this.#quoted(character);
       else if (character === '[') {
         const level = this.#bracket();
         if (level >= 0) return this.#long(level, true);
         if (level === -1) return '[';
         this.#failAt('invalid long string delimiter', tokens.string);
-      } else return this.#match(operators);
+      } else {
+        const token = this.#operator(character, next);
+        this.#at += token.length;
+        return token;
+      }
     }
+  }
+
+  #operator(character: string, next: number): string {
+    if (next === 46 && character === '.') return this.#codeAt(this.#at + 2) === 46 ? '...' : '..';
+    if (next !== 61) return character;
+    if (character === '=') return '==';
+    if (character === '~') return '~=';
+    if (character === '<') return '<=';
+    return character === '>' ? '>=' : character;
   }
 
   #newLine(): void {
@@ -161,12 +192,17 @@ export class Lexer {
         return;
       }
     }
-    while (this.#at < text.length && text[this.#at] !== '\n' && text[this.#at] !== '\r') this.#at++;
+    this.#skip(restOfLine);
   }
 
   #word(): string {
-    const found = this.#match(word);
-    if (reserved.has(found)) return found;
+    const start = this.#at;
+    let end = start + 1;
+    for (let code = this.#codeAt(end); isLetter(code) || isDigit(code); ) code = this.#codeAt(++end);
+    this.#at = end;
+    const found = this.#text.slice(start, end);
+    const keyword = found.length <= 'function'.length ? reserved.get(found) : undefined;
+    if (keyword !== undefined) return keyword;
     this.value = found;
     this.#spelling = found;
     return tokens.name;
@@ -202,6 +238,7 @@ export class Lexer {
     const content = new TextBuilder(this.#heap);
     let from = this.#at;
     for (;;) {
+      this.#skip(longText);
       const character = text[this.#at];
       if (character === undefined) {
         const what = isString ? 'string' : 'comment';
@@ -231,7 +268,17 @@ export class Lexer {
 
   #quoted(quote: string): string {
     const text = this.#text;
-    this.#at++;
+    const start = ++this.#at;
+    let end = start;
+    const closing = quote.charCodeAt(0);
+    let code = this.#codeAt(end);
+    while (code > carriageReturn && code !== closing && code !== backslash) code = this.#codeAt(++end);
+    if (code === closing) {
+      this.#at = end + 1;
+      this.value = text.slice(start, end);
+      this.#spelling = text.slice(start - 1, end + 1);
+      return tokens.string;
+    }
     const content = new TextBuilder(this.#heap);
     for (;;) {
       content.add(this.#match(plainText));
@@ -270,6 +317,20 @@ export class Lexer {
     this.#at += digits.length;
     return Number(digits) > 255 ? undefined : String.fromCharCode(Number(digits));
   }
+}
+
+/** Returns true for a space, a tab, a vertical tab or a form feed. */
+function isBlank(code: number): boolean {
+  return code === 32 || code === 9 || code === 11 || code === 12;
+}
+
+/** Returns true for an ASCII letter or an underscore. */
+function isLetter(code: number): boolean {
+  return (code >= 97 && code <= 122) || (code >= 65 && code <= 90) || code === 95;
+}
+
+function isDigit(code: number): boolean {
+  return code >= 48 && code <= 57;
 }
 
 /** Formats a token for an error message. A control character is shown as `char(N)`. */

@@ -13,7 +13,7 @@ import { type Continuation, continuation, SuspendedCall } from './continuation.t
 import { LuaError } from './error.ts';
 import type { Heap } from './heap.ts';
 import { frameSlots, type State, slotsMax } from './state.ts';
-import { type Switch, Thread } from './thread.ts';
+import { Switch, Thread } from './thread.ts';
 import {
   allResults,
   type LuaFunction,
@@ -107,7 +107,10 @@ export class Machine {
       }
       const { request } = state;
       error = this.#keep(frame);
-      if (request === 'pause') return false;
+      if (request === 'pause') {
+        this.#raised ??= error;
+        return false;
+      }
       input = request === undefined ? undefined : this.#switch(request);
     }
     if (error !== undefined) throw error;
@@ -128,7 +131,7 @@ export class Machine {
     }
     while (suspended.length > 0) frames.push(suspended.pop() as Continuation);
     state.request = undefined;
-    if (request !== undefined || frames.length <= framesMax) return undefined;
+    if (request instanceof Switch || frames.length <= framesMax) return undefined;
     const refused = frames.pop();
     if (refused instanceof SuspendedCall) refused.frame?.leave();
     return LuaError.runtime('stack overflow');
@@ -159,6 +162,7 @@ export class Machine {
 
   discard(): void {
     this.#thread = new Thread(undefined);
+    this.#raised = undefined;
     // The script may have run out of memory while it was being suspended.
     this.#state.suspended.length = 0;
     this.#state.request = undefined;

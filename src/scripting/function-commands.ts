@@ -3,7 +3,6 @@
 import { latin1Bytes } from '../base/bytes.ts';
 import { globMatch } from '../base/glob.ts';
 import { type CommandDefinition, family, type Handler } from '../engine/command.ts';
-import type { QueuedCommand } from '../engine/command-queue.ts';
 import { untilNul } from '../engine/config/c-text.ts';
 import type { Context } from '../engine/context.ts';
 import { fail } from '../engine/reply-error.ts';
@@ -177,7 +176,7 @@ function replyFunction(reply: ReplyWriter, { description, flags, name }: Library
   for (const [word] of words) reply.simple(word);
 }
 
-function stats({ reply }: Context, functions: Functions, runner: ScriptRunner): void {
+function stats({ args, reply }: Context, functions: Functions, runner: ScriptRunner): void {
   const { run } = runner;
   if (run?.isFunction === false) fail(busyText(run));
   reply.map(2);
@@ -188,7 +187,8 @@ function stats({ reply }: Context, functions: Functions, runner: ScriptRunner): 
     reply.bulkText('name');
     reply.bulkText(run.name);
     reply.bulkText('command');
-    const { bytes, bounds, count } = run.request as QueuedCommand;
+    // The request is missing only if DEBUG has let the function itself call this command.
+    const { bytes, bounds, count } = run.request ?? args;
     reply.array(count);
     for (let i = 0; i < count; i++) reply.bulk(bytes, bounds[2 * i], bounds[2 * i + 1]);
     reply.bulkText('duration_ms');

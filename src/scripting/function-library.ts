@@ -27,6 +27,8 @@ export interface FunctionLibrary {
   readonly name: string;
   /** The complete source code, including the shebang line. */
   readonly code: string;
+  /** The compiled top-level code. */
+  readonly main: LuaFunction;
   readonly functions: Map<string, LibraryFunction>;
 }
 

@@ -22,7 +22,7 @@ import { addConstants, guarded } from './redis-library.ts';
 import { newRun } from './run.ts';
 import type { ScriptRunner } from './runner.ts';
 import { valkeyTable } from './script-lua.ts';
-import { argumentsOf, listOf } from './scripts.ts';
+import { argumentsOf } from './scripts.ts';
 
 const chunkName = '@user_function';
 /** Time limit for loading a library. */
@@ -103,16 +103,18 @@ export class FunctionRunner {
    */
   compile(code: string, isBound: boolean): FunctionLibrary {
     const { name, body } = readMetadata(code);
-    const library: FunctionLibrary = { name, code, functions: new Map() };
     const { env, lua, meta } = this.#lua;
     const script = { globals: undefined as LuaTable | undefined, inputs: [] };
+    // Clients load their library again on each connection. Its code keeps no state.
+    const known = this.functions.libraries.get(name);
     let main: LuaFunction;
     try {
-      main = lua.compileScript(body, chunkName, script, env);
+      main = known?.code === code ? known.main : lua.compileScript(body, chunkName, script, env);
     } catch (error) {
       if (!(error instanceof LuaError)) rethrowAsReply(error);
       return fail(`ERR Error compiling function: ${String(error.value)}`);
     }
+    const library: FunctionLibrary = { name, code, main, functions: new Map() };
     this.#loading = library;
     meta.set('__index', this.#libraryGlobals);
     try {
@@ -149,7 +151,7 @@ export class FunctionRunner {
     const { lua } = this.#lua;
     let args: LuaTable[];
     try {
-      args = argumentsOf(ctx, keyCount).map((list) => listOf(lua, list));
+      args = argumentsOf(ctx, keyCount).map((list) => LuaTable.ofList(lua.heap, list));
     } catch (error) {
       rethrowAsReply(error);
     }

@@ -23,7 +23,7 @@ export class Functions {
   }
 
   find(name: string): LibraryFunction | undefined {
-    return this.#functions.get(asciiLower(name));
+    return this.#functions.get(name) ?? this.#functions.get(asciiLower(name));
   }
 
   /** Adds a library, replacing any of the same name. Changes nothing on error. */

@@ -1,6 +1,6 @@
 /** The state of the running script, as seen by the commands that it calls and by SCRIPT KILL. */
 import type { Command } from '../engine/command.ts';
-import { keepArgs, type QueuedCommand } from '../engine/command-queue.ts';
+import { type QueuedCommand } from '../engine/command-queue.ts';
 import type { Context } from '../engine/context.ts';
 import type { Session } from '../engine/session.ts';
 import { compatible, scriptFlags } from './shebang.ts';
@@ -15,8 +15,8 @@ export interface ScriptRun {
   /** The client that started the script, and the command that it used, such as EVAL. */
   readonly caller: Session;
   readonly command: Command;
-  /** For a function, the request that FUNCTION STATS shows. */
-  readonly request: QueuedCommand | undefined;
+  /** For a slow function, the request that FUNCTION STATS shows. */
+  request: QueuedCommand | undefined;
   readonly isReadOnly: boolean;
   /**
    * True if `maxmemory` was exceeded when the script started. Commands that need memory are then
@@ -49,7 +49,7 @@ export interface RunOptions {
 }
 
 export function newRun(ctx: Context, options: RunOptions): ScriptRun {
-  const { args, command, engine, nowMs, session } = ctx;
+  const { command, engine, nowMs, session } = ctx;
   const { flags, isFunction, isReadOnlyCommand, name, startedUs } = options;
   const declared = (flags & compatible) === 0 ? flags : 0;
   const declaresNoWrites = (declared & scriptFlags['no-writes']) !== 0;
@@ -60,7 +60,7 @@ export function newRun(ctx: Context, options: RunOptions): ScriptRun {
     isFunction,
     caller: session,
     command,
-    request: isFunction ? keepArgs(command, args) : undefined,
+    request: undefined,
     isReadOnly: isReadOnlyCommand || declaresNoWrites,
     isOutOfMemory: !allowsOom && engine.memoryLimit.isFull(),
     startedUs,

@@ -6,6 +6,7 @@
  * (1) Only one script runs at a time, and its changes are propagated to replicas and the AOF as one
  *     atomic unit.
  */
+import { keepArgs } from '../engine/command-queue.ts';
 import type { Engine } from '../engine/engine.ts';
 import { frame } from '../engine/frame.ts';
 import { fail } from '../engine/reply-error.ts';
@@ -142,6 +143,7 @@ export class ScriptRunner {
         `the script using the ${isFunction ? 'FUNCTION' : 'SCRIPT'} KILL command. Script name ` +
         `is: ${name}.`,
     );
+    if (isFunction) run.request = keepArgs(run.command, engine.context.args);
     engine.gates.busy = busyText(run);
     engine.feed?.holdUnit();
     engine.blockWithoutKeys(caller, {

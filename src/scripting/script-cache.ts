@@ -9,6 +9,9 @@ import type { LuaFunction } from '../lua/value.ts';
  */
 const evalScriptsMax = 500;
 const recentSlots = 128;
+const textSlots = 1024;
+/** The number of characters that choose a text's slot. */
+const textSamples = 16;
 
 export interface Script {
   readonly sha: string;
@@ -38,6 +41,7 @@ export class ScriptCache {
   changed: ((sha: string) => void) | undefined;
   #uses = 0;
   readonly #recent = new Array<Script | undefined>(recentSlots);
+  readonly #byText = new Array<Script | undefined>(textSlots);
 
   get size(): number {
     return this.#scripts.size;
@@ -53,11 +57,21 @@ export class ScriptCache {
    */
   findBy(args: Args, index: number): Script | undefined {
     const start = args.start(index);
-    const slot = (args.bytes[start] * 23 + args.bytes[start + 1]) % recentSlots;
+    const slot = shaSlot(args.bytes, start);
     const recent = this.#recent[slot];
     if (recent !== undefined && hasSha(recent, args.bytes, start)) return recent;
     this.#recent[slot] = this.find(args.text(index));
     return this.#recent[slot];
+  }
+
+  /** Finds a recently used script by its text, which is much faster than computing the SHA-1. */
+  findText(text: string): Script | undefined {
+    const recent = this.#byText[textSlot(text)];
+    return recent?.text === text ? recent : undefined;
+  }
+
+  noteText(script: Script): void {
+    this.#byText[textSlot(script.text)] = script;
   }
 
   add(script: Script): void {
@@ -102,6 +116,7 @@ export class ScriptCache {
     this.#evictable.clear();
     this.textBytes = 0;
     this.#recent.fill(undefined);
+    this.#byText.fill(undefined);
   }
 
   #forgetOldest(): void {
@@ -120,9 +135,22 @@ export class ScriptCache {
     this.#evictable.delete(script);
     this.#scripts.delete(sha);
     this.textBytes -= script.body.length;
-    this.#recent.fill(undefined);
+    this.#recent[shaSlot(script.shaBytes, 0)] = undefined;
+    if (this.findText(script.text) === script) this.#byText[textSlot(script.text)] = undefined;
     this.changed?.(sha);
   }
+}
+
+/** Ignores case, so that a script can be in one slot only. */
+function shaSlot(bytes: Uint8Array, start: number): number {
+  return ((bytes[start] | 32) * 23 + (bytes[start + 1] | 32)) % recentSlots;
+}
+
+function textSlot(text: string): number {
+  const step = Math.ceil(text.length / textSamples);
+  let hash = text.length;
+  for (let at = text.length - 1; at >= 0; at -= step) hash = (hash * 31 + text.charCodeAt(at)) | 0;
+  return (hash >>> 0) % textSlots;
 }
 
 function hasSha({ shaBytes }: Script, bytes: Uint8Array, start: number): boolean {

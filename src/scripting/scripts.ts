@@ -12,7 +12,7 @@ import { fail } from '../engine/reply-error.ts';
 import { LuaError } from '../lua/error.ts';
 import { JsonSettings } from '../lua/library/json.ts';
 import type { Lua } from '../lua/lua.ts';
-import { LuaTable } from '../lua/table.ts';
+import { hashOfString, LuaTable } from '../lua/table.ts';
 import { emptyResults, type LuaFunction } from '../lua/value.ts';
 import { admit } from './admission.ts';
 import { requireHeapSpace, rethrowAsReply } from './memory-refusal.ts';
@@ -53,6 +53,14 @@ export class Scripts {
    * protect the script from being evicted from the cache.
    */
   take(text: string): Script {
+    const recent = this.cache.findText(text);
+    if (recent !== undefined) return recent;
+    const script = this.#takeBySha(text);
+    this.cache.noteText(script);
+    return script;
+  }
+
+  #takeBySha(text: string): Script {
     const bytes = latin1Bytes(text);
     const sha = sha1Hex(bytes, 0, bytes.length);
     const known = this.cache.find(sha);
@@ -135,25 +143,25 @@ const sharedBytesMax = 2048;
 
 /** Splits the script's arguments into keys and other arguments. */
 export function argumentsOf({ args }: Context, keyCount: number): [string[], string[]] {
-  const keys: string[] = [];
-  const values: string[] = [];
   const start = args.start(firstKey - 1);
   const end = args.end(args.count - 1);
   const whole = end - start <= sharedBytesMax ? latin1(args.bytes, start, end) : undefined;
-  for (let i = firstKey; i < args.count; i++) {
-    const text = whole?.slice(args.start(i) - start, args.end(i) - start) ?? args.longText(i);
-    if (i < firstKey + keyCount) keys.push(text);
-    else values.push(text);
-  }
-  return [keys, values];
+  const firstValue = firstKey + keyCount;
+  const texts = (from: number, to: number): string[] => {
+    const list = new Array<string>(to - from);
+    for (let i = from; i < to; i++) {
+      list[i - from] = whole?.slice(args.start(i) - start, args.end(i) - start) ?? args.longText(i);
+    }
+    return list;
+  };
+  return [texts(firstKey, firstValue), texts(firstValue, args.count)];
 }
 
-/** Sets the global variables KEYS and ARGV. */
-export function setArguments(lua: Lua, keys: readonly string[], values: readonly string[]): void {
-  lua.globals.set('KEYS', listOf(lua, keys));
-  lua.globals.set('ARGV', listOf(lua, values));
-}
+const keysHash = hashOfString('KEYS');
+const valuesHash = hashOfString('ARGV');
 
-export function listOf(lua: Lua, texts: readonly string[]): LuaTable {
-  return LuaTable.ofList(lua.heap, texts.slice());
+/** Sets the global variables KEYS and ARGV. The tables take ownership of the arrays. */
+export function setArguments({ globals, heap }: Lua, keys: string[], values: string[]): void {
+  globals.setString('KEYS', keysHash, LuaTable.ofList(heap, keys));
+  globals.setString('ARGV', valuesHash, LuaTable.ofList(heap, values));
 }

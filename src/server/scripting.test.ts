@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { SimServer } from '../sim/testing.ts';
 import { type TestClient, TestServer } from './testing.ts';
@@ -436,4 +437,47 @@ test("a library can read Valkey's constants while it loads", () => {
     server.register_function('known', function() return known end)`;
   client.ask('FUNCTION', 'LOAD', library);
   assert.equal(client.ask('FCALL', 'known', '0'), '$20\r\n524288 8.0.0starling\r\n');
+});
+
+test('loading the same library again resets its variables', () => {
+  const client = new TestServer().connect();
+  const library = `#!lua name=l
+    local n = 0
+    local function add(by) n = n + by return n end
+    add(10)
+    redis.register_function('add', function() return add(tonumber('1')) end)`;
+  for (let load = 0; load < 2; load++) {
+    assert.equal(client.ask('FUNCTION', 'LOAD', 'REPLACE', library), '$1\r\nl\r\n');
+    for (const n of [11, 12]) assert.equal(client.ask('FCALL', 'add', '0'), `:${n}\r\n`);
+  }
+});
+
+test('EVAL tells similar texts apart, and caches a text again after it was evicted', () => {
+  const client = new TestServer().connect();
+  const text = (n: number): string => `return ${1000 + n} --${'x'.repeat(500)}`;
+  const sha = (n: number): string => createHash('sha1').update(text(n)).digest('hex');
+  const run = (n: number): void => assert.equal(evaluate(client, text(n)), `:${1000 + n}\r\n`);
+  run(0);
+  for (let n = 0; n < 500; n++) evaluate(client, `return ${n}`);
+  assert.match(client.ask('EVALSHA', sha(0), '0'), /^-NOSCRIPT/);
+  for (const n of [0, 1, 0, 1]) run(n);
+  assert.equal(client.ask('EVALSHA', sha(0), '0'), ':1000\r\n');
+});
+
+test('a script that becomes busy runs each step once', () => {
+  const server = new TestServer({ 'busy-reply-threshold': '5' });
+  const client = server.connect();
+  const script = `
+    pcall(redis.acl_check_cmd, 'nosuch')
+    local accounts = {}
+    for i = 1, 20 do accounts[{i}] = true end
+    for account in pairs(accounts) do
+      for i = 1, 50 do redis.call('HINCRBY', 'credits', account[1], 1) end
+    end`;
+  server.readingUs = 20;
+  client.say('EVAL', script, '0');
+  assert.match(server.connect().ask('GET', 'k'), /^-BUSY/);
+  for (let i = 0; i < 100; i++) server.advance(1);
+  assert.equal(client.heard(), '$-1\r\n');
+  assert.equal(client.ask('HVALS', 'credits'), `*20\r\n${'$2\r\n50\r\n'.repeat(20)}`);
 });

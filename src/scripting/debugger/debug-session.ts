@@ -108,7 +108,7 @@ export class DebugSession implements Inflow {
     };
     this.#lua = newScriptLua(options, host, this.#debugger.library);
     this.#debugger.lua = this.#lua;
-    setArguments(this.#lua, keys, values);
+    setArguments(this.#lua, [...keys], [...values]);
     const main = this.#lua.compile(body, chunkName);
     this.#lua.machine.begin(main, []);
   }
