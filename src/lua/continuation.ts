@@ -7,9 +7,9 @@
  */
 import { finalized, type LuaError } from './error.ts';
 import type { FunctionCode } from './function-code.ts';
-import type { State } from './state.ts';
+import { type State, slotsMax } from './state.ts';
 import type { Frame } from './trace.ts';
-import { type LuaFunction, type LuaValue, type Outcome, type Results } from './value.ts';
+import type { LuaFunction, LuaValue, Outcome, Results } from './value.ts';
 
 export interface Continuation {
   resume(results: Results): Outcome;
@@ -84,13 +84,33 @@ function outcomeOf(state: State, steps: Steps, step: IteratorResult<undefined, R
   });
 }
 
+/** The JavaScript stack slots of a library function or an operator that calls a function. */
+const nativeSlots = 256;
+
 /**
- * Calls a function from a library function that `runSteps` runs. The caller has no source position,
- * so none is added to an error.
+ * Calls a function from a library function or an operator. These can fill the stack without any Lua
+ * function in between, as in `pcall(pcall, pcall, ...)`, so they check the stack too.
  */
-export function callBack(called: LuaFunction, ...args: LuaValue[]): Outcome {
+export function callNested(state: State, called: LuaFunction, args: readonly LuaValue[]): Outcome {
+  const { slots } = state;
+  if (slots > slotsMax) return postponed(state, called, args);
+  state.slots = slots + nativeSlots + args.length;
+  const outcome = called.run(...args);
+  state.slots = slots;
+  return outcome;
+}
+
+function postponed(state: State, called: LuaFunction, args: readonly LuaValue[]): Outcome {
+  return state.suspend(continuation(() => called.run(...args)));
+}
+
+/**
+ * Like `callNested`, for a library function that `runSteps` runs. The caller has no source
+ * position, so none is added to an error.
+ */
+export function callBack(state: State, called: LuaFunction, ...args: LuaValue[]): Outcome {
   try {
-    return called.run(...args);
+    return callNested(state, called, args);
   } catch (error) {
     throw finalized(error);
   }

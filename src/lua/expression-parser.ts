@@ -17,23 +17,25 @@ import { isTrue } from './value.ts';
 const depthMax = 200;
 
 /** The left and right binding priority of each operator. */
-const priorities = new Map<string, readonly [left: number, right: number]>(Object.entries<[number, number]>({
-  '+': [6, 6],
-  '-': [6, 6],
-  '*': [7, 7],
-  '/': [7, 7],
-  '%': [7, 7],
-  '^': [10, 9],
-  '..': [5, 4],
-  '~=': [3, 3],
-  '==': [3, 3],
-  '<': [3, 3],
-  '<=': [3, 3],
-  '>': [3, 3],
-  '>=': [3, 3],
-  and: [2, 2],
-  or: [1, 1],
-}));
+const priorities = new Map<string, readonly [left: number, right: number]>(
+  Object.entries<[number, number]>({
+    '+': [6, 6],
+    '-': [6, 6],
+    '*': [7, 7],
+    '/': [7, 7],
+    '%': [7, 7],
+    '^': [10, 9],
+    '..': [5, 4],
+    '~=': [3, 3],
+    '==': [3, 3],
+    '<': [3, 3],
+    '<=': [3, 3],
+    '>': [3, 3],
+    '>=': [3, 3],
+    and: [2, 2],
+    or: [1, 1],
+  }),
+);
 const unaryPriority = 8;
 
 export abstract class ExpressionParser {

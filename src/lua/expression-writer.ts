@@ -48,6 +48,8 @@ export abstract class ExpressionWriter {
   protected readonly registers = new Map<Variable, string>();
   /** Maps each of the host's globals that the function uses to the variable that holds it. */
   protected readonly inputs = new Map<string, string>();
+  /** The length of the longest list of operands. V8 keeps such a list on the stack. */
+  protected operandsMax = 0;
 
   constructor(out: CodeWriter, code: FunctionCode) {
     this.out = out;
@@ -203,7 +205,12 @@ export abstract class ExpressionWriter {
       }
       const expression = expressions[i];
       const isOpen = i === expressions.length - 1 && isMultiValue(expression);
-      operands.push(isOpen ? `...${spread}(${this.results(expression)})` : this.value(expression));
+      if (isOpen) {
+        // A line event may follow, at which only registers are saved.
+        const results = this.results(expression);
+        operands.push(`...${spread}(${out.traces ? out.push(results) : results})`);
+      } else operands.push(this.value(expression));
+      this.operandsMax = Math.max(this.operandsMax, operands.length);
     }
     return (array === undefined ? '' : `...${spread}(${array}),`) + operands.join(',');
   }

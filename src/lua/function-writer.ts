@@ -47,7 +47,7 @@ class FunctionWriter extends ExpressionWriter {
       if (out.hasPoints) out.point(site, `(S=${site},${spend}&&R.mustPause()||d>${slotsMax})`);
     });
     // The JavaScript stack is small and its free space is unknown, so each call counts its slots.
-    const slots = frameSlots + out.peak;
+    const slots = frameSlots + 2 * (out.peak + this.operandsMax);
     let head = `var f,d=R.slots+=${slots}${upvalues.length > 0 ? ',U=this.upvalues' : ''}`;
     for (const [name, input] of this.inputs) head += `,${input}=O.field(this.env,${out.key(name)})`;
     let list = 'S,T,A,V,G';
@@ -92,7 +92,9 @@ class FunctionWriter extends ExpressionWriter {
     return `(R.budget-=${steps}${extra})<0`;
   }
 
-  /** Emits a loop whose iterations `write` generates. A script that is killed there reports `line`. */
+  /**
+   * Emits a loop whose iterations `write` generates. A script that is killed there reports `line`.
+   */
   #repeatedly(line: number, write: (end: number) => void): void {
     const { out } = this;
     const outer = this.#loop;
@@ -241,7 +243,8 @@ class FunctionWriter extends ExpressionWriter {
 
   #assign(targets: readonly Target[], values: readonly Expression[], line: number): void {
     if (targets.length === 1 && values.length === 1) {
-      if (!isSame(targets[0], values[0])) this.#store(targets[0], () => this.value(values[0]), line);
+      if (!isSame(targets[0], values[0]))
+        this.#store(targets[0], () => this.value(values[0]), line);
       return;
     }
     // Objects and keys are evaluated before the values. The stores run from last to first.

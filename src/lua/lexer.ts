@@ -198,7 +198,8 @@ export class Lexer {
   #word(): string {
     const start = this.#at;
     let end = start + 1;
-    for (let code = this.#codeAt(end); isLetter(code) || isDigit(code); ) code = this.#codeAt(++end);
+    for (let code = this.#codeAt(end); isLetter(code) || isDigit(code); )
+      code = this.#codeAt(++end);
     this.#at = end;
     const found = this.#text.slice(start, end);
     const keyword = found.length <= 'function'.length ? reserved.get(found) : undefined;
@@ -272,7 +273,8 @@ export class Lexer {
     let end = start;
     const closing = quote.charCodeAt(0);
     let code = this.#codeAt(end);
-    while (code > carriageReturn && code !== closing && code !== backslash) code = this.#codeAt(++end);
+    while (code > carriageReturn && code !== closing && code !== backslash)
+      code = this.#codeAt(++end);
     if (code === closing) {
       this.#at = end + 1;
       this.value = text.slice(start, end);

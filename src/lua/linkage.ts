@@ -42,7 +42,12 @@ export interface Linkage {
   readonly arg: (values: readonly LuaValue[]) => LuaTable;
   readonly count: (value: LuaValue, which: 0 | 1 | 2) => number;
   /** Suspends the running function, which has saved its registers. */
-  readonly suspend: (called: LuaFunction, site: number, varargs: LuaValue[], frame?: Frame) => Outcome;
+  readonly suspend: (
+    called: LuaFunction,
+    site: number,
+    varargs: LuaValue[],
+    frame?: Frame,
+  ) => Outcome;
   /**
    * Called when the callee of a tail call was suspended. Returns true if the caller must be
    * suspended too. Otherwise the caller is dropped, so that tail calls use no memory.
@@ -53,9 +58,10 @@ export interface Linkage {
   readonly inext: LuaFunction;
 }
 
-export const linkageNames = (
-  'O R B Z hash one all wide floor pow isList close table list arg count suspend stays seek next inext'
-).split(' ') as readonly (keyof Linkage)[];
+export const linkageNames =
+  'O R B Z hash one all wide floor pow isList close table list arg count suspend stays seek next inext'.split(
+    ' ',
+  ) as readonly (keyof Linkage)[];
 
 /** More arguments would not fit on the JavaScript stack. */
 const argumentsMax = 30_000;

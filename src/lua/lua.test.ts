@@ -195,14 +195,31 @@ test('coroutines pass values and errors to each other', () => {
 test('calls may be as deep as in PUC Lua, and tail calls are unlimited', () => {
   const tail = 'local function f(n) if n == 0 then return "done" end return f(n - 1) end';
   const expected = {
-    'local function f(n) if n == 0 then return 0 end return 1 + f(n - 1) end print(f(19000))': '19000',
+    'local function f(n) if n == 0 then return 0 end return 1 + f(n - 1) end print(f(19000))':
+      '19000',
     [`${tail} print(f(1e5))`]: 'done',
     'local function f()\nreturn 1 + f() end print(pcall(f))': 'false\ttest.lua:2: stack overflow',
-    'local t = {} for i = 1, 7000 do t[i] = i end local n = 0\nlocal function f() n = n + 1 if n < 300 then f(unpack(t)) end end f() print(n)': '300',
-    'local t = {} for i = 1, 3000 do t[i] = pcall end t[3001] = type print(select("#", pcall(unpack(t))))': '3002',
+    'local t = {} for i = 1, 7000 do t[i] = i end local n = 0\nlocal function f() n = n + 1 if n < 300 then f(unpack(t)) end end f() print(n)':
+      '300',
+    'local t = {} for i = 1, 3000 do t[i] = pcall end t[3001] = type print(select("#", pcall(unpack(t))))':
+      '3002',
   };
   for (const [program, printed] of Object.entries(expected)) {
     for (const { output } of inAllModes(program)) assert.equal(output, `${printed}\n`, program);
+  }
+});
+
+test('no kind of recursion overflows the JavaScript stack', () => {
+  const recursions = [
+    'local function f() return (("x"):gsub(".", f)) end f()',
+    'local function f() table.sort({1, 2, 3}, f) end f()',
+    'local t = {} t[t] = table.foreach table.foreach(t, table.foreach)',
+    'tostring(setmetatable({}, {__tostring = tostring}))',
+    'local t = setmetatable({}, {__index = function(t, k) return t[k] + 1 end}) return t.x',
+    `local function f() f(${'1, '.repeat(200)}1) end f()`,
+  ];
+  for (const program of recursions) {
+    assert.match(print(program, 'test.lua', {}).output, /^error: .*stack overflow\n$/, program);
   }
 });
 
@@ -350,7 +367,11 @@ test('a script that fills memory is stopped long before it runs out', () => {
         left -= given;
         return given;
       };
-      assert.equal(print(program, 'test.lua', { isFunction, allowance }).stopped, 'memory', program);
+      assert.equal(
+        print(program, 'test.lua', { isFunction, allowance }).stopped,
+        'memory',
+        program,
+      );
     }
   }
 });

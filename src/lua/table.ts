@@ -365,12 +365,26 @@ export class LuaTable implements LuaObject {
 
   #setHashed(key: LuaValue, hash: number, value: LuaValue): void {
     const nodes = this.#nodes;
+    const at =
+      typeof key === 'string'
+        ? this.#findString(key, hash)
+        : this.#find(key, this.#mainPosition(key, hash));
+    if (at >= 0) nodes[at + 1] = value;
+    else this.#add(key, hash, value);
+  }
+
+  /** Comparing the hashes first saves comparing the characters of different strings. */
+  #findString(key: string, hash: number): number {
+    const nodes = this.#nodes;
+    let at = (hash & this.#mask) * width;
+    while (at >= 0 && (nodes[at + 3] !== hash || nodes[at] !== key)) at = nodes[at + 2] as number;
+    return at;
+  }
+
+  /** Adds a key that is not in the hash part. */
+  #add(key: LuaValue, hash: number, value: LuaValue): void {
+    const nodes = this.#nodes;
     const main = this.#mainPosition(key, hash);
-    const at = this.#find(key, main);
-    if (at >= 0) {
-      nodes[at + 1] = value;
-      return;
-    }
     if (nodes !== noNodes && nodes[main + 1] === undefined) {
       nodes[main] = key;
       nodes[main + 1] = value;
@@ -380,7 +394,8 @@ export class LuaTable implements LuaObject {
     const free = this.#takeFree();
     if (free < 0) {
       this.#rehash(key);
-      this.set(key, value);
+      if (typeof key === 'number') this.setNumber(key, value);
+      else this.#add(key, hash, value);
     } else this.#insert(main, free, { key, hash, value });
   }
 
@@ -480,7 +495,7 @@ export class LuaTable implements LuaObject {
       if (old[at + 1] === undefined) continue;
       const key = old[at];
       if (typeof key === 'number') this.setNumber(key, old[at + 1]);
-      else this.#setHashed(key, old[at + 3] as number, old[at + 1]);
+      else this.#add(key, old[at + 3] as number, old[at + 1]);
     }
     if (old.length >= pooledLengths[0] && old.length <= pooledLengths[1]) {
       this.#heap.nodePool.set(old.length, clearNodes(old));

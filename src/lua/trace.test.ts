@@ -65,3 +65,12 @@ return a`;
     '9: a=1 b=5',
   ]);
 });
+
+test('a pause between the arguments and the call loses no argument', () => {
+  const lua = newLua({ listener: { lineBegins: () => true } });
+  lua.machine.begin(lua.compile('return math.max(\n1,\nunpack({2, 3})\n)', '@test'), []);
+  let pauses = 0;
+  while (!lua.machine.run(() => false)) pauses++;
+  assert.ok(pauses > 3);
+  assert.equal(lua.machine.results, 3);
+});

@@ -14,6 +14,7 @@ import type { Lua } from '../lua/lua.ts';
 import { parseNumber } from '../lua/number-text.ts';
 import { hashOfString, LuaTable } from '../lua/table.ts';
 import type { LuaValue } from '../lua/value.ts';
+import { luaString } from './lua-string.ts';
 
 const dollar = 36;
 const colon = 58;
@@ -136,7 +137,7 @@ export class ReplyReader {
     const start = this.#at;
     this.#at = start + length + 2;
     this.#lua.heap.chargeString(length);
-    if (length <= textBytesMax) return latin1(this.#bytes, start, start + length);
+    if (length <= textBytesMax) return luaString(this.#bytes, start, start + length);
     const parts: string[] = [];
     for (let at = start; at < start + length; at += textBytesMax) {
       parts.push(latin1(this.#bytes, at, Math.min(at + textBytesMax, start + length)));

@@ -37,6 +37,8 @@ const sliceUs = 4000;
 
 export class ScriptRunner {
   readonly random = new Random();
+  /** Set by tests, to make a script check the clock at every call and loop iteration. */
+  checksAlways = false;
   readonly calls: ScriptCalls;
   readonly #engine: Engine;
   readonly machine: ScriptMachine;
@@ -82,6 +84,7 @@ export class ScriptRunner {
   start(run: ScriptRun, lua: Lua, called: LuaFunction, args: readonly LuaValue[]): void {
     const { caller } = run;
     this.#lua = lua;
+    if (this.checksAlways) lua.state.fullBudget = 0;
     lua.machine.begin(called, args);
     this.#run = run;
     this.calls.begin(caller);

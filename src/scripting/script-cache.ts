@@ -29,6 +29,8 @@ export interface Script {
   lastUse: number;
 }
 
+type Victim = Pick<Script, 'lastUse' | 'sha'>;
+
 export class ScriptCache {
   readonly #scripts = new Map<string, Script>();
   /** Evictable scripts: those that were not loaded with SCRIPT LOAD. */
@@ -40,6 +42,8 @@ export class ScriptCache {
   /** Called when a script is added or removed, or becomes exempt from eviction. */
   changed: ((sha: string) => void) | undefined;
   #uses = 0;
+  /** The evictable scripts at some earlier time, the oldest last. Those used since are skipped. */
+  #victims: Victim[] = [];
   readonly #recent = new Array<Script | undefined>(recentSlots);
   readonly #byText = new Array<Script | undefined>(textSlots);
 
@@ -114,19 +118,25 @@ export class ScriptCache {
     for (const sha of this.#scripts.keys()) this.changed?.(sha);
     this.#scripts.clear();
     this.#evictable.clear();
+    this.#victims = [];
     this.textBytes = 0;
     this.#recent.fill(undefined);
     this.#byText.fill(undefined);
   }
 
   #forgetOldest(): void {
-    let oldest: Script | undefined;
-    for (const script of this.#evictable) {
-      if (oldest === undefined || script.lastUse < oldest.lastUse) oldest = script;
+    for (;;) {
+      if (this.#victims.length === 0) {
+        this.#victims = [...this.#evictable].map(({ lastUse, sha }) => ({ lastUse, sha }));
+        this.#victims.sort((a, b) => b.lastUse - a.lastUse);
+      }
+      const { lastUse, sha } = this.#victims.pop() as Victim;
+      const script = this.#scripts.get(sha);
+      if (script?.lastUse !== lastUse || !this.#evictable.has(script)) continue;
+      this.evicted++;
+      this.remove(sha);
+      return;
     }
-    if (oldest === undefined) return;
-    this.evicted++;
-    this.remove(oldest.sha);
   }
 
   remove(sha: string): void {

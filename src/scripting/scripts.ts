@@ -139,7 +139,7 @@ const firstKey = 3;
  * A request up to this size is converted to a single string, and each argument is then taken as a
  * substring.
  */
-const sharedBytesMax = 2048;
+const sharedBytesMax = 8192;
 
 /** Splits the script's arguments into keys and other arguments. */
 export function argumentsOf({ args }: Context, keyCount: number): [string[], string[]] {
@@ -148,9 +148,9 @@ export function argumentsOf({ args }: Context, keyCount: number): [string[], str
   const whole = end - start <= sharedBytesMax ? latin1(args.bytes, start, end) : undefined;
   const firstValue = firstKey + keyCount;
   const texts = (from: number, to: number): string[] => {
-    const list = new Array<string>(to - from);
+    const list: string[] = [];
     for (let i = from; i < to; i++) {
-      list[i - from] = whole?.slice(args.start(i) - start, args.end(i) - start) ?? args.longText(i);
+      list.push(whole?.slice(args.start(i) - start, args.end(i) - start) ?? args.longText(i));
     }
     return list;
   };

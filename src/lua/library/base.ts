@@ -1,11 +1,11 @@
 /** Lua's basic functions, except those that access files or the console. */
-import { callBack, continuation, runSteps, type Steps } from '../continuation.ts';
+import { callBack, callNested, runSteps, type Steps } from '../continuation.ts';
 import { LuaError } from '../error.ts';
 import { type Heap, objectBytes } from '../heap.ts';
 import { errorValue } from '../machine.ts';
 import { numberText, parseNumber } from '../number-text.ts';
 import type { Operators } from '../operators.ts';
-import { type State, slotsMax } from '../state.ts';
+import type { State } from '../state.ts';
 import { LuaTable } from '../table.ts';
 import { TextBuilder } from '../text-builder.ts';
 import { typeName } from '../type-name.ts';
@@ -156,7 +156,7 @@ function* load(args: Args, parts: BaseParts): Steps {
   const reader = functionArg(args, 0);
   const text = new TextBuilder(parts.state.heap);
   for (;;) {
-    const results = callBack(reader);
+    const results = callBack(parts.state, reader);
     const piece = first(results === pending ? yield : results);
     if (piece === undefined || piece === '') break;
     if (typeof piece !== 'string' && typeof piece !== 'number') {
@@ -175,25 +175,17 @@ function newProxy(args: Args, { heap }: State): LuaValue {
   throw LuaError.argument(1, 'boolean or proxy expected');
 }
 
-/** The JavaScript stack slots that `pcall` needs besides its arguments. */
-const protectedCallSlots = 64;
-
 function protectedCall(args: Args, parts: BaseParts): Outcome {
   const { operators, state } = parts;
   const called = anyArg(args, 0);
   const { slots } = state;
-  state.slots += protectedCallSlots + args.length;
   let results: Outcome;
   try {
-    // `pcall(pcall, pcall, ...)` can fill the stack without calling a Lua function.
-    results =
-      state.slots > slotsMax
-        ? state.suspend(continuation(() => operators.callable(called).run(...args.slice(1))))
-        : operators.callable(called).run(...args.slice(1));
+    results = callNested(state, operators.callable(called), args.slice(1));
   } catch (error) {
-    return failure(error, parts);
-  } finally {
+    // Calls that end with an error do not release their slots.
     state.slots = slots;
+    return failure(error, parts);
   }
   if (results !== pending) return success(results);
   return state.suspend({ resume: success, raise: (error) => failure(error, parts) });
@@ -211,26 +203,25 @@ function* callWithHandler(args: Args, { operators, state }: BaseParts): Steps {
   anyArg(args, 1);
   const { slots } = state;
   try {
-    const results = operators.callable(args[0]).run();
+    const results = callNested(state, operators.callable(args[0]), []);
     return success(results === pending ? yield : results);
   } catch (error) {
-    // Calls that end with an error do not release their slots.
     state.slots = slots;
-    return yield* handle(errorValue(error, state.heap), args[1], state.heap);
+    return yield* handle(errorValue(error, state.heap), args[1], state);
   }
 }
 
 /** An error in an `xpcall` handler is passed to the handler again, up to this many times. */
 const handlersMax = 200;
 
-function* handle(error: LuaValue, handler: LuaValue, heap: Heap): Steps {
+function* handle(error: LuaValue, handler: LuaValue, state: State): Steps {
   let value = error;
   for (let i = 0; i < handlersMax && handler instanceof LuaFunction; i++) {
     try {
-      const results = handler.run(value);
+      const results = callNested(state, handler, [value]);
       return [false, first(results === pending ? yield : results)];
     } catch (thrown) {
-      value = errorValue(thrown, heap);
+      value = errorValue(thrown, state.heap);
     }
   }
   return [false, 'error in error handling'];

@@ -8,7 +8,14 @@ import { objectBytes } from '../heap.ts';
 import type { Machine } from '../machine.ts';
 import type { State } from '../state.ts';
 import { Switch, Thread } from '../thread.ts';
-import { isTrue, LuaFunction, type LuaValue, type Outcome, pending, type Results } from '../value.ts';
+import {
+  isTrue,
+  LuaFunction,
+  type LuaValue,
+  type Outcome,
+  pending,
+  type Results,
+} from '../value.ts';
 import { type Args, type Library, plain } from './arguments.ts';
 
 export function coroutineLibrary(machine: Machine, state: State): Library {

@@ -6,6 +6,7 @@ import { formatExponent, formatFixed, formatGeneral } from '../../base/decimal.t
 import { LuaError } from '../error.ts';
 import type { Heap } from '../heap.ts';
 import { TextBuilder } from '../text-builder.ts';
+import type { LuaValue } from '../value.ts';
 import { type Args, integerArg, numberArg, stringArg } from './arguments.ts';
 
 /** Flags, width, precision. */
@@ -37,6 +38,12 @@ export function format(args: Args, heap: Heap): string {
       continue;
     }
     if (++used >= args.length) throw LuaError.argument(used + 1, 'no value');
+    const simple = simpleItem(template[at], args[used]);
+    if (simple !== undefined) {
+      result.add(simple);
+      at++;
+      continue;
+    }
     specification.lastIndex = at;
     const [text, flags, width, point, precision] = specification.exec(template) as RegExpExecArray;
     if (flags.length > flagsMax) throw LuaError.runtime('invalid format (repeated flags)');
@@ -55,6 +62,14 @@ export function format(args: Args, heap: Heap): string {
   }
   result.add(template.slice(at));
   return result.finish();
+}
+
+/** Formats the usual cases of `%s` and `%d` without flags. Returns undefined for all others. */
+function simpleItem(conversion: string | undefined, value: LuaValue): string | undefined {
+  if (typeof value === 'string') {
+    return conversion === 's' && !value.includes('\0') ? value : undefined;
+  }
+  return conversion === 'd' && Number.isSafeInteger(value) ? `${value}` : undefined;
 }
 
 function formatItem(item: Item, conversion: string, args: Args, index: number): string {

@@ -24,7 +24,9 @@ export class JsonSettings {
   keepsBuffer = true;
   encodesInvalid: boolean | 'null' = false;
   decodesInvalid = true;
-  /** True to give decoded arrays a metatable, by which an empty one is encoded as an array again. */
+  /**
+   * True to give decoded arrays a metatable, by which an empty one is encoded as an array again.
+   */
   marksArrays = false;
 }
 
@@ -280,8 +282,8 @@ class JsonWriter {
   }
 
   /**
-   * Returns the largest key if all keys are positive 32-bit integers. Returns -1 if the table must be
-   * encoded as an object.
+   * Returns the largest key if all keys are positive 32-bit integers. Returns -1 if the table must
+   * be encoded as an object.
    */
   #arrayLength(table: LuaTable): number {
     const { sparseConvert, sparseRatio, sparseSafe } = this.#settings;

@@ -101,7 +101,9 @@ export class Matcher {
   }
 
   onlyCaptures(): LuaValue[] {
-    return Array.from({ length: this.#level }, (_, i) => this.#captured(i));
+    const captures: LuaValue[] = [];
+    for (let i = 0; i < this.#level; i++) captures.push(this.#captured(i));
+    return captures;
   }
 
   /** Returns one capture. If the pattern has no captures, capture 0 is the whole match. */

@@ -2,7 +2,7 @@
  * `table.sort`: quicksort with a median-of-three pivot. It follows PUC Lua step by step, because
  * scripts can observe the comparisons and the order of equal elements.
  */
-import type { Steps } from '../continuation.ts';
+import { callNested, type Steps } from '../continuation.ts';
 import { finalized, LuaError } from '../error.ts';
 import type { Operators } from '../operators.ts';
 import type { State } from '../state.ts';
@@ -18,13 +18,20 @@ import {
 } from '../value.ts';
 import { type Args, functionArg, isAbsent, tableArg } from './arguments.ts';
 
+/** The JavaScript stack slots for each level of the recursion. */
+const rangeSlots = 48;
+
 export function* sort(args: Args, state: State, operators: Operators): Steps {
   const table = tableArg(args, 0);
   const { length } = table;
   const order = isAbsent(args, 1) ? undefined : functionArg(args, 1).prepare();
   if (table.isReadOnly && length > 1) throw new LuaError('Attempt to modify a readonly table', 0);
   const sorting = new Sorting(table, order, state, operators);
+  // The ranges are nested this deep.
+  const { slots } = state;
+  state.slots += rangeSlots * (32 - Math.clz32(length));
   yield* sorting.range(1, length);
+  state.slots = Math.min(slots, state.slots);
   return emptyResults();
 }
 
@@ -55,8 +62,7 @@ class Sorting {
       if (left === true || (left !== false && isFirstTrue(yield))) this.#swap(middle, low);
       else {
         const right = this.#less(table.getNumber(high), table.getNumber(middle));
-        if (right === true || (right !== false && isFirstTrue(yield)))
-          this.#swap(middle, high);
+        if (right === true || (right !== false && isFirstTrue(yield))) this.#swap(middle, high);
       }
       if (high - low === 2) return;
       const pivot = table.getNumber(middle);
@@ -106,7 +112,8 @@ class Sorting {
     const order = this.#order;
     this.#state.budget--;
     try {
-      const results = order === undefined ? this.#operators.less(a, b) : order.run(a, b);
+      const results =
+        order === undefined ? this.#operators.less(a, b) : callNested(this.#state, order, [a, b]);
       return results === pending ? pending : isFirstTrue(results);
     } catch (error) {
       // The caller is native code, so no line number is added to an error from a comparison.

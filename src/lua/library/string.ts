@@ -36,8 +36,11 @@ import { Matcher } from './pattern.ts';
 
 /** The memory charged for the iterator that `gmatch` returns. */
 const matcherBytes = 1024;
+/** A string up to this length is converted in one piece. */
+const shortLengthMax = 1024;
 
-const specials = /[$^*+?.([%-]/;
+/** Matches a pattern with a special character before its first zero byte, where it ends. */
+const specials = /^[^\0]*?[$^*+?.([%-]/;
 
 /** The number of values that fit on Lua's stack for one call. */
 export const resultsMax = 8000;
@@ -70,6 +73,7 @@ export function stringLibrary(state: State, operators: Operators): Library {
 }
 
 function converted(text: string, convert: (window: string) => string, heap: Heap): string {
+  if (text.length <= shortLengthMax) return heap.flatten(convert(text));
   const result = new TextBuilder(heap);
   result.addConverted(text, convert);
   return result.finish();
@@ -112,7 +116,9 @@ function byte(args: Args, heap: Heap): Results {
     throw LuaError.runtime('stack overflow (string slice too long)');
   }
   heap.reserve((to - from + 1) * objectBytes.slot);
-  return Array.from({ length: to - from + 1 }, (_, i) => text.charCodeAt(from - 1 + i));
+  const codes: number[] = [];
+  for (let at = from - 1; at < to; at++) codes.push(text.charCodeAt(at));
+  return codes;
 }
 
 function character(args: Args, heap: Heap): string {
@@ -134,7 +140,7 @@ function find(args: Args, returnsPosition: boolean): Results {
   const pattern = stringArg(args, 1);
   const start = absolutePosition(isAbsent(args, 2) ? 1 : integerArg(args, 2), text.length) - 1;
   const from = Math.min(Math.max(start, 0), text.length);
-  if (returnsPosition && (isTrue(args[3]) || !specials.test(pattern.split('\0', 1)[0]))) {
+  if (returnsPosition && (isTrue(args[3]) || !specials.test(pattern))) {
     const at = text.indexOf(pattern, from);
     return at < 0 ? undefined : [at + 1, at + pattern.length];
   }

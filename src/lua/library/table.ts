@@ -24,8 +24,8 @@ import { sort } from './sort.ts';
 export function tableLibrary(state: State, operators: Operators): Library {
   return {
     concat: plain((...args) => concat(args, state.heap)),
-    foreach: plain((...args) => runSteps(state, forEach(args))),
-    foreachi: plain((...args) => runSteps(state, forEachIndex(args))),
+    foreach: plain((...args) => runSteps(state, forEach(state, args))),
+    foreachi: plain((...args) => runSteps(state, forEachIndex(state, args))),
     getn: plain((...args) => tableArg(args, 0).length),
     insert: plain((...args) => insert(args)),
     maxn: plain((...args) => largestKey(tableArg(args, 0))),
@@ -56,13 +56,13 @@ function concat(args: Args, heap: Heap): string {
   return result.finish();
 }
 
-function* forEach(args: Args): Steps {
+function* forEach(state: State, args: Args): Steps {
   const table = tableArg(args, 0);
   const run = functionArg(args, 1);
   let position = table.seek(0);
   while (position >= 0) {
     const key = table.keyAt(position);
-    const results = callBack(run, key, table.valueAt(position));
+    const results = callBack(state, run, key, table.valueAt(position));
     const value = first(results === pending ? yield : results);
     if (value !== undefined) return value;
     const next = table.positionAfter(key);
@@ -72,12 +72,12 @@ function* forEach(args: Args): Steps {
   return emptyResults();
 }
 
-function* forEachIndex(args: Args): Steps {
+function* forEachIndex(state: State, args: Args): Steps {
   const table = tableArg(args, 0);
   const run = functionArg(args, 1);
   const { length } = table;
   for (let i = 1; i <= length; i++) {
-    const results = callBack(run, i, table.getNumber(i));
+    const results = callBack(state, run, i, table.getNumber(i));
     const value = first(results === pending ? yield : results);
     if (value !== undefined) return value;
   }

@@ -58,7 +58,11 @@ test('random programs print the same as with PUC Lua 5.1', { skip: isMissing }, 
         const { output, stopped } = print(text, file, mode);
         const found = comparable(output);
         const at = expected.findIndex((line, i) => line !== found[i]);
-        assert.equal(found[at], expected[at], `seed ${seed}, ${JSON.stringify(mode)}, line ${at + 1}`);
+        assert.equal(
+          found[at],
+          expected[at],
+          `seed ${seed}, ${JSON.stringify(mode)}, line ${at + 1}`,
+        );
         assert.deepEqual([found.length, stopped], [expected.length, undefined], `seed ${seed}`);
       }
     }
