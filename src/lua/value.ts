@@ -22,7 +22,7 @@ export type Results = LuaValue | readonly LuaValue[];
  * Returned instead of results by a call or an operator that was suspended (`continuation.ts`). No
  * Lua value is null, and V8 tests for it in a single instruction.
  */
-export const pending = null;
+export const pending: null = null;
 
 export type Outcome = Results | typeof pending;
 

@@ -135,7 +135,10 @@ function callCommand(host: ScriptHost, reader: ReplyReader, args: Args, raises: 
   const reply = host.calls.call(host.run, args);
   const isRefused = typeof reply === 'string';
   const value = isRefused
-    ? reader.error(reply.startsWith('-') ? reply.slice(1) : `ERR ${reply}`, !argumentErrors.has(reply))
+    ? reader.error(
+        reply.startsWith('-') ? reply.slice(1) : `ERR ${reply}`,
+        !argumentErrors.has(reply),
+      )
     : reader.read(reply);
   if (raises && (isRefused || reply[0] === minus)) throw new LuaError(value, 0);
   return value;

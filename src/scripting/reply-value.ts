@@ -56,7 +56,8 @@ export class ReplyReader {
   #status(): LuaValue {
     const bytes = this.#bytes;
     const at = this.#at;
-    const isOk = bytes[at] === upperO && bytes[at + 1] === upperK && bytes[at + 2] === carriageReturn;
+    const isOk =
+      bytes[at] === upperO && bytes[at + 1] === upperK && bytes[at + 2] === carriageReturn;
     if (isOk) this.#at += 4;
     const table = this.#lua.newTable(0, 1);
     table.setString('ok', okHash, isOk ? 'OK' : this.#line());

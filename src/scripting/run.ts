@@ -1,6 +1,6 @@
 /** The state of the running script, as seen by the commands that it calls and by SCRIPT KILL. */
 import type { Command } from '../engine/command.ts';
-import { type QueuedCommand } from '../engine/command-queue.ts';
+import type { QueuedCommand } from '../engine/command-queue.ts';
 import type { Context } from '../engine/context.ts';
 import type { Session } from '../engine/session.ts';
 import { compatible, scriptFlags } from './shebang.ts';

@@ -117,3 +117,11 @@ test("a script's writes fit the heap of a replica, which queues them as a transa
   assert.equal(await primary.run('WAIT', '1', '60000'), '1');
   assert.equal(await replica.run('GET', 'n'), '400000');
 });
+
+test('a script can read more than the heap holds, one reply at a time', async (t) => {
+  const client = await connectToSmallHeap(t);
+  await client.run('HSET', 'h', 'field', 'x'.repeat(10_000));
+  const script = `local bytes = 0
+    for i = 1, 12000 do bytes = bytes + #redis.call('HGET', 'h', 'field') end return bytes`;
+  assert.equal(await client.run('EVAL', script, '0'), '120000000');
+});
