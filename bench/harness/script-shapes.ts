@@ -49,7 +49,8 @@ export const ownShapes: readonly ScriptShape[] = [
     name: 'Token bucket',
     text: `local state = redis.call('HMGET', KEYS[1], 'tokens', 'at')
       local size, rate, now = tonumber(ARGV[1]), tonumber(ARGV[2]), tonumber(ARGV[3])
-      local tokens = math.min(size, (tonumber(state[1]) or size) + (now - (tonumber(state[2]) or now)) * rate)
+      local elapsed = now - (tonumber(state[2]) or now)
+      local tokens = math.min(size, (tonumber(state[1]) or size) + elapsed * rate)
       local allowed = tokens >= 1
       if allowed then tokens = tokens - 1 end
       redis.call('HSET', KEYS[1], 'tokens', tokens, 'at', now)

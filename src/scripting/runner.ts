@@ -180,6 +180,10 @@ export class ScriptRunner {
       return;
     }
     engine.gates.busy = undefined;
+    // Other clients' commands have replaced the context. The unit belongs to the caller, whose WAIT
+    // must include it.
+    engine.context.session = run.caller;
+    engine.context.command = run.command;
     engine.propagateWait();
     // The client may have disconnected in the meantime.
     if (run.caller.blocked !== undefined) {

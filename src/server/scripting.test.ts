@@ -411,7 +411,8 @@ test('errors without a message or with line breaks are counted as ERR', () => {
 test('FUNCTION FLUSH resets the cjson settings of functions', () => {
   const client = new TestServer().connect();
   const library = `#!lua name=l
-    redis.register_function('digits', function(_, a) return cjson.encode_number_precision(a[1]) end)`;
+    redis.register_function('digits', function(_, a)
+      return cjson.encode_number_precision(a[1]) end)`;
   client.ask('FUNCTION', 'LOAD', library);
   assert.equal(client.ask('FCALL', 'digits', '0', '3'), ':3\r\n');
   assert.equal(client.ask('FCALL', 'digits', '0'), ':3\r\n');

@@ -108,7 +108,9 @@ test('a library that has filled the heap can be deleted', async (t) => {
 });
 
 test("a script's writes fit the heap of a replica, which queues them as a transaction", async (t) => {
-  const primary = await connectToSmallHeap(t, ['--repl-diskless-sync-delay', '0']);
+  // The script becomes busy on any machine, and WAIT must still include its writes.
+  const options = ['--repl-diskless-sync-delay', '0', '--busy-reply-threshold', '1'];
+  const primary = await connectToSmallHeap(t, options);
   const port = /tcp_port:(\d+)/.exec(await primary.run('INFO', 'server'))![1];
   const replica = await connectToSmallHeap(t, ['--replicaof', '127.0.0.1', port]);
   await primary.run('SET', 'n', '0');
