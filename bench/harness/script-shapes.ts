@@ -107,10 +107,7 @@ function literalIn(file: string, name: string): string {
   const found = new RegExp(`${name} = \`((?:[^\`\\\\]|\\\\[^])*)\``).exec(source);
   if (found === null) throw new Error(`${file} does not define ${name}`);
   // Redis refuses the flag in the shebang of Upstash's scripts.
-  return found[1]
-    .replace(/\\\n/g, '')
-    .replace(/\\(.)/gs, '$1')
-    .replace(/^#!.*/, '');
+  return found[1].replace(/\\\n/g, '').replace(/\\(.)/gs, '$1').replace(/^#!.*/, '');
 }
 
 function bullScript(name: string): string {

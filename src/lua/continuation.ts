@@ -88,20 +88,31 @@ function outcomeOf(state: State, steps: Steps, step: IteratorResult<undefined, R
 const nativeSlots = 256;
 
 /**
- * Calls a function from a library function or an operator. These can fill the stack without any Lua
- * function in between, as in `pcall(pcall, pcall, ...)`, so they check the stack too.
+ * Counts the slots of a call by a library function or an operator. These can fill the stack without
+ * any Lua function in between, as in `pcall(pcall, pcall, ...)`. If this returns false, the caller
+ * must use `postponed`. Either way, it must restore `state.slots` afterwards.
+ */
+export function hasRoom(state: State, argumentCount: number): boolean {
+  state.slots += nativeSlots + argumentCount;
+  return state.slots <= slotsMax;
+}
+
+/** Makes the call after the JavaScript stack has been emptied. */
+export function postponed(state: State, called: LuaFunction, args: readonly LuaValue[]): Outcome {
+  return state.suspend(continuation(() => called.run(...args)));
+}
+
+/**
+ * Calls a function from a library function. Hot callers repeat these lines, because V8 does not
+ * inline at a call site that has many targets.
  */
 export function callNested(state: State, called: LuaFunction, args: readonly LuaValue[]): Outcome {
   const { slots } = state;
-  if (slots > slotsMax) return postponed(state, called, args);
-  state.slots = slots + nativeSlots + args.length;
-  const outcome = called.run(...args);
+  const outcome = hasRoom(state, args.length)
+    ? called.run(...args)
+    : postponed(state, called, args);
   state.slots = slots;
   return outcome;
-}
-
-function postponed(state: State, called: LuaFunction, args: readonly LuaValue[]): Outcome {
-  return state.suspend(continuation(() => called.run(...args)));
 }
 
 /**

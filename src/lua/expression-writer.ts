@@ -176,13 +176,14 @@ export abstract class ExpressionWriter {
     const known = method === undefined ? this.code.bindings?.constantOf(call.called) : undefined;
     const isNative = known instanceof LuaFunction && known.isNative;
     out.emit(`${out.at(site)};`);
-    if (!isNative) {
+    // A function that calls itself is already prepared.
+    if (!isNative && !(known instanceof LuaFunction && known.code === this.code)) {
       out.emit(`f=${called};if(f?.isReady!==true)f=O.callable(f);`);
       if (out.traces) out.emit(`G.calls(f,${called},${kind === 'tail'});`);
       called = 'f';
     }
     out.top = top;
-    const stays = kind === 'tail' && !isNative ? '&&stays(f)' : '';
+    const stays = kind === 'tail' && !isNative ? `&&stays(${called})` : '';
     out.point(site, `(T=${called}.run(${list}))===null${stays}`);
     if (list.includes('...')) out.emit('R.slots=d;');
   }

@@ -5,7 +5,7 @@
  * (1) An operator returns `pending` if its metamethod was suspended. The operator's result is then
  *     delivered when the caller is resumed (`continuation.ts`).
  */
-import { callNested, continuation } from './continuation.ts';
+import { continuation, hasRoom, postponed } from './continuation.ts';
 import { LuaError } from './error.ts';
 import { flat } from './heap.ts';
 import { numberText, parseNumber } from './number-text.ts';
@@ -96,7 +96,13 @@ export class Operators {
 
   /** Calls a metamethod and returns its first result. */
   invoke(called: LuaValue, ...args: LuaValue[]): Operated {
-    const results = callNested(this.#state, this.callable(called), args);
+    const state = this.#state;
+    const { slots } = state;
+    const target = this.callable(called);
+    const results = hasRoom(state, args.length)
+      ? target.run(...args)
+      : postponed(state, target, args);
+    state.slots = slots;
     return results === pending ? this.#state.suspend(toFirst) : first(results);
   }
 

@@ -1,5 +1,5 @@
 /** Lua's basic functions, except those that access files or the console. */
-import { callBack, callNested, runSteps, type Steps } from '../continuation.ts';
+import { callBack, callNested, hasRoom, postponed, runSteps, type Steps } from '../continuation.ts';
 import { LuaError } from '../error.ts';
 import { type Heap, objectBytes } from '../heap.ts';
 import { errorValue } from '../machine.ts';
@@ -181,7 +181,10 @@ function protectedCall(args: Args, parts: BaseParts): Outcome {
   const { slots } = state;
   let results: Outcome;
   try {
-    results = callNested(state, operators.callable(called), args.slice(1));
+    const target = operators.callable(called);
+    const rest = args.slice(1);
+    results = hasRoom(state, rest.length) ? target.run(...rest) : postponed(state, target, rest);
+    state.slots = slots;
   } catch (error) {
     // Calls that end with an error do not release their slots.
     state.slots = slots;

@@ -2,7 +2,7 @@
  * `table.sort`: quicksort with a median-of-three pivot. It follows PUC Lua step by step, because
  * scripts can observe the comparisons and the order of equal elements.
  */
-import { callNested, type Steps } from '../continuation.ts';
+import { hasRoom, postponed, type Steps } from '../continuation.ts';
 import { finalized, LuaError } from '../error.ts';
 import type { Operators } from '../operators.ts';
 import type { State } from '../state.ts';
@@ -13,6 +13,7 @@ import {
   isTrue,
   type LuaFunction,
   type LuaValue,
+  type Outcome,
   pending,
   type Results,
 } from '../value.ts';
@@ -110,10 +111,14 @@ class Sorting {
   /** Returns true if `a` sorts before `b`, or `pending` if the comparison was suspended. */
   #less(a: LuaValue, b: LuaValue): boolean | typeof pending {
     const order = this.#order;
-    this.#state.budget--;
+    const state = this.#state;
+    const { slots } = state;
+    state.budget--;
     try {
-      const results =
-        order === undefined ? this.#operators.less(a, b) : callNested(this.#state, order, [a, b]);
+      let results: Outcome;
+      if (order === undefined) results = this.#operators.less(a, b);
+      else results = hasRoom(state, 2) ? order.run(a, b) : postponed(state, order, [a, b]);
+      state.slots = slots;
       return results === pending ? pending : isFirstTrue(results);
     } catch (error) {
       // The caller is native code, so no line number is added to an error from a comparison.
