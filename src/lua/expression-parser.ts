@@ -17,23 +17,25 @@ import { isTrue } from './value.ts';
 const depthMax = 200;
 
 /** The left and right binding priority of each operator. */
-const priorities: Readonly<Record<string, readonly [left: number, right: number]>> = {
-  '+': [6, 6],
-  '-': [6, 6],
-  '*': [7, 7],
-  '/': [7, 7],
-  '%': [7, 7],
-  '^': [10, 9],
-  '..': [5, 4],
-  '~=': [3, 3],
-  '==': [3, 3],
-  '<': [3, 3],
-  '<=': [3, 3],
-  '>': [3, 3],
-  '>=': [3, 3],
-  and: [2, 2],
-  or: [1, 1],
-};
+const priorities = new Map<string, readonly [left: number, right: number]>(
+  Object.entries<[number, number]>({
+    '+': [6, 6],
+    '-': [6, 6],
+    '*': [7, 7],
+    '/': [7, 7],
+    '%': [7, 7],
+    '^': [10, 9],
+    '..': [5, 4],
+    '~=': [3, 3],
+    '==': [3, 3],
+    '<': [3, 3],
+    '<=': [3, 3],
+    '>': [3, 3],
+    '>=': [3, 3],
+    and: [2, 2],
+    or: [1, 1],
+  }),
+);
 const unaryPriority = 8;
 
 export abstract class ExpressionParser {
@@ -131,7 +133,7 @@ export abstract class ExpressionParser {
     let left = this.#operand();
     for (;;) {
       const operator = lexer.token;
-      const priority = Object.hasOwn(priorities, operator) ? priorities[operator] : undefined;
+      const priority = priorities.get(operator);
       if (priority === undefined || priority[0] <= limit) break;
       lexer.next();
       this.load(left);
@@ -322,6 +324,9 @@ export abstract class ExpressionParser {
       isVariadic: false,
       arg: undefined,
       usesVarargs: false,
+      upvalues: [],
+      self: undefined,
+      tokenCount: 0,
       block: [],
       line,
       endLine: line,

@@ -13,8 +13,8 @@ function traced<T>(text: string, look: (frame: Frame) => T): T[] {
       return false;
     },
   };
-  const lua = newLua({ canPause: true, listener });
-  lua.call(lua.functionOf(lua.compile(text, '@test')), []);
+  const lua = newLua({ listener });
+  lua.call(lua.compile(text, '@test'), []);
   return seen;
 }
 
@@ -64,4 +64,13 @@ return a`;
     '6: a=1 b=5 (for index)=6 (for limit)=5 (for step)=1',
     '9: a=1 b=5',
   ]);
+});
+
+test('a pause between the arguments and the call loses no argument', () => {
+  const lua = newLua({ listener: { lineBegins: () => true } });
+  lua.machine.begin(lua.compile('return math.max(\n1,\nunpack({2, 3})\n)', '@test'), []);
+  let pauses = 0;
+  while (!lua.machine.run(() => false)) pauses++;
+  assert.ok(pauses > 3);
+  assert.equal(lua.machine.results, 3);
 });

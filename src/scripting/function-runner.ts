@@ -1,11 +1,4 @@
-/**
- * Loads function libraries and calls their functions. All libraries live in one Lua state that is
- * pausable: it can suspend a slow function and resume it later.
- *
- * Functions always run in this pausable mode. In contrast, an EVAL script starts in a faster mode
- * that cannot pause, and is restarted in pausable mode if necessary (`scripts.ts`). A function
- * cannot be restarted, because its library keeps variables between calls.
- */
+/** Loads function libraries and calls their functions. All libraries live in one Lua state. */
 import type { Args } from '../engine/args.ts';
 import type { Context } from '../engine/context.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -29,16 +22,26 @@ import { addConstants, guarded } from './redis-library.ts';
 import { newRun } from './run.ts';
 import type { ScriptRunner } from './runner.ts';
 import { valkeyTable } from './script-lua.ts';
-import { argumentsOf, listOf } from './scripts.ts';
+import { argumentsOf } from './scripts.ts';
 
 const chunkName = '@user_function';
 /** Time limit for loading a library. */
 const loadUsMax = 500_000;
+/**
+ * A library from Valkey may read these while it loads. They name the version whose scripting API
+ * Starling has. Running scripts do not see them, so that they do not mistake the server for Valkey.
+ */
+const valkeyConstants = {
+  SERVER_NAME: 'starling',
+  VALKEY_VERSION: '8.0.0',
+  VALKEY_VERSION_NUM: 0x08_00_00,
+};
 
 export class FunctionRunner {
   functions = new Functions();
   readonly #engine: Engine;
   readonly #runner: ScriptRunner;
+  readonly #json = new JsonSettings();
   #runtime: { readonly lua: Lua; readonly env: LuaTable; readonly meta: LuaTable } | undefined;
   /** The library that is being loaded. */
   #loading: FunctionLibrary | undefined;
@@ -56,11 +59,12 @@ export class FunctionRunner {
 
   clear(): void {
     this.functions.clear();
+    Object.assign(this.#json, new JsonSettings());
   }
 
   /** Replaces all libraries with those of `others`. */
   become(others: Functions): void {
-    this.functions.clear();
+    this.clear();
     this.functions.join(others, false);
   }
 
@@ -99,16 +103,18 @@ export class FunctionRunner {
    */
   compile(code: string, isBound: boolean): FunctionLibrary {
     const { name, body } = readMetadata(code);
-    const library: FunctionLibrary = { name, code, functions: new Map() };
     const { env, lua, meta } = this.#lua;
+    const script = { globals: undefined as LuaTable | undefined, inputs: [] };
+    // Clients load their library again on each connection. Its code keeps no state.
+    const known = this.functions.libraries.get(name);
     let main: LuaFunction;
     try {
-      main = lua.functionOf(lua.compile(body, chunkName));
+      main = known?.code === code ? known.main : lua.compileScript(body, chunkName, script, env);
     } catch (error) {
       if (!(error instanceof LuaError)) rethrowAsReply(error);
       return fail(`ERR Error compiling function: ${String(error.value)}`);
     }
-    main.env = env;
+    const library: FunctionLibrary = { name, code, main, functions: new Map() };
     this.#loading = library;
     meta.set('__index', this.#libraryGlobals);
     try {
@@ -117,6 +123,7 @@ export class FunctionRunner {
       this.#loading = undefined;
       meta.set('__index', lua.globals);
     }
+    script.globals = lua.globals;
     if (library.functions.size === 0) fail('ERR No functions registered');
     return library;
   }
@@ -125,7 +132,7 @@ export class FunctionRunner {
     const { machine } = lua;
     const endUs = isBound ? Infinity : this.#runner.monotonicUs + loadUsMax;
     try {
-      if (machine.begin(main, [])) return;
+      machine.begin(main, []);
       if (machine.run(() => this.#runner.monotonicUs > endUs)) return;
       machine.discard();
     } catch (error) {
@@ -144,7 +151,7 @@ export class FunctionRunner {
     const { lua } = this.#lua;
     let args: LuaTable[];
     try {
-      args = argumentsOf(ctx, keyCount).map((list) => listOf(lua, list));
+      args = argumentsOf(ctx, keyCount).map((list) => LuaTable.ofList(lua.heap, list));
     } catch (error) {
       rethrowAsReply(error);
     }
@@ -153,9 +160,9 @@ export class FunctionRunner {
       isFunction: true,
       flags: found.flags,
       isReadOnlyCommand,
-      startedUs: this.#runner.monotonicUs,
+      startedUs: this.#engine.stopwatch.lastUs,
     });
-    this.#runner.start(run, () => this.#runner.begin(lua, found.run, args));
+    this.#runner.start(run, lua, found.run, args);
   }
 
   /**
@@ -165,7 +172,7 @@ export class FunctionRunner {
    */
   get #lua(): { readonly lua: Lua; readonly env: LuaTable; readonly meta: LuaTable } {
     if (this.#runtime !== undefined) return this.#runtime;
-    const lua = this.#runner.newLua(true, new JsonSettings());
+    const lua = this.#runner.newLua(this.#json);
     const env = lua.newTable(0, 0);
     const meta = lua.newTable(0, 1);
     meta.set('__index', lua.globals);
@@ -179,6 +186,7 @@ export class FunctionRunner {
     );
     redis.set('log', (lua.globals.get('redis') as LuaTable).get('log'));
     addConstants(redis);
+    for (const [name, value] of Object.entries(valkeyConstants)) redis.set(name, value);
     const globals = lua.newTable(0, 2);
     const shown = guarded(lua, redis);
     globals.set('redis', shown);

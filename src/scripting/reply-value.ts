@@ -14,6 +14,7 @@ import type { Lua } from '../lua/lua.ts';
 import { parseNumber } from '../lua/number-text.ts';
 import { hashOfString, LuaTable } from '../lua/table.ts';
 import type { LuaValue } from '../lua/value.ts';
+import { luaString } from './lua-string.ts';
 
 const dollar = 36;
 const colon = 58;
@@ -29,6 +30,8 @@ const hash = 35;
 const bar = 124;
 const carriageReturn = 13;
 const zero = 48;
+const upperK = 75;
+const upperO = 79;
 /** The overhead that each reply element counts against the script's memory allowance. */
 const valueBytes = 48;
 const okHash = hashOfString('ok');
@@ -50,14 +53,14 @@ export class ReplyReader {
     return this.#value();
   }
 
-  /** The position after the last reply that was read. */
-  get end(): number {
-    return this.#at;
-  }
-
-  ok(): LuaValue {
+  #status(): LuaValue {
+    const bytes = this.#bytes;
+    const at = this.#at;
+    const isOk =
+      bytes[at] === upperO && bytes[at + 1] === upperK && bytes[at + 2] === carriageReturn;
+    if (isOk) this.#at += 4;
     const table = this.#lua.newTable(0, 1);
-    table.setString('ok', okHash, 'OK');
+    table.setString('ok', okHash, isOk ? 'OK' : this.#line());
     return table;
   }
 
@@ -75,7 +78,7 @@ export class ReplyReader {
       case colon:
         return this.#integer();
       case plus:
-        return this.#labelled('ok', this.#line());
+        return this.#status();
       case minus:
         return errorTable(this.#lua, this.#line(), true);
       case star:
@@ -135,7 +138,7 @@ export class ReplyReader {
     const start = this.#at;
     this.#at = start + length + 2;
     this.#lua.heap.chargeString(length);
-    if (length <= textBytesMax) return latin1(this.#bytes, start, start + length);
+    if (length <= textBytesMax) return luaString(this.#bytes, start, start + length);
     const parts: string[] = [];
     for (let at = start; at < start + length; at += textBytesMax) {
       parts.push(latin1(this.#bytes, at, Math.min(at + textBytesMax, start + length)));

@@ -9,6 +9,9 @@ import type { LuaFunction } from '../lua/value.ts';
  */
 const evalScriptsMax = 500;
 const recentSlots = 128;
+const textSlots = 1024;
+/** The number of characters that choose a text's slot. */
+const textSamples = 16;
 
 export interface Script {
   readonly sha: string;
@@ -18,16 +21,15 @@ export interface Script {
   readonly body: string;
   readonly flags: number;
   /**
-   * The script compiled for plain mode, which is fast but cannot pause. The compiled function
-   * belongs to one Lua state, so the script must be compiled again if a copy of the cache is used
-   * with a different state.
+   * The compiled script. It belongs to one Lua state, so the script must be compiled again if a
+   * copy of the cache is used with a different state.
    */
-  plain: LuaFunction;
-  /** The script compiled for the mode that can pause and resume it. Compiled on demand. */
-  pausing: LuaFunction | undefined;
+  main: LuaFunction;
   /** A logical timestamp for LRU eviction. */
   lastUse: number;
 }
+
+type Victim = Pick<Script, 'lastUse' | 'sha'>;
 
 export class ScriptCache {
   readonly #scripts = new Map<string, Script>();
@@ -40,7 +42,10 @@ export class ScriptCache {
   /** Called when a script is added or removed, or becomes exempt from eviction. */
   changed: ((sha: string) => void) | undefined;
   #uses = 0;
+  /** The evictable scripts at some earlier time, the oldest last. Those used since are skipped. */
+  #victims: Victim[] = [];
   readonly #recent = new Array<Script | undefined>(recentSlots);
+  readonly #byText = new Array<Script | undefined>(textSlots);
 
   get size(): number {
     return this.#scripts.size;
@@ -56,11 +61,21 @@ export class ScriptCache {
    */
   findBy(args: Args, index: number): Script | undefined {
     const start = args.start(index);
-    const slot = (args.bytes[start] * 23 + args.bytes[start + 1]) % recentSlots;
+    const slot = shaSlot(args.bytes, start);
     const recent = this.#recent[slot];
     if (recent !== undefined && hasSha(recent, args.bytes, start)) return recent;
     this.#recent[slot] = this.find(args.text(index));
     return this.#recent[slot];
+  }
+
+  /** Finds a recently used script by its text, which is much faster than computing the SHA-1. */
+  findText(text: string): Script | undefined {
+    const recent = this.#byText[textSlot(text)];
+    return recent?.text === text ? recent : undefined;
+  }
+
+  noteText(script: Script): void {
+    this.#byText[textSlot(script.text)] = script;
   }
 
   add(script: Script): void {
@@ -103,18 +118,25 @@ export class ScriptCache {
     for (const sha of this.#scripts.keys()) this.changed?.(sha);
     this.#scripts.clear();
     this.#evictable.clear();
+    this.#victims = [];
     this.textBytes = 0;
     this.#recent.fill(undefined);
+    this.#byText.fill(undefined);
   }
 
   #forgetOldest(): void {
-    let oldest: Script | undefined;
-    for (const script of this.#evictable) {
-      if (oldest === undefined || script.lastUse < oldest.lastUse) oldest = script;
+    for (;;) {
+      if (this.#victims.length === 0) {
+        this.#victims = [...this.#evictable].map(({ lastUse, sha }) => ({ lastUse, sha }));
+        this.#victims.sort((a, b) => b.lastUse - a.lastUse);
+      }
+      const { lastUse, sha } = this.#victims.pop() as Victim;
+      const script = this.#scripts.get(sha);
+      if (script?.lastUse !== lastUse || !this.#evictable.has(script)) continue;
+      this.evicted++;
+      this.remove(sha);
+      return;
     }
-    if (oldest === undefined) return;
-    this.evicted++;
-    this.remove(oldest.sha);
   }
 
   remove(sha: string): void {
@@ -123,9 +145,22 @@ export class ScriptCache {
     this.#evictable.delete(script);
     this.#scripts.delete(sha);
     this.textBytes -= script.body.length;
-    this.#recent.fill(undefined);
+    this.#recent[shaSlot(script.shaBytes, 0)] = undefined;
+    if (this.findText(script.text) === script) this.#byText[textSlot(script.text)] = undefined;
     this.changed?.(sha);
   }
+}
+
+/** Ignores case, so that a script can be in one slot only. */
+function shaSlot(bytes: Uint8Array, start: number): number {
+  return ((bytes[start] | 32) * 23 + (bytes[start + 1] | 32)) % recentSlots;
+}
+
+function textSlot(text: string): number {
+  const step = Math.ceil(text.length / textSamples);
+  let hash = text.length;
+  for (let at = text.length - 1; at >= 0; at -= step) hash = (hash * 31 + text.charCodeAt(at)) | 0;
+  return (hash >>> 0) % textSlots;
 }
 
 function hasSha({ shaBytes }: Script, bytes: Uint8Array, start: number): boolean {

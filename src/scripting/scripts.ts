@@ -1,11 +1,6 @@
 /**
  * Compiles and runs EVAL scripts.
  *
- * A script first runs in plain mode, which is fast but cannot pause. If the script exceeds
- * `busy-reply-threshold`, or needs coroutines or a deeper stack, it restarts from the beginning in
- * a second Lua state that can pause. The commands that it has already called do not run again:
- * their results were recorded in a journal and are replayed from there.
- *
  * (1) No state passes from one script to the next, because globals are read-only.
  */
 import { latin1, latin1Bytes } from '../base/bytes.ts';
@@ -17,9 +12,8 @@ import { fail } from '../engine/reply-error.ts';
 import { LuaError } from '../lua/error.ts';
 import { JsonSettings } from '../lua/library/json.ts';
 import type { Lua } from '../lua/lua.ts';
-import { Stop } from '../lua/stop.ts';
-import { LuaTable } from '../lua/table.ts';
-import { first, type LuaFunction } from '../lua/value.ts';
+import { hashOfString, LuaTable } from '../lua/table.ts';
+import { emptyResults, type LuaFunction } from '../lua/value.ts';
 import { admit } from './admission.ts';
 import { requireHeapSpace, rethrowAsReply } from './memory-refusal.ts';
 import { newRun, type ScriptRun } from './run.ts';
@@ -34,9 +28,7 @@ export class Scripts {
   readonly #engine: Engine;
   readonly #runner: ScriptRunner;
   readonly cache = new ScriptCache();
-  #plainLua: Lua | undefined;
-  #pausing: Lua | undefined;
-  #json = new JsonSettings();
+  #state: Lua | undefined;
 
   constructor(engine: Engine, runner: ScriptRunner) {
     this.#engine = engine;
@@ -61,20 +53,27 @@ export class Scripts {
    * protect the script from being evicted from the cache.
    */
   take(text: string): Script {
+    const recent = this.cache.findText(text);
+    if (recent !== undefined) return recent;
+    const script = this.#takeBySha(text);
+    this.cache.noteText(script);
+    return script;
+  }
+
+  #takeBySha(text: string): Script {
     const bytes = latin1Bytes(text);
     const sha = sha1Hex(bytes, 0, bytes.length);
     const known = this.cache.find(sha);
     if (known !== undefined) return known;
     const { body, flags } = readShebang(text);
-    const plain = this.#compile(body);
+    const main = this.#compile(body);
     const script: Script = {
       sha,
       shaBytes: latin1Bytes(sha),
       text,
       body,
       flags,
-      plain,
-      pausing: undefined,
+      main,
       lastUse: 0,
     };
     this.cache.add(script);
@@ -83,22 +82,19 @@ export class Scripts {
 
   flush(): void {
     this.cache.clear();
-    this.#plainLua = undefined;
-    this.#pausing = undefined;
-    this.#json = new JsonSettings();
+    this.#state = undefined;
   }
 
-  /**
-   * The Lua state for plain mode. Created on first use, because most servers never run a script.
-   */
-  get #plain(): Lua {
-    this.#plainLua ??= this.#runner.newLua(false, this.#json);
-    return this.#plainLua;
+  /** Created on first use, because most servers never run a script. */
+  get #lua(): Lua {
+    this.#state ??= this.#runner.newLua(new JsonSettings());
+    return this.#state;
   }
 
   #compile(body: string): LuaFunction {
     try {
-      return this.#plain.compileScript(body, chunkName, inputs);
+      const lua = this.#lua;
+      return lua.compileScript(body, chunkName, { globals: lua.globals, inputs });
     } catch (error) {
       if (!(error instanceof LuaError)) rethrowAsReply(error);
       return fail(`ERR Error compiling script (new function): ${String(error.value)}`);
@@ -123,46 +119,17 @@ export class Scripts {
   /** Runs a script on behalf of the client in `ctx`, and replies to that client. */
   eval(ctx: Context, script: Script, keyCount: number): void {
     this.cache.use(script);
-    if (script.plain.env !== this.#plain.globals) {
-      script.plain = this.#compile(script.body);
-      script.pausing = undefined;
-    }
+    const lua = this.#lua;
+    if (script.main.env !== lua.globals) script.main = this.#compile(script.body);
     const run = this.#admit(ctx, script);
     requireHeapSpace(this.#runner.machine.allowance, ctx.args);
-    const [keys, values] = argumentsOf(ctx, keyCount);
-    this.#runner.start(run, () => this.#evaluate(script, keys, values));
-  }
-
-  /** Returns true if the script has finished and its reply is written. */
-  #evaluate(script: Script, keys: readonly string[], values: readonly string[]): boolean {
-    const runner = this.#runner;
-    const { journal, random } = runner;
-    const { state } = random;
-    const plain = this.#plain;
-    journal.write();
     try {
-      setArguments(plain, keys, values);
-      plain.call(script.plain, []);
-      runner.reply(first(plain.machine.takeResults()));
-      return true;
-    } catch (error) {
-      if (!(error instanceof Stop) || error.reason === 'memory') {
-        runner.replyFailure(plain, error);
-        return true;
-      }
-    }
-    random.state = state;
-    journal.read();
-    this.#pausing ??= runner.newLua(true, this.#json);
-    const lua = this.#pausing;
-    try {
-      script.pausing ??= lua.compileScript(script.body, chunkName, inputs);
+      const [keys, values] = argumentsOf(ctx, keyCount);
       setArguments(lua, keys, values);
     } catch (error) {
-      runner.replyFailure(lua, error);
-      return true;
+      rethrowAsReply(error);
     }
-    return runner.begin(lua, script.pausing, []);
+    this.#runner.start(run, lua, script.main, emptyResults());
   }
 }
 
@@ -172,29 +139,29 @@ const firstKey = 3;
  * A request up to this size is converted to a single string, and each argument is then taken as a
  * substring.
  */
-const sharedBytesMax = 2048;
+const sharedBytesMax = 8192;
 
 /** Splits the script's arguments into keys and other arguments. */
 export function argumentsOf({ args }: Context, keyCount: number): [string[], string[]] {
-  const keys: string[] = [];
-  const values: string[] = [];
   const start = args.start(firstKey - 1);
   const end = args.end(args.count - 1);
   const whole = end - start <= sharedBytesMax ? latin1(args.bytes, start, end) : undefined;
-  for (let i = firstKey; i < args.count; i++) {
-    const text = whole?.slice(args.start(i) - start, args.end(i) - start) ?? args.longText(i);
-    if (i < firstKey + keyCount) keys.push(text);
-    else values.push(text);
-  }
-  return [keys, values];
+  const firstValue = firstKey + keyCount;
+  const texts = (from: number, to: number): string[] => {
+    const list: string[] = [];
+    for (let i = from; i < to; i++) {
+      list.push(whole?.slice(args.start(i) - start, args.end(i) - start) ?? args.longText(i));
+    }
+    return list;
+  };
+  return [texts(firstKey, firstValue), texts(firstValue, args.count)];
 }
 
-/** Sets the global variables KEYS and ARGV. */
-export function setArguments(lua: Lua, keys: readonly string[], values: readonly string[]): void {
-  lua.globals.set('KEYS', listOf(lua, keys));
-  lua.globals.set('ARGV', listOf(lua, values));
-}
+const keysHash = hashOfString('KEYS');
+const valuesHash = hashOfString('ARGV');
 
-export function listOf(lua: Lua, texts: readonly string[]): LuaTable {
-  return LuaTable.ofList(lua.heap, texts.slice());
+/** Sets the global variables KEYS and ARGV. The tables take ownership of the arrays. */
+export function setArguments({ globals, heap }: Lua, keys: string[], values: string[]): void {
+  globals.setString('KEYS', keysHash, LuaTable.ofList(heap, keys));
+  globals.setString('ARGV', valuesHash, LuaTable.ofList(heap, values));
 }

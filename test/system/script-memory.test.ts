@@ -108,7 +108,9 @@ test('a library that has filled the heap can be deleted', async (t) => {
 });
 
 test("a script's writes fit the heap of a replica, which queues them as a transaction", async (t) => {
-  const primary = await connectToSmallHeap(t, ['--repl-diskless-sync-delay', '0']);
+  // The script becomes busy on any machine, and WAIT must still include its writes.
+  const options = ['--repl-diskless-sync-delay', '0', '--busy-reply-threshold', '1'];
+  const primary = await connectToSmallHeap(t, options);
   const port = /tcp_port:(\d+)/.exec(await primary.run('INFO', 'server'))![1];
   const replica = await connectToSmallHeap(t, ['--replicaof', '127.0.0.1', port]);
   await primary.run('SET', 'n', '0');
@@ -116,4 +118,12 @@ test("a script's writes fit the heap of a replica, which queues them as a transa
   await primary.run('EVAL', "for i = 1, 4e5 do redis.call('INCR', 'n') end", '0');
   assert.equal(await primary.run('WAIT', '1', '60000'), '1');
   assert.equal(await replica.run('GET', 'n'), '400000');
+});
+
+test('a script can read more than the heap holds, one reply at a time', async (t) => {
+  const client = await connectToSmallHeap(t);
+  await client.run('HSET', 'h', 'field', 'x'.repeat(10_000));
+  const script = `local bytes = 0
+    for i = 1, 12000 do bytes = bytes + #redis.call('HGET', 'h', 'field') end return bytes`;
+  assert.equal(await client.run('EVAL', script, '0'), '120000000');
 });

@@ -3,11 +3,12 @@
  * `format.ts`.
  */
 import { asciiLower, asciiUpper } from '../../base/ascii.ts';
+import { runSteps, type Steps } from '../continuation.ts';
 import { finalized, LuaError } from '../error.ts';
 import { flat, type Heap, objectBytes } from '../heap.ts';
 import { numberText } from '../number-text.ts';
 import type { Operators } from '../operators.ts';
-import { pending, type State } from '../state.ts';
+import type { State } from '../state.ts';
 import { LuaTable } from '../table.ts';
 import { TextBuilder } from '../text-builder.ts';
 import { typeName } from '../type-name.ts';
@@ -17,8 +18,8 @@ import {
   isTrue,
   LuaFunction,
   type LuaValue,
+  pending,
   type Results,
-  type Steps,
 } from '../value.ts';
 import {
   type Args,
@@ -29,15 +30,17 @@ import {
   type Library,
   plain,
   stringArg,
-  suspendingFunction,
 } from './arguments.ts';
 import { format } from './format.ts';
 import { Matcher } from './pattern.ts';
 
 /** The memory charged for the iterator that `gmatch` returns. */
 const matcherBytes = 1024;
+/** A string up to this length is converted in one piece. */
+const shortLengthMax = 1024;
 
-const specials = /[$^*+?.([%-]/;
+/** Matches a pattern with a special character before its first zero byte, where it ends. */
+const specials = /^[^\0]*?[$^*+?.([%-]/;
 
 /** The number of values that fit on Lua's stack for one call. */
 export const resultsMax = 8000;
@@ -58,7 +61,7 @@ export function stringLibrary(state: State, operators: Operators): Library {
     format: plain((...args) => format(args, heap)),
     gfind: gmatch,
     gmatch,
-    gsub: suspendingFunction((...args) => substitute(args, state, operators)),
+    gsub: plain((...args) => runSteps(state, substitute(args, state, operators))),
     len: plain((...args) => stringArg(args, 0).length),
     lower: plain((...args) => converted(stringArg(args, 0), asciiLower, heap)),
     match: plain((...args) => find(args, false)),
@@ -70,6 +73,7 @@ export function stringLibrary(state: State, operators: Operators): Library {
 }
 
 function converted(text: string, convert: (window: string) => string, heap: Heap): string {
+  if (text.length <= shortLengthMax) return heap.flatten(convert(text));
   const result = new TextBuilder(heap);
   result.addConverted(text, convert);
   return result.finish();
@@ -112,7 +116,9 @@ function byte(args: Args, heap: Heap): Results {
     throw LuaError.runtime('stack overflow (string slice too long)');
   }
   heap.reserve((to - from + 1) * objectBytes.slot);
-  return Array.from({ length: to - from + 1 }, (_, i) => text.charCodeAt(from - 1 + i));
+  const codes: number[] = [];
+  for (let at = from - 1; at < to; at++) codes.push(text.charCodeAt(at));
+  return codes;
 }
 
 function character(args: Args, heap: Heap): string {
@@ -134,7 +140,7 @@ function find(args: Args, returnsPosition: boolean): Results {
   const pattern = stringArg(args, 1);
   const start = absolutePosition(isAbsent(args, 2) ? 1 : integerArg(args, 2), text.length) - 1;
   const from = Math.min(Math.max(start, 0), text.length);
-  if (returnsPosition && (isTrue(args[3]) || !specials.test(pattern.split('\0', 1)[0]))) {
+  if (returnsPosition && (isTrue(args[3]) || !specials.test(pattern))) {
     const at = text.indexOf(pattern, from);
     return at < 0 ? undefined : [at + 1, at + pattern.length];
   }
@@ -200,7 +206,7 @@ function* substitute(args: Args, state: State, operators: Operators): Steps {
       if (typeof replacement === 'string') expand(result, replacement, matcher, at, end);
       else {
         let value = lookUp(replacement, matcher, at, end, operators);
-        if (value === pending) value = first((yield state.steps) as Results);
+        if (value === pending) value = first(yield);
         result.add(textOf(value, text.slice(at, end)));
       }
       copied = end;
@@ -234,26 +240,22 @@ function expand(
   result.add(replacement.slice(copied));
 }
 
-/**
- * Returns the replacement value for a match. Returns `pending` if a function that can suspend must
- * run first; that function's generator is then in `State.steps`.
- */
+/** Returns the replacement value for a match, or `pending` if a function was suspended. */
 function lookUp(
   replacement: LuaFunction | LuaTable,
   matcher: Matcher,
   from: number,
   to: number,
   operators: Operators,
-): LuaValue {
-  if (replacement instanceof LuaFunction) {
-    const captures = matcher.captures(from, to);
-    try {
-      return operators.invoke(replacement, ...captures);
-    } catch (error) {
-      throw finalized(error);
-    }
+): LuaValue | typeof pending {
+  const isCall = replacement instanceof LuaFunction;
+  const captures = isCall ? matcher.captures(from, to) : [matcher.capture(0, from, to)];
+  try {
+    if (isCall) return operators.invoke(replacement, ...captures);
+    return operators.index(replacement, captures[0]);
+  } catch (error) {
+    throw finalized(error);
   }
-  return operators.index(replacement, matcher.capture(0, from, to));
 }
 
 function textOf(value: LuaValue, original: string): string {
