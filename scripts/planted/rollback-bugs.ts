@@ -75,8 +75,8 @@ export const plantedRollbackBugs: readonly PlantedBug[] = [
     ...underSentinel,
     name: 'rollback: a restored directory vouches for itself',
     file: 'replication/restart/own-files.ts',
-    text: 'isEarlier(this.#atStart.version, version)',
-    by: 'isEarlier(version, version)',
+    text: 'provesRestore(version, this.#filesAtStart)',
+    by: "provesRestore('', this.#filesAtStart)",
   },
   {
     ...underSentinel,

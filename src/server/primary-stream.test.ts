@@ -91,7 +91,7 @@ test('a stream is applied and forwarded identically however it is split', () => 
 test("versions of the primary's files are no part of the stream, however it is split", () => {
   fc.assert(
     fc.property(fc.array(unit, { maxLength: 6 }), cuts, (units, at) => {
-      const versions = units.map((_, i) => `1798000000000.${i}`);
+      const versions = units.map((_, i) => `4000000000.1798000000000.${i}.1798000000001`);
       const text = units.map((each, i) => `${each}#${versions[i]}\n`).join('');
       assert.deepEqual(apply(text, at), { ...apply(units.join(''), []), versions });
     }),
@@ -100,7 +100,12 @@ test("versions of the primary's files are no part of the stream, however it is s
 });
 
 test('a version that is invalid, endless or inside a transaction stops the stream', () => {
-  for (const text of ['#\n', '#1.x\n', `#${'1'.repeat(100)}`, `${requestOf('MULTI')}#1.1\n`]) {
+  for (const text of [
+    '#\n',
+    '#1.1.1.x\n',
+    `#${'1'.repeat(100)}`,
+    `${requestOf('MULTI')}#1.1.1.1\n`,
+  ]) {
     const { bytes, complaints, versions } = apply(text, [1]);
     assert.deepEqual([bytes, complaints.length, versions], ['', 1, []]);
   }

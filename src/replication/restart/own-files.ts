@@ -9,13 +9,14 @@
  * (2) After SHUTDOWN NOSAVE, the operator wants the files as they are, so they count as restored.
  *     So does the AOF after any shutdown: it was complete, and lacks a write only if it was edited.
  * (3) A record that was restored together with the files is ignored. It has another creation time
- *     than it states, or a replica remembers a later version (`files-version.ts`).
+ *     than it states, or a replica's version of the files proves it (`files-version.ts`).
  * (4) A lost or torn record only makes the replicas behave as in Redis, so no client waits for the
  *     record's fsync.
  * (5) A restore ends when the server is in sync with another. The RDB file then counts as saved at
  *     the start of that run, so only replicas that have followed the restore can overrule it.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
+import { halfSipHash } from '../../base/half-siphash.ts';
 import {
   lastIncrement,
   type Manifest,
@@ -27,7 +28,7 @@ import type { FileStat } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ReplicationHost } from '../host.ts';
 import { formatDataPosition } from './data-position.ts';
-import { isEarlier } from './files-version.ts';
+import { type FoundFiles, formatFilesVersion, provesRestore } from './files-version.ts';
 
 type FileOrigin = 'none' | 'own' | 'other';
 
@@ -56,8 +57,13 @@ export class OwnFiles {
   /** The version of its files that this server's primary has last reported, or empty. */
   primaryVersion = '';
   readonly #server: ReplicationHost;
-  #atStart = { path: '', rdb: '', version: '' };
-  /** The record's modification time. */
+  #atStart = { path: '', rdb: '' };
+  #filesAtStart: FoundFiles = { place: 0 };
+  #place = 0;
+  #reportedAof = { aofBytes: 0, aofMs: 0 };
+  /** The latest modification time that the record has had. */
+  #latestMs = 0;
+  /** The time that this run gave the record, or 0 if a restart may not find that record. */
   #writtenMs = 0;
   /** The same, once a crash cannot bring back an earlier record that matches the files. */
   #durableMs = 0;
@@ -81,12 +87,11 @@ export class OwnFiles {
     this.#text = readPart(platform.disk, this.#path, [0, recordBytesMax]);
     const [, rdb, aof, sentinels = 0, replicas = 0, end, restored = '', primary = '', created = 0] =
       recordPattern.exec(this.#text) ?? [];
-    const { createdMs = 0, modifiedMs = 0 } = this.#statOf(this.#path) ?? {};
-    const last = this.#increment;
-    // A copy gets its time after it is written. An AOF that is merely short may have been damaged.
-    const mayBeCopy = last !== undefined && last.changedMs !== last.modifiedMs;
-    const version = `${modifiedMs}.${mayBeCopy ? last.sizeBytes : Number.MAX_SAFE_INTEGER}`;
-    this.#atStart = { path: this.#path, rdb: this.#stampOf(dataFiles.rdbPath), version };
+    const record = this.#statOf(this.#path);
+    const { createdMs = 0, modifiedMs = 0 } = record ?? {};
+    this.#latestMs = modifiedMs;
+    this.#filesAtStart = { place: this.#locate(), record, increment: this.#increment };
+    this.#atStart = { path: this.#path, rdb: this.#stampOf(dataFiles.rdbPath) };
     this.isSurveyed = true;
     this.sentinels = Number(sentinels);
     this.replicas = Number(replicas);
@@ -110,7 +115,7 @@ export class OwnFiles {
   /** Takes the version that a replica remembers. Returns true if that proves a restore. */
   recalled(version: string): boolean {
     // From its first sync on, this run reports versions itself.
-    const isRestored = !this.#wasInSync && isEarlier(this.#atStart.version, version);
+    const isRestored = !this.#wasInSync && provesRestore(version, this.#filesAtStart);
     if (isRestored) this.#disown();
     return isRestored;
   }
@@ -149,12 +154,19 @@ export class OwnFiles {
   }
 
   #report(): void {
-    const { aof, replication } = this.#server;
+    const { aof, platform, replication } = this.#server;
     if (!this.#wasInSync || !this.#canBeReplaced || this.#durableMs === 0) return;
     const { state, writer } = aof.log;
     // What the previous run left unsynced is on disk only after this run's first fsync.
-    const bytes = state === 'on' && writer.syncedAt > 0 ? writer.syncedFileBytes : 0;
-    const version = `${this.#durableMs}.${bytes}`;
+    const aofBytes = state === 'on' && writer.syncedAt > 0 ? writer.syncedFileBytes : 0;
+    if (aofBytes !== this.#reportedAof.aofBytes) {
+      this.#reportedAof = { aofBytes, aofMs: platform.clock.nowMs() };
+    }
+    const version = formatFilesVersion({
+      place: this.#place,
+      recordMs: this.#durableMs,
+      ...this.#reportedAof,
+    });
     for (const replica of replication.replicas.all()) replica.reportFiles(version);
   }
 
@@ -237,13 +249,33 @@ export class OwnFiles {
     const bytes = latin1Bytes(`${text}created ${this.#createdMsOf(this.#statOf(this.#path))}\n`);
     file.writeNow(bytes, 0, bytes.length);
     // After CONFIG SET dir or dbfilename, a restart may return to the previous record.
-    const writtenMs = this.#path === this.#atStart.path ? this.#statOf(this.#path)?.modifiedMs : 0;
-    this.#writtenMs = writtenMs ?? 0;
+    const writtenMs = this.#path === this.#atStart.path ? this.#dateRecord() : 0;
+    this.#writtenMs = writtenMs;
+    if (writtenMs !== 0) this.#place = this.#locate();
     file.sync((failed) => {
       if (failed === undefined && this.#writtenMs === writtenMs) this.#durableMs = writtenMs;
       file.close(() => {});
     });
     platform.disk.syncDirectory(platform.host.currentDirectory(), () => {});
+  }
+
+  /** Returns the new record's time, which is later than the last even if the clock went back. */
+  #dateRecord(): number {
+    const timeOf = () => this.#statOf(this.#path)?.modifiedMs ?? 0;
+    if (timeOf() <= this.#latestMs) {
+      // The system may round the time down.
+      this.#server.platform.disk.setModifiedNow?.(this.#path, this.#latestMs + 2);
+    }
+    const modifiedMs = timeOf();
+    this.#latestMs = Math.max(this.#latestMs, modifiedMs);
+    return modifiedMs;
+  }
+
+  /** Tells this record from one under another name, or on another volume at the same path. */
+  #locate(): number {
+    const directory = this.#statOf(this.#server.platform.host.currentDirectory());
+    const bytes = latin1Bytes(`${this.#createdMsOf(directory)} ${this.#path}`);
+    return halfSipHash(bytes, 0, bytes.length, 0, 0) >>> 0;
   }
 
   /** Returns an empty string if the file does not exist. A manifest has a fingerprint too. */

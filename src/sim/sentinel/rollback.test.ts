@@ -195,6 +195,8 @@ function shutDown(group: Group, member: DataMember, how: 'SAVE' | 'NOSAVE'): voi
 
 const dumpPath = ({ latest }: DataMember): string => latest?.dataFiles.rdbPath ?? '';
 
+const recordPath = (member: DataMember) => dumpPath(member).replace('dump.rdb', '.dump.rdb.own');
+
 /** Writes a file on the machine of a stopped server. */
 function put({ machine }: DataMember, path: string, bytes: Uint8Array | undefined): void {
   assert.ok(bytes !== undefined);
@@ -324,14 +326,29 @@ for (const isReplaced of [true, false]) {
   });
 }
 
+/** Gives files a change time, as `chown` or a copy does. The simulated disk keeps none. */
+function markChanged({ machine }: DataMember, paths: readonly string[]): void {
+  const { disk, world } = machine;
+  world.advance(10_000);
+  const [changedMs, stat] = [world.wallMs, disk.stat.bind(disk)];
+  disk.stat = (path) => {
+    const found = stat(path);
+    return found instanceof Failure || !paths.includes(path) ? found : { ...found, changedMs };
+  };
+}
+
+/** Without a trace, the files look as if nobody had touched them since the backup. */
+type Restore = (how?: { leavesTrace: boolean }) => void;
+
 /** Copies files, and returns a function that writes them back in place, with their times. */
-function backUp({ machine }: DataMember, paths: readonly string[]): () => void {
+function backUp(member: DataMember, paths: readonly string[]): Restore {
+  const { machine } = member;
   const copies = paths.map((path) => {
     const stat = machine.disk.stat(path);
     assert.ok(!(stat instanceof Failure), path);
     return { bytes: machine.disk.contentOf(path)?.slice() ?? new Uint8Array(), path, stat };
   });
-  return () => {
+  return ({ leavesTrace } = { leavesTrace: true }) => {
     const { disk } = machine.boot();
     for (const { bytes, path, stat } of copies) {
       const file = disk.openNow(path, 'write');
@@ -340,10 +357,11 @@ function backUp({ machine }: DataMember, paths: readonly string[]): () => void {
       disk.setModifiedNow?.(path, stat.modifiedMs);
     }
     machine.stop();
+    if (leavesTrace) markChanged(member, paths);
   };
 }
 
-function backUpDirectory(member: DataMember, ...more: string[]): () => void {
+function backUpDirectory(member: DataMember, ...more: string[]): Restore {
   const names = ['dump.rdb', '.dump.rdb.own', ...more];
   return backUp(
     member,
@@ -380,6 +398,76 @@ test('a directory that is restored in place stays if its AOF lacks synced writes
   old.boot();
   group.advance(15_000);
   assert.deepEqual(keysOf(group), [2, 2, 2]);
+});
+
+for (const isOtherVolume of [false, true]) {
+  test(`a stale directory is no restore (another volume, after chown: ${isOtherVolume})`, () => {
+    const group = groupOf(9, 'older');
+    const old = group.primary;
+    const { disk } = old.machine;
+    const goBack = backUpDirectory(old);
+    send(group, old, 'SAVE');
+    old.machine.stop();
+    goBack({ leavesTrace: isOtherVolume });
+    const stat = disk.stat.bind(disk);
+    disk.stat = (path) => {
+      const found = stat(path);
+      const isOther = isOtherVolume && !(found instanceof Failure) && found.kind === 'directory';
+      return isOther ? { ...found, createdMs: 1 } : found;
+    };
+    restart(group, old);
+    group.advance(15_000);
+    assert.deepEqual(keysOf(group), [2, 2, 2]);
+  });
+}
+
+test('an AOF that is truncated and then given to another owner is no restore', () => {
+  const group = groupOf(9, 'older', 'appendonly yes');
+  const old = group.primary;
+  const { disk, world } = old.machine;
+  group.advance(2000);
+  const path = dumpPath(old).replace('dump.rdb', 'appendonlydir/appendonly.aof.1.incr.aof');
+  const shorten = backUp(old, [path]);
+  send(group, old, 'SET', 'last', '1');
+  group.advance(2000);
+  old.machine.stop();
+  shorten({ leavesTrace: false });
+  disk.setModified(path, world.wallMs);
+  markChanged(old, [path, dumpPath(old), recordPath(old)]);
+  restart(group, old);
+  group.advance(15_000);
+  assert.deepEqual(keysOf(group), [3, 3, 3]);
+});
+
+test('a clock that goes back while a replica is away does not make a crash a restore', () => {
+  const group = groupOf(9, 'older');
+  const [old, current, away] = group.servers;
+  const { disk } = old.machine;
+  // File times follow the world's clock, so a record from the future stands for the step back.
+  const aheadMs = old.machine.world.wallMs + 3_600_000;
+  const stat = disk.stat.bind(disk);
+  disk.stat = (path) => {
+    if (path === recordPath(old)) disk.setModified(path, aheadMs);
+    return stat(path);
+  };
+  send(group, old, 'SAVE');
+  group.advance(1000);
+  shutDown(group, away, 'SAVE');
+  disk.stat = (path) => {
+    const found = stat(path);
+    const isRecord = path === recordPath(old) && !(found instanceof Failure);
+    return isRecord ? { ...found, changedMs: aheadMs + 1000 } : found;
+  };
+  send(group, old, 'SET', 'saved', '2');
+  send(group, old, 'SAVE');
+  send(group, old, 'SET', 'last', '1');
+  current.machine.pause();
+  restart(group, old);
+  away.boot();
+  group.advance(1500);
+  current.machine.resume();
+  group.advance(20_000);
+  assert.deepEqual(keysOf(group), [3, 3, 3]);
 });
 
 test('a crash that destroys the AOF is no restore of the snapshot', () => {
