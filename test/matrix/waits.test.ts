@@ -268,7 +268,8 @@ function otherOrders({ reason, request, sequence }: Case): Order[] {
   const isUnseen = reason.isBehind === true && request[1] !== undefined;
   const mayBeLate = isUnseen || sequence.some((name) => reason.outlasts?.includes(name));
   const earlies = [count, ...Array(mayBeLate ? count : 0).keys()];
-  // If the reason is server-wide, the other client's write waits too, and has then not been answered.
+  // If the reason is server-wide, the other client's write waits too, and has then not been
+  // answered.
   const mayWait = request[1] !== undefined && (reason.begin ?? reason.after) !== undefined;
   const others = mayWait || isUnseen ? [...sequence.keys(), sequence.length] : [0];
   if (isUnseen) others.push(-1);

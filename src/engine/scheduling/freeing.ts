@@ -46,10 +46,13 @@ export class Freeing implements Deferral, CommitPolicy {
   }
 
   allow(blocks: number): number {
-    const { isLoading, keyspace, scheduler } = this.#engine;
+    const { isLoading, keyspace, runQueue, running, scheduler } = this.#engine;
     const isNeeded = isLoading || keyspace.arena.isLowOnMemory || systemMemory.isLimited;
     if (isNeeded || !scheduler.slicesCommands) return blocks;
     const blocksMax = scheduler.sliceElements || blocksPerUs * scheduler.sliceUs;
+    // A step reads the clock anyway, so it needs no estimate.
+    const isTimed = running !== undefined && runQueue.serves(running);
+    if (isTimed && blocks <= blocksMax && !runQueue.isStepOver()) return blocks;
     const allowed = Math.max(0, Math.min(blocks, blocksMax - this.#freedBlocks));
     this.#freedBlocks += allowed;
     return allowed;

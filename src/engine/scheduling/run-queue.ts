@@ -37,6 +37,8 @@ export interface Job extends Work {
 
 /** In ordinary operation, the halves differ by less than this many steps. */
 const unevenSteps = 2;
+/** An iteration of the event loop costs time, and gains nothing while there is only one client. */
+const loneSteps = 10;
 
 export class RunQueue {
   readonly #engine: Engine;
@@ -117,13 +119,15 @@ export class RunQueue {
   readonly isStepOver = (): boolean => this.#engine.scheduler.isCommandOver(this.#stepEndUs);
 
   readonly #work = (): boolean => {
+    const { scheduler, sessions } = this.#engine;
+    if (sessions.size === 1) scheduler.extend(loneSteps * scheduler.sliceUs);
     for (let oldest = this.#byArrival.first; oldest !== undefined; oldest = this.#byArrival.first) {
       const isDue = this.#owedUs > 0;
       const job = isDue ? runnable(oldest) : this.#lightest();
       const us = this.#step(job);
       if (job.ticket > oldest.ticket) this.#owedUs += us;
       else if (isDue) this.#owedUs -= us;
-      if (this.#engine.scheduler.isCommandOver()) break;
+      if (scheduler.isCommandOver()) break;
     }
     if (this.isEmpty) {
       this.#owedUs = 0;

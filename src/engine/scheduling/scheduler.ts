@@ -67,6 +67,11 @@ export class Scheduler {
     return this.#monotonicUs() >= Math.min(untilUs, this.#commandEndUs);
   }
 
+  /** Lets the running slice's commands continue for at least this long. */
+  extend(us: number): void {
+    this.#commandEndUs = Math.max(this.#commandEndUs, this.#monotonicUs() + us);
+  }
+
   has(task: Task): boolean {
     return this.#tasks.has(task);
   }

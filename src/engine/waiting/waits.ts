@@ -24,8 +24,9 @@ import { type Wait, type WaitOptions, waitOf } from './wait.ts';
 /** Waiting requests take memory that Redis would have freed. */
 const budgetBytes = 8 * 1024 * 1024;
 /**
- * After a close, and before a pause, a shutdown or a change of role, each client runs as much input as Redis takes in
- * one read, and more while this time lasts. A long pipeline of slow writes cannot block the server.
+ * After a close, and before a pause, a shutdown or a change of role, each client runs as much input
+ * as Redis takes in one read, and more while this time lasts. A long pipeline of slow writes cannot
+ * block the server.
  */
 const catchUp = { bytesMin: 16 * 1024, usMax: 100_000 };
 
