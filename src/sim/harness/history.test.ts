@@ -42,7 +42,7 @@ function groupWith(syncReplicas: number, ...steps: SentinelStep[]): SentinelScen
 
 /** Returns true if one of a few seeds has a counterexample whose operations match the pattern. */
 function shows(scenario: SentinelScenario, pattern: RegExp): boolean {
-  return [1, 2, 3, 4, 5, 6, 7, 8].some((seed) => {
+  return Array.from({ length: 32 }, (_, i) => i + 1).some((seed) => {
     const { violations } = sentinels.stage({ ...scenario, seed }).play();
     for (const { invariant, text } of violations)
       assert.match(`${invariant} ${text}`, /^H not lin/);
