@@ -112,9 +112,10 @@ vectors. The server and the clients share two cores.`,
     program: ['mixed-load'],
     runsOnce: true,
     isAbsolute: true,
-    text: `The longest wait of the clients that are [made to wait](../operations/slow-commands.md#how-long-a-client-can-wait),
-in milliseconds, while another client keeps the server busy. **Every column gives that server's own result,
-so lower is better.** The scripts run for a fixed time. The server and the clients share two cores.`,
+    text: `The longest wait of the clients that are
+[made to wait](../operations/slow-commands.md#how-long-a-client-can-wait), in milliseconds, while
+another client keeps the server busy. **Every column gives that server's own result, so lower is
+better.** The scripts run for a fixed time. The server and the clients share two cores.`,
   },
   {
     id: 'large',

@@ -33,7 +33,6 @@ import { ServerGates } from './gates/gates.ts';
 import { fieldClasses, publishFieldEvent, publishKeyEvent } from './key-event.ts';
 import { bindKeyspaceSettings } from './keyspace-settings.ts';
 import { MemoryLimit } from './memory-limit.ts';
-import { MovingKeys } from './moving-keys.ts';
 import { Pause, type PauseReason, type PauseScope } from './pause.ts';
 import { Propagation } from './propagation.ts';
 import { PubSub } from './pubsub.ts';
@@ -56,6 +55,7 @@ import { Stopwatch } from './stats/stopwatch.ts';
 import { Switches } from './switches.ts';
 import { Tracking } from './tracking.ts';
 import { bindValueLimits } from './value-limits.ts';
+import { MovingKeys } from './waiting/moving-keys.ts';
 import { Waits } from './waiting/waits.ts';
 import type { WriteWatch } from './watches.ts';
 

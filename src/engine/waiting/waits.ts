@@ -2,7 +2,7 @@
  * The owner of all commands that wait before they take effect (docs/internals/waiting.md). Commands
  * that have run and are blocked, such as BLPOP or WAIT, belong to blocking.ts instead.
  *
- *   a gate or a handler ──▶ `begin` ──▶ `retry` of its reason, or its job runs ──▶ gates ──▶ handler
+ *   gate or handler ──▶ `begin` ──▶ `retry` of its reason, or its job runs ──▶ gates ──▶ handler
  *
  * (1) A session has at most one wait, and runs no other request meanwhile.
  * (2) A waiting command has not been counted or shown. It passes the gates again when it resumes,
@@ -54,7 +54,9 @@ export class Waits {
   #isRunningDue = false;
   #chargedBytes = 0;
   /** Set while a client's requests, and those that they unblock, run because of an event. */
-  #urged: { session: Session; event: ServerEvent | 'close'; endBytes: number; endUs: number } | undefined;
+  #urged:
+    | { session: Session; event: ServerEvent | 'close'; endBytes: number; endUs: number }
+    | undefined;
 
   constructor(engine: Engine) {
     this.#engine = engine;

@@ -2,12 +2,13 @@
  * Keys that MIGRATE is transferring. A command that writes one of them waits until the transfer
  * succeeds or fails. Reads of these keys, and commands on other keys, are not affected.
  */
-import { latin1, textBytesMax } from '../base/bytes.ts';
-import type { Args } from './args.ts';
-import type { Command } from './command.ts';
-import type { ServerGates } from './gates/gates.ts';
-import { findKeys, KeyPositions, type Request } from './registry/key-specs.ts';
-import type { Session } from './session.ts';
+
+import type { Args } from '../args.ts';
+import { latin1, textBytesMax } from '../../base/bytes.ts';
+import type { Command } from '../command.ts';
+import type { ServerGates } from '../gates/gates.ts';
+import { findKeys, KeyPositions, type Request } from '../registry/key-specs.ts';
+import type { Session } from '../session.ts';
 
 export class MovingKeys {
   /** Entries have the form `database:key`. */
