@@ -3,8 +3,8 @@
  * succeeds or fails. Reads of these keys, and commands on other keys, are not affected.
  */
 
-import type { Args } from '../args.ts';
 import { latin1, textBytesMax } from '../../base/bytes.ts';
+import type { Args } from '../args.ts';
 import type { Command } from '../command.ts';
 import type { ServerGates } from '../gates/gates.ts';
 import { findKeys, KeyPositions, type Request } from '../registry/key-specs.ts';
