@@ -225,7 +225,7 @@ export class TestEngine {
     this.engine.time.is(this.nowMs, this.engine.monotonicUs());
     this.engine.context.args.set(bytes, bounds, pieces.length);
     execute(this.engine, session, undefined);
-    this.engine.waits.runDue();
+    if (this.engine.waits.hasDue) this.engine.waits.runDue();
     this.engine.stopwatch.settle();
     bytes.fill(overwritten);
   }
