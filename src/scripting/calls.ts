@@ -8,7 +8,7 @@ import type { Command } from '../engine/command.ts';
 import { commandFlags } from '../engine/command.ts';
 import type { Engine } from '../engine/engine.ts';
 import { countError, takes } from '../engine/execute.ts';
-import { callInside } from '../engine/frame.ts';
+import { callInside, type InnerRequest } from '../engine/frame.ts';
 import { noCarrier } from '../engine/no-carrier.ts';
 import { replyErrors } from '../engine/reply-error.ts';
 import { type Carrier, Session } from '../engine/session.ts';
@@ -59,17 +59,22 @@ export class ScriptCalls {
   call(run: ScriptRun, args: readonly LuaValue[]): Uint8Array | string {
     if (args.length === 0) return noArguments;
     if (!this.#request.set(args)) return argumentTypeError;
-    const command = this.#find();
+    return this.execute(run, this.#request);
+  }
+
+  /** Like `call`, for a request that is already encoded and has at least one argument. */
+  execute(run: ScriptRun, request: InnerRequest): Uint8Array | string {
+    const command = this.#find(request);
     const refusal =
       command === undefined
         ? 'Unknown Redis command called from script'
-        : this.#refusal(run, command);
+        : this.#refusal(run, command, request);
     if (refusal !== undefined || command === undefined) {
       this.#rejected(command, refusal ?? '');
       return refusal ?? '';
     }
     if (command.isWrite) run.hasWritten = true;
-    this.#run(run, command);
+    this.#run(run, command, request);
     return this.#takeReply();
   }
 
@@ -78,7 +83,7 @@ export class ScriptCalls {
     const { acl, context } = this.#engine;
     if (args.length === 0) return noArguments;
     if (!this.#request.set(args)) return argumentTypeError;
-    const command = this.#find();
+    const command = this.#find(this.#request);
     if (command === undefined) return 'Invalid command passed to redis.acl_check_cmd()';
     const { bytes, bounds, count } = this.#request;
     context.args.set(bytes, bounds, count);
@@ -89,9 +94,8 @@ export class ScriptCalls {
     );
   }
 
-  #find(): Command | undefined {
+  #find({ bounds, bytes, count }: InnerRequest): Command | undefined {
     const { registry } = this.#engine;
-    const { bytes, bounds, count } = this.#request;
     const command = registry.find(bytes, bounds[0], bounds[1]);
     if (command?.subcommandNames === undefined || count === 1) return command;
     return registry.findSubcommand(command, bytes, bounds[2], bounds[3]);
@@ -101,12 +105,11 @@ export class ScriptCalls {
    * Returns the reason for refusing the command, or undefined. The checks are in the same order as
    * in Redis's `scriptCall`.
    */
-  #refusal(run: ScriptRun, command: Command): string | undefined {
+  #refusal(run: ScriptRun, command: Command, request: InnerRequest): string | undefined {
     const engine = this.#engine;
     const { flags } = command;
-    const { bytes, bounds, count } = this.#request;
-    if (!takes(command, this.#request))
-      return 'Wrong number of args calling Redis command from script';
+    const { bytes, bounds, count } = request;
+    if (!takes(command, request)) return 'Wrong number of args calling Redis command from script';
     if ((flags & commandFlags.noScript) !== 0 && !engine.switches.allowsDeniedInScripts) {
       return 'This Redis command is not allowed from script';
     }
@@ -181,7 +184,7 @@ export class ScriptCalls {
     stats.errorsAttributed = stats.errorReplies;
   }
 
-  #run(run: ScriptRun, command: Command): void {
+  #run(run: ScriptRun, command: Command, request: InnerRequest): void {
     const engine = this.#engine;
     const { feed } = engine;
     // A write that exact replicas do not get would vanish at the next failover.
@@ -191,7 +194,7 @@ export class ScriptCalls {
       engine.feed = feed?.part(followers === propagationTargets.log ? 'log' : 'replicas');
     }
     try {
-      callInside(engine, this.session, command, this.#request);
+      callInside(engine, this.session, command, request);
     } finally {
       engine.feed = feed;
     }
