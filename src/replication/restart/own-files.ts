@@ -147,10 +147,15 @@ export class OwnFiles {
     this.#record();
   }
 
-  /** Called when a save is durable. A client may kill the server as soon as it knows. */
+  /**
+   * Called when a save is durable. A client may kill the server as soon as it knows, and the end of
+   * the turn would send its reply before the replicas' output.
+   */
   saved(): void {
     this.#durableMs = this.#writtenMs;
+    if (!this.#canBeReplaced) return;
     this.#report();
+    for (const { connection } of this.#server.replication.replicas.all()) connection.flush();
   }
 
   #report(): void {
@@ -227,7 +232,6 @@ export class OwnFiles {
     this.#hasExited = true;
     this.#record();
     this.saved();
-    for (const { connection } of this.#server.replication.replicas.all()) connection.flush();
   }
 
   #record({ isForced = false } = {}): void {
