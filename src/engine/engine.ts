@@ -50,6 +50,7 @@ import { LatencyHistograms } from './stats/latency-histogram.ts';
 import { LatencyMonitor } from './stats/latency-monitor.ts';
 import { MemoryAccount } from './stats/memory-account.ts';
 import { Monitors } from './stats/monitor.ts';
+import { NestedTimes } from './stats/nested-times.ts';
 import { Stats } from './stats/stats.ts';
 import { Stopwatch } from './stats/stopwatch.ts';
 import { Switches } from './switches.ts';
@@ -133,6 +134,7 @@ export class Engine implements KeyspaceListener {
   readonly commandTiming: CommandTiming;
   readonly latency = new LatencyMonitor();
   readonly histograms: LatencyHistograms;
+  readonly nestedTimes: NestedTimes;
   readonly stopwatch: Stopwatch;
   readonly time: EventTime;
   readonly log: EngineLog;
@@ -186,6 +188,7 @@ export class Engine implements KeyspaceListener {
     this.#silence.guard = { allows: () => false };
     this.stats = new Stats(options.registry.idCount);
     this.histograms = new LatencyHistograms(options.registry.idCount);
+    this.nestedTimes = new NestedTimes(options.registry.idCount);
     this.stopwatch = new Stopwatch(options.monotonicUs, (id, us, calls) =>
       this.#took(id, us, calls),
     );

@@ -136,7 +136,8 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
   const mark = reply.mark();
   // Decided before the command runs, because EXEC discards the transaction.
   const isWatched = engine.writeWatch !== undefined && mayWrite(engine, session, command);
-  const isAlone = isAgain || running !== undefined || !engine.isTimedInGroup(command);
+  const isDue = isAgain || (running !== undefined && engine.nestedTimes.isDue(command));
+  const isAlone = isDue || !engine.isTimedInGroup(command);
   const startUs = isAlone ? engine.stopwatch.beginSingle() : 0;
   if (isAlone && running === undefined) engine.time.pass(startUs);
   if (keyspace.readers !== undefined && command.isWrite) engine.reads.beforeWrite(session, command);
@@ -187,7 +188,10 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
       engine.commandTiming.wasSlow(session, command, durationUs);
     }
   } else if (isAlone) {
+    if (running !== undefined) engine.nestedTimes.timed(command, durationUs);
     countSingle(engine, session, command, durationUs + session.blockedUs, replyBytes);
+  } else if (running !== undefined) {
+    countSingle(engine, session, command, engine.nestedTimes.untimed(command), replyBytes);
   } else {
     commands.calls[command.id]++;
     stats.commandsRun++;
@@ -202,7 +206,7 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
   }
 }
 
-/** Counts a command that was timed individually. */
+/** Counts a command that is not timed in a group. */
 function countSingle(
   engine: Engine,
   session: Session,
