@@ -239,11 +239,19 @@ export function find(
   const length = end - start;
   let entryAt = base + at;
   let wanted = 0;
+  // An empty string ends with its head.
+  const last = length === 0 ? 0x80 : bytes[end - 1];
   for (let head = own[entryAt]; head !== terminator; head = own[entryAt]) {
     if ((head & 0xc0) === 0x80) {
       const short = head & 0x3f;
-      if (short === length && isSame(own, entryAt + 1, bytes, start, end)) return entryAt - base;
+      const mayMatch = own[entryAt + short] === last && short === length;
+      if (mayMatch && isSame(own, entryAt + 1, bytes, start, end)) return entryAt - base;
       entryAt += short + 2;
+      const value = own[entryAt];
+      if (skip === 1 && (value & 0xc0) === 0x80) {
+        entryAt += (value & 0x3f) + 2;
+        continue;
+      }
     } else if (isString(head)) {
       const dataAt = entryAt + stringHeaderBytes(head);
       const isAsLong = entryAt + encodedBytes(own, entryAt) - dataAt === length;
