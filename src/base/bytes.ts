@@ -284,15 +284,22 @@ export const stringBytesMax: number = 2 ** 29 - 64;
  * Up to these lengths, a loop converts between bytes and strings faster than Node's native
  * functions (bench/micro/bytes.ts).
  */
-const loopReadMax = 8;
-const loopWriteMax = 31;
+const loopReadMax = 32;
+const loopWriteMax = 16;
+
+/** For each short length, an array that passes the character codes in one call. */
+const codeLists = Array.from({ length: loopReadMax + 1 }, (_, length) =>
+  Array.from({ length }, () => 0),
+);
 
 /** The range as a string of one character per byte. */
 export function latin1(bytes: Uint8Array, start: number, end: number): string {
-  if (end - start > loopReadMax) return readNatively(bytes, start, end);
-  let text = '';
-  for (let i = start; i < end; i++) text += String.fromCharCode(bytes[i]);
-  return text;
+  const length = end - start;
+  if (length > loopReadMax) return readNatively(bytes, start, end);
+  if (length <= 1) return length === 1 ? String.fromCharCode(bytes[start]) : '';
+  const codes = codeLists[length];
+  for (let i = 0; i < length; i++) codes[i] = bytes[start + i] | 0;
+  return String.fromCharCode.apply(undefined, codes);
 }
 
 /** Writes a string of characters below 256, one byte each; returns the position after it. */
@@ -307,4 +314,14 @@ export function latin1Bytes(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
   writeLatin1(text, bytes, 0);
   return bytes;
+}
+
+/** Returns the string's bytes as little-endian 32-bit words. The last is padded with zeros. */
+export function latin1Words(text: string): number[] {
+  const words: number[] = [];
+  for (let at = 0; at < text.length; at++) {
+    if (at % 4 === 0) words.push(0);
+    words[at >> 2] |= text.charCodeAt(at) << (8 * (at % 4));
+  }
+  return words;
 }

@@ -31,6 +31,18 @@ export class ByteBuilder {
     else this.#at = writeLatin1(piece, buffer, this.#at);
   }
 
+  /**
+   * Adds the piece unless it has a byte whose entry in `refused` is not 0. Returns false in that
+   * case, or if the piece does not fit in the rest of the buffer.
+   */
+  addUnless(piece: string, refused: Uint8Array): boolean {
+    if (this.#at + piece.length > buffer.length) return false;
+    const end = writeLatin1(piece, buffer, this.#at);
+    for (let at = this.#at; at < end; at++) if (refused[buffer[at]] !== 0) return false;
+    this.#at = end;
+    return true;
+  }
+
   /** Adds a number in Lua's format. */
   number(value: number): void {
     if (this.#at + numberBytesMax > buffer.length) this.flush();

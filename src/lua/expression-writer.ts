@@ -23,7 +23,7 @@ import type {
   UnaryExpression,
   Variable,
 } from './syntax.ts';
-import { isTrue, LuaFunction } from './value.ts';
+import { isTrue, LuaFunction, specializers } from './value.ts';
 import type { CodeWriter } from './writer.ts';
 
 const events = {
@@ -154,14 +154,19 @@ export abstract class ExpressionWriter {
     return 'V';
   }
 
-  /** Generates a call, which leaves its results in `T`. */
-  protected call(call: CallExpression, kind: 'call' | 'tail'): void {
+  /** Generates a call, which leaves its results in `T` unless it is a statement. */
+  protected call(call: CallExpression, kind: 'call' | 'tail' | 'statement'): void {
     const { out } = this;
     const { top } = out;
     const { args, line, method } = call;
     let called: string;
     let self = '';
-    if (method === undefined) called = this.value(call.called);
+    const known = method === undefined ? this.code.bindings?.constantOf(call.called) : undefined;
+    const specialize = known && specializers.get(known);
+    if (specialize !== undefined) {
+      const texts = args.map((arg) => (isName(arg) ? arg.value : undefined));
+      called = out.constant(specialize({ texts, usesResults: kind !== 'statement' }));
+    } else if (method === undefined) called = this.value(call.called);
     else {
       const object = this.value(call.called);
       const operation = `O.field(${object},${out.key(method)})`;
@@ -171,9 +176,8 @@ export abstract class ExpressionWriter {
     const list = self + this.list(args, 'wide');
     const name = calledName(call);
     out.mark(line);
-    const site = out.callSite(line, name, kind);
+    const site = out.callSite(line, name, kind === 'tail' ? kind : 'call');
     if (name?.name === 'getfenv' || name?.name === 'setfenv') out.emit('R.caller=this;');
-    const known = method === undefined ? this.code.bindings?.constantOf(call.called) : undefined;
     const isNative = known instanceof LuaFunction && known.isNative;
     out.emit(`${out.at(site)};`);
     // A function that calls itself is already prepared.

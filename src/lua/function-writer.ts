@@ -151,7 +151,7 @@ class FunctionWriter extends ExpressionWriter {
         this.#assign(statement.targets, statement.values, statement.line);
         break;
       case 'call':
-        this.call(statement.call, 'call');
+        this.call(statement.call, 'statement');
         break;
       case 'block':
         this.#block(statement.block);

@@ -34,6 +34,7 @@ const toFirst = continuation(first);
 const toBoolean = continuation((results) => isTrue(first(results)));
 const toNegation = continuation((results) => !isTrue(first(results)));
 
+const indexHash = hashOfString('__index');
 const eventHashes = new Map<string, number>();
 
 /** Returns the metamethod for an event such as `__index`, or nil if the metatable has none. */
@@ -136,7 +137,10 @@ export class Operators {
       const value = object.getString(key, hash);
       if (value !== undefined || object.meta === undefined) return value;
     }
-    return this.#indexByMeta(object, key);
+    // A method of a string or of a class.
+    const holder = this.metatable(object)?.getString('__index', indexHash);
+    const inherited = holder instanceof LuaTable ? holder.getString(key, hash) : undefined;
+    return inherited ?? this.#indexByMeta(object, key);
   }
 
   #indexByMeta(object: LuaValue, key: LuaValue): Operated {

@@ -57,7 +57,7 @@ const growthSlots = 2 ** 16;
 
 const doubles = new Float64Array(1);
 const words = new Uint32Array(doubles.buffer);
-/** Scratch for a rehash: the number of integer keys in each range (2^(i-1), 2^i]. */
+/** The number of integer keys in each range (2^(i-1), 2^i] during a rehash, and otherwise zeros. */
 const slices = new Uint32Array(32);
 
 /** Redis's string hash, which covers all bytes, from last to first. */
@@ -193,6 +193,13 @@ export class LuaTable implements LuaObject {
       else this.#extend(index, value);
       return;
     }
+    const isFull = this.#array.length === this.#size && !this.#hasHoles;
+    if (index === this.#size && isFull && this.#nodes === noNodes && key <= arraySizeMax) {
+      // This is the size that `#rehash` would choose.
+      this.#resizeArray(1 << (32 - Math.clz32(index)));
+      if (value !== undefined) this.#extend(index, value);
+      return;
+    }
     if (Number.isNaN(key)) throw LuaError.runtime('table index is NaN');
     this.#setHashed(key, hashOfNumber(key), value);
   }
@@ -321,7 +328,7 @@ export class LuaTable implements LuaObject {
       }
       while (array.length < index) array.push(undefined);
     }
-    array.push(value);
+    array[index] = value;
   }
 
   #unboundSearch(size: number): number {
@@ -432,8 +439,6 @@ export class LuaTable implements LuaObject {
 
   /** Computes new sizes for both parts, with room for the key `extra`. */
   #rehash(extra: LuaValue): void {
-    // A loop is faster than calling `slices.fill`.
-    for (let i = 0; i < slices.length; i++) slices[i] = 0;
     let integers = this.#countArray();
     let all = integers + 1;
     const nodes = this.#nodes;
@@ -457,6 +462,8 @@ export class LuaTable implements LuaObject {
       }
       if (sum === integers) break;
     }
+    // A loop is faster than calling `slices.fill`.
+    if (integers > 0) for (let i = 0; i < slices.length; i++) slices[i] = 0;
     this.#resize(size, all - moved);
   }
 
@@ -550,6 +557,8 @@ function allocateLargeNodes(count: number, { nodePool }: Heap): LuaValue[] {
 }
 
 function clearNodes(nodes: LuaValue[]): LuaValue[] {
+  // V8 14 stores an array of numbers and undefined as doubles, and converts it at the first key.
+  nodes[0] = '';
   for (let at = 0; at < nodes.length; at += width) {
     nodes[at] = undefined;
     nodes[at + 1] = undefined;

@@ -84,6 +84,16 @@ export function nativeFunction(run: Run): LuaFunction {
   return new LuaFunction(run, true, undefined, undefined, noResults);
 }
 
+/** What the compiler knows about one call in the source. */
+export interface CallShape {
+  /** The arguments that are string constants, and undefined for the others. */
+  readonly texts: readonly (string | undefined)[];
+  readonly usesResults: boolean;
+}
+
+/** For some native functions, makes an equivalent that is cheaper for one call. */
+export const specializers: WeakMap<LuaObject, (shape: CallShape) => LuaFunction> = new WeakMap();
+
 /** An opaque host value, such as cjson.null. */
 export class Userdata implements LuaObject {
   address = 0;

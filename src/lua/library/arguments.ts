@@ -33,11 +33,12 @@ export function plain(run: (...args: LuaValue[]) => Outcome): LuaFunction {
  * once it has seen several different targets at its call site.
  */
 export function large(run: (args: Args) => Results): LuaFunction {
-  // Make V8 see two other targets first. Loop, because V8 does not record the first few calls.
-  for (let i = 0; i < 16; i++) callFirst(i % 2 === 0 ? [emptyResults] : [first], []);
   const holder = [run];
   return plain((...args) => callFirst(holder, args));
 }
+
+// Make V8 see two other targets first. Loop, because V8 does not record the first few calls.
+for (let i = 0; i < 16; i++) callFirst(i % 2 === 0 ? [emptyResults] : [first], []);
 
 function callFirst(holder: readonly ((args: Args) => Results)[], args: Args): Results {
   return holder[0](args);

@@ -318,7 +318,7 @@ function unpack(args: Args, heap: Heap): Results {
   const count = to - from + 1;
   if (count + args.length > resultsMax) throw LuaError.runtime('too many results to unpack');
   heap.reserve(count * objectBytes.slot);
-  const values: LuaValue[] = [];
-  for (let i = from; i <= to; i++) values.push(table.getNumber(i));
+  const values = new Array<LuaValue>(count);
+  for (let i = 0; i < count; i++) values[i] = table.getNumber(from + i);
   return values;
 }

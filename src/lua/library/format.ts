@@ -15,6 +15,10 @@ const flagsMax = 5;
 /** If `%s` has no precision, a string of at least this length is copied as is, without padding. */
 const plainLength = 100;
 
+const percent = 0x25;
+const lowerD = 0x64;
+const lowerS = 0x73;
+
 interface Item {
   readonly flags: string;
   readonly width: number;
@@ -28,17 +32,18 @@ export function format(args: Args, heap: Heap): string {
   let at = 0;
   let used = 0;
   for (;;) {
-    const next = template.indexOf('%', at);
+    const next = nextItem(template, at);
     if (next < 0) break;
-    result.add(template.slice(at, next));
+    if (next > at) result.add(template.slice(at, next));
     at = next + 1;
-    if (template[at] === '%') {
+    const code = at < template.length ? template.charCodeAt(at) : 0;
+    if (code === percent) {
       result.add('%');
       at++;
       continue;
     }
     if (++used >= args.length) throw LuaError.argument(used + 1, 'no value');
-    const simple = simpleItem(template[at], args[used]);
+    const simple = simpleItem(code, args[used]);
     if (simple !== undefined) {
       result.add(simple);
       at++;
@@ -60,16 +65,23 @@ export function format(args: Args, heap: Heap): string {
     if (conversion === 'q') addQuoted(result, stringArg(args, used));
     else result.add(formatItem(item, conversion, args, used));
   }
-  result.add(template.slice(at));
+  if (at < template.length) result.add(template.slice(at));
   return result.finish();
 }
 
+/** Items are usually close together, and a loop finds those faster than `indexOf`. */
+function nextItem(template: string, start: number): number {
+  const end = Math.min(start + 4, template.length);
+  for (let at = start; at < end; at++) if (template.charCodeAt(at) === percent) return at;
+  return end === template.length ? -1 : template.indexOf('%', end);
+}
+
 /** Formats the usual cases of `%s` and `%d` without flags. Returns undefined for all others. */
-function simpleItem(conversion: string | undefined, value: LuaValue): string | undefined {
+function simpleItem(conversion: number, value: LuaValue): string | undefined {
   if (typeof value === 'string') {
-    return conversion === 's' && !value.includes('\0') ? value : undefined;
+    return conversion === lowerS && !value.includes('\0') ? value : undefined;
   }
-  return conversion === 'd' && Number.isSafeInteger(value) ? `${value}` : undefined;
+  return conversion === lowerD && Number.isSafeInteger(value) ? `${value}` : undefined;
 }
 
 function formatItem(item: Item, conversion: string, args: Args, index: number): string {

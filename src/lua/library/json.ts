@@ -187,9 +187,9 @@ const closeBracket = 93;
 const openBrace = 123;
 const closeBrace = 125;
 
-function needsEscape(code: number): boolean {
-  return code < 32 || code === quote || code === 47 || code === 92 || code === 127;
-}
+const needsEscape = Uint8Array.from({ length: 256 }, (_, code) =>
+  Number(code < 32 || code === quote || code === 47 || code === 92 || code === 127),
+);
 
 class JsonWriter {
   readonly output: ByteBuilder;
@@ -214,15 +214,21 @@ class JsonWriter {
   #string(text: string): void {
     const { output } = this;
     output.byte(quote);
-    if (text.length > shortStringMax) output.flush().addConverted(text, escapeAll);
-    else {
-      for (let i = 0; i < text.length; i++) {
-        const code = text.charCodeAt(i);
-        if (needsEscape(code)) output.add(escapeOf(text[i]));
-        else output.byte(code);
-      }
-    }
+    if (!output.addUnless(text, needsEscape)) this.#escaped(text);
     output.byte(quote);
+  }
+
+  #escaped(text: string): void {
+    const { output } = this;
+    if (text.length > shortStringMax) {
+      output.flush().addConverted(text, escapeAll);
+      return;
+    }
+    for (let i = 0; i < text.length; i++) {
+      const code = text.charCodeAt(i);
+      if (needsEscape[code] === 0) output.byte(code);
+      else output.add(escapeOf(text[i]));
+    }
   }
 
   #number(value: number): void {

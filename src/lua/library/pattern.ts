@@ -7,7 +7,8 @@
  */
 import { asciiUpper } from '../../base/ascii.ts';
 import { LuaError } from '../error.ts';
-import type { LuaValue } from '../value.ts';
+import { type Heap, objectBytes } from '../heap.ts';
+import { internalized, type LuaValue } from '../value.ts';
 
 const capturesMax = 32;
 /** Special lengths for an unfinished capture and for a position capture. */
@@ -67,18 +68,81 @@ for (const [letter, bit] of Object.entries(classBits)) {
   bitOfCode[asciiUpper(letter).charCodeAt(0)] = bit;
 }
 
+/** Whether an item that begins with this character is a set, or stands for the character. */
+const isPlainItem = Uint8Array.from({ length: 256 }, (_, code) =>
+  Number(![0, open, close, dot, dollar, percent].includes(code)),
+);
+
+/** The matcher reads up to this far beyond the end of a pattern. */
+const padding = 4;
+/** V8 would store a longer array as a dictionary. */
+const lengthMax = 2 ** 25 - padding;
+const recentPatternsMax = 256;
+const recentLengthMax = 256;
+/** An array is read several times faster than a string. */
+const recentPatterns = new Map<string, readonly number[]>();
+
+function codesOf(pattern: string, heap: Heap): readonly number[] {
+  const zeroAt = pattern.indexOf('\0');
+  const length = zeroAt < 0 ? pattern.length : zeroAt;
+  if (length > lengthMax) throw LuaError.runtime('pattern too complex');
+  heap.reserve(length * objectBytes.slot);
+  const codes = new Array<number>(length + padding).fill(0);
+  for (let i = 0; i < length; i++) codes[i] = pattern.charCodeAt(i);
+  if (pattern.length > recentLengthMax) return codes;
+  if (recentPatterns.size === recentPatternsMax) recentPatterns.clear();
+  // The pattern may be a slice of a large string, which the cache must not keep alive.
+  recentPatterns.set(internalized(pattern), codes);
+  return codes;
+}
+
 export class Matcher {
   readonly #text: string;
-  readonly #pattern: string;
+  /** The pattern, followed by zeros. */
+  readonly #pattern: readonly number[];
+  readonly #length: number;
   readonly #starts: number[] = [];
   readonly #lengths: number[] = [];
   #level = 0;
   #steps = 0;
 
-  constructor(text: string, pattern: string) {
+  constructor(text: string, pattern: string, heap: Heap) {
     this.#text = text;
-    const end = pattern.indexOf('\0');
-    this.#pattern = end < 0 ? pattern : pattern.slice(0, end);
+    this.#pattern = recentPatterns.get(pattern) ?? codesOf(pattern, heap);
+    this.#length = this.#pattern.length - padding;
+  }
+
+  get isAnchored(): boolean {
+    return this.#pattern[0] === caret;
+  }
+
+  /** Returns the first index from `start` on at which the pattern's first item could match. */
+  skip(start: number): number {
+    const pattern = this.#pattern;
+    const p = pattern[0] === open ? 1 : 0;
+    const code = pattern[p];
+    const isClass = code === percent ? bitOfCode[pattern[p + 1]] !== 0 : isPlainItem[code] !== 0;
+    if (!isClass) return start;
+    const end = this.#classEnd(p);
+    const suffix = pattern[end];
+    if (suffix === star || suffix === minus || suffix === question) return start;
+    return this.#span(start, p, end, false);
+  }
+
+  /** Returns the end of the run of characters that all match an item, or that all do not. */
+  #span(start: number, p: number, end: number, matches: boolean): number {
+    const text = this.#text;
+    const letter = this.#pattern[p] === percent ? this.#pattern[p + 1] : 0;
+    const bit = bitOfCode[letter];
+    let at = start;
+    if (bit === 0) {
+      while (at < text.length && this.#singleMatch(text.charCodeAt(at), p, end) === matches) at++;
+    } else {
+      const wanted = letter >= 0x61 === matches ? bit : 0;
+      while (at < text.length && (classes[text.charCodeAt(at)] & bit) === wanted) at++;
+    }
+    this.#steps += at - start;
+    return at;
   }
 
   /**
@@ -101,8 +165,8 @@ export class Matcher {
   }
 
   onlyCaptures(): LuaValue[] {
-    const captures: LuaValue[] = [];
-    for (let i = 0; i < this.#level; i++) captures.push(this.#captured(i));
+    const captures = new Array<LuaValue>(this.#level);
+    for (let i = 0; i < this.#level; i++) captures[i] = this.#captured(i);
     return captures;
   }
 
@@ -120,11 +184,6 @@ export class Matcher {
     return length === position ? start + 1 : this.#text.substr(start, length);
   }
 
-  /** Returns the code of the pattern's character at `at`, or 0 beyond the end of the pattern. */
-  #code(at: number): number {
-    return at < this.#pattern.length ? this.#pattern.charCodeAt(at) : 0;
-  }
-
   #match(start: number, from: number): number {
     const text = this.#text;
     const pattern = this.#pattern;
@@ -132,17 +191,17 @@ export class Matcher {
     let p = from;
     for (;;) {
       if (++this.#steps > stepsMax) throw LuaError.runtime('pattern too complex');
-      if (p >= pattern.length) return at;
-      const code = pattern.charCodeAt(p);
+      if (p >= this.#length) return at;
+      const code = pattern[p];
       if (code === open) {
-        return this.#code(p + 1) === close
+        return this.#pattern[p + 1] === close
           ? this.#open(at, p + 2, position)
           : this.#open(at, p + 1, unfinished);
       }
       if (code === close) return this.#close(at, p + 1);
-      if (code === dollar && p + 1 === pattern.length) return at === text.length ? at : -1;
+      if (code === dollar && p + 1 === this.#length) return at === text.length ? at : -1;
       if (code === percent) {
-        const next = this.#code(p + 1);
+        const next = this.#pattern[p + 1];
         if (next === 0x62 || next === 0x66 || (classes[next] & classBits.d) !== 0) {
           const special = this.#special(at, p, next);
           if (special < 0) return -1;
@@ -152,7 +211,7 @@ export class Matcher {
         }
       }
       const end = this.#classEnd(p);
-      const suffix = this.#code(end);
+      const suffix = this.#pattern[end];
       if (suffix === star) return this.#maxExpand(at, p, end);
       if (suffix === minus) return this.#minExpand(at, p, end);
       const isMatch = at < text.length && this.#singleMatch(text.charCodeAt(at), p, end);
@@ -175,7 +234,8 @@ export class Matcher {
   #special(at: number, p: number, kind: number): number {
     if (kind === 0x62) return this.#balance(at, p + 2);
     if (kind !== 0x66) return this.#backReference(at, kind);
-    if (this.#code(p + 2) !== bracket) throw LuaError.runtime("missing '[' after '%f' in pattern");
+    if (this.#pattern[p + 2] !== bracket)
+      throw LuaError.runtime("missing '[' after '%f' in pattern");
     const end = this.#classEnd(p + 2);
     const text = this.#text;
     const before = at === 0 ? 0 : text.charCodeAt(at - 1);
@@ -187,42 +247,42 @@ export class Matcher {
 
   /** Returns the end of the character class that begins at `p`, such as `a`, `%d` or `[a-z]`. */
   #classEnd(p: number): number {
-    const code = this.#code(p);
+    const code = this.#pattern[p];
     if (code === percent) {
-      if (p + 1 >= this.#pattern.length) {
+      if (p + 1 >= this.#length) {
         throw LuaError.runtime("malformed pattern (ends with '%')");
       }
       return p + 2;
     }
     if (code !== bracket) return p + 1;
     let at = p + 1;
-    if (this.#code(at) === caret) at++;
+    if (this.#pattern[at] === caret) at++;
     do {
-      if (at >= this.#pattern.length) throw LuaError.runtime("malformed pattern (missing ']')");
-      if (this.#code(at++) === percent && at < this.#pattern.length) at++;
-    } while (this.#code(at) !== closingBracket);
+      if (at >= this.#length) throw LuaError.runtime("malformed pattern (missing ']')");
+      if (this.#pattern[at++] === percent && at < this.#length) at++;
+    } while (this.#pattern[at] !== closingBracket);
     return at + 1;
   }
 
   #singleMatch(code: number, p: number, end: number): boolean {
-    const item = this.#pattern.charCodeAt(p);
+    const item = this.#pattern[p];
     if (item === dot) return true;
-    if (item === percent) return isInClass(code, this.#pattern.charCodeAt(p + 1));
+    if (item === percent) return isInClass(code, this.#pattern[p + 1]);
     return item === bracket ? this.#isInSet(code, p, end - 1) : item === code;
   }
 
   /** Tests `code` against the set that begins at `p`. `end` is the index of the closing bracket. */
   #isInSet(code: number, p: number, end: number): boolean {
     const pattern = this.#pattern;
-    const isNegated = pattern.charCodeAt(p + 1) === caret;
+    const isNegated = pattern[p + 1] === caret;
     let at = isNegated ? p + 2 : p + 1;
     for (; at < end; at++) {
-      const item = pattern.charCodeAt(at);
+      const item = pattern[at];
       if (item === percent) {
-        if (isInClass(code, this.#code(++at))) return !isNegated;
-      } else if (pattern.charCodeAt(at + 1) === minus && at + 2 < end) {
+        if (isInClass(code, this.#pattern[++at])) return !isNegated;
+      } else if (pattern[at + 1] === minus && at + 2 < end) {
         at += 2;
-        if (item <= code && code <= pattern.charCodeAt(at)) return !isNegated;
+        if (item <= code && code <= pattern[at]) return !isNegated;
       } else if (item === code) return !isNegated;
     }
     return isNegated;
@@ -230,9 +290,9 @@ export class Matcher {
 
   #balance(at: number, p: number): number {
     const text = this.#text;
-    const opening = this.#code(p);
-    const closing = this.#code(p + 1);
-    if (p + 1 >= this.#pattern.length) throw LuaError.runtime('unbalanced pattern');
+    const opening = this.#pattern[p];
+    const closing = this.#pattern[p + 1];
+    if (p + 1 >= this.#length) throw LuaError.runtime('unbalanced pattern');
     if (at >= text.length || text.charCodeAt(at) !== opening) return -1;
     let depth = 1;
     for (let i = at + 1; i < text.length; i++) {
@@ -245,11 +305,7 @@ export class Matcher {
   }
 
   #maxExpand(start: number, p: number, end: number): number {
-    const text = this.#text;
-    let at = start;
-    while (at < text.length && this.#singleMatch(text.charCodeAt(at), p, end)) at++;
-    this.#steps += at - start;
-    for (; at >= start; at--) {
+    for (let at = this.#span(start, p, end, true); at >= start; at--) {
       const found = this.#match(at, end + 1);
       if (found >= 0) return found;
     }

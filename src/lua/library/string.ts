@@ -18,6 +18,7 @@ import {
   isTrue,
   LuaFunction,
   type LuaValue,
+  type Outcome,
   pending,
   type Results,
 } from '../value.ts';
@@ -47,7 +48,7 @@ export const resultsMax = 8000;
 
 export function stringLibrary(state: State, operators: Operators): Library {
   const { heap } = state;
-  heap.pinnedInstances.push(new Matcher('', ''), new TextBuilder(heap));
+  heap.pinnedInstances.push(new Substitution(['', ''], heap));
   const gmatch = plain((...args) => matches(args, heap));
   return {
     byte: plain((...args) => byte(args, heap)),
@@ -57,14 +58,14 @@ export function stringLibrary(state: State, operators: Operators): Library {
       functionArg(args, 0);
       return '\x1bLuaQ';
     }),
-    find: plain((...args) => find(args, true)),
+    find: plain((...args) => find(args, true, heap)),
     format: plain((...args) => format(args, heap)),
     gfind: gmatch,
     gmatch,
-    gsub: plain((...args) => runSteps(state, substitute(args, state, operators))),
+    gsub: plain((...args) => substitute(args, state, operators)),
     len: plain((...args) => stringArg(args, 0).length),
     lower: plain((...args) => converted(stringArg(args, 0), asciiLower, heap)),
-    match: plain((...args) => find(args, false)),
+    match: plain((...args) => find(args, false, heap)),
     rep: plain((...args) => repeat(args, heap)),
     reverse: plain((...args) => reverse(stringArg(args, 0), heap)),
     sub: plain((...args) => part(args)),
@@ -135,7 +136,7 @@ function character(args: Args, heap: Heap): string {
  * Implements `find` and `match`. `find` returns the position and the captures, whereas `match`
  * returns only the captures.
  */
-function find(args: Args, returnsPosition: boolean): Results {
+function find(args: Args, returnsPosition: boolean, heap: Heap): Results {
   const text = stringArg(args, 0);
   const pattern = stringArg(args, 1);
   const start = absolutePosition(isAbsent(args, 2) ? 1 : integerArg(args, 2), text.length) - 1;
@@ -144,9 +145,10 @@ function find(args: Args, returnsPosition: boolean): Results {
     const at = text.indexOf(pattern, from);
     return at < 0 ? undefined : [at + 1, at + pattern.length];
   }
-  const matcher = new Matcher(text, pattern);
-  const isAnchored = pattern[0] === '^';
+  const matcher = new Matcher(text, pattern, heap);
+  const { isAnchored } = matcher;
   for (let at = from; at <= text.length; at++) {
+    if (!isAnchored) at = matcher.skip(at);
     const end = matcher.match(at, isAnchored ? 1 : 0);
     if (end >= 0) {
       return returnsPosition ? [at + 1, end, ...matcher.onlyCaptures()] : matcher.captures(at, end);
@@ -159,10 +161,11 @@ function find(args: Args, returnsPosition: boolean): Results {
 function matches(args: Args, heap: Heap): LuaFunction {
   const text = stringArg(args, 0);
   heap.reserve(matcherBytes);
-  const matcher = new Matcher(text, stringArg(args, 1));
+  const matcher = new Matcher(text, stringArg(args, 1), heap);
   let next = 0;
   return plain(() => {
     for (let at = next; at <= text.length; at++) {
+      at = matcher.skip(at);
       const end = matcher.match(at, 0);
       if (end < 0) continue;
       next = end === at ? end + 1 : end;
@@ -187,37 +190,76 @@ function replacementArg(args: Args): Replacement {
   throw LuaError.argument(3, 'string/function/table expected');
 }
 
-function* substitute(args: Args, state: State, operators: Operators): Steps {
-  const text = stringArg(args, 0);
-  const pattern = stringArg(args, 1);
-  const limit = isAbsent(args, 3) ? text.length + 1 : intArg(args, 3);
-  const replacement = replacementArg(args);
-  const isAnchored = pattern[0] === '^';
-  const matcher = new Matcher(text, pattern);
-  const result = new TextBuilder(state.heap);
-  let at = 0;
-  let copied = 0;
-  let count = 0;
-  while (count < limit) {
-    const end = matcher.match(at, isAnchored ? 1 : 0);
-    if (end >= 0) {
-      count++;
-      result.add(text.slice(copied, at));
-      if (typeof replacement === 'string') expand(result, replacement, matcher, at, end);
-      else {
-        let value = lookUp(replacement, matcher, at, end, operators);
-        if (value === pending) value = first(yield);
-        result.add(textOf(value, text.slice(at, end)));
-      }
-      copied = end;
-    }
-    if (end > at) at = end;
-    else if (at < text.length) at++;
-    else break;
-    if (isAnchored) break;
+/** The progress of `gsub` through its text. */
+class Substitution {
+  readonly matcher: Matcher;
+  readonly result: TextBuilder;
+  /** The current match. */
+  from = 0;
+  to = 0;
+  readonly #text: string;
+  readonly #limit: number;
+  #at = 0;
+  #count = 0;
+
+  constructor(args: Args, heap: Heap) {
+    this.#text = stringArg(args, 0);
+    this.matcher = new Matcher(this.#text, stringArg(args, 1), heap);
+    this.#limit = isAbsent(args, 3) ? this.#text.length + 1 : intArg(args, 3);
+    this.result = new TextBuilder(heap);
   }
-  result.add(text.slice(copied));
-  return [result.finish(), count];
+
+  /** Finds the next match, and adds the text before it to the result. */
+  next(): boolean {
+    const { matcher } = this;
+    const text = this.#text;
+    const { isAnchored } = matcher;
+    while (this.#count < this.#limit && this.#at <= text.length) {
+      const at = isAnchored ? 0 : matcher.skip(this.#at);
+      const end = matcher.match(at, isAnchored ? 1 : 0);
+      this.#at = isAnchored ? text.length + 1 : Math.max(end, at + 1);
+      if (end < 0) continue;
+      this.#count++;
+      this.result.add(text.slice(this.to, at));
+      this.from = at;
+      this.to = end;
+      return true;
+    }
+    return false;
+  }
+
+  finish(): Results {
+    this.result.add(this.#text.slice(this.to));
+    return [this.result.finish(), this.#count];
+  }
+}
+
+function substitute(args: Args, state: State, operators: Operators): Outcome {
+  const work = new Substitution(args, state.heap);
+  const replacement = replacementArg(args);
+  if (typeof replacement !== 'string') {
+    return runSteps(state, substituteEach(work, replacement, operators));
+  }
+  const isPlain = !replacement.includes('%');
+  while (work.next()) {
+    if (isPlain) work.result.add(replacement);
+    else expand(work.result, replacement, work.matcher, work.from, work.to);
+  }
+  return work.finish();
+}
+
+function* substituteEach(
+  work: Substitution,
+  replacement: LuaFunction | LuaTable,
+  operators: Operators,
+): Steps {
+  while (work.next()) {
+    const { from, matcher, to } = work;
+    let value = lookUp(replacement, matcher, from, to, operators);
+    if (value === pending) value = first(yield);
+    work.result.add(textOf(value, matcher.whole(from, to)));
+  }
+  return work.finish();
 }
 
 /** Adds the replacement, with captures substituted for %0 to %9. */
