@@ -5,7 +5,12 @@ import { fail, replyErrors } from '../engine/reply-error.ts';
 import type { Session } from '../engine/session.ts';
 import { compatible, scriptFlags } from './shebang.ts';
 
-const { denyOom, mayReplicate, stale, write } = commandFlags;
+const { denyOom, mayReplicate, readonly, stale, write } = commandFlags;
+
+/** Returns true for EVAL_RO, EVALSHA_RO and FCALL_RO. */
+export function isReadOnlyVariant({ flags }: Command): boolean {
+  return (flags & readonly) !== 0;
+}
 
 /**
  * Throws the same error as Redis if the script is not allowed to run. The script's flags are

@@ -15,7 +15,7 @@ import { type Carrier, Session } from '../engine/session.ts';
 import type { LuaValue } from '../lua/value.ts';
 import { ReplyBuffers } from '../resp/reply-buffers.ts';
 import { ReplyWriter } from '../resp/reply-writer.ts';
-import { ScriptRequest } from './request.ts';
+import { ScriptRequest, unknownSite } from './request.ts';
 import { propagationTargets, type ScriptRun } from './run.ts';
 
 const carrier: Carrier = { ...noCarrier, remoteAddress: 'lua' };
@@ -56,15 +56,24 @@ export class ScriptCalls {
    * Runs a command and returns its encoded reply, which is valid until the next call. If the
    * command is refused, returns the reason as a string.
    */
-  call(run: ScriptRun, args: readonly LuaValue[]): Uint8Array | string {
+  call(run: ScriptRun, args: readonly LuaValue[], site = unknownSite): Uint8Array | string {
     if (args.length === 0) return noArguments;
-    if (!this.#request.set(args)) return argumentTypeError;
-    return this.execute(run, this.#request);
+    if (!this.#request.set(args, site)) return argumentTypeError;
+    const command = site.command ?? this.#find(this.#request);
+    if (site.command === undefined) site.found(command);
+    return this.#execute(run, command, this.#request);
   }
 
   /** Like `call`, for a request that is already encoded and has at least one argument. */
   execute(run: ScriptRun, request: InnerRequest): Uint8Array | string {
-    const command = this.#find(request);
+    return this.#execute(run, this.#find(request), request);
+  }
+
+  #execute(
+    run: ScriptRun,
+    command: Command | undefined,
+    request: InnerRequest,
+  ): Uint8Array | string {
     const refusal =
       command === undefined
         ? 'Unknown Redis command called from script'
@@ -95,10 +104,7 @@ export class ScriptCalls {
   }
 
   #find({ bounds, bytes, count }: InnerRequest): Command | undefined {
-    const { registry } = this.#engine;
-    const command = registry.find(bytes, bounds[0], bounds[1]);
-    if (command?.subcommandNames === undefined || count === 1) return command;
-    return registry.findSubcommand(command, bytes, bounds[2], bounds[3]);
+    return this.#engine.registry.findRequested(bytes, bounds, count);
   }
 
   /**
@@ -189,10 +195,12 @@ export class ScriptCalls {
     const { feed } = engine;
     // A write that exact replicas do not get would vanish at the next failover.
     const followers = engine.mode.hasExactReplicas ? propagationTargets.all : run.followers;
-    if (followers === propagationTargets.none) engine.feed = undefined;
-    else if (followers !== propagationTargets.all) {
-      engine.feed = feed?.part(followers === propagationTargets.log ? 'log' : 'replicas');
+    if (followers === propagationTargets.all) {
+      callInside(engine, this.session, command, request);
+      return;
     }
+    if (followers === propagationTargets.none) engine.feed = undefined;
+    else engine.feed = feed?.part(followers === propagationTargets.log ? 'log' : 'replicas');
     try {
       callInside(engine, this.session, command, request);
     } finally {

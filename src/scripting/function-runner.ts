@@ -9,7 +9,7 @@ import type { Lua } from '../lua/lua.ts';
 import { Stop } from '../lua/stop.ts';
 import { LuaTable } from '../lua/table.ts';
 import type { LuaFunction, LuaValue } from '../lua/value.ts';
-import { admit } from './admission.ts';
+import { admit, isReadOnlyVariant } from './admission.ts';
 import {
   type FunctionLibrary,
   type LibraryFunction,
@@ -146,12 +146,13 @@ export class FunctionRunner {
 
   /** Calls the function `found` on behalf of the client in `ctx`, and replies to that client. */
   call(ctx: Context, found: LibraryFunction, keyCount: number): void {
-    const isReadOnlyCommand = ctx.command.name.endsWith('_ro');
+    const isReadOnlyCommand = isReadOnlyVariant(ctx.command);
     admit(this.#engine, ctx.session, found.flags, isReadOnlyCommand);
     const { lua } = this.#lua;
     let args: LuaTable[];
     try {
-      args = argumentsOf(ctx, keyCount).map((list) => LuaTable.ofList(lua.heap, list));
+      const lists = argumentsOf(ctx, keyCount);
+      args = [LuaTable.ofList(lua.heap, lists[0]), LuaTable.ofList(lua.heap, lists[1])];
     } catch (error) {
       rethrowAsReply(error);
     }

@@ -9,9 +9,10 @@ import { type Args, type Library, large, plain } from '../lua/library/arguments.
 import type { Lua } from '../lua/lua.ts';
 import { numberText, parseNumber } from '../lua/number-text.ts';
 import { LuaTable } from '../lua/table.ts';
-import { emptyResults, type LuaValue } from '../lua/value.ts';
+import { emptyResults, type LuaFunction, type LuaValue, specializers } from '../lua/value.ts';
 import { argumentErrors, type ScriptCalls } from './calls.ts';
 import { errorTable, ReplyReader } from './reply-value.ts';
+import { CallSite, unknownSite } from './request.ts';
 import { propagationTargets, type ScriptRun } from './run.ts';
 
 /** The parts of the server that the functions of the `redis` table can access. */
@@ -39,7 +40,6 @@ export function osLibrary(host: ScriptHost): Library {
 }
 
 export function redisLibrary(lua: Lua, host: ScriptHost): Library {
-  const reader = new ReplyReader(lua);
   const raise = (text: string): never => {
     host.failed?.(text);
     throw new LuaError(errorTable(lua, `ERR ${text}`, false), 0);
@@ -50,14 +50,7 @@ export function redisLibrary(lua: Lua, host: ScriptHost): Library {
     return errorTable(lua, `ERR ${text}`, false);
   };
   return {
-    call: large((args) => {
-      lua.spend(loopsPerCall);
-      return callCommand(host, reader, args, true);
-    }),
-    pcall: large((args) => {
-      lua.spend(loopsPerCall);
-      return callCommand(host, reader, args, false);
-    }),
+    ...callFunctions(lua, host),
     log: plain((...args) => log(host.engine, lua, args, raise)),
     setresp: plain((...args) => {
       if (args.length !== 1) raise('redis.setresp() requires one argument.');
@@ -130,18 +123,31 @@ function textOf(value: LuaValue): string | undefined {
       : undefined;
 }
 
-/** Implements `redis.call` and `redis.pcall`. The latter returns errors instead of raising them. */
-function callCommand(host: ScriptHost, reader: ReplyReader, args: Args, raises: boolean): LuaValue {
-  const reply = host.calls.call(host.run, args);
-  const isRefused = typeof reply === 'string';
-  const value = isRefused
-    ? reader.error(
-        reply.startsWith('-') ? reply.slice(1) : `ERR ${reply}`,
-        !argumentErrors.has(reply),
-      )
-    : reader.read(reply);
-  if (raises && (isRefused || reply[0] === minus)) throw new LuaError(value, 0);
-  return value;
+/** Returns `redis.call` and `redis.pcall`. The latter returns errors instead of raising them. */
+function callFunctions(lua: Lua, host: ScriptHost): Library {
+  const reader = new ReplyReader(lua);
+  const callCommand = (args: Args, site: CallSite, raises: boolean): LuaValue => {
+    lua.spend(loopsPerCall);
+    const reply = host.calls.call(host.run, args, site);
+    if (typeof reply !== 'string' && reply[0] !== minus) {
+      return site.usesReply ? reader.read(reply) : undefined;
+    }
+    const error = typeof reply === 'string' ? refusalOf(lua, reply) : reader.read(reply);
+    if (raises) throw new LuaError(error, 0);
+    return error;
+  };
+  const caller = (raises: boolean): LuaFunction => {
+    const at = (site: CallSite) => large((args) => callCommand(args, site, raises));
+    const general = at(unknownSite);
+    specializers.set(general, (shape) => at(new CallSite(shape)));
+    return general;
+  };
+  return { call: caller(true), pcall: caller(false) };
+}
+
+function refusalOf(lua: Lua, reason: string): LuaTable {
+  const text = reason.startsWith('-') ? reason.slice(1) : `ERR ${reason}`;
+  return errorTable(lua, text, !argumentErrors.has(reason));
 }
 
 function log(engine: Engine, lua: Lua, args: Args, raise: (text: string) => never): LuaValue {

@@ -9,12 +9,11 @@
  *   null            false; nil in RESP3           # boolean    boolean
  */
 import { latin1, textBytesMax } from '../base/bytes.ts';
-import { flat } from '../lua/heap.ts';
+import { flat, objectBytes } from '../lua/heap.ts';
 import type { Lua } from '../lua/lua.ts';
 import { parseNumber } from '../lua/number-text.ts';
 import { hashOfString, LuaTable } from '../lua/table.ts';
 import type { LuaValue } from '../lua/value.ts';
-import { luaString } from './lua-string.ts';
 
 const dollar = 36;
 const colon = 58;
@@ -34,6 +33,12 @@ const upperK = 75;
 const upperO = 79;
 /** The overhead that each reply element counts against the script's memory allowance. */
 const valueBytes = 48;
+/**
+ * The strings of a long array are cut from windows of this size, because one conversion costs as
+ * much as ten cuts. V8 keeps a window alive as long as a string that was cut from it.
+ */
+const windowBytes = 256;
+const windowElementsMin = 6;
 const okHash = hashOfString('ok');
 
 /** Converts RESP replies to Lua values. Each reply must be complete. */
@@ -41,6 +46,9 @@ export class ReplyReader {
   readonly #lua: Lua;
   #bytes: Uint8Array = new Uint8Array(0);
   #at = 0;
+  /** The text of the reply from `#windowAt` on. */
+  #window = '';
+  #windowAt = 0;
 
   constructor(lua: Lua) {
     this.#lua = lua;
@@ -50,6 +58,7 @@ export class ReplyReader {
   read(bytes: Uint8Array): LuaValue {
     this.#bytes = bytes;
     this.#at = 0;
+    this.#window = '';
     return this.#value();
   }
 
@@ -62,11 +71,6 @@ export class ReplyReader {
     const table = this.#lua.newTable(0, 1);
     table.setString('ok', okHash, isOk ? 'OK' : this.#line());
     return table;
-  }
-
-  /** Returns an error table for an error that did not come from a reply. */
-  error(text: string, isCounted: boolean): LuaValue {
-    return errorTable(this.#lua, text, isCounted);
   }
 
   #value(): LuaValue {
@@ -138,7 +142,7 @@ export class ReplyReader {
     const start = this.#at;
     this.#at = start + length + 2;
     this.#lua.heap.chargeString(length);
-    if (length <= textBytesMax) return luaString(this.#bytes, start, start + length);
+    if (length <= textBytesMax) return latin1(this.#bytes, start, start + length);
     const parts: string[] = [];
     for (let at = start; at < start + length; at += textBytesMax) {
       parts.push(latin1(this.#bytes, at, Math.min(at + textBytesMax, start + length)));
@@ -154,9 +158,31 @@ export class ReplyReader {
 
   #array(count: number): LuaValue {
     if (count < 0) return false;
-    const values: LuaValue[] = [];
-    for (let i = 0; i < count; i++) values.push(this.#value());
-    return LuaTable.ofList(this.#lua.heap, values);
+    const { heap } = this.#lua;
+    heap.reserve(count * objectBytes.slot);
+    const values = new Array<LuaValue>(count);
+    for (let i = 0; i < count; i++) {
+      const isCut = count >= windowElementsMin && this.#bytes[this.#at] === dollar;
+      values[i] = isCut ? this.#cutBulk() : this.#value();
+    }
+    return LuaTable.ofList(heap, values);
+  }
+
+  #cutBulk(): LuaValue {
+    const { heap } = this.#lua;
+    heap.reserve(valueBytes);
+    this.#at++;
+    const length = this.#length();
+    if (length < 0 || length > windowBytes / 2) return this.#bulk(length);
+    const start = this.#at;
+    this.#at = start + length + 2;
+    heap.charge(length);
+    if (start + length > this.#windowAt + this.#window.length || this.#window === '') {
+      heap.reserve(windowBytes);
+      this.#windowAt = start;
+      this.#window = latin1(this.#bytes, start, Math.min(start + windowBytes, this.#bytes.length));
+    }
+    return this.#window.slice(start - this.#windowAt, start - this.#windowAt + length);
   }
 
   /**

@@ -1,5 +1,6 @@
 /** The script cache, indexed by SHA-1. */
 import { asciiLower } from '../base/ascii.ts';
+import { sourceView } from '../base/bytes.ts';
 import type { Args } from '../engine/args.ts';
 import type { LuaFunction } from '../lua/value.ts';
 
@@ -15,7 +16,8 @@ const textSamples = 16;
 
 export interface Script {
   readonly sha: string;
-  readonly shaBytes: Uint8Array;
+  /** `sha` as words, which are compared faster than bytes. */
+  readonly shaWords: readonly number[];
   readonly text: string;
   /** The source code without the shebang. */
   readonly body: string;
@@ -61,7 +63,7 @@ export class ScriptCache {
    */
   findBy(args: Args, index: number): Script | undefined {
     const start = args.start(index);
-    const slot = shaSlot(args.bytes, start);
+    const slot = shaSlot(args.bytes[start], args.bytes[start + 1]);
     const recent = this.#recent[slot];
     if (recent !== undefined && hasSha(recent, args.bytes, start)) return recent;
     this.#recent[slot] = this.find(args.text(index));
@@ -145,15 +147,15 @@ export class ScriptCache {
     this.#evictable.delete(script);
     this.#scripts.delete(sha);
     this.textBytes -= script.body.length;
-    this.#recent[shaSlot(script.shaBytes, 0)] = undefined;
+    this.#recent[shaSlot(sha.charCodeAt(0), sha.charCodeAt(1))] = undefined;
     if (this.findText(script.text) === script) this.#byText[textSlot(script.text)] = undefined;
     this.changed?.(sha);
   }
 }
 
 /** Ignores case, so that a script can be in one slot only. */
-function shaSlot(bytes: Uint8Array, start: number): number {
-  return ((bytes[start] | 32) * 23 + (bytes[start + 1] | 32)) % recentSlots;
+function shaSlot(first: number, second: number): number {
+  return ((first | 32) * 23 + (second | 32)) % recentSlots;
 }
 
 function textSlot(text: string): number {
@@ -163,7 +165,10 @@ function textSlot(text: string): number {
   return (hash >>> 0) % textSlots;
 }
 
-function hasSha({ shaBytes }: Script, bytes: Uint8Array, start: number): boolean {
-  for (let i = 0; i < shaBytes.length; i++) if (bytes[start + i] !== shaBytes[i]) return false;
+function hasSha({ shaWords }: Script, bytes: Uint8Array, start: number): boolean {
+  const view = sourceView(bytes);
+  for (let i = 0; i < shaWords.length; i++) {
+    if (view.getInt32(start + 4 * i, true) !== shaWords[i]) return false;
+  }
   return true;
 }

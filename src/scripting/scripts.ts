@@ -3,7 +3,7 @@
  *
  * (1) No state passes from one script to the next, because globals are read-only.
  */
-import { latin1, latin1Bytes } from '../base/bytes.ts';
+import { latin1, latin1Bytes, latin1Words } from '../base/bytes.ts';
 import { sha1Hex } from '../base/sha1.ts';
 import type { Args } from '../engine/args.ts';
 import type { Context } from '../engine/context.ts';
@@ -14,7 +14,7 @@ import { JsonSettings } from '../lua/library/json.ts';
 import type { Lua } from '../lua/lua.ts';
 import { hashOfString, LuaTable } from '../lua/table.ts';
 import { emptyResults, type LuaFunction } from '../lua/value.ts';
-import { admit } from './admission.ts';
+import { admit, isReadOnlyVariant } from './admission.ts';
 import { requireHeapSpace, rethrowAsReply } from './memory-refusal.ts';
 import { newRun, type ScriptRun } from './run.ts';
 import type { ScriptRunner } from './runner.ts';
@@ -69,7 +69,7 @@ export class Scripts {
     const main = this.#compile(body);
     const script: Script = {
       sha,
-      shaBytes: latin1Bytes(sha),
+      shaWords: latin1Words(sha),
       text,
       body,
       flags,
@@ -110,7 +110,7 @@ export class Scripts {
   }
 
   #admit(ctx: Context, { flags, sha }: Script): ScriptRun {
-    const isReadOnlyCommand = ctx.command.name.endsWith('_ro');
+    const isReadOnlyCommand = isReadOnlyVariant(ctx.command);
     admit(this.#engine, ctx.session, flags, isReadOnlyCommand);
     const startedUs = this.#engine.stopwatch.lastUs;
     return newRun(ctx, { name: sha, isFunction: false, flags, isReadOnlyCommand, startedUs });
@@ -140,21 +140,23 @@ const firstKey = 3;
  * substring.
  */
 const sharedBytesMax = 8192;
+/** Fewer arguments are converted faster one by one. */
+const sharedCountMin = 3;
 
 /** Splits the script's arguments into keys and other arguments. */
 export function argumentsOf({ args }: Context, keyCount: number): [string[], string[]] {
-  const start = args.start(firstKey - 1);
+  const start = args.start(Math.min(firstKey, args.count - 1));
   const end = args.end(args.count - 1);
-  const whole = end - start <= sharedBytesMax ? latin1(args.bytes, start, end) : undefined;
-  const firstValue = firstKey + keyCount;
-  const texts = (from: number, to: number): string[] => {
-    const list: string[] = [];
-    for (let i = from; i < to; i++) {
-      list.push(whole?.slice(args.start(i) - start, args.end(i) - start) ?? args.longText(i));
-    }
-    return list;
-  };
-  return [texts(firstKey, firstValue), texts(firstValue, args.count)];
+  const isShared = args.count - firstKey >= sharedCountMin && end - start <= sharedBytesMax;
+  const whole = isShared ? latin1(args.bytes, start, end) : undefined;
+  const keys = new Array<string>(keyCount);
+  const values = new Array<string>(args.count - firstKey - keyCount);
+  for (let i = firstKey; i < args.count; i++) {
+    const text = whole?.slice(args.start(i) - start, args.end(i) - start) ?? args.longText(i);
+    if (i < firstKey + keyCount) keys[i - firstKey] = text;
+    else values[i - firstKey - keyCount] = text;
+  }
+  return [keys, values];
 }
 
 const keysHash = hashOfString('KEYS');
