@@ -74,7 +74,9 @@ export function requiredVersion(
   keyspace: Keyspace,
   hasStreamState: boolean,
 ): RdbVersion | undefined {
-  const { hasTimedHashes, needsRedis812, values } = keyspace;
+  const { databases, hasTimedHashes, needsRedis812, values } = keyspace;
+  // FLUSHALL saves before its values are freed, and `values` counts them until then.
+  if (databases.every(({ size }) => size === 0)) return undefined;
   if (needsRedis812) return rdbVersions.redis812;
   if (hasStreamState) return rdbVersions.redis88;
   const versions: RdbVersion[] = hasTimedHashes ? [rdbVersions.redis74] : [];

@@ -105,6 +105,18 @@ test('replaying a FLUSHALL from the AOF leaves the RDB file alone', () => {
   assert.deepEqual([node.restart('yes'), node.restart('yes'), node.restart('no')], [3, 3, 3]);
 });
 
+for (const mode of ['SYNC', 'ASYNC']) {
+  test(`Redis 7.2 can load the file that FLUSHALL ${mode} saves after many arrays`, () => {
+    const node = nodeWith(1, 'no');
+    const header = (): string => latin1(node.content('/dump.rdb'), 0, 9);
+    node.ask('EVAL', "for i = 1, 20000 do redis.call('ARSET', 'a' .. i, 0, 'v') end", '0');
+    node.ask('SAVE');
+    assert.equal(header(), 'REDIS0014');
+    node.ask('FLUSHALL', mode);
+    assert.equal(header(), 'REDIS0011');
+  });
+}
+
 test('the empty RDB file that 0.3.0 saved during such a replay does not win over the AOF', () => {
   const node = nodeWith(3, 'yes');
   node.setAof('no');
