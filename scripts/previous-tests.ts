@@ -76,7 +76,7 @@ function combinedTree(released: string): string {
     cpSync(join(root, path), join(tree, path), { recursive: true, filter });
   }
   writeFileSync(join(tree, 'scripts/bundle.ts'), bundler);
-  allowExtendedReports(join(tree, 'docs'));
+  adaptManual(join(tree, 'docs'), tarballOf(released));
   symlinkSync(join(root, 'node_modules'), join(tree, 'node_modules'));
   execFileSync(process.execPath, [join(tree, 'scripts/run.js')]);
   for (const directory of ['test/clients', 'test/drop-in']) {
@@ -88,11 +88,21 @@ function combinedTree(released: string): string {
   return tree;
 }
 
-/** In a sample, `...` stands for any number of lines. */
-function allowExtendedReports(docs: string): void {
+/** The name of the file that `npm pack` builds in a directory. */
+function tarballOf(directory: string): string {
+  const { name, version } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
+  return `${name}-${version}.tgz`;
+}
+
+/**
+ * Makes the old manual install this build, and accept the extended reports. In a sample, `...`
+ * stands for any number of lines.
+ */
+function adaptManual(docs: string, oldTarball: string): void {
+  const tarball = tarballOf(root);
   const names = readdirSync(docs, { recursive: true, encoding: 'utf8' });
   for (const name of names.filter((one) => one.endsWith('.md'))) {
-    let text = readFileSync(join(docs, name), 'utf8');
+    let text = readFileSync(join(docs, name), 'utf8').replaceAll(oldTarball, tarball);
     for (const line of extendedReports) text = text.replace(line, '...\n$&');
     writeFileSync(join(docs, name), text);
   }

@@ -34,7 +34,8 @@ export const omitted = [
 export const extendedReports: readonly RegExp[] = [];
 
 /**
- * For each file, the tests that expect a wrong result which has since been corrected, or that
- * depend on internals, each with the reason. Empty this after a release.
+ * For each file, the tests that expect a wrong result which has since been corrected, or that use
+ * an internal name, each with the reason. If a test fails on anything that users can call, fix the
+ * build instead. Empty this after a release.
  */
 export const expectedFailures: Readonly<Record<string, Readonly<Record<string, string>>>> = {};
