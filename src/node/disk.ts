@@ -86,7 +86,6 @@ export function nodeDisk(
     freeBytes(path, done) {
       fs.statfs(at(path), (error, stats) => done(error ? failureOf(error) : freeBytesOf(stats)));
     },
-    freeBytesNow: (path) => attempt(() => freeBytesOf(fs.statfsSync(at(path)))),
     readDirectory(path, done) {
       fs.readdir(at(path), 'latin1', (error, names) =>
         done(error ? failureOf(error) : names.sort()),
@@ -165,6 +164,7 @@ function statOf(stats: fs.Stats): FileStat {
     changedMs,
     createdMs: Math.floor(stats.birthtimeMs),
     device: stats.dev,
+    inode: stats.ino,
   };
 }
 

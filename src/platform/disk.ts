@@ -55,7 +55,6 @@ export interface Disk {
 
   /** Returns the space available in the directory's file system. Absent if that is not known. */
   freeBytes?(directory: string, done: Done<number>): void;
-  freeBytesNow?(directory: string): number | Failure;
 
   /** Returns the sorted names of the entries, without the directory's path. */
   readDirectory(path: string, done: Done<readonly string[]>): void;
@@ -85,6 +84,8 @@ export interface FileStat {
   readonly createdMs?: number;
   /** Identifies the file system, if there can be several. */
   readonly device?: number;
+  /** Identifies the file within its file system. Some systems change it at each mount. */
+  readonly inode?: number;
 }
 
 export interface File {

@@ -19,7 +19,7 @@ export const versionLineBytesMax = 80;
 const pattern = /^(\d{1,10})\.(\d{1,15})\.(\d{1,16})\.(\d{1,15})$/;
 
 export interface FilesVersion {
-  /** A checksum of the record's path and its directory's creation time. */
+  /** A checksum of the record's path and its directory's creation time, or else its inode. */
   readonly place: number;
   /** The modification time of the record in `own-files.ts`. It never goes back. */
   readonly recordMs: number;

@@ -278,7 +278,8 @@ export class OwnFiles {
   /** Tells this record from one under another name, or on another volume at the same path. */
   #locate(): number {
     const directory = this.#statOf(this.#server.platform.host.currentDirectory());
-    const bytes = latin1Bytes(`${this.#createdMsOf(directory)} ${this.#path}`);
+    const identity = this.#createdMsOf(directory) || `${directory?.device} ${directory?.inode}`;
+    const bytes = latin1Bytes(`${identity} ${this.#path}`);
     return halfSipHash(bytes, 0, bytes.length, 0, 0) >>> 0;
   }
 
