@@ -72,10 +72,7 @@ const config: Field[] = [
   ],
   ['config_unsaved_users', '1 if a restart would change the ACL users or roles'],
   ['config_stale_sentinel_logins', 'Connected Sentinels whose password is no longer valid'],
-  [
-    'config_last_rewrite_status',
-    '`err` if the last CONFIG REWRITE failed, until CONFIG RESETSTAT. Otherwise `ok`',
-  ],
+  ['config_last_rewrite_status', '`err` if the last CONFIG REWRITE failed. Otherwise `ok`'],
   [
     'config_recent_output_disconnections',
     'The connections that an output buffer limit has closed in the past hour, up to 100',
@@ -85,12 +82,16 @@ const config: Field[] = [
     'The oldest [RDB version](../formats/rdb.md#versions) that can hold the data set',
   ],
   [
+    'config_save_measuring',
+    '1 while the disk is being examined in the background. A later `INFO config` has the next two fields instead',
+  ],
+  [
     'config_save_needed_bytes',
     'An estimate of the size of the next RDB file, AOF base or Raft snapshot. Present if the server writes such files',
   ],
   [
     'config_save_available_bytes',
-    'The disk space for that file, including the files that would be deleted to make room',
+    'The disk space for that file. If the free space is too small, this includes the files that would be deleted to make room',
   ],
 ];
 

@@ -5,7 +5,12 @@
  */
 import { counted } from '../replies/units.ts';
 import { promotionRisks, reconnectionRisks } from './failover-rules.ts';
-import { diskSpaceRisks, outputBufferGaps, outputBufferRisks } from './limit-rules.ts';
+import {
+  diskSpaceGaps,
+  diskSpaceRisks,
+  outputBufferGaps,
+  outputBufferRisks,
+} from './limit-rules.ts';
 import { loopbackRisks } from './loopback-rule.ts';
 import { type Evidence, isRaftMember, isSentinel, machineOf, type Node, setting } from './node.ts';
 import { nodeRisks } from './node-rules.ts';
@@ -97,6 +102,7 @@ function notChecked({ isComplete, nodes }: Survey, shards: readonly Shard[]): Un
   const found = nodes.flatMap((node) => [
     ...gapsOf(node),
     ...openQuestions(node),
+    ...diskSpaceGaps(node),
     ...outputBufferGaps(node),
   ]);
   for (const { candidates, manager, primary } of shards) {

@@ -1,6 +1,6 @@
 /** The rules about a server's disk space and its output buffer limits. */
 import { bytes, span } from '../replies/units.ts';
-import type { Node } from './node.ts';
+import { isMeasuringDisk, type Node } from './node.ts';
 import type { Risk, Unchecked } from './report.ts';
 
 /**
@@ -10,9 +10,9 @@ import type { Risk, Unchecked } from './report.ts';
 const disconnectionsPerHourMin = 3;
 const hourSeconds = 3600;
 
-export function diskSpaceRisks({ address, info }: Node): Risk[] {
-  const needed = info.number('config_save_needed_bytes');
-  const available = info.number('config_save_available_bytes');
+export function diskSpaceRisks({ address, info, disk = info }: Node): Risk[] {
+  const needed = disk.number('config_save_needed_bytes');
+  const available = disk.number('config_save_available_bytes');
   if (!(needed > available)) return [];
   const text =
     `Its next save can need ${bytes(needed)}, but its disk has only ${bytes(available)} left. ` +
@@ -21,6 +21,13 @@ export function diskSpaceRisks({ address, info }: Node): Risk[] {
     'Free or add disk space. A new file is written before the previous one is deleted. If the ' +
     'data compresses well, run BGSAVE, because the estimate follows the latest file.';
   return [{ rule: 'disk-space', level: 'warn', nodes: [address], text, fix }];
+}
+
+export function diskSpaceGaps(node: Node): Unchecked[] {
+  if (!isMeasuringDisk(node)) return [];
+  return [
+    { rules: ['disk-space'], nodes: [node.address], reason: 'Its disk did not answer in time.' },
+  ];
 }
 
 export function outputBufferRisks(node: Node): Risk[] {

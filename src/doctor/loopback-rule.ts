@@ -15,7 +15,8 @@ const addressesShownMax = 5;
 const sentinelFix =
   'Give SENTINEL MONITOR and replicaof an address that other machines can reach, and check ' +
   'replica-announce-ip and sentinel announce-ip. A host name may be mapped to loopback in /etc/hosts.';
-const clusterFix = 'Set cluster-announce-ip to an address that other machines can reach.';
+const clusterFix =
+  'Set cluster-announce-ip, or cluster-announce-hostname if clients get that, to an address that other machines can reach.';
 
 export function loopbackRisks({ at, ips }: Survey): Risk[] {
   const isRemote = (address: string): boolean => {
@@ -40,7 +41,7 @@ export function loopbackRisks({ at, ips }: Survey): Risk[] {
 /** Returns the addresses that a node gives to clients, for each deployment that it knows. */
 function announcementsOf({ cluster = [], watches = [] }: Node): string[][] {
   return [
-    cluster.map(({ address }) => address),
+    cluster.flatMap(({ announced }) => announced ?? []),
     ...watches.map((one) => [one.primary, ...one.replicas, ...one.sentinels].map(addressOf)),
   ];
 }

@@ -47,6 +47,8 @@ export interface Watch {
 
 export interface ClusterEntry {
   readonly address: string;
+  /** The address that the reporting node gives to clients, if it gives one. */
+  readonly announced: string | undefined;
   readonly busPort: number;
   /** True if the reporting node cannot reach this one on the cluster bus. */
   readonly isUnreachable: boolean;
@@ -73,6 +75,8 @@ export interface Evidence {
 
 /** An optional field is undefined if it does not apply, or if the node refused the command. */
 export interface Node {
+  /** A later INFO config, if the server was still examining its disk. */
+  disk?: Info;
   address: string;
   /** A node that has `refused` is running, but did not accept the connection, login or INFO. */
   state: 'read' | 'refused' | 'silent';
@@ -164,6 +168,9 @@ export const lagSecondsMax = 5;
 
 export const isUnacknowledged = (replica: Fields): boolean =>
   replica.get('state') === 'online' && Number(replica.get('lag')) > lagSecondsMax;
+
+export const isMeasuringDisk = ({ disk, info }: Node): boolean =>
+  (disk ?? info).text('config_save_measuring') === '1';
 
 export function upstreamOf({ info }: Node): string | undefined {
   if (info.text('role') !== 'slave') return undefined;
@@ -271,8 +278,15 @@ function clusterEntries(
   // A node does not know its own address until another node has contacted it.
   const endpoint = (word: string): string => (/^:\d+@/.test(word) ? own : word.split('@')[0]);
   const addresses = new Map(lines.map((line) => [line.id, endpoint(line.endpoint)]));
+  const announced = (word: string): string | undefined => {
+    const type = config?.get('cluster-preferred-endpoint-type') ?? 'ip';
+    if (type === 'ip') return endpoint(word);
+    const [, port, name] = /(:\d+)@\d+,([^,]+)/.exec(word) ?? [];
+    return type === 'hostname' && name !== undefined ? name + port : undefined;
+  };
   return lines.map((line) => ({
     address: endpoint(line.endpoint),
+    announced: announced(line.endpoint),
     busPort: Number(/@(\d+)/.exec(line.endpoint)?.[1] ?? 0),
     isAwaited: !line.isConnected || line.pingSentMs > 0,
     isUnreachable: line.flags.some((flag) => flag.startsWith('fail')) || isLate(line.pingSentMs),

@@ -11,6 +11,7 @@ import {
   addressOf,
   type Evidence,
   isFlaggedDown,
+  isMeasuringDisk,
   isRaftMember,
   isSentinel,
   lagSecondsMax,
@@ -29,6 +30,7 @@ import type { Survey } from './survey.ts';
 /** Enough for a new address to reach some nodes, and for their pings to be late. */
 const linkSecondsMax = 10;
 const sampleMs = 1000;
+const diskPausesMs = [0, 10, 100, 500, 2000];
 const nodesAtOnce = 16;
 /** Enough for a key in every slot. */
 const keyTriesMax = 1_000_000;
@@ -45,6 +47,17 @@ export async function observe(transport: Transport, found: Found): Promise<void>
   });
   await measureReplication(transport, found);
   await watchLinks(transport, new DoubtfulLinks(found));
+  await forEach(read, (node) => awaitDisk(transport, node));
+}
+
+/** A server examines its disk in the background. A node that has stopped is reported elsewhere. */
+async function awaitDisk(transport: Transport, node: Node): Promise<void> {
+  for (const ms of diskPausesMs) {
+    if (!isMeasuringDisk(node)) return;
+    if (ms > 0) await transport.pause(ms);
+    const [reply] = await transport.ask(node.address, [['INFO', 'config']]).catch(() => []);
+    node.disk = new Info(bytesOf(reply));
+  }
 }
 
 /** A sound Raft group has no leader for a moment during a leadership transfer. */

@@ -122,7 +122,7 @@ export class Stats {
     this.#savedChanges += saved;
   }
 
-  /** CONFIG RESETSTAT. Keeps `dirty`, which is state and not a statistic. */
+  /** CONFIG RESETSTAT. Keeps `dirty` and `hasRewriteFailed`, which are state and not statistics. */
   reset(): void {
     this.commands.reset();
     this.errors.clear();
@@ -135,7 +135,6 @@ export class Stats {
     this.connectionsRejected = 0;
     this.outputLimitDisconnections = 0;
     this.outputLimitTimesUs.length = 0;
-    this.hasRewriteFailed = false;
     this.queryLimitDisconnections = 0;
     this.evictedClients = 0;
     this.bytesIn = 0;

@@ -13,7 +13,7 @@ import { isSharedDirective } from '../../raft/settings/shared-directives.ts';
 import { loadModule } from '../../types/module.ts';
 import { registeredTypes } from '../../types/registry.ts';
 import { requiredVersion } from '../persistence/rdb-format.ts';
-import { saveSpace } from '../persistence/save-space.ts';
+import { SaveSpaceMeter } from '../persistence/save-space.ts';
 import type { Runtime } from '../runtime.ts';
 import type { Server } from '../server.ts';
 import { rereadFile } from '../startup-config.ts';
@@ -21,6 +21,7 @@ import { rereadFile } from '../startup-config.ts';
 const hourUs = 3_600_000_000;
 
 export function configSection(server: Server): InfoSection {
+  const meter = new SaveSpaceMeter(server);
   return {
     names: ['config'],
     title: 'Config',
@@ -34,7 +35,7 @@ export function configSection(server: Server): InfoSection {
         'config_rdb_version_needed',
         requiredVersion(server.engine.keyspace, false) ?? rdbVersions.redis70,
       ],
-      ...spaceFields(server),
+      ...spaceFields(meter),
       ...differences(server),
     ],
   };
@@ -45,9 +46,10 @@ function recentOutputDisconnections({ engine }: Runtime): number {
   return engine.stats.outputLimitTimesUs.filter((atUs) => atUs >= sinceUs).length;
 }
 
-function spaceFields(server: Server): InfoField[] {
-  const space = saveSpace(server);
+function spaceFields(meter: SaveSpaceMeter): InfoField[] {
+  const space = meter.take();
   if (space === undefined) return [];
+  if (space === 'measuring') return [['config_save_measuring', 1]];
   return [
     ['config_save_needed_bytes', space.neededBytes],
     ['config_save_available_bytes', space.availableBytes],

@@ -122,10 +122,6 @@ export class SimDrive implements Disk {
     this.#later(() => this.#disk.freeBytes, done);
   }
 
-  freeBytesNow(): number {
-    return this.#disk.freeBytes;
-  }
-
   statNow(path: string): FileStat | Failure {
     return this.#disk.stat(this.#path(path));
   }

@@ -120,10 +120,6 @@ export class FaultyDisk implements Disk {
     else this.#disk.stat(directory, () => done(Number.POSITIVE_INFINITY));
   }
 
-  freeBytesNow(directory: string): number | Failure {
-    return this.#disk.freeBytesNow?.(directory) ?? Number.POSITIVE_INFINITY;
-  }
-
   readDirectory(path: string, done: Done<readonly string[]>): void {
     this.#disk.readDirectory(path, (names) =>
       done(this.#faultOf('readDirectory', path)?.failure ?? names),

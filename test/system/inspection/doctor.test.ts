@@ -660,6 +660,17 @@ test('a disk without room for the next save is reported, whatever its data takes
   }
 });
 
+test('a disk that does not answer is reported as not checked', async () => {
+  const site = new Site('');
+  site.machine(1).disk.quotaBytes = 1e9;
+  assert.match(site.ask(1, 'INFO config'), /config_save_measuring:1/);
+  const { notChecked } = await doctorThrough(site, addressAt(1), {
+    edit: (text) => text.replace('config_save_needed_bytes:', 'config_save_measuring:1\r\nrest:'),
+    real: (address) => address,
+  });
+  assert.match(JSON.stringify(notChecked), /disk did not answer/);
+});
+
 test('a server that writes no files needs no disk space', async () => {
   const site = new Site(noPersistence);
   site.machine(1).disk.quotaBytes = 0;
@@ -678,6 +689,8 @@ test('a failover that could not be saved is reported until it is saved', async (
   site.machine(2).disk.quotaBytes = Number.POSITIVE_INFINITY;
   site.world.advance(5000);
   assert.equal(site.info(2, 'role'), 'master');
+  assert.deepEqual(await unsaved(), [addressAt(2)]);
+  site.ask(2, 'CONFIG RESETSTAT');
   assert.deepEqual(await unsaved(), [addressAt(2)]);
   site.ask(2, 'CONFIG REWRITE');
   assert.deepEqual(await unsaved(), []);
@@ -722,6 +735,14 @@ test('a total of disconnections without their times counts by its average', asyn
   const { findings, notChecked } = await afterTenDays(20);
   assert.deepEqual([findings, notChecked.map(({ isOptional }) => isOptional)], [[], [true]]);
   assertFinds(await afterTenDays(2000), { 'output-buffer': /2000 connections in the past 10 d/ });
+});
+
+test('the host name is judged if a cluster gives that to clients', async () => {
+  const site = cluster(3);
+  site.ask(1, 'CONFIG SET cluster-announce-hostname localhost');
+  assert.doesNotMatch(JSON.stringify((await site.doctor(1)).findings), /It gives clients/);
+  site.ask(1, 'CONFIG SET cluster-preferred-endpoint-type hostname');
+  assert.match(JSON.stringify((await site.doctor(1)).findings), /It gives clients localhost:6379/);
 });
 
 test('a loopback address for clients is reported, unless everything is on loopback', async () => {
