@@ -69,7 +69,8 @@ function runTick(server: Server): void {
     const { commandsRun } = engine.stats;
     keyspace.arena.decay(commandsRun - server.commandsBeforeDecay > busyCommandsMin);
     server.commandsBeforeDecay = commandsRun;
-    keyspace.arena.droppedBytes += server.replyBuffers.decay();
+    keyspace.arena.droppedBytes += server.replyBuffers.decay() + server.idleQueries.droppedBytes;
+    server.idleQueries.droppedBytes = 0;
   }
   server.activeDefrag.tick();
   server.memoryReturn.tick(server.backgroundWork.isIndexing);

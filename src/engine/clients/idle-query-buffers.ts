@@ -15,6 +15,8 @@ export interface IdleBuffer {
 const triesMax = 4;
 
 export class IdleQueryBuffers {
+  /** The released memory that the garbage collector does not count (`systemMemory.newRegion`). */
+  droppedBytes = 0;
   /** By the number of leading zeros in the length. */
   readonly #classes = Array.from({ length: 33 }, () => new Set<IdleBuffer>());
 

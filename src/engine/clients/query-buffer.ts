@@ -96,7 +96,7 @@ export class QueryBuffer {
     assert(this.#isIdle && this.#end === 0, 'query buffer: only an empty buffer is taken');
     const bytes = this.#bytes;
     this.#setIdle(false);
-    this.#bytes = noBytes;
+    this.#replace(noBytes);
     this.#onSurrender();
     return bytes;
   }
@@ -199,7 +199,7 @@ export class QueryBuffer {
   /** Releases the buffer when the connection closes. */
   drop(): void {
     this.#setIdle(false);
-    this.#bytes = noBytes;
+    this.#replace(noBytes);
     this.#start = 0;
     this.#end = 0;
     this.#shareBytes = 0;
@@ -225,6 +225,12 @@ export class QueryBuffer {
     return true;
   }
 
+  #replace(bytes: Uint8Array): void {
+    const isUncounted = !this.#isShared && this.#bytes.buffer instanceof SharedArrayBuffer;
+    if (isUncounted) this.#idle.droppedBytes += this.#bytes.length;
+    this.#bytes = bytes;
+  }
+
   #resize(size: number, reused?: Uint8Array): void {
     this.#setIdle(false);
     const { blockAt, length } = this;
@@ -234,7 +240,7 @@ export class QueryBuffer {
       ? sharedBytes(start + size + nextReadBytes)
       : (reused ?? privateBytes(size));
     bytes.set(this.#bytes.subarray(this.#start, this.#end), start);
-    this.#bytes = bytes;
+    this.#replace(bytes);
     this.#isShared = isShared;
     this.#start = start;
     this.#end = start + length;
@@ -242,6 +248,7 @@ export class QueryBuffer {
 }
 
 function privateBytes(size: number): Uint8Array {
+  if (size > trustedBytes) return new Uint8Array(systemMemory.newRegion(size));
   return size === 0 ? noBytes : new Uint8Array(size);
 }
 
