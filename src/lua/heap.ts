@@ -40,6 +40,11 @@ export function flat(text: string): string {
   return text;
 }
 
+/** V8 copies shorter substrings. Longer ones refer to the whole string. */
+const viewLengthMin = 13;
+/** A substring may keep this much more alive than twice its own length. */
+const keptLengthMax = 64;
+
 /**
  * Returns the number of bytes that a script can allocate before this function is called again. A
  * result below `wanted` means that there is no room for the pending allocation.
@@ -90,6 +95,14 @@ export class Heap {
   flatten(text: string): string {
     this.chargeString(text.length);
     return flat(text);
+  }
+
+  /** Returns a substring that does not keep a much longer `text` alive. */
+  part(text: string, start: number, end: number): string {
+    const part = text.slice(start, end);
+    if (part.length < viewLengthMin || text.length <= 2 * part.length + keptLengthMax) return part;
+    this.reserve(part.length);
+    return flat(` ${part}`).slice(1);
   }
 
   /** As `charge`, for working memory that `collectgarbage('count')` does not report. */

@@ -33,12 +33,6 @@ const upperK = 75;
 const upperO = 79;
 /** The overhead that each reply element counts against the script's memory allowance. */
 const valueBytes = 48;
-/**
- * The strings of a long array are cut from windows of this size, because one conversion costs as
- * much as ten cuts. V8 keeps a window alive as long as a string that was cut from it.
- */
-const windowBytes = 256;
-const windowElementsMin = 6;
 const okHash = hashOfString('ok');
 
 /** Converts RESP replies to Lua values. Each reply must be complete. */
@@ -46,9 +40,6 @@ export class ReplyReader {
   readonly #lua: Lua;
   #bytes: Uint8Array = new Uint8Array(0);
   #at = 0;
-  /** The text of the reply from `#windowAt` on. */
-  #window = '';
-  #windowAt = 0;
 
   constructor(lua: Lua) {
     this.#lua = lua;
@@ -58,7 +49,6 @@ export class ReplyReader {
   read(bytes: Uint8Array): LuaValue {
     this.#bytes = bytes;
     this.#at = 0;
-    this.#window = '';
     return this.#value();
   }
 
@@ -161,28 +151,8 @@ export class ReplyReader {
     const { heap } = this.#lua;
     heap.reserve(count * objectBytes.slot);
     const values = new Array<LuaValue>(count);
-    for (let i = 0; i < count; i++) {
-      const isCut = count >= windowElementsMin && this.#bytes[this.#at] === dollar;
-      values[i] = isCut ? this.#cutBulk() : this.#value();
-    }
+    for (let i = 0; i < count; i++) values[i] = this.#value();
     return LuaTable.ofList(heap, values);
-  }
-
-  #cutBulk(): LuaValue {
-    const { heap } = this.#lua;
-    heap.reserve(valueBytes);
-    this.#at++;
-    const length = this.#length();
-    if (length < 0 || length > windowBytes / 2) return this.#bulk(length);
-    const start = this.#at;
-    this.#at = start + length + 2;
-    heap.charge(length);
-    if (start + length > this.#windowAt + this.#window.length || this.#window === '') {
-      heap.reserve(windowBytes);
-      this.#windowAt = start;
-      this.#window = latin1(this.#bytes, start, Math.min(start + windowBytes, this.#bytes.length));
-    }
-    return this.#window.slice(start - this.#windowAt, start - this.#windowAt + length);
   }
 
   /**

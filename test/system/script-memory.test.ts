@@ -127,3 +127,15 @@ test('a script can read more than the heap holds, one reply at a time', async (t
     for i = 1, 12000 do bytes = bytes + #redis.call('HGET', 'h', 'field') end return bytes`;
   assert.equal(await client.run('EVAL', script, '0'), '120000000');
 });
+
+test('a small part of a reply does not keep the whole reply in memory', async (t) => {
+  const client = await connectToSmallHeap(t);
+  const id = 'an identifier of 30 characters';
+  await client.run('SET', 'json', JSON.stringify({ id, rest: 'x'.repeat(40_000) }));
+  for (const part of ['cjson.decode(text).id', 'text:sub(8, 37)', `text:match('"id":"(.-)"')`]) {
+    const script = `local ids = {}
+      for i = 1, 4000 do local text = redis.call('GET', 'json') ids[i] = ${part} end
+      return ids[1]`;
+    assert.equal(await client.run('EVAL', script, '0'), id);
+  }
+});

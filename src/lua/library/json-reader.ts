@@ -101,9 +101,9 @@ export class JsonReader {
 
   #match(pattern: RegExp): string {
     pattern.lastIndex = this.#at;
-    const found = pattern.exec(this.#text)?.[0] ?? '';
-    this.#at += found.length;
-    return found;
+    const start = this.#at;
+    if (pattern.test(this.#text)) this.#at = pattern.lastIndex;
+    return this.#heap.part(this.#text, start, this.#at);
   }
 
   /** Reads the next token. */
@@ -184,7 +184,7 @@ export class JsonReader {
       if (code === backslash || code === 0) break;
       if (code !== quote) continue;
       this.#heap.charge(end - start);
-      this.#word('T_STRING', text.slice(start, end), end - start + 2);
+      this.#word('T_STRING', this.#heap.part(text, start, end), end - start + 2);
       return true;
     }
     return false;

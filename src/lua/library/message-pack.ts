@@ -184,7 +184,7 @@ class Unpacker {
 
   #string(length: number): string {
     const at = this.#take(length);
-    return this.#text.slice(at, at + length);
+    return this.#heap.part(this.#text, at, at + length);
   }
 
   read(): LuaValue {

@@ -98,6 +98,7 @@ function codesOf(pattern: string, heap: Heap): readonly number[] {
 
 export class Matcher {
   readonly #text: string;
+  readonly #heap: Heap;
   /** The pattern, followed by zeros. */
   readonly #pattern: readonly number[];
   readonly #length: number;
@@ -108,6 +109,7 @@ export class Matcher {
 
   constructor(text: string, pattern: string, heap: Heap) {
     this.#text = text;
+    this.#heap = heap;
     this.#pattern = recentPatterns.get(pattern) ?? codesOf(pattern, heap);
     this.#length = this.#pattern.length - padding;
   }
@@ -155,12 +157,12 @@ export class Matcher {
   }
 
   whole(from: number, to: number): string {
-    return this.#text.slice(from, to);
+    return this.#heap.part(this.#text, from, to);
   }
 
   /** Returns all captures, or the whole match if the pattern has none. */
   captures(matchStart: number, matchEnd: number): LuaValue[] {
-    if (this.#level === 0) return [this.#text.slice(matchStart, matchEnd)];
+    if (this.#level === 0) return [this.whole(matchStart, matchEnd)];
     return this.onlyCaptures();
   }
 
@@ -173,7 +175,7 @@ export class Matcher {
   /** Returns one capture. If the pattern has no captures, capture 0 is the whole match. */
   capture(index: number, matchStart: number, matchEnd: number): LuaValue {
     if (index < this.#level) return this.#captured(index);
-    if (index === 0) return this.#text.slice(matchStart, matchEnd);
+    if (index === 0) return this.whole(matchStart, matchEnd);
     throw LuaError.runtime('invalid capture index');
   }
 
@@ -181,7 +183,7 @@ export class Matcher {
     const start = this.#starts[index];
     const length = this.#lengths[index];
     if (length === unfinished) throw LuaError.runtime('unfinished capture');
-    return length === position ? start + 1 : this.#text.substr(start, length);
+    return length === position ? start + 1 : this.whole(start, start + length);
   }
 
   #match(start: number, from: number): number {

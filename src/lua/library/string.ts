@@ -68,7 +68,7 @@ export function stringLibrary(state: State, operators: Operators): Library {
     match: plain((...args) => find(args, false, heap)),
     rep: plain((...args) => repeat(args, heap)),
     reverse: plain((...args) => reverse(stringArg(args, 0), heap)),
-    sub: plain((...args) => part(args)),
+    sub: plain((...args) => part(args, heap)),
     upper: plain((...args) => converted(stringArg(args, 0), asciiUpper, heap)),
   };
 }
@@ -98,11 +98,11 @@ function absolutePosition(position: number, length: number): number {
   return Math.max(0, position < 0 ? position + length + 1 : position);
 }
 
-function part(args: Args): string {
+function part(args: Args, heap: Heap): string {
   const text = stringArg(args, 0);
   const from = absolutePosition(integerArg(args, 1), text.length);
   const to = absolutePosition(isAbsent(args, 2) ? -1 : integerArg(args, 2), text.length);
-  return text.slice(Math.max(from, 1) - 1, to);
+  return heap.part(text, Math.max(from, 1) - 1, to);
 }
 
 function byte(args: Args, heap: Heap): Results {

@@ -178,11 +178,11 @@ function unpack(args: Args, heap: Heap): Results {
         size = length < 0 ? Number.MAX_SAFE_INTEGER : Math.trunc(length);
         needBytes(data, at, size);
       }
-      values.push(data.slice(at, at + size));
+      values.push(heap.part(data, at, at + size));
     } else if (option === 's') {
       const end = data.indexOf('\0', at);
       if (end < 0) throw LuaError.runtime('unfinished string in data');
-      values.push(data.slice(at, end));
+      values.push(heap.part(data, at, end));
       size = end - at + 1;
     } else if (option !== 'x') format.control();
     at += size;
