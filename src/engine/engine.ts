@@ -317,6 +317,11 @@ export class Engine implements KeyspaceListener {
 
   // Gates.
 
+  /** True if writes from other servers must be buffered: in a pause, or during a slow script. */
+  get holdsStreams(): boolean {
+    return this.gates.busy !== undefined || this.pause.isActive(this.keyspace.nowMs);
+  }
+
   /** A data set is being loaded: most commands are refused. */
   get isLoading(): boolean {
     return this.gates.isOn('loading');

@@ -165,12 +165,14 @@ export class ScriptRunner {
     if (run === undefined || engine.gates.busy === undefined) return;
     const { keyspace } = engine;
     const { nowMs } = keyspace;
-    this.#sliceEndUs = this.machine.monotonicUs() + sliceUs;
+    const startUs = this.machine.monotonicUs();
+    this.#sliceEndUs = startUs + sliceUs;
     engine.feed?.resumeUnit();
     // Time is frozen for a script.
     keyspace.setTime(run.startedMs);
     engine.running = this.calls.session;
     frame(engine, this.calls.session, this.#advance);
+    run.caller.blockedUs += this.machine.monotonicUs() - startUs;
     engine.running = undefined;
     keyspace.setTime(nowMs);
     if (this.#isPaused) {

@@ -475,10 +475,21 @@ test('a script that becomes busy runs each step once', () => {
     for account in pairs(accounts) do
       for i = 1, 50 do redis.call('HINCRBY', 'credits', account[1], 1) end
     end`;
-  server.readingUs = 20;
+  server.readingUs = 25;
   client.say('EVAL', script, '0');
   assert.match(server.connect().ask('GET', 'k'), /^-BUSY/);
   for (let i = 0; i < 100; i++) server.advance(1);
   assert.equal(client.heard(), '$-1\r\n');
   assert.equal(client.ask('HVALS', 'credits'), `*20\r\n${'$2\r\n50\r\n'.repeat(20)}`);
+  const [, us] = /cmdstat_eval:calls=1,usec=(\d+)/.exec(client.ask('INFO', 'commandstats')) ?? [];
+  assert.ok(Number(us) > 6000, 'the slices count as time of the script');
+});
+
+test('every nested command is counted, although most short ones are not timed', () => {
+  const server = new TestServer();
+  const client = server.connect();
+  server.readingUs = 3;
+  evaluate(client, "for i = 1, 100 do redis.call('INCR', 'n') end");
+  assert.match(client.ask('INFO', 'commandstats'), /cmdstat_incr:calls=100,usec=300,/);
+  assert.match(client.ask('LATENCY', 'HISTOGRAM', 'incr'), /calls\r\n:100\r\n/);
 });

@@ -38,7 +38,13 @@ export class Scripting {
       monotonicUs: engine.monotonicUs,
       allowance: (wanted) => allowanceFrom(engine.heapUse, platform.host, wanted),
       scheduleSlice: (slice) => {
-        platform.clock.after(0, () => server.event(slice));
+        platform.clock.after(0, () => {
+          server.event(() => {
+            slice();
+            // The next script may start before the next tick.
+            server.replication.link?.applyDeferred();
+          });
+        });
       },
     });
     this.scripts = new Scripts(engine, this.runner);

@@ -101,8 +101,7 @@ export class SourceLink extends UpstreamLink {
   get #mayWrite(): boolean {
     const { engine, replication } = this.#raft.host;
     if (engine.gates.noSpace !== undefined) return false;
-    if (engine.gates.busy !== undefined || engine.pause.isActive(engine.keyspace.nowMs))
-      return false;
+    if (engine.holdsStreams) return false;
     return replication.offset - replication.history.committedOffset < uncommittedBytesMax;
   }
 

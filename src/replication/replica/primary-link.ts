@@ -438,7 +438,7 @@ export class PrimaryLink extends UpstreamLink {
 
   #apply(bytes: Uint8Array, at: number, end: number): void {
     const { engine, replication } = this.#server;
-    if (engine.pause.isActive(engine.keyspace.nowMs)) {
+    if (engine.holdsStreams) {
       this.#isDeferred = true;
       this.stream.hold(bytes, at, end);
       if (this.stream.pendingBytes > deferredBytesMax) this.connection?.pause();
@@ -454,16 +454,23 @@ export class PrimaryLink extends UpstreamLink {
 
   /**
    * Called on every server tick, which is more often than the once-a-second `tick` below. Retries
-   * an unreachable primary, lifts an expired fence (see `fence`), and applies the data that was
-   * buffered during a client pause.
+   * an unreachable primary, and lifts an expired fence (see `fence`).
    */
   poll(): void {
-    const { keyspace, pause } = this.#server.engine;
+    const { keyspace } = this.#server.engine;
     this.perform(this.machine.soon(keyspace.nowMs));
     if (this.#fence.isOver(this.#server.engine.monotonicUs())) this.fence(0);
+    this.applyDeferred();
+  }
+
+  /**
+   * Applies the data that was buffered during a client pause or a slow script, once that is over.
+   */
+  applyDeferred(): void {
+    const { engine } = this.#server;
     if (!this.#isDeferred) return;
-    this.machine.lastIoMs = keyspace.nowMs;
-    if (pause.isActive(keyspace.nowMs)) return;
+    this.machine.lastIoMs = engine.keyspace.nowMs;
+    if (engine.holdsStreams) return;
     this.#isDeferred = false;
     this.connection?.resume();
     this.takeStream(nothing, 0, 0);

@@ -110,6 +110,29 @@ test('a paused replica buffers the stream, and applies it when the pause ends', 
   assert.ok(replicationBytesOut > 20_000_000, 'what replicas are sent is counted');
 });
 
+test('a slow script on a replica sees no write of the primary', () => {
+  const pair = new Pair();
+  const { primary, replica } = pair;
+  const { engine, scripting } = replica.server;
+  primary.client.ask('SET', 'k', 'before');
+  pair.until(() => pair.offsets[0] === pair.offsets[1]);
+  replica.client.ask('CONFIG', 'SET', 'busy-reply-threshold', 1);
+  // Computing takes no time in the simulator, so each reading of the script's clock does.
+  let spentUs = 0;
+  const monotonicUs = (): number => {
+    spentUs += 5000;
+    return engine.monotonicUs() + spentUs;
+  };
+  Object.assign(scripting.runner.machine, { monotonicUs });
+  const script = "for i = 1, 5e6 do end return redis.call('GET', 'k')";
+  replica.client.send(['EVAL_RO', script, 0]);
+  pair.until(() => engine.gates.busy !== undefined);
+  primary.client.ask('SET', 'k', 'after');
+  pair.until(() => (replica.server.replication.link?.stream.pendingBytes ?? 0) > 0);
+  assert.equal(replica.client.next(), 'before');
+  assert.equal(replica.client.ask('GET', 'k'), 'after');
+});
+
 test('a link that is closed repeatedly reconnects immediately', () => {
   const pair = new Pair();
   const { stats } = pair.primary.server.engine;

@@ -68,9 +68,8 @@ export class ImportEnd implements Inflow {
   }
 
   received(bytes: Uint8Array): void {
-    const { pause, keyspace } = this.#server.engine;
     if (this.#isClosed) return;
-    if (this.#isHeld || pause.isActive(keyspace.nowMs)) {
+    if (this.#isHeld || this.#server.engine.holdsStreams) {
       this.#isHeld = true;
       this.#intake.stream.hold(bytes, 0, bytes.length);
       if (this.#intake.stream.pendingBytes > heldBytesMax)
@@ -80,10 +79,9 @@ export class ImportEnd implements Inflow {
     this.#run(bytes);
   }
 
-  /** Applies the buffered data once a pause has ended. Called on every tick. */
+  /** Applies the buffered data once a pause or a slow script has ended. Called on every tick. */
   check(): void {
-    const { pause, keyspace } = this.#server.engine;
-    if (!this.#isHeld || this.#isClosed || pause.isActive(keyspace.nowMs)) return;
+    if (!this.#isHeld || this.#isClosed || this.#server.engine.holdsStreams) return;
     this.#isHeld = false;
     this.#run(nothing);
   }
