@@ -9,6 +9,7 @@
  *   main.js, module.js           the main script and the API for bundlers that emit ES modules
  *   lab.js, lab.cjs              `starling/lab`: the simulator, which depends on main.cjs
  *   embedded*                    `starling/embedded` (`bundle/embedded.ts`)
+ *   module-api.*                 `starling/module`, which needs none of the other files
  *   ioredis*, iovalkey*, redis*  the drop-in clients (`bundle/drop-in.ts`)
  *   vitest.js, jest.cjs          the presets for test runners (`bundle/presets.ts`)
  *   thread.cjs                   the entry point of a server that runs in its own thread
@@ -153,6 +154,7 @@ async function bundle(): Promise<void> {
     ...Object.entries({ ...presetFiles, ...dropInFiles, ...embedded }).map(([name, text]) =>
       textFile(name, text),
     ),
+    ...(await moduleApiFiles()),
     textFile(noticesFile, thirdPartyNotices(root)),
     textFile('bin/package.json', '{ "type": "commonjs" }\n'),
     textFile('package.json', '{ "type": "module" }\n'),
@@ -160,6 +162,18 @@ async function bundle(): Promise<void> {
   const embeddedCache = makeEmbeddedCache();
   makeCache(mainPath);
   await embeddedCache;
+}
+
+async function moduleApiFiles(): Promise<Output[]> {
+  const entryPoints = [join(compiled, 'module-api', 'index.js')];
+  const code = async (format: 'esm' | 'cjs'): Promise<string> =>
+    (await build({ ...common, entryPoints, format })).outputFiles[0].text;
+  return [
+    textFile('module-api.js', await code('esm')),
+    textFile('module-api.cjs', await code('cjs')),
+    textFile('module-api.d.ts', declarationsOf('module-api')),
+    textFile('module-api.d.cts', declarationsOf('module-api')),
+  ];
 }
 
 const pageScript = 'console-files.cjs';

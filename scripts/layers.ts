@@ -17,7 +17,7 @@ export interface Layer {
 }
 
 export const layers: readonly Layer[] = [
-  { layer: 0, directories: ['base', 'platform'], pure: true },
+  { layer: 0, directories: ['base', 'platform', 'module-api'], pure: true },
   { layer: 1, directories: ['memory', 'resp', 'lua'], pure: true },
   { layer: 2, directories: ['structures'], pure: true },
   { layer: 3, directories: ['values'], pure: true },

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-const entryDirectories = ['embedded', 'testkit', 'testkit/lab'] as const;
+const entryDirectories = ['embedded', 'module-api', 'testkit', 'testkit/lab'] as const;
 const output = join(root, 'dist', 'declarations');
 let isWritten = false;
 

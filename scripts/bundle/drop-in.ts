@@ -97,7 +97,7 @@ Object.assign(exports, main.dropInNodeRedis(load(path), globalThis, internals));
 exports.default = exports;
 `;
 
-const ownNames = 'serverOf interceptClients refuseConnections useRealTime';
+const ownNames = 'serverOf interceptClients refuseConnections useRealTime loadModules';
 
 const ioredisNames = `Redis Valkey Cluster Command Pipeline ScanStream AbstractConnector
   SentinelConnector SentinelIterator ReplyError MaxRetriesPerRequestError WatchError
@@ -184,6 +184,11 @@ export declare function refuseConnections(url: string): () => void;
  * all servers, including later ones. Returns a function that undoes this.
  */
 export declare function useRealTime(url?: string): () => void;
+/**
+ * Makes every server load these modules, which declare commands. Call it before the first client
+ * connects. Experimental.
+ */
+export declare function loadModules(...paths: string[]): void;
 `;
 }
 
@@ -230,6 +235,7 @@ declare const all: typeof real & {
   interceptClients: typeof interceptClients;
   refuseConnections: typeof refuseConnections;
   useRealTime: typeof useRealTime;
+  loadModules: typeof loadModules;
 };
 export default all;
 `;

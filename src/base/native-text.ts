@@ -12,6 +12,8 @@ declare const Buffer: {
     readonly latin1Slice: (this: Uint8Array, start: number, end: number) => string;
     readonly latin1Write: (this: Uint8Array, text: string, at: number, length: number) => number;
   };
+  from(source: Uint8Array | string): Uint8Array;
+  from(buffer: ArrayBufferLike, at: number, length: number): { toString(): string };
 };
 
 const { latin1Slice, latin1Write } = Buffer.prototype;
@@ -24,4 +26,17 @@ export function readNatively(bytes: Uint8Array, start: number, end: number): str
 /** @hot bench/micro/bytes.ts */
 export function writeNatively(text: string, target: Uint8Array, at: number): void {
   latin1Write.call(target, text, at, text.length);
+}
+
+/** Invalid sequences become U+FFFD. */
+export function readUtf8(bytes: Uint8Array, start: number, end: number): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString();
+}
+
+export function utf8Bytes(text: string): Uint8Array {
+  return Buffer.from(text);
+}
+
+export function copyToBuffer(bytes: Uint8Array, start: number, end: number): Uint8Array {
+  return Buffer.from(bytes.subarray(start, end));
 }

@@ -7,6 +7,7 @@ import { counted } from '../replies/units.ts';
 import { promotionRisks, reconnectionRisks } from './failover-rules.ts';
 import { diskSpaceRisks, outputBufferGaps, outputBufferRisks } from './limit-rules.ts';
 import { loopbackRisks } from './loopback-rule.ts';
+import { moduleRisks } from './module-rule.ts';
 import { type Evidence, isRaftMember, isSentinel, machineOf, type Node, setting } from './node.ts';
 import { nodeRisks } from './node-rules.ts';
 import { domainsOf } from './outages.ts';
@@ -34,6 +35,7 @@ export function diagnose(survey: Survey, ignored: readonly Rule[] = []): Report 
     ...writeRisks(survey, shards),
     ...nodeRisks(survey),
     ...loopbackRisks(survey),
+    ...moduleRisks(survey),
     ...survey.nodes.flatMap((node) => [...diskSpaceRisks(node), ...outputBufferRisks(node)]),
     ...sentinelRisks(survey, shards),
     ...[...promotions.values()].flat(),

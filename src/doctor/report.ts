@@ -10,6 +10,7 @@ export const rules = [
   'migration',
   'sizing',
   ...(['version', 'disk-space', 'output-buffer'] as const),
+  'modules',
 ] as const;
 export type Rule = (typeof rules)[number];
 

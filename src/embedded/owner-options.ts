@@ -72,6 +72,8 @@ export async function ownerArguments(candidate: Candidate): Promise<readonly str
   const previous = recordOf(path)?.directives;
   if (settings.isTool) {
     for (const [name, arg] of Object.entries(previous ?? {})) {
+      // The data does not need the application's modules, and a data directory must not run code.
+      if (name === 'loadmodule' && /\.[cm]?[jt]s\b/i.test(String(arg))) continue;
       if (fileDirective.test(name) && String(arg).startsWith(`--${name} `)) directives[name] = arg;
     }
   }

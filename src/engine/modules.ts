@@ -1,16 +1,31 @@
 /**
  * The table of built-in modules. Starling loads no native code, but clients look in MODULE LIST,
  * INFO and HELLO to learn whether JSON or search is available. These replies therefore list the
- * types that Redis implements as modules, under Redis's module names.
+ * types that Redis implements as modules, under Redis's module names. The modules that a server has
+ * loaded from files follow them.
  */
 import type { ReplyWriter } from '../resp/reply-writer.ts';
 import type { CommandRows } from './command.ts';
+import type { CommandDoc } from './command-doc.ts';
 import type { InfoSection } from './info/info.ts';
 
 export interface ListedModule {
   readonly name: string;
   /** major * 10000 + minor * 100 + patch */
   readonly version: number;
+}
+
+export interface LoadedModule extends ListedModule {
+  readonly path: string;
+  /** A hash of its code, for comparing servers. */
+  readonly digest: string;
+  /** By the name of each command. */
+  readonly docs: ReadonlyMap<string, CommandDoc>;
+}
+
+/** A server's registry. */
+interface Loaded {
+  readonly modules: readonly LoadedModule[];
 }
 
 const rowsByModule = new Map<ListedModule, CommandRows[]>();
@@ -25,7 +40,9 @@ export function addModule(module: ListedModule, rows: CommandRows): void {
 }
 
 /** The names of a module's commands, or undefined if there is no such module. */
-export function moduleCommands(name: string): readonly string[] | undefined {
+export function moduleCommands(name: string, loaded?: Loaded): readonly string[] | undefined {
+  const docs = loaded?.modules.find((module) => module.name === name)?.docs;
+  if (docs !== undefined) return [...docs.keys()];
   const tables = [...rowsByModule].find(([module]) => module.name === name)?.[1];
   return tables?.flatMap((rows) => Object.keys(rows));
 }
@@ -38,28 +55,29 @@ export function moduleOfCommand(command: string): string | undefined {
   return undefined;
 }
 
-export function replyModules(reply: ReplyWriter): void {
-  reply.array(rowsByModule.size);
-  for (const { name, version } of rowsByModule.keys()) {
+export function replyModules(reply: ReplyWriter, { modules }: Loaded): void {
+  const all: (ListedModule & { readonly path?: string })[] = [...rowsByModule.keys(), ...modules];
+  reply.array(all.length);
+  for (const { name, path = '', version } of all) {
     reply.map(4);
     reply.bulkText('name');
     reply.bulkText(name);
     reply.bulkText('ver');
     reply.integer(version);
     reply.bulkText('path');
-    reply.bulkText('');
+    reply.bulkText(path);
     reply.bulkText('args');
     reply.array(0);
   }
 }
 
-export const modulesSection: InfoSection = {
+export const modulesSection = ({ modules }: Loaded): InfoSection => ({
   names: ['modules', 'module_list'],
   title: 'Modules',
   shown: 'default',
   fields: () =>
-    [...rowsByModule.keys()].map(({ name, version }) => [
+    [...rowsByModule.keys(), ...modules].map(({ name, version }) => [
       'module',
       `name=${name},ver=${version},api=1,filters=0,usedby=[],using=[],options=[handle-io-errors]`,
     ]),
-};
+});

@@ -14,6 +14,7 @@ import { nodeHost } from './host.ts';
 import { nodeHttp } from './http/server.ts';
 import { nodeLocks } from './locks/locks.ts';
 import { nodeLog } from './log.ts';
+import * as deferredLoader from './module-loader.ts';
 import { NodeMount } from './mount/mount.ts';
 import { installNativeCopy } from './native-copy.ts';
 import { nodeNetwork } from './network/network.ts';
@@ -72,6 +73,7 @@ export function nodePlatform(
     beacon,
     web: nodeWeb,
     shell: nodeShell,
+    loadModule: (path) => deferredLoader.nodeModuleLoader(path),
     encryption: nodeEncryption,
     packageFiles: nodePackageFiles,
   };

@@ -6,6 +6,7 @@
 import { likelyName } from '../base/likely-name.ts';
 import { likelyDirective } from '../engine/config/likely-directive.ts';
 import { splitOption } from '../engine/config/split-args.ts';
+import { isModuleFile } from '../platform/module-loader.ts';
 
 export interface Known<Name extends string> {
   /** Options that take a number. */
@@ -29,8 +30,12 @@ export function optionsOf<Name extends string>(
     const [name, ...attached] = splitOption(word);
     if (attached.length > 0 && known.flags.includes(name.slice(2)))
       throw new TypeError(`${name} takes no value`);
-    if (word.startsWith('--')) values.set(name.slice(2), attached);
-    else if (values.size > 0) [...values.values()].at(-1)?.push(word);
+    if (word.startsWith('--')) {
+      const files = name === '--loadmodule' ? values.get('loadmodule') : undefined;
+      // A word without dashes belongs to the map's last entry.
+      values.delete(name.slice(2));
+      values.set(name.slice(2), [...(files?.filter(isModuleFile) ?? []), ...attached]);
+    } else if (values.size > 0) [...values.values()].at(-1)?.push(word);
     else throw new TypeError(`not an option: ${word}`);
   }
   const flags = new Set(known.flags.filter((name) => values.delete(name)));

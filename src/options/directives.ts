@@ -1,6 +1,8 @@
 /** Converts the `directives` option of the API functions to arguments of the server. */
+import { resolve } from 'node:path';
 import { byteText } from '../base/byte-text.ts';
 import { quote } from '../engine/config/split-args.ts';
+import { isModuleFile } from '../platform/module-loader.ts';
 
 /** Directives that work only if the server has a process of its own. */
 const processDirectives = new Set(['daemonize', 'supervised']);
@@ -16,6 +18,11 @@ export function directiveArgument(name: string, value: unknown): string {
   }
   const values = Array.isArray(value) ? value : [value];
   if (values.length === 0) throw new TypeError(`directives: ${name} has no value`);
+  if (lower === 'loadmodule' && values.every((each) => isModuleFile(String(each)))) {
+    // Each file needs a line of its own. The server's working directory is not the application's.
+    const lines = values.map((path) => `loadmodule ${quote(byteText(resolve(path)))}`);
+    return `--${lines.join('\n')}`;
+  }
   return `--${name} ${values.map((each) => quote(textOf(name, each))).join(' ')}`;
 }
 

@@ -16,6 +16,7 @@ import type { Host } from './host.ts';
 import type { Http } from './http.ts';
 import type { Locks } from './locks.ts';
 import type { Log } from './log.ts';
+import type { ModuleLoader } from './module-loader.ts';
 import type { Mount } from './mount.ts';
 import type { Network } from './network.ts';
 import type { PackageFiles } from './package-files.ts';
@@ -43,6 +44,7 @@ export interface Platform {
   /** Serves `http-port`. The simulator has none: its tests call the routes directly. */
   readonly http?: Http;
   readonly shell?: Shell;
+  readonly loadModule?: ModuleLoader;
   /** Used only by the console. */
   readonly packageFiles?: PackageFiles;
 }

@@ -138,6 +138,11 @@ export abstract class Launch<Node extends Runtime> {
     return [];
   }
 
+  /** Adds the commands of modules. Returns an error message if one cannot be loaded. */
+  protected loadModules(_lines: LoadedLines, _registry: Registry): string | undefined {
+    return undefined;
+  }
+
   /** Returns true if `rename-command` may name this command although the node lacks it. */
   protected isForeignCommand(_name: string): boolean {
     return false;
@@ -181,6 +186,8 @@ export abstract class Launch<Node extends Runtime> {
     }
     const commands = this.modeCommands(this.#reach);
     if (commands.length > 0) this.#registry.add(commands);
+    const refusal = this.loadModules(lines, this.#registry);
+    if (refusal !== undefined) return fatal(refusal);
     for (const { from, to } of lines.renames) this.#registry.rename(from, to);
     this.config.watch(['loglevel'], () => {
       this.log.level = this.config.enumeration('loglevel');

@@ -1,12 +1,16 @@
 /** Starts a data server: checks the configuration, loads the data and starts replication. */
 
+import { absolutePath } from '../base/paths.ts';
 import { infoFields } from '../cluster/topology.ts';
 import type { CommandDefinition } from '../engine/command.ts';
 import type { LoadedLines, LoadFailure } from '../engine/config/config-file.ts';
 import { modeOf } from '../engine/config/mode.ts';
+import type { Registry } from '../engine/registry/registry.ts';
 import type { Arena } from '../memory/arena.ts';
 import { removeLeftovers } from '../persistence/directory/leftovers.ts';
 import { alreadyLogged, type Done, Failure } from '../platform/failure.ts';
+import { isModuleFile } from '../platform/module-loader.ts';
+import * as deferredModules from '../scripting/modules/load.ts';
 import { findBackup } from '../services/backup/restore-on-start.ts';
 import { serverSubject } from '../services/console/server-subject.ts';
 import { serverJournal } from '../services/journal/journals.ts';
@@ -56,10 +60,13 @@ export function start(given: StartOptions): void {
 
 class ServerLaunch extends Launch<Server> {
   readonly #options: StartOptions;
+  /** The working directory before `dir` changes it. */
+  readonly #startDirectory: string;
 
   constructor(options: StartOptions) {
     super(options, false);
     this.#options = options;
+    this.#startDirectory = this.config.directory();
   }
 
   /** The whole start-up of a data server. */
@@ -100,12 +107,27 @@ class ServerLaunch extends Launch<Server> {
 
   protected check(lines: LoadedLines): LoadFailure | undefined {
     const modules = registeredTypes.flatMap(({ module }) => module ?? []);
-    for (const line of lines.modules) {
+    for (const line of lines.modules.filter(([path]) => !isModuleFile(path))) {
       const log = loadModule(line, modules, this.config);
       if (log !== undefined) return { log };
     }
     const log = raftConflict(this.config) ?? this.#raftDataRefusal();
     return log === undefined ? undefined : { log };
+  }
+
+  protected override loadModules(lines: LoadedLines, registry: Registry): string | undefined {
+    const files = lines.modules.filter(([path]) => isModuleFile(path));
+    if (files.length === 0) return undefined;
+    return deferredModules.loadModules(
+      files.map(([path, ...args]) => [absolutePath(this.#startDirectory, path), ...args]),
+      {
+        platform: this.#options.platform,
+        config: this.config,
+        registry,
+        newNames: lines.renames.map(({ to }) => to),
+        script: () => this.node.scripting.runner.run,
+      },
+    );
   }
 
   #raftDataRefusal(): string | undefined {

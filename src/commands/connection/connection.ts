@@ -158,7 +158,7 @@ function replyHello({ engine, reply, session }: Context): void {
   }
   reply.bulkText('modules');
   if (isSentinel) reply.array(0);
-  else replyModules(reply);
+  else replyModules(reply, engine.registry);
   if (zone === '') return;
   reply.bulkText('availability_zone');
   reply.bulkText(zone);

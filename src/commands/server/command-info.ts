@@ -119,8 +119,8 @@ function searchInfo(type: string, spec: readonly Field[]): ReplyTree {
   ]);
 }
 
-/** An entry of COMMAND DOCS. */
-export function commandDocs(command: Command, doc: CommandDoc | undefined): ReplyTree {
+/** An entry of COMMAND DOCS. `module` is given if it is not a built-in one. */
+export function commandDocs(command: Command, doc: CommandDoc | undefined, module?: string): ReplyTree {
   const { row, subcommands } = command;
   const isOfModule = (command.flags & commandFlags.module) !== 0;
   return toTree([
@@ -128,7 +128,7 @@ export function commandDocs(command: Command, doc: CommandDoc | undefined): Repl
     ['since', row.since],
     ['group', isOfModule ? 'module' : command.group],
     ['complexity', doc?.complexity],
-    ['module', isOfModule ? moduleOfCommand(command.name) : undefined],
+    ['module', isOfModule ? (module ?? moduleOfCommand(command.name)) : undefined],
     ['doc_flags', row.docFlags === undefined ? undefined : statusSet(row.docFlags.split(' '))],
     ['deprecated_since', row.deprecatedSince],
     ['replaced_by', row.replacedBy],

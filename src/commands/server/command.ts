@@ -110,7 +110,9 @@ function replyDocs(ctx: Context, docs: Readonly<Record<string, CommandDoc>>): vo
   reply.map(commands.length);
   writeEach(ctx, commands, (output, command) => {
     output.bulkText(command.name);
-    writeTree(output, commandDocs(command, docOf(command, docs)));
+    const module = engine.registry.modules.find((one) => one.docs.has(command.name));
+    const doc = module?.docs.get(command.name) ?? docOf(command, docs);
+    writeTree(output, commandDocs(command, doc, module?.name));
   });
 }
 
@@ -133,7 +135,7 @@ function docOf(
 
 /** COMMAND LIST [FILTERBY (MODULE name | ACLCAT category | PATTERN glob)] */
 function list({ engine: { registry }, args, reply }: Context): void {
-  const isListed = args.count === 2 ? everything : listFilter(args);
+  const isListed = args.count === 2 ? everything : listFilter(args, registry);
   const names: string[] = [];
   for (const command of registry.all()) {
     for (const one of [command, ...command.subcommands]) if (isListed(one)) names.push(one.name);
@@ -148,14 +150,14 @@ function everything(): boolean {
   return true;
 }
 
-function inModule(module: string): ListFilter {
-  const names = new Set(moduleCommands(module)?.map(asciiLower));
+function inModule(module: string, registry: Registry): ListFilter {
+  const names = new Set(moduleCommands(module, registry)?.map(asciiLower));
   return (command) => names.has(asciiLower((command.parent ?? command).name));
 }
 
-function listFilter(args: Args): ListFilter {
+function listFilter(args: Args, registry: Registry): ListFilter {
   if (args.count !== 5 || !args.is(2, 'filterby')) return fail(replyErrors.syntax);
-  if (args.is(3, 'module')) return inModule(args.text(4));
+  if (args.is(3, 'module')) return inModule(args.text(4), registry);
   if (args.is(3, 'aclcat')) return inCategory(args.word(4));
   if (args.is(3, 'pattern')) return matching(args);
   return fail(replyErrors.syntax);

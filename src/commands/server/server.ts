@@ -64,7 +64,7 @@ export function serverFamily(machine: ServerMachine & ShutdownMachine): CommandD
       lastsave: ({ reply }) => reply.integer(machine.lastSaveSeconds()),
       lolwut,
       module: {
-        list: ({ reply }) => replyModules(reply),
+        list: ({ engine, reply }) => replyModules(reply, engine.registry),
         help: (ctx) => replyHelp(ctx, moduleHelpLines),
         load: refuseModule,
         loadex: refuseModule,
@@ -82,8 +82,8 @@ function refuseModule(): never {
   fail('ERR Error loading the extension: native modules are not supported');
 }
 
-function refuseUnload({ args }: Context): never {
-  const isKnown = moduleCommands(args.text(2)) !== undefined;
+function refuseUnload({ args, engine }: Context): never {
+  const isKnown = moduleCommands(args.text(2), engine.registry) !== undefined;
   const reason = isKnown ? "the module can't be unloaded" : 'no such module with that name';
   fail(`ERR Error unloading module: ${reason}`);
 }

@@ -12,6 +12,7 @@ import { assert } from '../../base/assert.ts';
 import { indexOfByte } from '../../base/bytes.ts';
 import { Command, type CommandDefinition } from '../command.ts';
 import { gatesOf } from '../gates/gates.ts';
+import type { LoadedModule } from '../modules.ts';
 import { NameTable } from './name-table.ts';
 
 export type RenameOutcome = 'renamed' | 'no such command' | 'name is taken';
@@ -19,6 +20,8 @@ export type RenameOutcome = 'renamed' | 'no such command' | 'name is taken';
 const separator = 0x7c;
 
 export class Registry {
+  /** The modules whose files `loadmodule` has loaded. */
+  readonly modules: LoadedModule[] = [];
   /** The enabled commands, by their current lower-case names. */
   readonly #callable = new Map<string, Command>();
   /** The entries of `#callable` as a lookup table for `find`, rebuilt after each rename. */

@@ -73,6 +73,8 @@ export class DebugCalls extends ScriptCalls {
     const isAllowed = !isDenied || switches.allowsDeniedInScripts;
     const hasSideEffects = (command.flags & (writeFlags | commandFlags.admin)) !== 0;
     if (!isAllowed || !hasSideEffects) return undefined;
+    // A module's command can write keys that it does not declare.
+    if (command.group === 'module') return irreversibleError;
     findKeys(command, this.#request, this.#positions);
     const isMessage = (command.flags & commandFlags.pubsub) !== 0;
     if (this.#positions.count === 0) return isMessage ? undefined : irreversibleError;

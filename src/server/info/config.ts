@@ -9,6 +9,7 @@ import type { Config } from '../../engine/config/config.ts';
 import { isLoadFailure, type LoadedLines } from '../../engine/config/config-file.ts';
 import type { InfoField, InfoSection } from '../../engine/info/info.ts';
 import { rdbVersions } from '../../persistence/rdb/types.ts';
+import { isModuleFile } from '../../platform/module-loader.ts';
 import { isSharedDirective } from '../../raft/settings/shared-directives.ts';
 import { loadModule } from '../../types/module.ts';
 import { registeredTypes } from '../../types/registry.ts';
@@ -36,6 +37,7 @@ export function configSection(server: Server): InfoSection {
       ],
       ...spaceFields(server),
       ...differences(server),
+      ...moduleFields(server),
     ],
   };
 }
@@ -43,6 +45,11 @@ export function configSection(server: Server): InfoSection {
 function recentOutputDisconnections({ engine }: Runtime): number {
   const sinceUs = engine.monotonicUs() - hourUs;
   return engine.stats.outputLimitTimesUs.filter((atUs) => atUs >= sinceUs).length;
+}
+
+function moduleFields({ engine }: Runtime): InfoField[] {
+  const modules = engine.registry.modules.map(({ digest, name }) => `${name}=${digest}`);
+  return modules.length === 0 ? [] : [['config_modules', modules.sort().join()]];
 }
 
 function spaceFields(server: Server): InfoField[] {
@@ -70,7 +77,7 @@ function differences(server: Runtime): InfoField[] {
   const modules = registeredTypes.flatMap(({ module }) => module ?? []);
   const isValid =
     !isLoadFailure(lines) &&
-    lines.modules.every((line) => loadModule(line, modules, config) === undefined);
+    lines.modules.every((line) => isModuleFile(line[0]) || loadModule(line, modules, config) === undefined);
   const users = isValid ? configuredUsers(server, config, lines) : undefined;
   if (users === undefined) return [['config_load_status', 'err']];
   const names = config

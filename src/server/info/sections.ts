@@ -26,7 +26,7 @@ export function infoSections(server: Server): InfoSection[] {
     replicationSection(server),
     cpuSection(server),
     hotkeysSection(server.engine),
-    modulesSection,
+    modulesSection(server.engine.registry),
     ...commandSections(server.engine),
     threadsSection(server),
     {

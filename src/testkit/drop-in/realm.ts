@@ -34,6 +34,7 @@ export function addedExports(
     serverOf: (target?: unknown) => servers.find(target, addressOf),
     interceptClients: () => interception.begin(interceptor),
     refuseConnections: (url: unknown) => servers.refuseConnections(url),
+    loadModules: (...paths: unknown[]) => servers.loadModules(paths),
     useRealTime: (url?: unknown) => servers.useRealTime(url),
   };
 }

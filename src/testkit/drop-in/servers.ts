@@ -7,11 +7,13 @@
  * (3) The options `ioredis` and `nodeRedis` of a server in memory select that server, whatever
  *     address they contain. No address leads to a fork, or to a server from `startServer`.
  */
+import { resolve } from 'node:path';
 import { InProcessNetwork } from '../../in-process/network.ts';
 import { RunQueue } from '../../in-process/run-queue.ts';
 import { InProcessSocket } from '../../in-process/socket.ts';
 import { socketOpener } from '../../node/network/client-options.ts';
 import { backgroundTimer, setImmediate } from '../../node/timers.ts';
+import { isModuleFile } from '../../platform/module-loader.ts';
 import { OwnRequests } from '../../server/own-requests.ts';
 import type { Server } from '../../server/server.ts';
 import { inEvent } from '../data/change.ts';
@@ -57,6 +59,7 @@ export class Servers {
   readonly #refusing = new Set<Rule>();
   readonly #onRealTime = new Set<Rule>();
   #file: unknown;
+  readonly #modules = new Set<string>();
 
   constructor(scope: TimerScope) {
     this.#scope = scope;
@@ -104,6 +107,20 @@ export class Servers {
       this.#onRealTime.delete(rule);
       apply();
     };
+  }
+
+  /** A server gets its commands when it starts, so a new module must precede the first server. */
+  loadModules(paths: readonly unknown[]): void {
+    for (const path of paths) {
+      if (typeof path !== 'string' || !isModuleFile(path)) {
+        throw new TypeError("loadModules: expected paths such as './stock.js'");
+      }
+      if (this.#modules.has(resolve(path))) continue;
+      if ([...this.#servers.values()].some(({ server }) => !server.isClosed)) {
+        throw new Error('loadModules: a server has already started. Call it in a set-up file');
+      }
+      this.#modules.add(resolve(path));
+    }
   }
 
   #scopeOf(key: string): TimerScope {
@@ -156,7 +173,8 @@ export class Servers {
     const transport = new MemoryTransport(this.#scopeOf(keyOf(address)), remoteHostOf(address));
     const world = new World(false, transport);
     world.date.scope = this.#scope;
-    const plan = { ...planOf({ listen: false }), prepare: acceptAnyLogin };
+    const directives = this.#modules.size === 0 ? {} : { loadmodule: [...this.#modules] };
+    const plan = { ...planOf({ listen: false, directives }), prepare: acceptAnyLogin };
     const isValid = Number.isInteger(port) && port > 0 && port < 2 ** 16;
     const run = attemptNow(plan, { world, port: isValid ? port : portInMemory }, transport.queue);
     return entryOf(new LiveServer(world, plan, run), transport);

@@ -1,0 +1,48 @@
+/**
+ * Loads a module's file with `require`. Unlike `import()`, that is synchronous, as the start of a
+ * drop-in client's server must be, and it works in a script that has a code cache.
+ */
+import { createRequire } from 'node:module';
+import { byteText, unicodeText } from '../base/byte-text.ts';
+import { Failure } from '../platform/failure.ts';
+import type { ModuleLoader } from '../platform/module-loader.ts';
+
+const hints: Readonly<Record<string, string>> = {
+  ERR_REQUIRE_ESM: 'An ES module needs Node.js 20.19, 22.12 or later. Compile it to CommonJS.',
+  ERR_REQUIRE_ASYNC_MODULE: 'A module and its imports must not use top-level await.',
+};
+
+export const nodeModuleLoader: ModuleLoader = (bytePath) => {
+  const path = unicodeText(bytePath);
+  try {
+    // webpack would try to analyze a direct call.
+    return { exports: Reflect.apply(createRequire, undefined, [path])(path) };
+  } catch (error) {
+    return new Failure('EINVAL', byteText(causeOf(path, error)));
+  }
+};
+
+function causeOf(path: string, error: unknown): string {
+  const { code = '', message, name, stack } = Object(error) as NodeJS.ErrnoException;
+  if (typeof message !== 'string') return 'it threw a value that is not an Error';
+  const text = `${name}: ${message.split('\n', 1)[0]}`;
+  const isSyntax = name === 'SyntaxError' || /^ERR_(REQUIRE_ESM|UNKNOWN_FILE_EXT)/.test(code);
+  if (isSyntax && /ts$/i.test(path) && !stripsTypes()) {
+    return (
+      `Node.js ${process.versions.node} cannot run TypeScript. Compile the file to JavaScript, ` +
+      `or use Node.js 22.18 or later. (${text})`
+    );
+  }
+  if (/TYPESCRIPT_SYNTAX|TYPE_STRIPPING/.test(code) && !code.includes('INVALID')) {
+    return `${text}. Compile the file to JavaScript.`;
+  }
+  // The first position outside Node and Starling, which for a syntax error precedes the message.
+  const position = /^(?:\s+at .*?\(?)?((?:file:|\/|[A-Z]:\\).*:\d+)\)?$/m.exec(String(stack))?.[1];
+  const isOwn = code === '' && position !== undefined;
+  return hints[code] ?? (isOwn ? `${text} (${position})` : text);
+}
+
+function stripsTypes(): boolean {
+  const { features, versions } = process;
+  return Boolean(Reflect.get(features, 'typescript') || versions.bun || versions.deno);
+}

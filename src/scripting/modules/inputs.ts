@@ -1,0 +1,83 @@
+/** Converts bytes to the values that a handler receives: its arguments and the replies to `call`. */
+import { isUnicode } from '../../base/byte-text.ts';
+import { latin1, stringBytesMax } from '../../base/bytes.ts';
+import { copyToBuffer, readUtf8 } from '../../base/native-text.ts';
+import { parseInt64, parseSafeInteger } from '../../base/number.ts';
+import type { Args } from '../../engine/args.ts';
+import { fail, replyErrors } from '../../engine/reply-error.ts';
+import { ReplyError } from '../../module-api/index.ts';
+import type { ArgumentType } from './declarations.ts';
+
+/** Up to this length, testing for ASCII is faster than a call of the native decoder. */
+const scannedBytesMax = 64;
+const carriageReturn = 13;
+const bulkType = 36;
+const arrayType = 42;
+const simpleType = 43;
+const errorType = 45;
+
+/** Fails the command if the argument does not have the type. */
+export function argumentValue(args: Args, index: number, type: ArgumentType): unknown {
+  if (type === 'integer') {
+    const value = args.safeInteger(index);
+    return Number.isNaN(value) ? fail(replyErrors.notInteger) : value;
+  }
+  if (type === 'number') {
+    const value = args.double(index);
+    return Number.isFinite(value) ? value : fail(replyErrors.notFloat);
+  }
+  const { bytes } = args;
+  const start = args.start(index);
+  const end = args.end(index);
+  if (type === 'bytes') return copyToBuffer(bytes, start, end);
+  if (end - start > stringBytesMax) fail(replyErrors.scriptTextTooLong);
+  const text = textOf(bytes, start, end);
+  // With replacement characters, a key would silently become another key.
+  const isValid = !text.includes('\ufffd') || isUnicode(latin1(bytes, start, end));
+  return isValid ? text : fail(`ERR argument ${index} is not valid UTF-8`);
+}
+
+function textOf(bytes: Uint8Array, start: number, end: number): string {
+  if (end - start > scannedBytesMax) return readUtf8(bytes, start, end);
+  let bits = 0;
+  for (let i = start; i < end; i++) bits |= bytes[i];
+  return bits < 0x80 ? latin1(bytes, start, end) : readUtf8(bytes, start, end);
+}
+
+/** The error reply to a nested command. The error statistics already include it. */
+export class NestedError extends ReplyError {}
+
+/** Where `nextValue` continues. No code of a module runs while a reply is read. */
+let at = 0;
+
+/** Converts a complete RESP2 reply as `db.call` does, and throws it if it is an error. */
+export function replyValue(bytes: Uint8Array, isBinary: boolean): unknown {
+  at = 0;
+  const value = nextValue(bytes, isBinary);
+  if (bytes[0] === errorType) throw value;
+  return value;
+}
+
+function nextValue(bytes: Uint8Array, isBinary: boolean): unknown {
+  const type = bytes[at];
+  const start = at + 1;
+  let end = start;
+  while (bytes[end] !== carriageReturn) end++;
+  at = end + 2;
+  if (type === simpleType) return textOf(bytes, start, end);
+  if (type === errorType) return new NestedError(textOf(bytes, start, end));
+  const number = parseSafeInteger(bytes, start, end);
+  if (type !== bulkType && type !== arrayType) {
+    if (!Number.isNaN(number)) return number;
+    return parseInt64(bytes, start, end) ?? BigInt(latin1(bytes, start, end));
+  }
+  if (number < 0) return null;
+  if (type === bulkType) {
+    const from = at;
+    at += number + 2;
+    return isBinary ? copyToBuffer(bytes, from, at - 2) : textOf(bytes, from, at - 2);
+  }
+  const items: unknown[] = [];
+  for (let i = 0; i < number; i++) items.push(nextValue(bytes, isBinary));
+  return items;
+}

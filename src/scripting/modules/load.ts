@@ -1,0 +1,111 @@
+/** Loads the modules that `loadmodule` lines name, and adds their commands to a server's registry. */
+import { asciiLower } from '../../base/ascii.ts';
+import { byteText } from '../../base/byte-text.ts';
+import { latin1Bytes } from '../../base/bytes.ts';
+import { sha1Hex } from '../../base/sha1.ts';
+import type { CommandDefinition } from '../../engine/command.ts';
+import type { ArgumentDoc, CommandDoc } from '../../engine/command-doc.ts';
+import type { Config } from '../../engine/config/config.ts';
+import { moduleCommands } from '../../engine/modules.ts';
+import { keyRange } from '../../engine/registry/key-specs.ts';
+import type { Registry } from '../../engine/registry/registry.ts';
+import { Failure } from '../../platform/failure.ts';
+import type { Platform } from '../../platform/platform.ts';
+import type { ScriptRun } from '../run.ts';
+import { type ArgumentType, type DeclaredCommand, declaredModule, expect } from './declarations.ts';
+import { describeThrown } from './failures.ts';
+import { ModuleRunner } from './runner.ts';
+
+export interface ModuleHost {
+  readonly platform: Platform;
+  readonly config: Config;
+  readonly registry: Registry;
+  /** The names that `rename-command` is going to use. */
+  readonly newNames: readonly string[];
+  /** Returns the Lua script that is running, if any. */
+  readonly script: () => ScriptRun | undefined;
+}
+
+/** Each line is an absolute path and its arguments. Returns why the server must not start. */
+export function loadModules(
+  lines: readonly (readonly string[])[],
+  host: ModuleHost,
+): string | undefined {
+  const runner = new ModuleRunner(host.script);
+  for (const [path, ...args] of lines) {
+    let cause: string | undefined;
+    try {
+      expect(args.length === 0, 'it takes no arguments. Use one loadmodule for each file');
+      cause = load(path, host, runner)?.message;
+    } catch (error) {
+      cause = byteText(describeThrown(error).summary.replace(/^Error: /, ''));
+    }
+    if (cause !== undefined) return `Can't load module from ${path}: ${cause}`;
+  }
+  return undefined;
+}
+
+function load(path: string, host: ModuleHost, runner: ModuleRunner): Failure | undefined {
+  const { config, platform, registry } = host;
+  // Both the configuration file and the command line may name it.
+  if (registry.modules.some((module) => module.path === path)) return undefined;
+  expect(platform.loadModule !== undefined, 'a simulated server cannot load modules');
+  const text = platform.disk.loadTextNow(path);
+  if (text instanceof Failure) return text;
+  const loaded = platform.loadModule(path);
+  if (loaded instanceof Failure) return loaded;
+  const module = declaredModule(loaded.exports);
+  const { commands, name, version } = module;
+  expect(moduleCommands(name, registry) === undefined, `the module name '${name}' is taken`);
+  for (const command of commands) {
+    expect(!isTaken(command.name, host), `the command name '${command.name}' is taken`);
+    registry.add([definitionOf(command, runner)]);
+  }
+  // The handlers may come from files that this one imports.
+  const code = latin1Bytes(text + byteText(JSON.stringify(module)));
+  const digest = sha1Hex(code, 0, code.length).slice(0, 12);
+  const docs = new Map(commands.map((command) => [command.name, docOf(command)]));
+  registry.modules.push({ name, version, path, digest, docs });
+  config.log('notice', `Module '${name}' loaded from ${path}. Modules are experimental.`);
+  return undefined;
+}
+
+/** POST must stay unknown, because that is how the server detects an HTTP request. */
+function isTaken(name: string, { newNames, registry }: ModuleHost): boolean {
+  if (name === 'post' || newNames.some((other) => asciiLower(other) === name)) return true;
+  return registry.find(latin1Bytes(name), 0, name.length) !== undefined;
+}
+
+function definitionOf(command: DeclaredCommand, runner: ModuleRunner): CommandDefinition {
+  const { args, isWrite, keys, name, rest } = command;
+  const arity = 1 + keys.length + args.length;
+  const range = { lastKey: keys.length - 1, step: 1 };
+  const keyFlags = isWrite ? 'RW access update' : 'RO access';
+  return {
+    name,
+    group: 'module',
+    row: {
+      arity: rest === undefined ? arity : -arity,
+      flags: isWrite ? 'write denyoom module' : 'readonly module',
+      // Like a script without keys, it runs on the shard that receives it.
+      traits: 'no_data',
+      categories: 'slow',
+      since: '0.0.0',
+      keys: keys.length === 0 ? [] : [keyRange(1, keyFlags, range)],
+    },
+    run: (ctx) => runner.run(ctx, command),
+    subcommands: [],
+  };
+}
+
+const docTypes = { string: 'string', bytes: 'string', integer: 'integer', number: 'double' } as const;
+
+function docOf({ args, keys, rest, summary = '' }: DeclaredCommand): CommandDoc {
+  const argument = (type: ArgumentType): ArgumentDoc => ({ name: type, type: docTypes[type] });
+  const all: ArgumentDoc[] = [
+    ...keys.map(() => ({ name: 'key', type: 'key', keySpec: 0 }) as const),
+    ...args.map(argument),
+  ];
+  if (rest !== undefined) all.push({ ...argument(rest), optional: true, multiple: true });
+  return { summary: byteText(summary), ...(all.length > 0 && { arguments: all }) };
+}

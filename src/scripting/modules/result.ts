@@ -1,0 +1,102 @@
+/** Writes what a handler has returned as a reply. */
+import { byteText } from '../../base/byte-text.ts';
+import { utf8Bytes } from '../../base/native-text.ts';
+import { ReplyError } from '../../module-api/index.ts';
+import type { ReplyWriter } from '../../resp/reply-writer.ts';
+import { bytesOf } from './request.ts';
+
+/** Arrays can contain themselves, or the same large value many times. */
+const depthMax = 64;
+const elementsMax = 2 ** 24;
+const bytesMax = 1024 * 1024 * 1024;
+const errorLengthMax = 64 * 1024;
+const shortAscii = /^[ -~]{0,64}$/;
+
+export const notSynchronous = 'a handler must not be asynchronous or return a promise';
+
+export class ResultWriter {
+  readonly #reply: ReplyWriter;
+  readonly #endMax: number;
+  readonly #rejected: (reason: unknown) => void;
+  #elements = 0;
+  #problem: string | undefined;
+
+  /** `rejected` gets the rejections of promises in the result, which would end the process. */
+  constructor(reply: ReplyWriter, rejected: (reason: unknown) => void) {
+    this.#reply = reply;
+    this.#endMax = reply.length + bytesMax;
+    this.#rejected = rejected;
+  }
+
+  /** Throws if the value cannot be a reply. The caller must then discard what was written. */
+  write(value: unknown): void {
+    this.#value(value, 0);
+    if (this.#problem !== undefined) throw new TypeError(this.#problem);
+  }
+
+  #value(value: unknown, depth: number): void {
+    const reply = this.#reply;
+    if (typeof value === 'number') {
+      if (Number.isSafeInteger(value)) reply.integer(value);
+      else if (Number.isNaN(value)) this.#refuse('NaN');
+      else reply.double(value);
+    } else if (typeof value === 'string') {
+      if (shortAscii.test(value)) reply.bulkText(value);
+      else this.#bytes(utf8Bytes(value));
+    } else if (Array.isArray(value)) this.#array(value, depth);
+    else if (value === null || value === undefined) reply.nullBulk();
+    else if (typeof value === 'boolean') reply.boolean(value);
+    else if (typeof value === 'bigint') {
+      if (BigInt.asIntN(64, value) === value) reply.bigint(value);
+      else this.#refuse('an integer of more than 64 bits');
+    } else if (ArrayBuffer.isView(value)) this.#bytes(bytesOf(value));
+    else this.#other(value, depth);
+  }
+
+  #array(items: readonly unknown[], depth: number): void {
+    const count = items.length >>> 0;
+    this.#elements += count;
+    if (depth === depthMax) {
+      throw new RangeError(`the result is cyclic or nested more than ${depthMax} levels deep`);
+    }
+    if (this.#elements > elementsMax) {
+      throw new RangeError(`the result has more than ${elementsMax} elements`);
+    }
+    this.#reply.array(count);
+    for (let i = 0; i < count; i++) this.#value(items[i], depth + 1);
+  }
+
+  #bytes(bytes: Uint8Array): void {
+    this.#expectRoom(bytes.length);
+    this.#reply.bulk(bytes, 0, bytes.length);
+  }
+
+  #expectRoom(length: number): void {
+    if (this.#reply.length + length > this.#endMax) throw new RangeError('the result exceeds 1 GiB');
+  }
+
+  #other(value: NonNullable<unknown>, depth: number): void {
+    const { then } = value as { readonly then?: unknown };
+    const kind = Object.prototype.toString.call(value).slice('[object '.length, -1);
+    if (typeof then === 'function') {
+      this.#problem ??= notSynchronous;
+      then.call(value, () => {}, this.#rejected);
+    } else if (value instanceof ReplyError || kind === 'Error') {
+      if (depth === 0) throw value;
+      const text = errorText(value as Error);
+      this.#expectRoom(text.length);
+      this.#reply.error(text);
+    } else this.#refuse(`a value of type ${kind}`);
+  }
+
+  /** Writing continues, so that every promise in the result is found. */
+  #refuse(what: string): void {
+    this.#problem ??= `${what} cannot be a reply`;
+  }
+}
+
+/** Returns an error's message as an error reply. Only a `ReplyError` has a code of its own. */
+export function errorText(error: Error): string {
+  const text = byteText(String(error.message).slice(0, errorLengthMax).trim());
+  return error.name === 'ReplyError' && text !== '' ? text : `ERR ${text}`;
+}
