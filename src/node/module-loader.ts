@@ -2,10 +2,12 @@
  * Loads a module's file with `require`. Unlike `import()`, that is synchronous, as the start of a
  * drop-in client's server must be, and it works in a script that has a code cache.
  */
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { byteText, unicodeText } from '../base/byte-text.ts';
 import { Failure } from '../platform/failure.ts';
 import type { ModuleLoader } from '../platform/module-loader.ts';
+import { attempt } from './failures.ts';
 
 const hints: Readonly<Record<string, string>> = {
   ERR_REQUIRE_ESM: 'An ES module needs Node.js 20.19, 22.12 or later. Compile it to CommonJS.',
@@ -14,9 +16,11 @@ const hints: Readonly<Record<string, string>> = {
 
 export const nodeModuleLoader: ModuleLoader = (bytePath) => {
   const path = unicodeText(bytePath);
+  const text = attempt(() => readFileSync(path, 'latin1'));
+  if (text instanceof Failure) return text;
   try {
     // webpack would try to analyze a direct call.
-    return { exports: Reflect.apply(createRequire, undefined, [path])(path) };
+    return { exports: Reflect.apply(createRequire, undefined, [path])(path), text };
   } catch (error) {
     return new Failure('EINVAL', byteText(causeOf(path, error)));
   }

@@ -16,6 +16,7 @@ import { World } from '../../src/sim/world.ts';
 import type { Words } from '../compat/differential/wire.ts';
 import { Client } from './client.ts';
 import { limits, startMs } from './data.ts';
+import { moduleArgs, withModules } from './modules.ts';
 
 const waitMsMax = 15_000;
 const slowRate = 0.05;
@@ -23,6 +24,7 @@ const common = [
   ...['--save', '', '--notify-keyspace-events', 'KAn', '--repl-diskless-sync-delay', '0'],
   ...['--latency-tracking', 'no', '--databases', '4'],
   ...limits,
+  ...moduleArgs,
 ];
 
 /** Stalls the first outgoing connection that sends `text`: before the text, or before its reply. */
@@ -59,7 +61,7 @@ export class Node {
     this.#server = undefined;
     const booted = this.machine.boot();
     const platform: Platform = {
-      ...booted,
+      ...withModules(booted),
       clock: { ...booted.clock, nowMs: () => stage.wallMs, monotonicUs: () => stage.monotonicUs },
       network: this.#stallable(booted.network),
     };

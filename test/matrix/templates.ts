@@ -117,9 +117,16 @@ const core: readonly Row[] = [
   `CLUSTER (GETSLOTMIGRATIONS|JOURNAL|MIGRATION STATUS ALL|SLOT-STATS SLOTSRANGE ${slot} ${slot})`,
 ];
 
+/** The commands of `modules.ts`. */
+const modules: readonly Row[] = [
+  'STOCK.TAKE <hash> <member> (1|1|2|1000)',
+  'STOCK.TOTAL <hash>',
+  'BUCKET.TAKE <hash> (0|10) (0.5|5) 1000',
+];
+
 export const moreTemplates: readonly Row[] = [
   ...[...probabilistic, ...json, ...timeSeries],
-  ...[...search, ...core],
+  ...[...search, ...core, ...modules],
 ];
 
 /** These replace the differential test's templates, whose arguments would miss the data. */

@@ -50,8 +50,6 @@ function load(path: string, host: ModuleHost, runner: ModuleRunner): Failure | u
   // Both the configuration file and the command line may name it.
   if (registry.modules.some((module) => module.path === path)) return undefined;
   expect(platform.loadModule !== undefined, 'a simulated server cannot load modules');
-  const text = platform.disk.loadTextNow(path);
-  if (text instanceof Failure) return text;
   const loaded = platform.loadModule(path);
   if (loaded instanceof Failure) return loaded;
   const module = declaredModule(loaded.exports);
@@ -62,7 +60,7 @@ function load(path: string, host: ModuleHost, runner: ModuleRunner): Failure | u
     registry.add([definitionOf(command, runner)]);
   }
   // The handlers may come from files that this one imports.
-  const code = latin1Bytes(text + byteText(JSON.stringify(module)));
+  const code = latin1Bytes(loaded.text + byteText(JSON.stringify(module)));
   const digest = sha1Hex(code, 0, code.length).slice(0, 12);
   const docs = new Map(commands.map((command) => [command.name, docOf(command)]));
   registry.modules.push({ name, version, path, digest, docs });

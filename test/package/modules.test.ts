@@ -1,0 +1,129 @@
+/** Follows the manual's page on modules with the packed tarball, and loads them in every way. */
+import assert from 'node:assert/strict';
+import { execFile, spawn } from 'node:child_process';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+import { blocksFor, commandsOf, outputPattern } from '../compat/manual/blocks.ts';
+import { freePort } from '../system/ports.ts';
+import { Client } from '../system/program.ts';
+import { nodes, packed, project, root, run } from './projects.ts';
+
+const [directory, [current, newest]] = await Promise.all([
+  packed().then((tarball) => project('modules', tarball)),
+  nodes([26]),
+]);
+const blocks = blocksFor('test/package/modules.test.ts', 'operations/modules.md');
+const write = (name: string, text: string): void => writeFileSync(join(directory, name), text);
+for (const block of blocks.filter((text) => text.startsWith('// '))) {
+  write(block.slice('// '.length, block.indexOf('\n')), block);
+}
+// These links stand in for the page's `npm install`, and fix the versions.
+mkdirSync(join(directory, 'node_modules', '@types'), { recursive: true });
+for (const name of ['typescript', '@types/node']) {
+  symlinkSync(join(root, 'node_modules', name), join(directory, 'node_modules', name), 'junction');
+}
+const tsc = join(root, 'node_modules/typescript/bin/tsc');
+const strict = '--strict --skipLibCheck --module nodenext --types node'.split(' ');
+
+test('the page works as it is printed', { skip: process.platform === 'win32' }, async (t) => {
+  symlinkSync(tsc, join(directory, 'node_modules/.bin/tsc'));
+  const port = await freePort();
+  const { NODE_TEST_CONTEXT: _, ...inherited } = process.env;
+  const env = { ...inherited, PATH: dirname(newest) + delimiter + process.env.PATH };
+  const commands = blocks.filter((text) => text.startsWith('$ ')).flatMap((it) => commandsOf(it));
+  for (const command of commands.filter(({ text }) => !text.startsWith('npm install'))) {
+    const text = command.text.replace('6379', String(port));
+    if (text.endsWith('&')) {
+      const options = { cwd: directory, env, detached: true, stdio: 'ignore' } as const;
+      const server = spawn('sh', ['-c', text.slice(0, -1)], options);
+      t.after(() => server.exitCode ?? process.kill(-Number(server.pid), 'SIGKILL'));
+      await Client.connectSoon(t, port);
+      continue;
+    }
+    const { stdout } = await promisify(execFile)('sh', ['-c', text], { cwd: directory, env });
+    assert.match(stdout, outputPattern(command, String), text);
+    if (text.startsWith('node --test')) assert.match(stdout, /pass 1\b/);
+  }
+});
+
+test('the declaration gives a handler its types', async () => {
+  write(
+    'types.mts',
+    `import { defineModule } from 'starling/module';
+    type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
+    defineModule({ name: 'types', commands: {
+      all: { access: 'read', keys: 2, args: ['integer', 'bytes', 'string'], run(_, keys, args) {
+        const same: Same<[typeof keys, typeof args], [[string, string], [number, Uint8Array, string]]> = true;
+        return same;
+      } },
+      none: { access: 'read', run(_, keys, args) {
+        const same: Same<[typeof keys, typeof args], [[], []]> = true;
+      } },
+      rest: { access: 'write', keys: ['bytes'], args: ['string'], rest: 'number', run(_, keys, args) {
+        const same: Same<[typeof keys, typeof args], [[Uint8Array], [string, ...number[]]]> = true;
+      } },
+      arrow: { access: 'read', keys: 1, run: ({ call }, [key]) => call('GET', key) },
+      constant: { access: 'read', run: () => 1 },
+    } });
+    // @ts-expect-error
+    defineModule({ name: 'a', commands: { a: { access: 'read', async run() { return 1; } } } });
+    // @ts-expect-error
+    defineModule({ name: 'a', commands: { a: { access: 'read', run: () => ({ a: 1 }) } } });
+    // @ts-expect-error
+    defineModule({ name: 'a', commands: { a: { access: 'read', args: ['int'], run: () => 1 } } });
+    // @ts-expect-error
+    defineModule({ name: 'a', commands: { a: { run: () => 1 } } });`,
+  );
+  assert.equal(await run(directory, current, tsc, ...strict, '--noEmit', 'types.mts', 'bucket.ts'), '');
+});
+
+test('modules with npm imports load in every entry point, as TypeScript and compiled', async () => {
+  const source = readFileSync(join(directory, 'stock.ts'), 'utf8');
+  for (const ending of ['mts', 'cts']) write(`copy.${ending}`, `import 'ioredis';\n${source}`);
+  await run(directory, current, tsc, ...strict, 'copy.mts', 'copy.cts');
+  write(
+    'everywhere.mjs',
+    `import { Redis } from 'ioredis';
+    import { startServer } from 'starling';
+    import { open } from 'starling/embedded';
+    import DropIn, { loadModules } from 'starling/ioredis';
+    const [, , loadmodule] = process.argv;
+    const directives = { loadmodule };
+    const use = async (client) => {
+      await client.call('HSET', 'shop', 'apples', 5);
+      const refusal = await client.call('STOCK.TAKE', 'shop', 'apples', 6).catch((e) => e.message);
+      console.log(await client.call('STOCK.TAKE', 'shop', 'apples', 2), refusal);
+      await (client.close ?? client.disconnect).call(client);
+    };
+    for (const thread of [false, true]) {
+      const server = await startServer({ directives, thread });
+      await use(new Redis(server.ioredis));
+      await server.close();
+    }
+    for (const inline of [false, true]) await use(await open('data', { directives, inline }));
+    loadModules(loadmodule);
+    await use(new DropIn());
+    loadModules(loadmodule);
+    try { loadModules('./bucket.ts'); } catch (error) { console.log(error.message); }`,
+  );
+  const late = 'loadModules: a server has already started. Call it in a set-up file\n';
+  for (const [node, file] of [
+    [newest, './copy.mts'],
+    [current, './copy.mjs'],
+    [current, './copy.cjs'],
+  ]) {
+    const output = await run(directory, node, 'everywhere.mjs', file);
+    assert.equal(output, '3 SOLDOUT only 5 left\n'.repeat(5) + late, file);
+  }
+});
+
+test('a runtime that cannot strip types says to compile the file', async () => {
+  const server = 'node_modules/starling/dist/package/bin/starling-server.js';
+  const flags = Reflect.get(process.features, 'typescript') ? ['--no-experimental-strip-types'] : [];
+  await assert.rejects(
+    run(directory, current, ...flags, server, '--loadmodule', 'stock.ts', '--check-config'),
+    ({ stdout }) => /stock\.ts: .*Compile the file to JavaScript/.test(stdout),
+  );
+});

@@ -1,0 +1,31 @@
+/** The modules of the manual, compiled for any runtime. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { buildSync } from 'esbuild';
+import { blocksFor } from '../compat/manual/blocks.ts';
+
+const api = fileURLToPath(new URL('../../src/module-api/index.js', import.meta.url));
+const blocks = blocksFor('test/package/modules.test.ts', 'operations/modules.md');
+
+export const sampleNames = ['stock', 'bucket'] as const;
+type SampleName = (typeof sampleNames)[number];
+
+/** Returns CommonJS without imports. */
+export function sampleCode(name: SampleName): string {
+  const contents = blocks.find((block) => block.startsWith(`// ${name}.ts\n`)) as string;
+  return buildSync({
+    stdin: { contents, loader: 'ts', resolveDir: '.' },
+    alias: { 'starling/module': api },
+    bundle: true,
+    format: 'cjs',
+    write: false,
+  }).outputFiles[0].text;
+}
+
+/** Returns the path of the file. */
+export function writeSample(directory: string, name: SampleName): string {
+  const path = join(directory, `${name}.cjs`);
+  writeFileSync(path, sampleCode(name));
+  return path;
+}
