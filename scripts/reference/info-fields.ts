@@ -71,7 +71,10 @@ const config: Field[] = [
     'The names of the directives that a restart would change, separated by commas',
   ],
   ['config_unsaved_users', '1 if a restart would change the ACL users or roles'],
-  ['config_modules', 'The name and a hash of the code of each loaded module. Absent if there is none'],
+  [
+    'config_modules',
+    'The name and a hash of the code of each loaded module. Absent if there is none',
+  ],
   ['config_stale_sentinel_logins', 'Connected Sentinels whose password is no longer valid'],
   [
     'config_last_rewrite_status',

@@ -7,8 +7,7 @@ import { isSentinel, isStarling, type Node } from './node.ts';
 import type { Risk } from './report.ts';
 import type { Survey } from './survey.ts';
 
-const fix =
-  'Give every server the same loadmodule lines and files, and restart those that differ.';
+const fix = 'Give every server the same loadmodule lines and files, and restart those that differ.';
 
 export function moduleRisks({ nodes }: Survey): Risk[] {
   const servers = nodes.filter(reportsModules);
@@ -25,7 +24,9 @@ export function moduleRisks({ nodes }: Survey): Risk[] {
     });
     const risks: Risk[] = [];
     if (lacking.length > 0) {
-      risks.push(risk(lacking, `is missing, but ${having[0].address} has it. Its commands fail here.`));
+      risks.push(
+        risk(lacking, `is missing, but ${having[0].address} has it. Its commands fail here.`),
+      );
     }
     if (new Set(having.map((node) => digestsOf(node).get(name))).size > 1) {
       risks.push(risk(having, 'does not have the same code on these servers.'));

@@ -62,7 +62,9 @@ export type Values<Types, Strings extends string[] = []> = Types extends readonl
     : [];
 
 /** The commands by name. Each type parameter maps the names to one field of the declarations. */
-export type Commands<Keys, Args, Rest> = { [Name in keyof Keys]: { readonly keys?: Keys[Name] } } & {
+export type Commands<Keys, Args, Rest> = {
+  [Name in keyof Keys]: { readonly keys?: Keys[Name] };
+} & {
   [Name in keyof Args]: { readonly args?: Args[Name] };
 } & { [Name in keyof Rest]: { readonly rest?: Rest[Name] } } & {
   [Name in keyof Keys & keyof Args & keyof Rest]: Declaration & {

@@ -76,7 +76,10 @@ test('the declaration gives a handler its types', async () => {
     // @ts-expect-error
     defineModule({ name: 'a', commands: { a: { run: () => 1 } } });`,
   );
-  assert.equal(await run(directory, current, tsc, ...strict, '--noEmit', 'types.mts', 'bucket.ts'), '');
+  assert.equal(
+    await run(directory, current, tsc, ...strict, '--noEmit', 'types.mts', 'bucket.ts'),
+    '',
+  );
 });
 
 test('modules with npm imports load in every entry point, as TypeScript and compiled', async () => {
@@ -121,7 +124,9 @@ test('modules with npm imports load in every entry point, as TypeScript and comp
 
 test('a runtime that cannot strip types says to compile the file', async () => {
   const server = 'node_modules/starling/dist/package/bin/starling-server.js';
-  const flags = Reflect.get(process.features, 'typescript') ? ['--no-experimental-strip-types'] : [];
+  const flags = Reflect.get(process.features, 'typescript')
+    ? ['--no-experimental-strip-types']
+    : [];
   await assert.rejects(
     run(directory, current, ...flags, server, '--loadmodule', 'stock.ts', '--check-config'),
     ({ stdout }) => /stock\.ts: .*Compile the file to JavaScript/.test(stdout),

@@ -16,6 +16,7 @@ import type { TestContext } from 'node:test';
 import { Cluster, Redis } from 'ioredis';
 import { extent } from '../../src/base/extent.conformance.ts';
 import { certificate } from '../../src/node/tls.testing.ts';
+import { writeSample } from '../system/module-samples.ts';
 import { freePort } from '../system/ports.ts';
 import { scratchDirectory } from '../system/program.ts';
 import { startStore } from '../system/s3-store.ts';
@@ -369,15 +370,24 @@ async function useRaft(run: Run): Promise<void> {
   assert.equal(await leader.client.incr('count'), 2);
 }
 
+async function useModule(run: Run): Promise<void> {
+  const files = [writeSample(scratchDirectory(run.t), 'stock')];
+  const { client } = await Server.start(run, { args: ['--loadmodule', 'stock.cjs'], files });
+  await client.hset('café', 'crème', 5);
+  assert.equal(await client.call('STOCK.TAKE', 'café', 'crème', 2), 3);
+  await assert.rejects(client.call('STOCK.TAKE', 'café', 'crème', 4), /SOLDOUT/);
+}
+
 const cases: readonly (readonly [what: string, use: (run: Run) => Promise<void>])[] = [
   ['a client, TLS, scripts, restarts, saves, a replica', useServer],
+  ['a command of a module', useModule],
   ['a cluster survives the death of a primary', useCluster],
   ['a Raft group survives a long command and the death of its leader', useRaft],
 ];
 
 /** Runs each case as a subtest. */
 export async function shortRun(t: TestContext, runtime: Runtime): Promise<void> {
-  for (const [what, use] of runtime.repeats ? extent(cases.slice(0, 1), cases) : cases) {
+  for (const [what, use] of runtime.repeats ? extent(cases.slice(0, 2), cases) : cases) {
     await t.test(`${runtime.name}: ${what}`, limit, (t) => {
       const run = new Run(t, runtime);
       return Promise.race([use(run), run.lost]);

@@ -120,7 +120,11 @@ function searchInfo(type: string, spec: readonly Field[]): ReplyTree {
 }
 
 /** An entry of COMMAND DOCS. `module` is given if it is not a built-in one. */
-export function commandDocs(command: Command, doc: CommandDoc | undefined, module?: string): ReplyTree {
+export function commandDocs(
+  command: Command,
+  doc: CommandDoc | undefined,
+  module?: string,
+): ReplyTree {
   const { row, subcommands } = command;
   const isOfModule = (command.flags & commandFlags.module) !== 0;
   return toTree([

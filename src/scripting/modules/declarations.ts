@@ -86,7 +86,10 @@ export function expect(isTrue: boolean, message: string): asserts isTrue {
 
 function expectOnly(fields: Fields, known: readonly string[], what: string): void {
   for (const field of Object.keys(fields)) {
-    expect(known.includes(field), `${what} has '${field}', which is not one of ${known.join(', ')}`);
+    expect(
+      known.includes(field),
+      `${what} has '${field}', which is not one of ${known.join(', ')}`,
+    );
   }
 }
 

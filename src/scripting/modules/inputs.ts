@@ -1,4 +1,6 @@
-/** Converts bytes to the values that a handler receives: its arguments and the replies to `call`. */
+/**
+ * Converts bytes to the values that a handler receives: its arguments and the replies to `call`.
+ */
 import { isUnicode } from '../../base/byte-text.ts';
 import { latin1, stringBytesMax } from '../../base/bytes.ts';
 import { copyToBuffer, readUtf8 } from '../../base/native-text.ts';

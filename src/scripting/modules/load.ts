@@ -1,4 +1,6 @@
-/** Loads the modules that `loadmodule` lines name, and adds their commands to a server's registry. */
+/**
+ * Loads the modules that `loadmodule` lines name, and adds their commands to a server's registry.
+ */
 import { asciiLower } from '../../base/ascii.ts';
 import { byteText } from '../../base/byte-text.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
@@ -96,7 +98,12 @@ function definitionOf(command: DeclaredCommand, runner: ModuleRunner): CommandDe
   };
 }
 
-const docTypes = { string: 'string', bytes: 'string', integer: 'integer', number: 'double' } as const;
+const docTypes = {
+  string: 'string',
+  bytes: 'string',
+  integer: 'integer',
+  number: 'double',
+} as const;
 
 function docOf({ args, keys, rest, summary = '' }: DeclaredCommand): CommandDoc {
   const argument = (type: ArgumentType): ArgumentDoc => ({ name: type, type: docTypes[type] });

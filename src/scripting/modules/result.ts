@@ -21,7 +21,7 @@ export class ResultWriter {
   #elements = 0;
   #problem: string | undefined;
 
-  /** `rejected` gets the rejections of promises in the result, which would end the process. */
+  /** `rejected` gets the rejections of promises in the result. */
   constructor(reply: ReplyWriter, rejected: (reason: unknown) => void) {
     this.#reply = reply;
     this.#endMax = reply.length + bytesMax;
@@ -72,16 +72,14 @@ export class ResultWriter {
   }
 
   #expectRoom(length: number): void {
-    if (this.#reply.length + length > this.#endMax) throw new RangeError('the result exceeds 1 GiB');
+    if (this.#reply.length + length > this.#endMax)
+      throw new RangeError('the result exceeds 1 GiB');
   }
 
   #other(value: NonNullable<unknown>, depth: number): void {
-    const { then } = value as { readonly then?: unknown };
     const kind = Object.prototype.toString.call(value).slice('[object '.length, -1);
-    if (typeof then === 'function') {
-      this.#problem ??= notSynchronous;
-      then.call(value, () => {}, this.#rejected);
-    } else if (value instanceof ReplyError || kind === 'Error') {
+    if (handlePromise(value, this.#rejected)) this.#problem ??= notSynchronous;
+    else if (value instanceof ReplyError || kind === 'Error') {
       if (depth === 0) throw value;
       const text = errorText(value as Error);
       this.#expectRoom(text.length);
@@ -93,6 +91,13 @@ export class ResultWriter {
   #refuse(what: string): void {
     this.#problem ??= `${what} cannot be a reply`;
   }
+}
+
+/** Returns false if the value is not a promise. An unhandled rejection would end the process. */
+export function handlePromise(value: unknown, rejected: (reason: unknown) => void): boolean {
+  const then = (value as { readonly then?: unknown } | null | undefined)?.then;
+  if (typeof then === 'function') then.call(value, () => {}, rejected);
+  return typeof then === 'function';
 }
 
 /** Returns an error's message as an error reply. Only a `ReplyError` has a code of its own. */

@@ -24,7 +24,7 @@ import type { DeclaredCommand } from './declarations.ts';
 import { describeThrown, FailureLog } from './failures.ts';
 import { argumentValue, NestedError, replyValue } from './inputs.ts';
 import { ModuleRequest } from './request.ts';
-import { errorText, notSynchronous, ResultWriter } from './result.ts';
+import { errorText, handlePromise, notSynchronous, ResultWriter } from './result.ts';
 
 const depthMax = 16;
 /** How often a handler's `call` checks that the stack has room; see `requireStack`. */
@@ -37,7 +37,10 @@ interface Level {
   readonly request: ModuleRequest;
 }
 
-/** A nested command that was not run. Unlike a command's own error, it is logged if it is not caught. */
+/**
+ * A nested command that was not run. Unlike a command's own error, it is logged if it is not
+ * caught.
+ */
 class Refusal extends NestedError {}
 
 export class ModuleRunner {
@@ -143,6 +146,7 @@ export class ModuleRunner {
     let isCounted = false;
     let isLogged = false;
     try {
+      handlePromise(error, () => {});
       if (error instanceof ReplyError) text = errorText(error);
       isCounted = error instanceof NestedError;
       isLogged = error instanceof Refusal;

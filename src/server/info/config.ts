@@ -77,7 +77,9 @@ function differences(server: Runtime): InfoField[] {
   const modules = registeredTypes.flatMap(({ module }) => module ?? []);
   const isValid =
     !isLoadFailure(lines) &&
-    lines.modules.every((line) => isModuleFile(line[0]) || loadModule(line, modules, config) === undefined);
+    lines.modules.every(
+      (line) => isModuleFile(line[0]) || loadModule(line, modules, config) === undefined,
+    );
   const users = isValid ? configuredUsers(server, config, lines) : undefined;
   if (users === undefined) return [['config_load_status', 'err']];
   const names = config
