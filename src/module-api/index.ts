@@ -61,40 +61,39 @@ export type Values<Types, Strings extends string[] = []> = Types extends readonl
         : Values<Types, [...Strings, string]>
     : [];
 
-/** The commands by name. Each type parameter maps the names to one field of the declarations. */
-export type Commands<Keys, Args, Rest> = {
-  [Name in keyof Keys]: { readonly keys?: Keys[Name] };
-} & {
-  [Name in keyof Args]: { readonly args?: Args[Name] };
-} & { [Name in keyof Rest]: { readonly rest?: Rest[Name] } } & {
-  [Name in keyof Keys & keyof Args & keyof Rest]: Declaration & {
-    /** The handler. It runs atomically, and must not be asynchronous. */
-    run(
-      redis: Redis,
-      keys: Values<Keys[Name]>,
-      args: Rest[Name] extends keyof ArgumentTypes
-        ? [...Values<Args[Name]>, ...ArgumentTypes[Rest[Name]][]]
-        : Values<Args[Name]>,
-      // biome-ignore lint/suspicious/noConfusingVoidType: a handler need not have a `return`
-    ): Result | void;
-  };
-};
+/** The handler of a command with this declaration. */
+export interface Handler<Declared> {
+  /** It runs atomically, and must not be asynchronous. */
+  run(
+    redis: Redis,
+    keys: Values<Declared extends { keys: infer Keys } ? Keys : []>,
+    args: [
+      ...Values<Declared extends { args: infer Args } ? Args : []>,
+      ...(Declared extends { rest: infer Rest } ? Values<Rest[]> : []),
+    ],
+    // biome-ignore lint/suspicious/noConfusingVoidType: a handler need not have a `return`
+  ): Result | void;
+}
 
-export interface Module<Keys, Args, Rest> {
+/** The mapped type lets the compiler infer each declaration before it checks the handler. */
+export type Command<Declared> = { [Field in keyof Declared]: Declared[Field] } & Declaration &
+  Handler<Declared>;
+
+export interface Module<Declarations> {
   /** The name in MODULE LIST. */
   readonly name: string;
   /** A positive integer for MODULE LIST. The default is 1. */
   readonly version?: number;
-  readonly commands: Commands<Keys, Args, Rest>;
+  readonly commands: { [Name in keyof Declarations]: Command<Declarations[Name]> };
 }
 
 /**
  * Returns its argument, and gives each handler the types of its declaration. Make the result the
  * default export of the file that `loadmodule` names.
  */
-export function defineModule<const Keys, const Args, const Rest>(
-  module: Module<Keys, Args, Rest>,
-): Module<Keys, Args, Rest> {
+export function defineModule<const Declarations>(
+  module: Module<Declarations>,
+): Module<Declarations> {
   return module;
 }
 

@@ -40,10 +40,10 @@ function causeOf(path: string, error: unknown): string {
   if (/TYPESCRIPT_SYNTAX|TYPE_STRIPPING/.test(code) && !code.includes('INVALID')) {
     return `${text}. Compile the file to JavaScript.`;
   }
-  // The first position outside Node and Starling, which for a syntax error precedes the message.
-  const position = /^(?:\s+at .*?\(?)?((?:file:|\/|[A-Z]:\\).*:\d+)\)?$/m.exec(String(stack))?.[1];
-  const isOwn = code === '' && position !== undefined;
-  return hints[code] ?? (isOwn ? `${text} (${position})` : text);
+  // A syntax error has its position before the message, and other errors in the first frame.
+  const top = String(stack).split(/(?<=^\s+at .*)\n/m, 1)[0];
+  const position = /(?:^|[ (])((?:file:|\/|[A-Z]:\\).*:\d+)\)?$/m.exec(top)?.[1];
+  return hints[code] ?? (position === undefined ? text : `${text} (${position})`);
 }
 
 function stripsTypes(): boolean {

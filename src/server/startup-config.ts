@@ -26,7 +26,11 @@ export interface StartConfiguration {
   /** What was read from standard input. */
   readonly input: string;
   /** Loads the same sources into a new `Config`, as a restart would. It has no side effects. */
-  readonly reread: () => { readonly config: Config; readonly lines: LoadResult };
+  readonly reread: () => {
+    readonly config: Config;
+    readonly lines: LoadResult;
+    readonly startDirectory: string;
+  };
 }
 
 export interface ConfigurationOptions {
@@ -91,7 +95,7 @@ export function readConfiguration(
       readFile: (path) => rereadFile(disk, resolved(path)),
       listDirectory: (path) => namesIn(disk, resolved(path)),
     });
-    return { config: next, lines };
+    return { config: next, lines, startDirectory };
   };
   const lines = load(config, {
     readFile: (path) => readFile(disk, path),

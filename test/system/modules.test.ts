@@ -1,6 +1,6 @@
 /** Modules in real servers: loading, conversions, failures, and what other features see of them. */
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
@@ -225,7 +225,9 @@ test('a relative path ignores dir, and survives CONFIG REWRITE', async (t) => {
     const ask = await connect(t, port);
     assert.equal(await ask('STOCK.TOTAL', 'shop'), 0);
     assert.equal(await ask('CONFIG', 'REWRITE'), 'OK');
-    await like(ask('INFO', 'config'), /config_load_status:ok[^]*config_modules:stock=\w{12}/);
+    await like(ask('INFO', 'config'), /config_load_status:ok.*config_modules:stock=\w{12}/s);
+    if (start === 1) rmSync(join(directory, 'stock.cjs'));
+    if (start === 1) await like(ask('INFO', 'config'), /config_load_status:err/);
     program.signal('SIGTERM');
     await program.end();
   }

@@ -4,6 +4,7 @@
  *
  * (1) It has no values and no error messages, because both can contain passwords.
  */
+import { absolutePath } from '../../base/paths.ts';
 import { Users } from '../../engine/acl/users.ts';
 import type { Config } from '../../engine/config/config.ts';
 import { isLoadFailure, type LoadedLines } from '../../engine/config/config-file.ts';
@@ -73,13 +74,13 @@ function staleSentinelLogins({ config, engine }: Runtime): number {
 function differences(server: Runtime): InfoField[] {
   const read = server.rereadConfiguration?.();
   if (read === undefined) return [];
-  const { config, lines } = read;
+  const { config, lines, startDirectory } = read;
   const modules = registeredTypes.flatMap(({ module }) => module ?? []);
-  const isValid =
-    !isLoadFailure(lines) &&
-    lines.modules.every(
-      (line) => isModuleFile(line[0]) || loadModule(line, modules, config) === undefined,
-    );
+  const wouldLoad = (line: readonly string[]): boolean =>
+    isModuleFile(line[0])
+      ? 'text' in rereadFile(server.platform.disk, absolutePath(startDirectory, line[0]))
+      : loadModule(line, modules, config) === undefined;
+  const isValid = !isLoadFailure(lines) && lines.modules.every(wouldLoad);
   const users = isValid ? configuredUsers(server, config, lines) : undefined;
   if (users === undefined) return [['config_load_status', 'err']];
   const names = config
