@@ -19,7 +19,7 @@ import { moveToClientCore, type Server } from './harness/server.ts';
 import { median } from './harness/statistics.ts';
 
 const pipeline = 16;
-const warmUpOperations = 400_000;
+const warmUpOperations = 320_000;
 const { args, keys, text } = ownShapes.find(({ name }) => name === 'Token bucket') as ScriptShape;
 
 async function open({ port }: Server, request: Command): Promise<Clients> {
@@ -49,7 +49,7 @@ const rows = [
 const clients: Clients[] = [];
 for (const [, server, request] of rows) clients.push(await open(server, request));
 const servers = rows.map(([, server]) => server);
-const times = await inRounds(servers, clients, { operations: 16_000, rounds: 21 });
+const times = await inRounds(servers, clients, { operations: 16_000, rounds: 31 });
 console.log('| Token bucket | CPU time per call, µs |\n| --- | --- |');
 for (const [i, [name]] of rows.entries()) {
   console.log(`| ${name} | ${median([...times[i]]).toFixed(1)} |`);

@@ -4,7 +4,7 @@
 import { isUnicode } from '../../base/byte-text.ts';
 import { latin1, stringBytesMax } from '../../base/bytes.ts';
 import { copyToBuffer, readUtf8 } from '../../base/native-text.ts';
-import { parseInt64, parseSafeInteger } from '../../base/number.ts';
+import { parseSafeInteger } from '../../base/number.ts';
 import type { Args } from '../../engine/args.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { ReplyError } from '../../module-api/index.ts';
@@ -13,6 +13,8 @@ import type { ArgumentType } from './declarations.ts';
 /** Up to this length, testing for ASCII is faster than a call of the native decoder. */
 const scannedBytesMax = 64;
 const carriageReturn = 13;
+const minus = 45;
+const zero = 48;
 const bulkType = 36;
 const arrayType = 42;
 const simpleType = 43;
@@ -32,18 +34,23 @@ export function argumentValue(args: Args, index: number, type: ArgumentType): un
   const start = args.start(index);
   const end = args.end(index);
   if (type === 'bytes') return copyToBuffer(bytes, start, end);
+  if (isShortAscii(bytes, start, end)) return latin1(bytes, start, end);
   if (end - start > stringBytesMax) fail(replyErrors.scriptTextTooLong);
-  const text = textOf(bytes, start, end);
+  const text = readUtf8(bytes, start, end);
   // With replacement characters, a key would silently become another key.
   const isValid = !text.includes('\ufffd') || isUnicode(latin1(bytes, start, end));
   return isValid ? text : fail(`ERR argument ${index} is not valid UTF-8`);
 }
 
 function textOf(bytes: Uint8Array, start: number, end: number): string {
-  if (end - start > scannedBytesMax) return readUtf8(bytes, start, end);
+  return isShortAscii(bytes, start, end) ? latin1(bytes, start, end) : readUtf8(bytes, start, end);
+}
+
+function isShortAscii(bytes: Uint8Array, start: number, end: number): boolean {
+  if (end - start > scannedBytesMax) return false;
   let bits = 0;
   for (let i = start; i < end; i++) bits |= bytes[i];
-  return bits < 0x80 ? latin1(bytes, start, end) : readUtf8(bytes, start, end);
+  return bits < 0x80;
 }
 
 /** The error reply to a nested command. The error statistics already include it. */
@@ -64,14 +71,16 @@ function nextValue(bytes: Uint8Array, isBinary: boolean): unknown {
   const type = bytes[at];
   const start = at + 1;
   let end = start;
-  while (bytes[end] !== carriageReturn) end++;
+  let number = 0;
+  for (; bytes[end] !== carriageReturn; end++) number = (number * 10 + bytes[end] - zero) | 0;
   at = end + 2;
   if (type === simpleType) return textOf(bytes, start, end);
   if (type === errorType) return new NestedError(textOf(bytes, start, end));
-  const number = parseSafeInteger(bytes, start, end);
+  // Only a short line without a sign has been parsed correctly.
+  if (end - start > 9 || bytes[start] === minus) number = parseSafeInteger(bytes, start, end);
   if (type !== bulkType && type !== arrayType) {
     if (!Number.isNaN(number)) return number;
-    return parseInt64(bytes, start, end) ?? BigInt(latin1(bytes, start, end));
+    return BigInt(latin1(bytes, start, end));
   }
   if (number < 0) return null;
   if (type === bulkType) {
@@ -79,7 +88,7 @@ function nextValue(bytes: Uint8Array, isBinary: boolean): unknown {
     at += number + 2;
     return isBinary ? copyToBuffer(bytes, from, at - 2) : textOf(bytes, from, at - 2);
   }
-  const items: unknown[] = [];
-  for (let i = 0; i < number; i++) items.push(nextValue(bytes, isBinary));
+  const items = new Array<unknown>(number);
+  for (let i = 0; i < number; i++) items[i] = nextValue(bytes, isBinary);
   return items;
 }

@@ -27,7 +27,7 @@ import { ModuleRequest } from './request.ts';
 import { errorText, handlePromise, notSynchronous, ResultWriter } from './result.ts';
 
 const depthMax = 16;
-/** How often a handler's `call` checks that the stack has room; see `requireStack`. */
+/** A check that the stack has room takes as long as ten calls, so short handlers make none. */
 const callsPerStackCheck = 64;
 /** 128 KiB as arguments. */
 const stackFiller: readonly number[] = new Array(16_384).fill(0);
@@ -61,15 +61,17 @@ export class ModuleRunner {
 
   run(ctx: Context, command: DeclaredCommand): void {
     const { args, engine, reply, session } = ctx;
-    const keys: unknown[] = [];
-    const values: unknown[] = [];
-    for (const type of command.keys) keys.push(argumentValue(args, 1 + keys.length, type));
-    for (let i = 1 + keys.length; i < args.count; i++) {
-      const type = values.length < command.args.length ? command.args[values.length] : command.rest;
-      values.push(argumentValue(args, i, type ?? 'bytes'));
+    const keys = new Array<unknown>(command.keys.length);
+    const first = 1 + keys.length;
+    const values = new Array<unknown>(args.count - first);
+    for (let i = 0; i < keys.length; i++) keys[i] = argumentValue(args, 1 + i, command.keys[i]);
+    for (let i = 0; i < values.length; i++) {
+      const type = i < command.args.length ? command.args[i] : command.rest;
+      values[i] = argumentValue(args, first + i, type ?? 'bytes');
     }
     if (this.#depth === depthMax) fail(`ERR module commands are nested more than ${depthMax} deep`);
     const enclosing = this.#run;
+    if (enclosing === undefined) this.#callCount = 0;
     const outer = session.isScript ? (enclosing ?? this.#script()) : undefined;
     const run = newRun(ctx, command, outer);
     if (outer === undefined) engine.time.holdForScript(engine.time.wallUs(run.startedUs), Infinity);
@@ -114,8 +116,7 @@ export class ModuleRunner {
   }
 
   #call(run: ScriptRun, level: Level, words: readonly unknown[], isBinary: boolean): unknown {
-    if (++this.#callCount === callsPerStackCheck) {
-      this.#callCount--;
+    if (++this.#callCount >= callsPerStackCheck) {
       requireStack();
       this.#callCount = 0;
     }
