@@ -19,7 +19,7 @@ import { moveToClientCore, type Server } from './harness/server.ts';
 import { median } from './harness/statistics.ts';
 
 const pipeline = 16;
-const warmUpOperations = 320_000;
+const warmUpOperations = 240_000;
 const { args, keys, text } = ownShapes.find(({ name }) => name === 'Token bucket') as ScriptShape;
 
 async function open({ port }: Server, request: Command): Promise<Clients> {
@@ -40,20 +40,24 @@ const directory = mkdtempSync(join(tmpdir(), 'starling-bench-'));
 const ownArgs = ['--loadmodule', writeSample(directory, 'bucket')];
 const peers = new Map([['Redis', usualPeers.get('Redis') ?? []]]);
 const [own, redis] = await startAll(peers, { ownArgs });
+// A process of its own, so that neither row changes how V8 compiles the other.
+const [plain] = await startAll(new Map());
 const script = ['EVALSHA', createHash('sha1').update(text).digest('hex'), '1', ...keys, ...args];
 const rows = [
   ['Starling, TypeScript', own, ['BUCKET.TAKE', ...keys, ...args]],
-  ['Starling, Lua', own, script],
+  ['Starling, Lua', plain, script],
   ['Redis, Lua', redis, script],
 ] as const;
 const clients: Clients[] = [];
 for (const [, server, request] of rows) clients.push(await open(server, request));
 const servers = rows.map(([, server]) => server);
+// V8 compiles in the background, which continues after the first warm-up.
+for (const opened of clients) await opened.run(warmUpOperations);
 const times = await inRounds(servers, clients, { operations: 16_000, rounds: 31 });
 console.log('| Token bucket | CPU time per call, µs |\n| --- | --- |');
 for (const [i, [name]] of rows.entries()) {
   console.log(`| ${name} | ${median([...times[i]]).toFixed(1)} |`);
 }
 for (const opened of clients) await opened.close();
-await stopAll([own, redis]);
+await stopAll(servers);
 rmSync(directory, { recursive: true });

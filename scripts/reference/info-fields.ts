@@ -64,7 +64,7 @@ const config: Field[] = [
   ['config_memory_limit', "The container's memory limit, or else the machine's memory, in bytes"],
   [
     'config_load_status',
-    '`err` if the configuration file or the ACL file is now missing, invalid or not a regular file, or if a module\'s file is missing. The next two fields are present only if it is `ok`',
+    "`err` if the configuration file or the ACL file is now missing, invalid or not a regular file, or if a module's file is missing. The next two fields are present only if it is `ok`",
   ],
   [
     'config_unsaved_directives',
