@@ -19,7 +19,7 @@ import { moveToClientCore, type Server } from './harness/server.ts';
 import { median } from './harness/statistics.ts';
 
 const pipeline = 16;
-const warmUpOperations = 240_000;
+const warmUpOperations = 160_000;
 const { args, keys, text } = ownShapes.find(({ name }) => name === 'Token bucket') as ScriptShape;
 
 async function open({ port }: Server, request: Command): Promise<Clients> {
@@ -53,7 +53,7 @@ for (const [, server, request] of rows) clients.push(await open(server, request)
 const servers = rows.map(([, server]) => server);
 // V8 compiles in the background, which continues after the first warm-up.
 for (const opened of clients) await opened.run(warmUpOperations);
-const times = await inRounds(servers, clients, { operations: 16_000, rounds: 31 });
+const times = await inRounds(servers, clients, { operations: 16_000, rounds: 15 });
 console.log('| Token bucket | CPU time per call, µs |\n| --- | --- |');
 for (const [i, [name]] of rows.entries()) {
   console.log(`| ${name} | ${median([...times[i]]).toFixed(1)} |`);
