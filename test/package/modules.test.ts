@@ -52,17 +52,20 @@ test('the declaration gives a handler its types', async () => {
   write(
     'types.mts',
     `import { defineModule } from 'starling/module';
-    type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
+    type Same<A, B> =
+      (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
     defineModule({ name: 'types', commands: {
       all: { access: 'read', keys: 2, args: ['integer', 'bytes', 'string'], run(_, keys, args) {
-        const same: Same<[typeof keys, typeof args], [[string, string], [number, Uint8Array, string]]> = true;
+        const same: Same<[typeof keys, typeof args],
+          [[string, string], [number, Uint8Array, string]]> = true;
         return same;
       } },
       none: { access: 'read', run(_, keys, args) {
         const same: Same<[typeof keys, typeof args], [[], []]> = true;
       } },
       rest: { access: 'write', keys: ['bytes'], args: ['string'], rest: 'number', run(_, keys, args) {
-        const same: Same<[typeof keys, typeof args], [[Uint8Array], [string, ...number[]]]> = true;
+        const same: Same<[typeof keys, typeof args],
+          [[Uint8Array], [string, ...number[]]]> = true;
       } },
       arrow: { access: 'read', keys: 1, run: ({ call }, [key]) => call('GET', key) },
       constant: { access: 'read', run: () => 1 },

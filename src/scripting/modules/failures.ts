@@ -20,8 +20,8 @@ export function describeThrown(value: unknown): Thrown {
   try {
     const lines = String((value as Error | null | undefined)?.stack).split('\n');
     return {
-      summary: String(value).slice(0, summaryLengthMax).replace(/\s+/g, ' '),
-      frames: lines.filter((line) => /^\s+at /.test(line)).slice(0, framesMax),
+      summary: String(value).slice(0, summaryLengthMax).replace(/[ \t-\r]+/g, ' '),
+      frames: lines.filter((line) => /^ +at /.test(line)).slice(0, framesMax),
     };
   } catch {
     return { summary: 'a value that cannot be converted to a string was thrown', frames: [] };

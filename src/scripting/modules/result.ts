@@ -102,6 +102,6 @@ export function handlePromise(value: unknown, rejected: (reason: unknown) => voi
 
 /** Returns an error's message as an error reply. Only a `ReplyError` has a code of its own. */
 export function errorText(error: Error): string {
-  const text = byteText(String(error.message).slice(0, errorLengthMax).trim());
+  const text = byteText(String(error.message).slice(0, errorLengthMax));
   return error.name === 'ReplyError' && text !== '' ? text : `ERR ${text}`;
 }

@@ -254,7 +254,7 @@ for (const [kind, rounds] of [
   ['follower', 1],
 ] as const) {
   test(`a user neither reads nor changes what was not granted: ${kind}`, () => {
-    const prng = new Prng(rounds);
+    const [builtIn, ofSamples] = [new Prng(rounds), new Prng(rounds)];
     const runners = [0, 1].map(() => runnerOf(deployments[kind]()));
     const faults: string[] = [];
     const requests = [
@@ -266,6 +266,8 @@ for (const [kind, rounds] of [
     ].filter(({ entry }) => kind !== 'cluster' || entry.reach !== 'keys');
     for (let round = 0; round < rounds; round++) {
       for (const { entry, words } of requests) {
+        // An edit of the manual's modules must not change the cases of other commands.
+        const prng = /^(stock|bucket)\./.test(entry.name) ? ofSamples : builtIn;
         // A follower only forwards, so a sample of the commands with keys is enough.
         if (kind === 'follower' && entry.reach === 'keys' && prng.chance(0.9)) continue;
         let one = drawCase(entry, round, prng, words);
