@@ -76,7 +76,7 @@ export interface Handler<Declared> {
 }
 
 /** The mapped type lets the compiler infer each declaration before it checks the handler. */
-export type Command<Declared> = { [Field in keyof Declared]: Declared[Field] } & Declaration &
+export type ModuleCommand<Declared> = { [Field in keyof Declared]: Declared[Field] } & Declaration &
   Handler<Declared>;
 
 export interface Module<Declarations> {
@@ -84,7 +84,7 @@ export interface Module<Declarations> {
   readonly name: string;
   /** A positive integer for MODULE LIST. The default is 1. */
   readonly version?: number;
-  readonly commands: { [Name in keyof Declarations]: Command<Declarations[Name]> };
+  readonly commands: { [Name in keyof Declarations]: ModuleCommand<Declarations[Name]> };
 }
 
 /**

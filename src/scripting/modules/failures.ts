@@ -20,7 +20,9 @@ export function describeThrown(value: unknown): Thrown {
   try {
     const lines = String((value as Error | null | undefined)?.stack).split('\n');
     return {
-      summary: String(value).slice(0, summaryLengthMax).replace(/[ \t-\r]+/g, ' '),
+      summary: String(value)
+        .slice(0, summaryLengthMax)
+        .replace(/[ \t-\r]+/g, ' '),
       frames: lines.filter((line) => /^ +at /.test(line)).slice(0, framesMax),
     };
   } catch {
