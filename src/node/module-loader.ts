@@ -3,7 +3,7 @@
  * drop-in client's server must be, and it works in a script that has a code cache.
  */
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import Module from 'node:module';
 import { byteText, unicodeText } from '../base/byte-text.ts';
 import { Failure } from '../platform/failure.ts';
 import type { ModuleLoader } from '../platform/module-loader.ts';
@@ -19,6 +19,8 @@ export const nodeModuleLoader: ModuleLoader = (bytePath) => {
   const text = attempt(() => readFileSync(path, 'latin1'));
   if (text instanceof Failure) return text;
   try {
+    // Jest's class extends Node's, and its own `require` cannot load an ES module.
+    const createRequire = Object.getPrototypeOf(Module)?.createRequire ?? Module.createRequire;
     // webpack would try to analyze a direct call.
     return { exports: Reflect.apply(createRequire, undefined, [path])(path), text };
   } catch (error) {

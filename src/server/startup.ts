@@ -119,7 +119,10 @@ class ServerLaunch extends Launch<Server> {
     const files = lines.modules.filter(([path]) => isModuleFile(path));
     if (files.length === 0) return undefined;
     return deferredModules.loadModules(
-      files.map(([path, ...args]) => [absolutePath(this.#startDirectory, path), ...args]),
+      files.map(([path, ...args]) => [
+        absolutePath(this.#startDirectory, path.replace(/^\.\//, '')),
+        ...args,
+      ]),
       {
         platform: this.#options.platform,
         config: this.config,

@@ -63,7 +63,8 @@ test('the declaration gives a handler its types', async () => {
       none: { access: 'read', run(_, keys, args) {
         const same: Same<[typeof keys, typeof args], [[], []]> = true;
       } },
-      rest: { access: 'write', keys: ['bytes'], args: ['string'], rest: 'number', run(_, keys, args) {
+      rest: { access: 'write', keys: ['bytes'], args: ['string'], rest: 'number',
+        run(_, keys, args) {
         const same: Same<[typeof keys, typeof args],
           [[Uint8Array], [string, ...number[]]]> = true;
       } },
