@@ -20,7 +20,8 @@ export const nodeModuleLoader: ModuleLoader = (bytePath) => {
   if (text instanceof Failure) return text;
   try {
     // Jest's class extends Node's, and its own `require` cannot load an ES module.
-    const createRequire = Object.getPrototypeOf(Module)?.createRequire ?? Module.createRequire;
+    const base: Partial<typeof Module> | null = Object.getPrototypeOf(Module);
+    const createRequire = base?.createRequire ?? Module.createRequire;
     // webpack would try to analyze a direct call.
     return { exports: Reflect.apply(createRequire, undefined, [path])(path), text };
   } catch (error) {
