@@ -64,13 +64,17 @@ const config: Field[] = [
   ['config_memory_limit', "The container's memory limit, or else the machine's memory, in bytes"],
   [
     'config_load_status',
-    '`err` if the configuration file or the ACL file is now missing, invalid or not a regular file. The next two fields are present only if it is `ok`',
+    "`err` if the configuration file or the ACL file is now missing, invalid or not a regular file, or if a module's file is missing. The next two fields are present only if it is `ok`",
   ],
   [
     'config_unsaved_directives',
     'The names of the directives that a restart would change, separated by commas',
   ],
   ['config_unsaved_users', '1 if a restart would change the ACL users or roles'],
+  [
+    'config_modules',
+    'The name and a hash of the code of each loaded module. Absent if there is none',
+  ],
   ['config_stale_sentinel_logins', 'Connected Sentinels whose password is no longer valid'],
   ['config_last_rewrite_status', '`err` if the last CONFIG REWRITE failed. Otherwise `ok`'],
   [

@@ -4,11 +4,13 @@
  *
  * (1) It has no values and no error messages, because both can contain passwords.
  */
+import { absolutePath } from '../../base/paths.ts';
 import { Users } from '../../engine/acl/users.ts';
 import type { Config } from '../../engine/config/config.ts';
 import { isLoadFailure, type LoadedLines } from '../../engine/config/config-file.ts';
 import type { InfoField, InfoSection } from '../../engine/info/info.ts';
 import { rdbVersions } from '../../persistence/rdb/types.ts';
+import { isModuleFile } from '../../platform/module-loader.ts';
 import { isSharedDirective } from '../../raft/settings/shared-directives.ts';
 import { loadModule } from '../../types/module.ts';
 import { registeredTypes } from '../../types/registry.ts';
@@ -37,6 +39,7 @@ export function configSection(server: Server): InfoSection {
       ],
       ...spaceFields(meter),
       ...differences(server),
+      ...moduleFields(server),
     ],
   };
 }
@@ -44,6 +47,11 @@ export function configSection(server: Server): InfoSection {
 function recentOutputDisconnections({ engine }: Runtime): number {
   const sinceUs = engine.monotonicUs() - hourUs;
   return engine.stats.outputLimitTimesUs.filter((atUs) => atUs >= sinceUs).length;
+}
+
+function moduleFields({ engine }: Runtime): InfoField[] {
+  const modules = engine.registry.modules.map(({ digest, name }) => `${name}=${digest}`);
+  return modules.length === 0 ? [] : [['config_modules', modules.sort().join()]];
 }
 
 function spaceFields(meter: SaveSpaceMeter): InfoField[] {
@@ -68,11 +76,13 @@ function staleSentinelLogins({ config, engine }: Runtime): number {
 function differences(server: Runtime): InfoField[] {
   const read = server.rereadConfiguration?.();
   if (read === undefined) return [];
-  const { config, lines } = read;
+  const { config, lines, startDirectory } = read;
   const modules = registeredTypes.flatMap(({ module }) => module ?? []);
-  const isValid =
-    !isLoadFailure(lines) &&
-    lines.modules.every((line) => loadModule(line, modules, config) === undefined);
+  const wouldLoad = (line: readonly string[]): boolean =>
+    isModuleFile(line[0])
+      ? 'text' in rereadFile(server.platform.disk, absolutePath(startDirectory, line[0]))
+      : loadModule(line, modules, config) === undefined;
+  const isValid = !isLoadFailure(lines) && lines.modules.every(wouldLoad);
   const users = isValid ? configuredUsers(server, config, lines) : undefined;
   if (users === undefined) return [['config_load_status', 'err']];
   const names = config
