@@ -191,7 +191,8 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
     if (running !== undefined) engine.nestedTimes.timed(command, durationUs);
     countSingle(engine, session, command, durationUs + session.blockedUs, replyBytes);
   } else if (running !== undefined) {
-    countSingle(engine, session, command, engine.nestedTimes.untimed(command), replyBytes);
+    const us = engine.nestedTimes.untimed(command, replyBytes);
+    countSingle(engine, session, command, us, replyBytes);
   } else {
     commands.calls[command.id]++;
     stats.commandsRun++;

@@ -153,7 +153,10 @@ export class ScriptRunner {
       timeoutMs: 0,
       ignoresClientUnblock: true,
       ended: () => {
+        const { errorReplies } = engine.stats;
         if (!this.#isPaused) this.#reply();
+        if (engine.stats.errorReplies > errorReplies)
+          engine.stats.commands.failed[run.command.id]++;
       },
     });
     this.machine.scheduleSlice(this.#slice);

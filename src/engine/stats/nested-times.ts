@@ -9,6 +9,8 @@ import type { Command } from '../command.ts';
 
 const untimedCalls = 15;
 const repeatedUsMax = 20;
+/** A longer reply may have taken long, so the next call is timed. */
+const shortReplyBytesMax = 8192;
 
 export class NestedTimes {
   /** Both are indexed by command ID. */
@@ -30,8 +32,9 @@ export class NestedTimes {
   }
 
   /** Returns the time to count for a call that was not due. */
-  untimed({ id }: Command): number {
-    if (this.#callsLeft[id] > 0) this.#callsLeft[id]--;
+  untimed({ id }: Command, replyBytes: number): number {
+    if (replyBytes > shortReplyBytesMax) this.#callsLeft[id] = 0;
+    else if (this.#callsLeft[id] > 0) this.#callsLeft[id]--;
     return this.#latestUs[id];
   }
 }

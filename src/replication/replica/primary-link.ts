@@ -76,6 +76,7 @@ export class PrimaryLink extends UpstreamLink {
   #lesserData: string | undefined;
   /** Set while the full sync waits for that copy, or for the ledger. */
   #cancelCopy: (() => void) | undefined;
+  #afterScript: (() => void) | undefined;
   /** What arrived before the connection was paused for the copy. */
   readonly #heldPayload: Uint8Array[] = [];
   readonly #fence = new Fence();
@@ -344,6 +345,7 @@ export class PrimaryLink extends UpstreamLink {
       if (bytes[at] === newline) return at + 1;
       if (this.#awaitsCopy(() => this.#takeHeldPayload())) this.connection?.pause();
     }
+    if (this.#awaitsScript(() => this.#takeHeldPayload())) this.connection?.pause();
     if (this.#cancelCopy === undefined) return this.#frames?.take(bytes, at, end) ?? end;
     this.#heldPayload.push(new Uint8Array(bytes.subarray(at, end)));
     return end;
@@ -361,6 +363,7 @@ export class PrimaryLink extends UpstreamLink {
       this.#cancelCopy = undefined;
       if (!this.#awaitsCopy(next)) next();
     };
+    if (this.#awaitsScript(resume)) return true;
     const successor = this.#lesserData;
     if (replication.ledger.isDeferred) this.#cancelCopy = replication.ledger.store(resume);
     else if (successor !== undefined) {
@@ -369,6 +372,17 @@ export class PrimaryLink extends UpstreamLink {
       this.#cancelCopy = previousData.keep(successor, loadsFromSocket(this.#server), resume);
     }
     return this.#cancelCopy !== undefined;
+  }
+
+  /** Returns true if a slow script is running, whose data a full sync must not replace. */
+  #awaitsScript(next: () => void): boolean {
+    if (this.#server.engine.gates.busy === undefined || this.#cancelCopy !== undefined)
+      return false;
+    this.#afterScript = next;
+    this.#cancelCopy = () => {
+      this.#afterScript = this.#cancelCopy = undefined;
+    };
+    return true;
   }
 
   #loaded(database: number): void {
@@ -468,6 +482,12 @@ export class PrimaryLink extends UpstreamLink {
    */
   applyDeferred(): void {
     const { engine } = this.#server;
+    const next = this.#afterScript;
+    if (next !== undefined && engine.gates.busy === undefined) {
+      this.machine.lastIoMs = engine.keyspace.nowMs;
+      this.#cancelCopy?.();
+      next();
+    }
     if (!this.#isDeferred) return;
     this.machine.lastIoMs = engine.keyspace.nowMs;
     if (engine.holdsStreams) return;

@@ -110,28 +110,54 @@ test('a paused replica buffers the stream, and applies it when the pause ends', 
   assert.ok(replicationBytesOut > 20_000_000, 'what replicas are sent is counted');
 });
 
-test('a slow script on a replica sees no write of the primary', () => {
-  const pair = new Pair();
-  const { primary, replica } = pair;
-  const { engine, scripting } = replica.server;
-  primary.client.ask('SET', 'k', 'before');
-  pair.until(() => pair.offsets[0] === pair.offsets[1]);
-  replica.client.ask('CONFIG', 'SET', 'busy-reply-threshold', 1);
+/** Starts a script that reads the key `k` after about five seconds. */
+function startSlowRead(pair: Pair): void {
+  const { client, server } = pair.replica;
+  const { engine, platform, scripting } = server;
+  client.ask('CONFIG', 'SET', 'busy-reply-threshold', 1);
   // Computing takes no time in the simulator, so each reading of the script's clock does.
   let spentUs = 0;
   const monotonicUs = (): number => {
     spentUs += 5000;
     return engine.monotonicUs() + spentUs;
   };
-  Object.assign(scripting.runner.machine, { monotonicUs });
-  const script = "for i = 1, 5e6 do end return redis.call('GET', 'k')";
-  replica.client.send(['EVAL_RO', script, 0]);
+  const { machine } = scripting.runner;
+  const schedule = machine.scheduleSlice;
+  const scheduleSlice = (slice: () => void) => platform.clock.after(100, () => schedule(slice));
+  Object.assign(machine, { monotonicUs, scheduleSlice });
+  client.send(['EVAL_RO', "for i = 1, 5e5 do end return redis.call('GET', 'k')", 0]);
   pair.until(() => engine.gates.busy !== undefined);
+}
+
+test('a slow script on a replica sees no write of the primary', () => {
+  const pair = new Pair();
+  const { primary, replica } = pair;
+  primary.client.ask('SET', 'k', 'before');
+  pair.until(() => pair.offsets[0] === pair.offsets[1]);
+  startSlowRead(pair);
   primary.client.ask('SET', 'k', 'after');
-  pair.until(() => (replica.server.replication.link?.stream.pendingBytes ?? 0) > 0);
   assert.equal(replica.client.next(), 'before');
   assert.equal(replica.client.ask('GET', 'k'), 'after');
 });
+
+for (const load of ['disabled', 'flushdb', 'swapdb']) {
+  test(`a full sync waits for a slow script, with repl-diskless-load ${load}`, () => {
+    const pair = new Pair();
+    const { primary, replica } = pair;
+    replica.client.ask('CONFIG', 'SET', 'repl-diskless-load', load);
+    replica.client.ask('REPLICAOF', 'NO', 'ONE');
+    replica.client.ask('SET', 'k', 'before');
+    primary.client.ask('SET', 'k', 'after');
+    primary.client.ask('CONFIG', 'SET', 'repl-diskless-sync-delay', 2);
+    replica.client.ask('REPLICAOF', primary.machine.address, serverPort);
+    pair.until(() => primary.server.engine.stats.fullSyncs === 2);
+    startSlowRead(pair);
+    assert.equal(replica.client.next(), 'before');
+    pair.until(() => replica.server.replication.link?.state === 'connected');
+    assert.equal(replica.client.ask('GET', 'k'), 'after');
+    assert.equal(primary.server.engine.stats.fullSyncs, 2);
+  });
+}
 
 test('a link that is closed repeatedly reconnects immediately', () => {
   const pair = new Pair();
