@@ -19,6 +19,8 @@ export interface LoadedModule extends ListedModule {
   readonly path: string;
   /** A hash of its code, for comparing servers. */
   readonly digest: string;
+  /** The file's bytes when it was loaded. */
+  readonly text: string;
   /** By the name of each command. */
   readonly docs: ReadonlyMap<string, CommandDoc>;
 }

@@ -23,11 +23,15 @@ export const nodeModuleLoader: ModuleLoader = (bytePath) => {
     const base: Partial<typeof Module> | null = Object.getPrototypeOf(Module);
     const createRequire = base?.createRequire ?? Module.createRequire;
     // webpack would try to analyze a direct call.
-    return { exports: Reflect.apply(createRequire, undefined, [path])(path), text };
+    return { exports: Reflect.apply(createRequire, undefined, [path])(path), text, warn };
   } catch (error) {
     return new Failure('EINVAL', byteText(causeOf(path, error)));
   }
 };
+
+function warn(message: string): void {
+  process.emitWarning(message, 'StarlingWarning');
+}
 
 function causeOf(path: string, error: unknown): string {
   const { code = '', message, name, stack } = Object(error) as NodeJS.ErrnoException;

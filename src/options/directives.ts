@@ -1,5 +1,6 @@
 /** Converts the `directives` option of the API functions to arguments of the server. */
 import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { byteText } from '../base/byte-text.ts';
 import { quote } from '../engine/config/split-args.ts';
 import { isModuleFile } from '../platform/module-loader.ts';
@@ -18,12 +19,18 @@ export function directiveArgument(name: string, value: unknown): string {
   }
   const values = Array.isArray(value) ? value : [value];
   if (values.length === 0) throw new TypeError(`directives: ${name} has no value`);
-  if (lower === 'loadmodule' && values.every((each) => isModuleFile(String(each)))) {
-    // Each file needs a line of its own. The server's working directory is not the application's.
-    const lines = values.map((path) => `loadmodule ${quote(byteText(resolve(path)))}`);
+  if (lower === 'loadmodule' && values.some((each) => isModuleFile(String(each)))) {
+    // Each file needs a line of its own. The capital hides the argument from the tools of 0.5.0,
+    // which replay the `--loadmodule` that an embedded database has recorded.
+    const lines = values.map((path) => `loadModule ${quote(byteText(pathOf(String(path))))}`);
     return `--${lines.join('\n')}`;
   }
   return `--${name} ${values.map((each) => quote(textOf(name, each))).join(' ')}`;
+}
+
+/** The server's working directory is not the application's. */
+function pathOf(file: string): string {
+  return file.startsWith('file:') ? fileURLToPath(file) : resolve(file);
 }
 
 function textOf(name: string, value: unknown): string {

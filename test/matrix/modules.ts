@@ -14,5 +14,8 @@ const modules = new Map(
 export const moduleArgs = [...modules.keys()].flatMap((path) => ['--loadmodule', path]);
 
 export function withModules(platform: Platform): Platform {
-  return { ...platform, loadModule: (path) => ({ exports: modules.get(path)?.exports, text: '' }) };
+  return {
+    ...platform,
+    loadModule: (path) => ({ exports: modules.get(path)?.exports, text: '', warn() {} }),
+  };
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { type Answer, answerOf } from '../../src/sim/answer.ts';
 import { startCluster, startServer as startInProcess, startRaft } from '../../src/testkit/index.ts';
@@ -256,6 +257,26 @@ test('a replica needs no module, and the doctor reports the difference', async (
   assert.deepEqual(missing.nodes, [`127.0.0.1:${replicas[0].port}`]);
   assert.match(missing.text, /module t is missing/);
   assert.deepEqual([differing.nodes.length, /same code/.test(differing.text)], [2, true]);
+});
+
+test('INFO config reports a file that has changed since it was loaded', async (t) => {
+  const path = writeModule(t);
+  const ask = await connect(t, (await startServer(t, ['--loadmodule', path])).port);
+  assert.doesNotMatch(String(await ask('INFO', 'config')), /loadmodule/);
+  writeFileSync(path, 'a syntax error');
+  await like(ask('INFO', 'config'), /config_unsaved_directives:.*loadmodule/);
+});
+
+test('an in-process server takes a URL, and warns of a late call', async (t) => {
+  const loadmodule = pathToFileURL(writeModule(t)).href;
+  const server = await startInProcess({ directives: { loadmodule } });
+  t.after(() => server.close());
+  const warnings: string[] = [];
+  t.mock.method(process, 'emitWarning', (text: string) => void warnings.push(text));
+  const ask = await connect(t, server.port);
+  await ask('t.write', 'k', `setImmediate(() => redis.call('SET', key, 1))`);
+  await until('the warning', () => warnings.some((text) => text.includes("'t.write' used call")));
+  assert.equal(await ask('EXISTS', 'k'), 0);
 });
 
 test('in a cluster, declared and nested keys must share a slot', async (t) => {

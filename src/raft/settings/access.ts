@@ -12,6 +12,7 @@
  * (5) CLIENT KILL USER is recorded, so that any leader can refuse the sessions that it missed.
  */
 
+import { ruleErrors } from '../../engine/acl/rule-errors.ts';
 import { hasFeature } from '../features.ts';
 import type { SettingChange } from '../storage/record.ts';
 import { entriesBetween } from './change-log.ts';
@@ -195,14 +196,19 @@ export class Access {
     const subject = subjectOf(name);
     const rules = line?.split(' ').slice(2) ?? [];
     // The error of a rule may quote a password.
-    const invalid = `the rules of ${labelOf(name, host.engine)} are invalid`;
+    const invalid = (error: unknown): string => {
+      const isUnknown = String(error).includes(ruleErrors.unknown);
+      const cause = isUnknown ? ': they name an unknown command, perhaps of a missing module' : '';
+      return `the rules of ${labelOf(name, host.engine)} are invalid${cause}`;
+    };
     if (name.startsWith(rolePrefix)) {
       if (line === undefined) acl.users.roles.delete(subject);
-      else if (acl.users.roles.replace(subject, rules) !== undefined) return invalid;
+      const error = line === undefined ? undefined : acl.users.roles.replace(subject, rules);
+      if (error !== undefined) return invalid(error);
       acl.roleChanged(sessions, subject, applier.session);
     } else if (line !== undefined || name === defaultUser) {
       const user = acl.users.changed(subject, ['reset', ...rules]);
-      if (typeof user === 'string') return invalid;
+      if (typeof user === 'string') return invalid(user);
       user.incarnation = incarnation;
       acl.put(sessions, user, applier.session);
     } else {

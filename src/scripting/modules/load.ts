@@ -57,6 +57,7 @@ function load(path: string, host: ModuleHost, runner: ModuleRunner): Failure | u
   const module = declaredModule(loaded.exports);
   const { commands, name, version } = module;
   expect(moduleCommands(name, registry) === undefined, `the module name '${name}' is taken`);
+  runner.warn = loaded.warn;
   for (const command of commands) {
     expect(!isTaken(command.name, host), `the command name '${command.name}' is taken`);
     registry.add([definitionOf(command, runner)]);
@@ -65,7 +66,7 @@ function load(path: string, host: ModuleHost, runner: ModuleRunner): Failure | u
   const code = latin1Bytes(loaded.text + byteText(JSON.stringify(module)));
   const digest = sha1Hex(code, 0, code.length).slice(0, 12);
   const docs = new Map(commands.map((command) => [command.name, docOf(command)]));
-  registry.modules.push({ name, version, path, digest, docs });
+  registry.modules.push({ name, version, path, digest, docs, text: loaded.text });
   config.log('notice', `Module '${name}' loaded from ${path}. Modules are experimental.`);
   return undefined;
 }

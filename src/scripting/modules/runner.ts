@@ -8,7 +8,7 @@
  * (3) Whatever a module throws becomes an error reply. What the engine throws is a bug in Starling,
  *     and stops the server even if the handler catches it.
  * (4) A `call` after the handler has returned does not throw, because in a timer that would end the
- *     process. It logs its error and returns it.
+ *     process. It logs its error, warns once, and returns the error.
  */
 import { byteText, unicodeText } from '../../base/byte-text.ts';
 import type { Context } from '../../engine/context.ts';
@@ -44,6 +44,9 @@ interface Level {
 class Refusal extends NestedError {}
 
 export class ModuleRunner {
+  warn: ((message: string) => void) | undefined;
+  /** The commands that have made a late `call`. */
+  readonly #warned = new Set<string>();
   readonly #script: () => ScriptRun | undefined;
   readonly #levels: Level[] = [];
   readonly #log = new FailureLog();
@@ -139,6 +142,12 @@ export class ModuleRunner {
   #late(engine: Engine, { name }: ScriptRun): Error {
     const error = new ReplyError('ERR call was used after the handler had returned');
     this.#log.write(engine, name, describeThrown(error));
+    if (!this.#warned.has(name)) {
+      this.warn?.(
+        `Module command '${name}' used call after it had returned. The call did not run.`,
+      );
+    }
+    this.#warned.add(name);
     return error;
   }
 

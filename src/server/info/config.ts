@@ -78,18 +78,25 @@ function differences(server: Runtime): InfoField[] {
   if (read === undefined) return [];
   const { config, lines, startDirectory } = read;
   const modules = registeredTypes.flatMap(({ module }) => module ?? []);
+  const textOf = (path: string): string | undefined => {
+    const file = rereadFile(server.platform.disk, absolutePath(startDirectory, path));
+    return 'text' in file ? file.text : undefined;
+  };
   const wouldLoad = (line: readonly string[]): boolean =>
     isModuleFile(line[0])
-      ? 'text' in rereadFile(server.platform.disk, absolutePath(startDirectory, line[0]))
+      ? textOf(line[0]) !== undefined
       : loadModule(line, modules, config) === undefined;
   const isValid = !isLoadFailure(lines) && lines.modules.every(wouldLoad);
   const users = isValid ? configuredUsers(server, config, lines) : undefined;
-  if (users === undefined) return [['config_load_status', 'err']];
+  if (!isValid || users === undefined) return [['config_load_status', 'err']];
   const names = config
     .slots()
     .map(({ name }) => name)
     .filter((name) => settingOf(config, name) !== settingOf(server.config, name))
     .filter((name) => comesFromConfiguration(server, name));
+  const files = lines.modules.filter(([path]) => isModuleFile(path)).map(([path]) => textOf(path));
+  const loaded = server.engine.registry.modules.map(({ text }) => text);
+  if ([...new Set(files)].join('\0') !== [...new Set(loaded)].join('\0')) names.push('loadmodule');
   // A Raft group has its users in its log.
   const usersDiffer =
     server.raft === undefined && rulesOf(users) !== rulesOf(server.engine.acl.users);
