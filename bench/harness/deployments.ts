@@ -11,10 +11,14 @@ const host = '127.0.0.1';
 const slotRanges = ['0 5460', '5461 10922', '10923 16383'];
 
 /** Returns a primary, followed by its replicas. */
-export async function startGroup(program: Program, replicas: number): Promise<Server[]> {
-  const servers = [await start(program)];
+export async function startGroup(
+  program: Program,
+  replicas: number,
+  args: readonly string[] = [],
+): Promise<Server[]> {
+  const servers = [await start(program, ...args)];
   while (servers.length <= replicas) {
-    const replica = await start(program, '--replicaof', host, `${servers[0].port}`);
+    const replica = await start(program, ...args, '--replicaof', host, `${servers[0].port}`);
     await untilReply(replica, 'INFO', 'master_link_status:up');
     servers.push(replica);
   }

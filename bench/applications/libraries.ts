@@ -1,0 +1,229 @@
+/**
+ * Workloads of real libraries, with their default settings unless a workload says otherwise. The
+ * list was fixed before Starling was tuned for it, so do not adapt a workload to the server.
+ */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { createRequire } from 'node:module';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import KeyvRedis from '@keyv/redis';
+import { createAdapter as pubSubAdapter } from '@socket.io/redis-adapter';
+import { createAdapter as streamsAdapter } from '@socket.io/redis-streams-adapter';
+import Bull from 'bull';
+import { createIORedisClient, Queue, Worker } from 'bullmq';
+import { RedisStore } from 'connect-redis';
+import { Redis } from 'ioredis';
+import Keyv from 'keyv';
+import { RateLimiterRedis } from 'rate-limiter-flexible';
+import { createClient } from 'redis';
+import { Server as SocketServer } from 'socket.io';
+import { randomSequence } from '../harness/commands.ts';
+import type { Clients } from '../harness/cpu-time.ts';
+import { zipf } from '../harness/mixes.ts';
+
+// The package does not export its types.
+type RedlockExports = typeof import('./node_modules/redlock/dist/index.d.ts');
+const { default: Redlock }: RedlockExports = createRequire(import.meta.url)('redlock');
+
+export interface Library {
+  readonly title: string;
+  /** In each round. */
+  readonly operations: number;
+  readonly open: (port: number) => Promise<Clients>;
+}
+
+export const libraries: Readonly<Record<string, Library>> = {
+  bullmq: { title: 'BullMQ, per job', operations: 1500, open: bullMq },
+  bull: { title: 'Bull, per job', operations: 1500, open: bull },
+  celery: { title: 'Celery, per task', operations: 300, open: celery },
+  limiter: { title: 'rate-limiter-flexible, per check', operations: 10_000, open: limiter },
+  redlock: { title: 'Redlock, per lock', operations: 4000, open: redlock },
+  sessions: { title: 'connect-redis, per page view', operations: 4000, open: sessions },
+  keyv: { title: 'Keyv, per lookup', operations: 10_000, open: keyv },
+  pubsub: { title: 'Socket.IO over Pub/Sub, per message', operations: 4000, open: pubSub },
+  streams: { title: 'Socket.IO over streams, per message', operations: 3000, open: streams },
+};
+
+const host = '127.0.0.1';
+const users = 5000;
+const jobsInFlight = 10;
+const retainedJobs = 1000;
+const payload = { user: 42, subject: 'Your order has shipped', text: 'x'.repeat(200) };
+const page = '<p>Some text of a page.</p>'.repeat(75);
+
+/** Jobs have priorities, and the latest are retained. */
+async function bullMq(port: number): Promise<Clients> {
+  const redis = new Redis({ host, port, maxRetriesPerRequest: null });
+  const connection = createIORedisClient(redis as never);
+  const queue = new Queue('mail', { connection });
+  const completed = new Arrivals();
+  const worker = new Worker('mail', async () => 'sent', { connection, concurrency: jobsInFlight });
+  worker.on('completed', completed.add);
+  await worker.waitUntilReady();
+  const add = (i: number) =>
+    queue.add('send', payload, { priority: 1 + (i % 5), removeOnComplete: retainedJobs });
+  return {
+    run: (jobs) => completed.after(jobs, repeat(jobs, jobsInFlight, add)),
+    async close() {
+      await worker.close();
+      await queue.close();
+      redis.disconnect();
+    },
+  };
+}
+
+async function bull(port: number): Promise<Clients> {
+  const queue = new Bull('mail', { redis: { host, port } });
+  const completed = new Arrivals();
+  void queue.process(jobsInFlight, async () => 'sent');
+  queue.on('completed', completed.add);
+  await queue.isReady();
+  const add = () => queue.add(payload, { removeOnComplete: true });
+  return {
+    run: (jobs) => completed.after(jobs, repeat(jobs, jobsInFlight, add)),
+    close: () => queue.close(),
+  };
+}
+
+/** Needs Debian's python3-celery and python3-redis. */
+async function celery(port: number): Promise<Clients> {
+  const path = new URL('../../../bench/applications/celery-tasks.py', import.meta.url);
+  const [worker, producer] = ['worker', 'producer'].map((role) =>
+    spawn('/usr/bin/python3', [fileURLToPath(path), `${port}`, role], {
+      env: { ...process.env, PYTHONWARNINGS: 'ignore' },
+      stdio: ['pipe', 'pipe', 'inherit'],
+    }),
+  );
+  const close = (): void => {
+    process.off('exit', close);
+    for (const child of [worker, producer]) child.kill('SIGKILL');
+  };
+  process.on('exit', close);
+  const lines = createInterface(producer.stdout)[Symbol.asyncIterator]();
+  const run = async (tasks: number): Promise<void> => {
+    producer.stdin.write(`${tasks}\n`);
+    assert.equal((await lines.next()).value, 'done');
+  };
+  await run(1);
+  return { run, close };
+}
+
+async function limiter(port: number): Promise<Clients> {
+  const storeClient = new Redis(port, host);
+  const limits = new RateLimiterRedis({ storeClient, points: 1e9, duration: 60 });
+  const user = zipf(users, randomSequence());
+  return {
+    run: (checks) => repeat(checks, 4, () => limits.consume(`user:${user()}`)),
+    close: () => storeClient.disconnect(),
+  };
+}
+
+async function redlock(port: number): Promise<Clients> {
+  const redis = new Redis(port, host);
+  const locks = new Redlock([redis]);
+  const hold = async (i: number) => (await locks.acquire([`order:${i}`], 5000)).release();
+  return { run: (count) => repeat(count, 4, hold), close: () => redis.disconnect() };
+}
+
+/** One view at a time: it loads the session, and then saves or touches it. */
+async function sessions(port: number): Promise<Clients> {
+  const client = await createClient({ socket: { host, port } }).connect();
+  const store = new RedisStore({ client });
+  const user = zipf(users, randomSequence());
+  const view = async (i: number): Promise<void> => {
+    const id = `${user()}`.padStart(32, 's');
+    const found = await store.get(id);
+    const session = found ?? { cookie: { originalMaxAge: null, path: '/' }, ...payload };
+    if (found && i % 4 > 0) await store.touch(id, session);
+    else await store.set(id, session);
+  };
+  return { run: (views) => repeat(views, 1, view), close: () => client.destroy() };
+}
+
+/** A cache of pages, which are stored after a miss. */
+async function keyv(port: number): Promise<Clients> {
+  const cache = new Keyv(new KeyvRedis(`redis://${host}:${port}`), { throwOnErrors: true });
+  const path = zipf(10 * users, randomSequence());
+  const lookUp = async (): Promise<void> => {
+    const key = `/pages/${path()}`;
+    if ((await cache.get(key)) === undefined) await cache.set(key, page, 60_000);
+  };
+  await lookUp();
+  return { run: (lookups) => repeat(lookups, 4, lookUp), close: () => cache.disconnect() };
+}
+
+function pubSub(port: number): Promise<Clients> {
+  return socketServers(port, (connect) => pubSubAdapter(connect(), connect()) as never);
+}
+
+function streams(port: number): Promise<Clients> {
+  return socketServers(port, (connect) => streamsAdapter(connect()));
+}
+
+/** One of three Socket.IO servers sends a message, and the other two receive it. */
+async function socketServers(
+  port: number,
+  adapt: (connect: () => Redis) => ReturnType<typeof streamsAdapter>,
+): Promise<Clients> {
+  const connections: Redis[] = [];
+  const connect = (): Redis => connections[connections.push(new Redis(port, host)) - 1];
+  const servers = [0, 1, 2].map(() => new SocketServer({ adapter: adapt(connect) }));
+  const received = new Arrivals();
+  for (const server of servers) server.on('chat', received.add);
+  await untilConnected(servers);
+  const send = async (i: number): Promise<void> => {
+    const arrived = received.after(servers.length - 1);
+    servers[i % servers.length].serverSideEmit('chat', payload);
+    await arrived;
+  };
+  return {
+    run: (messages) => repeat(messages, 1, send),
+    async close() {
+      for (const server of servers) await server.of('/').adapter.close();
+      for (const connection of connections) await connection.quit();
+    },
+  };
+}
+
+/** An adapter misses the messages that were sent before it subscribed or first read. */
+async function untilConnected(servers: readonly SocketServer[]): Promise<void> {
+  const greet = (): void => {
+    for (const server of servers) server.serverSideEmit('hello');
+  };
+  const timer = setInterval(greet, 20);
+  await Promise.all(servers.map((server) => new Promise((done) => server.once('hello', done))));
+  clearInterval(timer);
+}
+
+/** Performs `count` operations, `inFlight` at a time. */
+async function repeat(
+  count: number,
+  inFlight: number,
+  operation: (i: number) => Promise<unknown>,
+): Promise<void> {
+  let next = 0;
+  const loop = async (): Promise<void> => {
+    while (next < count) await operation(next++);
+  };
+  await Promise.all(Array.from({ length: inFlight }, loop));
+}
+
+/** Counts events. */
+class Arrivals {
+  #missing = 0;
+  #done = (): void => {};
+
+  readonly add = (): void => {
+    if (--this.#missing === 0) this.#done();
+  };
+
+  /** Resolves after `count` more events, and after `cause`. */
+  async after(count: number, cause?: Promise<void>): Promise<void> {
+    this.#missing = count;
+    const arrived = new Promise<void>((done) => {
+      this.#done = done;
+    });
+    await Promise.all([arrived, cause]);
+  }
+}
