@@ -309,7 +309,8 @@ function parseUnsignedDecimal(bytes: Uint8Array, start: number, end: number): nu
     if (power < 0 && power >= -22) return mantissa / exactTens[-power];
   } else if (significant <= exactDigitsMax + tailDigitsMax && power <= 0 && power >= -22) {
     const scale = exactTens[significant - exactDigitsMax];
-    const value = quotientOfDigits(mantissa, scale, tail, exactTens[-power]);
+    // `-power` would be -0 for an integer, and V8 would deoptimize this function again and again.
+    const value = quotientOfDigits(mantissa, scale, tail, exactTens[Math.abs(power)]);
     if (!Number.isNaN(value)) return value;
   }
   return Number(latin1(bytes, start, end));
