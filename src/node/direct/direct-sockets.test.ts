@@ -199,6 +199,40 @@ const program = `
     close();
   }));`;
 
+/**
+ * Passes a byte back and forth. Some replies wait for another kind of event, and nothing else wakes
+ * the process then. Prints whether most reads did without an iteration of the event loop.
+ */
+const loneRequests = `
+  import { stat } from 'node:fs';
+  import { nodePlatform } from '${new URL('../platform.js', import.meta.url).href}';
+  const { network } = nodePlatform();
+  const waits = [
+    process.nextTick, queueMicrotask, setImmediate, (go) => setTimeout(go, 2), (go) => stat('.', go),
+    (go) => process.once('SIGWINCH', go).kill(process.pid, 'SIGWINCH'),
+  ];
+  let reads = 0, iterations = 0;
+  const count = () => setImmediate(() => count(iterations++)).unref();
+  const echo = (link) => {
+    const reply = () => link.write(Uint8Array.of(1), 0, 1);
+    const received = () => {
+      if (++reads < 1000 || reads % 100 > 0) reply();
+      else if (waits.length > 0) waits.pop()(reply);
+      else link.destroy();
+    };
+    link.handler = { received, drained() {}, closed() {} };
+    reply();
+  };
+  const at = { host: '${host}', port: 0, backlog: 8 };
+  network.useBackend('aio', () => network.listen(at, echo, ({ close, port }) => {
+    const waiting = { received() {}, drained() {}, closed: close };
+    network.connect({ host: at.host, port }, waiting, (link) => {
+      link.handler = { ...waiting, received: (bytes) => link.write(bytes, 0, 1) };
+      count();
+    });
+  }));
+  process.on('exit', () => console.log(waits.length, iterations < reads / 2));`;
+
 if (isExpected) {
   const all = { io_uring: withRing, aio: withAio, 'I/O threads': trials('io_uring', 2) };
   for (const [name, make] of Object.entries(all)) {
@@ -216,6 +250,13 @@ if (isExpected) {
   }
 
   test('each accepted socket has its own keepalive time', on(withRing, changingKeepAlive));
+
+  test('sockets that lead the event loop delay none of its events, and let the process exit', () => {
+    const args = ['--input-type=module', '-e', loneRequests];
+    const options = { encoding: 'utf8', timeout: 60_000 } as const;
+    const { status, stderr, stdout } = spawnSync(process.execPath, args, options);
+    assert.deepEqual([status, stdout + stderr], [0, '0 true\n']);
+  });
 
   test('start-up prints no warning, and falls back if FFI is disabled', () => {
     const outputs = [[], ['--no-experimental-ffi']].map((flags) => {

@@ -10,7 +10,8 @@
  * (1) The batch's memory holds one small buffer (a slot) for each read, followed by a staging area
  *     for sends. The slots and the staging area are separate because a send can happen while the
  *     slots still hold undelivered input.
- * (2) After `stayMs`, control returns to the event loop, even if more sockets are ready.
+ * (2) After `stayMs`, control returns to the event loop, even if more sockets are ready. While the
+ *     sockets lead, it returns only if the loop has work (lead.ts).
  */
 import { shortReadBytesMax } from '../../platform/network.ts';
 import type { Pipes } from '../io-threads/handle-pipe.ts';
@@ -20,6 +21,7 @@ import type { Turn } from '../turn.ts';
 import { type Batch, operationsMax } from './batch.ts';
 import { DirectHandle } from './direct-handle.ts';
 import type { DirectListener } from './direct-listener.ts';
+import { Lead } from './lead.ts';
 import { broken, Poller, readable, writable } from './poller.ts';
 import type { Pinned, System } from './system.ts';
 
@@ -45,6 +47,7 @@ export class DirectSockets {
   readonly poller: Poller<DirectHandle | DirectListener>;
   readonly #parts: Parts;
   readonly #batch: Batch;
+  readonly #lead: Lead | undefined;
   readonly #ready: (DirectHandle | DirectListener | undefined)[] = [];
   #readyCount = 0;
   readonly #readResults = new Int32Array(operationsMax);
@@ -60,6 +63,7 @@ export class DirectSockets {
     this.#request = new internals.parts.WriteRequest();
     this.poller = new Poller(system, pipes, () => this.#serve());
     this.#batch = batch;
+    this.#lead = Lead.of(system, this.poller, (waitMs) => this.#serveOnce(waitMs) > 0);
   }
 
   get backend(): Batch['name'] {
@@ -94,12 +98,16 @@ export class DirectSockets {
     const untilMs = monotonicMs() + stayMs;
     // If a poll found several ready sockets, more are likely to be ready by now. Polling again at
     // once saves an iteration of the event loop.
-    for (let isBusy = true; isBusy; isBusy &&= monotonicMs() < untilMs) {
-      const count = this.poller.poll(this.#ready);
-      if (count === 0) return;
-      this.#readyCount = count;
-      isBusy = this.turn.runNow(this.#handleEvents) && count > 1;
-    }
+    while (this.#serveOnce(0) > 1 && monotonicMs() < untilMs);
+    this.#lead?.followed();
+  }
+
+  /** Returns the number of sockets that were ready, or 0 if the event loop has to run next. */
+  #serveOnce(waitMs: number): number {
+    const count = this.poller.poll(this.#ready, waitMs);
+    if (count === 0) return 0;
+    this.#readyCount = count;
+    return this.turn.runNow(this.#handleEvents) && !this.poller.isLoopReady ? count : 0;
   }
 
   readonly #handleEvents = (): void => {

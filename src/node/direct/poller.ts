@@ -1,6 +1,6 @@
 /**
  * An epoll set inside Node's event loop. The loop watches the set's descriptor like any other
- * descriptor, so nothing here ever waits. Timers, signals and messages are still served as usual.
+ * descriptor, unless the set leads and watches the loop's descriptor instead (lead.ts).
  *
  * Node has no API for watching a descriptor, so the descriptor is opened as a pipe handle with an
  * empty read buffer. libuv then reports ENOBUFS whenever the descriptor is readable, and reads
@@ -9,6 +9,7 @@
  * (1) A descriptor that may have a duplicate, for example in another thread, is removed from the
  *     set before it is closed. Closing alone would leave it in the set.
  */
+import { assert } from '../../base/assert.ts';
 import type { Pipes } from '../io-threads/handle-pipe.ts';
 import type { Handle } from '../network/socket-internals.ts';
 import type { System } from './system.ts';
@@ -33,12 +34,16 @@ export interface Watched {
 export class Poller<Item extends Watched> {
   /** The number of polls so far. */
   round = 0;
+  /** True if the last poll found that Node's event loop has events. */
+  isLoopReady = false;
   readonly #system: System;
   readonly #fd: number;
   readonly #pipe: Handle & { ref(): void };
   /** Indexed by descriptor. */
   readonly #items: (Item | undefined)[] = [];
   #count = 0;
+  /** The descriptor of the loop's epoll set while this set leads, and otherwise -1. */
+  #loopFd = -1;
 
   /** Calls `ready` whenever the set has events. Throws if the set cannot be created. */
   constructor(system: System, pipes: Pipes, ready: () => void) {
@@ -94,12 +99,47 @@ export class Poller<Item extends Watched> {
    * looked up before any event is handled, because a handler can close a descriptor and open a new
    * one that gets the same number.
    */
-  poll(ready: (Item | undefined)[]): number {
+  poll(ready: (Item | undefined)[], waitMs: number): number {
     const system = this.#system;
     this.round++;
-    const count = system.poll(this.#fd);
-    for (let i = 0; i < count; i++) ready[i] = this.#items[system.descriptorAt(i)];
+    const count = system.poll(this.#fd, waitMs);
+    this.isLoopReady = false;
+    for (let i = 0; i < count; i++) {
+      const fd = system.descriptorAt(i);
+      if (fd === this.#loopFd) this.isLoopReady = true;
+      ready[i] = this.#items[fd];
+    }
     return count;
+  }
+
+  get size(): number {
+    return this.#count;
+  }
+
+  get isLeading(): boolean {
+    return this.#loopFd >= 0;
+  }
+
+  /** Takes this set out of the loop's set, and puts that one into it. Returns true on success. */
+  lead(loopFd: number): boolean {
+    if (this.#swap(loopFd, this.#fd)) this.#loopFd = loopFd;
+    return this.isLeading;
+  }
+
+  /** Undoes `lead`. Returns true on success. */
+  follow(): boolean {
+    if (this.#swap(this.#fd, this.#loopFd)) this.#loopFd = -1;
+    return !this.isLeading;
+  }
+
+  /** Two sets cannot contain each other. libuv, too, identifies an event by its descriptor. */
+  #swap(outer: number, inner: number): boolean {
+    const system = this.#system;
+    if (system.control(outer, remove, inner, 0) < 0) return false;
+    if (system.control(inner, add, outer, readable) === 0) return true;
+    const restored = system.control(outer, add, inner, readable);
+    assert(restored === 0, 'poller: an entry that was just removed can be added again');
+    return false;
   }
 
   close(): void {

@@ -76,6 +76,8 @@ const eventsMax = 1024;
 const eventWords = process.arch === 'x64' ? 3 : 4;
 const eventDataWord = eventWords - 2;
 const addressBytes = 128;
+/** Copying this much to a known address is cheaper than having Node look up an array's address. */
+const copiedBytesMax = 4096;
 
 /** Returns undefined if this runtime or system has no usable FFI, or does not permit its use. */
 export function findSystem(): System | undefined {
@@ -144,6 +146,32 @@ function findMadvise(ffi: Ffi): Advise {
   };
 }
 
+/** libuv's interface for running its loop inside another one. */
+export interface EventLoop {
+  /** Its epoll set. */
+  readonly fd: number;
+  readClock(): void;
+  /** How long libuv would wait, as of its last reading of the clock. -1 is without limit. */
+  timeoutMs(): number;
+}
+
+function findMainLoop(ffi: Ffi): EventLoop {
+  type OfLoop = 'uv_backend_fd' | 'uv_backend_timeout' | 'uv_update_time';
+  type Functions = Record<OfLoop, Call<[bigint]>> & { uv_default_loop: Call<[], bigint> };
+  const { functions } = ffi.dlopen<Functions>(null, {
+    uv_default_loop: { return: 'pointer', arguments: [] },
+    uv_backend_fd: { return: 'int32', arguments: ['pointer'] },
+    uv_backend_timeout: { return: 'int32', arguments: ['pointer'] },
+    uv_update_time: { return: 'void', arguments: ['pointer'] },
+  });
+  const loop = functions.uv_default_loop();
+  return {
+    fd: functions.uv_backend_fd(loop),
+    readClock: () => void functions.uv_update_time(loop),
+    timeoutMs: () => functions.uv_backend_timeout(loop),
+  };
+}
+
 function withFfi<T>(use: (ffi: Ffi) => T): T | undefined {
   if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch)) return undefined;
   const { emitWarning } = process;
@@ -177,6 +205,7 @@ export class System {
   /** Scratch space for an epoll event, an option's value, or the length of `#address`. */
   readonly #argument: Pinned;
   readonly #address: Pinned;
+  readonly #output: Pinned;
 
   constructor(ffi: Ffi) {
     const definitions = Object.entries(signatures).map(([name, text]) => {
@@ -189,6 +218,7 @@ export class System {
     this.#events = this.pin(new Uint8Array(4 * eventWords * eventsMax));
     this.#argument = this.pin(new Uint8Array(4 * eventWords));
     this.#address = this.pin(new Uint8Array(addressBytes));
+    this.#output = this.pin(new Uint8Array(copiedBytesMax));
   }
 
   /** Looks up the array's address, which stays valid while the returned object is referenced. */
@@ -229,9 +259,12 @@ export class System {
   /** Returns the number of bytes written. Node ignores SIGPIPE, so EPIPE is a plain error. */
   write(fd: number, bytes: Uint8Array): number {
     const length = BigInt(bytes.length);
-    const result = this.#checked(this.#libc.write(fd, bytes, length));
+    const isShort = bytes.length <= copiedBytesMax;
+    if (isShort) this.#output.bytes.set(bytes);
+    const from = isShort ? this.#output.address : bytes;
+    const result = this.#checked(this.#libc.write(fd, from, length));
     if (result >= 0 || result === wouldBlock) return result;
-    return confirmed(result, this.#checked(this.#libc.write(fd, bytes, length)));
+    return confirmed(result, this.#checked(this.#libc.write(fd, from, length)));
   }
 
   // Sockets.
@@ -297,9 +330,9 @@ export class System {
     return this.#checked(this.#libc.epoll_ctl(poll, operation, fd, address));
   }
 
-  /** Fetches the ready events without waiting, and returns their number. */
-  poll(poll: number): number {
-    return Math.max(0, this.#libc.epoll_wait(poll, this.#events.address, eventsMax, 0));
+  /** Fetches the ready events and returns their number. A `waitMs` of -1 sets no limit. */
+  poll(poll: number, waitMs: number): number {
+    return Math.max(0, this.#libc.epoll_wait(poll, this.#events.address, eventsMax, waitMs));
   }
 
   eventsAt(i: number): number {
@@ -308,6 +341,11 @@ export class System {
 
   descriptorAt(i: number): number {
     return this.#events.words[i * eventWords + eventDataWord];
+  }
+
+  /** Returns the main thread's event loop, or undefined if Node does not export libuv. */
+  mainLoop(): EventLoop | undefined {
+    return withFfi(findMainLoop);
   }
 
   // System calls for batched I/O (io_uring and aio), for which the C library has no wrappers.
