@@ -165,10 +165,11 @@ function findMainLoop(ffi: Ffi): EventLoop {
     uv_update_time: { return: 'void', arguments: ['pointer'] },
   });
   const loop = functions.uv_default_loop();
+  const { uv_backend_timeout: timeoutOf, uv_update_time: updateTime } = functions;
   return {
     fd: functions.uv_backend_fd(loop),
-    readClock: () => void functions.uv_update_time(loop),
-    timeoutMs: () => functions.uv_backend_timeout(loop),
+    readClock: () => void updateTime(loop),
+    timeoutMs: () => timeoutOf(loop),
   };
 }
 
@@ -213,7 +214,8 @@ export class System {
       return [name, { return: result, arguments: types }];
     });
     this.#ffi = ffi;
-    this.#libc = ffi.dlopen(null, Object.fromEntries(definitions)).functions;
+    // Node's object is a dictionary, whose properties V8 looks up on every call.
+    this.#libc = { ...ffi.dlopen(null, Object.fromEntries(definitions)).functions };
     this.#errno = new Int32Array(ffi.toArrayBuffer(this.#libc.__errno_location(), 4, false));
     this.#events = this.pin(new Uint8Array(4 * eventWords * eventsMax));
     this.#argument = this.pin(new Uint8Array(4 * eventWords));
