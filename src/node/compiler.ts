@@ -23,7 +23,12 @@ const inliningFlags = [
  * taken its rarer branches by then, so much of that code would be discarded. Meanwhile the code of
  * Maglev, the middle tier, is nearly as fast (docs/decisions/new-server.md).
  */
-const tieringFlag = '--invocation-count-for-turbofan=40000';
+const turboFanCalls = 40_000;
+/**
+ * TurboFan's code for a lone request is a fifth faster than Maglev's, and costs clients nothing if
+ * it is compiled in idle time (docs/decisions/application-cost.md).
+ */
+const earlyTurboFanCalls = 300;
 
 /**
  * V8 aborts after a few collections in a row that leave the heap 80% full. The server collects
@@ -37,7 +42,13 @@ const fullHeapFlag = '--no-detect-ineffective-gcs-near-heap-limit';
  */
 export function tuneCompilers(): void {
   for (const flag of [...inliningFlags, fullHeapFlag]) setFlagsFromString(flag);
-  if (hasMaglev()) setFlagsFromString(tieringFlag);
+  optimizeEarly(false);
+}
+
+/** V8 reads the threshold when a function reaches Maglev, so a change does not affect all code. */
+export function optimizeEarly(isEarly: boolean): void {
+  const calls = isEarly ? earlyTurboFanCalls : turboFanCalls;
+  if (hasMaglev()) setFlagsFromString(`--invocation-count-for-turbofan=${calls}`);
 }
 
 /** Node.js 24 and later have Maglev on most processors. Without it, TurboFan must not wait. */

@@ -120,7 +120,7 @@ export class ReplyBuffers {
   /** Returns a buffer for the start of a reply. */
   takeSmall(): ReplyBuffer {
     const buffer = this.#small.pop() ?? new ReplyBuffer(replyBufferBytes);
-    if (this.#small.length < this.#spare) this.#spare = this.#small.length;
+    this.#spare = Math.min(this.#spare, this.#small.length);
     return buffer;
   }
 

@@ -11,6 +11,7 @@ import { Registry } from '../../engine/registry/registry.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Address, Connection, ConnectionHandler, Listening } from '../../platform/network.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { encodeRequests } from '../../resp/request-writer.ts';
 import { adminFamilies, families } from '../families.ts';
 import { LogLines } from '../log-lines.ts';
 import { Server } from '../server.ts';
@@ -23,7 +24,10 @@ export interface RehearsalOwner {
 }
 
 const host = '127.0.0.1';
+const quit = encodeRequests([['QUIT']]);
 const clientCount = 4;
+const greetingStep = 30;
+const stepsPerHandOver = 7;
 const firstWritesStep = 80;
 const backlogStep = 180;
 const pipelineLines = 4;
@@ -62,19 +66,29 @@ export class Rehearsal {
     });
   }
 
-  /** Sends a few requests, on one connection or on all. */
+  /** Sends a few requests, on one connection or on several. */
   step(): void {
     if (this.#state !== 'ready') return;
     this.#state = 'stepping';
     const step = this.#steps++;
     this.#server.event(() => this.#age(step));
-    for (let i = step % 2 === 0 ? 1 : clientCount; i > 0; i--) {
-      const bytes = this.#requests.next(
-        i === clientCount && step > firstWritesStep ? pipelineLines : 1,
-      );
-      this.#sentBytes += bytes.length;
-      this.#clients[i - 1].write(bytes, 0, bytes.length);
+    const requests = this.#requests;
+    if (step === greetingStep) this.#sendEach(requests.greetings());
+    else if (step % stepsPerHandOver === 0) this.#sendEach(requests.handOver());
+    else if (step % 2 === 0) this.#send((step / 2) % (clientCount - 1), requests.next(1));
+    else {
+      const lines = [1, 1, 1, step > firstWritesStep ? pipelineLines : 1];
+      this.#sendEach(lines.map((count) => requests.next(count)));
     }
+  }
+
+  #sendEach(requests: readonly Uint8Array[]): void {
+    for (const [client, bytes] of requests.entries()) this.#send(client, bytes);
+  }
+
+  #send(client: number, bytes: Uint8Array): void {
+    this.#sentBytes += bytes.length;
+    this.#clients[client].write(bytes, 0, bytes.length);
   }
 
   /** Takes the server through the states in which a real one meets its first clients. */
@@ -94,6 +108,8 @@ export class Rehearsal {
   }
 
   close(): void {
+    // A real server soon sees a client leave.
+    if (this.#state === 'ready') this.#clients.shift()?.write(quit, 0, quit.length);
     this.#state = 'closed';
     this.#listening?.close();
     // The server closes the connections that it has taken over.

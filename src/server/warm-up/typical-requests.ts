@@ -25,6 +25,22 @@ while redis.call('RPOP', KEYS[1]) do id = id - 1 end
 if redis.call('EXISTS', key) == 1 and id <= 9 then redis.call('DEL', key) end
 return { redis.call('HGETALL', key), id, string.format('%d', job[2]), false }`;
 
+/** As short as the scripts of rate limiters and locks. */
+const shortScript = `if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end
+redis.call('set', KEYS[1], ARGV[1], 'PX', 60000, 'NX')
+return { redis.call('incrby', KEYS[2], ARGV[1]), redis.call('pttl', KEYS[1]) }`;
+
+/** One line for each client. */
+const greetings = 'PING; HELLO 3; PING; HELLO 3, SUBSCRIBE c:0 c:1 c:2 c:3, PSUBSCRIBE c:[3-5]';
+
+/** One client waits for what another adds, whichever is first. N is the next number. */
+const handOvers = [
+  'PING, BRPOP jobs 0; LPUSH jobs V',
+  'PING, BZPOPMIN due 0; ZADD due 17000000000# v',
+  'PING, BLMOVE jobs l:% RIGHT LEFT 0; LPUSH jobs v',
+  'PING, XREAD COUNT 9 BLOCK 0 STREAMS log N; XADD log MAXLEN ~ 100 N event V',
+];
+
 /** These are slow only the first time, so they are sent once. */
 const firstUses = `PING; INFO; CLIENT SETINFO lib-name a; CLIENT SETNAME a; SELECT 0; HELLO 2; ROLE;
   CONFIG GET maxmemory; CLIENT LIST; COMMAND DOCS get; COMMAND INFO get; SCAN 0; DBSIZE;
@@ -32,7 +48,8 @@ const firstUses = `PING; INFO; CLIENT SETINFO lib-name a; CLIENT SETNAME a; SELE
 
 /**
  * `#` is one of many numbers and `%` one of a few. V is a value, v a short one, W a long one, and
- * LUA the script. Requests that are joined by a comma are pipelined.
+ * LUA and lua are the scripts. Two spaces enclose an empty word.
+ * Requests that are joined by a comma are pipelined.
  */
 const lines = `GET s:#; GET s:#; GET s:#; GET s:%; GET n:%; SET s:# V; SET s:# V EX 600;
   SET s:% V EX 600; SET s:# v PX 60000 NX; SETEX s:# 60 V; MGET s:# s:%; DEL s:#; UNLINK h:#;
@@ -49,7 +66,10 @@ const lines = `GET s:#; GET s:#; GET s:#; GET s:%; GET n:%; SET s:# V; SET s:# V
   GET s:#, GET s:#, GET s:#; SET s:# # EX 60, SET s:# V EX 60; HSET h:# g 1000#;
   ZADD z:% 100# m#; ZADD z 30# m#; ZREVRANGE z:# 0 9 WITHSCORES;
   HSET h:% f# v, HSET h:# f% v; SET s:# V EX 60; DEL h:% l:%; SET long W, GET long, GET long;
-  EVAL LUA 1 q:% v #`;
+  EVAL LUA 1 q:% v #; EVAL LUA 1 q:% v #; EVAL lua 2 k:# n:% %; EVAL lua 2 k:% n:# %;
+  EVAL lua 2 k:# n:# %; PUBLISH c:% V; XREVRANGE x + - COUNT 2; GET none:#;
+  SET w:# W, SET w:# W, DEL w:#; INCRBY sum 17000000000#, GET sum; HSET h:% e  t 17000000000#;
+  ZADD z:% 7000000000000000# m#`;
 
 const requestsOf = (text: string): string[][][] =>
   text.split(/;[ \n]+/).map((line) => line.split(', ').map((request) => request.split(' ')));
@@ -63,15 +83,33 @@ export class TypicalRequests {
   readonly #first = requestsOf(firstUses);
   readonly #lines = requestsOf(lines);
   readonly #letters = latin1Bytes('v'.repeat(valueBytesMax));
+  #handOvers = 0;
+
+  /** Returns a request for each client. */
+  greetings(): Uint8Array[] {
+    return requestsOf(greetings).map((line) => this.#encode(line));
+  }
+
+  /** Returns a request for each of two clients. */
+  handOver(): Uint8Array[] {
+    const number = this.#handOvers++;
+    const text = handOvers[number % handOvers.length]
+      .replace('log N', `log ${number}-0`)
+      .replace(' N ', ` ${number}-1 `);
+    return requestsOf(text).map((line) => this.#encode(line));
+  }
 
   /** Returns a pipeline of `count` lines. */
   next(count: number): Uint8Array {
-    const requests: RequestWord[][] = [];
+    const requests: string[][] = [];
     for (let i = 0; i < count; i++) {
-      const line = this.#first.shift() ?? this.#random.pick(this.#lines);
-      for (const words of line) requests.push(words.map((word) => this.#fill(word)));
+      requests.push(...(this.#first.shift() ?? this.#random.pick(this.#lines)));
     }
-    return encodeRequests(requests);
+    return this.#encode(requests);
+  }
+
+  #encode(requests: readonly string[][]): Uint8Array {
+    return encodeRequests(requests.map((words) => words.map((word) => this.#fill(word))));
   }
 
   #fill(word: string): RequestWord {
@@ -81,6 +119,7 @@ export class TypicalRequests {
     if (word === 'V') return this.#letters.subarray(0, valueBytesMax ** random.float());
     if (word === 'W') return this.#letters;
     if (word === 'v') return this.#letters.subarray(0, shortBytesMax ** random.float());
+    if (word === 'lua') return shortScript;
     return word === 'LUA' ? script : word;
   }
 }

@@ -37,12 +37,15 @@ type Activity = Readonly<Record<keyof typeof quiet | 'seconds', number>>;
 
 export class WarmUp {
   readonly #server: Server;
+  readonly #optimizeEarly: (isEarly: boolean) => void;
   readonly #stepsLeft = [...rehearsalSteps];
   #interruptions = 0;
   #since: Activity;
 
-  constructor(server: Server) {
+  /** `optimizeEarly` lowers the compiler's thresholds for the time of a rehearsal. */
+  constructor(server: Server, optimizeEarly: (isEarly: boolean) => void = () => {}) {
     this.#server = server;
+    this.#optimizeEarly = optimizeEarly;
     this.#since = activityOf(server);
   }
 
@@ -82,6 +85,7 @@ export class WarmUp {
 
   #rehearse(): void {
     const { engine, log, platform } = this.#server;
+    this.#optimizeEarly(true);
     let startUs = engine.monotonicUs();
     const resume = (): void => {
       startUs = engine.monotonicUs();
@@ -114,6 +118,7 @@ export class WarmUp {
   }
 
   #close(rehearsal: Rehearsal): void {
+    this.#optimizeEarly(false);
     rehearsal.close();
     this.#server.memoryReturn.collectWhenIdle();
   }
