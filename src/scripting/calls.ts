@@ -8,14 +8,14 @@ import type { Command } from '../engine/command.ts';
 import { commandFlags } from '../engine/command.ts';
 import type { Engine } from '../engine/engine.ts';
 import { countError, takes } from '../engine/execute.ts';
-import { callInside } from '../engine/frame.ts';
+import { callInside, type InnerRequest } from '../engine/frame.ts';
 import { noCarrier } from '../engine/no-carrier.ts';
 import { replyErrors } from '../engine/reply-error.ts';
 import { type Carrier, Session } from '../engine/session.ts';
 import type { LuaValue } from '../lua/value.ts';
 import { ReplyBuffers } from '../resp/reply-buffers.ts';
 import { ReplyWriter } from '../resp/reply-writer.ts';
-import { ScriptRequest } from './request.ts';
+import { ScriptRequest, unknownSite } from './request.ts';
 import { propagationTargets, type ScriptRun } from './run.ts';
 
 const carrier: Carrier = { ...noCarrier, remoteAddress: 'lua' };
@@ -56,20 +56,34 @@ export class ScriptCalls {
    * Runs a command and returns its encoded reply, which is valid until the next call. If the
    * command is refused, returns the reason as a string.
    */
-  call(run: ScriptRun, args: readonly LuaValue[]): Uint8Array | string {
+  call(run: ScriptRun, args: readonly LuaValue[], site = unknownSite): Uint8Array | string {
     if (args.length === 0) return noArguments;
-    if (!this.#request.set(args)) return argumentTypeError;
-    const command = this.#find();
+    if (!this.#request.set(args, site)) return argumentTypeError;
+    const command = site.command ?? this.#find(this.#request);
+    if (site.command === undefined) site.found(command);
+    return this.#execute(run, command, this.#request);
+  }
+
+  /** Like `call`, for a request that is already encoded and has at least one argument. */
+  execute(run: ScriptRun, request: InnerRequest): Uint8Array | string {
+    return this.#execute(run, this.#find(request), request);
+  }
+
+  #execute(
+    run: ScriptRun,
+    command: Command | undefined,
+    request: InnerRequest,
+  ): Uint8Array | string {
     const refusal =
       command === undefined
         ? 'Unknown Redis command called from script'
-        : this.#refusal(run, command);
+        : this.#refusal(run, command, request);
     if (refusal !== undefined || command === undefined) {
       this.#rejected(command, refusal ?? '');
       return refusal ?? '';
     }
     if (command.isWrite) run.hasWritten = true;
-    this.#run(run, command);
+    this.#run(run, command, request);
     return this.#takeReply();
   }
 
@@ -78,7 +92,7 @@ export class ScriptCalls {
     const { acl, context } = this.#engine;
     if (args.length === 0) return noArguments;
     if (!this.#request.set(args)) return argumentTypeError;
-    const command = this.#find();
+    const command = this.#find(this.#request);
     if (command === undefined) return 'Invalid command passed to redis.acl_check_cmd()';
     const { bytes, bounds, count } = this.#request;
     context.args.set(bytes, bounds, count);
@@ -89,24 +103,19 @@ export class ScriptCalls {
     );
   }
 
-  #find(): Command | undefined {
-    const { registry } = this.#engine;
-    const { bytes, bounds, count } = this.#request;
-    const command = registry.find(bytes, bounds[0], bounds[1]);
-    if (command?.subcommandNames === undefined || count === 1) return command;
-    return registry.findSubcommand(command, bytes, bounds[2], bounds[3]);
+  #find({ bounds, bytes, count }: InnerRequest): Command | undefined {
+    return this.#engine.registry.findRequested(bytes, bounds, count);
   }
 
   /**
    * Returns the reason for refusing the command, or undefined. The checks are in the same order as
    * in Redis's `scriptCall`.
    */
-  #refusal(run: ScriptRun, command: Command): string | undefined {
+  #refusal(run: ScriptRun, command: Command, request: InnerRequest): string | undefined {
     const engine = this.#engine;
     const { flags } = command;
-    const { bytes, bounds, count } = this.#request;
-    if (!takes(command, this.#request))
-      return 'Wrong number of args calling Redis command from script';
+    const { bytes, bounds, count } = request;
+    if (!takes(command, request)) return 'Wrong number of args calling Redis command from script';
     if ((flags & commandFlags.noScript) !== 0 && !engine.switches.allowsDeniedInScripts) {
       return 'This Redis command is not allowed from script';
     }
@@ -181,17 +190,19 @@ export class ScriptCalls {
     stats.errorsAttributed = stats.errorReplies;
   }
 
-  #run(run: ScriptRun, command: Command): void {
+  #run(run: ScriptRun, command: Command, request: InnerRequest): void {
     const engine = this.#engine;
     const { feed } = engine;
     // A write that exact replicas do not get would vanish at the next failover.
     const followers = engine.mode.hasExactReplicas ? propagationTargets.all : run.followers;
-    if (followers === propagationTargets.none) engine.feed = undefined;
-    else if (followers !== propagationTargets.all) {
-      engine.feed = feed?.part(followers === propagationTargets.log ? 'log' : 'replicas');
+    if (followers === propagationTargets.all) {
+      callInside(engine, this.session, command, request);
+      return;
     }
+    if (followers === propagationTargets.none) engine.feed = undefined;
+    else engine.feed = feed?.part(followers === propagationTargets.log ? 'log' : 'replicas');
     try {
-      callInside(engine, this.session, command, this.#request);
+      callInside(engine, this.session, command, request);
     } finally {
       engine.feed = feed;
     }
