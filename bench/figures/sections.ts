@@ -30,6 +30,19 @@ lists, sets and sorted sets. The last row uses the network backend that Starling
 versions of Node.js and outside Linux.`,
   },
   {
+    id: 'applications',
+    title: 'Real libraries',
+    program: ['applications/main'],
+    text: `CPU time per operation with unmodified libraries, which leave the server far from
+saturated. Each library gets a new server that has finished its
+[warm-up](../operations/running.md#warm-up), and runs nine rounds of 300 to 10,000 operations. The
+later rounds are the last three. Queues have 10 jobs in flight, and the other libraries one to four
+operations. The row with a replica gives the sum of both servers, which share the core. The fixed
+rates send the [session mix](#traffic) on four connections, after 80,000 requests. "Node.js alone"
+is a server that only answers \`+OK\`. The
+[decision record](../decisions/application-cost.md) explains where the time goes.`,
+  },
+  {
     id: 'aof',
     title: 'Writes with the AOF',
     program: ['cpu', 'aof'],
