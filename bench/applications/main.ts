@@ -9,7 +9,8 @@
  *
  * (1) Each library gets new servers, which have finished their warm-up. The library has already
  *     run against a spare server, so that the server that goes first does not get a slower client.
- * (2) The CPU time of a round includes what the server does until its next round, such as compiling.
+ * (2) The CPU time of a round includes what the server does until its next round, such as
+ *     compiling.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
