@@ -208,8 +208,8 @@ const loneRequests = `
   import { nodePlatform } from '${new URL('../platform.js', import.meta.url).href}';
   const { network } = nodePlatform();
   const waits = [
-    process.nextTick, queueMicrotask, setImmediate, (go) => setTimeout(go, 2), (go) => stat('.', go),
-    (go) => process.once('SIGWINCH', go).kill(process.pid, 'SIGWINCH'),
+    process.nextTick, queueMicrotask, setImmediate, (go) => setTimeout(go, 2),
+    (go) => stat('.', go), (go) => process.once('SIGWINCH', go).kill(process.pid, 'SIGWINCH'),
   ];
   let reads = 0, iterations = 0;
   const count = () => setImmediate(() => count(iterations++)).unref();

@@ -26,7 +26,9 @@ if redis.call('EXISTS', key) == 1 and id <= 9 then redis.call('DEL', key) end
 return { redis.call('HGETALL', key), id, string.format('%d', job[2]), false }`;
 
 /** As short as the scripts of rate limiters and locks. */
-const shortScript = `if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end
+const shortScript = `if redis.call('get', KEYS[1]) == ARGV[1] then
+  return redis.call('del', KEYS[1])
+end
 redis.call('set', KEYS[1], ARGV[1], 'PX', 60000, 'NX')
 return { redis.call('incrby', KEYS[2], ARGV[1]), redis.call('pttl', KEYS[1]) }`;
 
