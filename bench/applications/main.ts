@@ -133,6 +133,8 @@ async function measureRates(): Promise<void> {
   const next = commandsOf(mixes[2]);
   const requests = Buffer.from(Array.from({ length: 20_000 }, () => encode(next())).join(''));
   const servers = await startAll(all);
+  // A server is idle between its turns, so an unfinished warm-up would run into the measurement.
+  await untilIdle(servers);
   const warmUp = new PacedClient(requests, rateConnections, rates[0]);
   await Promise.all(servers.map(({ port }) => warmUp.run(port, rateWarmUpSeconds, true)));
   for (const rate of rates) {
