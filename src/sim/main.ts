@@ -2,30 +2,10 @@
  * `npm run sim -- <seed>`: runs the scenario for a seed and prints one line per event, with one
  * column per member. Exits with status 1 if an invariant is violated.
  */
-import { cluster } from './cluster/stage.ts';
-import { lastingConditions } from './conditions/topology.ts';
 import type { Outcome } from './harness/stage.ts';
 import { playSeed, shrink, type Topology } from './harness/topology.ts';
-import { maintenance } from './maintenance/stage.ts';
-import { operations } from './operations/stage.ts';
-import { raftGroup } from './raft/stage.ts';
-import { replication } from './replication/stage.ts';
-import { sentinels } from './sentinel/stage.ts';
-import { shards } from './shards/stage.ts';
-import { single } from './single.ts';
+import { topologies } from './topologies.ts';
 
-/** Each topology by its option. The first is the default. */
-const topologies = Object.entries<Topology>({
-  '--replication': replication,
-  '--sentinels': sentinels,
-  '--cluster': cluster,
-  '--raft': raftGroup,
-  '--shards': shards,
-  '--single': single,
-  '--conditions': lastingConditions,
-  '--maintenance': maintenance,
-  '--operations': operations,
-});
 const usage = `npm run sim -- [seed] [option]...
 
 Runs the scenario for a seed (default: 1) and prints its events. Exits with status 1 if an
