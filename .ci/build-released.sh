@@ -2,6 +2,7 @@
 # Builds an earlier release from this repository's history, for the tests of upgrades.
 #
 #   build-released.sh DEST [COMMIT]    creates DEST/dist/package, by default of the previous release
+#   build-released.sh --is-possible    succeeds if the history has the previous release
 #
 # The release's own sources and bundler are used, with this checkout's compiler and libraries. That
 # takes seconds, where its own `npm ci` takes minutes.
@@ -9,6 +10,7 @@ set -eu
 released=${2:-0439645b}
 dest=${1:?usage: build-released.sh DEST [COMMIT]}
 root=$(dirname "$(readlink -f "$0")")/..
+if [ "$dest" = --is-possible ]; then exec git -C "$root" cat-file -e "$released"; fi
 mkdir -p "$dest"
 git -C "$root" archive "$released" | tar -x -C "$dest"
 cd "$dest"

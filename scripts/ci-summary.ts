@@ -15,6 +15,7 @@
  *     exits early could keep cases from running, and the run would still pass.
  * (4) Suite cases that differ between Redis 7.0 and 7.2, and those in
  *     `test/conformance/exceptions.tsv`, are allowed to fail or be missing.
+ * (5) Other steps repeat the tests of `quick`, so in a run with `unit` only its failures count.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -28,6 +29,7 @@ export interface Count {
   readonly notes: readonly string[];
 }
 
+const root = fileURLToPath(new URL('../..', import.meta.url));
 /** Failures beyond this number are counted but not listed. */
 const notesMax = 100;
 
@@ -199,7 +201,6 @@ function read(...path: readonly string[]): string {
 
 /** Counts the passed, failed and skipped tests of one CI step, given its row in steps.tsv. */
 function countStep(results: string, [name, kind, statusText]: readonly string[]): Count {
-  const root = fileURLToPath(new URL('../..', import.meta.url));
   const status = Number(statusText);
   const log = read(results, `${name}.log`);
   if (kind === 'tests') {
@@ -211,7 +212,12 @@ function countStep(results: string, [name, kind, statusText]: readonly string[])
   if (kind === 'seeds') return countSeeds(log, status);
   if (kind === 'cases') return countCases(read(results, name, 'tests.tsv'), status);
   if (kind !== 'suite') return status === 0 ? nothing : withFailure(nothing, exitNote(status));
-  const cases = read(results, 'suite', 'tests.tsv');
+  return countSuiteRun(join(results, 'suite'), 'files.txt', status);
+}
+
+/** `output` is the directory of the run, and `list` names its files in `test/conformance`. */
+export function countSuiteRun(output: string, list: string, status: number): Count {
+  const cases = read(output, 'tests.tsv');
   if (cases === '') return withFailure(nothing, `no results: ${exitNote(status)}`);
   const directory = join(root, 'test', 'conformance');
   const count = countSuite({
@@ -219,7 +225,7 @@ function countStep(results: string, [name, kind, statusText]: readonly string[])
     baseline: read(directory, 'baseline-7.0.tsv'),
     known: read(directory, 'differences-7.0-suite-on-7.2.tsv'),
     exceptions: read(directory, 'exceptions.tsv'),
-    asked: read(directory, 'files.txt'),
+    asked: read(directory, list),
   });
   // The suite runner exits with 1 if any case failed, even a case that is allowed to fail.
   return status <= 1 ? count : withFailure(count, exitNote(status));
@@ -240,7 +246,7 @@ function main(results: string, required: readonly string[]): void {
     for (const { name, reason } of skippedTests(read(results, `${step[0]}.log`))) {
       console.log(`  skipped: ${name} (${reason})`);
     }
-    sum.passed += count.passed;
+    if (step[0] !== 'quick' || !required.includes('unit')) sum.passed += count.passed;
     sum.failed += count.failed;
     sum.skipped += count.skipped;
   }

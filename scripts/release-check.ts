@@ -16,14 +16,17 @@ const options = {
 
 const firstSeed = randomInt(1e9);
 
-/** Each step is the npm script of that name, with these arguments. */
+const script = (name: string, ...args: string[]) => ['npm', 'run', '-s', name, '--', ...args];
+
+/** The command of each step. */
 const steps: Readonly<Record<string, readonly string[]>> = {
-  'previous-tests': [],
-  operations: ['--seeds', '40'],
-  'generated-tests': [],
-  sizing: [`${firstSeed}-${firstSeed + 9}`],
-  plant: [],
-  guest: [],
+  platforms: [join(options.cwd, '.ci/run'), 'emulation', 'windows'],
+  'previous-tests': script('previous-tests'),
+  operations: script('operations', '--seeds', '40'),
+  'generated-tests': script('generated-tests'),
+  sizing: script('sizing', `${firstSeed}-${firstSeed + 9}`),
+  plant: script('plant'),
+  guest: script('guest'),
 };
 
 /** Builds and downloads the servers to compare with, unless the environment names them. */
@@ -55,7 +58,8 @@ function provideServers(directory: string): void {
 function run(name: string): string {
   console.log(`== ${name}`);
   const startMs = performance.now();
-  const { status } = spawnSync('npm', ['run', '-s', name, '--', ...steps[name]], options);
+  const [command, ...args] = steps[name];
+  const { status } = spawnSync(command, args, options);
   if (status !== 0) process.exitCode = 1;
   const seconds = Math.round((performance.now() - startMs) / 1000);
   return `${name} ${status === 0 ? 'passed' : 'FAILED'} in ${seconds} s`;

@@ -9,34 +9,42 @@
  *     layers register.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join, relative, sep } from 'node:path';
+import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { pureDirectories } from './layers.ts';
+import type { Job } from './test-process.ts';
 
 /** Larger batches would leave a core idle at the end of a run. */
 const filesMax = 24;
+/** The quick tests are so short that loading and compiling the modules again would dominate. */
+const quickFilesMax = 64;
+
+/** The job that runs only this source file. */
+export function alone(dist: string, file: string): Job {
+  return { name: file, script: join(dist, file.replace(/\.ts$/, '.js')), files: [file] };
+}
 
 /**
- * Writes one script per batch to `dist/batches`. Returns the paths of these scripts, followed by
- * the test files that run alone.
+ * Writes one script per batch to `dist/batches/GROUP`, because groups can run at the same time.
+ * Returns the batches, followed by the files that run alone.
  */
-export function batched(dist: string, files: readonly string[]): string[] {
-  const alone = new Set(files);
-  const batches: string[] = [];
-  mkdirSync(join(dist, 'batches'), { recursive: true });
+export function batched(dist: string, group: string, files: readonly string[]): Job[] {
+  const others = new Set(files);
+  const batches: Job[] = [];
+  const scripts = join(dist, 'batches', group);
+  mkdirSync(scripts, { recursive: true });
   for (const directory of pureDirectories()) {
-    const prefix = join('src', directory) + sep;
-    const members = files.filter((file) => relative(dist, file).startsWith(prefix));
-    for (const file of members) alone.delete(file);
-    const count = Math.ceil(members.length / filesMax);
+    const members = files.filter((file) => file.startsWith(`src/${directory}/`));
+    for (const file of members) others.delete(file);
+    const count = Math.ceil(members.length / (group === 'quick' ? quickFilesMax : filesMax));
     for (let index = 0; index < count; index++) {
-      const path = join(dist, 'batches', `${directory}-${index + 1}.js`);
-      const imports = members
-        .filter((_, i) => i % count === index)
-        .map((file) => `import ${JSON.stringify(pathToFileURL(file))};\n`);
-      writeFileSync(path, imports.join(''));
-      batches.push(path);
+      const script = join(scripts, `${directory}-${index + 1}.js`);
+      const part = members.filter((_, i) => i % count === index);
+      const urls = part.map((file) => pathToFileURL(alone(dist, file).script));
+      writeFileSync(script, urls.map((url) => `import ${JSON.stringify(url)};\n`).join(''));
+      const name = `src/${directory}${count > 1 ? ` (${index + 1} of ${count})` : ''}`;
+      batches.push({ name, script, files: part });
     }
   }
-  return [...batches, ...alone];
+  return [...batches, ...[...others].map((file) => alone(dist, file))];
 }

@@ -1,16 +1,19 @@
 /**
- * The groups of tests. Each group is an option of `scripts/test.ts`, and all but `check` and `soak`
- * are steps of `.ci/run`.
+ * The groups of tests. Each group is an option of `npm test`, and most are steps of `.ci/run`.
  *
- * (1) Every test file is in exactly one group that does not repeat tests. There is no default
- *     group, so a test in a new directory stops the runner until the directory is listed here.
+ * (1) Every test file is in exactly one group that does not repeat tests. A new directory of `src/`
+ *     has unit tests. A new directory of `test/` stops the runner until it is listed here.
  */
 
 import { extent } from '../src/base/extent.conformance.ts';
 
 export interface TestGroup {
+  /** For `--help`. */
+  readonly about: string;
   /** Directories, or test files without the ending `.test.ts`. */
   readonly paths: readonly string[];
+  /** Left out, unless `paths` names something inside them. */
+  readonly except?: readonly string[];
   /** Whether the files also belong to another group. */
   readonly repeats?: true;
   /** Whether two files may run at once. The others have deadlines or keep both cores busy. */
@@ -30,39 +33,76 @@ export function below(directory: string, names: string): string[] {
     .map((name) => `${directory}/${name}`);
 }
 
-const unitPaths = [
-  'scripts',
-  'bench',
-  ...below(
-    'src',
-    `base cluster commands console embedded engine in-process keyspace link local-socket lua memory
-     node options persistence platform programs raft replication resp scripting sentinel server
-     replies shards services structures testkit/live values`,
-  ),
+const besideSources = ['scripts', 'bench', 'src'];
+const systemSources = below('src', 'testkit/lab sim tools types');
+
+/** The tests whose servers warm up, as those of users do. */
+export const warmingUp = [
+  'test/clients',
+  ...below('test/system', 'append-only failover process saving tls'),
 ];
 
 export const groups: Readonly<Record<string, TestGroup>> = {
-  unit: { paths: unitPaths, isParallel: true },
-  system: {
+  // It also leaves out each `slowTest`, and most inputs of property tests.
+  quick: {
+    about: 'The default: the quick tests of every directory',
     paths: [
-      ...below('src', 'testkit/lab sim tools types'),
-      ...below('test', 'fuzz matrix system types'),
+      ...besideSources,
+      ...below('src/sim', 'simulation topologies world'),
+      'test/clients/ioredis',
     ],
+    except: [
+      ...below('scripts', 'reference run'),
+      ...below('src', 'sim testkit/lab tools/cli/cli'),
+      ...below('src/node', 'network/network snapshot thread-reuse'),
+      ...below('src/node/io-threads', 'io-threads roaming-connection'),
+    ],
+    repeats: true,
     isParallel: true,
   },
-  compat: { paths: below('test', 'compat helm model') },
-  clients: { paths: ['test/clients'], libraries: 'test/clients' },
-  console: { paths: ['test/console'], libraries: 'test/console' },
-  'drop-in': { paths: ['test/drop-in'], libraries: 'test/drop-in' },
-  package: { paths: ['test/package'] },
-  runtimes: { paths: ['test/runtimes'] },
-  webpack: { paths: ['test/webpack'], libraries: 'test/webpack', hasNoDeadlines: true },
-  emulation: { paths: ['test/emulation'] },
-  windows: { paths: ['test/windows'] },
+  check: {
+    about: 'The tests of `npm run check` that need only Node.js',
+    paths: [
+      ...besideSources,
+      ...below('test/clients', 'ioredis node-redis'),
+      'test/types/registered',
+      ...below('test/system', 'embedded/open simulator start-server startup topologies'),
+    ],
+    repeats: true,
+    isParallel: true,
+  },
+  unit: {
+    about: 'All unit tests, including the slow ones',
+    paths: besideSources,
+    except: systemSources,
+    isParallel: true,
+  },
+  system: {
+    about: 'Real processes, the simulator, value types, tools and fuzzing',
+    paths: [...systemSources, ...below('test', 'fuzz matrix system types')],
+    isParallel: true,
+  },
+  compat: {
+    about: 'Comparisons with Redis and Valkey, the manual, the Helm chart and the models',
+    paths: below('test', 'compat helm model'),
+  },
+  clients: { about: 'Client libraries', paths: ['test/clients'], libraries: 'test/clients' },
+  console: { about: 'The web console', paths: ['test/console'], libraries: 'test/console' },
+  'drop-in': { about: 'The drop-in clients', paths: ['test/drop-in'], libraries: 'test/drop-in' },
+  package: { about: 'The installed package', paths: ['test/package'] },
+  runtimes: { about: 'Other versions of Node.js, Bun, Deno and images', paths: ['test/runtimes'] },
+  webpack: {
+    about: 'The package in a minified application',
+    paths: ['test/webpack'],
+    libraries: 'test/webpack',
+    hasNoDeadlines: true,
+  },
+  emulation: { about: 'The rules of macOS and Windows, on Linux', paths: ['test/emulation'] },
+  windows: { about: 'Windows, in Wine', paths: ['test/windows'] },
   // Real processes for a fixed time on the wall clock, so it belongs to `.ci/long`.
-  soak: { paths: ['test/soak'] },
-  // Runs with direct sockets. It has the tests in which the behavior of sockets matters.
+  soak: { about: 'Backups under faults, for minutes', paths: ['test/soak'] },
   direct: {
+    about: 'The tests in which the behavior of sockets matters, with direct sockets',
     paths: [
       'src/node/io-threads/roaming-connection',
       'test/fuzz/sockets',
@@ -86,8 +126,9 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     repeats: true,
     libraries: 'test/clients',
   },
-  // CI takes these two groups out of the other steps, and runs them at the same time as those.
+  // CI takes these three groups out of the other steps, and runs them at the same time as those.
   computing: {
+    about: 'Long tests that do not depend on real time',
     paths: [...below('src', 'sim types'), ...below('test', 'model compat/check-aof')],
     // The simulator takes less CPU time there.
     node: '26',
@@ -95,19 +136,18 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     isParallel: true,
     hasNoDeadlines: true,
   },
-  // These use little CPU time, and have their own network namespaces.
-  waiting: { paths: ['test/helm', 'test/clients/raft-haproxy'], repeats: true },
-  // `npm run check`: the unit tests, and the slower tests that cross the most directories.
-  check: {
-    paths: [
-      ...unitPaths,
-      'src/sim/raft/guarantees',
-      'test/types/registered',
-      ...below('test/system', 'embedded/open simulator start-server startup topologies'),
-    ],
+  waiting: {
+    about: 'Long tests that use little CPU time, in their own network namespaces',
+    paths: ['test/helm', 'test/clients/raft-haproxy'],
     repeats: true,
-    isParallel: true,
   },
+  differential: {
+    about: 'Random commands and scripts, compared with Redis and PUC Lua',
+    paths: below('test/compat', 'differential lua'),
+    repeats: true,
+  },
+  src: { about: 'Every test in src/', paths: ['src'], repeats: true, isParallel: true },
+  sim: { about: 'Every test in src/sim/', paths: ['src/sim'], repeats: true, isParallel: true },
 };
 
 /** `file` is the path of a test's source, relative to the project and with forward slashes. */
@@ -115,16 +155,26 @@ export function isListed(file: string, paths: readonly string[]): boolean {
   return paths.some((path) => file.startsWith(`${path}/`) || file === `${path}.test.ts`);
 }
 
-/** Throws unless (1) holds and everything that a repeating group lists exists. */
+/** The most specific path decides. */
+export function isIn(file: string, { except = [], paths }: TestGroup): boolean {
+  const longest = (all: readonly string[]): number =>
+    Math.max(0, ...all.filter((path) => isListed(file, [path])).map(({ length }) => length));
+  return longest(paths) > longest(except);
+}
+
+/** Throws unless (1) holds and everything that is listed for a second time exists. */
 export function checkGroups(files: readonly string[]): void {
   const all = Object.values(groups);
   for (const file of files) {
-    const owners = all.filter(({ paths, repeats }) => !repeats && isListed(file, paths));
+    const owners = all.filter((group) => !group.repeats && isIn(file, group));
     if (owners.length === 1) continue;
     throw new Error(`${file} is in ${owners.length} groups of scripts/test-groups.ts, not in one`);
   }
-  for (const path of all.flatMap(({ paths, repeats }) => (repeats ? paths : []))) {
-    if (unitPaths.includes(path) || files.some((file) => isListed(file, [path]))) continue;
+  const again = all.flatMap(({ except = [], paths, repeats }) =>
+    repeats ? [...paths, ...except] : [],
+  );
+  for (const path of [...again, ...warmingUp]) {
+    if (files.some((file) => isListed(file, [path]))) continue;
     throw new Error(`scripts/test-groups.ts lists ${path}, which has no tests`);
   }
 }

@@ -1,23 +1,20 @@
 /**
  * Runs one group of tests; `test-groups.ts` defines the groups.
  *
- *   node scripts/run.js scripts/test.ts [--GROUP [--without-GROUP]...] [WORD]...
+ *   npm test -- [--GROUP [--without-GROUP]...] [WORD]...
  *
- * With words, a file runs only if its path contains one of them. Without a group, the unit tests
- * run, or the unit and system tests that match the words. `--src` runs every test in `src/`,
- * and `--sim` those in `src/sim`.
- *
- * Files are listed explicitly because some supported Node versions do not accept patterns in
- * `node --test`.
+ * With words, a file runs only if its path contains one of them. Without a group, the quick tests
+ * run, or all unit and system tests that match the words. `--help` lists the groups.
  */
-import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { installLibraries } from './libraries.ts';
-import { batched } from './test-batches.ts';
-import { checkGroups, groups, isListed, type TestGroup } from './test-groups.ts';
+import { alone, batched } from './test-batches.ts';
+import { checkGroups, groups, isIn, isListed, type TestGroup, warmingUp } from './test-groups.ts';
+import { runPool } from './test-pool.ts';
+import type { Command, Job } from './test-process.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const dist = join(root, 'dist');
@@ -25,16 +22,30 @@ const dist = join(root, 'dist');
 /** A file or batch of unit tests that takes longer than this is assumed to hang. */
 const usualTimeoutMs = 300_000;
 /**
- * The timeout for all groups except the unit tests. It also applies to unit test files that are
- * selected by name, because they may be running many simulator seeds.
+ * The timeout for all other groups. It also applies to unit test files that are selected by name,
+ * because they may be running many simulator seeds.
  */
 const longTimeoutMs = process.env.STARLING_THOROUGH === '1' ? 1_800_000 : 900_000;
+/**
+ * At exit, Node can deadlock waiting for V8's compiler thread, which is itself waiting for a
+ * garbage collection on the main thread (nodejs/node #54918). Without this flag, about one test
+ * file in several hundred hangs. The flag applies to each test process, but not to the servers that
+ * tests start.
+ */
+const avoidExitDeadlock = '--no-concurrent-recompilation';
+/** These save CPU time, at the cost of longer pauses. */
+const thrift = ['--single-threaded-gc', '--max-semi-space-size=64'];
 
-function groupNamed(name: string, hasWords: boolean): TestGroup {
-  const { system, unit } = groups;
-  if (name === 'unit' && hasWords) return { ...unit, paths: [...unit.paths, ...system.paths] };
-  if (name === 'src') return { paths: ['src'], isParallel: true };
-  if (name === 'sim') return { paths: ['src/sim'], isParallel: true };
+const usage = `npm test -- [--GROUP [--without-GROUP]...] [WORD]...
+
+Runs the quick tests, or a group. With words, runs the files whose path contains one of them: those
+of the group, or else all unit and system tests.
+
+${Object.entries(groups)
+  .map(([name, { about }]) => `  --${name.padEnd(14)}${about}`)
+  .join('\n')}`;
+
+function groupNamed(name: string): TestGroup {
   if (Object.hasOwn(groups, name)) return groups[name];
   return fail(`there is no group ${name}: expected one of ${Object.keys(groups).join(', ')}`);
 }
@@ -49,52 +60,68 @@ async function nodeOf({ node }: TestGroup): Promise<string> {
   return (await import('../test/runtimes/installed.ts')).installNode(node);
 }
 
-/**
- * By default Node leaves one core free, so it runs files serially on a two-core machine. Unit and
- * system tests spend much of their time waiting, so two files can run at once. `--test-concurrency`
- * was added in Node 20.10.
- */
-function concurrencyOptions({ isParallel }: TestGroup): string[] {
+/** One core is left for the servers, except that unit and system tests use both of two cores. */
+function concurrencyOf({ isParallel }: TestGroup): number {
+  const cores = availableParallelism();
+  return isParallel && cores === 2 ? 2 : Math.max(1, cores - 1);
+}
+
+/** `--test-timeout` was added in Node 20.11. */
+function timeoutOptions(timeoutMs: number): string[] {
   const [major, minor] = process.versions.node.split('.').map(Number);
-  const hasOption = major > 20 || (major === 20 && minor >= 10);
-  return isParallel && hasOption && availableParallelism() === 2 ? ['--test-concurrency=2'] : [];
+  return major > 20 || minor >= 11 ? [`--test-timeout=${timeoutMs}`] : [];
+}
+
+function environmentOf(name: string, { files }: Job): NodeJS.ProcessEnv {
+  // Tests start thousands of servers, of which many are idle for a while.
+  const usesDefaults = files.every((file) => isListed(file, warmingUp));
+  return {
+    ...(!usesDefaults && { STARLING_WARM_UP: 'no' }),
+    ...process.env,
+    ...(name === 'direct' && { STARLING_DIRECT_SOCKETS: '1' }),
+    STARLING_QUICK: name === 'quick' ? '1' : undefined,
+  };
 }
 
 const args = process.argv.slice(2);
-const name = args[0]?.startsWith('--') ? args[0].slice(2) : 'unit';
+if (args.includes('--help')) {
+  console.log(usage);
+  process.exit(0);
+}
 const words = args.filter((arg) => !arg.startsWith('--'));
-const group = groupNamed(name, words.length > 0);
 const omitted = args
   .filter((arg) => arg.startsWith('--without-'))
-  .flatMap((arg) => groupNamed(arg.slice('--without-'.length), false).paths);
+  .map((arg) => groupNamed(arg.slice('--without-'.length)));
+const flag = args.find((arg) => arg.startsWith('--') && !arg.startsWith('--without-'));
+const name = flag?.slice(2) ?? (words.length > 0 ? 'unit' : 'quick');
+const group = groupNamed(name);
+const searched = name === 'unit' && words.length > 0 ? [group, groups.system] : [group];
+
 const sources = Object.keys(JSON.parse(readFileSync(join(dist, 'compiled.json'), 'utf8')));
 const tests = sources.filter((source) => source.endsWith('.test.ts')).sort();
 checkGroups(tests);
 const chosen = tests
-  .filter((file) => isListed(file, group.paths) && !isListed(file, omitted))
+  .filter((file) => searched.some((it) => isIn(file, it)) && !omitted.some((it) => isIn(file, it)))
   .filter((file) => words.length === 0 || words.some((word) => file.includes(word)));
 if (chosen.length === 0) fail('no tests found');
 
 if (group.libraries !== undefined) installLibraries(group.libraries);
-if (name !== 'unit' || chosen.some((file) => file.startsWith('test/'))) {
+const isUnit = name === 'unit' || name === 'quick';
+if (!isUnit || chosen.some((file) => file.startsWith('test/'))) {
   await (await import('./bundle.ts')).bundleIfOld();
 }
-const timeoutMs = name !== 'unit' || words.length > 0 ? longTimeoutMs : usualTimeoutMs;
-const timeout = group.hasNoDeadlines ? [] : [`--test-timeout=${timeoutMs}`];
-/**
- * At exit, Node can deadlock waiting for V8's compiler thread, which is itself waiting for a
- * garbage collection on the main thread (nodejs/node #54918). Without this flag, about one test
- * file in several hundred hangs. The flag applies to each test process, but not to the servers that
- * tests start.
- */
-const avoidExitDeadlock = '--no-concurrent-recompilation';
-/** These save CPU time, at the cost of longer pauses. */
-const thrift = group.hasNoDeadlines ? ['--single-threaded-gc', '--max-semi-space-size=64'] : [];
-const options = [avoidExitDeadlock, ...thrift, '--test', ...timeout, ...concurrencyOptions(group)];
+const timeoutMs = isUnit && words.length === 0 ? usualTimeoutMs : longTimeoutMs;
+const options = [avoidExitDeadlock, ...(group.hasNoDeadlines ? thrift : timeoutOptions(timeoutMs))];
 const node = await nodeOf(group);
-// Tests start thousands of servers, of which many are idle for a while.
-process.env.STARLING_WARM_UP ??= 'no';
-const env = name === 'direct' ? { ...process.env, STARLING_DIRECT_SOCKETS: '1' } : process.env;
-const files = chosen.map((file) => join(dist, file.replace(/\.ts$/, '.js')));
-const entries = words.length === 0 ? batched(dist, files) : files;
-process.exit(spawnSync(node, [...options, ...entries], { env, stdio: 'inherit' }).status ?? 1);
+const format = process.stdout.isTTY ? 'spec' : 'tap';
+const jobs =
+  words.length === 0 ? batched(dist, name, chosen) : chosen.map((file) => alone(dist, file));
+const hasPassed = await runPool(jobs, {
+  group: name,
+  resultsDirectory: process.env.STARLING_TEST_RESULTS || join(dist, 'test-results'),
+  concurrency: concurrencyOf(group),
+  isVerbose: words.length > 0 || Boolean(process.env.CI),
+  commandFor: (job): Command => ({ node, options, format, env: environmentOf(name, job) }),
+  print: console.log,
+});
+process.exitCode = hasPassed ? 0 : 1;

@@ -71,9 +71,11 @@ jobs:
         if: runner.os == 'Linux'
       - run: npm ci
       - run: npm test
-      - run: npm run system-test
+      - run: npm test -- --unit
         if: ${{ !cancelled() }}
-      - run: npm run client-test
+      - run: npm test -- --system
+        if: ${{ !cancelled() }}
+      - run: npm test -- --clients
         if: ${{ !cancelled() }}
 
   quality:

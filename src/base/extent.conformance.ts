@@ -10,3 +10,6 @@ export function extent<T>(usual: T, thorough: T): T {
 export function repetitions(thorough: number): number {
   return extent(Math.ceil(thorough / 3), thorough);
 }
+
+/** Whether this is plain `npm test`, whose tests all run again in full in the later tiers. */
+export const isQuick = process.env.STARLING_QUICK === '1';

@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { countTests } from './ci-summary.ts';
+import { runPool } from './test-pool.ts';
+import { Timings } from './test-timings.ts';
+
+function scratch(t: TestContext): string {
+  const directory = mkdtempSync(join(tmpdir(), 'starling pool #'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+/** Runs one job for each program, with the output that CI gets. */
+async function run(directory: string, programs: Readonly<Record<string, string>>) {
+  const jobs = Object.entries(programs).map(([name, code]) => {
+    const script = join(directory, `${name}.cjs`);
+    writeFileSync(script, `const { test } = require('node:test'); ${code}`);
+    return { name, script, files: [`${name}.test.ts`] };
+  });
+  const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
+  const lines: string[] = [];
+  const hasPassed = await runPool(jobs, {
+    group: 'sample',
+    resultsDirectory: directory,
+    concurrency: 2,
+    isVerbose: true,
+    commandFor: () => ({ node: process.execPath, options: [], env, format: 'tap' }),
+    print: (line) => lines.push(line),
+  });
+  return { hasPassed, log: lines.join('\n') };
+}
+
+test('the totals, failures and skips of all jobs reach the summary of CI', async (t) => {
+  const directory = scratch(t);
+  const { hasPassed, log } = await run(directory, {
+    good: "test('one', () => {}); test('two', { skip: 'no tool' }, () => {});",
+    bad: "test('three', () => {}); test('four', () => { throw new Error('wrong'); });",
+  });
+  assert.equal(hasPassed, false);
+  const { notes, ...count } = countTests(log, 1, ['two']);
+  assert.deepEqual(count, { passed: 2, failed: 1, skipped: 1 });
+  assert.match(notes.join('\n'), /^failed: four: .*wrong/m);
+  assert.equal(log.match(/^# pass /gm)?.length, 1);
+  assert.match(log, /^Failures:\n(?:.*\n)* {2}bad.test.ts: four$/m);
+  const names = readFileSync(join(directory, 'tests-sample.tsv'), 'utf8');
+  assert.match(names, /^good.test.ts\t>?one\tpassed\t\d+\ngood.test.ts\t>?two\tskipped\t\d+$/m);
+  assert.match(readFileSync(join(directory, 'timings-sample.tsv'), 'utf8'), /^sample\tbad.test.ts/);
+});
+
+test('a run passes only if every process reports its tests and exits normally', async (t) => {
+  const directory = scratch(t);
+  const good = "test('one', () => {});";
+  assert.equal((await run(directory, { good })).hasPassed, true);
+  const { hasPassed, log } = await run(directory, {
+    crashes: `${good} process.on('exit', () => { process.exitCode = 3; });`,
+    // Its parent is `node --test`.
+    unreported: "process.kill(process.ppid, 'SIGKILL');",
+  });
+  assert.equal(hasPassed, false);
+  assert.equal(countTests(log, 0).failed, 2);
+});
+
+test('unknown files start first, then the longest by the most relevant timings', (t) => {
+  const directory = scratch(t);
+  const committed = join(directory, 'committed.tsv');
+  writeFileSync(committed, 'unit\ta\t1.0\nother\ta\t90.0\nother\tb\t2.0\nunit\tc\t3.0\ndamaged\n');
+  const jobs = [['a'], ['b'], ['c'], ['new'], ['a', 'c']].map((files) => ({ files }));
+  const timings = () => new Timings(directory, 'unit', committed);
+  const order = () =>
+    timings()
+      .longestFirst(jobs)
+      .map(({ files }) => files.join('+'));
+  assert.deepEqual(order(), ['new', 'a+c', 'c', 'b', 'a']);
+  timings().record(new Map([['b', 9]]));
+  timings().record(new Map([['new', 0.5]]));
+  assert.deepEqual(order(), ['b', 'a+c', 'c', 'a', 'new']);
+});

@@ -1,0 +1,114 @@
+/**
+ * Runs one job, which is a test file or a batch, with `node --test`.
+ *
+ * Given several files, `node --test` sorts them by name and reports them in that order, and before
+ * Node 20.10 it runs only one at a time on two cores. Each job therefore gets its own command.
+ *
+ * (1) A process that fails, or that ends without its totals, counts as at least one failed test.
+ * (2) The output has no totals, so that the only totals in a log are those of the whole run.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { ReportedTest } from './test-reporter.ts';
+
+export interface Job {
+  /** The name in the progress report. */
+  readonly name: string;
+  /** The absolute path of the script. */
+  readonly script: string;
+  /** The sources of its test files, relative to the project. */
+  readonly files: readonly string[];
+}
+
+export interface Command {
+  readonly node: string;
+  readonly options: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+  readonly format: 'spec' | 'tap';
+}
+
+export const totalNames = ['tests', 'pass', 'fail', 'cancelled', 'skipped'] as const;
+export type Totals = Record<(typeof totalNames)[number], number>;
+
+export interface Outcome {
+  readonly totals: Totals;
+  /** Each test has one of the job's `files`. */
+  readonly tests: readonly (ReportedTest & { readonly file: string })[];
+  readonly secondsByFile: ReadonlyMap<string, number>;
+  readonly seconds: number;
+}
+
+const reporter = new URL('test-reporter.js', import.meta.url).href;
+const totalLine = /^[#ℹ] (tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) ([\d.]+)$/;
+
+export async function runJob(
+  job: Job,
+  { env, format, node, options }: Command,
+  print: (line: string) => void,
+): Promise<Outcome> {
+  const scratch = mkdtempSync(join(tmpdir(), 'starling-report-'));
+  const report = join(scratch, 'tests.jsonl');
+  const reporters = [
+    ...[`--test-reporter=${format}`, '--test-reporter-destination=stdout'],
+    ...[`--test-reporter=${reporter}`, `--test-reporter-destination=${report}`],
+  ];
+  const startMs = performance.now();
+  const child = spawn(node, [...options, '--test', ...reporters, job.script], {
+    env,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+  const printed = new Map<string, number>();
+  createInterface(child.stderr).on('line', print);
+  createInterface(child.stdout).on('line', (line) => {
+    const total = totalLine.exec(line);
+    if (total === null) print(line);
+    else printed.set(total[1], Number(total[2]));
+  });
+  const [status, signal] = await once(child, 'close');
+  const seconds = (performance.now() - startMs) / 1000;
+  const totals = totalsOf((name) => printed.get(name) ?? 0);
+  if ((status !== 0 || !printed.has('pass')) && !hasFailed(totals)) {
+    print(`not ok 0 - ${job.name} ended with ${signal ?? `status ${status}`} and no failed test`);
+    totals.tests++;
+    totals.fail++;
+  }
+  const tests = testsOf(job, existsSync(report) ? readFileSync(report, 'utf8') : '');
+  rmSync(scratch, { recursive: true, force: true });
+  return { totals, tests, secondsByFile: share(seconds, job, tests), seconds };
+}
+
+export function totalsOf(count: (name: keyof Totals) => number): Totals {
+  return Object.fromEntries(totalNames.map((name) => [name, count(name)])) as Totals;
+}
+
+export function hasFailed({ cancelled, fail }: Totals): boolean {
+  return fail + cancelled > 0;
+}
+
+/** A test that a helper module declares is assigned to the file of the test before it. */
+function testsOf({ files }: Job, report: string): Outcome['tests'] {
+  let file = files[0];
+  // The last line is empty, or incomplete if the process was killed.
+  const lines = report.split('\n').slice(0, -1);
+  return lines.map((line) => {
+    const test: ReportedTest = JSON.parse(line);
+    const source = test.file?.replaceAll('\\', '/').replace(/\.js$/, '.ts');
+    file = files.find((one) => source?.endsWith(`/${one}`)) ?? file;
+    return { ...test, file };
+  });
+}
+
+/** Each file gets the time of its tests, and an equal part of the remaining time. */
+function share(seconds: number, { files }: Job, tests: Outcome['tests']): Map<string, number> {
+  const own = files.map((file) =>
+    tests
+      .filter((test) => test.file === file && test.nesting === 0)
+      .reduce((sum, { durationMs }) => sum + durationMs / 1000, 0),
+  );
+  const rest = (seconds - own.reduce((sum, one) => sum + one)) / files.length;
+  return new Map(files.map((file, i) => [file, Math.max(0, own[i] + rest)]));
+}
