@@ -150,10 +150,11 @@ test('fields of every width, at any bit, count like integers of that width', () 
     overflow: fc.constantFrom('WRAP', 'SAT', 'FAIL'),
     increment: near,
   });
+  const { run } = testEngine(families);
   fc.assert(
     fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
-      const { run } = testEngine(families);
       const twin = new Twin(200);
+      run('SET', 'k', '');
       run('SETBIT', 'k', twin.length - 1, 0);
       for (const { isSigned, width, offset, overflow, increment } of steps) {
         const type = `${isSigned ? 'i' : 'u'}${width}`;

@@ -134,9 +134,9 @@ describe('BITCOUNT', () => {
   test('any part has as many ones as its bits', () => {
     const index = fc.integer({ min: -90, max: 90 });
     const value = fc.string({ unit: fc.constantFrom('\0', '\xff', 'a', '\x81'), maxLength: 10 });
+    const { run } = started();
     fc.assert(
       fc.property(value, index, index, (text, first, last) => {
-        const { run } = started();
         run('SET', 'k', text);
         const bits = bitText(text);
         const from = Math.max(0, first < 0 ? first + bits.length : first);
@@ -194,9 +194,9 @@ describe('BITPOS', () => {
   test('in any range it agrees with a linear search', () => {
     const index = fc.integer({ min: -90, max: 90 });
     const value = fc.string({ unit: fc.constantFrom('\0', '\xff', '\x18', '\xe7'), maxLength: 10 });
+    const { run } = started();
     fc.assert(
       fc.property(value, index, index, fc.constantFrom(0, 1), (text, first, last, bit) => {
-        const { run } = started();
         run('SET', 'k', text);
         const bits = bitText(text);
         const from = Math.max(0, first < 0 ? first + bits.length : first);

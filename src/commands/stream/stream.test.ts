@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { type TestEngine, testEngine } from '../../engine/testing.ts';
 import { databaseCommands, genericCommands } from '../generic/generic.ts';
 import { stringCommands } from '../string/string.ts';
@@ -328,12 +329,13 @@ test('trimmed entries are not counted as unread', () => {
   assert.equal(lag(), 0);
 });
 
-test('a node that moves when its entry count needs a second byte keeps its entries', () => {
+slowTest('a node that moves when its entry count needs a second byte keeps its entries', () => {
   // One of these sizes fills the node's block exactly at the 128th entry.
+  const { keyspace, run } = engine();
+  keyspace.values.streams.maxNodeEntries = 0;
+  keyspace.values.streams.maxNodeBytes = 0;
   for (let size = 0; size < 300; size++) {
-    const { keyspace, run } = engine();
-    keyspace.values.streams.maxNodeEntries = 0;
-    keyspace.values.streams.maxNodeBytes = 0;
+    run('DEL', 's');
     for (let i = 1; i <= 130; i++) run('XADD', 's', `${i}-1`, 'f', i === 1 ? 'x'.repeat(size) : i);
     assert.equal((run('XRANGE', 's', '-', '+') as unknown[]).length, 130);
   }

@@ -102,9 +102,9 @@ function isSubsequence(of: string, candidate: string): boolean {
 
 test('the reply is a longest common subsequence, and its ranges spell it', () => {
   const word = fc.string({ unit: fc.constantFrom('a', 'b', 'c', '1'), maxLength: 24 });
+  const { run } = testEngine([stringCommands]);
   fc.assert(
     fc.property(word, word, (a, b) => {
-      const { run } = testEngine([stringCommands]);
       run('MSET', 'a', a, 'b', b);
       const found = run('LCS', 'a', 'b') as string;
       assert.equal(found.length, naiveLength(a, b));

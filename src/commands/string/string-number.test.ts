@@ -61,9 +61,9 @@ describe('INCR, DECR, INCRBY, DECRBY', () => {
     const int64 = fc
       .tuple(near, fc.bigInt(-5n, 5n))
       .map(([value, by]) => BigInt.asIntN(64, value + by));
+    const { run } = testEngine([stringCommands]);
     fc.assert(
       fc.property(int64, fc.array(int64, { maxLength: 8 }), (first, increments) => {
-        const { run } = testEngine([stringCommands]);
         let twin = first;
         run('SET', 'k', String(first));
         for (const increment of increments) {

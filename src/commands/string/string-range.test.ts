@@ -119,9 +119,9 @@ test('any edits give the same result as on a plain string', () => {
     fc.record({ is: fc.constant('append' as const), text }),
     fc.record({ is: fc.constant('setrange' as const), text, offset }),
   );
+  const { run } = testEngine([stringCommands]);
   fc.assert(
     fc.property(fc.array(edit, { maxLength: 30 }), (edits) => {
-      const { run } = testEngine([stringCommands]);
       let twin = '';
       run('SET', 'k', twin);
       for (const step of edits) {

@@ -33,8 +33,7 @@ const written = [
 
 const key = Buffer.from('key');
 
-function read(payload: Uint8Array): { keyspace: ReturnType<typeof testKeyspace>; ref: number } {
-  const keyspace = testKeyspace(1);
+function read(payload: Uint8Array, keyspace = testKeyspace(1)) {
   const bytes = Buffer.concat([key, payload]);
   const reader = new PayloadReader(keyspace);
   return { keyspace, ref: reader.read(bytes, 0, key.length, key.length, bytes.length) };
@@ -57,18 +56,20 @@ test('a payload from Redis is read, and round-trips', () => {
 });
 
 test('a payload with a corrupt byte leaks nothing, or gives a working set', () => {
+  const keyspace = testKeyspace(1);
+  const { arena, values } = keyspace;
+  const emptyBytes = arena.usedBytes;
   for (const [hex] of written) {
     for (let at = 0; at < hex.length / 2 - 10; at++) {
       for (const change of [1, 0x80, 0xff]) {
         const payload = Buffer.from(hex, 'hex');
         payload[at] ^= change;
-        const { keyspace, ref } = read(payload);
-        const { arena, values } = keyspace;
+        const { ref } = read(payload, keyspace);
         if (ref !== 0) {
           values.free(values.copy(ref, key, 0, key.length));
           values.free(ref);
         }
-        assert.equal(arena.usedBytes, testKeyspace(1).arena.usedBytes, `byte ${at}`);
+        assert.equal(arena.usedBytes, emptyBytes, `byte ${at}`);
       }
     }
   }
