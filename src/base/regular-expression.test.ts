@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { latin1Bytes } from './bytes.ts';
 import { Prng } from './prng.ts';
 import { Budget, RegularExpression, rememberedMax } from './regular-expression.ts';
+import { slowTest } from './slow-test.conformance.ts';
 import { TextFinder } from './text-finder.ts';
 
 function compiled(source: string, ignoresCase = false, budget = new Budget()): RegularExpression {
@@ -59,7 +60,7 @@ test("an invalid expression gets Redis's error message", () => {
   assert.throws(() => compiled('(a)\\1'), /backreferences are not supported/);
 });
 
-test('expressions with exponential backtracking are fast, or are aborted', () => {
+slowTest('expressions with exponential backtracking are fast, or are aborted', () => {
   const text = latin1Bytes('a'.repeat(5000));
   assert.equal(compiled('^(a*)*(a|aa)+b$').matches(text, 0, text.length), false);
   const budget = new Budget(10_000_000);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../base/bytes.ts';
 import { Prng } from '../base/prng.ts';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { PoisonedArena } from '../memory/testing.ts';
 import { encodings, types } from '../values/value.ts';
 import { Keyspace } from './keyspace.ts';
@@ -32,7 +33,7 @@ function sizes(keyspace: Keyspace, database = 0): number[] {
   return [db.size, db.expiringSize];
 }
 
-test('a cycle continues while many keys are expired', () => {
+slowTest('a cycle continues while many keys are expired', () => {
   const keyspace = keyspaceWith(Array.from({ length: 5000 }, () => 10));
   keyspace.setTime(start + 11);
   keyspace.activeExpiry.cycle(never);
@@ -52,7 +53,7 @@ test('if few keys are expired, successive cycles find them', () => {
   assert.ok(db !== undefined && Math.abs(db.averageTtlMs - 1e6) < 1e4);
 });
 
-test('no key is deleted twice when few are left', () => {
+slowTest('no key is deleted twice when few are left', () => {
   const prng = new Prng(11);
   for (let round = 0; round < 150; round++) {
     const living = prng.below(19);

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { repetitions } from '../base/extent.conformance.ts';
 import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { Arena } from './arena.ts';
 import { PageCopies } from './pages.ts';
 import { SpareChunks } from './spare-chunks.ts';
@@ -239,7 +240,7 @@ test('memory that stays unused is released automatically, and used memory is kep
   assert.equal(arena.droppedBytes, 0);
 });
 
-test('a chunk is renewed in slices while blocks are allocated and freed', () => {
+slowTest('a chunk is renewed in slices while blocks are allocated and freed', () => {
   fc.assert(
     fc.property(history, fc.boolean(), (steps, hasSnapshot) => {
       const arena = new PoisonedArena();
@@ -299,7 +300,7 @@ test('memory released during a snapshot is collectable unless the snapshot needs
   assert.equal(arena.droppedBytes, 90 * mebibyte + copies.copiedBytes);
 });
 
-test('when no fine chunk is left, blocks are multiples of 16 bytes', () => {
+slowTest('when no fine chunk is left, blocks are multiples of 16 bytes', () => {
   const arena = new Arena();
   const fine = arena.alloc(24);
   assert.equal(arena.sizeOf(fine), 24);

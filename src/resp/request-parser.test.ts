@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { boundsArgumentsInitial, boundsArgumentsKept } from './limits.ts';
 import { needMore, protocolError, RequestParser, RequestScratch } from './request-parser.ts';
 
@@ -88,7 +89,7 @@ test('a request that arrives byte by byte is not read from its beginning each ti
   assert.ok(reads < 20 * bytes.length, `${reads} reads of ${bytes.length} bytes`);
 });
 
-test('a line of junk that arrives byte by byte is searched once', () => {
+slowTest('a line of junk that arrives byte by byte is searched once', () => {
   for (const start of ['PING', '*', '*1\r\n$']) {
     const bytes = latin1Bytes(start + 'x'.repeat(60_000));
     const parser = new RequestParser(limits);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../base/prng.ts';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { Digester } from '../engine/digest.ts';
 import { type Part, type TestEngine, testEngine } from '../engine/testing.ts';
 import { KeyWalk } from '../keyspace/key-walk.ts';
@@ -118,7 +119,7 @@ function digestOf({ keyspace }: TestEngine): string {
   return new Digester(keyspace).dataSet();
 }
 
-test('a cycle moves the blocks of every type of value, in bounded steps', (t) => {
+slowTest('a cycle moves the blocks of every type of value, in bounded steps', (t) => {
   const engine = filled();
   const { arena, defragmenter } = engine.keyspace;
   const digest = digestOf(engine);
@@ -139,7 +140,7 @@ test('a cycle moves the blocks of every type of value, in bounded steps', (t) =>
   assert.equal(digestOf(engine), digest);
 });
 
-test('commands between the steps of a cycle get the same replies as without it', () => {
+slowTest('commands between the steps of a cycle get the same replies as without it', () => {
   const [engine, twin] = [filled(), filled()];
   const { arena, defragmenter } = engine.keyspace;
   const random = new Prng(7);
@@ -173,7 +174,7 @@ test('commands between the steps of a cycle get the same replies as without it',
   assert.equal(arena.usedBytes, twin.keyspace.arena.usedBytes);
 });
 
-test('the keys of a cluster node are found by slot after they have moved', () => {
+slowTest('the keys of a cluster node are found by slot after they have moved', () => {
   const arena = new PoisonedArena();
   const { databases, defragmenter } = new Keyspace({
     databases: 1,
@@ -236,7 +237,7 @@ function field(client: TestClient, name: string): number {
   return Number(new RegExp(`\\n${name}:(\\d+)`).exec(client.ask('INFO', 'memory', 'stats'))?.[1]);
 }
 
-test('a snapshot stays consistent while blocks move', () => {
+slowTest('a snapshot stays consistent while blocks move', () => {
   const { keyspace } = fragmented({}).server.server.engine;
   const { arena, defragmenter } = keyspace;
   const keys = keysIn(arena, keyspace);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { rewriteConfig } from '../engine/config/rewrite.ts';
 import { TestServer } from './testing.ts';
 
@@ -64,16 +65,19 @@ class Cache extends TestServer {
   }
 }
 
-test('by default, the arena stays near maxmemory while values grow, and no key is evicted', () => {
-  for (const directives of [{}, { activedefrag: 'yes' }]) {
-    const cache = new Cache(directives);
-    const peak = cache.replace(3000);
-    assert.ok(peak < 1.15, `${peak}`);
-    assert.equal(cache.keyspace.eviction.evictedKeys, 0);
-  }
-});
+slowTest(
+  'by default, the arena stays near maxmemory while values grow, and no key is evicted',
+  () => {
+    for (const directives of [{}, { activedefrag: 'yes' }]) {
+      const cache = new Cache(directives);
+      const peak = cache.replace(3000);
+      assert.ok(peak < 1.15, `${peak}`);
+      assert.equal(cache.keyspace.eviction.evictedKeys, 0);
+    }
+  },
+);
 
-test('nothing is compacted with an explicit no, or far from a limit', () => {
+slowTest('nothing is compacted with an explicit no, or far from a limit', () => {
   for (const directives of [{ activedefrag: 'no' }, { maxmemory: '0' }, { maxmemory: '1gb' }]) {
     const cache = new Cache(directives as Record<string, string>);
     assert.ok(cache.replace(3000) > 1.4);
@@ -88,7 +92,7 @@ test('a full cache whose value sizes do not change is not walked', () => {
   assert.equal(cache.visits, 0);
 });
 
-test('a few megabytes of holes start no cycle if the memory limit leaves room for them', () => {
+slowTest('a few megabytes of holes start no cycle if the memory limit leaves room for them', () => {
   const visits = [20, 160].map((headroom) => {
     const cache = new Cache();
     cache.server.platform.host.memoryLimitBytes = () => limitBytes + headroom * 2 ** 20;
@@ -99,7 +103,7 @@ test('a few megabytes of holes start no cycle if the memory limit leaves room fo
   assert.deepEqual(visits.map(Math.sign), [1, 0]);
 });
 
-test('compaction waits for a snapshot, and then finishes without further writes', () => {
+slowTest('compaction waits for a snapshot, and then finishes without further writes', () => {
   const cache = new Cache();
   cache.keyspace.isKept = true;
   assert.ok(cache.replace(3000) > 1.4);
@@ -119,7 +123,7 @@ test('holes that cannot be closed cost one walk', () => {
   assert.equal(cache.server.activeDefrag.cpuPercent, 0);
 });
 
-test('compaction that cannot keep pace stays within its share of the time', () => {
+slowTest('compaction that cannot keep pace stays within its share of the time', () => {
   const cache = new Cache({ 'active-defrag-cycle-max': '10' });
   const { defragmenter } = cache.keyspace;
   const { monotonicUs } = cache.server.engine;

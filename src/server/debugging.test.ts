@@ -1,6 +1,7 @@
 /** Tests SCRIPT DEBUG as seen by the debugging client and by others. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { requestOf, type TestClient, TestServer } from './testing.ts';
 
 const script = `local before = redis.call('GET', KEYS[1])
@@ -95,7 +96,7 @@ test('commands that cannot be rolled back are refused', () => {
   assert.match(debugged.send('c'), /-ERR This command cannot be rolled back after debugging/);
 });
 
-test('debug output and changes beyond the limits are dropped, and the script continues', () => {
+slowTest('debug output and changes beyond the limits are dropped, and the script continues', () => {
   const text = `for i = 1, 20 do redis.debug(KEYS[1]) end
     return redis.pcall('SET', KEYS[1], 1)`;
   const debugged = new Debugged('YES', text, '1', 'x'.repeat(2 ** 20 + 1));

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { byteText, unicodeText } from '../base/byte-text.ts';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import type { HttpResponse } from '../platform/http.ts';
 import { Console } from '../services/console/console.ts';
 import { serverSubject } from '../services/console/server-subject.ts';
@@ -74,7 +75,7 @@ class BrowserSession {
   }
 }
 
-test('a session expires without requests from the page, regardless of `timeout`', () => {
+slowTest('a session expires without requests from the page, regardless of `timeout`', () => {
   const visit = new BrowserSession();
   visit.test.configure({ timeout: '1' });
   assert.equal(visit.logIn(), 200);

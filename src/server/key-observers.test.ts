@@ -3,9 +3,9 @@
  * with the keyspace.
  */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
 import { Prng } from '../base/prng.ts';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { testEngine } from '../engine/testing.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { KeyObserver } from '../keyspace/observers.ts';
@@ -67,7 +67,7 @@ SADD K v;SPOP K;SUNIONSTORE K K K;ZADD K 1 v;ZPOPMIN K;HSET K f v g v;HDEL K f;H
 HPEXPIRE K 20 FIELDS 1 f;XADD K * f v;ZUNIONSTORE K 1 K;ARSET K 3 v;ARDEL K 3;VADD K VALUES 2 1 2 v
 VREM K v;LMOVE K K LEFT RIGHT`.split(/[;\n]/);
 
-test('observers see writes, deletions, expiry, renames, flushes, swaps and loads', () => {
+slowTest('observers see writes, deletions, expiry, renames, flushes, swaps and loads', () => {
   const random = new Prng(1);
   const engine = testEngine(families);
   const { keyspace } = engine;

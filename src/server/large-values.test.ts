@@ -1,6 +1,7 @@
 /** The copies of a large value in a connection's buffers must not cause evictions. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Connection } from '../platform/network.ts';
 import { encodeRequest } from '../resp/request-writer.ts';
@@ -23,7 +24,7 @@ function evicted(server: SimServer): number {
   return field(server, 'evicted_keys');
 }
 
-test('writing and reading a value of a third of maxmemory evicts nothing', () => {
+slowTest('writing and reading a value of a third of maxmemory evicts nothing', () => {
   const server = serverWithKeys();
   const set = ['SET', 'large', new Uint8Array(3 * mebibyte)];
   const get = ['GET', 'large'];
@@ -67,7 +68,7 @@ function field(server: SimServer, name: string): number {
   return Number(new RegExp(`${name}:(\\d+)`).exec(String(server.ask('INFO')))?.[1]);
 }
 
-test('clients that do not read large replies are throttled, and get them all later', () => {
+slowTest('clients that do not read large replies are throttled, and get them all later', () => {
   const server = serverWithKeys();
   server.ask('SET', 'large', new Uint8Array(100_000));
   const stalled = ['a', 'b', 'c'].map((name) => stall(server, name, 40));
@@ -80,7 +81,7 @@ test('clients that do not read large replies are throttled, and get them all lat
   for (const { client } of stalled) assert.equal(client.replies.length, 40);
 });
 
-test('the requests that wait while a client is throttled evict nothing', () => {
+slowTest('the requests that wait while a client is throttled evict nothing', () => {
   const server = serverWithKeys();
   const value = new Uint8Array(200_000);
   server.ask('SET', 'large', value);
@@ -91,7 +92,7 @@ test('the requests that wait while a client is throttled evict nothing', () => {
   assert.deepEqual([client.replies.length, evicted(server)], [240, 0]);
 });
 
-test('a client may send for a long time before it reads', () => {
+slowTest('a client may send for a long time before it reads', () => {
   const server = serverWithKeys();
   const value = new Uint8Array(200_000);
   const { client, read, send } = stall(server, 'a', 0);

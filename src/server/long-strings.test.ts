@@ -1,12 +1,12 @@
 /** Strings over 32 MiB, which are stored in their receive buffer without a copy. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { requestOf, TestServer } from './testing.ts';
 
 const mebibyte = 2 ** 20;
 const long = 'abcdefg'.repeat(5 * mebibyte);
 
-test('a long string is stored as it arrives, whatever surrounds it', () => {
+slowTest('a long string is stored as it arrives, whatever surrounds it', () => {
   const server = new TestServer();
   const client = server.connect();
   const { arena } = server.server.engine.keyspace;
@@ -22,7 +22,7 @@ test('a long string is stored as it arrives, whatever surrounds it', () => {
   assert.equal(arena.usedBytes, before);
 });
 
-test('a long string is allocated only once', () => {
+slowTest('a long string is allocated only once', () => {
   const server = new TestServer();
   const { arena } = server.server.engine.keyspace;
   const client = server.connect();
@@ -34,7 +34,7 @@ test('a long string is allocated only once', () => {
   assert.equal(client.ask('GET', 'k'), `$${long.length}\r\nXY${long.slice(2)}\r\n`);
 });
 
-test('long arguments that are not stored as a string are copied', () => {
+slowTest('long arguments that are not stored as a string are copied', () => {
   const client = new TestServer().connect();
   assert.equal(client.ask('MSET', 'a', long, 'b', `${long}2`), '+OK\r\n');
   assert.equal(client.ask('SET', 'a', `${long}3`, 'NX'), '$-1\r\n');

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { PageCopies } from '../memory/pages.ts';
 import { impatient } from './scheduling/testing.ts';
 import { requestOf, TestServer } from './testing.ts';
@@ -184,7 +185,7 @@ function fullCache(freeBytes: number): TestServer {
   return subject;
 }
 
-test('large writes that cannot wait outrun eviction only while memory is plentiful', () => {
+slowTest('large writes that cannot wait outrun eviction only while memory is plentiful', () => {
   const excessWith = (freeBytes: number): number => {
     const subject = fullCache(freeBytes);
     const client = impatient(subject);
@@ -199,7 +200,7 @@ test('large writes that cannot wait outrun eviction only while memory is plentif
   assert.ok(excessWith(20 * MB) < 11);
 });
 
-test('near the limit, a large write waits for eviction, and a small one does not', () => {
+slowTest('near the limit, a large write waits for eviction, and a small one does not', () => {
   const parkedWith = (freeBytes: number): boolean[] => {
     const subject = fullCache(freeBytes);
     const { sessions } = subject.server.engine;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { TestCluster } from '../sim/cluster/testing.ts';
 import { SimHost } from '../sim/host.ts';
 import type { Machine } from '../sim/machine.ts';
@@ -36,7 +37,7 @@ test('a cluster node reserves descriptors for its links, and frees more as nodes
   assert.equal(open(), 60 - 9 * 4);
 });
 
-test('a Raft member also limits connections that have sent nothing yet', (t) => {
+slowTest('a Raft member also limits connections that have sent nothing yet', (t) => {
   limitFiles(t);
   const group = new Group(1);
   group.advance(200);

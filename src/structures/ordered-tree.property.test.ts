@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { compareBytes, latin1Bytes } from '../base/bytes.ts';
 import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { Arena } from '../memory/arena.ts';
 import { PoisonedArena } from '../memory/testing.ts';
 import {
@@ -210,7 +211,7 @@ test('a tree of tiny nodes agrees with a sorted array after every change', () =>
   );
 });
 
-test('a tree of normal nodes agrees with a sorted array as it grows and shrinks', () => {
+slowTest('a tree of normal nodes agrees with a sorted array as it grows and shrinks', () => {
   const random = new Prng(42);
   const twin = new Twin();
   for (let phase = 0; phase < 3; phase++) {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
 import { fc } from '../base/fast-check.conformance.ts';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { Arena } from '../memory/arena.ts';
 import { Element } from './element.ts';
 import { startOf } from './floating-listpack.ts';
@@ -327,7 +328,7 @@ test('a node is full at the limits of its fill', () => {
   assert.ok(exceedsLimit(128, 8193, 1));
 });
 
-test('an element too large for a listpack gets its own node, whatever the settings', () => {
+slowTest('an element too large for a listpack gets its own node, whatever the settings', () => {
   const large = new Arena();
   const lists = new Quicklists(large, new Listpacks(large));
   const ref = lists.create(-2);

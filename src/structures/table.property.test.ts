@@ -4,6 +4,7 @@ import { latin1, latin1Bytes } from '../base/bytes.ts';
 import { repetitions } from '../base/extent.conformance.ts';
 import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { PoisonedArena } from '../memory/testing.ts';
 import { keyAt, keyLength, writeRecordKey } from './record.ts';
 import { Tables } from './table.ts';
@@ -120,7 +121,7 @@ test('a presized table does not split for the expected records', () => {
   }
 });
 
-test('a table that has lost most of its records is at least a quarter full', () => {
+slowTest('a table that has lost most of its records is at least a quarter full', () => {
   const twin = new Twin(spread);
   for (let k = 0; k < 60_000; k++) twin.add(String(k));
   for (let k = 6000; k < 60_000; k++) twin.remove(String(k));
@@ -218,7 +219,7 @@ test('a table is freed segment by segment, to the last block', () => {
   }
 });
 
-test('records with a common hash prefix fit, and so do their neighbours', () => {
+slowTest('records with a common hash prefix fit, and so do their neighbours', () => {
   const similar = (key: string): number => {
     const k = Number(key);
     return k < 3000 ? 0x12345000 | (k & 4095) : spread(key);
@@ -232,7 +233,7 @@ test('records with a common hash prefix fit, and so do their neighbours', () => 
   }
 });
 
-test('a table of several segments is more than half full while it grows', () => {
+slowTest('a table of several segments is more than half full while it grows', () => {
   const twin = new Twin(spread);
   for (let k = 0; k < 40_000; k++) {
     twin.add(String(k));

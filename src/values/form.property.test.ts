@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import { latin1, latin1Bytes, strideBytes } from '../base/bytes.ts';
 import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { PoisonedArena } from '../memory/testing.ts';
 import type { Element } from '../structures/element.ts';
 import { Hasher } from '../structures/hasher.ts';
@@ -171,7 +172,7 @@ function take(world: World, action: Step): void {
   }
 }
 
-test('hashes with the same fields behave like Maps, and leak nothing', () => {
+slowTest('hashes with the same fields behave like Maps, and leak nothing', () => {
   let formed = 0;
   fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 150 }), fc.nat(1), (steps, isLong) => {
@@ -246,29 +247,32 @@ test('a loaded listpack takes the latest form exactly if it has the first names 
   );
 });
 
-test('a listpack with any damaged byte takes a form only if it is valid, and stays unchanged', () => {
-  const pairs: Pairs = [
-    ['7', '5'],
-    ['identifier', 'long'.repeat(40)],
-    ['x', '70000'],
-    ['created-at', 'text'],
-  ];
-  const world = new World(128);
-  const { arena, hashes } = world;
-  hashes.maxListpackValueBytes = 200;
-  const refs = Array.from({ length: 5 }, () => world.create(pairs));
-  const end = byteLength(arena, rootOf(arena, refs[0]));
-  const intact = pairsOf(arena, rootOf(arena, refs[4])).slice(0, end + strideBytes);
-  let adopted = 0;
-  for (let change = 0; change < 256 * end; change++) {
-    const bytes = intact.slice();
-    bytes[change >> 8] = change;
-    const root = hashes.forms.adopt({ bytes, start: 0, end }, 128);
-    if (root === 0) continue;
-    adopted++;
-    assert.equal(checkListpack(bytes, 0, end), 2 * pairs.length);
-    assert.deepEqual(pairsOf(arena, root).subarray(0, end), bytes.subarray(0, end));
-    hashes.forms.free(root);
-  }
-  assert.ok(adopted > 256 * 160, 'a string value may hold any byte');
-});
+slowTest(
+  'a listpack with any damaged byte takes a form only if it is valid, and stays unchanged',
+  () => {
+    const pairs: Pairs = [
+      ['7', '5'],
+      ['identifier', 'long'.repeat(40)],
+      ['x', '70000'],
+      ['created-at', 'text'],
+    ];
+    const world = new World(128);
+    const { arena, hashes } = world;
+    hashes.maxListpackValueBytes = 200;
+    const refs = Array.from({ length: 5 }, () => world.create(pairs));
+    const end = byteLength(arena, rootOf(arena, refs[0]));
+    const intact = pairsOf(arena, rootOf(arena, refs[4])).slice(0, end + strideBytes);
+    let adopted = 0;
+    for (let change = 0; change < 256 * end; change++) {
+      const bytes = intact.slice();
+      bytes[change >> 8] = change;
+      const root = hashes.forms.adopt({ bytes, start: 0, end }, 128);
+      if (root === 0) continue;
+      adopted++;
+      assert.equal(checkListpack(bytes, 0, end), 2 * pairs.length);
+      assert.deepEqual(pairsOf(arena, root).subarray(0, end), bytes.subarray(0, end));
+      hashes.forms.free(root);
+    }
+    assert.ok(adopted > 256 * 160, 'a string value may hold any byte');
+  },
+);

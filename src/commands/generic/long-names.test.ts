@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, textBytesMax } from '../../base/bytes.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { testEngine } from '../../engine/testing.ts';
 import { connectionCommands } from '../connection/connection.ts';
 import { listCommands } from '../list/list.ts';
@@ -87,7 +88,7 @@ test('a key that is too long cannot be blocked on, and may be created while othe
   assert.deepEqual(waiting.received(), [[longest, 'a']]);
 });
 
-test('a monitor sees a prefix of an argument that is too long', () => {
+slowTest('a monitor sees a prefix of an argument that is too long', () => {
   const test = made();
   const monitor = test.session();
   monitor.run('MONITOR');

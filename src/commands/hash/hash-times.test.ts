@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { type Plain, type TestEngine, testEngine } from '../../engine/testing.ts';
 import { encodingNames, encodingOf } from '../../values/value.ts';
 import { genericCommands } from '../generic/generic.ts';
@@ -253,7 +254,7 @@ test('bad requests get the errors of Redis and change nothing', () => {
   assert.deepEqual(tested.run('HPTTL', 'h', 'FIELDS', 2, 'a', 'b'), [100, noTime]);
 });
 
-test('HRANDFIELD deletes expired fields, and picks among the others', () => {
+slowTest('HRANDFIELD deletes expired fields, and picks among the others', () => {
   const tested = engine();
   const { run } = tested;
   for (let i = 0; i < 3000; i++) run('HSET', 'h', `old${i}`, i);

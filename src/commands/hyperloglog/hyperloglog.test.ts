@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { type TestEngine, testEngine } from '../../engine/testing.ts';
 import { bitmapCommands } from '../bitmap/bitmap.ts';
 import { genericCommands } from '../generic/generic.ts';
@@ -196,6 +197,6 @@ test('PFDEBUG shows registers and refuses unknown subcommands', () => {
   });
 });
 
-test('PFSELFTEST finds nothing', () => {
+slowTest('PFSELFTEST finds nothing', () => {
   assert.equal(started().run('PFSELFTEST'), 'OK');
 });

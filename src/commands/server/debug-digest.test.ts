@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { type TestEngine, testEngine } from '../../engine/testing.ts';
 import { databaseCommands, genericCommands } from '../generic/generic.ts';
 import { hashCommands } from '../hash/hash.ts';
@@ -67,7 +68,7 @@ test('an encoding does not change the digest', () => {
   }
 });
 
-test('a copy has the same digest, and is independent of the original', () => {
+slowTest('a copy has the same digest, and is independent of the original', () => {
   const test = engine();
   const { run } = test;
   const { arena, reclaimer } = test.keyspace;
@@ -94,7 +95,7 @@ test('a copy has the same digest, and is independent of the original', () => {
   assert.equal(arena.usedBytes, bytesBefore);
 });
 
-test('a flushed database frees every block of every type', () => {
+slowTest('a flushed database frees every block of every type', () => {
   const test = engine();
   const { run } = test;
   const { arena, reclaimer } = test.keyspace;

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { keySlot } from '../../base/crc16.ts';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { Digester } from '../../engine/digest.ts';
 import { type Plain, type TestEngine, testEngine } from '../../engine/testing.ts';
 import { databaseCommands, genericCommands } from '../generic/generic.ts';
@@ -231,7 +232,7 @@ const requests = [
   'PERSIST K',
 ];
 
-test('a replica whose clock is far ahead stays equal to its primary, and nothing leaks', () => {
+slowTest('a replica whose clock is far ahead stays equal to its primary, and nothing leaks', () => {
   const prng = new Prng(1);
   const [primary, replica] = [engine(), engine()];
   const emptyBytes = primary.keyspace.arena.usedBytes;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { repetitions } from '../../base/extent.conformance.ts';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { type TestEngine, testEngine } from '../../engine/testing.ts';
 import { genericCommands } from '../generic/generic.ts';
 import { setCommands } from '../set/set.ts';
@@ -33,7 +34,7 @@ function checkStored({ run }: TestEngine, pairs: Iterable<Pair>): void {
   assert.equal(run('ZREM', 'd', 'absent', ...expected.map(([member]) => member)), expected.length);
 }
 
-test('sorted sets that are built in bulk agree with a Map, and leak nothing', (t) => {
+slowTest('sorted sets that are built in bulk agree with a Map, and leak nothing', (t) => {
   const engine = testEngine([sortedSetCommands, setCommands, genericCommands]);
   const { keyspace, run } = engine;
   const emptyBytes = keyspace.arena.usedBytes;

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { type TestEngine, testEngine } from '../../engine/testing.ts';
 import { genericCommands } from '../generic/generic.ts';
 import { streamCommands } from './stream.ts';
@@ -194,7 +195,7 @@ test('invalid arguments release nothing', () => {
   assert.deepEqual((run('XPENDING', 's', 'g') as unknown[])[3], [['old', '3']]);
 });
 
-test('the order of pending entries is kept through any changes', () => {
+slowTest('the order of pending entries is kept through any changes', () => {
   const prng = new Prng(3);
   const server = testEngine([streamCommands, genericCommands]);
   const { run } = server;

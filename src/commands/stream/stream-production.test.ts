@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { type Plain, type TestEngine, testEngine } from '../../engine/testing.ts';
 import { connectionCommands } from '../connection/connection.ts';
 import { genericCommands } from '../generic/generic.ts';
@@ -127,7 +128,7 @@ test('invalid arguments add nothing', () => {
   }
 });
 
-test('remembered messages match a simple list, and all their memory is freed', () => {
+slowTest('remembered messages match a simple list, and all their memory is freed', () => {
   const prng = new Prng(5);
   const server = newServer();
   const { keyspace, run } = server;

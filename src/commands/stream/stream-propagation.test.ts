@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { repetitions } from '../../base/extent.conformance.ts';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import type { Feed } from '../../engine/feed.ts';
 import { type Part, type Plain, type TestEngine, testEngine } from '../../engine/testing.ts';
 import { connectionCommands } from '../connection/connection.ts';
@@ -64,7 +65,7 @@ test('an entry that is released after it was deleted stays pending everywhere', 
   }
 });
 
-test('trimming with DELREF stops at its threshold, inside a node or between two', () => {
+slowTest('trimming with DELREF stops at its threshold, inside a node or between two', () => {
   const ids = [1, 2, 3, 4, 6, 7, 8, 9, 10];
   for (let count = 0; count <= ids.length; count++) {
     const kept = ids.slice(count).map((id) => `${id}-0`);
@@ -103,7 +104,7 @@ const requests = [
   'XGROUP (CREATECONSUMER_s_G_C|DELCONSUMER_s_G_C|DELCONSUMER_s_G_C|DESTROY_s_G)',
 ];
 
-test('random stream commands leave the same groups on a replica and in the AOF', () => {
+slowTest('random stream commands leave the same groups on a replica and in the AOF', () => {
   for (let seed = 1; seed <= repetitions(12); seed++) {
     const prng = new Prng(seed);
     const pick = (choices: readonly string[]): string => choices[prng.below(choices.length)];

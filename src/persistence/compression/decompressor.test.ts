@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { rdbFile, record, strings } from '../newest-formats.conformance.ts';
 import type { RdbReader, RdbReaderOptions } from '../rdb/rdb-reader.ts';
 import { digestOf, feedAll, testKeyspace, testReader } from '../rdb/testing.ts';
@@ -81,7 +82,7 @@ function expectedDigest(name: Name): string {
   return digestOf(keyspace);
 }
 
-test('compressed files load, in chunks of any size', () => {
+slowTest('compressed files load, in chunks of any size', () => {
   for (const name of names) {
     const expected = expectedDigest(name);
     const file = compressed(name);
@@ -96,7 +97,7 @@ test('compressed files load, in chunks of any size', () => {
   }
 });
 
-test('a truncated frame is refused, and a damaged one never loads other data', () => {
+slowTest('a truncated frame is refused, and a damaged one never loads other data', () => {
   for (const name of names) {
     const expected = expectedDigest(name);
     const file = compressed(name);

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { repetitions } from '../../base/extent.conformance.ts';
 import { fc } from '../../base/fast-check.conformance.ts';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { typeOf, types, type ValueType } from '../../values/value.ts';
 import { digestOf, feedAll, fillAtRandom, saved, testKeyspace, testReader } from './testing.ts';
@@ -39,7 +40,7 @@ function typesIn(keyspace: Keyspace): ReadonlySet<ValueType> {
   return new Set(found.map((ref) => typeOf(keyspace.arena, ref)));
 }
 
-test('data round-trips in both versions and in slices of any size', () => {
+slowTest('data round-trips in both versions and in slices of any size', () => {
   fc.assert(
     fc.property(
       seeds,
@@ -61,7 +62,7 @@ test('data round-trips in both versions and in slices of any size', () => {
   );
 });
 
-test('a file may arrive in pieces of any size', () => {
+slowTest('a file may arrive in pieces of any size', () => {
   const { file, keyspace } = smallOfAllTypes();
   const expected = digestOf(keyspace);
   const loaded = testKeyspace(2);
@@ -86,7 +87,7 @@ test('a file may arrive byte by byte', () => {
   assert.equal(digestOf(loaded), digestOf(keyspace));
 });
 
-test('a file that ends early is a short read', () => {
+slowTest('a file that ends early is a short read', () => {
   const { file } = smallOfAllTypes();
   const loaded = testKeyspace(6);
   const bytesBefore = loaded.arena.usedBytes;

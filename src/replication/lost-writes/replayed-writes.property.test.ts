@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { fc } from '../../base/fast-check.conformance.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { ChangedKeys } from './changed-keys.ts';
 import { ReplayedWrites } from './replayed-writes.ts';
 
@@ -56,7 +57,7 @@ test('at the size limit, the stream that was replayed first is forgotten', () =>
   }
 });
 
-test('a key changed since a divergence is found, across saves and merges', () => {
+slowTest('a key changed since a divergence is found, across saves and merges', () => {
   const partings = [1, 2, 3, 4, 5].map((number) => ({ id: first, offset: 100 * number }));
   for (const keysEach of [10, 40_000]) {
     let changed = new ChangedKeys();

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { bitmapCommands } from '../../commands/bitmap/bitmap.ts';
 import { databaseCommands, genericCommands } from '../../commands/generic/generic.ts';
 import { hashCommands } from '../../commands/hash/hash.ts';
@@ -290,7 +291,7 @@ test('an inline command that cannot be applied stops the load', () => {
   );
 });
 
-test('a file that is truncated or has a changed byte is refused', () => {
+slowTest('a file that is truncated or has a changed byte is refused', () => {
   const redis = rdbFile(
     'REDIS0017',
     ...templateHashes,

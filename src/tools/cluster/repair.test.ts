@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import type { ClusterNode } from '../client/cluster-node.ts';
 import { coverSlots, type Holder, repairOpenSlot, type Step, takeSlot } from './repair.ts';
 import { nodeOf } from './testing.ts';
@@ -214,7 +215,7 @@ test('a migrating slot without a target is closed', () => {
   check(model, steps);
 });
 
-test('whatever state the nodes are in, no key is lost and one node has them all', () => {
+slowTest('whatever state the nodes are in, no key is lost and one node has them all', () => {
   for (let seed = 0; seed < 5000; seed++) {
     const random = new Prng(seed);
     const model = new Model('abcd'.slice(0, 2 + random.below(3)));

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { genericCommands } from '../../commands/generic/generic.ts';
 import { stringCommands } from '../../commands/string/string.ts';
 import { type Plain, type TestEngine, testEngine } from '../../engine/testing.ts';
@@ -125,7 +126,7 @@ test('ARINFO reports slices', () => {
   assert.deepEqual([ask('TYPE a'), ask('OBJECT ENCODING a')], ['array', 'sliced-array']);
 });
 
-test('consecutive values cross slices, replace sparse ones and wrap around a ring', () => {
+slowTest('consecutive values cross slices, replace sparse ones and wrap around a ring', () => {
   const { ask } = open();
   const values = Array.from({ length: 4300 }, (_, i) => (i % 3 === 0 ? `long-text-${i}` : `${i}`));
   ask('ARMSET a 7 kept 4010 old-long-text 6000 old 8000 old');

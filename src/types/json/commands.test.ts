@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { genericCommands } from '../../commands/generic/generic.ts';
 import { stringCommands } from '../../commands/string/string.ts';
 import { User } from '../../engine/acl/user.ts';
@@ -141,7 +142,7 @@ test('nesting is limited in values, in changes and in paths', () => {
   }
 });
 
-test('a path whose work or result explodes is refused', () => {
+slowTest('a path whose work or result explodes is refused', () => {
   const { run } = newServer('['.repeat(100) + ']'.repeat(100));
   assert.deepEqual(run('JSON.GET', 'k', `$${'..*'.repeat(20)}.a`), { error: limitErrors.steps });
   run('JSON.SET', 'k', '$', `[${repeated(1000, () => '0')}]`);
@@ -175,17 +176,20 @@ test('a regular expression that would take too long to compile is refused', () =
   }
 });
 
-test('a large document takes little more memory than its text, also after it has shrunk', () => {
-  const record = (i: number) => `{"id":${i},"name":"user number ${i}","tags":["a","b"]}`;
-  const { run } = newServer(`[${repeated(3000, record)}]`);
-  const overhead = () =>
-    Number(run('JSON.DEBUG', 'MEMORY', 'k')) / String(run('JSON.GET', 'k')).length;
-  assert.ok(overhead() < 1.05);
-  for (let i = 0; i < 3000; i++) run('JSON.ARRAPPEND', 'k', '$', record(i));
-  assert.ok(overhead() < 1.05);
-  run('JSON.DEL', 'k', '$[?(@.id > 300)]');
-  assert.ok(overhead() < 1.2);
-});
+slowTest(
+  'a large document takes little more memory than its text, also after it has shrunk',
+  () => {
+    const record = (i: number) => `{"id":${i},"name":"user number ${i}","tags":["a","b"]}`;
+    const { run } = newServer(`[${repeated(3000, record)}]`);
+    const overhead = () =>
+      Number(run('JSON.DEBUG', 'MEMORY', 'k')) / String(run('JSON.GET', 'k')).length;
+    assert.ok(overhead() < 1.05);
+    for (let i = 0; i < 3000; i++) run('JSON.ARRAPPEND', 'k', '$', record(i));
+    assert.ok(overhead() < 1.05);
+    run('JSON.DEL', 'k', '$[?(@.id > 300)]');
+    assert.ok(overhead() < 1.2);
+  },
+);
 
 test('JSON.MSET sets a value once, however often its path matches it', () => {
   const { run } = newServer('[0]');
@@ -219,7 +223,7 @@ test('setting the elements of a float array cannot take a document past its maxi
   assert.deepEqual(run('JSON.SET', 'k', '$[*]', thousandth), { error: limitErrors.document });
 });
 
-test('all paths and keys of a request share one budget', () => {
+slowTest('all paths and keys of a request share one budget', () => {
   const nested = '['.repeat(100) + ']'.repeat(100);
   const { run } = newServer(nested);
   const keys = Array.from({ length: 50 }, (_, i) => `k${i}`);
@@ -233,14 +237,14 @@ test('all paths and keys of a request share one budget', () => {
   assert.equal(run('JSON.GET', 'k0'), nested);
 });
 
-test('a request may look up any number of single values', () => {
+slowTest('a request may look up any number of single values', () => {
   const { run } = newServer(`{"a":{"b":{${repeated(1000, (i) => `"m${i}":${i}`)}}}}`);
   const assignments = Array.from({ length: 15_000 }, (_, i) => ['k', '$.a.b.m99', i]);
   assert.equal(run('JSON.MSET', ...assignments.flat()), 'OK');
   assert.equal(run('JSON.GET', 'k', 'a.b.m99'), '14999');
 });
 
-test('a reply cannot be vastly larger than the documents', () => {
+slowTest('a reply cannot be vastly larger than the documents', () => {
   const { run } = newServer('['.repeat(120) + ']'.repeat(120));
   const refusal = { error: limitErrors.amplified };
   assert.deepEqual(run('JSON.GET', 'k', 'INDENT', ' '.repeat(20_000)), refusal);
@@ -286,7 +290,7 @@ test('with a legacy path, array commands reply for the array that Redis changes 
   assert.equal(run('JSON.GET', 'k'), '{"a":[],"b":[]}');
 });
 
-test('a path with more matches than are kept in memory changes each of them', () => {
+slowTest('a path with more matches than are kept in memory changes each of them', () => {
   const all = (item: (i: number) => string): string => `[${repeated(34_000, item)}]`;
   const { run } = newServer(all((i) => `{"a":${i},"b":0}`));
   assert.equal(

@@ -4,6 +4,7 @@ import { isUtf8 } from 'node:buffer';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { ReplyError } from '../../engine/reply-error.ts';
 import { Hasher } from '../../structures/hasher.ts';
 import { floatFormats, floatText, narrowText, roundFloat } from './floats.ts';
@@ -40,7 +41,7 @@ function reference(text: string): { value: unknown } | undefined {
   }
 }
 
-test('damaged text is accepted exactly if it is still JSON, and keeps its value', () => {
+slowTest('damaged text is accepted exactly if it is still JSON, and keeps its value', () => {
   const prng = new Prng(1);
   const alphabet = '{}[]",:\\/u0123456789abcdefE+-. \n\t\0\x01\x02\x80\xc3\xed\xf0';
   const escapes = '["\\ud83d\\ude00\\u00e9\\u0022\\/","\xf0\x9f\x98\x80\xe2\x82\xac",1.50e+2,-0]';

@@ -1,7 +1,7 @@
 /** Compares path evaluation with a naive one, and feeds damaged paths to every command. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { testEngine } from '../../engine/testing.ts';
 import { jsonCommands } from './commands.ts';
 import { type Model, modelText, mutated, pick, randomModel, randomName } from './testing.ts';
@@ -51,7 +51,7 @@ function randomStep(prng: Prng): NaiveStep {
     : [text, apply];
 }
 
-test('paths select what a naive evaluation selects, in small and in large documents', () => {
+slowTest('paths select what a naive evaluation selects, in small and in large documents', () => {
   const prng = new Prng(1);
   const { run } = testEngine([jsonCommands]);
   let matched = 0;
@@ -69,7 +69,7 @@ test('paths select what a naive evaluation selects, in small and in large docume
   assert.ok(matched > 200);
 });
 
-test('any path leaves a valid document, and an error leaves it unchanged', () => {
+slowTest('any path leaves a valid document, and an error leaves it unchanged', () => {
   const prng = new Prng(2);
   const { run } = testEngine([jsonCommands]);
   const commands = [

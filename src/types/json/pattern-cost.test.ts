@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { stepsBase } from './limits.ts';
 import { compilePattern } from './pattern.ts';
 import { compileSteps } from './pattern-cost.ts';
@@ -10,7 +11,7 @@ const tokens =
   String.raw`a . \d \( \x{41} [(] []{] [[:alpha:])] \Q()\E \Q\E (?i) ( ( (?: ) ) ) | * +? ?
   {9} {2,12} {0,} {7,}`.split(/\s+/);
 
-test('the estimate is at least 16 steps for each compiled instruction', () => {
+slowTest('the estimate is at least 16 steps for each compiled instruction', () => {
   const prng = new Prng(1);
   let valid = 0;
   for (let i = 0; i < 5000; i++) {

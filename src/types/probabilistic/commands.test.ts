@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { configure, digestOf, names, newEngine, replicaOf } from './testing.ts';
 
 test('filters set the same bits as in Redis 8.8', () => {
@@ -98,7 +99,7 @@ test('SCANDUMP and LOADCHUNK copy filters that have several pages and sub-filter
   }
 });
 
-test('one CF.INSERT of a repeated item stops at a bounded number of sub-filters', () => {
+slowTest('one CF.INSERT of a repeated item stops at a bounded number of sub-filters', () => {
   const { run, wire } = newEngine();
   run('CF.RESERVE', 'k', 2, 'BUCKETSIZE', 1, 'MAXITERATIONS', 1);
   const reply = wire('CF.INSERT', 'k', 'ITEMS', ...Array<string>(2100).fill('x'));

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import type { Part, TestEngine } from '../../engine/testing.ts';
 import { evacuateAll } from '../../memory/testing.ts';
 import { feedAll, saved, testReader } from '../../persistence/rdb/testing.ts';
@@ -88,7 +89,7 @@ function dump(engine: TestEngine, key: string): Uint8Array {
   return latin1Bytes(engine.run('DUMP', key) as string).fill(0, -8);
 }
 
-test('a file that arrives in fragments gives values that behave like the originals', () => {
+slowTest('a file that arrives in fragments gives values that behave like the originals', () => {
   const prng = new Prng(1);
   for (const scale of [1, 40, large]) {
     const [original, copy] = [newEngine(), newEngine()];
@@ -103,33 +104,38 @@ test('a file that arrives in fragments gives values that behave like the origina
   }
 });
 
-test('a damaged payload is refused without a leak, or gives a value that works and reloads', () => {
-  const prng = new Prng(2);
-  const engine = newEngine();
-  fill(engine, 1);
-  const { arena, reclaimer } = engine.keyspace;
-  // One more key makes the keyspace's hash table grow, so let it grow before measuring memory.
-  engine.run('COPY', 'bloom', 'k');
-  engine.run('DEL', 'k');
-  const { usedBytes } = arena;
-  for (const type of Object.keys(types)) {
-    const payload = dump(engine, type);
-    let accepted = 0;
-    for (let round = 0; round < 150; round++) {
-      if (engine.run('RESTORE', 'k', 0, damaged(prng, payload, 10, payload.length - 10)) === 'OK') {
-        accepted++;
-        use(engine, type, 'k');
-        assert.equal(engine.run('RESTORE', 'k', 0, dump(engine, 'k'), 'REPLACE'), 'OK');
-        engine.run('DEL', 'k');
+slowTest(
+  'a damaged payload is refused without a leak, or gives a value that works and reloads',
+  () => {
+    const prng = new Prng(2);
+    const engine = newEngine();
+    fill(engine, 1);
+    const { arena, reclaimer } = engine.keyspace;
+    // One more key makes the keyspace's hash table grow, so let it grow before measuring memory.
+    engine.run('COPY', 'bloom', 'k');
+    engine.run('DEL', 'k');
+    const { usedBytes } = arena;
+    for (const type of Object.keys(types)) {
+      const payload = dump(engine, type);
+      let accepted = 0;
+      for (let round = 0; round < 150; round++) {
+        if (
+          engine.run('RESTORE', 'k', 0, damaged(prng, payload, 10, payload.length - 10)) === 'OK'
+        ) {
+          accepted++;
+          use(engine, type, 'k');
+          assert.equal(engine.run('RESTORE', 'k', 0, dump(engine, 'k'), 'REPLACE'), 'OK');
+          engine.run('DEL', 'k');
+        }
+        while (reclaimer.slice(1000));
+        assert.equal(arena.usedBytes, usedBytes, `${type}, round ${round}`);
       }
-      while (reclaimer.slice(1000));
-      assert.equal(arena.usedBytes, usedBytes, `${type}, round ${round}`);
+      assert.ok(accepted > 0 && accepted < 150);
     }
-    assert.ok(accepted > 0 && accepted < 150);
-  }
-});
+  },
+);
 
-test('a damaged LOADCHUNK header is refused, or gives a filter that works and reloads', () => {
+slowTest('a damaged LOADCHUNK header is refused, or gives a filter that works and reloads', () => {
   const prng = new Prng(3);
   const engine = newEngine();
   fill(engine, 1);

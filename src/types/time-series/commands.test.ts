@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { aggregatorNames } from '../../engine/config/compaction-policy.ts';
 import { Digester } from '../../engine/digest.ts';
 import { labelIndexOf } from './label-index.ts';
@@ -251,35 +252,38 @@ test('options that the creation of a series ignores do not stop its first sample
   assertReplicated(primary, testSeries());
 });
 
-test('a late sample in a large bucket decodes few chunks, and gives the result of a query', (t) => {
-  const tested = after('TS.CREATE a CHUNK_SIZE 512 DUPLICATE_POLICY LAST');
-  const { keyspace, show } = tested;
-  const aggregators = aggregatorNames.filter((name) => name !== 'countnan');
-  for (const name of aggregators) {
-    show(`TS.CREATE ${name}`);
-    show(`TS.CREATERULE a ${name} AGGREGATION ${name} 50000`);
-  }
-  for (let from = 0; from < 80_000; from += 1000) {
-    const times = Array.from({ length: 500 }, (_, i) => from + 2 * i);
-    show(`TS.MADD ${times.map((at) => `a ${at} ${at % 998 === 2 ? 'nan' : at % 77}`).join(' ')}`);
-  }
-  show('TS.ADD a 1001 5');
-  const { series } = keyspace.values.store(timeSeriesTag);
-  const { mock } = t.mock.method(series, 'decode');
-  // The second change of a sample can put its chunk back at its previous address.
-  for (const change of ['20001 -9', '20001 100', '20001 3', '0 1', '49999 200', '30000 nan']) {
-    mock.resetCalls();
-    show(`TS.ADD a ${change}`);
-    assert.ok(mock.callCount() <= 5 * aggregators.length, `${mock.callCount()} chunks`);
+slowTest(
+  'a late sample in a large bucket decodes few chunks, and gives the result of a query',
+  (t) => {
+    const tested = after('TS.CREATE a CHUNK_SIZE 512 DUPLICATE_POLICY LAST');
+    const { keyspace, show } = tested;
+    const aggregators = aggregatorNames.filter((name) => name !== 'countnan');
     for (const name of aggregators) {
-      assert.equal(
-        show(`TS.RANGE ${name} 0 0`),
-        show(`TS.RANGE a - + COUNT 1 AGGREGATION ${name} 50000`),
-        name,
-      );
+      show(`TS.CREATE ${name}`);
+      show(`TS.CREATERULE a ${name} AGGREGATION ${name} 50000`);
     }
-  }
-});
+    for (let from = 0; from < 80_000; from += 1000) {
+      const times = Array.from({ length: 500 }, (_, i) => from + 2 * i);
+      show(`TS.MADD ${times.map((at) => `a ${at} ${at % 998 === 2 ? 'nan' : at % 77}`).join(' ')}`);
+    }
+    show('TS.ADD a 1001 5');
+    const { series } = keyspace.values.store(timeSeriesTag);
+    const { mock } = t.mock.method(series, 'decode');
+    // The second change of a sample can put its chunk back at its previous address.
+    for (const change of ['20001 -9', '20001 100', '20001 3', '0 1', '49999 200', '30000 nan']) {
+      mock.resetCalls();
+      show(`TS.ADD a ${change}`);
+      assert.ok(mock.callCount() <= 5 * aggregators.length, `${mock.callCount()} chunks`);
+      for (const name of aggregators) {
+        assert.equal(
+          show(`TS.RANGE ${name} 0 0`),
+          show(`TS.RANGE a - + COUNT 1 AGGREGATION ${name} 50000`),
+          name,
+        );
+      }
+    }
+  },
+);
 
 test('a query fails once its result has outgrown a full heap, and a small one still works', () => {
   const text = 'x'.repeat(50_000);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { aggregatorNames } from '../../engine/config/compaction-policy.ts';
 import { ModuleOutput } from '../../persistence/rdb/module-codec.ts';
 import { RdbOutput } from '../../persistence/rdb/rdb-output.ts';
@@ -86,29 +87,32 @@ test('a rule whose count was loaded at its maximum can take a sample and be load
 });
 
 for (const encoding of ['COMPRESSED', 'UNCOMPRESSED']) {
-  test(`a damaged ${encoding} payload is refused or gives a sound series, and leaks nothing`, () => {
-    const random = new Prng(1);
-    const { ask, keyspace, run, show } = withAllRules(encoding);
-    const payload = Buffer.from(String(ask('DUMP k')), 'latin1');
-    payload.fill(0, payload.length - checksumBytes);
-    ask('DEL k');
-    const { usedBytes } = keyspace.arena;
-    let accepted = 0;
-    for (let i = 0; i < 600; i++) {
-      const damaged = Uint8Array.from(payload);
-      for (let n = 1 + random.below(3); n > 0; n--) {
-        damaged[10 + random.below(payload.length - 20)] ^= 1 << random.below(8);
+  slowTest(
+    `a damaged ${encoding} payload is refused or gives a sound series, and leaks nothing`,
+    () => {
+      const random = new Prng(1);
+      const { ask, keyspace, run, show } = withAllRules(encoding);
+      const payload = Buffer.from(String(ask('DUMP k')), 'latin1');
+      payload.fill(0, payload.length - checksumBytes);
+      ask('DEL k');
+      const { usedBytes } = keyspace.arena;
+      let accepted = 0;
+      for (let i = 0; i < 600; i++) {
+        const damaged = Uint8Array.from(payload);
+        for (let n = 1 + random.below(3); n > 0; n--) {
+          damaged[10 + random.below(payload.length - 20)] ^= 1 << random.below(8);
+        }
+        if (run('RESTORE', 'x', 0, damaged) === 'OK') {
+          accepted++;
+          const times = (ask('TS.RANGE x - +') as [number][]).map(([time]) => time);
+          assert.ok(times.every((time, k) => k === 0 || time > times[k - 1]));
+          for (const line of ['TS.ADD x 50 1', 'TS.INCRBY x 1', 'TS.DEL x 9 99']) show(line);
+          assert.equal(run('RESTORE', 'x', 0, String(ask('DUMP x')), 'REPLACE'), 'OK');
+          ask('DEL x');
+        }
+        assert.equal(keyspace.arena.usedBytes, usedBytes);
       }
-      if (run('RESTORE', 'x', 0, damaged) === 'OK') {
-        accepted++;
-        const times = (ask('TS.RANGE x - +') as [number][]).map(([time]) => time);
-        assert.ok(times.every((time, k) => k === 0 || time > times[k - 1]));
-        for (const line of ['TS.ADD x 50 1', 'TS.INCRBY x 1', 'TS.DEL x 9 99']) show(line);
-        assert.equal(run('RESTORE', 'x', 0, String(ask('DUMP x')), 'REPLACE'), 'OK');
-        ask('DEL x');
-      }
-      assert.equal(keyspace.arena.usedBytes, usedBytes);
-    }
-    assert.ok(accepted > 40 && accepted < 560);
-  });
+      assert.ok(accepted > 40 && accepted < 560);
+    },
+  );
 }

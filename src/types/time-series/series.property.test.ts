@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { repetitions } from '../../base/extent.conformance.ts';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { testSeries } from './testing.ts';
 
 type Row = readonly [time: bigint, value: number];
@@ -88,7 +89,7 @@ function run(seed: number): void {
   assert.equal(keyspace.arena.usedBytes, emptyBytes);
 }
 
-test('random writes, deletions and queries agree with the model', () => {
+slowTest('random writes, deletions and queries agree with the model', () => {
   for (let seed = 1; seed <= repetitions(16); seed++)
     assert.doesNotThrow(() => run(seed), `seed ${seed}`);
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { connectionCommands } from '../../commands/connection/connection.ts';
 import { genericCommands } from '../../commands/generic/generic.ts';
 import { stringCommands } from '../../commands/string/string.ts';
@@ -47,7 +48,7 @@ test('an infinite vector has no direction, as in Redis', () => {
   assert.deepEqual((run('VEMB', 'v', 'a', 'RAW') as string[]).slice(2), ['inf', '0']);
 });
 
-test('a search finds nearly all results of an exhaustive scan, also after removals', () => {
+slowTest('a search finds nearly all results of an exhaustive scan, also after removals', () => {
   for (const quantization of ['Q8', 'NOQUANT', 'BIN']) {
     const server = newServer();
     const { run } = server;

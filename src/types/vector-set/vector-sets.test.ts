@@ -4,6 +4,7 @@ import '../registry.ts';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
 import { PoisonedArena } from '../../memory/testing.ts';
 import { Element } from '../../structures/element.ts';
 import { Hasher } from '../../structures/hasher.ts';
@@ -90,23 +91,27 @@ function linksOf(set: TestSet, ref = set.ref): Map<string, string[]> {
   return links;
 }
 
-test('links are bidirectional and no node is isolated, after any additions and removals', () => {
-  const set = new TestSet();
-  const names = new Set<string>();
-  for (let i = 0; i < 3000; i++) {
-    const name = `e${set.prng.below(i < 2000 ? 400 : 40)}`;
-    if (set.prng.chance(i < 1500 ? 0.7 : 0.45)) assert.equal(set.put(name), !names.has(name));
-    else assert.equal(set.remove(name), names.has(name));
-    if (set.sets.find(set.ref, latin1Bytes(name), 0, name.length) === 0) names.delete(name);
-    else names.add(name);
-    assert.equal(set.count, names.size);
-    if (i % 250 > 0 || names.size < 2) continue;
-    for (const [place, others] of linksOf(set)) if (place.endsWith(' 0')) assert.ok(others.length);
-  }
-  for (const name of names) assert.ok(set.remove(name));
-  set.values.free(set.ref);
-  assert.equal(set.arena.usedBytes, set.bytesBefore);
-});
+slowTest(
+  'links are bidirectional and no node is isolated, after any additions and removals',
+  () => {
+    const set = new TestSet();
+    const names = new Set<string>();
+    for (let i = 0; i < 3000; i++) {
+      const name = `e${set.prng.below(i < 2000 ? 400 : 40)}`;
+      if (set.prng.chance(i < 1500 ? 0.7 : 0.45)) assert.equal(set.put(name), !names.has(name));
+      else assert.equal(set.remove(name), names.has(name));
+      if (set.sets.find(set.ref, latin1Bytes(name), 0, name.length) === 0) names.delete(name);
+      else names.add(name);
+      assert.equal(set.count, names.size);
+      if (i % 250 > 0 || names.size < 2) continue;
+      for (const [place, others] of linksOf(set))
+        if (place.endsWith(' 0')) assert.ok(others.length);
+    }
+    for (const name of names) assert.ok(set.remove(name));
+    set.values.free(set.ref);
+    assert.equal(set.arena.usedBytes, set.bytesBefore);
+  },
+);
 
 test('a copy has the same links, and outlives the set, which is freed in slices', () => {
   const set = new TestSet();

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../../base/prng.ts';
+import { slowTest } from '../../../base/slow-test.conformance.ts';
 import { type Plain, type TestEngine, testEngine } from '../../../engine/testing.ts';
 import { dumpFamily } from '../../../persistence/dump-commands.ts';
 import { jsonCommands } from '../commands.ts';
@@ -59,7 +60,7 @@ test('writes create missing members, or change nothing', () => {
   }
 });
 
-test('a replica without the directive follows random writes', () => {
+slowTest('a replica without the directive follows random writes', () => {
   const steps = ['.x', '.y', '.x', '..x', '.*', '[0]', "['x','x']", '[?(@.y!=1)]'];
   const values = ['1', '"s"', '{}', '[{}]', '{"x":{},"y":null}', `"${'long'.repeat(2000)}"`];
   const names = ['SET', 'MSET', 'MERGE', 'NUMINCRBY', 'STRAPPEND', 'ARRAPPEND', 'ARRINSERT'];

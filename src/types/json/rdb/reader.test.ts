@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
+import { slowTest } from '../../../base/slow-test.conformance.ts';
 import type { ModuleItem } from '../../../keyspace/auxiliary.ts';
 import { ModuleOutput } from '../../../persistence/rdb/module-codec.ts';
 import { PayloadReader, PayloadWriter } from '../../../persistence/rdb/payload.ts';
@@ -106,7 +107,7 @@ test('float arrays keep their exact values and their short text, in version 4', 
   }
 });
 
-test('random documents survive the conversion to CBOR and back', () => {
+slowTest('random documents survive the conversion to CBOR and back', () => {
   const prng = new Prng(1);
   for (let round = 0; round < 100; round++) {
     const source = `[[0.1,-2.7],${modelText(randomModel(prng, 1 + prng.below(500)))}]`;
@@ -121,7 +122,7 @@ test('random documents survive the conversion to CBOR and back', () => {
   }
 });
 
-test('a damaged payload is refused, or gives a document that can be saved and loaded', () => {
+slowTest('a damaged payload is refused, or gives a document that can be saved and loaded', () => {
   const prng = new Prng(2);
   let refused = 0;
   for (const sample of [...samples, typedArrays]) {

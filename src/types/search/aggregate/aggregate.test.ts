@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../../base/prng.ts';
+import { slowTest } from '../../../base/slow-test.conformance.ts';
 import type { Plain } from '../../../engine/testing.ts';
 import { errorOf, openSearch, type SearchTest } from './testing.ts';
 
@@ -117,7 +118,7 @@ test('steps, properties, groups and memory are limited', () => {
   assert.match(error(doubling + 'APPLY @s AS s '.repeat(20)), /bytes of memory/);
 });
 
-test('sorting, paging and grouping equal a naive computation', () => {
+slowTest('sorting, paging and grouping equal a naive computation', () => {
   const random = new Prng(1);
   const { ask } = openSearch();
   ask('FT.CREATE idx SCHEMA a NUMERIC b NUMERIC SORTABLE');
@@ -147,7 +148,7 @@ test('sorting, paging and grouping equal a naive computation', () => {
   }
 });
 
-test('any sequence of steps gets one complete reply', () => {
+slowTest('any sequence of steps gets one complete reply', () => {
   const random = new Prng(2);
   const { ask, client } = shop();
   const clients = [ask, client(3)];

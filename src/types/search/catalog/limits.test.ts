@@ -1,6 +1,7 @@
 /** Definitions and documents that would otherwise exhaust the heap are refused. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowTest } from '../../../base/slow-test.conformance.ts';
 import { errorOf, openSearch } from '../aggregate/testing.ts';
 import { Synonyms } from '../text/synonyms.ts';
 
@@ -18,7 +19,7 @@ test('a query is refused before its synonyms are all expanded', () => {
   assert.equal(errorOf(reply), 'SEARCH_LIMIT_OVER Query expands to more than 131072 terms');
 });
 
-test('a document fails if its terms occur too often', () => {
+slowTest('a document fails if its terms occur too often', () => {
   const ask = withSynonyms();
   ask('HSET small t x');
   ask('HSET large t', 'x '.repeat(10_000));

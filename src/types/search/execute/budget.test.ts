@@ -5,12 +5,13 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowTest } from '../../../base/slow-test.conformance.ts';
 import { errorOf, openSearch } from '../aggregate/testing.ts';
 
 const schema = 'SCHEMA t TEXT u TEXT n NUMERIC v VECTOR FLAT 6 TYPE INT8 DIM 1 DISTANCE_METRIC L2';
 const timeout = /^SEARCH_TIMEOUT Timeout limit was reached/;
 
-test('the word positions of a query are limited, however the query uses them', () => {
+slowTest('the word positions of a query are limited, however the query uses them', () => {
   const { ask } = openSearch();
   ask(`FT.CREATE idx ${schema}`);
   ask('HSET doc v a t', 'x '.repeat(60_000));
@@ -31,7 +32,7 @@ test('the word positions of a query are limited, however the query uses them', (
   assert.deepEqual(ask('FT.SEARCH idx «x x x» SLOP 1 INORDER NOCONTENT'), [1, 'doc']);
 });
 
-test('work that yields no match counts towards the timeout', () => {
+slowTest('work that yields no match counts towards the timeout', () => {
   const { ask } = openSearch();
   ask(`FT.CREATE idx ${schema}`);
   for (let i = 0; i < 4000; i++) ask(`HSET ${i} t word n ${i < 3850 ? 0 : 1}`);

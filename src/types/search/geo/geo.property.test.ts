@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
+import { slowTest } from '../../../base/slow-test.conformance.ts';
 import { distance, type GeoPoint } from '../../../values/geohash.ts';
 import { type FieldIndex, IndexingFailure } from '../index/field-index.ts';
 import { GeoIndex } from './geo-index.ts';
@@ -27,7 +28,7 @@ function relations(coordinates: 'FLAT' | 'SPHERICAL', stored: string, query: str
   return all.filter((relation) => index.related(relation, query, free).length > 0).join(' ');
 }
 
-test('radius queries equal a scan while locations change, also at the antimeridian', () => {
+slowTest('radius queries equal a scan while locations change, also at the antimeridian', () => {
   const random = new Prng(1);
   const index = new GeoIndex(documents);
   const model = new Map<number, readonly GeoPoint[]>();
@@ -100,33 +101,36 @@ function gridPolygon(random: Prng): { text: string; cells: [number, number][] } 
   return { text: `POLYGON(${rings.map(ring)})`, cells };
 }
 
-test('relations of polygons with shared edges and holes equal those of their grid cells', () => {
-  const random = new Prng(3);
-  const index = new ShapeIndex({ coordinates: 'FLAT' }, documents);
-  const model = new Map<number, [number, number][]>();
-  const isNear = (cells: number[][], [x, y]: number[], gap: number) =>
-    cells.some(([i, j]) => Math.abs(i - x) <= gap && Math.abs(j - y) <= gap);
-  for (let step = 0; step < 600; step++) {
-    const slot = random.below(60);
-    const { cells, text } = gridPolygon(random);
-    put(index, slot, text);
-    model.set(slot, cells);
-    index.remove(slot + 7);
-    model.delete(slot + 7);
-    if (step % 8 !== 0) continue;
-    const expected: Record<Relation, (own: number[][]) => boolean> = {
-      within: (own) => own.every((cell) => isNear(cells, cell, 0)),
-      contains: (own) => cells.every((cell) => isNear(own, cell, 0)),
-      intersects: (own) => own.some((cell) => isNear(cells, cell, 1)),
-      disjoint: (own) => !expected.intersects(own),
-    };
-    for (const relation of Object.keys(expected) as Relation[]) {
-      const ids = [...model].filter(([, own]) => expected[relation](own)).map(([at]) => at + 1);
-      const sorted = ids.sort((a, b) => a - b);
-      assert.deepEqual(index.related(relation, text, free), sorted, `${relation} ${text}`);
+slowTest(
+  'relations of polygons with shared edges and holes equal those of their grid cells',
+  () => {
+    const random = new Prng(3);
+    const index = new ShapeIndex({ coordinates: 'FLAT' }, documents);
+    const model = new Map<number, [number, number][]>();
+    const isNear = (cells: number[][], [x, y]: number[], gap: number) =>
+      cells.some(([i, j]) => Math.abs(i - x) <= gap && Math.abs(j - y) <= gap);
+    for (let step = 0; step < 600; step++) {
+      const slot = random.below(60);
+      const { cells, text } = gridPolygon(random);
+      put(index, slot, text);
+      model.set(slot, cells);
+      index.remove(slot + 7);
+      model.delete(slot + 7);
+      if (step % 8 !== 0) continue;
+      const expected: Record<Relation, (own: number[][]) => boolean> = {
+        within: (own) => own.every((cell) => isNear(cells, cell, 0)),
+        contains: (own) => cells.every((cell) => isNear(own, cell, 0)),
+        intersects: (own) => own.some((cell) => isNear(cells, cell, 1)),
+        disjoint: (own) => !expected.intersects(own),
+      };
+      for (const relation of Object.keys(expected) as Relation[]) {
+        const ids = [...model].filter(([, own]) => expected[relation](own)).map(([at]) => at + 1);
+        const sorted = ids.sort((a, b) => a - b);
+        assert.deepEqual(index.related(relation, text, free), sorted, `${relation} ${text}`);
+      }
     }
-  }
-});
+  },
+);
 
 test('spherical edges are great circles, across the antimeridian and around a pole', () => {
   const band = 'POLYGON((-40 40, 40 40, 40 60, -40 60))';
@@ -142,7 +146,7 @@ test('spherical edges are great circles, across the antimeridian and around a po
   assert.equal(relations('SPHERICAL', 'POINT(33 90)', arctic), 'within intersects');
 });
 
-test('invalid shapes are refused with their reason', () => {
+slowTest('invalid shapes are refused with their reason', () => {
   const index = new ShapeIndex({ coordinates: 'FLAT' }, documents);
   const comb = Array.from({ length: 20_000 }, (_, i) => `${i + (i % 2) * 1e6} ${(i % 2) * 1e6}`);
   const cases: [string, RegExp][] = [
@@ -161,7 +165,7 @@ test('invalid shapes are refused with their reason', () => {
   }
 });
 
-test('damaged WKT is indexed or refused, and an indexed shape intersects itself', () => {
+slowTest('damaged WKT is indexed or refused, and an indexed shape intersects itself', () => {
   const random = new Prng(4);
   const pieces = ['(', ')', ',', ' ', '-', '9', '0', '.', 'e', '180', '90', ''];
   for (const coordinates of ['FLAT', 'SPHERICAL'] as const) {

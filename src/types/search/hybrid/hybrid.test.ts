@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../../base/prng.ts';
+import { slowTest } from '../../../base/slow-test.conformance.ts';
 import type { Plain } from '../../../engine/testing.ts';
 import { type Ask, errorOf, openSearch } from '../aggregate/testing.ts';
 
@@ -88,7 +89,7 @@ test('WITHCURSOR returns a cursor for each query', () => {
   ]);
 });
 
-test('invalid clauses are refused, and any sequence of them gets a reply', () => {
+slowTest('invalid clauses are refused, and any sequence of them gets a reply', () => {
   const { hybrid } = shop();
   const errors = {
     'VSIM @name $v': /Expected a VECTOR field/,

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { byteText } from '../../../base/byte-text.ts';
 import { Prng } from '../../../base/prng.ts';
+import { slowTest } from '../../../base/slow-test.conformance.ts';
 import { Hasher } from '../../../structures/hasher.ts';
 import { parseDefinition } from '../schema/index-parser.ts';
 import { Words } from '../schema/words.ts';
@@ -41,7 +42,7 @@ function checkCursor(
   assert.equal(cursor?.next() ?? endId, endId);
 }
 
-test('postings agree with a scan of the documents while they are changed and reclaimed', () => {
+slowTest('postings agree with a scan of the documents while they are changed and reclaimed', () => {
   const prng = new Prng(1);
   const schema = Array.from({ length: 40 }, (_, i) => [`f${i}`, 'TEXT', 'NOSTEM']).flat();
   const definition = parseDefinition('i', new Words(['SCHEMA', ...schema]));
@@ -150,7 +151,7 @@ test('patterns expand to the terms that a naive matcher finds, in byte order', (
   }
 });
 
-test('narrow and wide numeric ranges agree with a scan of the documents', () => {
+slowTest('narrow and wide numeric ranges agree with a scan of the documents', () => {
   const prng = new Prng(3);
   const pool = new BytePool();
   const documents = new DocumentTable(pool, hasher);

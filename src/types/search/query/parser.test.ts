@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../../base/prng.ts';
+import { slowTest } from '../../../base/slow-test.conformance.ts';
 import { ReplyError } from '../../../engine/reply-error.ts';
 import { explainLines } from '../plan/explain.ts';
 import { nestingMax, queryBytesMax, queryTokensMax } from './limits.ts';
@@ -108,7 +109,7 @@ test('a query beyond a limit is refused', () => {
   assert.match(outcome('$big '.repeat(17)), /with its parameters/);
 });
 
-test('long lists and long words within the limits are parsed', () => {
+slowTest('long lists and long words within the limits are parsed', () => {
   for (const item of ['a ', '1 ', 'ab* ', 'a|', '@n:[1 2] ']) {
     assert.equal(childrenOf(parse(`${item.repeat(10_000)}a`)).length, 10_001, item);
   }
@@ -132,7 +133,7 @@ const valid = [
   "@v:[VECTOR_RANGE 1 $w]=>{$yield_distance_as: d} @s:[WITHIN $w] @n>=2 w'a?'",
 ];
 
-test('random and damaged queries give a tree or an error on one line', () => {
+slowTest('random and damaged queries give a tree or an error on one line', () => {
   const random = new Prng(1);
   const piece = () => pieces[random.below(pieces.length)] + (random.chance(0.4) ? ' ' : '');
   let trees = 0;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
+import { slowTest } from '../../../base/slow-test.conformance.ts';
 import { ReplyError } from '../../../engine/reply-error.ts';
 import type { ModuleItem } from '../../../keyspace/auxiliary.ts';
 import { Keyspace } from '../../../keyspace/keyspace.ts';
@@ -103,7 +104,7 @@ test('an SVS-VAMANA field loads as HNSW, unless its size contradicts its layout'
   assert.equal(read(6n, [], 4n), "field 'v' uses an unknown vector algorithm");
 });
 
-test('damaged definitions are refused, or can be saved and rewritten', () => {
+slowTest('damaged definitions are refused, or can be saved and rewritten', () => {
   const prng = new Prng(7);
   const whole = writeIndexes(samples.map(indexOf));
   const odd = [

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { byteText } from '../../../base/byte-text.ts';
 import { latin1Bytes } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
+import { slowTest } from '../../../base/slow-test.conformance.ts';
 import type { ModuleItem } from '../../../keyspace/auxiliary.ts';
 import { errorOf, openSearch } from '../aggregate/testing.ts';
 import { Dictionaries } from './dictionaries.ts';
@@ -46,7 +47,7 @@ function completes(word: string, prefix: string, edits: number): boolean {
   );
 }
 
-test('exact and fuzzy completions equal a scan while suggestions change', () => {
+slowTest('exact and fuzzy completions equal a scan while suggestions change', () => {
   const random = new Prng(1);
   const { ask, tested } = openSearch();
   const word = (max: number) =>
@@ -76,7 +77,7 @@ test('exact and fuzzy completions equal a scan while suggestions change', () => 
   assert.ok(tested.keyspace.arena.usedBytes - usedBytes < 1024);
 });
 
-test('a damaged payload is restored or refused, and leaks no memory', () => {
+slowTest('a damaged payload is restored or refused, and leaks no memory', () => {
   const random = new Prng(2);
   const { ask, tested } = openSearch();
   for (let i = 0; i < 6; i++) ask(`FT.SUGADD s word${i} ${i} PAYLOAD p${i}`);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../../base/prng.ts';
+import { slowTest } from '../../../base/slow-test.conformance.ts';
 import { SnapshotView } from '../../../memory/snapshot-view.ts';
 import { IndexingFailure } from '../index/field-index.ts';
 import type { VectorField } from '../schema/definition.ts';
@@ -131,7 +132,7 @@ test('a FLAT field with several vectors per document equals a scan', () => {
   assert.equal(index.count, [...subject.documents.values()].flat().length);
 });
 
-test('recall and memory stay stable while every document is replaced or deleted', () => {
+slowTest('recall and memory stay stable while every document is replaced or deleted', () => {
   const subject = new Subject().fill(2000);
   const { bytes } = subject.index;
   assert.ok(subject.recall() >= 0.97);
@@ -145,7 +146,7 @@ test('recall and memory stay stable while every document is replaced or deleted'
   assert.ok(subject.index.bytes < 0.4 * bytes);
 });
 
-test('filters, ranges and several vectors per document work on the graph', () => {
+slowTest('filters, ranges and several vectors per document work on the graph', () => {
   const subject = new Subject();
   const { index } = subject;
   for (let slot = 0; slot < 1500; slot++) subject.put(slot, [subject.random(), subject.random()]);
@@ -253,7 +254,7 @@ test('a stored graph is repaired if documents differ or change while it is resto
   }
 });
 
-test('no damage to a stored graph makes the index fail or lose a document', () => {
+slowTest('no damage to a stored graph makes the index fail or lose a document', () => {
   const original = new Subject().fill(60);
   const prng = new Prng(11);
   const whole = Buffer.concat(original.index.save());
