@@ -3,6 +3,7 @@
  * the simulator in a child process until a seed fails.
  *
  *   npm run plant -- --seeds 2000 transaction     only bugs whose name contains the word
+ *   npm run plant -- --quick                      only bugs that `npm test` should find
  *
  * If a bug's entry names a test, that test is run instead of the simulator and must fail. The exit
  * code is 1 if any bug was missed. The script exits immediately if the code that a bug replaces no
@@ -10,6 +11,7 @@
  *
  * `planted/hints.json` records the seed or the test that found each bug, and the next run tries
  * that first. A hint only saves time: if it no longer finds the bug, the whole search follows.
+ * With `--quick` it does not: only hints that are part of `npm test` run, and as they do there.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -18,6 +20,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type PlantedBug, plantedBugs } from './planted/bugs.ts';
+import { groups, isIn } from './test-groups.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const hintsPath = join(root, 'scripts', 'planted', 'hints.json');
@@ -103,6 +106,12 @@ function searchesFor(bug: PlantedBug, seeds: number, hint: string | undefined): 
   }));
 }
 
+/** `npm test` plays seed 1 of each topology. */
+function isHintQuick({ profile, test }: PlantedBug, hint: string | undefined): boolean {
+  if (test !== undefined) return isIn(`src/${test}`, groups.quick);
+  return hint === '1' && profile === undefined;
+}
+
 export function copyOfProject(): string {
   const copy = mkdtempSync(join(tmpdir(), 'planted-'));
   cpSync(join(root, 'src'), join(copy, 'src'), { recursive: true });
@@ -114,20 +123,24 @@ export function copyOfProject(): string {
   return copy;
 }
 
-async function main(words: readonly string[]): Promise<void> {
+async function main(args: readonly string[]): Promise<void> {
+  const words = args.filter((arg) => arg !== '--quick');
+  const isQuick = words.length < args.length;
+  if (isQuick) process.env.STARLING_QUICK = '1';
+  const hints: Record<string, string | undefined> = JSON.parse(readFileSync(hintsPath, 'utf8'));
   const at = words.indexOf('--seeds');
   const seeds = at < 0 ? seedsUsual : Number(words[at + 1]);
   const names = words.filter((_, i) => at < 0 || (i !== at && i !== at + 1));
-  const bugs = plantedBugs.filter(
-    ({ name }) => names.length === 0 || names.some((word) => name.includes(word)),
-  );
+  const bugs = plantedBugs
+    .filter(({ name }) => names.length === 0 || names.some((word) => name.includes(word)))
+    .filter((bug) => !isQuick || isHintQuick(bug, hints[bug.name]));
   for (const bug of bugs) plant(bug);
   const copy = copyOfProject();
-  const hints: Record<string, string | undefined> = JSON.parse(readFileSync(hintsPath, 'utf8'));
   const allNames = plantedBugs.map(({ name }) => name);
   let found = 0;
   for (const bug of bugs) {
-    const report = await hunt(bug, copy, searchesFor(bug, seeds, hints[bug.name]));
+    const searches = searchesFor(bug, seeds, hints[bug.name]);
+    const report = await hunt(bug, copy, isQuick ? searches.slice(0, 1) : searches);
     console.log(`${report === null ? 'MISSED' : 'found '}  ${bug.name} (${bug.about})`);
     if (report === null) continue;
     found++;
