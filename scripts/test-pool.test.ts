@@ -63,6 +63,12 @@ test('a run passes only if every process reports its tests and exits normally', 
   assert.equal(countTests(log, 0).failed, 2);
 });
 
+test('a long report is complete', async (t) => {
+  const many = 'for (let i = 0; i < 700; i++) test(`${i}`.padEnd(80, "."), () => {});';
+  const { log } = await run(scratch(t), { many });
+  assert.deepEqual(countTests(log, 0), { passed: 700, failed: 0, skipped: 0, notes: [] });
+});
+
 test('unknown files start first, then the longest by the most relevant timings', (t) => {
   const directory = scratch(t);
   const committed = join(directory, 'committed.tsv');

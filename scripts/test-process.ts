@@ -42,7 +42,7 @@ export interface Outcome {
   readonly seconds: number;
 }
 
-const reporter = new URL('test-reporter.js', import.meta.url).href;
+const reporterUrl = new URL('test-reporter.js', import.meta.url).href;
 const totalLine = /^[#ℹ] (tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) ([\d.]+)$/;
 
 export async function runJob(
@@ -52,12 +52,9 @@ export async function runJob(
 ): Promise<Outcome> {
   const scratch = mkdtempSync(join(tmpdir(), 'starling-report-'));
   const report = join(scratch, 'tests.jsonl');
-  const reporters = [
-    ...[`--test-reporter=${format}`, '--test-reporter-destination=stdout'],
-    ...[`--test-reporter=${reporter}`, `--test-reporter-destination=${report}`],
-  ];
+  const reporter = `${reporterUrl}?${new URLSearchParams({ format, path: report })}`;
   const startMs = performance.now();
-  const child = spawn(node, [...options, '--test', ...reporters, job.script], {
+  const child = spawn(node, [...options, '--test', `--test-reporter=${reporter}`, job.script], {
     env,
     stdio: ['ignore', 'pipe', 'pipe'],
   });
