@@ -50,7 +50,9 @@ describe('skipped tests', () => {
       const { NODE_TEST_CONTEXT: _, FORCE_COLOR: __, ...env } = process.env;
       const args = [`--test-reporter=${reporter}`, '-e', program];
       const log = spawnSync(process.execPath, args, { env, encoding: 'utf8' }).stdout;
-      const notes = ['unexpected skip: needs Wine (no Wine)'];
+      // The spec output of the first releases of Node 20 omits the reason.
+      const reason = reporter === 'tap' || log.includes('no Wine') ? ' (no Wine)' : '';
+      const notes = [`unexpected skip: needs Wine${reason}`];
       assert.deepEqual(countTests(log, 0, ['nested #1']), {
         passed: 1,
         failed: 1,

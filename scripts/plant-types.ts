@@ -6,9 +6,10 @@
  * other file is checked.
  */
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { pathsBelow } from './paths-below.ts';
 import { copyOfProject, plant } from './plant.ts';
 import { plantedBugs } from './planted/bugs.ts';
 
@@ -23,7 +24,7 @@ const unreachable = "on type 'never'";
 
 const copy = copyOfProject();
 try {
-  for (const name of readdirSync(join(copy, 'src'), { recursive: true, encoding: 'utf8' })) {
+  for (const name of pathsBelow(join(copy, 'src'))) {
     const path = join(copy, 'src', name);
     if (name.endsWith('.ts')) writeFileSync(path, `// @ts-nocheck\n${readFileSync(path, 'utf8')}`);
   }

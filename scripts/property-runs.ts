@@ -7,9 +7,10 @@
  */
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { pathsBelow } from './paths-below.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -33,7 +34,7 @@ export function* propertyRuns(
 }
 
 function propertyFiles(): string[] {
-  return readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
+  return pathsBelow(join(root, 'src'))
     .filter((name) => name.endsWith('.test.ts'))
     .map((name) => join('src', name))
     .filter((file) => readFileSync(join(root, file), 'utf8').includes('fast-check.conformance'))

@@ -5,10 +5,11 @@
  *
  *   npm run wat
  */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import loadWabt from 'wabt';
 import { limits } from './layers.ts';
+import { pathsBelow } from './paths-below.ts';
 import { expandMacros } from './wat-macros.ts';
 
 const source = fileURLToPath(new URL('../../src/', import.meta.url));
@@ -20,7 +21,7 @@ export interface CompiledModule {
 
 export async function compileAll(): Promise<CompiledModule[]> {
   const wabt = await loadWabt();
-  const sources = readdirSync(source, { recursive: true, encoding: 'utf8' })
+  const sources = pathsBelow(source)
     .filter((name) => name.endsWith('.wat'))
     .sort();
   return sources.map((name) => {

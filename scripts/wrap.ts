@@ -3,10 +3,11 @@
  * are changed. Diagrams and tables (lines with consecutive spaces or a vertical bar) and code are
  * preserved. `npm run format` runs this over the project.
  */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { limits } from './layers.ts';
+import { pathsBelow } from './paths-below.ts';
 
 /** Matches a line of a block comment or a whole-line comment: indent, marker and text. */
 const commentLine = /^(\s*)(\*|\/\/) (\S.*)$/;
@@ -83,7 +84,7 @@ function wrapParagraph({ prefix, texts }: Paragraph): string[] {
 
 function main(root: string): void {
   for (const directory of ['src', 'scripts', 'bench', 'test']) {
-    for (const name of readdirSync(join(root, directory), { recursive: true, encoding: 'utf8' })) {
+    for (const name of pathsBelow(join(root, directory))) {
       if (!name.endsWith('.ts') || name.includes('node_modules')) continue;
       const path = join(root, directory, name);
       const text = readFileSync(path, 'utf8');

@@ -10,10 +10,11 @@
  * (1) The page has no external resources and no inline scripts or styles, because the server's
  *     Content Security Policy forbids both.
  */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
+import { pathsBelow } from '../paths-below.ts';
 
 /** Returns a CommonJS module that exports the gzipped files in base64, keyed by path. */
 export async function consoleScriptOf(root: string): Promise<string> {
@@ -67,6 +68,6 @@ async function consoleFiles(root: string): Promise<(readonly [name: string, Uint
  */
 export function consoleChangedMs(root: string): number {
   const source = join(root, 'src', 'console');
-  const names = readdirSync(source, { recursive: true, encoding: 'utf8' });
+  const names = pathsBelow(source);
   return Math.max(...names.map((name) => statSync(join(source, name)).mtimeMs));
 }
