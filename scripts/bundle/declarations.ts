@@ -25,7 +25,8 @@ function writeAll(): void {
   execFileSync(
     process.execPath,
     [
-      join(root, 'node_modules', 'typescript', 'bin', 'tsc'),
+      // Node before 20.10 cannot load `bin/tsc`, which is an ES module without an extension.
+      join(root, 'node_modules', 'typescript', 'lib', 'tsc.js'),
       ...['--ignoreConfig', '--noCheck', '--noResolve', '--lib', 'es2023', '--outDir', output],
       ...['--declaration', '--emitDeclarationOnly', '--isolatedDeclarations'],
       ...['--rootDir', join(root, 'src')],
