@@ -29,6 +29,8 @@ export interface Command {
   readonly options: readonly string[];
   readonly env: NodeJS.ProcessEnv;
   readonly format: 'spec' | 'tap';
+  /** For a release of Node that has no option for a timeout. */
+  readonly timeoutMs?: number | undefined;
 }
 
 export const totalNames = ['tests', 'pass', 'fail', 'cancelled', 'skipped'] as const;
@@ -47,7 +49,7 @@ const totalLine = /^[#ℹ] (tests|suites|pass|fail|cancelled|skipped|todo|durati
 
 export async function runJob(
   job: Job,
-  { env, format, node, options }: Command,
+  { env, format, node, options, timeoutMs }: Command,
   print: (line: string) => void,
 ): Promise<Outcome> {
   const scratch = mkdtempSync(join(tmpdir(), 'starling-report-'));
@@ -57,6 +59,7 @@ export async function runJob(
   const child = spawn(node, [...options, '--test', `--test-reporter=${reporter}`, job.script], {
     env,
     stdio: ['ignore', 'pipe', 'pipe'],
+    timeout: timeoutMs,
   });
   const printed = new Map<string, number>();
   createInterface(child.stderr).on('line', print);

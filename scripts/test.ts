@@ -66,10 +66,12 @@ function concurrencyOf({ isParallel }: TestGroup): number {
   return isParallel && cores === 2 ? 2 : Math.max(1, cores - 1);
 }
 
-/** `--test-timeout` was added in Node 20.11. */
-function timeoutOptions(timeoutMs: number): string[] {
+function limitsOf(group: TestGroup, timeoutMs: number): Pick<Command, 'options' | 'timeoutMs'> {
+  if (group.hasNoDeadlines) return { options: [avoidExitDeadlock, ...thrift] };
+  // `--test-timeout` was added in Node 20.11.
   const [major, minor] = process.versions.node.split('.').map(Number);
-  return major > 20 || minor >= 11 ? [`--test-timeout=${timeoutMs}`] : [];
+  if (major === 20 && minor < 11) return { options: [avoidExitDeadlock], timeoutMs };
+  return { options: [avoidExitDeadlock, `--test-timeout=${timeoutMs}`] };
 }
 
 function environmentOf(name: string, { files }: Job): NodeJS.ProcessEnv {
@@ -111,9 +113,11 @@ if (!isUnit || chosen.some((file) => file.startsWith('test/'))) {
   await (await import('./bundle.ts')).bundleIfOld();
 }
 const timeoutMs = isUnit && words.length === 0 ? usualTimeoutMs : longTimeoutMs;
-const options = [avoidExitDeadlock, ...(group.hasNoDeadlines ? thrift : timeoutOptions(timeoutMs))];
-const node = await nodeOf(group);
-const format = process.stdout.isTTY ? 'spec' : 'tap';
+const command: Omit<Command, 'env'> = {
+  node: await nodeOf(group),
+  format: process.stdout.isTTY ? 'spec' : 'tap',
+  ...limitsOf(group, timeoutMs),
+};
 const jobs =
   words.length === 0 ? batched(dist, name, chosen) : chosen.map((file) => alone(dist, file));
 const hasPassed = await runPool(jobs, {
@@ -121,7 +125,7 @@ const hasPassed = await runPool(jobs, {
   resultsDirectory: process.env.STARLING_TEST_RESULTS || join(dist, 'test-results'),
   concurrency: concurrencyOf(group),
   isVerbose: words.length > 0 || Boolean(process.env.CI),
-  commandFor: (job): Command => ({ node, options, format, env: environmentOf(name, job) }),
+  commandFor: (job) => ({ ...command, env: environmentOf(name, job) }),
   print: console.log,
 });
 process.exitCode = hasPassed ? 0 : 1;
