@@ -61,7 +61,7 @@ function suite(scratch: string): Result {
     ...['-S', join(root, 'dist/redis-suite/redis-7.0'), '-o', scratch, '--short', '-j', '2'],
     ...['-s', `node ${join(root, program)}`, `@file:test/conformance/${list}`],
   ];
-  const { status } = spawnSync('test/conformance/run-suite.sh', args, {
+  const { status } = spawnSync(join(root, 'test/conformance/run-suite.sh'), args, {
     cwd: root,
     stdio: 'inherit',
   });

@@ -20,6 +20,7 @@ const testPackages: ReadonlySet<string> = new Set(['fast-check']);
 
 /** The module that property tests must import fast-check from, because it sets the random seed. */
 const seededFastCheck = 'src/base/fast-check.conformance.ts';
+const fastCheckWrapper = 'src/base/fast-check-runs.conformance.ts';
 
 export function importsOf(source: Source): Import[] {
   const found: Import[] = [];
@@ -72,7 +73,7 @@ function fileProblem(from: string, to: string): string {
 
 function packageProblem(from: string, specifier: string): string {
   if (isTest(from)) {
-    const isUnseeded = specifier === 'fast-check' && from !== seededFastCheck;
+    const isUnseeded = specifier === 'fast-check' && from !== fastCheckWrapper;
     return isUnseeded ? `fast-check without a seed: import { fc } from ${seededFastCheck}` : '';
   }
   const isBuiltIn = specifier.startsWith('node:');
