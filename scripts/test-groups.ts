@@ -7,13 +7,16 @@
 
 import { extent } from '../src/base/extent.conformance.ts';
 
-export interface TestGroup {
-  /** For `--help`. */
-  readonly about: string;
+export interface Selection {
   /** Directories, or test files without the ending `.test.ts`. */
   readonly paths: readonly string[];
   /** Left out, unless `paths` names something inside them. */
   readonly except?: readonly string[];
+}
+
+export interface TestGroup extends Selection {
+  /** For `--help`. */
+  readonly about: string;
   /** Whether the files also belong to another group. */
   readonly repeats?: true;
   /** Whether two files may run at once. The others have deadlines or keep both cores busy. */
@@ -37,10 +40,11 @@ const besideSources = ['scripts', 'bench', 'src'];
 const systemSources = below('src', 'testkit/lab sim tools types');
 
 /** The tests whose servers warm up, as those of users do. */
-export const warmingUp = [
-  'test/clients',
-  ...below('test/system', 'append-only failover process saving tls'),
-];
+export const warmingUp: Selection = {
+  paths: ['test/clients', ...below('test/system', 'append-only failover process saving tls')],
+  // These run many members at once, with short election timeouts.
+  except: below('test/clients', 'raft-cluster raft-haproxy'),
+};
 
 export const groups: Readonly<Record<string, TestGroup>> = {
   // It also leaves out each `slowTest`, and most inputs of property tests.
@@ -156,7 +160,7 @@ export function isListed(file: string, paths: readonly string[]): boolean {
 }
 
 /** The most specific path decides. */
-export function isIn(file: string, { except = [], paths }: TestGroup): boolean {
+export function isIn(file: string, { except = [], paths }: Selection): boolean {
   const longest = (all: readonly string[]): number =>
     Math.max(0, ...all.filter((path) => isListed(file, [path])).map(({ length }) => length));
   return longest(paths) > longest(except);
@@ -173,7 +177,7 @@ export function checkGroups(files: readonly string[]): void {
   const again = all.flatMap(({ except = [], paths, repeats }) =>
     repeats ? [...paths, ...except] : [],
   );
-  for (const path of [...again, ...warmingUp]) {
+  for (const path of [...again, ...warmingUp.paths]) {
     if (files.some((file) => isListed(file, [path]))) continue;
     throw new Error(`scripts/test-groups.ts lists ${path}, which has no tests`);
   }

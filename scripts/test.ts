@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { installLibraries } from './libraries.ts';
 import { alone, batched } from './test-batches.ts';
-import { checkGroups, groups, isIn, isListed, type TestGroup, warmingUp } from './test-groups.ts';
+import { checkGroups, groups, isIn, type TestGroup, warmingUp } from './test-groups.ts';
 import { runPool } from './test-pool.ts';
 import type { Command, Job } from './test-process.ts';
 
@@ -76,7 +76,7 @@ function limitsOf(group: TestGroup, timeoutMs: number): Pick<Command, 'options' 
 
 function environmentOf(name: string, { files }: Job): NodeJS.ProcessEnv {
   // Tests start thousands of servers, of which many are idle for a while.
-  const usesDefaults = files.every((file) => isListed(file, warmingUp));
+  const usesDefaults = files.every((file) => isIn(file, warmingUp));
   return {
     ...(!usesDefaults && { STARLING_WARM_UP: 'no' }),
     ...process.env,
