@@ -42,7 +42,7 @@ const systemSources = below('src', 'testkit/lab sim tools types');
 /** The tests whose servers warm up, as those of users do. */
 export const warmingUp: Selection = {
   paths: ['test/clients', ...below('test/system', 'append-only failover process saving tls')],
-  // These run many members at once, with short election timeouts.
+  // These start many servers, whose warm-ups would compete for two cores.
   except: below('test/clients', 'raft-cluster raft-haproxy'),
 };
 

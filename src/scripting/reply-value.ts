@@ -9,12 +9,11 @@
  *   null            false; nil in RESP3           # boolean    boolean
  */
 import { latin1, textBytesMax } from '../base/bytes.ts';
-import { flat } from '../lua/heap.ts';
+import { flat, objectBytes } from '../lua/heap.ts';
 import type { Lua } from '../lua/lua.ts';
 import { parseNumber } from '../lua/number-text.ts';
 import { hashOfString, LuaTable } from '../lua/table.ts';
 import type { LuaValue } from '../lua/value.ts';
-import { luaString } from './lua-string.ts';
 
 const dollar = 36;
 const colon = 58;
@@ -62,11 +61,6 @@ export class ReplyReader {
     const table = this.#lua.newTable(0, 1);
     table.setString('ok', okHash, isOk ? 'OK' : this.#line());
     return table;
-  }
-
-  /** Returns an error table for an error that did not come from a reply. */
-  error(text: string, isCounted: boolean): LuaValue {
-    return errorTable(this.#lua, text, isCounted);
   }
 
   #value(): LuaValue {
@@ -138,7 +132,7 @@ export class ReplyReader {
     const start = this.#at;
     this.#at = start + length + 2;
     this.#lua.heap.chargeString(length);
-    if (length <= textBytesMax) return luaString(this.#bytes, start, start + length);
+    if (length <= textBytesMax) return latin1(this.#bytes, start, start + length);
     const parts: string[] = [];
     for (let at = start; at < start + length; at += textBytesMax) {
       parts.push(latin1(this.#bytes, at, Math.min(at + textBytesMax, start + length)));
@@ -154,9 +148,11 @@ export class ReplyReader {
 
   #array(count: number): LuaValue {
     if (count < 0) return false;
-    const values: LuaValue[] = [];
-    for (let i = 0; i < count; i++) values.push(this.#value());
-    return LuaTable.ofList(this.#lua.heap, values);
+    const { heap } = this.#lua;
+    heap.reserve(count * objectBytes.slot);
+    const values = new Array<LuaValue>(count);
+    for (let i = 0; i < count; i++) values[i] = this.#value();
+    return LuaTable.ofList(heap, values);
   }
 
   /**

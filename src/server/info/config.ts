@@ -4,16 +4,18 @@
  *
  * (1) It has no values and no error messages, because both can contain passwords.
  */
+import { absolutePath } from '../../base/paths.ts';
 import { Users } from '../../engine/acl/users.ts';
 import type { Config } from '../../engine/config/config.ts';
 import { isLoadFailure, type LoadedLines } from '../../engine/config/config-file.ts';
 import type { InfoField, InfoSection } from '../../engine/info/info.ts';
 import { rdbVersions } from '../../persistence/rdb/types.ts';
+import { isModuleFile } from '../../platform/module-loader.ts';
 import { isSharedDirective } from '../../raft/settings/shared-directives.ts';
 import { loadModule } from '../../types/module.ts';
 import { registeredTypes } from '../../types/registry.ts';
 import { requiredVersion } from '../persistence/rdb-format.ts';
-import { saveSpace } from '../persistence/save-space.ts';
+import { SaveSpaceMeter } from '../persistence/save-space.ts';
 import type { Runtime } from '../runtime.ts';
 import type { Server } from '../server.ts';
 import { rereadFile } from '../startup-config.ts';
@@ -21,6 +23,7 @@ import { rereadFile } from '../startup-config.ts';
 const hourUs = 3_600_000_000;
 
 export function configSection(server: Server): InfoSection {
+  const meter = new SaveSpaceMeter(server);
   return {
     names: ['config'],
     title: 'Config',
@@ -34,8 +37,9 @@ export function configSection(server: Server): InfoSection {
         'config_rdb_version_needed',
         requiredVersion(server.engine.keyspace, false) ?? rdbVersions.redis70,
       ],
-      ...spaceFields(server),
+      ...spaceFields(meter),
       ...differences(server),
+      ...moduleFields(server),
     ],
   };
 }
@@ -45,9 +49,15 @@ function recentOutputDisconnections({ engine }: Runtime): number {
   return engine.stats.outputLimitTimesUs.filter((atUs) => atUs >= sinceUs).length;
 }
 
-function spaceFields(server: Server): InfoField[] {
-  const space = saveSpace(server);
+function moduleFields({ engine }: Runtime): InfoField[] {
+  const modules = engine.registry.modules.map(({ digest, name }) => `${name}=${digest}`);
+  return modules.length === 0 ? [] : [['config_modules', modules.sort().join()]];
+}
+
+function spaceFields(meter: SaveSpaceMeter): InfoField[] {
+  const space = meter.take();
   if (space === undefined) return [];
+  if (space === 'measuring') return [['config_save_measuring', 1]];
   return [
     ['config_save_needed_bytes', space.neededBytes],
     ['config_save_available_bytes', space.availableBytes],
@@ -66,11 +76,13 @@ function staleSentinelLogins({ config, engine }: Runtime): number {
 function differences(server: Runtime): InfoField[] {
   const read = server.rereadConfiguration?.();
   if (read === undefined) return [];
-  const { config, lines } = read;
+  const { config, lines, startDirectory } = read;
   const modules = registeredTypes.flatMap(({ module }) => module ?? []);
-  const isValid =
-    !isLoadFailure(lines) &&
-    lines.modules.every((line) => loadModule(line, modules, config) === undefined);
+  const wouldLoad = (line: readonly string[]): boolean =>
+    isModuleFile(line[0])
+      ? 'text' in rereadFile(server.platform.disk, absolutePath(startDirectory, line[0]))
+      : loadModule(line, modules, config) === undefined;
+  const isValid = !isLoadFailure(lines) && lines.modules.every(wouldLoad);
   const users = isValid ? configuredUsers(server, config, lines) : undefined;
   if (users === undefined) return [['config_load_status', 'err']];
   const names = config
