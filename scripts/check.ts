@@ -30,7 +30,7 @@ const steps: Readonly<Record<string, (scratch: string) => Result>> = {
 
 const words: string[] = process.argv.slice(2).filter((word) => !Object.hasOwn(steps, word));
 
-/** The tests play few seeds of these topologies. The next ones find a dozen more planted bugs. */
+/** The tests play few seeds of these topologies. The next ones find more planted bugs. */
 function simulator(): Result {
   return Object.entries({ raft: 3, shards: 2, cluster: 5 })
     .map(([name, seeds]) => npm('run', '-s', 'sim', '--', '1', '--seeds', `${seeds}`, `--${name}`))
