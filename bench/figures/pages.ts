@@ -99,16 +99,13 @@ function table(heads: readonly string[], rows: readonly (readonly string[])[]): 
 
 /** The rows of the README's table. Each is one measurement, in which lower is better. */
 const headlines: readonly (readonly [title: string, section: string, name: RegExp])[] = [
+  ['CPU time per request at full load', 'traffic', /^Web mix$/],
+  ['p99 latency at 10,000 requests/s', 'latency', /^Warm server$/],
+  ['Longest wait while another client runs KEYS', 'slow-commands', /^KEYS with/],
+  ['Memory of an empty server', 'memory', /^Empty/],
   ['Memory per key, for 64-byte strings', 'memory', /^String of 64/],
   ['Peak memory during BGSAVE, at 30,000 writes/s', 'peak-memory', /^BGSAVE, 30,000.*strings/],
-  ['Restart with 500 MB of JSON strings', 'operations', /^Restart, JSON/],
-  ['Full sync of the same data', 'operations', /^Full sync, JSON/],
-  ['Longest wait while another client runs KEYS', 'slow-commands', /^KEYS with/],
-  ['p99 latency at 10,000 requests/s', 'latency', /^Warm server$/],
-  ['p99 latency just after a failover', 'latency', /^Promoted replica$/],
-  ['CPU time per request at full load', 'traffic', /^Web mix$/],
-  ['CPU time for 200 BullMQ jobs on a new server', 'light', /^Short job.*BullMQ/],
-  ['Memory of an empty server', 'memory', /^Empty/],
+  ['Full sync of 500 MB of JSON strings', 'operations', /^Full sync, JSON/],
 ];
 
 /** Returns the README with the figures of this run. */
@@ -133,6 +130,23 @@ function ownIn(run: Run, id: string, names: RegExp): string {
   return `${Number(summaryOf(own).median.toPrecision(2))} ${unit}`;
 }
 
+/** The first rows of the README's table: multiples of Redis's CPU time, over all libraries. */
+function libraryRows(run: Run): string[][] {
+  if (!run.has('applications')) return [];
+  const multiple = (one: Measurement): number =>
+    1 / (ratiosOf(one).get('Redis')?.median ?? Number.NaN);
+  return [
+    ['at first', 'first round'],
+    ['later', 'later rounds'],
+  ].map(([when, rounds]) => {
+    const [mean] = findIn(run, 'applications', new RegExp(`^Geometric mean, ${rounds}$`));
+    const all = findIn(run, 'applications', new RegExp(`, per [^,]+, ${rounds}$`)).map(multiple);
+    const range = `${Math.min(...all).toFixed(1)}–${Math.max(...all).toFixed(1)}×`;
+    const title = `CPU time with ${all.length} real libraries, ${when}: geometric mean (range)`;
+    return [title, `${multiple(mean).toFixed(1)}× (${range})`, '1×', 'not measured'];
+  });
+}
+
 function readmeFigures(run: Run): string {
   const own = (id: string, names: RegExp): string => ownIn(run, id, names);
   const rows = headlines
@@ -149,7 +163,7 @@ function readmeFigures(run: Run): string {
   );
   const machines = new Set(headlines.flatMap(([, id]) => run.get(id)?.setting.machine ?? []));
   const machine = [...machines].join(' or ');
-  return unwrapped(`${table(['Lower is better', 'Starling', 'Redis', 'Valkey'], rows)}
+  return unwrapped(`${table(['Lower is better', 'Starling', 'Redis', 'Valkey'], [...libraryRows(run), ...rows])}
 
 These are medians, measured with ${software}, on ${machine}. Starling compares less well on a slower
 processor.
