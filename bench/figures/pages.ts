@@ -163,7 +163,8 @@ function readmeFigures(run: Run): string {
   );
   const machines = new Set(headlines.flatMap(([, id]) => run.get(id)?.setting.machine ?? []));
   const machine = [...machines].join(' or ');
-  return unwrapped(`${table(['Lower is better', 'Starling', 'Redis', 'Valkey'], [...libraryRows(run), ...rows])}
+  const heads = ['Lower is better', 'Starling', 'Redis', 'Valkey'];
+  return unwrapped(`${table(heads, [...libraryRows(run), ...rows])}
 
 These are medians, measured with ${software}, on ${machine}. Starling compares less well on a slower
 processor.
