@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { latin1Bytes } from './bytes.ts';
 import { fc } from './fast-check.conformance.ts';
-import { Sha1, sha1Bytes, sha1Hex } from './sha1.ts';
+import { Sha1, sha1Bytes, sha1Hex, sha1OfText } from './sha1.ts';
 
 const nodeHex = (bytes: Uint8Array) => createHash('sha1').update(bytes).digest('hex');
 
@@ -22,6 +22,13 @@ test('every length around the block size is padded as Node pads it', () => {
   for (let length = 0; length <= 200; length++) {
     const bytes = new Uint8Array(length).map((_, i) => i * 3);
     assert.equal(sha1Hex(bytes, 0, length), nodeHex(bytes), `${length}`);
+  }
+});
+
+test('a text has the digest of its bytes, also if it is converted in pieces', () => {
+  for (const length of [0, 5, 4095, 4096, 4097, 10_000]) {
+    const bytes = Buffer.from(new Uint8Array(length).map((_, i) => i * 7 + (i >> 8)));
+    assert.equal(sha1OfText(bytes.toString('latin1')), nodeHex(bytes), `${length}`);
   }
 });
 

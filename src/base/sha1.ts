@@ -3,7 +3,7 @@
  * and nothing here relies on it for security.
  */
 import { assert } from './assert.ts';
-import { copyBytes, latin1 } from './bytes.ts';
+import { copyBytes, latin1, writeLatin1 } from './bytes.ts';
 
 const blockBytes = 64;
 export const sha1Bytes = 20;
@@ -115,16 +115,32 @@ function writeWord(value: number, target: Uint8Array, at: number): void {
 
 const hexDigits = '0123456789abcdef';
 
+// Allocating these would take longer than the digest of a short text.
+const digest = new Sha1();
+const scratch = new Uint8Array(4096);
+
 /** The digest of one range as 40 lower-case hex digits. */
 export function sha1Hex(bytes: Uint8Array, start: number, end: number): string {
-  const digest = new Sha1();
+  digest.reset();
   digest.update(bytes, start, end);
-  const binary = new Uint8Array(sha1Bytes);
-  digest.finish(binary, 0);
-  const text = new Uint8Array(2 * sha1Bytes);
-  for (let i = 0; i < sha1Bytes; i++) {
-    text[2 * i] = hexDigits.charCodeAt(binary[i] >> 4);
-    text[2 * i + 1] = hexDigits.charCodeAt(binary[i] & 15);
+  return finishAsHex();
+}
+
+/** Like `sha1Hex`, for a string with one character per byte. */
+export function sha1OfText(text: string): string {
+  digest.reset();
+  for (let at = 0; at < text.length; at += scratch.length) {
+    digest.update(scratch, 0, writeLatin1(text.slice(at, at + scratch.length), scratch, 0));
   }
-  return latin1(text, 0, text.length);
+  return finishAsHex();
+}
+
+function finishAsHex(): string {
+  const binaryAt = 2 * sha1Bytes;
+  digest.finish(scratch, binaryAt);
+  for (let i = 0; i < sha1Bytes; i++) {
+    scratch[2 * i] = hexDigits.charCodeAt(scratch[binaryAt + i] >> 4);
+    scratch[2 * i + 1] = hexDigits.charCodeAt(scratch[binaryAt + i] & 15);
+  }
+  return latin1(scratch, 0, binaryAt);
 }

@@ -1,7 +1,6 @@
 /** Defines the `redis` table that scripts use, and makes their global variables read-only. */
 import { asciiUpper } from '../base/ascii.ts';
-import { latin1Bytes } from '../base/bytes.ts';
-import { sha1Hex } from '../base/sha1.ts';
+import { sha1OfText } from '../base/sha1.ts';
 import type { Engine } from '../engine/engine.ts';
 import { redisVersion, starlingVersion } from '../engine/version.ts';
 import { LuaError } from '../lua/error.ts';
@@ -61,8 +60,7 @@ export function redisLibrary(lua: Lua, host: ScriptHost): Library {
     }),
     sha1hex: plain((...args) => {
       if (args.length !== 1) raise('wrong number of arguments');
-      const bytes = latin1Bytes(textOf(args[0]) ?? '');
-      return sha1Hex(bytes, 0, bytes.length);
+      return sha1OfText(textOf(args[0]) ?? '');
     }),
     error_reply: plain((...args) => {
       const [text] = args;
