@@ -40,11 +40,17 @@ const programs: readonly string[] = [
    end
    for _ = 1, 3 do for _, add in ipairs(adders) do add() end end
    return redis.call('HGETALL', 'h').map.f`,
+  `redis.call('SET', 'n', 1, 'EXAT', 4102444800) for i = 1, 5 do redis.call('INCR', 'n') end
+   redis.call('RPUSH', 'l', 'a') redis.call('PEXPIRE', 'l', -1) return redis.call('TTL', 'l')`,
+  `for i = 1, 5 do redis.call('RPUSH', 'l', i) end redis.call('INCR', 'l') redis.call('DEL', 'l')`,
+  `for i = 1, 5 do redis.call('INCR', 'n') end
+   local missing = redis.call('GET', 'none') return missing.field`,
 ];
 
 const dump = `local h = {} for _, f in ipairs(redis.call('HKEYS', 'h')) do
   h[#h + 1] = f .. '=' .. redis.call('HGET', 'h', f) end table.sort(h)
-  return cjson.encode({redis.call('GET', 'n'), redis.call('LRANGE', 'l', 0, -1), h})`;
+  return cjson.encode({redis.call('GET', 'n'), redis.call('EXPIRETIME', 'n'),
+    redis.call('LRANGE', 'l', 0, -1), h})`;
 
 /** Returns the commands that run the program. The last one replies with its result as JSON. */
 function commandsOf(program: string, isFunction: boolean): string[][] {
@@ -57,7 +63,7 @@ function commandsOf(program: string, isFunction: boolean): string[][] {
   ];
 }
 
-/** Returns the text of a bulk reply, and the number of times that the script paused. */
+/** Returns the text of a bulk reply or an error, and the number of times that the script paused. */
 function run(server: TestServer, client: TestClient, words: string[]): [string, number] {
   let reply = client.ask(...words);
   let slices = 0;
@@ -65,7 +71,7 @@ function run(server: TestServer, client: TestClient, words: string[]): [string, 
     server.advance(1);
     reply = client.heard();
   }
-  return [reply.split('\r\n')[1], slices];
+  return [reply.startsWith('-') ? reply.slice(0, -2) : reply.split('\r\n')[1], slices];
 }
 
 test('scripts and functions give the results and effects of Redis, however they pause', async (t) => {
