@@ -11,7 +11,7 @@ const words = new Set([
   ...(
     'var return function try catch throw if else for break continue switch case void typeof null ' +
     'instanceof true false this number use strict A C G K P S T U V d e f o v run isReady env ' +
-    'upvalues budget slots saved mustPause caller set setString push pop valueAt keyAt getNumber ' +
+    'upvalues literals budget slots saved mustPause caller set setString push pop valueAt keyAt getNumber ' +
     'pass line site begins scope registers calls enter leave hasJumped hasLeft ' +
     'callable field index setField setIndex arithmetic concat concatInner length equal less lessEqual ' +
     '__add __sub __mul __div __mod __pow __unm'

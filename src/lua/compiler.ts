@@ -5,8 +5,10 @@
 import { bindingsOf, type ScriptEnvironment } from './bindings.ts';
 import { chunkName, nameLengthMax } from './chunk-name.ts';
 import { FunctionCode, tooDeep } from './function-code.ts';
+import { Lexer } from './lexer.ts';
 import type { Linkage } from './linkage.ts';
 import { parse } from './parser.ts';
+import type { Chunk } from './syntax.ts';
 import type { LuaTable } from './table.ts';
 import type { Tracer } from './trace.ts';
 import { emptyResults, type LuaFunction } from './value.ts';
@@ -23,13 +25,28 @@ export interface Compiler {
 
 /** Returns the main function, or throws a Lua syntax error. See `chunk-name.ts` for `name`. */
 export function compile(text: string, name: string, compiler: Compiler): LuaFunction {
-  const { env, linkage, script, tracer } = compiler;
+  const { code } = compileChunk(text, name, compiler, undefined);
+  return code.close(compiler.env, emptyResults()).prepare();
+}
+
+/** Like `compile`, but returns the main function's code. See `parse` for `placeholders`. */
+export function compileChunk(
+  text: string,
+  name: string,
+  { env, linkage, script, tracer }: Compiler,
+  placeholders: ReadonlySet<number> | undefined,
+): { readonly code: FunctionCode; readonly pinned: Chunk['pinned'] } {
   const source = chunkName(name, nameLengthMax.syntax);
   try {
-    const chunk = parse(text, source, linkage.R.heap);
-    const bindings = tracer === undefined ? bindingsOf(chunk, env, script) : undefined;
-    const context = { source: chunkName(name, nameLengthMax.run), linkage, tracer, bindings };
-    return new FunctionCode(chunk.body, context, true).close(env, emptyResults()).prepare();
+    const chunk = parse(new Lexer(text, source, linkage.R.heap), placeholders);
+    const context = {
+      source: chunkName(name, nameLengthMax.run),
+      linkage,
+      tracer,
+      bindings: tracer === undefined ? bindingsOf(chunk, env, script) : undefined,
+      isTemplate: placeholders !== undefined,
+    };
+    return { code: new FunctionCode(chunk.body, context, true), pinned: chunk.pinned };
   } catch (error) {
     if (error instanceof RangeError) throw tooDeep(source);
     throw error;

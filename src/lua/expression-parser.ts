@@ -42,9 +42,13 @@ export abstract class ExpressionParser {
   protected readonly lexer: Lexer;
   protected readonly scopes: Scopes;
   protected depth = 0;
+  protected readonly pinned = new Set<number>();
+  readonly #placeholders: ReadonlySet<number> | undefined;
+  #literalCount = 0;
 
-  constructor(lexer: Lexer) {
+  constructor(lexer: Lexer, placeholders: ReadonlySet<number> | undefined) {
     this.lexer = lexer;
+    this.#placeholders = placeholders;
     this.scopes = new Scopes(this.lexer);
   }
 
@@ -138,8 +142,10 @@ export abstract class ExpressionParser {
       lexer.next();
       this.load(left);
       const right = this.#operation(priority[1]);
-      if (operator === 'and' || operator === 'or') left = logicalExpression(operator, left, right);
-      else {
+      if (operator === 'and' || operator === 'or') {
+        this.#pin(left);
+        left = logicalExpression(operator, left, right);
+      } else {
         const line = lexer.lastLine;
         const binary = operator as BinaryOperator;
         left = folded(binary, left, right, line) ?? {
@@ -175,7 +181,7 @@ export abstract class ExpressionParser {
     switch (lexer.token) {
       case tokens.number:
       case tokens.string:
-        return this.#constant(lexer.value);
+        return this.#literal();
       case 'nil':
         return this.#constant(undefined);
       case 'true':
@@ -201,6 +207,19 @@ export abstract class ExpressionParser {
     }
   }
 
+  #literal(): Expression {
+    const index = this.#literalCount++;
+    if (this.#placeholders?.has(index) !== true) return this.#constant(this.lexer.value);
+    this.lexer.next();
+    return { is: 'placeholder', index };
+  }
+
+  /** Called where a constant would decide how error messages name an operand. */
+  #pin(expression: Expression): void {
+    if (this.#placeholders === undefined) return;
+    for (const index of foldedPlaceholders(expression) ?? []) this.pinned.add(index);
+  }
+
   #constant(value: string | number | boolean | undefined): Expression {
     this.lexer.next();
     return { is: 'constant', value, line: this.lexer.lastLine };
@@ -220,6 +239,7 @@ export abstract class ExpressionParser {
         }
         case '[': {
           const key = this.#bracketed();
+          this.#pin(key);
           found = { is: 'index', object: found, key, line: lexer.lastLine };
           break;
         }
@@ -272,7 +292,7 @@ export abstract class ExpressionParser {
   #args(line: number): Expression[] {
     const { lexer } = this;
     if (lexer.token === '{') return [this.#table()];
-    if (lexer.token === tokens.string) return [this.#constant(lexer.value)];
+    if (lexer.token === tokens.string) return [this.#literal()];
     if (lexer.token !== '(') return lexer.fail('function arguments expected');
     if (line !== lexer.lastLine) {
       lexer.fail('ambiguous syntax (function call x new statement)');
@@ -376,6 +396,26 @@ function folded(
   if (right.value === 0 && (operator === '/' || operator === '%')) return undefined;
   const value = arithmetic[operator]?.(left.value, right.value);
   return value === undefined || Number.isNaN(value) ? undefined : { is: 'constant', value, line };
+}
+
+/** Returns the placeholders in an expression, unless it depends on more than literals. */
+function foldedPlaceholders(expression: Expression): number[] | undefined {
+  switch (expression.is) {
+    case 'constant':
+      return [];
+    case 'placeholder':
+      return [expression.index];
+    case 'parentheses':
+      return foldedPlaceholders(expression.inner);
+    case 'unary':
+      return foldedPlaceholders(expression.operand);
+    case 'binary': {
+      const right = foldedPlaceholders(expression.right);
+      return right && foldedPlaceholders(expression.left)?.concat(right);
+    }
+    default:
+      return undefined;
+  }
 }
 
 /**

@@ -65,6 +65,8 @@ export abstract class ExpressionWriter {
       case 'constant':
         out.mark(expression.line);
         return out.constant(expression.value);
+      case 'placeholder':
+        return `R.literals[${expression.index}]`;
       case 'local': {
         out.mark(expression.line);
         const operand = this.variable(expression.variable);

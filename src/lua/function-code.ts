@@ -34,6 +34,8 @@ export interface ChunkContext {
   readonly linkage: Linkage;
   readonly tracer: Tracer | undefined;
   readonly bindings: Bindings | undefined;
+  /** True if the main function has the chunk's literals as its upvalues (`templates.ts`). */
+  readonly isTemplate: boolean;
 }
 
 type Resume = (

@@ -51,10 +51,12 @@ class FunctionWriter extends ExpressionWriter {
     let head = `var f,d=R.slots+=${slots}${upvalues.length > 0 ? ',U=this.upvalues' : ''}`;
     for (const [name, input] of this.inputs) head += `,${input}=O.field(this.env,${out.key(name)})`;
     let list = 'S,T,A,V,G';
+    let start = '';
     if (entry === 'resume') {
       head += ',P=S';
       for (let i = 0; i < out.peak; i++) head += `,r${i}=A.pop()`;
     } else {
+      if (this.code.isMain && this.code.chunk.isTemplate) start = 'R.literals=this.upvalues;';
       list = (body.isVariadic ? [...parameters, '...V'] : parameters).join(',');
       head += `,S=0,T${out.traces ? ',G=C.enter()' : ''}`;
       for (let i = parameters.length; i < out.peak; i++) head += `,r${i}`;
@@ -64,7 +66,7 @@ class FunctionWriter extends ExpressionWriter {
     const guarded = `o:try{${out.withExits(check + code, suspend)}}`;
     const failed = `catch(e){throw C.pass(e,S${frame})}`;
     const leave = `${out.traces ? 'if(T!==null)G.leave();' : ''}R.slots=d-${slots};return T`;
-    const text = `${head};${this.#trace.registers()}${guarded}${failed}${leave}`;
+    const text = `${head};${start}${this.#trace.registers()}${guarded}${failed}${leave}`;
     // The parentheses make V8 compile the function at once, instead of parsing it twice.
     return `'use strict';${out.declarations}return(function(${list}){${text}})`;
   }

@@ -8,7 +8,7 @@
  * to `globals`, limits memory, and decides when a script must pause.
  */
 import type { ScriptEnvironment } from './bindings.ts';
-import { compile } from './compiler.ts';
+import { type Compiler, compile } from './compiler.ts';
 import { type Allowance, Heap } from './heap.ts';
 import type { Library } from './library/arguments.ts';
 import { baseLibrary } from './library/base.ts';
@@ -126,7 +126,11 @@ export class Lua {
     script: ScriptEnvironment | undefined,
     env = this.globals,
   ): LuaFunction {
-    return compile(text, name, { linkage: this.#linkage, tracer: this.tracer, env, script });
+    return compile(text, name, this.compilerOf(script, env));
+  }
+
+  compilerOf(script: ScriptEnvironment | undefined, env = this.globals): Compiler {
+    return { linkage: this.#linkage, tracer: this.tracer, env, script };
   }
 
   /** Runs a function to its end, however long that takes. */

@@ -4,8 +4,7 @@
  * `expression-parser.ts` parses expressions.
  */
 import { ExpressionParser } from './expression-parser.ts';
-import type { Heap } from './heap.ts';
-import { Lexer, tokens } from './lexer.ts';
+import { type Lexer, tokens } from './lexer.ts';
 import type {
   Arm,
   Block,
@@ -20,9 +19,9 @@ import type {
 /** The limit on the sum of an assignment's target count and the current nesting depth. */
 const targetsMax = 200;
 
-/** Parses `text`. `source` is the name of the chunk, as shown in error messages. */
-export function parse(text: string, source: string, heap: Heap): Chunk {
-  return new Parser(new Lexer(text, source, heap)).chunk();
+/** `placeholders` are the positions, among the chunk's literals, of those to leave open. */
+export function parse(lexer: Lexer, placeholders?: ReadonlySet<number>): Chunk {
+  return new Parser(lexer, placeholders).chunk();
 }
 
 class Parser extends ExpressionParser {
@@ -44,7 +43,7 @@ class Parser extends ExpressionParser {
     this.check(tokens.end);
     body.endLine = this.lexer.lastLine;
     this.scopes.leaveFunction();
-    return { body, globalNames: this.scopes.globalNames };
+    return { body, globalNames: this.scopes.globalNames, pinned: this.pinned };
   }
 
   protected override statements(): Block {

@@ -32,6 +32,8 @@ export class State {
   stringMeta: LuaTable | undefined = undefined;
   /** The Lua function that called `getfenv` or `setfenv`. Other calls do not set this field. */
   caller: LuaFunction | undefined = undefined;
+  /** The literals of the latest script that was made from a template (`templates.ts`). */
+  literals: readonly unknown[] = [];
 
   constructor(heap: Heap) {
     this.heap = heap;

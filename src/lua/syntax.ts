@@ -9,6 +9,8 @@ export interface Chunk {
   readonly body: FunctionBody;
   /** The names of the global variables that the chunk refers to. */
   readonly globalNames: ReadonlySet<string>;
+  /** The placeholders that could change an error message, and should be constants instead. */
+  readonly pinned: ReadonlySet<number>;
 }
 
 /** A local variable or a parameter. */
@@ -56,6 +58,8 @@ export type Block = readonly Statement[];
  */
 export type Expression =
   | { readonly is: 'constant'; readonly value: LuaValue; line: number }
+  /** Stands for the chunk's literal number `index`, which is given at run time (`templates.ts`). */
+  | { readonly is: 'placeholder'; readonly index: number }
   | { readonly is: 'variadic'; readonly line: number }
   | { readonly is: 'function'; readonly body: FunctionBody }
   | { readonly is: 'local'; readonly variable: Variable; readonly isUpvalue: boolean; line: number }

@@ -3,8 +3,8 @@
  *
  * (1) No state passes from one script to the next, because globals are read-only.
  */
-import { latin1, latin1Bytes, latin1Words } from '../base/bytes.ts';
-import { sha1Hex } from '../base/sha1.ts';
+import { latin1, latin1Words } from '../base/bytes.ts';
+import { sha1OfText } from '../base/sha1.ts';
 import type { Args } from '../engine/args.ts';
 import type { Context } from '../engine/context.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -13,6 +13,7 @@ import { LuaError } from '../lua/error.ts';
 import { JsonSettings } from '../lua/library/json.ts';
 import type { Lua } from '../lua/lua.ts';
 import { hashOfString, LuaTable } from '../lua/table.ts';
+import { Templates } from '../lua/templates.ts';
 import { emptyResults, type LuaFunction } from '../lua/value.ts';
 import { admit, isReadOnlyVariant } from './admission.ts';
 import { requireHeapSpace, rethrowAsReply } from './memory-refusal.ts';
@@ -23,12 +24,15 @@ import { readShebang } from './shebang.ts';
 
 const chunkName = '@user_script';
 const inputs = ['KEYS', 'ARGV'];
+/** With more scripts than this, a client is probably writing its values into their text. */
+const usualScriptsMax = 100;
 
 export class Scripts {
   readonly #engine: Engine;
   readonly #runner: ScriptRunner;
   readonly cache = new ScriptCache();
   #state: Lua | undefined;
+  #templates: Templates | undefined;
 
   constructor(engine: Engine, runner: ScriptRunner) {
     this.#engine = engine;
@@ -61,8 +65,7 @@ export class Scripts {
   }
 
   #takeBySha(text: string): Script {
-    const bytes = latin1Bytes(text);
-    const sha = sha1Hex(bytes, 0, bytes.length);
+    const sha = sha1OfText(text);
     const known = this.cache.find(sha);
     if (known !== undefined) return known;
     const { body, flags } = readShebang(text);
@@ -83,6 +86,7 @@ export class Scripts {
   flush(): void {
     this.cache.clear();
     this.#state = undefined;
+    this.#templates = undefined;
   }
 
   /** Created on first use, because most servers never run a script. */
@@ -94,7 +98,10 @@ export class Scripts {
   #compile(body: string): LuaFunction {
     try {
       const lua = this.#lua;
-      return lua.compileScript(body, chunkName, { globals: lua.globals, inputs });
+      const script = { globals: lua.globals, inputs };
+      if (this.cache.size <= usualScriptsMax) return lua.compileScript(body, chunkName, script);
+      this.#templates ??= new Templates(chunkName, lua.compilerOf(script));
+      return this.#templates.compile(body);
     } catch (error) {
       if (!(error instanceof LuaError)) rethrowAsReply(error);
       return fail(`ERR Error compiling script (new function): ${String(error.value)}`);

@@ -493,3 +493,19 @@ test('every nested command is counted, although most short ones are not timed', 
   assert.match(client.ask('INFO', 'commandstats'), /cmdstat_incr:calls=100,usec=300,/);
   assert.match(client.ask('LATENCY', 'HISTOGRAM', 'incr'), /calls\r\n:100\r\n/);
 });
+
+test('scripts with values in their text keep them, also after a flush', () => {
+  const client = new TestServer().connect();
+  const textOf = (i: number) =>
+    `redis.call('SET', 'key:${i}', ${i}) return redis.call('GET', 'key:${i}')`;
+  for (const first of [100, 300]) {
+    for (let i = first; i < first + 200; i++) {
+      assert.equal(evaluate(client, textOf(i)), `$3\r\n${i}\r\n`);
+    }
+    const earlier = first + 150;
+    const sha = createHash('sha1').update(textOf(earlier)).digest('hex');
+    assert.equal(client.ask('EVALSHA', sha, '0'), `$3\r\n${earlier}\r\n`);
+    client.ask('SCRIPT', 'FLUSH');
+  }
+  assert.equal(client.ask('DBSIZE'), ':400\r\n');
+});

@@ -4,7 +4,7 @@
  * functions, to amortize start-up time.
  *
  * Each program runs as a script and as a function, without pauses and with a pause wherever one is
- * possible. Every second program uses coroutines.
+ * possible, and also as a template. Every second program uses coroutines.
  */
 import assert from 'node:assert/strict';
 import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
@@ -55,7 +55,8 @@ test('random programs print the same as with PUC Lua 5.1', { skip: isMissing }, 
       assert.equal(peer.status, 0, `lua5.1 runs the program of seed ${seed}: ${peer.stderr}`);
       const expected = comparable(peer.stdout);
       for (const mode of runModes) {
-        const { output, stopped } = print(text, file, mode);
+        const { output, pauseCount, stopped } = print(text, file, mode);
+        assert.equal(pauseCount > functionsPerProgram, mode.pauses);
         const found = comparable(output);
         const at = expected.findIndex((line, i) => line !== found[i]);
         assert.equal(
