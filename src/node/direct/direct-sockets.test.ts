@@ -206,6 +206,7 @@ const program = `
 const loneRequests = `
   import { stat } from 'node:fs';
   import { nodePlatform } from '${new URL('../platform.js', import.meta.url).href}';
+  import { threadTimes } from '${new URL('lead-time.js', import.meta.url).href}';
   const { network } = nodePlatform();
   const waits = [
     process.nextTick, queueMicrotask, setImmediate, (go) => setTimeout(go, 2),
@@ -231,7 +232,10 @@ const loneRequests = `
       count();
     });
   }));
-  process.on('exit', () => console.log(waits.length, iterations < reads / 2));`;
+  process.on('exit', () => {
+    const countsWaits = threadTimes().idle > performance.eventLoopUtilization().idle;
+    console.log(waits.length, iterations < reads / 2, countsWaits);
+  });`;
 
 if (isExpected) {
   const all = { io_uring: withRing, aio: withAio, 'I/O threads': trials('io_uring', 2) };
@@ -255,7 +259,14 @@ if (isExpected) {
     const args = ['--input-type=module', '-e', loneRequests];
     const options = { encoding: 'utf8', timeout: 60_000 } as const;
     const { status, stderr, stdout } = spawnSync(process.execPath, args, options);
-    assert.deepEqual([status, stdout + stderr], [0, '0 true\n']);
+    assert.deepEqual([status, stdout + stderr], [0, '0 true true\n']);
+  });
+
+  test('sockets do not lead if Node would report the use of a deprecated function', () => {
+    const flags = ['--pending-deprecation', '--throw-deprecation', '--input-type=module'];
+    const options = { encoding: 'utf8', timeout: 60_000 } as const;
+    const run = spawnSync(process.execPath, [...flags, '-e', loneRequests], options);
+    assert.deepEqual([run.status, run.stderr], [0, '']);
   });
 
   test('start-up prints no warning, and falls back if FFI is disabled', () => {

@@ -22,6 +22,7 @@ import { type Batch, operationsMax } from './batch.ts';
 import { DirectHandle } from './direct-handle.ts';
 import type { DirectListener } from './direct-listener.ts';
 import { Lead } from './lead.ts';
+import { addWaitTime } from './lead-time.ts';
 import { broken, Poller, readable, writable } from './poller.ts';
 import type { Pinned, System } from './system.ts';
 
@@ -63,7 +64,11 @@ export class DirectSockets {
     this.#request = new internals.parts.WriteRequest();
     this.poller = new Poller(system, pipes, () => this.#serve());
     this.#batch = batch;
-    this.#lead = Lead.of(system, this.poller, (waitMs) => this.#serveOnce(waitMs) > 0);
+    this.#lead = Lead.of(system, this.poller, (waitMs, nowMs) => {
+      const count = this.poller.poll(this.#ready, waitMs);
+      if (waitMs !== 0) addWaitTime(monotonicMs() - nowMs);
+      return this.#serveReady(count);
+    });
   }
 
   get backend(): Batch['name'] {
@@ -98,16 +103,18 @@ export class DirectSockets {
     const untilMs = monotonicMs() + stayMs;
     // If a poll found several ready sockets, more are likely to be ready by now. Polling again at
     // once saves an iteration of the event loop.
-    while (this.#serveOnce(0) > 1 && monotonicMs() < untilMs);
+    for (;;) {
+      const count = this.poller.poll(this.#ready, 0);
+      if (!this.#serveReady(count) || count === 1 || monotonicMs() >= untilMs) break;
+    }
     this.#lead?.followed();
   }
 
-  /** Returns the number of sockets that were ready, or 0 if the event loop has to run next. */
-  #serveOnce(waitMs: number): number {
-    const count = this.poller.poll(this.#ready, waitMs);
-    if (count === 0) return 0;
+  /** Serves the `count` sockets of a poll. Returns false if the event loop has to run next. */
+  #serveReady(count: number): boolean {
+    if (count === 0) return false;
     this.#readyCount = count;
-    return this.turn.runNow(this.#handleEvents) && !this.poller.isLoopReady ? count : 0;
+    return this.turn.runNow(this.#handleEvents) && !this.poller.isLoopReady;
   }
 
   readonly #handleEvents = (): void => {

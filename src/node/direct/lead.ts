@@ -26,8 +26,11 @@ const creditMax = 128;
 /** See (3). */
 const followedPolls = { min: 256, perSocket: 16 };
 
-/** Polls, waiting for at most `waitMs` unless that is -1. Returns false if libuv must run next. */
-type Serve = (waitMs: number) => boolean;
+/**
+ * Polls, waiting for at most `waitMs` unless that is -1. `nowMs` is the monotonic time. Returns
+ * false if libuv must run next.
+ */
+type Serve = (waitMs: number, nowMs: number) => boolean;
 
 export class Lead {
   readonly #loop: EventLoop;
@@ -40,7 +43,9 @@ export class Lead {
   /** Returns undefined if this thread's event loop is not accessible. */
   static of(system: System, poller: Poller<Watched>, serve: Serve): Lead | undefined {
     const runTicks = Reflect.get(process, '_tickCallback');
-    const loop = isMainThread && typeof runTicks === 'function' ? system.mainLoop() : undefined;
+    // With `--pending-deprecation`, Node replaces the function with one that warns or throws.
+    const isUsable = isMainThread && runTicks?.name === 'runNextTicks';
+    const loop = isUsable ? system.mainLoop() : undefined;
     return loop && new Lead({ loop, poller, runTicks, serve });
   }
 
@@ -83,10 +88,10 @@ export class Lead {
     const loop = this.#loop;
     loop.readClock();
     const startMs = monotonicMs();
-    for (let elapsedMs = 0; ; elapsedMs = Math.floor(monotonicMs() - startMs)) {
+    for (let nowMs = startMs; ; nowMs = monotonicMs()) {
       const timeoutMs = loop.timeoutMs();
-      const waitMs = timeoutMs < 0 ? -1 : Math.max(0, timeoutMs - elapsedMs);
-      if (!this.#serve(waitMs) || waitMs === 0) return;
+      const waitMs = timeoutMs < 0 ? -1 : Math.max(0, timeoutMs - Math.floor(nowMs - startMs));
+      if (!this.#serve(waitMs, nowMs) || waitMs === 0) return;
       if (this.#credit < creditMax) this.#credit++;
       this.#runTicks();
     }

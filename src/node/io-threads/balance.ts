@@ -8,7 +8,7 @@
  *     server. The exception is `whenBusy`, which checks the load with a timer until the I/O threads
  *     are started.
  */
-import { performance } from 'node:perf_hooks';
+import { threadTimes } from '../direct/lead-time.ts';
 import { clearInterval, setInterval } from '../timers.ts';
 import type { IoThread } from './io-thread.ts';
 import type { RoamingConnection } from './roaming-connection.ts';
@@ -28,14 +28,12 @@ const movesPerCheck = 16;
 
 const forgetsMin = 64;
 
-const { eventLoopUtilization } = performance;
-
 export class Balance {
   readonly #connections = new Set<RoamingConnection>();
   /** Closed connections are purged when the set reaches this size. */
   #forgetsAt = forgetsMin;
   #checkedMs = 0;
-  #last = eventLoopUtilization();
+  #last = threadTimes();
   #idleCheckCount = 0;
 
   add(connection: RoamingConnection): void {
@@ -69,10 +67,11 @@ export class Balance {
 
   /** Returns the event loop utilization since the previous call. */
   #share(): number {
-    const now = eventLoopUtilization();
-    const { utilization } = eventLoopUtilization(now, this.#last);
+    const now = threadTimes();
+    const activeMs = now.active - this.#last.active;
+    const idleMs = now.idle - this.#last.idle;
     this.#last = now;
-    return utilization;
+    return activeMs / (activeMs + idleMs);
   }
 
   #isBusy(share: number): boolean {
