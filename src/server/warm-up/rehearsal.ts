@@ -125,7 +125,7 @@ export class Rehearsal {
     received: (_, end) => {
       const { bytesIn, bytesOut, errorReplies, latestError } = this.#server.engine.stats;
       this.#receivedBytes += end;
-      if (errorReplies > 0) this.#fail(latestError);
+      if (errorReplies > this.#requests.errorCount) this.#fail(latestError);
       if (bytesIn < this.#sentBytes || this.#receivedBytes < bytesOut) return;
       if (this.#state === 'stepping') this.#becomeReady();
     },

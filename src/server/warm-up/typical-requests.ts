@@ -1,36 +1,9 @@
 /** The requests of a rehearsal: what caches, session stores and job queues commonly send. */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
+import { sha1OfText } from '../../base/sha1.ts';
 import { encodeRequests, type RequestWord } from '../../resp/request-writer.ts';
-
-const script = `local function setting(options, name, default)
-  if type(options[name]) ~= 'nil' and options[name] ~= '' then return options[name] end
-  return default or 0
-end
-local packed = cmsgpack.pack({ ARGV[1], tonumber(ARGV[2]), { delay = 1.5, lifo = true } })
-local job = cmsgpack.unpack(packed)
-local options = cjson.decode(cjson.encode(job[3]))
-local id = redis.call('INCR', KEYS[1] .. ':id') % 20
-local key, fields = KEYS[1] .. ':' .. id, {}
-for name, value in pairs(options) do
-  table.insert(fields, name)
-  fields[#fields + 1] = tostring(value)
-end
-redis.call('HMSET', key, 'data', job[1], unpack(fields))
-for i, value in ipairs(redis.call('HMGET', key, 'data', 'none')) do
-  if not value then break elseif #value > 9 then fields[i] = string.sub(value, 1, 9) end
-end
-for i = 1, 2 do redis.call('LPUSH', KEYS[1], math.floor(i * setting(options, 'delay') / 2)) end
-while redis.call('RPOP', KEYS[1]) do id = id - 1 end
-if redis.call('EXISTS', key) == 1 and id <= 9 then redis.call('DEL', key) end
-return { redis.call('HGETALL', key), id, string.format('%d', job[2]), false }`;
-
-/** As short as the scripts of rate limiters and locks. */
-const shortScript = `if redis.call('get', KEYS[1]) == ARGV[1] then
-  return redis.call('del', KEYS[1])
-end
-redis.call('set', KEYS[1], ARGV[1], 'PX', 60000, 'NX')
-return { redis.call('incrby', KEYS[2], ARGV[1]), redis.call('pttl', KEYS[1]) }`;
+import { typicalScripts } from './typical-scripts.ts';
 
 /** One line for each client. */
 const greetings = 'PING; HELLO 3; PING; HELLO 3, SUBSCRIBE c:0 c:1 c:2 c:3, PSUBSCRIBE c:[3-5]';
@@ -38,19 +11,22 @@ const greetings = 'PING; HELLO 3; PING; HELLO 3, SUBSCRIBE c:0 c:1 c:2 c:3, PSUB
 /** One client waits for what another adds, whichever is first. N is the next number. */
 const handOvers = [
   'PING, BRPOP jobs 0; LPUSH jobs V',
-  'PING, BZPOPMIN due 0; ZADD due 17000000000# v',
+  'PING, BRPOP jobs l:none 5; MULTI, LPUSH jobs V, EXEC',
+  'PING, BZPOPMIN due 2.5; ZADD due 17000000000# v',
   'PING, BLMOVE jobs l:% RIGHT LEFT 0; LPUSH jobs v',
-  'PING, XREAD COUNT 9 BLOCK 0 STREAMS log N; XADD log MAXLEN ~ 100 N event V',
+  'PING, XREAD COUNT 9 BLOCK 5000 STREAMS log N; XADD log MAXLEN ~ 100 N event V',
 ];
 
 /** These are slow only the first time, so they are sent once. */
 const firstUses = `PING; INFO; CLIENT SETINFO lib-name a; CLIENT SETNAME a; SELECT 0; HELLO 2; ROLE;
   CONFIG GET maxmemory; CLIENT LIST; COMMAND DOCS get; COMMAND INFO get; SCAN 0; DBSIZE;
-  JSON.SET json $ [1]; JSON.GET json; TS.ADD series 1 1; BF.ADD filter a`;
+  JSON.SET json $ [1]; JSON.GET json; TS.ADD series 1 1; BF.ADD filter a;
+  SCRIPT LOAD =queue; SCRIPT LOAD =lock; SCRIPT LOAD =window; CLIENT SETINFO lib-ver 1`;
 
 /**
  * `#` is one of many numbers and `%` one of a few. V is a value, v a short one, W a long one, and
- * LUA and lua are the scripts. Two spaces enclose an empty word.
+ * `=name` is a script and `@name` its SHA-1. Two spaces enclose an empty word. A request with the
+ * word `unknown` gets an error, as most libraries do when they probe a server.
  * Requests that are joined by a comma are pipelined.
  */
 const lines = `GET s:#; GET s:#; GET s:#; GET s:%; GET n:%; SET s:# V; SET s:# V EX 600;
@@ -68,10 +44,15 @@ const lines = `GET s:#; GET s:#; GET s:#; GET s:%; GET n:%; SET s:# V; SET s:# V
   GET s:#, GET s:#, GET s:#; SET s:# # EX 60, SET s:# V EX 60; HSET h:# g 1000#;
   ZADD z:% 100# m#; ZADD z 30# m#; ZREVRANGE z:# 0 9 WITHSCORES;
   HSET h:% f# v, HSET h:# f% v; SET s:# V EX 60; DEL h:% l:%; SET long W, GET long, GET long;
-  EVAL LUA 1 q:% v #; EVAL LUA 1 q:% v #; EVAL lua 2 k:# n:% %; EVAL lua 2 k:% n:# %;
-  EVAL lua 2 k:# n:# %; PUBLISH c:% V; XREVRANGE x + - COUNT 2; GET none:#;
+  EVAL =queue 1 q:% v #; EVALSHA @queue 1 q:% v #; EVAL =lock 2 k:# n:% %;
+  EVALSHA @lock 2 k:% n:# %; EVALSHA @lock 2 k:# n:# %; EVALSHA @unknown 0; CLIENT unknown;
+  EVALSHA @window 1 r:% 1700000000# % v; EVALSHA @window 1 r:# 1700000000# % job:#;
+  EVALSHA @window 1 r:% 1700000000# % V; PUBLISH c:% V; XREVRANGE x + - COUNT 2; GET none:#;
   SET w:# W, SET w:# W, DEL w:#; INCRBY sum 17000000000#, GET sum; HSET h:% e  t 17000000000#;
-  ZADD z:% 7000000000000000# m#`;
+  ZADD z:% 7000000000000000# m#; WATCH s:#, MULTI, SETEX s:# 60 V, PUBLISH none:# v, EXEC;
+  MULTI, ZADD u 1700000000.123# m%, HSET b f% V, EXEC; ZSCORE u m%; ZRANGE z:% -2 -1 WITHSCORES;
+  MULTI, ZREM u m%, HDEL b f%, EXEC;
+  SUBSCRIBE none, UNSUBSCRIBE none`;
 
 const requestsOf = (text: string): string[][][] =>
   text.split(/;[ \n]+/).map((line) => line.split(', ').map((request) => request.split(' ')));
@@ -80,7 +61,16 @@ const valueBytesMax = 9000;
 const shortBytesMax = 200;
 const numbers = { '#': 600, '%': 8 };
 
+const scriptWords = new Map(
+  Object.entries({ ...typicalScripts, unknown: '' }).flatMap(([name, text]) => [
+    [`=${name}`, text],
+    [`@${name}`, sha1OfText(text)],
+  ]),
+);
+
 export class TypicalRequests {
+  /** The number of requests so far that are meant to get an error. */
+  errorCount = 0;
   readonly #random = new Prng(1);
   readonly #first = requestsOf(firstUses);
   readonly #lines = requestsOf(lines);
@@ -121,7 +111,7 @@ export class TypicalRequests {
     if (word === 'V') return this.#letters.subarray(0, valueBytesMax ** random.float());
     if (word === 'W') return this.#letters;
     if (word === 'v') return this.#letters.subarray(0, shortBytesMax ** random.float());
-    if (word === 'lua') return shortScript;
-    return word === 'LUA' ? script : word;
+    if (word.endsWith('unknown')) this.errorCount++;
+    return scriptWords.get(word) ?? word;
   }
 }

@@ -27,7 +27,12 @@ const workUs = 4000;
  * The number of steps of each rehearsal. Code that has seen only one server is specialized for that
  * server's closures, and V8 would discard it at the first real request.
  */
-const rehearsalSteps = [300, 2400];
+const rehearsalSteps = [300, 4000];
+/**
+ * The last steps use the compiler's usual thresholds. A function keeps a lowered threshold until it
+ * reaches it, and would otherwise be compiled while clients wait.
+ */
+const settlingSteps = 2000;
 const interruptionsMax = 8;
 
 /** V8 discards code if the objects that it was compiled for are collected. */
@@ -42,7 +47,7 @@ export class WarmUp {
   #interruptions = 0;
   #since: Activity;
 
-  /** `optimizeEarly` lowers the compiler's thresholds for the time of a rehearsal. */
+  /** `optimizeEarly` lowers the compiler's thresholds or restores them. */
   constructor(server: Server, optimizeEarly: (isEarly: boolean) => void = () => {}) {
     this.#server = server;
     this.#optimizeEarly = optimizeEarly;
@@ -57,6 +62,10 @@ export class WarmUp {
       if (!this.#isQuiet) this.start();
       else if (this.#mayWork) this.#rehearse();
     });
+  }
+
+  get #allStepsLeft(): number {
+    return this.#stepsLeft.reduce((sum, steps) => sum + steps, 0);
   }
 
   get #mayWork(): boolean {
@@ -85,7 +94,7 @@ export class WarmUp {
 
   #rehearse(): void {
     const { engine, log, platform } = this.#server;
-    this.#optimizeEarly(true);
+    this.#optimizeEarly(this.#allStepsLeft > settlingSteps);
     let startUs = engine.monotonicUs();
     const resume = (): void => {
       startUs = engine.monotonicUs();
@@ -98,6 +107,7 @@ export class WarmUp {
     const rehearsal = new deferred.Rehearsal(platform, {
       ready: () => {
         const us = engine.monotonicUs() - startUs;
+        if (this.#allStepsLeft === settlingSteps) this.#optimizeEarly(false);
         if (--this.#stepsLeft[0] <= 0) this.#finish(rehearsal);
         else if (us < workUs) rehearsal.step();
         else platform.clock.after(Math.min(Math.ceil(us / 1000), quietMs), resume);
