@@ -41,7 +41,7 @@ export function flat(text: string): string {
 }
 
 /** V8 copies shorter substrings. Longer ones refer to the whole string. */
-const viewLengthMin = 13;
+export const viewLengthMin = 13;
 /** A substring may keep this much more alive than twice its own length. */
 const keptLengthMax = 64;
 
@@ -81,8 +81,7 @@ export class Heap {
   /** Counts bytes that are about to be allocated. Stops the script if there is no room. */
   charge(bytes: number): void {
     this.#allocated += bytes;
-    this.#remaining -= bytes;
-    if (this.#remaining < 0) this.#refill(bytes);
+    this.reserve(bytes);
   }
 
   /** As `charge`, for a string. */

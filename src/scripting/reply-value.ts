@@ -9,7 +9,7 @@
  *   null            false; nil in RESP3           # boolean    boolean
  */
 import { latin1, textBytesMax } from '../base/bytes.ts';
-import { flat, objectBytes } from '../lua/heap.ts';
+import { flat, objectBytes, viewLengthMin } from '../lua/heap.ts';
 import type { Lua } from '../lua/lua.ts';
 import { parseNumber } from '../lua/number-text.ts';
 import { hashOfString, LuaTable } from '../lua/table.ts';
@@ -33,6 +33,9 @@ const upperK = 75;
 const upperO = 79;
 /** The overhead that each reply element counts against the script's memory allowance. */
 const valueBytes = 48;
+/** In a longer array, short strings are cut from a window, which takes a third of the time. */
+const windowedCountMin = 8;
+const windowBytes = 512;
 const okHash = hashOfString('ok');
 
 /** Converts RESP replies to Lua values. Each reply must be complete. */
@@ -40,6 +43,10 @@ export class ReplyReader {
   readonly #lua: Lua;
   #bytes: Uint8Array = new Uint8Array(0);
   #at = 0;
+  /** A part of `#bytes` as a string, which ends at `#windowEnd`. */
+  #window = '';
+  #windowEnd = 0;
+  #usesWindow = false;
 
   constructor(lua: Lua) {
     this.#lua = lua;
@@ -49,6 +56,8 @@ export class ReplyReader {
   read(bytes: Uint8Array): LuaValue {
     this.#bytes = bytes;
     this.#at = 0;
+    this.#windowEnd = 0;
+    this.#usesWindow = false;
     return this.#value();
   }
 
@@ -132,12 +141,22 @@ export class ReplyReader {
     const start = this.#at;
     this.#at = start + length + 2;
     this.#lua.heap.chargeString(length);
+    if (length < viewLengthMin && this.#usesWindow) return this.#cut(start, start + length);
     if (length <= textBytesMax) return latin1(this.#bytes, start, start + length);
     const parts: string[] = [];
     for (let at = start; at < start + length; at += textBytesMax) {
       parts.push(latin1(this.#bytes, at, Math.min(at + textBytesMax, start + length)));
     }
     return parts.join('');
+  }
+
+  #cut(start: number, end: number): string {
+    if (end > this.#windowEnd) {
+      this.#windowEnd = Math.min(start + windowBytes, this.#bytes.length);
+      this.#window = latin1(this.#bytes, start, this.#windowEnd);
+    }
+    const windowStart = this.#windowEnd - this.#window.length;
+    return this.#window.slice(start - windowStart, end - windowStart);
   }
 
   #labelled(name: string, value: LuaValue): LuaTable {
@@ -150,6 +169,7 @@ export class ReplyReader {
     if (count < 0) return false;
     const { heap } = this.#lua;
     heap.reserve(count * objectBytes.slot);
+    if (count >= windowedCountMin) this.#usesWindow = true;
     const values = new Array<LuaValue>(count);
     for (let i = 0; i < count; i++) values[i] = this.#value();
     return LuaTable.ofList(heap, values);

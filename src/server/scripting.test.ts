@@ -509,3 +509,13 @@ test('scripts with values in their text keep them, also after a flush', () => {
   }
   assert.equal(client.ask('DBSIZE'), ':400\r\n');
 });
+
+test('a script reads each element of a long reply, whatever its length', () => {
+  const client = new TestServer().connect();
+  for (const key of ['a', 'b']) {
+    const elements = Array.from({ length: 300 }, (_, i) => `${i}${key}`.repeat(9).slice(0, i % 17));
+    client.ask('RPUSH', key, ...elements, key.repeat(2000), key);
+    const script = "return redis.call('LRANGE', KEYS[1], 0, -1)";
+    assert.equal(evaluate(client, script, '1', key), client.ask('LRANGE', key, '0', '-1'));
+  }
+});
