@@ -3,6 +3,7 @@
  * modified, and execute.ts catches them. The class does not extend `Error`, to avoid capturing a
  * stack trace: a throw costs 0.1 to 0.5 µs instead of 5 µs.
  */
+import { keepShape } from '../base/shapes.ts';
 
 export class ReplyError {
   /** The reply without its leading '-': a code, a space and a message. */
@@ -15,6 +16,8 @@ export class ReplyError {
     this.text = end === text.length ? text : text.slice(0, end);
   }
 }
+
+keepShape(new ReplyError(''));
 
 function isLineEnd(code: number): boolean {
   return code === 13 || code === 10;

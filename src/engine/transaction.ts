@@ -1,4 +1,5 @@
 /** The commands that a session has queued after MULTI, and what the gates need to know of them. */
+import { keepShape } from '../base/shapes.ts';
 import type { Args } from './args.ts';
 import type { Command } from './command.ts';
 import { CommandQueue } from './command-queue.ts';
@@ -45,3 +46,5 @@ export class Transaction {
     this.lacking |= ~flags;
   }
 }
+
+keepShape(new Transaction());

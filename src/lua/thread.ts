@@ -1,4 +1,5 @@
 /** The call stack of a script or a coroutine. */
+import { objectArray } from '../base/shapes.ts';
 import type { Continuation } from './continuation.ts';
 import type { LuaFunction, LuaObject, LuaValue } from './value.ts';
 
@@ -7,7 +8,7 @@ export type ThreadStatus = 'suspended' | 'running' | 'normal' | 'dead';
 export class Thread implements LuaObject {
   address = 0;
   /** The suspended calls, with the innermost last. */
-  readonly frames: Continuation[] = [];
+  readonly frames: Continuation[] = objectArray();
   status: ThreadStatus = 'suspended';
   /** The function to run, or undefined once it has started. */
   body: LuaFunction | undefined;

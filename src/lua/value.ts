@@ -109,7 +109,7 @@ export class Userdata implements LuaObject {
 /** The null pointer as light userdata. As in C, all null pointers are equal. */
 export const nullPointer: Userdata = new Userdata(true, undefined);
 
-const noResults: readonly LuaValue[] = Object.freeze([]);
+const noResults: readonly LuaValue[] = [];
 
 /** Returns the empty result list. */
 export function emptyResults(): readonly LuaValue[] {

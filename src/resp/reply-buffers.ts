@@ -10,6 +10,7 @@
  */
 
 import { assert } from '../base/assert.ts';
+import { objectArray } from '../base/shapes.ts';
 import { systemMemory } from '../base/system-memory.ts';
 import {
   replyBufferBytes,
@@ -98,8 +99,8 @@ export class ReplyBuffers {
    */
   turnBytesMax = replyLargeBufferBytes;
   #largeTaken = 0;
-  readonly #small: ReplyBuffer[] = [];
-  readonly #large: ReplyBuffer[] = [];
+  readonly #small: ReplyBuffer[] = objectArray();
+  readonly #large: ReplyBuffer[] = objectArray();
   readonly #fitted: ReplyBuffer[] = [];
   #usesFitted = false;
   readonly #regions = new ReplyRegions();
@@ -109,7 +110,7 @@ export class ReplyBuffers {
    */
   readonly #views = new WeakMap<Uint8Array, DataView>();
   /** Returned buffers that the network may still be reading; see (1). */
-  readonly #resting: ReplyBuffer[] = [];
+  readonly #resting: ReplyBuffer[] = objectArray();
   #isIdle = false;
   /** The lowest number of idle small buffers since the last `decay`. That many were not needed. */
   #spare = 0;

@@ -1,6 +1,8 @@
 /** The script cache, indexed by SHA-1. */
+
 import { asciiLower } from '../base/ascii.ts';
 import { sourceView } from '../base/bytes.ts';
+import { emptySlots } from '../base/shapes.ts';
 import type { Args } from '../engine/args.ts';
 import type { LuaFunction } from '../lua/value.ts';
 
@@ -46,8 +48,8 @@ export class ScriptCache {
   #uses = 0;
   /** The evictable scripts at some earlier time, the oldest last. Those used since are skipped. */
   #victims: Victim[] = [];
-  readonly #recent = new Array<Script | undefined>(recentSlots);
-  readonly #byText = new Array<Script | undefined>(textSlots);
+  #recent = emptySlots<Script>(recentSlots);
+  #byText = emptySlots<Script>(textSlots);
 
   get size(): number {
     return this.#scripts.size;
@@ -122,8 +124,8 @@ export class ScriptCache {
     this.#evictable.clear();
     this.#victims = [];
     this.textBytes = 0;
-    this.#recent.fill(undefined);
-    this.#byText.fill(undefined);
+    this.#recent = emptySlots(recentSlots);
+    this.#byText = emptySlots(textSlots);
   }
 
   #forgetOldest(): void {

@@ -18,6 +18,7 @@
  */
 
 import { Prng } from '../base/prng.ts';
+import { objectArray } from '../base/shapes.ts';
 import { ClientMemory } from '../engine/clients/client-memory.ts';
 import { CommitBarrier } from '../engine/clients/commit-barrier.ts';
 import { IdleQueryBuffers } from '../engine/clients/idle-query-buffers.ts';
@@ -103,7 +104,7 @@ export abstract class Runtime {
    * The connections that `#flushAlone` must flush individually in this turn, instead of in the
    * batch of socket writes.
    */
-  #flushingAlone: ClientConnection[] = [];
+  #flushingAlone: ClientConnection[] = objectArray();
   #resuming: ClientConnection[] = [];
   readonly requests: TurnRequests;
   #turnEnds = false;
@@ -373,7 +374,7 @@ export abstract class Runtime {
   #flushAlone(): void {
     if (this.#flushingAlone.length === 0) return;
     const flushing = this.#flushingAlone;
-    this.#flushingAlone = [];
+    this.#flushingAlone = objectArray();
     for (const connection of flushing) connection.flush();
   }
 

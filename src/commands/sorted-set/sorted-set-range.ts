@@ -231,8 +231,8 @@ function resolve(zsets: Zsets, ref: number): void {
   else zsets.rangeByLex(ref, lexRange, isReverse);
   const members = Math.max(0, zsets.end - zsets.first);
   // A negative offset skips all members.
-  const skipped = offset < 0 ? members : Math.min(offset, members);
-  const taken = limit < 0 ? members - skipped : Math.min(limit, members - skipped);
+  const skipped = offset < 0 ? members : Math.min(offset, members) | 0;
+  const taken = limit < 0 ? members - skipped : Math.min(limit, members - skipped) | 0;
   if (isReverse) {
     zsets.end -= skipped;
     zsets.first = zsets.end - taken;
@@ -248,6 +248,7 @@ export function rankRange(zsets: Zsets, ref: number, start: number, stop: number
   const first = Math.max(0, start < 0 ? members + start : start);
   const last = Math.min(members - 1, stop < 0 ? members + stop : stop);
   const isEmpty = first > last;
-  zsets.first = isEmpty ? 0 : first;
-  zsets.end = isEmpty ? 0 : last + 1;
+  // A rank that V8 stores as a double would deoptimize the code of trees and of the arena.
+  zsets.first = isEmpty ? 0 : first | 0;
+  zsets.end = isEmpty ? 0 : (last + 1) | 0;
 }

@@ -9,6 +9,7 @@
  *
  * `lowestOf` and `highestOf` return the lowest and highest values that fall into a bucket.
  */
+import { emptySlots } from '../../base/shapes.ts';
 
 const valueMax = 1_000_000_000;
 const nsPerUs = 1000;
@@ -118,10 +119,10 @@ export class LatencyHistogram {
 
 /** One histogram for each command that has run, indexed by command id. */
 export class LatencyHistograms {
-  readonly #byId: (LatencyHistogram | undefined)[];
+  #byId: (LatencyHistogram | undefined)[];
 
   constructor(commands: number) {
-    this.#byId = new Array<LatencyHistogram | undefined>(commands).fill(undefined);
+    this.#byId = emptySlots(commands);
   }
 
   record(id: number, us: number, calls: number): void {
@@ -139,7 +140,7 @@ export class LatencyHistograms {
   }
 
   reset(): void {
-    this.#byId.fill(undefined);
+    this.#byId = emptySlots(this.#byId.length);
   }
 
   #begin(id: number, us: number, calls: number): void {

@@ -6,7 +6,9 @@
  * (2) The record is given up before it exceeds `bytesMax`, or its share of the memory limit.
  * (3) It is not part of `used_memory`, which would otherwise count a new server's keys twice.
  */
+
 import { joinBytes } from '../../base/bytes.ts';
+import { objectArray } from '../../base/shapes.ts';
 import type { Args } from '../../engine/args.ts';
 import { type FeedPart, FeedStream, type StreamClock } from '../../engine/feed.ts';
 import type { ReplicationHost } from '../host.ts';
@@ -96,7 +98,7 @@ class BoundedStream extends FeedStream {
   isFull = false;
   /** What busy scripts have moved out of the buffer. */
   #suspendedBytes = 0;
-  readonly #pieces: Uint8Array[] = [];
+  readonly #pieces: Uint8Array[] = objectArray();
   readonly #limitBytes: number;
 
   constructor(clock: StreamClock, limitBytes: number) {
