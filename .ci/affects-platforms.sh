@@ -6,10 +6,9 @@
 # The changes are those since the common ancestor with $STARLING_CI_BASE, by default origin/main,
 # including uncommitted ones. A commit that is already part of the base has no known changes.
 set -u
-paths='^(\.ci/|package(-lock)?\.json|scripts/(bundle|executables|release/|run\.js|test)'
-paths+='|src/(bin|embedded|local-socket|node|persistence|platform|programs|testkit)/'
-paths+='|src/replication/primary/|src/services/windows-service/'
-paths+='|test/(emulation|runtimes|system|windows)/)'
+# Any other source may open, rename or delete files, or listen on a port.
+harmless='^(docs/|bench/|[A-Z]+\.md$|test/(clients|compat|conformance|console|helm|model)/'
+harmless+='|src/(commands|console|lua|resp|scripting|sim|structures|types|values)/)'
 words='win32|darwin|Windows|macOS'
 
 is_unaffected() {
@@ -19,8 +18,7 @@ is_unaffected() {
   changed=$(git diff --name-only --no-renames "$base" && git ls-files --others --exclude-standard) &&
     [ -n "$changed" ] || return
   while IFS= read -r file; do
-    # Git quotes unusual names.
-    [[ $file =~ $paths || $file == \"* ]] && return 1
+    [[ $file =~ $harmless ]] || return 1
     [[ $file == src/* ]] && grep -qE "$words" <(git show "$base:$file"; cat "$file") && return 1
   done <<<"$changed"
   return 0

@@ -5,9 +5,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { withoutGit } from './git.testing.ts';
 
 const script = fileURLToPath(new URL('../../.ci/affects-platforms.sh', import.meta.url));
-const skip = process.platform !== 'linux' && 'CI runs on Linux';
+const skip = process.platform === 'linux' ? withoutGit : 'CI runs on Linux';
 
 test('platform steps are left out only for known changes to other files', { skip }, (t) => {
   const cwd = mkdtempSync(join(tmpdir(), 'starling-changes-'));
@@ -28,13 +29,13 @@ test('platform steps are left out only for known changes to other files', { skip
 
   assert.equal(run(script), 'yes', 'no repository');
   git('init');
-  commit('src/base/paths.ts', 'win32');
+  commit('src/lua/paths.ts', 'win32');
   assert.equal(run(script), 'yes', 'no base');
   git('update-ref', 'refs/remotes/origin/main', 'HEAD');
   assert.equal(run(script), 'yes', 'the base itself');
   commit('src/commands/a.ts', 'a');
   assert.equal(run(script), 'no');
-  for (const path of ['src/base/paths.ts', 'src/node/new.ts', 'package.json', '.ci/run']) {
+  for (const path of ['src/lua/paths.ts', 'src/raft/new.ts', 'package.json', '.ci/run']) {
     write(path, 'b');
     assert.equal(run(script), 'yes', path);
     git('stash', '--include-untracked');

@@ -3,7 +3,7 @@
  * that name no step select test files, which run after the static checks.
  *
  * (1) It installs no system package. A step whose tools are missing does not fail, and the summary
- *     says what the step needs.
+ *     says what the step needs. It does fail if the step was named.
  * (2) A failure of the static checks ends the run. Any other failure does not stop the later steps.
  */
 import { spawnSync } from 'node:child_process';
@@ -49,6 +49,8 @@ function suite(scratch: string): Result {
   if (!succeeds('unshare', ...isolated) && !succeeds('unshare', '-U', '-r', ...isolated)) {
     return { needs: 'Linux with network namespaces and iproute2' };
   }
+  // The suite's scripts split the server's command at spaces.
+  if (/\s/.test(root)) return { needs: 'a clone whose path has no spaces' };
   if (!succeeds('tclsh') || !succeeds('redis-cli', '--version')) {
     return { needs: 'tclsh and redis-cli' };
   }
@@ -103,14 +105,18 @@ function perform(name: string): string {
   if (typeof result === 'object' || result || name !== 'suite')
     rmSync(scratch, { recursive: true });
   else console.log(`The logs are in ${scratch}`);
-  if (typeof result === 'object') return `${name} DID NOT RUN: it needs ${result.needs}`;
+  if (typeof result === 'object') {
+    if (named.includes(name)) process.exitCode = 1;
+    return `${name} DID NOT RUN: it needs ${result.needs}`;
+  }
   if (!result) process.exitCode = 1;
   const seconds = Math.round((performance.now() - startMs) / 1000);
   return `${name} ${result ? 'passed' : 'FAILED'} in ${seconds} s`;
 }
 
-const named = words.length > 0 ? ['tidy', 'tests'] : process.argv.slice(2);
-const names = named.length > 0 ? named : Object.keys(steps);
+const named = process.argv.slice(2).filter((word) => !words.includes(word));
+const asked = new Set([...(words.length > 0 ? ['tidy', 'tests'] : []), ...named]);
+const names = asked.size > 0 ? asked : Object.keys(steps);
 const summary = ['== summary'];
 for (const name of names) {
   summary.push(perform(name));

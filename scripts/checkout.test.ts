@@ -4,8 +4,9 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { withoutGit } from './git.testing.ts';
 
-test('a checkout with core.autocrlf keeps the line endings', (t) => {
+test('a checkout with core.autocrlf keeps the line endings', { skip: withoutGit }, (t) => {
   const cwd = mkdtempSync(join(tmpdir(), 'starling-checkout-'));
   t.after(() => rmSync(cwd, { recursive: true, force: true }));
   const git = (...args: string[]) =>

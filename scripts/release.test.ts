@@ -7,6 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { starlingVersion } from '../src/engine/version.ts';
 import { noticeOf, thirdPartyNotices } from './bundle/notices.ts';
+import { withoutGit } from './git.testing.ts';
 import { checkNodePins } from './release/node-updates.ts';
 import { checkPackageName, renameImports } from './release/package.ts';
 import { checkReleasable, checksumsOf } from './release.ts';
@@ -29,14 +30,14 @@ function repositoryAt(t: TestContext, version: string): string {
   return cwd;
 }
 
-test('a release requires a clean working tree', (t) => {
+test('a release requires a clean working tree', { skip: withoutGit }, (t) => {
   const root = repositoryAt(t, starlingVersion);
   checkReleasable(root);
   writeFileSync(join(root, 'forgotten.ts'), '');
   assert.throws(() => checkReleasable(root), /uncommitted changes:\n\?\? forgotten\.ts/);
 });
 
-test('a build names its commit and says whether a file was changed', (t) => {
+test('a build names its commit and says whether a file was changed', { skip: withoutGit }, (t) => {
   const root = repositoryAt(t, starlingVersion);
   const head = execFileSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' });
   assert.equal(sourceCommit(root), head.slice(0, 8));
@@ -45,7 +46,9 @@ test('a build names its commit and says whether a file was changed', (t) => {
   assert.equal(sourceCommit(mkdtempSync(join(root, 'vendored-'))), '');
 });
 
-test('a release requires the package and the server to have the same version', (t) => {
+test('a release requires the package and the server to have the same version', {
+  skip: withoutGit,
+}, (t) => {
   assert.throws(() => checkReleasable(repositoryAt(t, '0.0.1')), /has version 0\.0\.1, but/);
 });
 

@@ -14,7 +14,11 @@ function scratch(t: TestContext): string {
 }
 
 /** Runs one job for each program, with the output that CI gets. */
-async function run(directory: string, programs: Readonly<Record<string, string>>) {
+async function run(
+  directory: string,
+  programs: Readonly<Record<string, string>>,
+  timeoutMs?: number,
+) {
   const jobs = Object.entries(programs).map(([name, code]) => {
     const script = join(directory, `${name}.cjs`);
     writeFileSync(script, `const { test } = require('node:test'); ${code}`);
@@ -27,7 +31,7 @@ async function run(directory: string, programs: Readonly<Record<string, string>>
     resultsDirectory: directory,
     concurrency: 2,
     isVerbose: true,
-    commandFor: () => ({ node: process.execPath, options: [], env, format: 'tap' }),
+    commandFor: () => ({ node: process.execPath, options: [], env, format: 'tap', timeoutMs }),
     print: (line) => lines.push(line),
   });
   return { hasPassed, log: lines.join('\n') };
@@ -48,6 +52,19 @@ test('the totals, failures and skips of all jobs reach the summary of CI', async
   const names = readFileSync(join(directory, 'tests-sample.tsv'), 'utf8');
   assert.match(names, /^good.test.ts\t>?one\tpassed\t\d+\ngood.test.ts\t>?two\tskipped\t\d+$/m);
   assert.match(readFileSync(join(directory, 'timings-sample.tsv'), 'utf8'), /^sample\tbad.test.ts/);
+});
+
+test('a test that exits with status 0 fails its job', async (t) => {
+  const exits = "test('one', () => process.exit(0)); test('two', () => {});";
+  const { hasPassed, log } = await run(scratch(t), { exits });
+  assert.equal(hasPassed, false);
+  assert.match(log, /exited before its tests had finished/);
+});
+
+test('a job that does not end is stopped and named', async (t) => {
+  const { hasPassed, log } = await run(scratch(t), { hangs: 'setTimeout(() => {}, 30_000);' }, 300);
+  assert.equal(hasPassed, false);
+  assert.match(log, /^not ok 0 - hangs timed out$/m);
 });
 
 test('a run passes only if every process reports its tests and exits normally', async (t) => {

@@ -30,6 +30,7 @@ export interface PoolOptions {
 }
 
 const slowestCount = 5;
+const silenceMsMax = 20_000;
 
 /** Returns whether all jobs passed. */
 export async function runPool(jobs: readonly Job[], options: PoolOptions): Promise<boolean> {
@@ -43,10 +44,18 @@ export async function runPool(jobs: readonly Job[], options: PoolOptions): Promi
   const outcomes = new Map<Job, Outcome>();
   const isLive = isVerbose && Math.min(concurrency, jobs.length) === 1;
 
+  const running = new Set<string>();
+  const reminder = setInterval(() => {
+    if (!isLive) print(`Still running: ${[...running].join(', ')}`);
+  }, silenceMsMax);
+
   const work = async (): Promise<void> => {
     for (const job of queue) {
       const output: string[] = [];
+      running.add(job.name);
       const outcome = await runJob(job, commandFor(job), isLive ? print : (it) => output.push(it));
+      running.delete(job.name);
+      reminder.refresh();
       outcomes.set(job, outcome);
       if (output.length > 0 && (isVerbose || hasFailed(outcome.totals))) print(output.join('\n'));
       print(`[${outcomes.size}/${jobs.length}] ${progressOf(job, outcome)}`);
@@ -54,7 +63,9 @@ export async function runPool(jobs: readonly Job[], options: PoolOptions): Promi
       appendFileSync(testsPath, outcome.tests.map(rowOf).join(''));
     }
   };
-  await Promise.all(Array.from({ length: concurrency }, work));
+  await Promise.all(Array.from({ length: concurrency }, work)).finally(() =>
+    clearInterval(reminder),
+  );
 
   print(summaryOf(outcomes).join('\n'));
   print(`# duration_ms ${Math.round(performance.now() - startMs)}`);

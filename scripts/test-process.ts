@@ -7,12 +7,13 @@
  * (1) A process that fails, or that ends without its totals, counts as at least one failed test.
  * (2) The output has no totals, so that the only totals in a log are those of the whole run.
  */
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { stripVTControlCharacters } from 'node:util';
 import type { ReportedTest } from './test-reporter.ts';
 
 export interface Job {
@@ -29,7 +30,7 @@ export interface Command {
   readonly options: readonly string[];
   readonly env: NodeJS.ProcessEnv;
   readonly format: 'spec' | 'tap';
-  /** For a release of Node that has no option for a timeout. */
+  /** Node's own timeout is missing in early releases, and cannot stop a loop in later ones. */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -45,7 +46,14 @@ export interface Outcome {
 }
 
 const reporterUrl = new URL('test-reporter.js', import.meta.url).href;
+const guardUrl = new URL('test-exit-guard.js', import.meta.url).href;
 const totalLine = /^[#ℹ] (tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) ([\d.]+)$/;
+
+const children = new Set<ChildProcess>();
+
+export function killJobs(): void {
+  for (const child of children) child.kill();
+}
 
 export async function runJob(
   job: Job,
@@ -56,23 +64,24 @@ export async function runJob(
   const report = join(scratch, 'tests.jsonl');
   const reporter = `${reporterUrl}?${new URLSearchParams({ format, path: report })}`;
   const startMs = performance.now();
-  const child = spawn(node, [...options, '--test', `--test-reporter=${reporter}`, job.script], {
-    env,
-    stdio: ['ignore', 'pipe', 'pipe'],
-    timeout: timeoutMs,
-  });
+  const guard = `--import=${guardUrl}?${new URLSearchParams({ script: job.script })}`;
+  const args = [...options, guard, '--test', `--test-reporter=${reporter}`, job.script];
+  const child = spawn(node, args, { env, stdio: ['ignore', 'pipe', 'pipe'], timeout: timeoutMs });
+  children.add(child);
   const printed = new Map<string, number>();
   createInterface(child.stderr).on('line', print);
   createInterface(child.stdout).on('line', (line) => {
-    const total = totalLine.exec(line);
+    const total = totalLine.exec(stripVTControlCharacters(line));
     if (total === null) print(line);
     else printed.set(total[1], Number(total[2]));
   });
   const [status, signal] = await once(child, 'close');
   const seconds = (performance.now() - startMs) / 1000;
   const totals = totalsOf((name) => printed.get(name) ?? 0);
-  if ((status !== 0 || !printed.has('pass')) && !hasFailed(totals)) {
-    print(`not ok 0 - ${job.name} ended with ${signal ?? `status ${status}`} and no failed test`);
+  children.delete(child);
+  if (child.killed || ((status !== 0 || !printed.has('pass')) && !hasFailed(totals))) {
+    const end = `ended with ${signal ?? `status ${status}`} and no failed test`;
+    print(`not ok 0 - ${job.name} ${child.killed ? 'timed out' : end}`);
     totals.tests++;
     totals.fail++;
   }

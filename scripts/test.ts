@@ -4,17 +4,17 @@
  *   npm test -- [--GROUP [--without-GROUP]...] [WORD]...
  *
  * With words, a file runs only if its path contains one of them. Without a group, the quick tests
- * run, or all unit and system tests that match the words. `--help` lists the groups.
+ * run, or all quick, unit and system tests that match the words. `--help` lists the groups.
  */
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { installLibraries } from './libraries.ts';
 import { alone, batched } from './test-batches.ts';
 import { checkGroups, groups, isIn, type TestGroup, warmingUp } from './test-groups.ts';
 import { runPool } from './test-pool.ts';
-import type { Command, Job } from './test-process.ts';
+import { type Command, type Job, killJobs } from './test-process.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const dist = join(root, 'dist');
@@ -39,7 +39,7 @@ const thrift = ['--single-threaded-gc', '--max-semi-space-size=64'];
 const usage = `npm test -- [--GROUP [--without-GROUP]...] [WORD]...
 
 Runs the quick tests, or a group. With words, runs the files whose path contains one of them: those
-of the group, or else all unit and system tests.
+of the group, or else all quick, unit and system tests.
 
 ${Object.entries(groups)
   .map(([name, { about }]) => `  --${name.padEnd(14)}${about}`)
@@ -68,10 +68,7 @@ function concurrencyOf({ isParallel }: TestGroup): number {
 
 function limitsOf(group: TestGroup, timeoutMs: number): Pick<Command, 'options' | 'timeoutMs'> {
   if (group.hasNoDeadlines) return { options: [avoidExitDeadlock, ...thrift] };
-  // `--test-timeout` was added in Node 20.11.
-  const [major, minor] = process.versions.node.split('.').map(Number);
-  if (major === 20 && minor < 11) return { options: [avoidExitDeadlock], timeoutMs };
-  return { options: [avoidExitDeadlock, `--test-timeout=${timeoutMs}`] };
+  return { options: [avoidExitDeadlock], timeoutMs };
 }
 
 function environmentOf(name: string, { files }: Job): NodeJS.ProcessEnv {
@@ -90,14 +87,18 @@ if (args.includes('--help')) {
   console.log(usage);
   process.exit(0);
 }
-const words = args.filter((arg) => !arg.startsWith('--'));
+const words = args
+  .filter((arg) => !arg.startsWith('--'))
+  .map((word) => posix.normalize(word.replaceAll('\\', '/')));
 const omitted = args
   .filter((arg) => arg.startsWith('--without-'))
   .map((arg) => groupNamed(arg.slice('--without-'.length)));
-const flag = args.find((arg) => arg.startsWith('--') && !arg.startsWith('--without-'));
+const [flag, second] = args.filter((arg) => arg.startsWith('--') && !arg.startsWith('--without-'));
+if (second !== undefined) fail(`expected one group, but found ${flag} and ${second}`);
 const name = flag?.slice(2) ?? (words.length > 0 ? 'unit' : 'quick');
 const group = groupNamed(name);
-const searched = name === 'unit' && words.length > 0 ? [group, groups.system] : [group];
+const searched =
+  name === 'unit' && words.length > 0 ? [group, groups.system, groups.quick] : [group];
 
 const sources = Object.keys(JSON.parse(readFileSync(join(dist, 'compiled.json'), 'utf8')));
 const tests = sources.filter((source) => source.endsWith('.test.ts')).sort();
@@ -106,6 +107,9 @@ const chosen = tests
   .filter((file) => searched.some((it) => isIn(file, it)) && !omitted.some((it) => isIn(file, it)))
   .filter((file) => words.length === 0 || words.some((word) => file.includes(word)));
 if (chosen.length === 0) fail('no tests found');
+for (const word of words) {
+  if (!chosen.some((file) => file.includes(word))) fail(`no tests found for ${word}`);
+}
 
 if (group.libraries !== undefined) installLibraries(group.libraries);
 const isUnit = name === 'unit' || name === 'quick';
@@ -120,6 +124,10 @@ const command: Omit<Command, 'env'> = {
 };
 const jobs =
   words.length === 0 ? batched(dist, name, chosen) : chosen.map((file) => alone(dist, file));
+process.on('SIGTERM', () => {
+  killJobs();
+  process.exit(143);
+});
 const hasPassed = await runPool(jobs, {
   group: name,
   resultsDirectory: process.env.STARLING_TEST_RESULTS || join(dist, 'test-results'),

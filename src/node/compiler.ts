@@ -25,8 +25,8 @@ const inliningFlags = [
  */
 const turboFanCalls = 40_000;
 /**
- * TurboFan's code for a lone request is a fifth faster than Maglev's, and costs clients nothing if
- * it is compiled in idle time (docs/decisions/application-cost.md).
+ * TurboFan's code for a lone request is a fifth faster than Maglev's, so the warm-up has it
+ * compiled in idle time (docs/decisions/application-cost.md).
  */
 const earlyTurboFanCalls = 300;
 

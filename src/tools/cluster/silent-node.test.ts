@@ -1,29 +1,26 @@
 /** Tests the cluster tool against a node that accepts connections but never replies. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { after, test } from 'node:test';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Connection, ConnectionLost } from '../client/connection.ts';
 import { defaultTlsOptions } from '../client/tls-options.ts';
 
 const program = fileURLToPath(new URL('../../bin/starling-cli.js', import.meta.url));
 const [nearId, silentId] = ['a', 'b'].map((letter) => letter.repeat(40));
-const sockets = new Set<Socket>();
-const servers: Server[] = [];
 
-after(() => {
-  for (const server of servers) server.close();
-  for (const socket of sockets) socket.destroy();
-});
-
-async function listen(answer: (request: string) => string): Promise<number> {
+async function listen(t: TestContext, answer: (request: string) => string): Promise<number> {
+  const sockets = new Set<Socket>();
   const server = createServer((socket) => {
     sockets.add(socket);
     socket.on('error', () => socket.destroy());
     socket.on('data', (bytes) => socket.write(answer(bytes.toString('latin1').toLowerCase())));
   });
-  servers.push(server);
+  t.after(() => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  });
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
   return (server.address() as AddressInfo).port;
 }
@@ -44,10 +41,10 @@ async function run(...args: readonly string[]): Promise<string> {
   return output;
 }
 
-test('an unresponsive node is named, and the others are read in time', async () => {
-  const silent = await listen(() => '');
+test('an unresponsive node is named, and the others are read in time', async (t) => {
+  const silent = await listen(t, () => '');
   let nodes = '';
-  const near = await listen((request) => {
+  const near = await listen(t, (request) => {
     if (request.includes('journal')) {
       const entry = ['timestamp-ms', 0, 'event', 'failed', 'node', silentId, 'detail', ''];
       const items = entry.map((each) => (typeof each === 'number' ? `:${each}\r\n` : bulk(each)));
@@ -76,8 +73,8 @@ test('an unresponsive node is named, and the others are read in time', async () 
   assert.ok(seconds < 30, `${seconds} seconds`);
 });
 
-test('a connection attempt times out', async () => {
-  const port = await listen(() => '');
+test('a connection attempt times out', async (t) => {
+  const port = await listen(t, () => '');
   const tls = { ...defaultTlsOptions(), isOn: true };
   const opening = Connection.open({ host: '127.0.0.1', port, socketPath: undefined, tls }, 50);
   await assert.rejects(opening, (error) => {
