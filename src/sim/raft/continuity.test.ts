@@ -292,6 +292,8 @@ function spin(group: Group, member: RaftMember): GroupClient {
   const { monotonicUs } = scripting.runner.machine;
   let calls = 0;
   Object.assign(scripting.runner.machine, { monotonicUs: () => monotonicUs() + 5000 * calls++ });
+  // A slice ends at its first look at the clock, so more iterations before that only cost time.
+  scripting.runner.checksAlways = true;
   group.world.turnUs = 1000;
   const client = prepare(group, member, ['READONLY']);
   client.send(['EVAL_RO', 'while true do end', 0]);
