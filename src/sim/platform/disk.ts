@@ -25,6 +25,8 @@ interface NameChange {
   apply(names: Map<string, Entry>): void;
 }
 
+const resolvedMax = 1000;
+
 export class SimDisk {
   /**
    * A power failure keeps a file's unsynced changes up to a random point. These are the options for
@@ -40,6 +42,9 @@ export class SimDisk {
   #names = new Map<string, Entry>([['/', 'directory']]);
   readonly #durableNames = new Map<string, Entry>([['/', 'directory']]);
   #changes: NameChange[] = [];
+  /** Results of `resolve` for one directory. A server looks at the same files on every tick. */
+  readonly #resolved = new Map<string, string>();
+  #resolvedIn = '';
 
   constructor(machine: Machine, random: Prng) {
     this.#machine = machine;
@@ -52,12 +57,16 @@ export class SimDisk {
 
   /** Returns the absolute path, with `.` and `..` resolved. */
   resolve(directory: string, path: string): string {
-    const parts: string[] = [];
-    for (const part of (path.startsWith('/') ? path : `${directory}/${path}`).split('/')) {
-      if (part === '..') parts.pop();
-      else if (part !== '' && part !== '.') parts.push(part);
+    if (directory !== this.#resolvedIn || this.#resolved.size === resolvedMax) {
+      this.#resolvedIn = directory;
+      this.#resolved.clear();
     }
-    return `/${parts.join('/')}`;
+    let full = this.#resolved.get(path);
+    if (full === undefined) {
+      full = normalized(path.startsWith('/') ? path : `${directory}/${path}`);
+      this.#resolved.set(path, full);
+    }
+    return full;
   }
 
   kindOf(path: string): 'file' | 'directory' | undefined {
@@ -201,10 +210,13 @@ export class SimDisk {
   readDirectory(path: string): readonly string[] | Failure {
     const found = this.#find(path);
     if (found !== 'directory') return found instanceof Inode ? failure('ENOTDIR') : found;
-    const names = [...this.#names.keys()].filter(
-      (name) => name !== '/' && directoryOf(name) === path,
-    );
-    return names.map((name) => name.slice(name.lastIndexOf('/') + 1)).sort();
+    const prefix = path === '/' ? path : `${path}/`;
+    const names: string[] = [];
+    for (const name of this.#names.keys()) {
+      if (name !== '/' && name.startsWith(prefix) && !name.includes('/', prefix.length))
+        names.push(name.slice(prefix.length));
+    }
+    return names.sort();
   }
 
   /** Simulates a power failure. See (1). */
@@ -244,6 +256,15 @@ export class SimDisk {
   #below(path: string): string[] {
     return [...this.#names.keys()].filter((name) => name.startsWith(`${path}/`));
   }
+}
+
+function normalized(path: string): string {
+  const parts: string[] = [];
+  for (const part of path.split('/')) {
+    if (part === '..') parts.pop();
+    else if (part !== '' && part !== '.') parts.push(part);
+  }
+  return `/${parts.join('/')}`;
 }
 
 function directoryOf(path: string): string {

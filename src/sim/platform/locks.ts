@@ -11,14 +11,15 @@ export function simLocks(simProcess: SimProcess, host: SimHost): Locks {
 
   function takeNow(path: string, detail: string): Lock | Failure {
     const full = disk.resolve(host.currentDirectory(), path);
-    if (disk.kindOf(disk.resolve(full, '..')) !== 'directory') return failure('ENOENT');
+    const directory = disk.resolve(full, '..');
+    if (disk.kindOf(directory) !== 'directory') return failure('ENOENT');
     const holder = holders.get(full);
     if (holder !== undefined) return new Failure(lockedCode, holder);
     holders.set(full, holderText(host.pid, host.hostname, detail));
     let isHeld = true;
     return {
       sharedFileSystem: undefined,
-      isHeld: () => isHeld && disk.kindOf(disk.resolve(full, '..')) === 'directory',
+      isHeld: () => isHeld && disk.kindOf(directory) === 'directory',
       release() {
         if (isHeld) holders.delete(full);
         isHeld = false;
