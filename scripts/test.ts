@@ -35,6 +35,12 @@ const longTimeoutMs = process.env.STARLING_THOROUGH === '1' ? 1_800_000 : 900_00
 const avoidExitDeadlock = '--no-concurrent-recompilation';
 /** These save CPU time, at the cost of longer pauses. */
 const thrift = ['--single-threaded-gc', '--max-semi-space-size=64'];
+/**
+ * Most code of a test runs only briefly. With its defaults, Node 20 spends up to a third of the
+ * CPU time in the optimizing compiler, so these make it start later and inline less. Later releases
+ * have a cheaper compiler for such code, and no longer accept the first flag.
+ */
+const lessCompilation = ['--interrupt-budget=600000', '--max-inlined-bytecode-size-cumulative=200'];
 
 const usage = `npm test -- [--GROUP [--without-GROUP]...] [WORD]...
 
@@ -68,10 +74,12 @@ function concurrencyOf({ isParallel }: TestGroup): number {
 
 function limitsOf(group: TestGroup, timeoutMs: number): Pick<Command, 'options' | 'timeoutMs'> {
   if (group.hasNoDeadlines) return { options: [avoidExitDeadlock, ...thrift] };
-  // `--test-timeout` was added in Node 20.11.
   const [major, minor] = process.versions.node.split('.').map(Number);
-  if (major === 20 && minor < 11) return { options: [avoidExitDeadlock], timeoutMs };
-  return { options: [avoidExitDeadlock, `--test-timeout=${timeoutMs}`] };
+  const isNode20 = group.node === undefined && major === 20;
+  const options = [avoidExitDeadlock, ...(isNode20 ? lessCompilation : [])];
+  // `--test-timeout` was added in Node 20.11.
+  if (major === 20 && minor < 11) return { options, timeoutMs };
+  return { options: [...options, `--test-timeout=${timeoutMs}`] };
 }
 
 function environmentOf(name: string, { files }: Job): NodeJS.ProcessEnv {
