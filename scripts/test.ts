@@ -89,6 +89,8 @@ function environmentOf(name: string, { files }: Job): NodeJS.ProcessEnv {
     ...(!usesDefaults && { STARLING_WARM_UP: 'no' }),
     ...process.env,
     ...(name === 'direct' && { STARLING_DIRECT_SOCKETS: '1' }),
+    // The quick tests download nothing, and Node 20 would parse this file in every process.
+    ...(name === 'quick' && { NODE_EXTRA_CA_CERTS: undefined }),
     STARLING_QUICK: name === 'quick' ? '1' : undefined,
   };
 }
