@@ -35,6 +35,12 @@ const longTimeoutMs = process.env.STARLING_THOROUGH === '1' ? 1_800_000 : 900_00
 const avoidExitDeadlock = '--no-concurrent-recompilation';
 /** These save CPU time, at the cost of longer pauses. */
 const thrift = ['--single-threaded-gc', '--max-semi-space-size=64'];
+/**
+ * Most code of a test runs only briefly. With its defaults, Node 20 spends up to a third of the
+ * CPU time in the optimizing compiler, so these make it start later and inline less. Later releases
+ * have a cheaper compiler for such code, and no longer accept the first flag.
+ */
+const lessCompilation = ['--interrupt-budget=600000', '--max-inlined-bytecode-size-cumulative=200'];
 
 const usage = `npm test -- [--GROUP [--without-GROUP]...] [WORD]...
 
@@ -68,7 +74,8 @@ function concurrencyOf({ isParallel }: TestGroup): number {
 
 function limitsOf(group: TestGroup, timeoutMs: number): Pick<Command, 'options' | 'timeoutMs'> {
   if (group.hasNoDeadlines) return { options: [avoidExitDeadlock, ...thrift] };
-  return { options: [avoidExitDeadlock], timeoutMs };
+  const isNode20 = group.node === undefined && process.versions.node.startsWith('20.');
+  return { options: [avoidExitDeadlock, ...(isNode20 ? lessCompilation : [])], timeoutMs };
 }
 
 function environmentOf(name: string, { files }: Job): NodeJS.ProcessEnv {
@@ -78,6 +85,8 @@ function environmentOf(name: string, { files }: Job): NodeJS.ProcessEnv {
     ...(!usesDefaults && { STARLING_WARM_UP: 'no' }),
     ...process.env,
     ...(name === 'direct' && { STARLING_DIRECT_SOCKETS: '1' }),
+    // The quick tests download nothing, and Node 20 would parse this file in every process.
+    ...(name === 'quick' && { NODE_EXTRA_CA_CERTS: undefined }),
     STARLING_QUICK: name === 'quick' ? '1' : undefined,
   };
 }
