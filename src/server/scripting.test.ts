@@ -493,3 +493,29 @@ test('every nested command is counted, although most short ones are not timed', 
   assert.match(client.ask('INFO', 'commandstats'), /cmdstat_incr:calls=100,usec=300,/);
   assert.match(client.ask('LATENCY', 'HISTOGRAM', 'incr'), /calls\r\n:100\r\n/);
 });
+
+test('scripts with values in their text keep them, also after a flush', () => {
+  const client = new TestServer().connect();
+  const textOf = (i: number) =>
+    `redis.call('SET', 'key:${i}', ${i}) return redis.call('GET', 'key:${i}')`;
+  for (const first of [100, 300]) {
+    for (let i = first; i < first + 200; i++) {
+      assert.equal(evaluate(client, textOf(i)), `$3\r\n${i}\r\n`);
+    }
+    const earlier = first + 150;
+    const sha = createHash('sha1').update(textOf(earlier)).digest('hex');
+    assert.equal(client.ask('EVALSHA', sha, '0'), `$3\r\n${earlier}\r\n`);
+    client.ask('SCRIPT', 'FLUSH');
+  }
+  assert.equal(client.ask('DBSIZE'), ':400\r\n');
+});
+
+test('a script reads each element of a long reply, whatever its length', () => {
+  const client = new TestServer().connect();
+  for (const key of ['a', 'b']) {
+    const elements = Array.from({ length: 300 }, (_, i) => `${i}${key}`.repeat(9).slice(0, i % 17));
+    client.ask('RPUSH', key, ...elements, key.repeat(2000), key);
+    const script = "return redis.call('LRANGE', KEYS[1], 0, -1)";
+    assert.equal(evaluate(client, script, '1', key), client.ask('LRANGE', key, '0', '-1'));
+  }
+});
