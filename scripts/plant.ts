@@ -117,7 +117,7 @@ export function copyOfProject(): string {
   cpSync(join(root, 'src'), join(copy, 'src'), { recursive: true });
   cpSync(join(root, 'scripts', 'run.js'), join(copy, 'scripts', 'run.js'));
   writeFileSync(join(copy, 'package.json'), '{ "type": "module" }\n');
-  for (const name of ['node_modules', 'bench', 'test']) {
+  for (const name of ['node_modules', 'bench', 'docs', 'test']) {
     symlinkSync(join(root, name), join(copy, name), 'junction');
   }
   return copy;
