@@ -8,7 +8,6 @@
  */
 import { globMatch } from '../../base/glob.ts';
 import { addIntegers, type Integer } from '../../base/integer.ts';
-import { Budget, RegularExpression } from '../../base/regular-expression.ts';
 import { TextFinder } from '../../base/text-finder.ts';
 import { replyElement } from '../../commands/reply-element.ts';
 import type { Args } from '../../engine/args.ts';
@@ -17,6 +16,7 @@ import { fail, replyErrors, wrongArity } from '../../engine/reply-error.ts';
 import { Element } from '../../structures/element.ts';
 import { indexAt, readArray, replyIndex } from './command-support.ts';
 import { ArrayCursor } from './cursor.ts';
+import { Budget, RegularExpression } from './regular-expression.ts';
 import { arraysOf } from './tag.ts';
 
 const predicatesMax = 250;

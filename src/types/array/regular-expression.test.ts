@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from './bytes.ts';
-import { Prng } from './prng.ts';
+import { latin1Bytes } from '../../base/bytes.ts';
+import { Prng } from '../../base/prng.ts';
+import { slowTest } from '../../base/slow-test.conformance.ts';
+import { TextFinder } from '../../base/text-finder.ts';
 import { Budget, RegularExpression, rememberedMax } from './regular-expression.ts';
-import { slowTest } from './slow-test.conformance.ts';
-import { TextFinder } from './text-finder.ts';
 
 function compiled(source: string, ignoresCase = false, budget = new Budget()): RegularExpression {
   return new RegularExpression(latin1Bytes(source), ignoresCase, budget);

@@ -1,6 +1,6 @@
 /** The parser for regular-expression.ts. Its error messages match those of the TRE library. */
-import { asciiLower } from './ascii.ts';
-import { latin1 } from './bytes.ts';
+import { asciiLower } from '../../base/ascii.ts';
+import { latin1 } from '../../base/bytes.ts';
 
 export type Assertion = 'begin' | 'end' | 'wordBegin' | 'wordEnd' | 'border' | 'noBorder';
 
