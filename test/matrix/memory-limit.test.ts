@@ -330,6 +330,24 @@ function floodedServer(stage: Stage, role: string): Node {
   return node;
 }
 
+test('a write runs if the eviction that precedes it ends the wait of the writers', () => {
+  const stage = new Stage(1);
+  const node = stage.add('primary', '--maxmemory-policy', 'allkeys-random').boot();
+  finish(stage, overwriteAll(node, 'a'));
+  node.order('CONFIG SET rdb-key-save-delay 100000000');
+  node.order('BGSAVE');
+  const { engine, writePace } = node.server;
+  engine.gates.set('snapshot', true);
+  engine.keyspace.arena.onSnapshotGrowth = () => writePace.end();
+  const writer = node.send([
+    ['CONFIG', 'SET', 'maxmemory', '2mb'],
+    ['SET', 'last', 'v'],
+  ]);
+  stage.world.advance(300);
+  assert.ok(!writePace.isWaiting);
+  assert.ok(writer.isDone);
+});
+
 test('a write that waits again is not copied again', () => {
   const { server } = waitingServer(new Stage(1));
   const { sessions, waits } = server.engine;

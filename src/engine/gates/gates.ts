@@ -89,7 +89,8 @@ export function gatesOf(command: Command): number {
 
 /**
  * Evaluates the gates in `bits` in order. Returns the result of the first gate that stops the
- * command, or undefined if none does.
+ * command, or undefined if none does. One gate can turn off a later one, as when eviction ends the
+ * wait for a snapshot. Nothing would resume a command that then waited at the later gate.
  */
 export function stopAt(
   bits: number,
@@ -97,7 +98,7 @@ export function stopAt(
   session: Session,
   command: Command,
 ): string | undefined {
-  for (let rest = bits; rest !== 0; rest &= rest - 1) {
+  for (let rest = bits; rest !== 0; rest &= (rest - 1) & (engine.gates.bits | session.gates)) {
     const answer = gates[31 - Math.clz32(rest & -rest)].stop(engine, session, command);
     if (answer !== undefined) return answer;
   }
