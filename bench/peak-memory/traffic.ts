@@ -11,6 +11,8 @@ import type { Workload } from './workloads.ts';
 const batchesMax = 30_000;
 const pollMs = 100;
 const jobMsMax = 600_000;
+/** Far above the longest stop of the writers during a snapshot, which is 32 seconds. */
+const replyMsMax = 300_000;
 
 export async function runWorkload(workload: Workload, port: number, maxmemory: number) {
   const { jobPauseMs = 1000 } = workload;
@@ -29,14 +31,14 @@ export async function runWorkload(workload: Workload, port: number, maxmemory: n
     const lasts = (): boolean => requests.writtenBytes < endBytes;
     let batches = 0;
     const write = async (client: Connection, i: number): Promise<void> => {
-      while (lasts() && batches++ < batchesMax) await client.send([requests.batch(phase)]);
-      while (lasts() && i === 0) await client.send([requests.batch({ ...phase, clients: 1 })]);
+      while (lasts() && batches++ < batchesMax) await send(client, requests.batch(phase));
+      while (lasts() && i === 0) await send(client, requests.batch({ ...phase, clients: 1 }));
     };
     const writeAll = async (): Promise<void> => {
       await Promise.all(clients.map(write));
       // All clients are also active once the cache is full.
       if (batches < batchesMax) return;
-      await Promise.all(clients.map((client) => client.send([requests.batch(phase)])));
+      await Promise.all(clients.map((client) => send(client, requests.batch(phase))));
     };
     const repeatJob = async (): Promise<void> => {
       if (phase.job === undefined) return;
@@ -52,6 +54,16 @@ export async function runWorkload(workload: Workload, port: number, maxmemory: n
   const info = await control.ask(['INFO']);
   control.close();
   return info;
+}
+
+function send(client: Connection, batch: Buffer): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error('a write got no reply')), replyMsMax);
+    client
+      .send([batch])
+      .then(resolve, reject)
+      .finally(() => clearTimeout(timer));
+  });
 }
 
 const jobs = {
