@@ -2,7 +2,7 @@
  * Tunes V8's optimizing compilers and its heap for the server. The flags affect the whole process,
  * so they are set only in a standalone server, never in an embedded one.
  */
-import { setFlagsFromString } from 'node:v8';
+import { cachedDataVersionTag, setFlagsFromString } from 'node:v8';
 
 /**
  * By default an optimized function inlines at most 920 bytes of bytecode. The hot path consists of
@@ -28,7 +28,7 @@ const turboFanCalls = 40_000;
  * TurboFan's code for a lone request is a fifth faster than Maglev's, so the warm-up has it
  * compiled in idle time (docs/decisions/application-cost.md).
  */
-const earlyTurboFanCalls = 300;
+const earlyTurboFanCalls = 200;
 
 /**
  * V8 aborts after a few collections in a row that leave the heap 80% full. The server collects
@@ -36,19 +36,35 @@ const earlyTurboFanCalls = 300;
  */
 const fullHeapFlag = '--no-detect-ineffective-gcs-near-heap-limit';
 
+/** Stays false if the user has turned TurboFan off, as with `--jitless`, so that it stays off. */
+let hasPaused = false;
+
 /**
  * Must be called at start-up, before the server runs. If V8 does not know a flag, it prints a
  * warning and ignores the flag.
  */
 export function tuneCompilers(): void {
   for (const flag of [...inliningFlags, fullHeapFlag]) setFlagsFromString(flag);
-  optimizeEarly(false);
+  setOptimization('usual');
 }
 
-/** V8 reads the threshold when a function reaches Maglev, so a change does not affect all code. */
-export function optimizeEarly(isEarly: boolean): void {
-  const calls = isEarly ? earlyTurboFanCalls : turboFanCalls;
-  if (hasMaglev()) setFlagsFromString(`--invocation-count-for-turbofan=${calls}`);
+/**
+ * A function gets the current threshold when it reaches Maglev, and keeps it until it has run that
+ * often. If TurboFan is paused at that moment, the function gets the usual threshold instead.
+ */
+export function setOptimization(mode: 'usual' | 'early' | 'paused'): void {
+  if (!hasMaglev()) return;
+  const calls = mode === 'early' ? earlyTurboFanCalls : turboFanCalls;
+  setFlagsFromString(`--invocation-count-for-turbofan=${calls}`);
+  if (mode === 'paused') hasPaused ||= changeFlag('--no-turbofan');
+  else if (hasPaused) hasPaused = !changeFlag('--turbofan');
+}
+
+/** Returns false if the flag already had that value. The tag is a hash of all flags. */
+function changeFlag(flag: string): boolean {
+  const tagBefore = cachedDataVersionTag();
+  setFlagsFromString(flag);
+  return cachedDataVersionTag() !== tagBefore;
 }
 
 /** Node.js 24 and later have Maglev on most processors. Without it, TurboFan must not wait. */

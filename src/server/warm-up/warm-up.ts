@@ -6,6 +6,9 @@
  *     the time. A replica's stream does not count as a client.
  * (2) A rehearsal that has to give way releases its memory and sockets. It is repeated a limited
  *     number of times, and not at all for lack of resources.
+ * (3) It lowers the threshold of the top-tier compiler, which functions keep until they reach it.
+ *     So that they are not compiled while clients wait, that compiler is paused during the last
+ *     steps, and for `quietMs` after the warm-up has stopped for any reason.
  */
 
 import { systemMemory } from '../../base/system-memory.ts';
@@ -27,30 +30,28 @@ const workUs = 4000;
  * The number of steps of each rehearsal. Code that has seen only one server is specialized for that
  * server's closures, and V8 would discard it at the first real request.
  */
-const rehearsalSteps = [300, 4000];
-/**
- * The last steps use the compiler's usual thresholds. A function keeps a lowered threshold until it
- * reaches it, and would otherwise be compiled while clients wait.
- */
-const settlingSteps = 2000;
+const rehearsalSteps = [300, 2400];
+/** See (3). */
+const settlingSteps = 400;
 const interruptionsMax = 8;
 
 /** V8 discards code if the objects that it was compiled for are collected. */
 const finished: Rehearsal[] = [];
 
+export type Optimization = 'usual' | 'early' | 'paused';
+
 type Activity = Readonly<Record<keyof typeof quiet | 'seconds', number>>;
 
 export class WarmUp {
   readonly #server: Server;
-  readonly #optimizeEarly: (isEarly: boolean) => void;
+  readonly #setOptimization: (mode: Optimization) => void;
   readonly #stepsLeft = [...rehearsalSteps];
   #interruptions = 0;
   #since: Activity;
 
-  /** `optimizeEarly` lowers the compiler's thresholds or restores them. */
-  constructor(server: Server, optimizeEarly: (isEarly: boolean) => void = () => {}) {
+  constructor(server: Server, setOptimization: (mode: Optimization) => void) {
     this.#server = server;
-    this.#optimizeEarly = optimizeEarly;
+    this.#setOptimization = setOptimization;
     this.#since = activityOf(server);
   }
 
@@ -94,41 +95,46 @@ export class WarmUp {
 
   #rehearse(): void {
     const { engine, log, platform } = this.#server;
-    this.#optimizeEarly(this.#allStepsLeft > settlingSteps);
+    this.#setOptimization(this.#allStepsLeft > settlingSteps ? 'early' : 'paused');
     let startUs = engine.monotonicUs();
     const resume = (): void => {
       startUs = engine.monotonicUs();
       if (this.#mayWork) rehearsal.step();
       else {
-        this.#close(rehearsal);
+        this.#stop(rehearsal);
         if (++this.#interruptions < interruptionsMax) this.start();
       }
     };
     const rehearsal = new deferred.Rehearsal(platform, {
       ready: () => {
         const us = engine.monotonicUs() - startUs;
-        if (this.#allStepsLeft === settlingSteps) this.#optimizeEarly(false);
+        if (this.#allStepsLeft === settlingSteps) this.#setOptimization('paused');
         if (--this.#stepsLeft[0] <= 0) this.#finish(rehearsal);
         else if (us < workUs) rehearsal.step();
         else platform.clock.after(Math.min(Math.ceil(us / 1000), quietMs), resume);
       },
       failed: (why) => {
-        this.#close(rehearsal);
+        this.#stop(rehearsal);
         log.write('verbose', `The warm-up has stopped: ${why}`);
       },
     });
   }
 
   #finish(rehearsal: Rehearsal): void {
-    this.#close(rehearsal);
     finished.push(rehearsal);
     this.#stepsLeft.shift();
-    if (this.#stepsLeft.length > 0) this.#rehearse();
-    else this.#server.log.write('verbose', 'The warm-up is complete');
+    if (this.#stepsLeft.length > 0) {
+      rehearsal.close();
+      this.#rehearse();
+    } else {
+      this.#stop(rehearsal);
+      this.#server.log.write('verbose', 'The warm-up is complete');
+    }
   }
 
-  #close(rehearsal: Rehearsal): void {
-    this.#optimizeEarly(false);
+  #stop(rehearsal: Rehearsal): void {
+    this.#setOptimization('paused');
+    this.#server.platform.clock.after(quietMs, () => this.#setOptimization('usual'));
     rehearsal.close();
     this.#server.memoryReturn.collectWhenIdle();
   }
