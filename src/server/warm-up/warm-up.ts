@@ -22,6 +22,8 @@ import * as deferred from './rehearsal.ts';
 const quietMs = 2000;
 /** The limits for each second. They allow for health checks, Sentinels and a replica's stream. */
 const quiet = { bytesIn: 4000, replies: 50, busyUs: 500_000 };
+/** After this many replies, V8 has optimized the code for the real server, and would discard it. */
+const warmReplies = 50_000;
 /** The memory that must be free now, and once the data has reached `maxmemory`. */
 const freeBytesMin = 320 * 1024 * 1024;
 const freeFilesMin = 64;
@@ -57,8 +59,8 @@ export class WarmUp {
 
   start(): void {
     const { config, platform } = this.#server;
-    if (!config.bool('warm-up')) return;
     this.#since = activityOf(this.#server);
+    if (!config.bool('warm-up') || this.#since.replies >= warmReplies) return;
     platform.clock.after(quietMs, () => {
       if (!this.#isQuiet) this.start();
       else if (this.#mayWork) this.#rehearse();

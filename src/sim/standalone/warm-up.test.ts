@@ -64,6 +64,14 @@ test('the warm-up stops for clients, and continues when they rest', () => {
   assert.deepEqual(modes, [...cycle, ...cycle]);
 });
 
+test('a server that clients have already made warm does not warm up when they rest', () => {
+  const { ports, sim } = started();
+  assert(sim.server !== undefined);
+  sim.server.engine.stats.writes += 50_000;
+  sim.advance(10_000);
+  assert.deepEqual(ports, []);
+});
+
 test('a server does not warm up if its data may need the memory', () => {
   const { ports, sim } = started(['--maxmemory', '800mb']);
   sim.advance(10_000);
