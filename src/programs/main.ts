@@ -5,7 +5,7 @@
  */
 
 import { byteText } from '../base/byte-text.ts';
-import { setOptimization, tuneCompilers } from '../node/compiler.ts';
+import { tuneCompilers } from '../node/compiler.ts';
 import { disableInspectorSignal } from '../node/debugger.ts';
 import { adviseHugePages, canAdvise, discardPages, trimCHeap } from '../node/direct/system.ts';
 import { exposeGarbageCollector } from '../node/garbage-collector.ts';
@@ -92,7 +92,7 @@ export function runServer(): void {
     reportError: (text) => process.stderr.write(text, 'latin1'),
     started(server) {
       const isWanted = platform.host.environment('STARLING_WARM_UP') !== 'no';
-      if (isWanted && allowsAnyLoopbackPort()) new WarmUp(server, setOptimization).start();
+      if (isWanted && allowsAnyLoopbackPort()) new WarmUp(server).start();
     },
   });
 }

@@ -6,9 +6,6 @@
  *     the time. A replica's stream does not count as a client.
  * (2) A rehearsal that has to give way releases its memory and sockets. It is repeated a limited
  *     number of times, and not at all for lack of resources.
- * (3) It lowers the threshold of the top-tier compiler, which functions keep until they reach it.
- *     So that they are not compiled while clients wait, that compiler is paused during the last
- *     steps, and for `quietMs` after the warm-up has stopped for any reason.
  */
 
 import { systemMemory } from '../../base/system-memory.ts';
@@ -32,28 +29,22 @@ const workUs = 4000;
  * The number of steps of each rehearsal. Code that has seen only one server is specialized for that
  * server's closures, and V8 would discard it at the first real request.
  */
-const rehearsalSteps = [300, 2400];
-/** See (3). */
-const settlingSteps = 400;
+const rehearsalSteps = [300, 2000];
 const interruptionsMax = 8;
 
 /** V8 discards code if the objects that it was compiled for are collected. */
 const finished: Rehearsal[] = [];
 
-export type Optimization = 'usual' | 'early' | 'paused';
-
 type Activity = Readonly<Record<keyof typeof quiet | 'seconds', number>>;
 
 export class WarmUp {
   readonly #server: Server;
-  readonly #setOptimization: (mode: Optimization) => void;
   readonly #stepsLeft = [...rehearsalSteps];
   #interruptions = 0;
   #since: Activity;
 
-  constructor(server: Server, setOptimization: (mode: Optimization) => void) {
+  constructor(server: Server) {
     this.#server = server;
-    this.#setOptimization = setOptimization;
     this.#since = activityOf(server);
   }
 
@@ -65,10 +56,6 @@ export class WarmUp {
       if (!this.#isQuiet) this.start();
       else if (this.#mayWork) this.#rehearse();
     });
-  }
-
-  get #allStepsLeft(): number {
-    return this.#stepsLeft.reduce((sum, steps) => sum + steps, 0);
   }
 
   get #mayWork(): boolean {
@@ -97,46 +84,38 @@ export class WarmUp {
 
   #rehearse(): void {
     const { engine, log, platform } = this.#server;
-    this.#setOptimization(this.#allStepsLeft > settlingSteps ? 'early' : 'paused');
     let startUs = engine.monotonicUs();
     const resume = (): void => {
       startUs = engine.monotonicUs();
       if (this.#mayWork) rehearsal.step();
       else {
-        this.#stop(rehearsal);
+        this.#close(rehearsal);
         if (++this.#interruptions < interruptionsMax) this.start();
       }
     };
     const rehearsal = new deferred.Rehearsal(platform, {
       ready: () => {
         const us = engine.monotonicUs() - startUs;
-        if (this.#allStepsLeft === settlingSteps) this.#setOptimization('paused');
         if (--this.#stepsLeft[0] <= 0) this.#finish(rehearsal);
         else if (us < workUs) rehearsal.step();
         else platform.clock.after(Math.min(Math.ceil(us / 1000), quietMs), resume);
       },
       failed: (why) => {
-        this.#stop(rehearsal);
+        this.#close(rehearsal);
         log.write('verbose', `The warm-up has stopped: ${why}`);
       },
     });
   }
 
   #finish(rehearsal: Rehearsal): void {
+    this.#close(rehearsal);
     finished.push(rehearsal);
     this.#stepsLeft.shift();
-    if (this.#stepsLeft.length > 0) {
-      rehearsal.close();
-      this.#rehearse();
-    } else {
-      this.#stop(rehearsal);
-      this.#server.log.write('verbose', 'The warm-up is complete');
-    }
+    if (this.#stepsLeft.length > 0) this.#rehearse();
+    else this.#server.log.write('verbose', 'The warm-up is complete');
   }
 
-  #stop(rehearsal: Rehearsal): void {
-    this.#setOptimization('paused');
-    this.#server.platform.clock.after(quietMs, () => this.#setOptimization('usual'));
+  #close(rehearsal: Rehearsal): void {
     rehearsal.close();
     this.#server.memoryReturn.collectWhenIdle();
   }

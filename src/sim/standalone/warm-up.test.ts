@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { Failure } from '../../platform/failure.ts';
-import { type Optimization, WarmUp } from '../../server/warm-up/warm-up.ts';
+import { WarmUp } from '../../server/warm-up/warm-up.ts';
 import { RequestClient, SimServer } from '../testing.ts';
 
 const MB = 2 ** 20;
@@ -24,12 +24,9 @@ function started(args: readonly string[] = [], opened = (_port: number): void =>
       opened(listening.port);
       done(listening);
     });
-  const modes: Optimization[] = [];
-  new WarmUp(sim.server, (mode) => {
-    if (mode !== modes.at(-1)) modes.push(mode);
-  }).start();
+  new WarmUp(sim.server).start();
   const outcome = () => sim.machine.lines.join('\n').match(/(?<=The warm-up ).*/)?.[0];
-  return { host, modes, network, outcome, ports, sim };
+  return { host, network, outcome, ports, sim };
 }
 
 test('an idle server warms up without changing its data, files or statistics', () => {
@@ -50,18 +47,15 @@ test('an idle server warms up without changing its data, files or statistics', (
 });
 
 test('the warm-up stops for clients, and continues when they rest', () => {
-  const { modes, outcome, ports, sim } = started();
+  const { outcome, ports, sim } = started();
   sim.world.runUntil(() => ports.length > 0, 10_000_000);
   for (let i = 0; i < 300; i++) {
     assert.equal(sim.ask('SET', 'key', 'v'.repeat(20_000)), 'OK');
     sim.advance(200);
   }
   assert.deepEqual([ports.length, outcome()], [1, undefined]);
-  const cycle = ['early', 'paused', 'usual'];
-  assert.deepEqual(modes, cycle);
   sim.advance(60_000);
   assert.equal(outcome(), 'is complete');
-  assert.deepEqual(modes, [...cycle, ...cycle]);
 });
 
 test('a server that clients have already made warm does not warm up when they rest', () => {
