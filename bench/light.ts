@@ -26,8 +26,8 @@ const rounds = sized(3, 1);
 const requestsPerSecond = 150;
 const loadRoundMs = sized(5000, 200);
 const idleRoundMs = sized(8000, 300);
-/** V8 shrinks its heap in the first seconds after a process has become idle. */
-const idleSettleMs = sized(30_000, 0);
+/** Twelve servers warm up on one core, and V8 then shrinks their heaps. */
+const idleSettleMs = sized(80_000, 0);
 /** Lets the compiler's threads finish the work that the requests have caused. */
 const compileMs = sized(300, 0);
 const webMix = mixes[1];

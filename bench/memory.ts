@@ -5,7 +5,8 @@
  *   node dist/bench/memory.js [TEXT]       only the shapes whose names contain the text
  *
  * (1) The whole process counts, including the JavaScript heap. The first tenth of the keys is a
- *     warm-up, and the result is the growth after it.
+ *     warm-up, and the result is the growth after it. Starling first returns its free memory,
+ *     which it would otherwise do later and so hide some of the growth.
  * (2) Hash tables grow in steps, so memory per key depends on the number of keys. Each shape is
  *     therefore sampled at several sizes, and these are the rounds of the measurement.
  * (3) Before a sample, every key is looked up once, which completes rehashing.
@@ -87,6 +88,13 @@ function* requests(command: Command, from: number, to: number): Generator<Buffer
   }
 }
 
+async function purgedBytes({ pid, port }: Server): Promise<number> {
+  const connection = await Connection.open(port);
+  await connection.run(['MEMORY', 'PURGE']);
+  connection.close();
+  return residentBytes(pid);
+}
+
 async function bytesPerKey({ command, keys: allKeys }: Shape): Promise<Rounds> {
   const servers = await startAll(usualPeers, { server: { usesBothCores: true } });
   let loaded = 0;
@@ -104,6 +112,7 @@ async function bytesPerKey({ command, keys: allKeys }: Shape): Promise<Rounds> {
     return servers.map(({ pid }) => residentBytes(pid));
   };
   const [warmBytes, warmKeys] = [await growTo(warmUpShare), loaded];
+  warmBytes[0] = await purgedBytes(servers[0]);
   const rounds = servers.map((): number[] => []);
   for (const share of sampledShares) {
     for (const [i, bytes] of (await growTo(share)).entries()) {
