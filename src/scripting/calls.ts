@@ -4,6 +4,7 @@
  * (engine/frame.ts).
  */
 import { denialText } from '../engine/acl/acl.ts';
+import { deniedInDryRun } from '../engine/acl/dry-run.ts';
 import type { Command } from '../engine/command.ts';
 import { commandFlags } from '../engine/command.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -89,18 +90,14 @@ export class ScriptCalls {
 
   /** Returns whether ACL permits the command, or an error message if the arguments are invalid. */
   mayRun(run: ScriptRun, args: readonly LuaValue[]): boolean | string {
-    const { acl, context } = this.#engine;
     if (args.length === 0) return noArguments;
     if (!this.#request.set(args)) return argumentTypeError;
     const command = this.#find(this.#request);
     if (command === undefined) return 'Invalid command passed to redis.acl_check_cmd()';
-    const { bytes, bounds, count } = this.#request;
-    context.args.set(bytes, bounds, count);
-    const { user } = run.caller;
-    return (
-      user === undefined ||
-      acl.denied(user, command, context.args, run.caller.database) === undefined
-    );
+    const { database, user } = run.caller;
+    if (user === undefined) return true;
+    const request = this.#request;
+    return deniedInDryRun(this.#engine, user, { command, request, database }) === undefined;
   }
 
   #find({ bounds, bytes, count }: InnerRequest): Command | undefined {

@@ -78,6 +78,8 @@ function deniedKey(request: DryRun): string | undefined {
   const { args, command } = request;
   let rights = request.keyRights;
   for (const index of keysOf(request)) {
+    // JSON.MGET accepts another selector for each key.
+    if (command.name === 'json.mget') rights = request.keyRights;
     rights = rights?.alongWith(args.slice(index), accessTo(command, index));
     if (rights?.isEmpty) return args.shown(index, loggedKeyBytesMax);
   }

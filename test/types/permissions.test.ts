@@ -136,6 +136,31 @@ test('ACL DRYRUN refuses the calls that are refused when they run', () => {
   }
 });
 
+test('ACL DRYRUN and redis.acl_check_cmd agree with the command', () => {
+  const client = new TestServer().connect();
+  client.ask('FT.CREATE', 'idx', 'PREFIX', '1', 'x', 'SCHEMA', 'f', 'TAG');
+  client.ask('ACL', 'SETUSER', 'u', 'on', 'nopass', '+@all', '%R~a', '~w', '(~b +@read)');
+  client.ask('AUTH', 'u', '');
+  const check = "return redis.acl_check_cmd(unpack(ARGV)) and 'yes' or 'no'";
+  const ask = (...call: string[]): string => client.ask('EVAL', check, '0', ...call);
+  for (const [line, isAllowed] of [
+    ['JSON.MGET a b $', true],
+    ['JSON.MGET a c $', false],
+    ['JSON.SET w $ 1', true],
+    ['JSON.SET a $ 1', false],
+    ['FT.ALTER idx SCHEMA ADD g TAG', false],
+  ] as const) {
+    const call = line.split(' ');
+    const answers = [
+      !client.ask('ACL', 'DRYRUN', 'u', ...call).includes('no permissions'),
+      ask(...call).includes('yes'),
+      !client.ask(...call).startsWith('-NOPERM'),
+    ];
+    assert.deepEqual(answers, [isAllowed, isAllowed, isAllowed], line);
+  }
+  for (const name of ['JSON.MGET', 'TS.MADD', 'FT.ALTER']) assert.match(ask(name), /yes/);
+});
+
 test('a user without @blocking may not WAIT, unless a later rule allows it', () => {
   const admin = new TestServer().connect();
   for (const [rule, expected] of [

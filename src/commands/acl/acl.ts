@@ -1,13 +1,11 @@
 /** The ACL command: managing users and permissions, and reading the ACL log. */
 
 import type { Denied } from '../../engine/acl/acl.ts';
-import { keyRightsOf } from '../../engine/acl/key-rights.ts';
+import { deniedInDryRun } from '../../engine/acl/dry-run.ts';
 import type { Permissions } from '../../engine/acl/permissions.ts';
 import { hasSpaces } from '../../engine/acl/rule-errors.ts';
 import type { Selector } from '../../engine/acl/selector.ts';
-import type { User } from '../../engine/acl/user.ts';
 import { defaultName } from '../../engine/acl/users.ts';
-import { Args, type KeptRequest } from '../../engine/args.ts';
 import {
   type Command,
   type CommandDefinition,
@@ -333,28 +331,14 @@ function dryRun(ctx: Context): void {
   if (!takes(command, request)) {
     fail(`ERR wrong number of arguments for '${command.name}' command`);
   }
-  const denied =
-    engine.acl.denied(user, command, request, ctx.db.index) ??
-    deniedByHandler(ctx, user, { command, request });
+  if (command.deniedKey !== undefined && !user.isFree)
+    requireFreeHeap(engine.heapUse, request.count);
+  const denied = deniedInDryRun(engine, user, { command, request, database: ctx.db.index });
   if (denied === undefined) {
     reply.ok();
     return;
   }
   reply.bulkText(`User ${user.name} has no permissions to ${whatOf(denied)}`);
-}
-
-function deniedByHandler(
-  { db, engine, keyspace }: Context,
-  user: User,
-  { command, request }: { command: Command; request: KeptRequest },
-): Denied | undefined {
-  const args = new Args();
-  args.set(request.bytes, request.bounds, request.count);
-  const keyRights = keyRightsOf(user, { args, command }, db.index);
-  if (keyRights === undefined || command.deniedKey === undefined) return undefined;
-  requireFreeHeap(engine.heapUse, args.count);
-  const object = command.deniedKey({ args, command, db, keyRights, keyspace });
-  return object === undefined ? undefined : { reason: 'key', object };
 }
 
 function whatOf({ object, reason }: Denied): string {

@@ -19,7 +19,10 @@ import * as deferred from './rehearsal.ts';
 const quietMs = 2000;
 /** The limits for each second. They allow for health checks, Sentinels and a replica's stream. */
 const quiet = { bytesIn: 4000, replies: 50, busyUs: 500_000 };
-/** After this many replies, V8 has optimized the code for the real server, and would discard it. */
+/**
+ * After this many replies, V8 has optimized the code for the real server, and would discard it.
+ * A pipeline counts once, because a bulk load does not prepare the server for other traffic.
+ */
 const warmReplies = 50_000;
 /** The memory that must be free now, and once the data has reached `maxmemory`. */
 const freeBytesMin = 320 * 1024 * 1024;
