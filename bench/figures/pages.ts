@@ -166,8 +166,8 @@ function readmeFigures(run: Run): string {
   const heads = ['Lower is better', 'Starling', 'Redis', 'Valkey'];
   return unwrapped(`${table(heads, [...libraryRows(run), ...rows])}
 
-These are medians, measured with ${software}, on ${machine}. Starling compares less well on a slower
-processor.
+These are medians or single runs, measured with ${software}, on ${machine}.
+Starling compares less well on a slower processor.
 
 In a warm test process, \`startServer()\` takes ${own('test-kit', /^`startServer/)}, and a Sentinel
 failover ${own('test-kit', /^Sentinel failover/)}. Importing the package and calling \`open()\`
