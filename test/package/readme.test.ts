@@ -43,10 +43,9 @@ test('each command of the README works', { skip: process.platform === 'win32' },
   const placeFor = async (note: string, name: string): Promise<string> => {
     if (note.startsWith('in a clone')) return clone;
     const project = join(scratch, name, 'project');
-    for (const directory of [join(scratch, name, 'starling'), project]) {
-      mkdirSync(directory, { recursive: true });
-      copyFileSync(packed, join(directory, basename(packed)));
-    }
+    const packedIn = join(scratch, name, 'starling');
+    for (const directory of [packedIn, project]) mkdirSync(directory, { recursive: true });
+    copyFileSync(packed, join(packedIn, basename(packed)));
     writeFileSync(join(project, 'package.json'), '{ "private": true }\n');
     return project;
   };
