@@ -163,7 +163,7 @@ The promoted replica has applied the mix's writes, but has served no client.`,
 of the [web mix](#traffic), which one ioredis client sends one at a time. The new server is measured
 in its first 15 seconds, and the warm one after 200,000 more requests. A short job runs on a new
 server, and its time excludes the [start of the process](#memory). An idle deployment has no keys
-and no clients. Its result is the sum of all its processes, from 30 seconds after they connected.`,
+and no clients. Its result is the sum of all its processes, from 80 seconds after they connected.`,
   },
   {
     id: 'vectors',
