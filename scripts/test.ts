@@ -4,7 +4,7 @@
  *   npm test -- [--GROUP [--without-GROUP]...] [WORD]...
  *
  * With words, a file runs only if its path contains one of them. Without a group, the quick tests
- * run, or all quick, unit and system tests that match the words. `--help` lists the groups.
+ * run, or the tests of all groups that match the words. `--help` lists the groups.
  */
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -45,7 +45,7 @@ const lessCompilation = ['--interrupt-budget=600000', '--max-inlined-bytecode-si
 const usage = `npm test -- [--GROUP [--without-GROUP]...] [WORD]...
 
 Runs the quick tests, or a group. With words, runs the files whose path contains one of them: those
-of the group, or else all quick, unit and system tests.
+of the group, or else those of all groups.
 
 ${Object.entries(groups)
   .map(([name, { about }]) => `  --${name.padEnd(14)}${about}`)
@@ -106,21 +106,25 @@ const [flag, second] = args.filter((arg) => arg.startsWith('--') && !arg.startsW
 if (second !== undefined) fail(`expected one group, but found ${flag} and ${second}`);
 const name = flag?.slice(2) ?? (words.length > 0 ? 'unit' : 'quick');
 const group = groupNamed(name);
-const searched =
-  name === 'unit' && words.length > 0 ? [group, groups.system, groups.quick] : [group];
+const searchesAllGroups = flag === undefined && words.length > 0;
 
 const sources = Object.keys(JSON.parse(readFileSync(join(dist, 'compiled.json'), 'utf8')));
 const tests = sources.filter((source) => source.endsWith('.test.ts')).sort();
 checkGroups(tests);
 const chosen = tests
-  .filter((file) => searched.some((it) => isIn(file, it)) && !omitted.some((it) => isIn(file, it)))
+  .filter((file) => searchesAllGroups || isIn(file, group))
+  .filter((file) => !omitted.some((it) => isIn(file, it)))
   .filter((file) => words.length === 0 || words.some((word) => file.includes(word)));
 if (chosen.length === 0) fail('no tests found');
 for (const word of words) {
   if (!chosen.some((file) => file.includes(word))) fail(`no tests found for ${word}`);
 }
 
-if (group.libraries !== undefined) installLibraries(group.libraries);
+// A file that only a word selected still needs the libraries and the quiet that its group provides.
+const involved = searchesAllGroups
+  ? Object.values(groups).filter((it) => !it.repeats && chosen.some((file) => isIn(file, it)))
+  : [group];
+for (const { libraries } of involved) if (libraries !== undefined) installLibraries(libraries);
 const isUnit = name === 'unit' || name === 'quick';
 if (!isUnit || chosen.some((file) => file.startsWith('test/'))) {
   await (await import('./bundle.ts')).bundleIfOld();
@@ -140,7 +144,7 @@ process.on('SIGTERM', () => {
 const hasPassed = await runPool(jobs, {
   group: name,
   resultsDirectory: process.env.STARLING_TEST_RESULTS || join(dist, 'test-results'),
-  concurrency: concurrencyOf(group),
+  concurrency: Math.min(...involved.map(concurrencyOf)),
   isVerbose: words.length > 0 || Boolean(process.env.CI),
   commandFor: (job) => ({ ...command, env: environmentOf(name, job) }),
   print: console.log,
