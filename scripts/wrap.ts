@@ -1,13 +1,9 @@
 /**
  * Wraps overlong comment lines, which the formatter leaves alone. Only paragraphs with such a line
  * are changed. Diagrams and tables (lines with consecutive spaces or a vertical bar) and code are
- * preserved. `npm run format` runs this over the project.
+ * preserved. `format.ts` applies this to files.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { limits } from './layers.ts';
-import { pathsBelow } from './paths-below.ts';
 
 /** Matches a line of a block comment or a whole-line comment: indent, marker and text. */
 const commentLine = /^(\s*)(\*|\/\/) (\S.*)$/;
@@ -80,20 +76,4 @@ function wrapParagraph({ prefix, texts }: Paragraph): string[] {
     } else line = line === '' ? word : `${line} ${word}`;
   }
   return [...lines, line].map((each) => prefix + each);
-}
-
-function main(root: string): void {
-  for (const directory of ['src', 'scripts', 'bench', 'test']) {
-    for (const name of pathsBelow(join(root, directory))) {
-      if (!name.endsWith('.ts') || name.includes('node_modules')) continue;
-      const path = join(root, directory, name);
-      const text = readFileSync(path, 'utf8');
-      const wrapped = wrapComments(text);
-      if (wrapped !== text) writeFileSync(path, wrapped);
-    }
-  }
-}
-
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  main(fileURLToPath(new URL('../..', import.meta.url)));
 }
