@@ -1,6 +1,7 @@
 /**
- * Produces the package's type declarations. The `index.ts` of each entry point declares all of its
- * public types itself, so the compiler needs to read only that file and checks nothing.
+ * Produces the package's type declarations, one file for each entry point. The public types of an
+ * entry point are in its `index.ts` and in its parts, which are the files that it re-exports
+ * whole. The compiler therefore needs to read only these files, and checks nothing.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -11,13 +12,23 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 
 const entryDirectories = ['embedded', 'module-api', 'testkit', 'testkit/lab'] as const;
 const output = join(root, 'dist', 'declarations');
+const partExport = /^export (?:type )?\* from '(.*)\.ts';\r?\n/gm;
+const importFromBelow = /^import .* from '\.\/.*';\r?\n/gm;
 let isWritten = false;
 
-/** Returns the declarations of `src/DIRECTORY/index.ts`. */
+/** Returns the declarations of `src/DIRECTORY/index.ts`, with those of its parts inserted. */
 export function declarationsOf(directory: (typeof entryDirectories)[number]): string {
   if (!isWritten) writeAll();
   isWritten = true;
-  return readFileSync(join(output, directory, 'index.d.ts'), 'utf8');
+  const read = (name: string): string =>
+    readFileSync(join(output, directory, `${name}.d.ts`), 'utf8').replace(importFromBelow, '');
+  return read('index').replace(partExport, (_, part) => read(part));
+}
+
+function sourcesOf(directory: string): string[] {
+  const path = (name: string): string => join(root, 'src', directory, `${name}.ts`);
+  const parts = readFileSync(path('index'), 'utf8').matchAll(partExport);
+  return [path('index'), ...[...parts].map(([, part]) => path(part))];
 }
 
 /** One run serves all entry points, because starting the compiler takes most of the time. */
@@ -30,7 +41,7 @@ function writeAll(): void {
       ...['--ignoreConfig', '--noCheck', '--noResolve', '--lib', 'es2023', '--outDir', output],
       ...['--declaration', '--emitDeclarationOnly', '--isolatedDeclarations'],
       ...['--rootDir', join(root, 'src')],
-      ...entryDirectories.map((directory) => join(root, 'src', directory, 'index.ts')),
+      ...entryDirectories.flatMap(sourcesOf),
     ],
     { stdio: 'inherit' },
   );

@@ -4,7 +4,7 @@
  */
 import { isDate } from 'node:util/types';
 import type { ModuleOutput } from '../../persistence/rdb/module-codec.ts';
-import type { TimeSeries } from '../index.ts';
+import type { TimeSeries } from './helpers.ts';
 
 const encoding = { name: 'TSDB-TYPE', version: 1 };
 /** Version 1 of the format stores the chunk size in units of 16 bytes. */

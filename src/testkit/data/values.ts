@@ -19,8 +19,8 @@ import { ModuleOutput } from '../../persistence/rdb/module-codec.ts';
 import { RdbOutput } from '../../persistence/rdb/rdb-output.ts';
 import { opcodes, valueTypes } from '../../persistence/rdb/types.ts';
 import { jsonTextEncoding } from '../../types/json/descriptor.ts';
-import type { Data, Expiring, Json, SortedSet, Text, TimeSeries, Value } from '../index.ts';
 import { milliseconds } from '../test-clock.ts';
+import type { Data, Expiring, Json, SortedSet, Text, TimeSeries, Value } from './helpers.ts';
 import { writeTimeSeries } from './time-series.ts';
 
 const header = 'REDIS0011';
