@@ -13,7 +13,6 @@
  *     them, and (1) applies to the whole.
  */
 import type { EventEmitter } from 'node:events';
-import { Socket } from 'node:net';
 import { unicodeText } from '../base/byte-text.ts';
 import { clearTimeout, setTimeout } from '../node/timers.ts';
 import { delayMsMax } from '../platform/clock.ts';
@@ -31,19 +30,6 @@ export interface Stream extends EventEmitter {
 
 /** `failures` counts the connections in a row that were lost before they answered the greeting. */
 export type Connect = (failures: number) => Promise<Stream>;
-
-type Written = (error?: Error | null) => void;
-
-/** Unlike `Socket`, still reads what the server sent before its end made a write fail. */
-export class DrainingSocket extends Socket {
-  override _write(data: Uint8Array, encoding: BufferEncoding, done: Written): void {
-    super._write(data, encoding, () => done());
-  }
-
-  override _writev(chunks: { chunk: unknown; encoding: BufferEncoding }[], done: Written): void {
-    super._writev?.(chunks, () => done());
-  }
-}
 
 export class ReplyError extends Error {
   override readonly name = 'ReplyError';
