@@ -267,10 +267,10 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'replies are sent before the fsync of appendfsync always',
     about: 'redis 50571f573, #9678',
     file: 'server/runtime.ts',
-    text: 'this.settleChanges(this.#flushing.length);',
+    text: 'this.settleChanges(this.#flushing.length, turnEnd);',
     by: `this.barrier.submit = () => {};
-      this.#flushing.drain((early) => early.flush());
-      this.settleChanges(0);`,
+      this.#flushing.drain((early) => early.flush(turnEnd));
+      this.settleChanges(0, turnEnd);`,
     test: 'sim/persistence/append-only-crash.test.ts',
   },
   {

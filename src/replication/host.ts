@@ -1,5 +1,5 @@
 /** What replication needs from the server. `Server` satisfies these interfaces structurally. */
-import type { CommitBarrier } from '../engine/clients/commit-barrier.ts';
+import type { CommitBarrier, TurnEnd } from '../engine/clients/commit-barrier.ts';
 import type { Config } from '../engine/config/config.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { ChangeFeed } from '../engine/feed.ts';
@@ -67,7 +67,7 @@ export interface HostConnection {
     | undefined;
   /** Schedules a flush for the end of the turn. */
   wake(): void;
-  flush(): void;
+  flush(end: TurnEnd): void;
   close(how: 'now' | 'afterReplies'): void;
 }
 

@@ -8,7 +8,9 @@
  * (1) A turn's stream data is in the backlog before any of the turn's replies is sent.
  * (2) The role changes only through a transition of `role.ts`.
  */
+
 import { assert } from '../base/assert.ts';
+import type { TurnEnd } from '../engine/clients/commit-barrier.ts';
 import type { FeedStream } from '../engine/feed.ts';
 import type { Session } from '../engine/session.ts';
 import type { ExpiryMode } from '../keyspace/settings.ts';
@@ -412,10 +414,10 @@ export class Replication {
   /** True if `endTurn` has work to do. */
   get hasOutput(): boolean {
     const hasGrown = this.history.offset !== this.#sentOffset;
-    return hasGrown || this.producer.hasOutput || this.syncWrites.isDue;
+    return hasGrown || this.producer.hasOutput || this.syncWrites.isDue || this.replicas.hasReport;
   }
 
-  endTurn(): void {
+  endTurn(end: TurnEnd): void {
     this.logSynced();
     if (!this.hasOutput) return;
     const { producer, restart } = this;
@@ -424,7 +426,7 @@ export class Replication {
     this.syncWrites.endTurn();
     producer.appendGetAck();
     this.#sentOffset = this.history.offset;
-    this.replicas.sendStream();
+    this.replicas.sendStream(end);
     this.trimBacklog();
   }
 

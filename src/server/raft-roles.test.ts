@@ -1,7 +1,9 @@
 /** Tests a server in the replication roles of Raft mode. The test stands in for their owner. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
+import type { TurnEnd } from '../engine/clients/commit-barrier.ts';
 import { fakeSession } from '../persistence/aof/fake-session.ts';
 import { bytesFrom } from '../replication/backlog.ts';
 import { PrimaryStream } from '../replication/replica/stream.ts';
@@ -107,7 +109,7 @@ test('a leader sends only committed bytes, and keeps the backlog from `retainedF
   let received = '';
   for (const offset of [firstOffset + 23, firstOffset + 40_000, history.offset]) {
     history.committedOffset = offset;
-    member.run(() => replicas.sendStream());
+    member.run(() => replicas.sendStream({} as TurnEnd));
     received += replica.heard();
     replication.trimBacklog();
     assert.equal(received, member.streamText.slice(0, offset - firstOffset));

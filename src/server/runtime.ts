@@ -20,7 +20,7 @@
 import { Prng } from '../base/prng.ts';
 import { objectArray } from '../base/shapes.ts';
 import { ClientMemory } from '../engine/clients/client-memory.ts';
-import { CommitBarrier } from '../engine/clients/commit-barrier.ts';
+import { CommitBarrier, type TurnEnd } from '../engine/clients/commit-barrier.ts';
 import { IdleQueryBuffers } from '../engine/clients/idle-query-buffers.ts';
 import type { Config } from '../engine/config/config.ts';
 import { Engine } from '../engine/engine.ts';
@@ -49,6 +49,7 @@ import type { StartConfiguration } from './startup-config.ts';
 import type { Supervisor } from './supervised.ts';
 
 const noBytes = new Uint8Array(0);
+const turnEnd = {} as TurnEnd;
 
 export interface RuntimeOptions {
   readonly platform: Platform;
@@ -203,7 +204,7 @@ export abstract class Runtime {
   protected abstract get hasChanges(): boolean;
 
   /** Flushes the changes. `waiting` is the number of connections with pending replies. */
-  protected abstract settleChanges(waiting: number): void;
+  protected abstract settleChanges(waiting: number, end: TurnEnd): void;
 
   /** Returns true to extend the turn by another iteration of the event loop. */
   protected abstract lingers(waiting: number): boolean;
@@ -346,7 +347,7 @@ export abstract class Runtime {
   #endTurn(): void {
     do {
       this.barrier.isOpen = true;
-      this.settleChanges(this.#flushing.length);
+      this.settleChanges(this.#flushing.length, turnEnd);
       this.replyBuffers.rest();
       this.platform.network.batchWrites(this.#flushBatched);
       this.replyBuffers.wake();
@@ -362,7 +363,7 @@ export abstract class Runtime {
   readonly #flushBatched = (): void => this.#flushing.drain(this.#flushPlain);
 
   readonly #flushPlain = (connection: ClientConnection): void => {
-    if (connection.hasPlainOutput) connection.flush();
+    if (connection.hasPlainOutput) connection.flush(turnEnd);
     else this.#flushingAlone.push(connection);
   };
 
@@ -375,7 +376,17 @@ export abstract class Runtime {
     if (this.#flushingAlone.length === 0) return;
     const flushing = this.#flushingAlone;
     this.#flushingAlone = objectArray();
-    for (const connection of flushing) connection.flush();
+    for (const connection of flushing) connection.flush(turnEnd);
+  }
+
+  /**
+   * Lets `send` flush connections when the server is about to exit, so the turn will never end. The
+   * AOF must have been written, and no command may run afterwards.
+   */
+  sendBeforeExit(send: (end: TurnEnd) => void): void {
+    this.barrier.isOpen = true;
+    send(turnEnd);
+    this.barrier.isOpen = false;
   }
 
   /** Resumes the sessions that no longer wait or are blocked. */

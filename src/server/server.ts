@@ -10,6 +10,7 @@
 
 import type { Migration } from '../cluster/migrate.ts';
 import type { ClientView } from '../cluster/topology.ts';
+import type { TurnEnd } from '../engine/clients/commit-barrier.ts';
 import { modeOf } from '../engine/config/mode.ts';
 import { ChangeFeed, timeMark } from '../engine/feed.ts';
 import { infoText } from '../engine/info/info.ts';
@@ -157,10 +158,10 @@ export class Server extends Runtime {
     return aof.log.stream.length > 0 || replication.hasOutput || cluster?.ends.isFed === true;
   }
 
-  protected settleChanges(waiting: number): void {
+  protected settleChanges(waiting: number, end: TurnEnd): void {
     if (this.aof.log.stream.length > 0) this.#writeLog(waiting);
     this.fsyncPolicy.advance();
-    this.replication.endTurn();
+    this.replication.endTurn(end);
     if (this.keepsRaftDirectory()) this.raft?.settle();
     this.cluster?.ends.endTurn();
   }

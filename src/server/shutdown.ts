@@ -304,7 +304,9 @@ export class Shutdown {
 
   #exit(end: RunEnd): void {
     const { dataFiles, log, platform, replication } = this.#server;
+    const { replicas } = replication;
     replication.restart.ownFiles.exiting(end);
+    if (replicas.hasReport) this.#server.sendBeforeExit((last) => replicas.sendStream(last));
     dataFiles.markAof();
     replication.ledger.exiting();
     this.#removePidFile();

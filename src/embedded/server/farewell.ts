@@ -11,21 +11,22 @@ import { callsLibrary } from '../messages.ts';
 const farewell = latin1Bytes('>1\r\n+stopped\r\n');
 
 /** Call after the last write to the AOF. No command may run afterwards. */
-export function sayFarewell({ aof, barrier, clients, engine }: Server): void {
+export function sayFarewell(server: Server): void {
+  const { aof, clients, engine } = server;
   const { loss, state, stream } = aof.log;
   if (loss !== undefined || (state !== 'off' && stream.length > 0)) return;
   if (engine.gates.busy !== undefined) return;
   engine.freeze();
-  barrier.isOpen = true;
-  for (const session of [...engine.sessions.values()]) {
-    const connection = clients.connectionOf(session);
-    if (connection?.hasPlainOutput !== true || session === engine.running) continue;
-    if (session.libName === callsLibrary && !isHalfDone(session)) {
-      session.reply.raw(farewell, 0, farewell.length);
+  server.sendBeforeExit((end) => {
+    for (const session of [...engine.sessions.values()]) {
+      const connection = clients.connectionOf(session);
+      if (connection?.hasPlainOutput !== true || session === engine.running) continue;
+      if (session.libName === callsLibrary && !isHalfDone(session)) {
+        session.reply.raw(farewell, 0, farewell.length);
+      }
+      connection.flush(end);
     }
-    connection.flush();
-  }
-  barrier.isOpen = false;
+  });
 }
 
 /** A command that waits for keys, or for the end of a pause, has had no effect yet. */

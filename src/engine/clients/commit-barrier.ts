@@ -13,7 +13,8 @@
  * (2) The connection keeps running requests meanwhile, so pipelines stay fast. Held bytes count
  *     toward its output buffer limit.
  * (3) Output leaves only while the barrier is open, which is at the end of a turn, after the turn's
- *     changes have been handed to the AOF and the replicas.
+ *     changes have been handed to the AOF and the replicas. Flushing a connection requires a
+ *     `TurnEnd`, so code that runs in the middle of a turn can only schedule a flush.
  */
 import { assert } from '../../base/assert.ts';
 import { ByteQueue } from '../../base/byte-queue.ts';
@@ -21,6 +22,13 @@ import type { ReplyBuffers } from '../../resp/reply-buffers.ts';
 import type { ReplySink } from '../../resp/reply-sink.ts';
 import { ReplyWriter } from '../../resp/reply-writer.ts';
 import type { Session } from '../session.ts';
+
+declare const turnEnd: unique symbol;
+
+/** Shows that the barrier is open; see (3). Only the server's runtime creates one. */
+export interface TurnEnd {
+  readonly [turnEnd]: true;
+}
 
 export interface CommitPolicy {
   /**

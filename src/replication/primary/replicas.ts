@@ -7,6 +7,7 @@
 
 import { assert } from '../../base/assert.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
+import type { TurnEnd } from '../../engine/clients/commit-barrier.ts';
 import type { LogTopic } from '../../engine/engine.ts';
 import type { Session } from '../../engine/session.ts';
 import { logUnexpectedError } from '../../engine/unexpected-error.ts';
@@ -24,6 +25,8 @@ const secondMs = 1000;
 const loggedErrorMax = 4096;
 
 export class Replicas {
+  /** True if the replicas must learn of a save at the end of this turn, before any client does. */
+  hasReport = false;
   /** When the current period without any connected replica began. */
   noneSinceMs: number;
   readonly requests: SyncRequests;
@@ -211,11 +214,12 @@ export class Replicas {
    * Under load, a replica receives about 50 KB each time it wakes up. Collecting 256 KB before
    * sending would cut its wake-ups to a quarter, but would not raise throughput.
    */
-  sendStream(): void {
+  sendStream(end: TurnEnd): void {
+    this.hasReport = false;
     this.spill.update();
     for (const replica of this.#all.values()) {
       if (replica.state === 'online' || replica.awaitsCommit || replica.sendsAhead)
-        replica.connection.flush();
+        replica.connection.flush(end);
     }
   }
 

@@ -148,14 +148,14 @@ export class OwnFiles {
   }
 
   /**
-   * Called when a save is durable. A client may kill the server as soon as it knows, and the end of
-   * the turn would send its reply before the replicas' output.
+   * Called when a save is durable. A client may kill the server as soon as it knows, so the
+   * replicas are told before the turn's replies leave.
    */
   saved(): void {
     this.#durableMs = this.#writtenMs;
     if (!this.#canBeReplaced) return;
     this.#report();
-    for (const { connection } of this.#server.replication.replicas.all()) connection.flush();
+    this.#server.replication.replicas.hasReport = true;
   }
 
   #report(): void {

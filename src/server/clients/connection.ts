@@ -21,6 +21,7 @@
 
 import { assert } from '../../base/assert.ts';
 import { Counted, largeQueryBytes } from '../../engine/clients/client-memory.ts';
+import type { TurnEnd } from '../../engine/clients/commit-barrier.ts';
 import type { InputRoute, RoutedConnection } from '../../engine/clients/input-route.ts';
 import { QueryBuffer } from '../../engine/clients/query-buffer.ts';
 import { ReplyShare } from '../../engine/clients/reply-share.ts';
@@ -400,8 +401,8 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     this.#parser.forget();
   }
 
-  /** Sends pending output at the end of a turn. */
-  flush(): void {
+  /** Sends pending output at the end of a turn. Use `wake` at any other time. */
+  flush(_end: TurnEnd): void {
     this.#isFlushing = false;
     if (this.session.isClosed) return;
     if (this.#isDestroyed) {
