@@ -185,10 +185,10 @@ export declare function refuseConnections(url: string): () => void;
  */
 export declare function useRealTime(url?: string): () => void;
 /**
- * Makes every server load these modules, which declare commands. Call it before the first client
- * connects. Experimental.
+ * Makes every server load these modules, which are results of \`defineModule\` or paths of files.
+ * Call it before the first client connects. Experimental.
  */
-export declare function loadModules(...paths: string[]): void;
+export declare function loadModules(...modules: (string | { name: string; commands: object })[]): void;
 `;
 }
 

@@ -8,6 +8,8 @@ import { beforeEach } from 'vitest';
 
 const { setUpVitest } = createRequire(import.meta.url)('./main.cjs');
 export const server = await setUpVitest(beforeEach);
+export const loadModules = (...modules) =>
+  globalThis[Symbol.for('starling.preset')].loadModules(modules);
 `;
 
 /**
@@ -28,7 +30,18 @@ exports.default = function RedisEnvironment(config, context) {
   }
   return new (require('./main.cjs').jestEnvironment(base.TestEnvironment))(config, context);
 };
-exports.server = globalThis[Symbol.for('starling.preset')]?.server;
+const preset = () => globalThis[Symbol.for('starling.preset')];
+// A set-up file loads this module before the server exists, and the tests get the same exports.
+exports.server = preset()?.server ?? new Proxy({}, {
+  get(_, name) {
+    const value = preset()?.server[name];
+    return typeof value === 'function' ? value.bind(preset().server) : value;
+  },
+});
+exports.loadModules = async (...modules) => {
+  if (preset() !== undefined) await preset().loadModules(modules);
+  else (globalThis[Symbol.for('starling.preset.modules')] ??= []).push(...modules);
+};
 `;
 
 function typesFrom(index: string): string {
@@ -36,6 +49,12 @@ function typesFrom(index: string): string {
 
 /** The server that \`REDIS_URL\` points to. It is reset before and after every test. */
 export declare const server: RunningServer;
+/**
+ * Gives the server the commands of these results of \`defineModule\`. Call it in one of the
+ * runner's \`setupFiles\`, because a server that is running restarts, which disconnects its
+ * clients. Experimental.
+ */
+export declare function loadModules(...modules: { name: string; commands: object }[]): Promise<void>;
 `;
 }
 

@@ -48,6 +48,11 @@ export interface OpenOptions {
    * cross no socket and are several times as fast, but a slow one blocks the application.
    */
   readonly inline?: boolean;
+  /**
+   * Modules whose commands the server gets, as `defineModule` of `starling/module` returns them.
+   * This needs `inline`. Otherwise, use the `loadmodule` directive. Experimental.
+   */
+  readonly modules?: readonly { readonly name: string; readonly commands: object }[];
   /** Whether the open database keeps the process alive. The default is true only with `port`. */
   readonly keepsProcess?: boolean;
   /**

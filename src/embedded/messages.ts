@@ -8,6 +8,8 @@ export interface ServerStart {
   readonly address: string;
   readonly consoleAddress: string;
   readonly args: readonly string[];
+  /** Empty unless the server runs on the application's thread. */
+  readonly modules: readonly object[];
   /** False for a tool. An empty database would keep the application from restoring its backup. */
   readonly mayCreate: boolean;
 }

@@ -20,7 +20,7 @@ interface Entry {
 }
 
 /** The number in the name must change whenever `Entry` does. */
-const tableKey = Symbol.for('starling.databases.4');
+const tableKey = Symbol.for('starling.databases.5');
 
 function table(): Map<string, Entry> {
   if (!(tableKey in Worker)) Object.defineProperty(Worker, tableKey, { value: new Map() });
@@ -54,7 +54,9 @@ export async function openDatabase(path: string | URL, options: OpenOptions): Pr
   }
   // Ignoring other options could leave the caller with less durability than it asked for.
   // The copy has this realm's prototype; Jest runs each test file in its own realm.
-  const isSame = isDeepStrictEqual({ ...known.settings.directives }, settings.directives);
+  const isSame =
+    known.settings.moduleCode === settings.moduleCode &&
+    isDeepStrictEqual({ ...known.settings.directives }, settings.directives);
   if (!isSame && Object.keys(options).length > 0) {
     throw new Error(`${directory} is already open with other options. Close it first, or restart`);
   }

@@ -32,6 +32,8 @@ interface OwnerRecord {
   readonly threaded: boolean;
   /** Without passwords and tokens. */
   readonly directives: Readonly<Record<string, string>>;
+  /** The names of the modules that were passed as objects. */
+  readonly modules: readonly string[];
 }
 
 const recordName = 'owner.json';
@@ -99,6 +101,7 @@ export async function ownerArguments(candidate: Candidate): Promise<readonly str
     directives: Object.fromEntries(
       Object.entries(directives).filter(([name]) => !secretName.test(name)),
     ),
+    modules: settings.modules.map(({ name }) => name),
   };
   writeRecord(path, recordName, record);
   return Object.values(directives);
@@ -155,6 +158,8 @@ export async function agreeWithOwner(
     (name) =>
       !secretName.test(name) && name !== 'appendfsync' && theirs?.[name] !== directives[name],
   );
+  const theirModules: readonly unknown[] = [record?.modules].flat();
+  if (settings.modules.some(({ name }) => !theirModules.includes(name))) ignored.push('modules');
   if (theirs !== undefined && isBackedUp && ignored.length > 0) {
     receive({
       is: 'warning',

@@ -156,6 +156,7 @@ async function runServer(candidate: Candidate, lock: Lock, release: () => void):
     address,
     consoleAddress: socketAddress(path, 'console'),
     args,
+    modules: settings.modules,
     mayCreate: !settings.isTool,
   };
   let isReady = false;

@@ -6,6 +6,7 @@ import {
   aText,
   checkOptions,
   directivesByName,
+  moduleObjects,
   type OptionTable,
 } from '../options/check.ts';
 import { directiveArgument } from '../options/directives.ts';
@@ -25,6 +26,12 @@ export interface Settings {
   readonly rdbFile: string;
   readonly isMemory: boolean;
   readonly isInline: boolean;
+  readonly modules: NonNullable<OpenOptions['modules']>;
+  /**
+   * The modules' declarations and handlers as text, or empty without modules. Hot reloading creates
+   * new objects, so the objects themselves cannot be compared.
+   */
+  readonly moduleCode: string;
   /** True in `starling-cli`, which runs a server only while no application does. */
   readonly isTool: boolean;
   readonly password: string;
@@ -49,6 +56,7 @@ const table: OptionTable<OpenOptions> = {
     backupTo: aText,
     restoreFrom: aText,
     inline: aBoolean,
+    modules: moduleObjects,
     keepsProcess: aBoolean,
     timeoutMs: {
       takes: 'a positive number',
@@ -64,6 +72,12 @@ const reserved = new Set(['dir', 'unixsocket', 'unixsocketperm', 'appendonly', '
 
 export function settingsOf(options: OpenOptions, isMemory: boolean): Settings {
   checkOptions(table, options);
+  const modules = [...(options.modules ?? [])];
+  if (modules.length > 0 && options.inline !== true) {
+    throw new TypeError(
+      "modules needs inline: true. Otherwise, name the file in directives: { loadmodule: '…' }",
+    );
+  }
   const given = new Map(
     Object.entries(options.directives ?? {}).map(([name, value]) => [name.toLowerCase(), value]),
   );
@@ -106,12 +120,18 @@ export function settingsOf(options: OpenOptions, isMemory: boolean): Settings {
     rdbFile: String(given.get('dbfilename') ?? 'dump.rdb'),
     isMemory,
     isInline: options.inline === true,
+    modules,
+    moduleCode: modules.map((module) => JSON.stringify(module, withCode)).join(),
     isTool,
     password: String(given.get('requirepass') ?? ''),
     keepsProcess: options.keepsProcess ?? typeof port === 'number',
     timeoutMs: Math.min(options.timeoutMs ?? 60_000, delayMsMax),
     allowNetworkFileSystem: options.allowNetworkFileSystem === true,
   };
+}
+
+function withCode(_name: string, value: unknown): unknown {
+  return typeof value === 'function' ? String(value) : value;
 }
 
 function destination(given: string): string {

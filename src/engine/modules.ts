@@ -2,7 +2,7 @@
  * The table of built-in modules. Starling loads no native code, but clients look in MODULE LIST,
  * INFO and HELLO to learn whether JSON or search is available. These replies therefore list the
  * types that Redis implements as modules, under Redis's module names. The modules that a server has
- * loaded from files follow them.
+ * loaded follow them.
  */
 import type { ReplyWriter } from '../resp/reply-writer.ts';
 import type { CommandRows } from './command.ts';
@@ -16,6 +16,7 @@ export interface ListedModule {
 }
 
 export interface LoadedModule extends ListedModule {
+  /** Empty if the module was passed as an object. */
   readonly path: string;
   /** A hash of its code, for comparing servers. */
   readonly digest: string;

@@ -23,15 +23,11 @@ export const nodeModuleLoader: ModuleLoader = (bytePath) => {
     const base: Partial<typeof Module> | null = Object.getPrototypeOf(Module);
     const createRequire = base?.createRequire ?? Module.createRequire;
     // webpack would try to analyze a direct call.
-    return { exports: Reflect.apply(createRequire, undefined, [path])(path), text, warn };
+    return { exports: Reflect.apply(createRequire, undefined, [path])(path), text };
   } catch (error) {
     return new Failure('EINVAL', byteText(causeOf(path, error)));
   }
 };
-
-function warn(message: string): void {
-  process.emitWarning(message, 'StarlingWarning');
-}
 
 function causeOf(path: string, error: unknown): string {
   const { code = '', message, name, stack } = Object(error) as NodeJS.ErrnoException;

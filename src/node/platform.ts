@@ -74,6 +74,7 @@ export function nodePlatform(
     web: nodeWeb,
     shell: nodeShell,
     loadModule: (path) => deferredLoader.nodeModuleLoader(path),
+    warn: (message) => process.emitWarning(message, 'StarlingWarning'),
     encryption: nodeEncryption,
     packageFiles: nodePackageFiles,
   };

@@ -54,6 +54,11 @@ export const directivesByName: OptionRow = {
   takes: 'an object such as { maxmemory: "100mb" }',
   accepts: isPlain,
 };
+/** The server validates the contents of each module. */
+export const moduleObjects: OptionRow = {
+  takes: "an array of results of defineModule (for a file, use directives: { loadmodule: '…' })",
+  accepts: (value) => Array.isArray(value) && value.every(isPlain),
+};
 
 /** Throws a TypeError for an unknown or invalid option. Ignores undefined and null values. */
 export function checkOptions<Options>(table: OptionTable<Options>, given: unknown): void {

@@ -5,8 +5,6 @@ export interface ModuleFile {
   readonly exports: unknown;
   /** The file's bytes. */
   readonly text: string;
-  /** Warns the module's author, who may not see the log of an embedded server. */
-  readonly warn: (message: string) => void;
 }
 
 /** Runs the file at an absolute path. The message of a failure is the cause, for the operator. */

@@ -45,6 +45,8 @@ export interface Platform {
   readonly http?: Http;
   readonly shell?: Shell;
   readonly loadModule?: ModuleLoader;
+  /** Warns a module's author, who may not see the log of an embedded server. */
+  readonly warn?: (message: string) => void;
   /** Used only by the console. */
   readonly packageFiles?: PackageFiles;
 }

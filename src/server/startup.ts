@@ -44,6 +44,8 @@ export interface StartOptions extends LaunchOptions {
   readonly started?: (server: Server) => void;
   /** The allocator for the data set. By default a new one is created. */
   readonly arena?: Arena;
+  /** Results of `defineModule`, which are validated and loaded after those of `loadmodule`. */
+  readonly modules?: readonly unknown[] | undefined;
 }
 
 /** A smaller `maxmemory` is probably a mistake. */
@@ -117,12 +119,14 @@ class ServerLaunch extends Launch<Server> {
 
   protected override loadModules(lines: LoadedLines, registry: Registry): string | undefined {
     const files = lines.modules.filter(([path]) => isModuleFile(path));
-    if (files.length === 0) return undefined;
+    const objects = this.#options.modules ?? [];
+    if (files.length === 0 && objects.length === 0) return undefined;
+    const absolute = files.map(([path, ...args]) => [
+      absolutePath(this.#startDirectory, path.replace(/^\.\//, '')),
+      ...args,
+    ]);
     return deferredModules.loadModules(
-      files.map(([path, ...args]) => [
-        absolutePath(this.#startDirectory, path.replace(/^\.\//, '')),
-        ...args,
-      ]),
+      { lines: absolute, objects },
       {
         platform: this.#options.platform,
         config: this.config,

@@ -44,6 +44,11 @@ export interface StartServerOptions {
    * its files are deleted when it is closed.
    */
   readonly directives?: Readonly<Record<string, DirectiveValue | readonly DirectiveValue[]>>;
+  /**
+   * Modules whose commands the server gets, as `defineModule` of `starling/module` returns them. A
+   * server with `thread: true` needs the `loadmodule` directive instead. Experimental.
+   */
+  readonly modules?: readonly { readonly name: string; readonly commands: object }[] | undefined;
   /** The TCP port, from 1 to 65535. The default, 0, selects a free port. */
   readonly port?: number;
   /**
@@ -211,7 +216,8 @@ export interface RunningServer extends RunningNode {
   /**
    * Starts an independent server with a copy of this server's data, functions, scripts, users and
    * settings. The fork has its own port and does not inherit this server's files. It takes the same
-   * options as `startServer`. The defaults for `directives` and `log` come from this server.
+   * options as `startServer`. The defaults for `directives`, `modules` and `log` come from this
+   * server.
    */
   fork(options?: StartServerOptions): Promise<RunningServer>;
   /** Captures the data, functions, scripts, users and settings for `restore`. */
@@ -307,6 +313,8 @@ export interface StartReplicasOptions {
   readonly replicas?: number;
   /** Directives for every server, as for `startServer`. Persistent files are not supported. */
   readonly directives?: StartServerOptions['directives'];
+  /** Modules for every server, as for `startServer`. */
+  readonly modules?: StartServerOptions['modules'];
   /**
    * The primary's port. The other nodes use consecutive ports after it. The default, 0, selects
    * free ports.
@@ -499,6 +507,8 @@ export interface StartClusterOptions {
   readonly replicas?: number;
   /** Directives for every node, as for `startServer`. Persistent files are not supported. */
   readonly directives?: StartServerOptions['directives'];
+  /** Modules for every server, as for `startServer`. */
+  readonly modules?: StartServerOptions['modules'];
   /**
    * The first node's port. The other nodes use consecutive ports after it. The default, 0, selects
    * free ports.

@@ -10,6 +10,7 @@ import {
   aNumber,
   aText,
   directivesByName,
+  moduleObjects,
   type OptionRows,
   type OptionTable,
 } from '../options/check.ts';
@@ -28,6 +29,7 @@ import type {
 
 const node: OptionRows<Omit<StartServerOptions, 'rest' | 'listen'>> = {
   directives: directivesByName,
+  modules: moduleObjects,
   port: aNumber,
   log: aLog,
   keepsProcess: aBoolean,

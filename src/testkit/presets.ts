@@ -7,8 +7,10 @@
  *     server that the last test killed or paused.
  * (2) Concurrent tests share the server. It is reset only while no test is running.
  */
+import { moduleObjects } from '../options/check.ts';
 import type { DateScope } from './linked-date.ts';
 import { groupObserver, type ObservedGroup } from './live/group-host.ts';
+import type { ModuleObject } from './live/launch.ts';
 import { restVariables } from './live/rest-endpoint.ts';
 import { type LiveServer, startLive } from './live/server.ts';
 
@@ -20,6 +22,8 @@ type TestScope = DateScope & { readonly process: Pick<NodeJS.Process, 'env'> };
  * test runner may load several copies of the entry files.
  */
 const presetKey = Symbol.for('starling.preset');
+/** Jest runs its set-up files before the server starts, so `loadModules` stores its arguments. */
+const earlyModulesKey = Symbol.for('starling.preset.modules');
 
 class Preset {
   readonly server: LiveServer;
@@ -27,9 +31,16 @@ class Preset {
   #groups: ObservedGroup[] = [];
   #running = 0;
   #resetting: Promise<void> = Promise.resolve();
+  #modules: readonly ModuleObject[];
 
-  constructor(server: LiveServer, scope: TestScope) {
+  static async start(scope: TestScope): Promise<Preset> {
+    const modules = withModules([], Reflect.get(scope, earlyModulesKey) ?? []);
+    return new Preset(await startLive({ rest: true, modules }), scope, modules);
+  }
+
+  constructor(server: LiveServer, scope: TestScope, modules: readonly ModuleObject[]) {
     this.server = server;
+    this.#modules = modules;
     server.world.date.scope = scope;
     Reflect.set(scope, presetKey, this);
     Reflect.set(scope, groupObserver, (group: ObservedGroup) => this.#groups.push(group));
@@ -39,6 +50,13 @@ class Preset {
     const { host, port, url } = this.server;
     Object.assign(env, { REDIS_URL: url, REDIS_HOST: host, REDIS_PORT: String(port) });
     Object.assign(env, restVariables(this.server));
+  }
+
+  async loadModules(added: readonly ModuleObject[]): Promise<void> {
+    // Without isolation, Vitest runs a set-up file again for each test file.
+    if (added.every((module) => this.#modules.includes(module))) return;
+    this.#modules = withModules(this.#modules, added);
+    await this.server.restartWith(this.#modules);
   }
 
   async beforeTest(): Promise<void> {
@@ -69,6 +87,17 @@ class Preset {
   }
 }
 
+/** A module replaces an earlier one of the same name. */
+function withModules(
+  known: readonly ModuleObject[],
+  added: readonly ModuleObject[],
+): ModuleObject[] {
+  if (!moduleObjects.accepts(added)) {
+    throw new TypeError('loadModules: expected results of defineModule');
+  }
+  return [...new Map([...known, ...added].map((one) => [one.name ?? one, one])).values()];
+}
+
 interface VitestContext {
   readonly task: { readonly result?: { readonly state: string } };
   onTestFinished(hook: () => Promise<void>): void;
@@ -82,7 +111,7 @@ export async function setUpVitest(
   beforeEach: (hook: (context: VitestContext) => Promise<void>) => void,
 ): Promise<LiveServer> {
   const known = Reflect.get(globalThis, presetKey) as Preset | undefined;
-  const preset = known ?? new Preset(await startLive({ rest: true }), globalThis);
+  const preset = known ?? (await Preset.start(globalThis));
   preset.exportTo(globalThis);
   beforeEach(async ({ onTestFinished, task }) => {
     onTestFinished(async () => {
@@ -121,7 +150,7 @@ export function jestEnvironment(NodeEnvironment: JestEnvironmentClass): JestEnvi
 
     override async setup(): Promise<void> {
       await super.setup();
-      this.#preset = new Preset(await startLive({ rest: true }), this.global);
+      this.#preset = await Preset.start(this.global);
       this.#preset.exportTo(this.global);
     }
 

@@ -16,6 +16,6 @@ export const moduleArgs = [...modules.keys()].flatMap((path) => ['--loadmodule',
 export function withModules(platform: Platform): Platform {
   return {
     ...platform,
-    loadModule: (path) => ({ exports: modules.get(path)?.exports, text: '', warn() {} }),
+    loadModule: (path) => ({ exports: modules.get(path)?.exports, text: '' }),
   };
 }

@@ -46,7 +46,7 @@ export class EmbeddedServer {
 
   /** With `soon`, the server shares the thread of the application, whose run queue that is. */
   constructor(given: ServerStart, events: ServerEvents, soon?: (run: () => void) => void) {
-    const { address, args, directory } = given;
+    const { address, args, directory, modules } = given;
     this.#start = given;
     this.#events = events;
     this.#platform = new EmbeddedPlatform({
@@ -65,6 +65,7 @@ export class EmbeddedServer {
         directiveArgument('unixsocket', address),
         ...args,
       ],
+      modules,
       reportError: (text, reason = text) => {
         this.#warnings = [reason];
       },

@@ -20,7 +20,7 @@ export type RenameOutcome = 'renamed' | 'no such command' | 'name is taken';
 const separator = 0x7c;
 
 export class Registry {
-  /** The modules whose files `loadmodule` has loaded. */
+  /** The modules that this server has loaded, from files or as objects. */
   readonly modules: LoadedModule[] = [];
   /** The enabled commands, by their current lower-case names. */
   readonly #callable = new Map<string, Command>();

@@ -1,5 +1,5 @@
 /**
- * Validates what a module's file exports, and copies it, so that the module cannot change its
+ * Validates a module, or what its file exports, and copies it, so that the module cannot change its
  * declarations later. Each function throws an Error that says what is wrong.
  */
 import { asciiLower } from '../../base/ascii.ts';

@@ -1,5 +1,6 @@
 /**
- * Loads the modules that `loadmodule` lines name, and adds their commands to a server's registry.
+ * Adds the commands of modules to a server's registry. A module is either a file that `loadmodule`
+ * names, or an object that the application passes to a server on the same thread.
  */
 import { asciiLower } from '../../base/ascii.ts';
 import { byteText } from '../../base/byte-text.ts';
@@ -12,6 +13,7 @@ import { moduleCommands } from '../../engine/modules.ts';
 import { keyRange } from '../../engine/registry/key-specs.ts';
 import type { Registry } from '../../engine/registry/registry.ts';
 import { Failure } from '../../platform/failure.ts';
+import type { ModuleFile } from '../../platform/module-loader.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { ScriptRun } from '../run.ts';
 import { type ArgumentType, type DeclaredCommand, declaredModule, expect } from './declarations.ts';
@@ -28,47 +30,69 @@ export interface ModuleHost {
   readonly script: () => ScriptRun | undefined;
 }
 
-/** Each line is an absolute path and its arguments. Returns why the server must not start. */
-export function loadModules(
-  lines: readonly (readonly string[])[],
-  host: ModuleHost,
-): string | undefined {
-  const runner = new ModuleRunner(host.script);
-  for (const [path, ...args] of lines) {
-    let cause: string | undefined;
-    try {
-      expect(args.length === 0, 'it takes no arguments. Use one loadmodule for each file');
-      cause = load(path, host, runner)?.message;
-    } catch (error) {
-      cause = byteText(describeThrown(error).summary.replace(/^Error: /, ''));
-    }
-    if (cause !== undefined) return `Can't load module from ${path}: ${cause}`;
+export interface ModuleSources {
+  /** Each `loadmodule` line, as an absolute path and its arguments. */
+  readonly lines: readonly (readonly string[])[];
+  /** The modules that the application has loaded itself. */
+  readonly objects: readonly unknown[];
+}
+
+/** Returns why the server must not start. */
+export function loadModules(sources: ModuleSources, host: ModuleHost): string | undefined {
+  const runner = new ModuleRunner(host.script, host.platform.warn);
+  for (const line of sources.lines) {
+    const cause = causeOf(() => loadFile(line, host, runner));
+    if (cause !== undefined) return `Can't load module from ${line[0]}: ${cause}`;
+  }
+  for (const [i, exports] of sources.objects.entries()) {
+    const cause = causeOf(() => add({ exports, path: '', text: '' }, host, runner));
+    if (cause !== undefined) return `Can't load modules[${i}]: ${cause}`;
   }
   return undefined;
 }
 
-function load(path: string, host: ModuleHost, runner: ModuleRunner): Failure | undefined {
-  const { config, platform, registry } = host;
+function causeOf(load: () => Failure | undefined): string | undefined {
+  try {
+    return load()?.message;
+  } catch (error) {
+    return byteText(describeThrown(error).summary.replace(/^Error: /, ''));
+  }
+}
+
+function loadFile(
+  [path, ...args]: readonly string[],
+  host: ModuleHost,
+  runner: ModuleRunner,
+): Failure | undefined {
+  const { platform, registry } = host;
+  expect(args.length === 0, 'it takes no arguments. Use one loadmodule for each file');
   // Both the configuration file and the command line may name it.
   if (registry.modules.some((module) => module.path === path)) return undefined;
-  expect(platform.loadModule !== undefined, 'a simulated server cannot load modules');
+  expect(platform.loadModule !== undefined, 'this server reads no files. Use the modules option');
   const loaded = platform.loadModule(path);
-  if (loaded instanceof Failure) return loaded;
-  const module = declaredModule(loaded.exports);
+  return loaded instanceof Failure ? loaded : add({ ...loaded, path }, host, runner);
+}
+
+function add(
+  { exports, path, text }: ModuleFile & { readonly path: string },
+  host: ModuleHost,
+  runner: ModuleRunner,
+): undefined {
+  const { config, registry } = host;
+  const module = declaredModule(exports);
   const { commands, name, version } = module;
   expect(moduleCommands(name, registry) === undefined, `the module name '${name}' is taken`);
-  runner.warn = loaded.warn;
   for (const command of commands) {
     expect(!isTaken(command.name, host), `the command name '${command.name}' is taken`);
     registry.add([definitionOf(command, runner)]);
   }
   // The handlers may come from files that this one imports.
-  const code = latin1Bytes(loaded.text + byteText(JSON.stringify(module)));
+  const code = latin1Bytes(text + byteText(JSON.stringify(module)));
   const digest = sha1Hex(code, 0, code.length).slice(0, 12);
   const docs = new Map(commands.map((command) => [command.name, docOf(command)]));
-  registry.modules.push({ name, version, path, digest, docs, text: loaded.text });
-  config.log('notice', `Module '${name}' loaded from ${path}. Modules are experimental.`);
-  return undefined;
+  registry.modules.push({ name, version, path, digest, docs, text });
+  const source = path || 'the application';
+  config.log('notice', `Module '${name}' loaded from ${source}. Modules are experimental.`);
 }
 
 /** POST must stay unknown, because that is how the server detects an HTTP request. */

@@ -17,6 +17,7 @@ import { countError } from '../../engine/execute.ts';
 import { frame } from '../../engine/frame.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { type Redis, ReplyError } from '../../module-api/index.ts';
+import type { Platform } from '../../platform/platform.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { ScriptCalls } from '../calls.ts';
 import { propagationTargets, type ScriptRun } from '../run.ts';
@@ -44,7 +45,7 @@ interface Level {
 class Refusal extends NestedError {}
 
 export class ModuleRunner {
-  warn: ((message: string) => void) | undefined;
+  readonly #warn: Platform['warn'];
   /** The commands that have made a late `call`. */
   readonly #warned = new Set<string>();
   readonly #script: () => ScriptRun | undefined;
@@ -58,8 +59,9 @@ export class ModuleRunner {
   #callCount = 0;
   #bug: { readonly error: unknown } | undefined;
 
-  constructor(script: () => ScriptRun | undefined) {
+  constructor(script: () => ScriptRun | undefined, warn: Platform['warn']) {
     this.#script = script;
+    this.#warn = warn;
   }
 
   run(ctx: Context, command: DeclaredCommand): void {
@@ -143,7 +145,7 @@ export class ModuleRunner {
     const error = new ReplyError('ERR call was used after the handler had returned');
     this.#log.write(engine, name, describeThrown(error));
     if (!this.#warned.has(name)) {
-      this.warn?.(
+      this.#warn?.(
         `Module command '${name}' used call after it had returned. The call did not run.`,
       );
     }

@@ -95,7 +95,7 @@ function differences(server: Runtime): InfoField[] {
     .filter((name) => settingOf(config, name) !== settingOf(server.config, name))
     .filter((name) => comesFromConfiguration(server, name));
   const files = lines.modules.filter(([path]) => isModuleFile(path)).map(([path]) => textOf(path));
-  const loaded = server.engine.registry.modules.map(({ text }) => text);
+  const loaded = server.engine.registry.modules.flatMap(({ path, text }) => (path ? [text] : []));
   if ([...new Set(files)].join('\0') !== [...new Set(loaded)].join('\0')) names.push('loadmodule');
   // A Raft group has its users in its log.
   const usersDiffer =

@@ -27,6 +27,7 @@ export function optionsOfFork(
     ...(parent.log === undefined ? {} : { log: parent.log }),
     ...(parent.listen === false ? { listen: false } : {}),
     ...own,
+    modules: own.modules ?? parent.modules,
     directives: { ...Object.fromEntries(shared), ...own.directives },
   };
 }

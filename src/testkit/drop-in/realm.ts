@@ -34,7 +34,7 @@ export function addedExports(
     serverOf: (target?: unknown) => servers.find(target, addressOf),
     interceptClients: () => interception.begin(interceptor),
     refuseConnections: (url: unknown) => servers.refuseConnections(url),
-    loadModules: (...paths: unknown[]) => servers.loadModules(paths),
+    loadModules: (...modules: unknown[]) => servers.loadModules(modules),
     useRealTime: (url?: unknown) => servers.useRealTime(url),
   };
 }

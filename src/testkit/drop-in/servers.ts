@@ -13,11 +13,12 @@ import { RunQueue } from '../../in-process/run-queue.ts';
 import { InProcessSocket } from '../../in-process/socket.ts';
 import { socketOpener } from '../../node/network/client-options.ts';
 import { backgroundTimer, setImmediate } from '../../node/timers.ts';
+import { moduleObjects } from '../../options/check.ts';
 import { isModuleFile } from '../../platform/module-loader.ts';
 import { OwnRequests } from '../../server/own-requests.ts';
 import type { Server } from '../../server/server.ts';
 import { inEvent } from '../data/change.ts';
-import { attemptNow, planOf } from '../live/launch.ts';
+import { attemptNow, type ModuleObject, planOf } from '../live/launch.ts';
 import { MemoryTransport } from '../live/memory-transport.ts';
 import { nodesInMemory } from '../live/node.ts';
 import { systemScope, type TimerScope } from '../live/scope-clock.ts';
@@ -59,7 +60,7 @@ export class Servers {
   readonly #refusing = new Set<Rule>();
   readonly #onRealTime = new Set<Rule>();
   #file: unknown;
-  readonly #modules = new Set<string>();
+  readonly #modules = new Set<string | ModuleObject>();
 
   constructor(scope: TimerScope) {
     this.#scope = scope;
@@ -110,16 +111,20 @@ export class Servers {
   }
 
   /** A server gets its commands when it starts, so a new module must precede the first server. */
-  loadModules(paths: readonly unknown[]): void {
-    for (const path of paths) {
-      if (typeof path !== 'string' || !isModuleFile(path)) {
-        throw new TypeError("loadModules: expected paths such as './stock.js'");
+  loadModules(modules: readonly unknown[]): void {
+    for (const given of modules) {
+      const isFile = typeof given === 'string' && isModuleFile(given);
+      if (!isFile && !moduleObjects.accepts([given])) {
+        throw new TypeError(
+          "loadModules: expected results of defineModule, or paths such as './stock.js'",
+        );
       }
-      if (this.#modules.has(resolve(path))) continue;
+      const module = isFile ? resolve(given) : (given as ModuleObject);
+      if (this.#modules.has(module)) continue;
       if ([...this.#servers.values()].some(({ server }) => !server.isClosed)) {
         throw new Error('loadModules: a server has already started. Call it in a set-up file');
       }
-      this.#modules.add(resolve(path));
+      this.#modules.add(module);
     }
   }
 
@@ -173,8 +178,10 @@ export class Servers {
     const transport = new MemoryTransport(this.#scopeOf(keyOf(address)), remoteHostOf(address));
     const world = new World(false, transport);
     world.date.scope = this.#scope;
-    const directives = this.#modules.size === 0 ? {} : { loadmodule: [...this.#modules] };
-    const plan = { ...planOf({ listen: false, directives }), prepare: acceptAnyLogin };
+    const loadmodule = [...this.#modules].filter((module) => typeof module === 'string');
+    const modules = [...this.#modules].filter((module) => typeof module !== 'string');
+    const directives = loadmodule.length === 0 ? {} : { loadmodule };
+    const plan = { ...planOf({ listen: false, directives, modules }), prepare: acceptAnyLogin };
     const isValid = Number.isInteger(port) && port > 0 && port < 2 ** 16;
     const run = attemptNow(plan, { world, port: isValid ? port : portInMemory }, transport.queue);
     return entryOf(new LiveServer(world, plan, run), transport);

@@ -79,11 +79,12 @@ export class SimGroupHost implements GroupHost {
   }
 
   async startServers(specs: readonly ServerSpec[]): Promise<readonly SimServer[]> {
+    const shared = { modules: this.#options.modules, startServer: this.#startServer };
     const servers = specs.map(({ at, cluster, directives }) => {
       const plan = cluster
         ? { directives: { ...clusterDefaults, ...directives }, nodesText: cluster.nodesText }
         : { directives, isStandalone: this.#homes.size === 1 };
-      return new SimServer(this.#homeAt(at), { ...plan, startServer: this.#startServer });
+      return new SimServer(this.#homeAt(at), { ...plan, ...shared });
     });
     this.servers.push(...servers);
     this.members.push(...servers);

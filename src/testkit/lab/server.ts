@@ -25,6 +25,7 @@ const savesAll = 'appendonly yes';
 
 export interface ServerPlan {
   readonly directives: Directives;
+  readonly modules: StartServerOptions['modules'];
   /** The contents of nodes.conf, for a cluster node. */
   readonly nodesText?: string;
   /**
@@ -74,6 +75,7 @@ export class SimServer extends withServerMethods(SimNode<Server>) implements Run
     start({
       platform,
       args: [configFile],
+      modules: this.#plan.modules,
       reportError: (text) => platform.log.write(text),
       started: (server) => {
         started(server);
@@ -155,8 +157,8 @@ export class SimServer extends withServerMethods(SimNode<Server>) implements Run
   }
 
   protected async startFork(options: StartServerOptions): Promise<SimServer> {
-    const { directives, startServer } = this.#plan;
-    const fork = await startServer(optionsOfFork({ directives }, options));
+    const { directives, modules, startServer } = this.#plan;
+    const fork = await startServer(optionsOfFork({ directives, modules }, options));
     fork.clock.beginAs(this.clock);
     return fork;
   }

@@ -111,6 +111,7 @@ class LiveGroupHost implements GroupHost {
   #planOf({ at, cluster, directives, historyId }: ServerSpec): Plan {
     const plan = planOf({
       directives: cluster ? { ...directives, 'cluster-port': cluster.busPort } : directives,
+      modules: this.#options.modules,
       keepsProcess: this.#keepsProcess,
       log: this.#logOf(at),
     });

@@ -57,6 +57,8 @@ export function planOf(options: StartServerOptions): Plan {
   };
 }
 
+export type ModuleObject = NonNullable<StartServerOptions['modules']>[number];
+
 export interface Plan {
   readonly options: StartServerOptions;
   readonly args: readonly string[];
@@ -149,6 +151,7 @@ function beginServer(plan: Plan, port: number, isAgain: boolean): Begin<Server> 
       args: configFile === undefined ? args : [configFile],
       beginsEmpty: !keepsFiles && !isAgain,
       arena: spareArenas.take(),
+      modules: plan.options.modules,
       historyId: isAgain ? undefined : historyId,
       started,
     });

@@ -84,7 +84,7 @@ async function shown(
 const configurationFiles = ['nodes.conf', 'redis.conf'];
 
 export class LiveServer extends withServerMethods(LiveNode<Server>) implements RunningServer {
-  readonly #plan: Plan;
+  #plan: Plan;
   readonly #isStandalone: boolean;
 
   constructor(world: World, plan: Plan, nodeRun: NodeRun) {
@@ -100,6 +100,12 @@ export class LiveServer extends withServerMethods(LiveNode<Server>) implements R
     this.world.memory?.clock.attach(node, this.place);
     this.#plan.prepare?.(node);
     this.attach(node);
+  }
+
+  /** Restarts the server with these modules, because it gets its commands when it starts. */
+  restartWith(modules: StartServerOptions['modules']): Promise<void> {
+    this.#plan = { ...this.#plan, options: { ...this.#plan.options, modules } };
+    return this.restart();
   }
 
   protected isOfApplication(session: Session): boolean {

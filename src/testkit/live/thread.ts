@@ -68,6 +68,11 @@ const starting = 0;
 
 export function startThreaded(options: StartServerOptions): Promise<ThreadedServer> {
   const { log, ...others } = options;
+  if (options.modules?.length) {
+    throw new TypeError(
+      "modules cannot be used with thread: true. Name the file in directives: { loadmodule: '…' }",
+    );
+  }
   const directory = typeof starlingDirectory === 'string' ? starlingDirectory : '';
   if (directory === '') throw new Error('thread: true is not supported in a bundled application');
   const worker = new Worker(join(directory, 'thread.cjs'), {
