@@ -105,6 +105,11 @@ export const exceptions: readonly Exception[] = [
   },
   {
     rule: 'words',
+    path: 'src/sentinel/docs.ts',
+    reason: 'subcommands of SENTINEL have these names',
+  },
+  {
+    rule: 'words',
     path: 'src/sentinel/rows.ts',
     reason: 'subcommands of SENTINEL have these names',
   },

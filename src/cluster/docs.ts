@@ -1,6 +1,22 @@
 /** COMMAND DOCS entries of the cluster commands. */
 import type { DocsOf } from '../engine/command-doc.ts';
+import {
+  after,
+  block,
+  integer,
+  keyword,
+  multiple,
+  oneOf,
+  option,
+  optional,
+  pattern,
+  shownAs,
+  since,
+  string,
+} from '../engine/registry/argument-docs.ts';
 import type { clusterRows } from './rows.ts';
+
+const slotRanges = multiple(block('range', integer('start-slot'), integer('end-slot')));
 
 export const clusterDocs: DocsOf<typeof clusterRows> = {
   asking: {
@@ -19,20 +35,17 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
     summary:
       'Run the next query only on the keys of this shard. Cluster nodes send this command to each other',
     complexity: 'O(N), N = size of the request',
-    arguments: [
-      { name: 'version', type: 'integer' },
-      { name: 'request', type: 'string', optional: true },
-    ],
+    arguments: [integer('version'), optional(string('request'))],
   },
   clusterscan: {
     summary: 'Iterate over the keys of the whole cluster',
     complexity: 'O(N), N = keys returned',
     arguments: [
-      { name: 'cursor', type: 'string' },
-      { name: 'match-pattern', type: 'pattern', token: 'MATCH', optional: true },
-      { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-      { name: 'type', type: 'string', token: 'TYPE', optional: true },
-      { name: 'slot', type: 'integer', token: 'SLOT', optional: true },
+      string('cursor'),
+      option('MATCH', pattern('match-pattern')),
+      option('COUNT', integer('count')),
+      option('TYPE', string('type')),
+      option('SLOT', integer('slot')),
     ],
   },
   cluster: {
@@ -42,22 +55,12 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       addslots: {
         summary: 'Assign unassigned slots to this node',
         complexity: 'O(N), N = slots given',
-        arguments: [{ name: 'slot', type: 'integer', multiple: true }],
+        arguments: [multiple(integer('slot'))],
       },
       addslotsrange: {
         summary: 'Assign ranges of unassigned slots to this node',
         complexity: 'O(N), N = slots in the ranges',
-        arguments: [
-          {
-            name: 'range',
-            type: 'block',
-            multiple: true,
-            arguments: [
-              { name: 'start-slot', type: 'integer' },
-              { name: 'end-slot', type: 'integer' },
-            ],
-          },
-        ],
+        arguments: [slotRanges],
       },
       bumpepoch: { summary: 'Advance the configuration epoch of this node', complexity: 'O(1)' },
       cancelslotmigrations: {
@@ -67,77 +70,43 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       'count-failure-reports': {
         summary: 'Count the active failure reports for a node',
         complexity: 'O(N), N = failure reports',
-        arguments: [{ name: 'node-id', type: 'string' }],
+        arguments: [string('node-id')],
       },
       countkeysinslot: {
         summary: 'Count the keys in a slot',
         complexity: 'O(1)',
-        arguments: [{ name: 'slot', type: 'integer' }],
+        arguments: [integer('slot')],
       },
       delslots: {
         summary: 'Mark slots as unassigned',
         complexity: 'O(N), N = slots given',
-        arguments: [{ name: 'slot', type: 'integer', multiple: true }],
+        arguments: [multiple(integer('slot'))],
       },
       delslotsrange: {
         summary: 'Mark ranges of slots as unassigned',
         complexity: 'O(N), N = slots in the ranges',
-        arguments: [
-          {
-            name: 'range',
-            type: 'block',
-            multiple: true,
-            arguments: [
-              { name: 'start-slot', type: 'integer' },
-              { name: 'end-slot', type: 'integer' },
-            ],
-          },
-        ],
+        arguments: [slotRanges],
       },
       failover: {
         summary: "Start a manual failover of this replica's primary",
         complexity: 'O(1)',
-        arguments: [
-          {
-            name: 'options',
-            type: 'oneof',
-            optional: true,
-            arguments: [
-              { name: 'force', type: 'pure-token', token: 'FORCE' },
-              { name: 'takeover', type: 'pure-token', token: 'TAKEOVER' },
-            ],
-          },
-        ],
+        arguments: [optional(oneOf('options', 'FORCE', 'TAKEOVER'))],
       },
       flushslot: {
         summary: 'Delete all keys in a slot',
         complexity: 'O(N), N = keys in the slot',
-        arguments: [
-          { name: 'slot', type: 'integer' },
-          {
-            name: 'flush-type',
-            type: 'oneof',
-            optional: true,
-            arguments: [
-              { name: 'async', type: 'pure-token', token: 'ASYNC' },
-              { name: 'sync', type: 'pure-token', token: 'SYNC' },
-            ],
-          },
-        ],
+        arguments: [integer('slot'), optional(oneOf('flush-type', 'ASYNC', 'SYNC'))],
       },
       flushslots: { summary: 'Mark all slots of this node as unassigned', complexity: 'O(1)' },
       forget: {
         summary: 'Remove a node from the cluster',
         complexity: 'O(1)',
-        arguments: [{ name: 'node-id', type: 'string' }],
+        arguments: [string('node-id')],
       },
       getkeysinslot: {
         summary: 'List the keys in a slot',
         complexity: 'O(N), N = keys requested',
-        arguments: [
-          { name: 'slot', type: 'integer' },
-          { name: 'count', type: 'integer' },
-        ],
+        arguments: [integer('slot'), integer('count')],
       },
       getslotmigrations: {
         summary: 'List active and recent slot migrations to and from this node',
@@ -148,12 +117,12 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       journal: {
         summary: 'List recent failovers and role changes',
         complexity: 'O(N), N = entries returned',
-        arguments: [{ name: 'count', type: 'integer', optional: true }],
+        arguments: [optional(integer('count'))],
       },
       keyslot: {
         summary: 'Return the hash slot of a key',
         complexity: 'O(N), N = length of the key',
-        arguments: [{ name: 'key', type: 'string' }],
+        arguments: [string('key')],
       },
       links: {
         summary: 'List the connections to and from other nodes',
@@ -164,34 +133,24 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
         complexity: 'O(1)',
         history: [['4.0.0', 'Added the optional `cluster_bus_port` argument.']],
         arguments: [
-          { name: 'ip', type: 'string' },
-          { name: 'port', type: 'integer' },
-          { name: 'cluster-bus-port', type: 'integer', optional: true, since: '4.0.0' },
+          string('ip'),
+          integer('port'),
+          since('4.0.0', optional(integer('cluster-bus-port'))),
         ],
       },
       migrateslots: {
         summary: 'Atomically migrate slots and their keys to other nodes',
         complexity: 'O(N), N = slots in the ranges',
         arguments: [
-          {
-            name: 'migration-group',
-            type: 'block',
-            multiple: true,
-            arguments: [
-              { name: 'slotsrange-token', type: 'pure-token', token: 'SLOTSRANGE' },
-              {
-                name: 'range',
-                type: 'block',
-                multiple: true,
-                arguments: [
-                  { name: 'start-slot', type: 'integer' },
-                  { name: 'end-slot', type: 'integer' },
-                ],
-              },
-              { name: 'node-token', type: 'pure-token', token: 'NODE' },
-              { name: 'node-id', type: 'string' },
-            ],
-          },
+          multiple(
+            block(
+              'migration-group',
+              keyword('SLOTSRANGE', 'slotsrange-token'),
+              slotRanges,
+              keyword('NODE', 'node-token'),
+              string('node-id'),
+            ),
+          ),
         ],
       },
       migration: {
@@ -199,40 +158,12 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
           'Atomically import slots and their keys from another node, or inspect or cancel an import',
         complexity: 'O(N), N = slots in the ranges',
         arguments: [
-          {
-            name: 'subcommand',
-            type: 'oneof',
-            arguments: [
-              {
-                name: 'import',
-                type: 'block',
-                token: 'IMPORT',
-                multiple: true,
-                arguments: [
-                  { name: 'start-slot', type: 'integer' },
-                  { name: 'end-slot', type: 'integer' },
-                ],
-              },
-              {
-                name: 'cancel',
-                type: 'oneof',
-                token: 'CANCEL',
-                arguments: [
-                  { name: 'task-id', type: 'string', token: 'ID' },
-                  { name: 'all', type: 'pure-token', token: 'ALL' },
-                ],
-              },
-              {
-                name: 'status',
-                type: 'oneof',
-                token: 'STATUS',
-                arguments: [
-                  { name: 'task-id', type: 'string', token: 'ID' },
-                  { name: 'all', type: 'pure-token', token: 'ALL' },
-                ],
-              },
-            ],
-          },
+          oneOf(
+            'subcommand',
+            after('IMPORT', multiple(block('import', integer('start-slot'), integer('end-slot')))),
+            after('CANCEL', oneOf('cancel', after('ID', string('task-id')), 'ALL')),
+            after('STATUS', oneOf('status', after('ID', string('task-id')), 'ALL')),
+          ),
         ],
       },
       myid: { summary: 'Return the ID of this node', complexity: 'O(1)' },
@@ -244,68 +175,38 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       replicas: {
         summary: 'List the replicas of a primary',
         complexity: 'O(N), N = replicas',
-        arguments: [{ name: 'node-id', type: 'string' }],
+        arguments: [string('node-id')],
       },
       replicate: {
         summary: 'Make this node a replica of a primary, or stop replicating',
         complexity: 'O(1)',
         history: [['9.0.0', 'NO ONE']],
-        arguments: [
-          {
-            name: 'args',
-            type: 'oneof',
-            arguments: [
-              { name: 'node-id', type: 'string' },
-              {
-                name: 'no-one',
-                type: 'block',
-                since: '9.0.0',
-                arguments: [
-                  { name: 'no', type: 'pure-token', token: 'NO' },
-                  { name: 'one', type: 'pure-token', token: 'ONE' },
-                ],
-              },
-            ],
-          },
-        ],
+        arguments: [oneOf('args', string('node-id'), since('9.0.0', block('no-one', 'NO', 'ONE')))],
       },
       reset: {
         summary: 'Reset this node and remove it from the cluster',
         complexity: 'O(N), N = nodes; a replica also deletes all its keys',
-        arguments: [
-          {
-            name: 'reset-type',
-            type: 'oneof',
-            optional: true,
-            arguments: [
-              { name: 'hard', type: 'pure-token', token: 'HARD' },
-              { name: 'soft', type: 'pure-token', token: 'SOFT' },
-            ],
-          },
-        ],
+        arguments: [optional(oneOf('reset-type', 'HARD', 'SOFT'))],
       },
       saveconfig: { summary: 'Write nodes.conf', complexity: 'O(1)' },
       'set-config-epoch': {
         summary: 'Set the configuration epoch of a new node',
         complexity: 'O(1)',
-        arguments: [{ name: 'config-epoch', type: 'integer' }],
+        arguments: [integer('config-epoch')],
       },
       setslot: {
         summary: 'Assign a slot to a node, or set its migration state',
         complexity: 'O(1)',
         arguments: [
-          { name: 'slot', type: 'integer' },
-          {
-            name: 'subcommand',
-            type: 'oneof',
-            arguments: [
-              { name: 'importing', display: 'node-id', type: 'string', token: 'IMPORTING' },
-              { name: 'migrating', display: 'node-id', type: 'string', token: 'MIGRATING' },
-              { name: 'node', display: 'node-id', type: 'string', token: 'NODE' },
-              { name: 'stable', type: 'pure-token', token: 'STABLE' },
-            ],
-          },
-          { name: 'timeout', type: 'integer', token: 'TIMEOUT', optional: true },
+          integer('slot'),
+          oneOf(
+            'subcommand',
+            after('IMPORTING', shownAs('node-id', string('importing'))),
+            after('MIGRATING', shownAs('node-id', string('migrating'))),
+            after('NODE', shownAs('node-id', string('node'))),
+            'STABLE',
+          ),
+          option('TIMEOUT', integer('timeout')),
         ],
       },
       shards: {
@@ -315,45 +216,25 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       slaves: {
         summary: 'List the replicas of a primary',
         complexity: 'O(N), N = replicas',
-        arguments: [{ name: 'node-id', type: 'string' }],
+        arguments: [string('node-id')],
       },
       'slot-stats': {
         summary: 'Return usage statistics for the slots of this node',
         complexity: 'O(N), or O(N*log(N)) with ORDERBY, N = slots examined',
         arguments: [
-          {
-            name: 'filter',
-            type: 'oneof',
-            arguments: [
-              {
-                name: 'slotsrange',
-                type: 'block',
-                token: 'SLOTSRANGE',
-                arguments: [
-                  { name: 'start-slot', type: 'integer' },
-                  { name: 'end-slot', type: 'integer' },
-                ],
-              },
-              {
-                name: 'orderby',
-                type: 'block',
-                token: 'ORDERBY',
-                arguments: [
-                  { name: 'metric', type: 'string' },
-                  { name: 'limit', type: 'integer', token: 'LIMIT', optional: true },
-                  {
-                    name: 'order',
-                    type: 'oneof',
-                    optional: true,
-                    arguments: [
-                      { name: 'asc', type: 'pure-token', token: 'ASC' },
-                      { name: 'desc', type: 'pure-token', token: 'DESC' },
-                    ],
-                  },
-                ],
-              },
-            ],
-          },
+          oneOf(
+            'filter',
+            after('SLOTSRANGE', block('slotsrange', integer('start-slot'), integer('end-slot'))),
+            after(
+              'ORDERBY',
+              block(
+                'orderby',
+                string('metric'),
+                option('LIMIT', integer('limit')),
+                optional(oneOf('order', 'ASC', 'DESC')),
+              ),
+            ),
+          ),
         ],
       },
       slots: {

@@ -2,9 +2,8 @@
  * Types for the COMMAND DOCS data. Each command family (a group of related commands) has command
  * table rows, which declare arity, flags and keys. Its docs are in a separate file next to the file
  * of those rows. The type of the docs is derived from the rows, so a command without docs is a
- * compile error.
+ * compile error. `registry/argument-docs.ts` has the notation for arguments.
  */
-import { asciiLower } from '../base/ascii.ts';
 import type { CommandRows } from './command.ts';
 
 export type ArgumentType =
@@ -52,13 +51,3 @@ export type DocsOf<Rows extends CommandRows> = {
     ? CommandDoc & { readonly subcommands: { readonly [Sub in keyof Subcommands]: CommandDoc } }
     : CommandDoc;
 };
-
-/** Returns the docs of an argument that is only a keyword. */
-export function keywordDoc(token: string): ArgumentDoc {
-  return { name: asciiLower(token), type: 'pure-token', token };
-}
-
-/** Returns the docs of an argument that is one of several keywords. */
-export function choiceDoc(name: string, ...tokens: string[]): ArgumentDoc {
-  return { name, type: 'oneof', arguments: tokens.map(keywordDoc) };
-}

@@ -4,6 +4,7 @@
  *
  * - A row is meant to be easy to read: flags and ACL categories are words, and subcommands are
  *   nested. A row omits the ACL categories that its flags imply; this file adds them.
+ *   `registry/row-builder.ts` has the notation for rows.
  * - A family is a group of related commands. The function `family` pairs the rows of a family with
  *   their handlers. A row without a handler, or a handler without a row, is a compile error.
  * - The command registry returns `Command` objects. They hold flags and categories as bit masks,
@@ -51,24 +52,24 @@ export interface SubcommandRow {
    * Keywords of Valkey 9.2 that may follow the arguments of a command with a fixed arity. COMMAND
    * still reports the arity of Redis, and any other extra argument is still an arity error.
    */
-  readonly extraKeywords?: readonly string[];
+  readonly extraKeywords?: readonly string[] | undefined;
   /** Words from `commandFlagWords`. */
   readonly flags: string;
   /** Words from `registry/traits.ts`. */
-  readonly traits?: string;
+  readonly traits?: string | undefined;
   /** ACL categories, as words from `categoryWords`. Those that the flags imply are omitted. */
   readonly categories: string;
   readonly since: string;
-  readonly keys?: readonly KeySpec[];
-  readonly keyFinder?: KeyFinderName;
+  readonly keys?: readonly KeySpec[] | undefined;
+  readonly keyFinder?: KeyFinderName | undefined;
   /** Hints for cluster clients. */
-  readonly tips?: readonly string[];
-  /** The flags that COMMAND DOCS reports: `deprecated` or `syscmd`. */
-  readonly docFlags?: string;
-  readonly deprecatedSince?: string;
-  readonly replacedBy?: string;
+  readonly tips?: readonly string[] | undefined;
+  /** The flag that COMMAND DOCS reports. `rowBuilder` derives `deprecated` from the next field. */
+  readonly docFlags?: 'deprecated' | 'syscmd' | undefined;
+  readonly deprecatedSince?: string | undefined;
+  readonly replacedBy?: string | undefined;
   /** True if the command takes constant time although it lacks the `fast` flag. */
-  readonly isConstant?: true;
+  readonly isConstant?: true | undefined;
 }
 
 export interface CommandRow extends SubcommandRow {

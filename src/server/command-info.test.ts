@@ -21,9 +21,11 @@ import {
 } from '../engine/command.ts';
 import type { CommandDoc } from '../engine/command-doc.ts';
 import { Registry } from '../engine/registry/registry.ts';
-import { dumpDocs, dumpRows } from '../persistence/dump-rows.ts';
+import { dumpDocs } from '../persistence/dump-docs.ts';
+import { dumpRows } from '../persistence/dump-rows.ts';
+import { replicationDocs } from '../replication/commands/docs.ts';
 import { replicationCommandRows } from '../replication/commands/replication-command-rows.ts';
-import { replicationDocs, replicationRows } from '../replication/commands/rows.ts';
+import { replicationRows } from '../replication/commands/rows.ts';
 import { ReplyBuffers } from '../resp/reply-buffers.ts';
 import { ReplyWriter } from '../resp/reply-writer.ts';
 

@@ -4,13 +4,10 @@
  */
 
 import { clusterFamily } from '../cluster/commands.ts';
-import { clusterDocs } from '../cluster/docs.ts';
 import { migrateFamily } from '../cluster/migrate.ts';
-import { migrateDocs } from '../cluster/migrate-rows.ts';
 import { aclFamily } from '../commands/acl/acl.ts';
 import { bitmapCommands } from '../commands/bitmap/bitmap.ts';
 import { connectionCommands } from '../commands/connection/connection.ts';
-import * as deferredDocs from '../commands/docs.ts';
 import { databaseCommands, genericCommands } from '../commands/generic/generic.ts';
 import { geoCommands } from '../commands/geo/geo.ts';
 import { hashCommands } from '../commands/hash/hash.ts';
@@ -37,32 +34,24 @@ import type { CommandDefinition } from '../engine/command.ts';
 import type { InfoSection } from '../engine/info/info.ts';
 import { shareFamilies } from '../engine/registry/registry.ts';
 import { dumpFamily } from '../persistence/dump-commands.ts';
-import { dumpDocs } from '../persistence/dump-rows.ts';
 import { decodeLibraries, encodeLibraries } from '../persistence/rdb/library-payload.ts';
 import { raftFamily } from '../raft/admin/commands.ts';
-import { raftDocs } from '../raft/admin/rows.ts';
 import { discoveryFamily } from '../raft/discovery/commands.ts';
 import type { Raft } from '../raft/raft.ts';
 import { replicationFamily } from '../replication/commands/commands.ts';
 import { ServerReplication } from '../replication/commands/machine.ts';
 import { replicationCommandFamily } from '../replication/commands/replication-command.ts';
-import { replicationCommandDocs } from '../replication/commands/replication-command-rows.ts';
-import { replicationDocs } from '../replication/commands/rows.ts';
 import { functionFamily } from '../scripting/function-commands.ts';
-import { functionDocs } from '../scripting/function-rows.ts';
 import { scriptFamily } from '../scripting/script-commands.ts';
-import { scriptDocs } from '../scripting/script-rows.ts';
 import { backupFamily } from '../services/backup/commands.ts';
-import { backupDocs } from '../services/backup/rows.ts';
 import { journalFamily } from '../services/journal/commands.ts';
 import { eventsOf } from '../services/journal/events.ts';
 import { serverJournal } from '../services/journal/journals.ts';
-import { journalDocs } from '../services/journal/rows.ts';
 import { shardCommands } from '../shards/admin/commands.ts';
-import { shardDocs } from '../shards/admin/rows.ts';
-import { commandsOf, registeredTypes, typeDocs } from '../types/registry.ts';
+import { commandsOf, registeredTypes } from '../types/registry.ts';
 import { ServerAcl } from './acl-file.ts';
 import { debugDropPackets, debugKillLink } from './cluster/debug.ts';
+import * as deferredDocs from './command-docs.ts';
 import { ServerConfig } from './config-machine.ts';
 import { debugLoadLog } from './debug-load-log.ts';
 import { ServerDebug } from './debug-machine.ts';
@@ -73,21 +62,7 @@ import { ServerCommands } from './server-machine.ts';
 
 export const families: readonly (readonly CommandDefinition[])[] = [
   bitmapCommands,
-  commandFamily(() => ({
-    ...deferredDocs.docs,
-    ...typeDocs(),
-    ...clusterDocs,
-    ...dumpDocs,
-    ...migrateDocs,
-    ...raftDocs,
-    ...shardDocs,
-    ...replicationDocs,
-    ...replicationCommandDocs,
-    ...scriptDocs,
-    ...functionDocs,
-    ...journalDocs,
-    ...backupDocs,
-  })),
+  commandFamily(() => deferredDocs.docsOfDataServer()),
   connectionCommands,
   databaseCommands,
   genericCommands,

@@ -1,9 +1,7 @@
 /** COMMAND DOCS entries for ACL and its subcommands. */
 import type { DocsOf } from '../../engine/command-doc.ts';
+import { integer, multiple, oneOf, optional, string } from '../../engine/registry/argument-docs.ts';
 import type { aclRows } from './rows.ts';
-
-const username = { name: 'username', type: 'string' } as const;
-const role = { name: 'role', type: 'string' } as const;
 
 export const aclDocs: DocsOf<typeof aclRows> = {
   acl: {
@@ -13,36 +11,32 @@ export const aclDocs: DocsOf<typeof aclRows> = {
       cat: {
         summary: 'List the command categories, or the commands in a category',
         complexity: 'O(1)',
-        arguments: [{ name: 'category', type: 'string', optional: true }],
+        arguments: [optional(string('category'))],
       },
       delrole: {
         summary: 'Delete roles that no user has',
         complexity: 'O(N) for each role, N = users',
-        arguments: [{ ...role, multiple: true }],
+        arguments: [multiple(string('role'))],
       },
       deluser: {
         summary: 'Delete users and close their connections',
         complexity: 'O(1) for each user',
-        arguments: [{ ...username, multiple: true }],
+        arguments: [multiple(string('username'))],
       },
       dryrun: {
         summary: 'Check whether a user is allowed to run a command, without running the command',
         complexity: 'O(1)',
-        arguments: [
-          username,
-          { name: 'command', type: 'string' },
-          { name: 'arg', type: 'string', optional: true, multiple: true },
-        ],
+        arguments: [string('username'), string('command'), optional(multiple(string('arg')))],
       },
       genpass: {
         summary: 'Generate a secure random password',
         complexity: 'O(1)',
-        arguments: [{ name: 'bits', type: 'integer', optional: true }],
+        arguments: [optional(integer('bits'))],
       },
       getrole: {
         summary: 'Show the rules and the users of a role',
         complexity: 'O(N), N = rules of the role plus users',
-        arguments: [role],
+        arguments: [string('role')],
       },
       getuser: {
         summary: 'Show the rules of a user',
@@ -51,7 +45,7 @@ export const aclDocs: DocsOf<typeof aclRows> = {
           ['6.2.0', 'Pub/Sub channel patterns'],
           ['7.0.0', 'selectors, and key patterns as text'],
         ],
-        arguments: [username],
+        arguments: [string('username')],
       },
       help: { summary: 'List the subcommands', complexity: 'O(1)' },
       list: {
@@ -63,24 +57,14 @@ export const aclDocs: DocsOf<typeof aclRows> = {
         summary: 'List recent authentication failures and denied commands',
         complexity: 'O(N), N = entries shown',
         history: [['7.2.0', 'entry ID and timestamps']],
-        arguments: [
-          {
-            name: 'operation',
-            type: 'oneof',
-            optional: true,
-            arguments: [
-              { name: 'count', type: 'integer' },
-              { name: 'reset', type: 'pure-token', token: 'RESET' },
-            ],
-          },
-        ],
+        arguments: [optional(oneOf('operation', integer('count'), 'RESET'))],
       },
       roles: { summary: 'List the names of all roles', complexity: 'O(N), N = roles' },
       save: { summary: 'Write all users to the ACL file', complexity: 'O(N), N = users' },
       setrole: {
         summary: 'Create a role or modify its rules',
         complexity: 'O(N), N = rules given',
-        arguments: [role, { name: 'rule', type: 'string', optional: true, multiple: true }],
+        arguments: [string('role'), optional(multiple(string('rule')))],
       },
       setuser: {
         summary: 'Create a user or modify its rules',
@@ -89,7 +73,7 @@ export const aclDocs: DocsOf<typeof aclRows> = {
           ['6.2.0', 'Pub/Sub channel patterns'],
           ['7.0.0', 'selectors, and patterns for reading or writing keys'],
         ],
-        arguments: [username, { name: 'rule', type: 'string', optional: true, multiple: true }],
+        arguments: [string('username'), optional(multiple(string('rule')))],
       },
       users: { summary: 'List the names of all users', complexity: 'O(N), N = users' },
       whoami: { summary: 'Return the user name of this connection', complexity: 'O(1)' },

@@ -1,41 +1,50 @@
 /** Command table rows for ACL and its subcommands: arity, flags and ACL categories. */
-import type { CommandRows, SubcommandRow } from '../../engine/command.ts';
+import type { CommandRows } from '../../engine/command.ts';
+import { rowBuilder } from '../../engine/registry/row-builder.ts';
 
-function subcommand(arity: number, flags: string, since = '6.0.0'): SubcommandRow {
-  return { arity, flags: `${flags} loading stale sentinel`, categories: '', since };
-}
-
-const everywhere = {
-  ...subcommand(2, 'admin noscript'),
-  tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-};
+const row = rowBuilder({ group: 'server' });
 
 export const aclRows = {
   acl: {
-    arity: -2,
-    flags: 'sentinel',
-    traits: 'repairs',
-    group: 'server',
-    categories: '',
-    since: '6.0.0',
+    ...row(-2, 'sentinel', { since: '6.0.0', traits: 'repairs' }),
     subcommands: {
-      cat: subcommand(-2, 'noscript'),
-      delrole: { ...everywhere, arity: -3, since: '9.2.0', traits: 'settings' },
-      deluser: { ...everywhere, arity: -3, traits: 'settings' },
-      dryrun: subcommand(-4, 'admin noscript', '7.0.0'),
-      genpass: subcommand(-2, 'noscript'),
-      getrole: subcommand(3, 'admin noscript', '9.2.0'),
-      getuser: subcommand(3, 'admin noscript'),
-      help: subcommand(2, ''),
-      list: subcommand(2, 'admin noscript'),
-      load: { ...subcommand(2, 'admin noscript'), traits: 'settings' },
-      log: { ...subcommand(-2, 'admin noscript'), traits: 'on_group' },
-      roles: subcommand(2, 'admin noscript', '9.2.0'),
-      save: { ...everywhere, traits: 'on_member unlogged' },
-      setrole: { ...everywhere, arity: -3, since: '9.2.0', traits: 'settings' },
-      setuser: { ...everywhere, arity: -3, traits: 'settings' },
-      users: subcommand(2, 'admin noscript'),
-      whoami: subcommand(2, 'noscript'),
+      cat: row(-2, 'noscript loading stale sentinel', { since: '6.0.0' }),
+      delrole: row(-3, 'admin noscript loading stale sentinel', {
+        since: '9.2.0',
+        traits: 'settings',
+        tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
+      }),
+      deluser: row(-3, 'admin noscript loading stale sentinel', {
+        since: '6.0.0',
+        traits: 'settings',
+        tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
+      }),
+      dryrun: row(-4, 'admin noscript loading stale sentinel', { since: '7.0.0' }),
+      genpass: row(-2, 'noscript loading stale sentinel', { since: '6.0.0' }),
+      getrole: row(3, 'admin noscript loading stale sentinel', { since: '9.2.0' }),
+      getuser: row(3, 'admin noscript loading stale sentinel', { since: '6.0.0' }),
+      help: row(2, 'loading stale sentinel', { since: '6.0.0' }),
+      list: row(2, 'admin noscript loading stale sentinel', { since: '6.0.0' }),
+      load: row(2, 'admin noscript loading stale sentinel', { since: '6.0.0', traits: 'settings' }),
+      log: row(-2, 'admin noscript loading stale sentinel', { since: '6.0.0', traits: 'on_group' }),
+      roles: row(2, 'admin noscript loading stale sentinel', { since: '9.2.0' }),
+      save: row(2, 'admin noscript loading stale sentinel', {
+        since: '6.0.0',
+        traits: 'on_member unlogged',
+        tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
+      }),
+      setrole: row(-3, 'admin noscript loading stale sentinel', {
+        since: '9.2.0',
+        traits: 'settings',
+        tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
+      }),
+      setuser: row(-3, 'admin noscript loading stale sentinel', {
+        since: '6.0.0',
+        traits: 'settings',
+        tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
+      }),
+      users: row(2, 'admin noscript loading stale sentinel', { since: '6.0.0' }),
+      whoami: row(2, 'noscript loading stale sentinel', { since: '6.0.0' }),
     },
   },
-} as const satisfies CommandRows;
+} satisfies CommandRows;

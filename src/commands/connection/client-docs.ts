@@ -1,7 +1,63 @@
 /** COMMAND DOCS entries for CLIENT and its subcommands. */
 import type { DocsOf } from '../../engine/command-doc.ts';
-import { clientExceptions, clientFilters } from './client-filter-docs.ts';
+import {
+  after,
+  flag,
+  integer,
+  keyword,
+  multiple,
+  oneOf,
+  option,
+  optional,
+  repeated,
+  shownAs,
+  since,
+  string,
+} from '../../engine/registry/argument-docs.ts';
 import type { clientRows } from './rows.ts';
+
+const filters = [
+  since('9.0.0', option('NAME', string('name'))),
+  since('9.0.0', option('IDLE', integer('idle'))),
+  since('9.0.0', option('FLAGS', string('flags'))),
+  since('9.0.0', option('LIB-NAME', string('lib-name'))),
+  since('9.0.0', option('LIB-VER', string('lib-ver'))),
+  since('9.0.0', option('DB', integer('db'))),
+  since('9.0.0', option('CAPA', string('capa'))),
+  since('9.0.0', option('IP', string('ip'))),
+];
+const negatedFilters = [
+  since('9.0.0', option('NOT-ID', multiple(integer('not-client-id')))),
+  since('9.0.0', option('NOT-USER', string('not-username'))),
+  since('9.0.0', option('NOT-ADDR', shownAs('ip:port', string('not-addr')))),
+  since('9.0.0', option('NOT-LADDR', shownAs('ip:port', string('not-laddr')))),
+  since('9.0.0', option('NOT-NAME', string('not-name'))),
+  since('9.0.0', option('NOT-FLAGS', string('not-flags'))),
+  since('9.0.0', option('NOT-LIB-NAME', string('not-lib-name'))),
+  since('9.0.0', option('NOT-LIB-VER', string('not-lib-ver'))),
+  since('9.0.0', option('NOT-DB', integer('not-db'))),
+  since('9.0.0', option('NOT-CAPA', string('not-capa'))),
+  since('9.0.0', option('NOT-IP', string('not-ip'))),
+];
+// CLIENT KILL and CLIENT LIST document different client types, so they do not share these.
+const killedType = oneOf(
+  'client-type',
+  'NORMAL',
+  since('3.2.0', keyword('MASTER')),
+  since('8.0.0', keyword('PRIMARY')),
+  'SLAVE',
+  since('5.0.0', keyword('REPLICA')),
+  'PUBSUB',
+);
+const sparedType = oneOf(
+  'not-client-type',
+  'NORMAL',
+  'MASTER',
+  'PRIMARY',
+  'SLAVE',
+  'REPLICA',
+  'PUBSUB',
+);
 
 export const clientDocs: DocsOf<typeof clientRows> = {
   client: {
@@ -12,21 +68,12 @@ export const clientDocs: DocsOf<typeof clientRows> = {
         summary:
           'Choose whether the keys that the next command reads are tracked for client-side caching',
         complexity: 'O(1)',
-        arguments: [
-          {
-            name: 'mode',
-            type: 'oneof',
-            arguments: [
-              { name: 'yes', type: 'pure-token', token: 'YES' },
-              { name: 'no', type: 'pure-token', token: 'NO' },
-            ],
-          },
-        ],
+        arguments: [oneOf('mode', 'YES', 'NO')],
       },
       capa: {
         summary: 'Declare the capabilities of this client',
         complexity: 'O(1)',
-        arguments: [{ name: 'capability', type: 'string', multiple: true }],
+        arguments: [multiple(string('capability'))],
       },
       getredir: {
         summary:
@@ -37,49 +84,23 @@ export const clientDocs: DocsOf<typeof clientRows> = {
         summary: 'Enable or disable key tracking for client-side caching',
         complexity: 'O(1), plus some overhead for each tracked key',
         arguments: [
-          {
-            name: 'status',
-            type: 'oneof',
-            arguments: [
-              { name: 'on', type: 'pure-token', token: 'ON' },
-              { name: 'off', type: 'pure-token', token: 'OFF' },
-            ],
-          },
-          { name: 'client-id', type: 'integer', token: 'REDIRECT', optional: true },
-          {
-            name: 'prefix',
-            type: 'string',
-            token: 'PREFIX',
-            optional: true,
-            multiple: true,
-            multipleToken: true,
-          },
-          { name: 'bcast', type: 'pure-token', token: 'BCAST', optional: true },
-          { name: 'optin', type: 'pure-token', token: 'OPTIN', optional: true },
-          { name: 'optout', type: 'pure-token', token: 'OPTOUT', optional: true },
-          { name: 'noloop', type: 'pure-token', token: 'NOLOOP', optional: true },
+          oneOf('status', 'ON', 'OFF'),
+          option('REDIRECT', integer('client-id')),
+          optional(repeated(after('PREFIX', string('prefix')))),
+          flag('BCAST'),
+          flag('OPTIN'),
+          flag('OPTOUT'),
+          flag('NOLOOP'),
         ],
       },
       trackinginfo: {
         summary: 'Return the client-side caching settings of this connection',
         complexity: 'O(1)',
       },
-      getname: {
-        summary: 'Return the name of this connection',
-        complexity: 'O(1)',
-      },
-      help: {
-        summary: 'List the subcommands',
-        complexity: 'O(1)',
-      },
-      id: {
-        summary: 'Return the unique ID of this connection',
-        complexity: 'O(1)',
-      },
-      info: {
-        summary: 'Return information about this connection',
-        complexity: 'O(1)',
-      },
+      getname: { summary: 'Return the name of this connection', complexity: 'O(1)' },
+      help: { summary: 'List the subcommands', complexity: 'O(1)' },
+      id: { summary: 'Return the unique ID of this connection', complexity: 'O(1)' },
+      info: { summary: 'Return information about this connection', complexity: 'O(1)' },
       kill: {
         summary: 'Close connections by address or by filter',
         complexity: 'O(N), N = connections',
@@ -95,103 +116,25 @@ export const clientDocs: DocsOf<typeof clientRows> = {
           ['9.0.0', 'all filters of CLIENT LIST, and their NOT- forms'],
         ],
         arguments: [
-          {
-            name: 'filter',
-            type: 'oneof',
-            arguments: [
-              {
-                name: 'old-format',
-                type: 'string',
-                display: 'ip:port',
-                deprecatedSince: '2.8.12',
-              },
-              {
-                name: 'new-format',
-                type: 'oneof',
-                multiple: true,
-                arguments: [
-                  {
-                    name: 'client-id',
-                    type: 'integer',
-                    token: 'ID',
-                    since: '2.8.12',
-                    optional: true,
-                    multiple: true,
-                  },
-                  {
-                    name: 'client-type',
-                    type: 'oneof',
-                    token: 'TYPE',
-                    since: '2.8.12',
-                    optional: true,
-                    arguments: [
-                      { name: 'normal', type: 'pure-token', token: 'NORMAL' },
-                      { name: 'master', type: 'pure-token', token: 'MASTER', since: '3.2.0' },
-                      { name: 'primary', type: 'pure-token', token: 'PRIMARY', since: '8.0.0' },
-                      { name: 'slave', type: 'pure-token', token: 'SLAVE' },
-                      { name: 'replica', type: 'pure-token', token: 'REPLICA', since: '5.0.0' },
-                      { name: 'pubsub', type: 'pure-token', token: 'PUBSUB' },
-                    ],
-                  },
-                  {
-                    name: 'username',
-                    type: 'string',
-                    token: 'USER',
-                    optional: true,
-                  },
-                  {
-                    name: 'addr',
-                    type: 'string',
-                    display: 'ip:port',
-                    token: 'ADDR',
-                    optional: true,
-                  },
-                  {
-                    name: 'laddr',
-                    type: 'string',
-                    display: 'ip:port',
-                    token: 'LADDR',
-                    since: '6.2.0',
-                    optional: true,
-                  },
-                  {
-                    name: 'skipme',
-                    type: 'oneof',
-                    token: 'SKIPME',
-                    optional: true,
-                    arguments: [
-                      { name: 'yes', type: 'pure-token', token: 'YES' },
-                      { name: 'no', type: 'pure-token', token: 'NO' },
-                    ],
-                  },
-                  {
-                    name: 'maxage',
-                    type: 'integer',
-                    token: 'MAXAGE',
-                    since: '8.0.0',
-                    optional: true,
-                  },
-                  ...clientFilters,
-                  {
-                    name: 'not-client-type',
-                    type: 'oneof',
-                    token: 'NOT-TYPE',
-                    since: '9.0.0',
-                    optional: true,
-                    arguments: [
-                      { name: 'normal', type: 'pure-token', token: 'NORMAL' },
-                      { name: 'master', type: 'pure-token', token: 'MASTER' },
-                      { name: 'primary', type: 'pure-token', token: 'PRIMARY' },
-                      { name: 'slave', type: 'pure-token', token: 'SLAVE' },
-                      { name: 'replica', type: 'pure-token', token: 'REPLICA' },
-                      { name: 'pubsub', type: 'pure-token', token: 'PUBSUB' },
-                    ],
-                  },
-                  ...clientExceptions,
-                ],
-              },
-            ],
-          },
+          oneOf(
+            'filter',
+            { ...shownAs('ip:port', string('old-format')), deprecatedSince: '2.8.12' },
+            multiple(
+              oneOf(
+                'new-format',
+                since('2.8.12', option('ID', multiple(integer('client-id')))),
+                since('2.8.12', option('TYPE', killedType)),
+                option('USER', string('username')),
+                option('ADDR', shownAs('ip:port', string('addr'))),
+                since('6.2.0', option('LADDR', shownAs('ip:port', string('laddr')))),
+                option('SKIPME', oneOf('skipme', 'YES', 'NO')),
+                since('8.0.0', option('MAXAGE', integer('maxage'))),
+                ...filters,
+                since('9.0.0', option('NOT-TYPE', sparedType)),
+                ...negatedFilters,
+              ),
+            ),
+          ),
         ],
       },
       list: {
@@ -212,195 +155,67 @@ export const clientDocs: DocsOf<typeof clientRows> = {
           ],
         ],
         arguments: [
-          {
-            name: 'client-type',
-            type: 'oneof',
-            token: 'TYPE',
-            since: '5.0.0',
-            optional: true,
-            arguments: [
-              { name: 'normal', type: 'pure-token', token: 'NORMAL' },
-              { name: 'master', type: 'pure-token', token: 'MASTER' },
-              { name: 'replica', type: 'pure-token', token: 'REPLICA' },
-              { name: 'pubsub', type: 'pure-token', token: 'PUBSUB' },
-            ],
-          },
-          {
-            name: 'client-id',
-            type: 'integer',
-            token: 'ID',
-            since: '6.2.0',
-            optional: true,
-            multiple: true,
-          },
-          {
-            name: 'username',
-            type: 'string',
-            token: 'USER',
-            since: '8.1.0',
-            optional: true,
-          },
-          {
-            name: 'addr',
-            type: 'string',
-            display: 'ip:port',
-            token: 'ADDR',
-            since: '8.1.0',
-            optional: true,
-          },
-          {
-            name: 'laddr',
-            type: 'string',
-            display: 'ip:port',
-            token: 'LADDR',
-            since: '8.1.0',
-            optional: true,
-          },
-          {
-            name: 'skipme',
-            type: 'oneof',
-            token: 'SKIPME',
-            since: '8.1.0',
-            optional: true,
-            arguments: [
-              { name: 'yes', type: 'pure-token', token: 'YES' },
-              { name: 'no', type: 'pure-token', token: 'NO' },
-            ],
-          },
-          {
-            name: 'maxage',
-            type: 'integer',
-            token: 'MAXAGE',
-            since: '8.1.0',
-            optional: true,
-          },
-          ...clientFilters,
-          {
-            name: 'not-client-type',
-            type: 'oneof',
-            token: 'NOT-TYPE',
-            since: '9.0.0',
-            optional: true,
-            arguments: [
-              { name: 'normal', type: 'pure-token', token: 'NORMAL' },
-              { name: 'master', type: 'pure-token', token: 'MASTER' },
-              { name: 'replica', type: 'pure-token', token: 'REPLICA' },
-              { name: 'pubsub', type: 'pure-token', token: 'PUBSUB' },
-            ],
-          },
-          ...clientExceptions,
+          since(
+            '5.0.0',
+            option('TYPE', oneOf('client-type', 'NORMAL', 'MASTER', 'REPLICA', 'PUBSUB')),
+          ),
+          since('6.2.0', option('ID', multiple(integer('client-id')))),
+          since('8.1.0', option('USER', string('username'))),
+          since('8.1.0', option('ADDR', shownAs('ip:port', string('addr')))),
+          since('8.1.0', option('LADDR', shownAs('ip:port', string('laddr')))),
+          since('8.1.0', option('SKIPME', oneOf('skipme', 'YES', 'NO'))),
+          since('8.1.0', option('MAXAGE', integer('maxage'))),
+          ...filters,
+          since(
+            '9.0.0',
+            option('NOT-TYPE', oneOf('not-client-type', 'NORMAL', 'MASTER', 'REPLICA', 'PUBSUB')),
+          ),
+          ...negatedFilters,
         ],
       },
       'no-evict': {
         summary: 'Exempt this connection from client eviction',
         complexity: 'O(1)',
-        arguments: [
-          {
-            name: 'enabled',
-            type: 'oneof',
-            arguments: [
-              { name: 'on', type: 'pure-token', token: 'ON' },
-              { name: 'off', type: 'pure-token', token: 'OFF' },
-            ],
-          },
-        ],
+        arguments: [oneOf('enabled', 'ON', 'OFF')],
       },
       'import-source': {
         summary:
           'Mark this connection as a source of imported data, which lets the connection access expired keys',
         complexity: 'O(1)',
-        arguments: [
-          {
-            name: 'enabled',
-            type: 'oneof',
-            arguments: [
-              { name: 'on', type: 'pure-token', token: 'ON' },
-              { name: 'off', type: 'pure-token', token: 'OFF' },
-            ],
-          },
-        ],
+        arguments: [oneOf('enabled', 'ON', 'OFF')],
       },
       'no-touch': {
         summary: "Stop this connection's commands from updating the LRU/LFU statistics of keys",
         complexity: 'O(1)',
-        arguments: [
-          {
-            name: 'enabled',
-            type: 'oneof',
-            arguments: [
-              { name: 'on', type: 'pure-token', token: 'ON' },
-              { name: 'off', type: 'pure-token', token: 'OFF' },
-            ],
-          },
-        ],
+        arguments: [oneOf('enabled', 'ON', 'OFF')],
       },
       pause: {
         summary: 'Pause command processing for all clients',
         complexity: 'O(1)',
         history: [['6.2.0', 'modes WRITE and ALL']],
-        arguments: [
-          { name: 'timeout', type: 'integer' },
-          {
-            name: 'mode',
-            type: 'oneof',
-            since: '6.2.0',
-            optional: true,
-            arguments: [
-              { name: 'write', type: 'pure-token', token: 'WRITE' },
-              { name: 'all', type: 'pure-token', token: 'ALL' },
-            ],
-          },
-        ],
+        arguments: [integer('timeout'), since('6.2.0', optional(oneOf('mode', 'WRITE', 'ALL')))],
       },
       reply: {
         summary: 'Turn replies on or off for this connection, or skip the next reply',
         complexity: 'O(1)',
-        arguments: [
-          {
-            name: 'action',
-            type: 'oneof',
-            arguments: [
-              { name: 'on', type: 'pure-token', token: 'ON' },
-              { name: 'off', type: 'pure-token', token: 'OFF' },
-              { name: 'skip', type: 'pure-token', token: 'SKIP' },
-            ],
-          },
-        ],
+        arguments: [oneOf('action', 'ON', 'OFF', 'SKIP')],
       },
       setinfo: {
         summary: 'Set the client library name or version for this connection',
         complexity: 'O(1)',
         arguments: [
-          {
-            name: 'attr',
-            type: 'oneof',
-            arguments: [
-              { name: 'libname', type: 'string', token: 'LIB-NAME' },
-              { name: 'libver', type: 'string', token: 'LIB-VER' },
-            ],
-          },
+          oneOf('attr', after('LIB-NAME', string('libname')), after('LIB-VER', string('libver'))),
         ],
       },
       setname: {
         summary: 'Set the name of this connection',
         complexity: 'O(1)',
-        arguments: [{ name: 'connection-name', type: 'string' }],
+        arguments: [string('connection-name')],
       },
       unblock: {
         summary: 'Unblock a client that is waiting in a blocking command',
         complexity: 'O(log(N)), N = connections',
-        arguments: [
-          { name: 'client-id', type: 'integer' },
-          {
-            name: 'unblock-type',
-            type: 'oneof',
-            optional: true,
-            arguments: [
-              { name: 'timeout', type: 'pure-token', token: 'TIMEOUT' },
-              { name: 'error', type: 'pure-token', token: 'ERROR' },
-            ],
-          },
-        ],
+        arguments: [integer('client-id'), optional(oneOf('unblock-type', 'TIMEOUT', 'ERROR'))],
       },
       unpause: {
         summary: 'Resume command processing after CLIENT PAUSE',

@@ -1,206 +1,78 @@
 /** Command table rows for the connection commands and CLIENT: arity, flags and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
+import { rowBuilder } from '../../engine/registry/row-builder.ts';
+
+const row = rowBuilder({ group: 'connection', categories: 'connection' });
 
 export const clientRows = {
   client: {
-    arity: -2,
-    flags: 'sentinel',
-    group: 'connection',
-    categories: '',
-    since: '2.4.0',
+    ...row(-2, 'sentinel', { since: '2.4.0', categories: '' }),
     subcommands: {
-      caching: {
-        arity: 3,
-        flags: 'noscript loading stale sentinel',
-        categories: 'connection',
-        since: '6.0.0',
-      },
-      capa: {
-        arity: -3,
-        flags: 'noscript loading stale',
-        categories: 'connection',
-        since: '8.0.0',
-      },
-      getredir: {
-        arity: 2,
-        flags: 'noscript loading stale sentinel',
-        categories: 'connection',
-        since: '6.0.0',
-      },
-      tracking: {
-        arity: -3,
-        flags: 'noscript loading stale sentinel',
-        categories: 'connection',
-        since: '6.0.0',
-      },
-      trackinginfo: {
-        arity: 2,
-        flags: 'noscript loading stale sentinel',
-        categories: 'connection',
-        since: '6.2.0',
-      },
-      getname: {
-        arity: 2,
-        flags: 'noscript loading stale sentinel',
-        traits: 'on_session discovery',
-        categories: 'connection',
+      caching: row(3, 'noscript loading stale sentinel', { since: '6.0.0' }),
+      capa: row(-3, 'noscript loading stale', { since: '8.0.0' }),
+      getredir: row(2, 'noscript loading stale sentinel', { since: '6.0.0' }),
+      tracking: row(-3, 'noscript loading stale sentinel', { since: '6.0.0' }),
+      trackinginfo: row(2, 'noscript loading stale sentinel', { since: '6.2.0' }),
+      getname: row(2, 'noscript loading stale sentinel', {
         since: '2.6.9',
-      },
-      help: {
-        arity: 2,
-        flags: 'loading stale sentinel',
-        categories: 'connection',
-        since: '5.0.0',
-      },
-      id: {
-        arity: 2,
-        flags: 'noscript loading stale sentinel',
-        traits: 'login discovery',
-        categories: 'connection',
-        since: '5.0.0',
-      },
-      info: {
-        arity: 2,
-        flags: 'noscript loading stale sentinel',
-        categories: 'connection',
+        traits: 'on_session discovery',
+      }),
+      help: row(2, 'loading stale sentinel', { since: '5.0.0' }),
+      id: row(2, 'noscript loading stale sentinel', { since: '5.0.0', traits: 'login discovery' }),
+      info: row(2, 'noscript loading stale sentinel', {
         since: '6.2.0',
         tips: ['nondeterministic_output'],
-      },
-      kill: {
-        arity: -3,
-        flags: 'admin noscript loading stale sentinel',
-        categories: 'connection',
-        since: '2.4.0',
-      },
-      list: {
-        arity: -2,
-        flags: 'admin noscript loading stale sentinel',
-        categories: 'connection',
+      }),
+      kill: row(-3, 'admin noscript loading stale sentinel', { since: '2.4.0' }),
+      list: row(-2, 'admin noscript loading stale sentinel', {
         since: '2.4.0',
         tips: ['nondeterministic_output'],
-      },
-      'no-evict': {
-        arity: 3,
-        flags: 'admin noscript loading stale sentinel',
-        categories: 'connection',
-        since: '7.0.0',
-      },
-      'import-source': {
-        arity: 3,
-        flags: 'noscript loading stale',
-        categories: 'connection',
-        since: '8.1.0',
-      },
-      'no-touch': {
-        arity: 3,
-        flags: 'noscript loading stale',
-        categories: 'connection',
+      }),
+      'no-evict': row(3, 'admin noscript loading stale sentinel', { since: '7.0.0' }),
+      'import-source': row(3, 'noscript loading stale', { since: '8.1.0' }),
+      'no-touch': row(3, 'noscript loading stale', { since: '7.2.0' }),
+      pause: row(-3, 'admin noscript loading stale sentinel', { since: '3.0.0' }),
+      reply: row(3, 'noscript loading stale sentinel', { since: '3.2.0', traits: 'unrefusable' }),
+      setinfo: row(4, 'noscript loading stale sentinel', {
         since: '7.2.0',
-      },
-      pause: {
-        arity: -3,
-        flags: 'admin noscript loading stale sentinel',
-        categories: 'connection',
-        since: '3.0.0',
-      },
-      reply: {
-        arity: 3,
-        flags: 'noscript loading stale sentinel',
-        traits: 'unrefusable',
-        categories: 'connection',
-        since: '3.2.0',
-      },
-      setinfo: {
-        arity: 4,
-        flags: 'noscript loading stale sentinel',
         traits: 'on_session discovery',
-        categories: 'connection',
-        since: '7.2.0',
         tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      },
-      setname: {
-        arity: 3,
-        flags: 'noscript loading stale sentinel',
-        traits: 'login discovery',
-        categories: 'connection',
+      }),
+      setname: row(3, 'noscript loading stale sentinel', {
         since: '2.6.9',
+        traits: 'login discovery',
         tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      },
-      unblock: {
-        arity: -3,
-        flags: 'admin noscript loading stale sentinel',
-        categories: 'connection',
-        since: '5.0.0',
-      },
-      unpause: {
-        arity: 2,
-        flags: 'admin noscript loading stale sentinel',
-        categories: 'connection',
-        since: '6.2.0',
-      },
+      }),
+      unblock: row(-3, 'admin noscript loading stale sentinel', { since: '5.0.0' }),
+      unpause: row(2, 'admin noscript loading stale sentinel', { since: '6.2.0' }),
     },
   },
-} as const satisfies CommandRows;
+} satisfies CommandRows;
 
 export const connectionRows = {
-  auth: {
-    arity: -2,
-    flags: 'noscript loading stale fast no_auth allow_busy sentinel',
-    traits: 'login discovery',
-    group: 'connection',
-    categories: 'connection',
+  auth: row(-2, 'noscript loading stale fast no_auth allow_busy sentinel', {
     since: '1.0.0',
-  },
-  echo: {
-    arity: 2,
-    flags: 'loading stale fast',
-    traits: 'on_session',
-    group: 'connection',
-    categories: 'connection',
-    since: '1.0.0',
-  },
-  hello: {
-    arity: -1,
-    flags: 'noscript loading stale fast no_auth allow_busy sentinel',
     traits: 'login discovery',
-    group: 'connection',
-    categories: 'connection',
+  }),
+  echo: row(2, 'loading stale fast', { since: '1.0.0', traits: 'on_session' }),
+  hello: row(-1, 'noscript loading stale fast no_auth allow_busy sentinel', {
     since: '6.0.0',
-  },
-  ping: {
-    arity: -1,
-    flags: 'fast sentinel',
+    traits: 'login discovery',
+  }),
+  ping: row(-1, 'fast sentinel', {
+    since: '1.0.0',
     traits: 'on_session discovery',
-    group: 'connection',
-    categories: 'connection',
-    since: '1.0.0',
     tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
-  },
-  quit: {
-    arity: -1,
-    flags: 'noscript loading stale fast no_auth allow_busy',
-    traits: 'on_member discovery unrefusable',
-    group: 'connection',
-    categories: 'connection',
+  }),
+  quit: row(-1, 'noscript loading stale fast no_auth allow_busy', {
     since: '1.0.0',
-    docFlags: 'deprecated',
+    traits: 'on_member discovery unrefusable',
     deprecatedSince: '7.2.0',
     replacedBy: 'closing the connection',
-  },
-  reset: {
-    arity: 1,
-    flags: 'noscript loading stale fast no_auth allow_busy',
-    traits: 'unrefusable',
-    group: 'connection',
-    categories: 'connection',
+  }),
+  reset: row(1, 'noscript loading stale fast no_auth allow_busy', {
     since: '6.2.0',
-  },
-  select: {
-    arity: 2,
-    flags: 'loading stale fast',
-    traits: 'on_session',
-    group: 'connection',
-    categories: 'connection',
-    since: '1.0.0',
-  },
-} as const satisfies CommandRows;
+    traits: 'unrefusable',
+  }),
+  select: row(2, 'loading stale fast', { since: '1.0.0', traits: 'on_session' }),
+} satisfies CommandRows;

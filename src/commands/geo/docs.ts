@@ -1,31 +1,63 @@
 /** COMMAND DOCS entries for the geo commands. */
-import type { ArgumentDoc, DocsOf } from '../../engine/command-doc.ts';
+import type { DocsOf } from '../../engine/command-doc.ts';
+import {
+  after,
+  block,
+  double,
+  flag,
+  integer,
+  key,
+  multiple,
+  oneOf,
+  optional,
+  shownAs,
+  since,
+  string,
+} from '../../engine/registry/argument-docs.ts';
 import type { geoRows } from './rows.ts';
 
-const units: readonly ArgumentDoc[] = [
-  { name: 'm', type: 'pure-token', token: 'M' },
-  { name: 'km', type: 'pure-token', token: 'KM' },
-  { name: 'ft', type: 'pure-token', token: 'FT' },
-  { name: 'mi', type: 'pure-token', token: 'MI' },
+const unit = oneOf('unit', 'M', 'KM', 'FT', 'MI');
+const order = optional(oneOf('order', 'ASC', 'DESC'));
+const details = [flag('WITHCOORD'), flag('WITHDIST'), flag('WITHHASH')];
+const count = optional(block('count-block', after('COUNT', integer('count')), flag('ANY')));
+const aroundMember = [key(), string('member'), double('radius'), unit, ...details, count, order];
+const aroundPosition = [
+  key(),
+  double('longitude'),
+  double('latitude'),
+  double('radius'),
+  unit,
+  ...details,
+  optional(block('count-block', after('COUNT', integer('count')), since('6.2.0', flag('ANY')))),
+  order,
 ];
-
-const polygon = {
-  name: 'polygon',
-  type: 'block',
-  since: '9.0.0',
-  arguments: [
-    { name: 'num-vertices', type: 'integer', token: 'BYPOLYGON' },
-    {
-      name: 'vertices',
-      type: 'block',
-      multiple: true,
-      arguments: [
-        { name: 'longitude', type: 'double' },
-        { name: 'latitude', type: 'double' },
-      ],
-    },
-  ],
-} as const;
+const destination = optional(
+  oneOf(
+    'store',
+    after('STORE', shownAs('key', key('storekey', 1))),
+    after('STOREDIST', shownAs('key', key('storedistkey', 2))),
+  ),
+);
+const shape = oneOf(
+  'by',
+  block('circle', after('BYRADIUS', double('radius')), unit),
+  block('box', after('BYBOX', double('width')), double('height'), unit),
+  since(
+    '9.0.0',
+    block(
+      'polygon',
+      after('BYPOLYGON', integer('num-vertices')),
+      multiple(block('vertices', double('longitude'), double('latitude'))),
+    ),
+  ),
+);
+const center = optional(
+  oneOf(
+    'from',
+    after('FROMMEMBER', string('member')),
+    after('FROMLONLAT', block('fromlonlat', double('longitude'), double('latitude'))),
+  ),
+);
 
 export const geoDocs: DocsOf<typeof geoRows> = {
   geoadd: {
@@ -33,55 +65,26 @@ export const geoDocs: DocsOf<typeof geoRows> = {
     complexity: 'O(log(N)) per member, N = size of the index',
     history: [['6.2.0', 'options CH, NX and XX']],
     arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      {
-        name: 'condition',
-        type: 'oneof',
-        since: '6.2.0',
-        optional: true,
-        arguments: [
-          { name: 'nx', type: 'pure-token', token: 'NX' },
-          { name: 'xx', type: 'pure-token', token: 'XX' },
-        ],
-      },
-      { name: 'change', type: 'pure-token', token: 'CH', since: '6.2.0', optional: true },
-      {
-        name: 'data',
-        type: 'block',
-        multiple: true,
-        arguments: [
-          { name: 'longitude', type: 'double' },
-          { name: 'latitude', type: 'double' },
-          { name: 'member', type: 'string' },
-        ],
-      },
+      key(),
+      since('6.2.0', optional(oneOf('condition', 'NX', 'XX'))),
+      since('6.2.0', flag('CH', 'change')),
+      multiple(block('data', double('longitude'), double('latitude'), string('member'))),
     ],
   },
   geodist: {
     summary: 'Return the distance between two members',
     complexity: 'O(1)',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'member1', type: 'string' },
-      { name: 'member2', type: 'string' },
-      { name: 'unit', type: 'oneof', optional: true, arguments: units },
-    ],
+    arguments: [key(), string('member1'), string('member2'), optional(unit)],
   },
   geohash: {
     summary: 'Return the standard geohash strings of members',
     complexity: 'O(1) per member',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'member', type: 'string', optional: true, multiple: true },
-    ],
+    arguments: [key(), optional(multiple(string('member')))],
   },
   geopos: {
     summary: 'Return the longitude and latitude of members',
     complexity: 'O(1) per member',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'member', type: 'string', optional: true, multiple: true },
-    ],
+    arguments: [key(), optional(multiple(string('member')))],
   },
   georadius: {
     summary: 'Find the members within a radius of a point, and optionally store the result',
@@ -90,148 +93,24 @@ export const geoDocs: DocsOf<typeof geoRows> = {
       ['6.2.0', 'option ANY'],
       ['7.0.0', 'units in upper case'],
     ],
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'longitude', type: 'double' },
-      { name: 'latitude', type: 'double' },
-      { name: 'radius', type: 'double' },
-      { name: 'unit', type: 'oneof', arguments: units },
-      { name: 'withcoord', type: 'pure-token', token: 'WITHCOORD', optional: true },
-      { name: 'withdist', type: 'pure-token', token: 'WITHDIST', optional: true },
-      { name: 'withhash', type: 'pure-token', token: 'WITHHASH', optional: true },
-      {
-        name: 'count-block',
-        type: 'block',
-        optional: true,
-        arguments: [
-          { name: 'count', type: 'integer', token: 'COUNT' },
-          { name: 'any', type: 'pure-token', token: 'ANY', since: '6.2.0', optional: true },
-        ],
-      },
-      {
-        name: 'order',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'asc', type: 'pure-token', token: 'ASC' },
-          { name: 'desc', type: 'pure-token', token: 'DESC' },
-        ],
-      },
-      {
-        name: 'store',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'storekey', type: 'key', display: 'key', keySpec: 1, token: 'STORE' },
-          { name: 'storedistkey', type: 'key', display: 'key', keySpec: 2, token: 'STOREDIST' },
-        ],
-      },
-    ],
+    arguments: [...aroundPosition, destination],
   },
   georadius_ro: {
     summary: 'Find members within a radius of a point',
     complexity: 'O(N+log(M)), N = members near the circle, M = all members',
     history: [['6.2.0', 'option ANY']],
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'longitude', type: 'double' },
-      { name: 'latitude', type: 'double' },
-      { name: 'radius', type: 'double' },
-      { name: 'unit', type: 'oneof', arguments: units },
-      { name: 'withcoord', type: 'pure-token', token: 'WITHCOORD', optional: true },
-      { name: 'withdist', type: 'pure-token', token: 'WITHDIST', optional: true },
-      { name: 'withhash', type: 'pure-token', token: 'WITHHASH', optional: true },
-      {
-        name: 'count-block',
-        type: 'block',
-        optional: true,
-        arguments: [
-          { name: 'count', type: 'integer', token: 'COUNT' },
-          { name: 'any', type: 'pure-token', token: 'ANY', since: '6.2.0', optional: true },
-        ],
-      },
-      {
-        name: 'order',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'asc', type: 'pure-token', token: 'ASC' },
-          { name: 'desc', type: 'pure-token', token: 'DESC' },
-        ],
-      },
-    ],
+    arguments: aroundPosition,
   },
   georadiusbymember: {
     summary: 'Find the members within a radius of another member, and optionally store the result',
     complexity: 'O(N+log(M)), N = members near the circle, M = all members',
     history: [['7.0.0', 'units in upper case']],
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'member', type: 'string' },
-      { name: 'radius', type: 'double' },
-      { name: 'unit', type: 'oneof', arguments: units },
-      { name: 'withcoord', type: 'pure-token', token: 'WITHCOORD', optional: true },
-      { name: 'withdist', type: 'pure-token', token: 'WITHDIST', optional: true },
-      { name: 'withhash', type: 'pure-token', token: 'WITHHASH', optional: true },
-      {
-        name: 'count-block',
-        type: 'block',
-        optional: true,
-        arguments: [
-          { name: 'count', type: 'integer', token: 'COUNT' },
-          { name: 'any', type: 'pure-token', token: 'ANY', optional: true },
-        ],
-      },
-      {
-        name: 'order',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'asc', type: 'pure-token', token: 'ASC' },
-          { name: 'desc', type: 'pure-token', token: 'DESC' },
-        ],
-      },
-      {
-        name: 'store',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'storekey', type: 'key', display: 'key', keySpec: 1, token: 'STORE' },
-          { name: 'storedistkey', type: 'key', display: 'key', keySpec: 2, token: 'STOREDIST' },
-        ],
-      },
-    ],
+    arguments: [...aroundMember, destination],
   },
   georadiusbymember_ro: {
     summary: 'Find members within a radius of another member',
     complexity: 'O(N+log(M)), N = members near the circle, M = all members',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'member', type: 'string' },
-      { name: 'radius', type: 'double' },
-      { name: 'unit', type: 'oneof', arguments: units },
-      { name: 'withcoord', type: 'pure-token', token: 'WITHCOORD', optional: true },
-      { name: 'withdist', type: 'pure-token', token: 'WITHDIST', optional: true },
-      { name: 'withhash', type: 'pure-token', token: 'WITHHASH', optional: true },
-      {
-        name: 'count-block',
-        type: 'block',
-        optional: true,
-        arguments: [
-          { name: 'count', type: 'integer', token: 'COUNT' },
-          { name: 'any', type: 'pure-token', token: 'ANY', optional: true },
-        ],
-      },
-      {
-        name: 'order',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'asc', type: 'pure-token', token: 'ASC' },
-          { name: 'desc', type: 'pure-token', token: 'DESC' },
-        ],
-      },
-    ],
+    arguments: aroundMember,
   },
   geosearch: {
     summary: 'Find the members within a circle, a box or a polygon',
@@ -240,71 +119,7 @@ export const geoDocs: DocsOf<typeof geoRows> = {
       ['7.0.0', 'units in upper case'],
       ['9.0.0', 'option BYPOLYGON'],
     ],
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      {
-        name: 'from',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'member', type: 'string', token: 'FROMMEMBER' },
-          {
-            name: 'fromlonlat',
-            type: 'block',
-            token: 'FROMLONLAT',
-            arguments: [
-              { name: 'longitude', type: 'double' },
-              { name: 'latitude', type: 'double' },
-            ],
-          },
-        ],
-      },
-      {
-        name: 'by',
-        type: 'oneof',
-        arguments: [
-          {
-            name: 'circle',
-            type: 'block',
-            arguments: [
-              { name: 'radius', type: 'double', token: 'BYRADIUS' },
-              { name: 'unit', type: 'oneof', arguments: units },
-            ],
-          },
-          {
-            name: 'box',
-            type: 'block',
-            arguments: [
-              { name: 'width', type: 'double', token: 'BYBOX' },
-              { name: 'height', type: 'double' },
-              { name: 'unit', type: 'oneof', arguments: units },
-            ],
-          },
-          polygon,
-        ],
-      },
-      {
-        name: 'order',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'asc', type: 'pure-token', token: 'ASC' },
-          { name: 'desc', type: 'pure-token', token: 'DESC' },
-        ],
-      },
-      {
-        name: 'count-block',
-        type: 'block',
-        optional: true,
-        arguments: [
-          { name: 'count', type: 'integer', token: 'COUNT' },
-          { name: 'any', type: 'pure-token', token: 'ANY', optional: true },
-        ],
-      },
-      { name: 'withcoord', type: 'pure-token', token: 'WITHCOORD', optional: true },
-      { name: 'withdist', type: 'pure-token', token: 'WITHDIST', optional: true },
-      { name: 'withhash', type: 'pure-token', token: 'WITHHASH', optional: true },
-    ],
+    arguments: [key(), center, shape, order, count, ...details],
   },
   geosearchstore: {
     summary: 'Find the members within a circle, a box or a polygon, and store the result',
@@ -314,68 +129,13 @@ export const geoDocs: DocsOf<typeof geoRows> = {
       ['9.0.0', 'option BYPOLYGON'],
     ],
     arguments: [
-      { name: 'destination', type: 'key', keySpec: 0 },
-      { name: 'source', type: 'key', keySpec: 1 },
-      {
-        name: 'from',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'member', type: 'string', token: 'FROMMEMBER' },
-          {
-            name: 'fromlonlat',
-            type: 'block',
-            token: 'FROMLONLAT',
-            arguments: [
-              { name: 'longitude', type: 'double' },
-              { name: 'latitude', type: 'double' },
-            ],
-          },
-        ],
-      },
-      {
-        name: 'by',
-        type: 'oneof',
-        arguments: [
-          {
-            name: 'circle',
-            type: 'block',
-            arguments: [
-              { name: 'radius', type: 'double', token: 'BYRADIUS' },
-              { name: 'unit', type: 'oneof', arguments: units },
-            ],
-          },
-          {
-            name: 'box',
-            type: 'block',
-            arguments: [
-              { name: 'width', type: 'double', token: 'BYBOX' },
-              { name: 'height', type: 'double' },
-              { name: 'unit', type: 'oneof', arguments: units },
-            ],
-          },
-          polygon,
-        ],
-      },
-      {
-        name: 'order',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'asc', type: 'pure-token', token: 'ASC' },
-          { name: 'desc', type: 'pure-token', token: 'DESC' },
-        ],
-      },
-      {
-        name: 'count-block',
-        type: 'block',
-        optional: true,
-        arguments: [
-          { name: 'count', type: 'integer', token: 'COUNT' },
-          { name: 'any', type: 'pure-token', token: 'ANY', optional: true },
-        ],
-      },
-      { name: 'storedist', type: 'pure-token', token: 'STOREDIST', optional: true },
+      key('destination'),
+      key('source', 1),
+      center,
+      shape,
+      order,
+      count,
+      flag('STOREDIST'),
     ],
   },
 };

@@ -1,37 +1,29 @@
 /** COMMAND DOCS entries for the HyperLogLog commands. */
 import type { DocsOf } from '../../engine/command-doc.ts';
+import { key, multiple, optional, string } from '../../engine/registry/argument-docs.ts';
 import type { hyperloglogRows } from './rows.ts';
 
 export const hyperloglogDocs: DocsOf<typeof hyperloglogRows> = {
   pfadd: {
     summary: 'Add elements to a HyperLogLog, creating the key if it does not exist',
     complexity: 'O(1) per element',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'element', type: 'string', optional: true, multiple: true },
-    ],
+    arguments: [key(), optional(multiple(string('element')))],
   },
   pfcount: {
     summary: 'Estimate the number of distinct elements in one or more HyperLogLogs',
     complexity:
       'O(1) for a single key that has not changed since it was last counted; otherwise O(N) with a large constant, N = keys',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
+    arguments: [multiple(key())],
   },
   pfdebug: {
     summary: 'Inspect the internals of a HyperLogLog, for testing',
     complexity: 'O(1)',
-    arguments: [
-      { name: 'subcommand', type: 'string' },
-      { name: 'key', type: 'key', keySpec: 0 },
-    ],
+    arguments: [string('subcommand'), key()],
   },
   pfmerge: {
     summary: 'Merge HyperLogLogs into one',
     complexity: 'O(N) with a large constant, N = keys',
-    arguments: [
-      { name: 'destkey', type: 'key', keySpec: 0 },
-      { name: 'sourcekey', type: 'key', keySpec: 1, optional: true, multiple: true },
-    ],
+    arguments: [key('destkey'), optional(multiple(key('sourcekey', 1)))],
   },
   pfselftest: {
     summary: 'Run the HyperLogLog self-test, which takes about a second',

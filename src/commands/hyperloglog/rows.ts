@@ -1,47 +1,24 @@
 /** Command table rows for the HyperLogLog commands: arity, flags, key specs and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt, keysFrom, noted } from '../../engine/registry/key-specs.ts';
+import { rowBuilder } from '../../engine/registry/row-builder.ts';
+
+const row = rowBuilder({ group: 'hyperloglog', categories: 'hyperloglog' });
 
 export const hyperloglogRows = {
-  pfadd: {
-    arity: -2,
-    flags: 'write denyoom fast',
-    group: 'hyperloglog',
-    categories: 'hyperloglog',
-    keys: [keyAt(1, 'RW insert')],
+  pfadd: row(-2, 'write denyoom fast', { since: '2.8.9', key: 'RW insert' }),
+  pfcount: row(-2, 'readonly may_replicate', {
     since: '2.8.9',
-  },
-  pfcount: {
-    arity: -2,
-    flags: 'readonly may_replicate',
-    group: 'hyperloglog',
-    categories: 'hyperloglog',
     keys: [noted(keysFrom(1, 'RW access'), 'keeps the count that it has computed in the value')],
+  }),
+  pfdebug: row(3, 'write denyoom admin', {
     since: '2.8.9',
-  },
-  pfdebug: {
-    arity: 3,
-    flags: 'write denyoom admin',
-    group: 'hyperloglog',
-    categories: 'hyperloglog',
     keys: [keyAt(2, 'RW access')],
-    since: '2.8.9',
     docFlags: 'syscmd',
-  },
-  pfmerge: {
-    arity: -2,
-    flags: 'write denyoom',
-    group: 'hyperloglog',
-    categories: 'hyperloglog',
+  }),
+  pfmerge: row(-2, 'write denyoom', {
+    since: '2.8.9',
     keys: [keyAt(1, 'RW access insert'), keysFrom(2, 'RO access')],
-    since: '2.8.9',
-  },
-  pfselftest: {
-    arity: 1,
-    flags: 'admin',
-    group: 'hyperloglog',
-    categories: 'hyperloglog',
-    since: '2.8.9',
-    docFlags: 'syscmd',
-  },
-} as const satisfies CommandRows;
+  }),
+  pfselftest: row(1, 'admin', { since: '2.8.9', docFlags: 'syscmd' }),
+} satisfies CommandRows;

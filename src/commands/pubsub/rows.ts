@@ -4,115 +4,47 @@
  * they are not keys.
  */
 import type { CommandRows } from '../../engine/command.ts';
-import { keyAt, keysFrom } from '../../engine/registry/key-specs.ts';
+import { keysFrom } from '../../engine/registry/key-specs.ts';
+import { rowBuilder } from '../../engine/registry/row-builder.ts';
+
+const row = rowBuilder({ group: 'pubsub' });
 
 export const pubsubRows = {
-  psubscribe: {
-    arity: -2,
-    flags: 'pubsub noscript loading stale sentinel',
+  psubscribe: row(-2, 'pubsub noscript loading stale sentinel', {
+    since: '2.0.0',
     traits: 'discovery',
-    group: 'pubsub',
-    categories: '',
-    since: '2.0.0',
-  },
-  publish: {
-    arity: 3,
-    flags: 'pubsub loading stale fast may_replicate sentinel',
-    group: 'pubsub',
-    categories: '',
-    since: '2.0.0',
-  },
+  }),
+  publish: row(3, 'pubsub loading stale fast may_replicate sentinel', { since: '2.0.0' }),
   pubsub: {
-    arity: -2,
-    flags: '',
-    group: 'pubsub',
-    categories: '',
-    since: '2.8.0',
+    ...row(-2, '', { since: '2.8.0' }),
     subcommands: {
-      channels: {
-        arity: -2,
-        flags: 'pubsub loading stale',
-        categories: '',
-        since: '2.8.0',
-      },
-      help: {
-        arity: 2,
-        flags: 'loading stale',
-        categories: '',
-        since: '6.2.0',
-      },
-      numpat: {
-        arity: 2,
-        flags: 'pubsub loading stale',
-        categories: '',
-        since: '2.8.0',
-      },
-      numsub: {
-        arity: -2,
-        flags: 'pubsub loading stale',
-        categories: '',
-        since: '2.8.0',
-      },
-      shardchannels: {
-        arity: -2,
-        flags: 'pubsub loading stale',
-        categories: '',
-        since: '7.0.0',
-      },
-      shardnumsub: {
-        arity: -2,
-        flags: 'pubsub loading stale',
-        categories: '',
-        since: '7.0.0',
-      },
+      channels: row(-2, 'pubsub loading stale', { since: '2.8.0' }),
+      help: row(2, 'loading stale', { since: '6.2.0' }),
+      numpat: row(2, 'pubsub loading stale', { since: '2.8.0' }),
+      numsub: row(-2, 'pubsub loading stale', { since: '2.8.0' }),
+      shardchannels: row(-2, 'pubsub loading stale', { since: '7.0.0' }),
+      shardnumsub: row(-2, 'pubsub loading stale', { since: '7.0.0' }),
     },
   },
-  punsubscribe: {
-    arity: -1,
-    flags: 'pubsub noscript loading stale sentinel',
-    traits: 'discovery',
-    group: 'pubsub',
-    categories: '',
+  punsubscribe: row(-1, 'pubsub noscript loading stale sentinel', {
     since: '2.0.0',
-  },
-  spublish: {
-    arity: 3,
-    flags: 'pubsub loading stale fast may_replicate',
-    group: 'pubsub',
-    categories: '',
-    keys: [keyAt(1, 'not_key')],
+    traits: 'discovery',
+  }),
+  spublish: row(3, 'pubsub loading stale fast may_replicate', { since: '7.0.0', key: 'not_key' }),
+  ssubscribe: row(-2, 'pubsub noscript loading stale', {
     since: '7.0.0',
-  },
-  ssubscribe: {
-    arity: -2,
-    flags: 'pubsub noscript loading stale',
-    group: 'pubsub',
-    categories: '',
     keys: [keysFrom(1, 'not_key')],
-    since: '7.0.0',
-  },
-  subscribe: {
-    arity: -2,
-    flags: 'pubsub noscript loading stale sentinel',
-    traits: 'discovery',
-    group: 'pubsub',
-    categories: '',
+  }),
+  subscribe: row(-2, 'pubsub noscript loading stale sentinel', {
     since: '2.0.0',
-  },
-  sunsubscribe: {
-    arity: -1,
-    flags: 'pubsub noscript loading stale',
-    group: 'pubsub',
-    categories: '',
+    traits: 'discovery',
+  }),
+  sunsubscribe: row(-1, 'pubsub noscript loading stale', {
+    since: '7.0.0',
     keys: [keysFrom(1, 'not_key')],
-    since: '7.0.0',
-  },
-  unsubscribe: {
-    arity: -1,
-    flags: 'pubsub noscript loading stale sentinel',
-    traits: 'discovery',
-    group: 'pubsub',
-    categories: '',
+  }),
+  unsubscribe: row(-1, 'pubsub noscript loading stale sentinel', {
     since: '2.0.0',
-  },
-} as const satisfies CommandRows;
+    traits: 'discovery',
+  }),
+} satisfies CommandRows;

@@ -3,6 +3,22 @@
  * have a table of their own. The remaining commands are in `serverDocs`.
  */
 import type { DocsOf } from '../../engine/command-doc.ts';
+import {
+  after,
+  block,
+  flag,
+  integer,
+  key,
+  keyword,
+  multiple,
+  oneOf,
+  option,
+  optional,
+  pattern,
+  repeated,
+  since,
+  string,
+} from '../../engine/registry/argument-docs.ts';
 import type {
   commandlogRows,
   commandRows,
@@ -15,61 +31,52 @@ import type {
   slowlogRows,
 } from './rows.ts';
 
+const logType = oneOf('type', 'SLOW', 'LARGE-REQUEST', 'LARGE-REPLY');
+const flushType = optional(
+  oneOf('flush-type', since('4.0.0', keyword('ASYNC')), since('6.2.0', keyword('SYNC'))),
+);
+
 export const commandDocs: DocsOf<typeof commandRows> = {
   command: {
     summary: 'Return details of all commands',
     complexity: 'O(N), N = commands of the server',
     subcommands: {
-      count: {
-        summary: 'Count the commands',
-        complexity: 'O(1)',
-      },
+      count: { summary: 'Count the commands', complexity: 'O(1)' },
       docs: {
         summary: 'Return the documentation of commands: summary, history and arguments',
         complexity: 'O(N), N = commands requested',
-        arguments: [{ name: 'command-name', type: 'string', optional: true, multiple: true }],
+        arguments: [optional(multiple(string('command-name')))],
       },
       getkeys: {
         summary: 'Extract the keys from a command',
         complexity: 'O(N), N = arguments of the command',
-        arguments: [
-          { name: 'command', type: 'string' },
-          { name: 'arg', type: 'string', optional: true, multiple: true },
-        ],
+        arguments: [string('command'), optional(multiple(string('arg')))],
       },
       getkeysandflags: {
         summary: 'Extract the keys and their access flags from a command',
         complexity: 'O(N), N = arguments of the command',
-        arguments: [
-          { name: 'command', type: 'string' },
-          { name: 'arg', type: 'string', optional: true, multiple: true },
-        ],
+        arguments: [string('command'), optional(multiple(string('arg')))],
       },
-      help: {
-        summary: 'List the subcommands',
-        complexity: 'O(1)',
-      },
+      help: { summary: 'List the subcommands', complexity: 'O(1)' },
       info: {
         summary: 'Return details of the given commands',
         complexity: 'O(N), N = commands requested',
         history: [['7.0.0', 'without a name: all commands']],
-        arguments: [{ name: 'command-name', type: 'string', optional: true, multiple: true }],
+        arguments: [optional(multiple(string('command-name')))],
       },
       list: {
         summary: 'List the names of commands, optionally filtered',
         complexity: 'O(N), N = commands of the server',
         arguments: [
-          {
-            name: 'filterby',
-            type: 'oneof',
-            token: 'FILTERBY',
-            optional: true,
-            arguments: [
-              { name: 'module-name', type: 'string', token: 'MODULE' },
-              { name: 'category', type: 'string', token: 'ACLCAT' },
-              { name: 'pattern', type: 'pattern', token: 'PATTERN' },
-            ],
-          },
+          option(
+            'FILTERBY',
+            oneOf(
+              'filterby',
+              after('MODULE', string('module-name')),
+              after('ACLCAT', string('category')),
+              after('PATTERN', pattern('pattern')),
+            ),
+          ),
         ],
       },
     },
@@ -85,45 +92,23 @@ export const configDocs: DocsOf<typeof configRows> = {
         summary: 'Return the values of the directives that match glob patterns',
         complexity: 'O(N), N = patterns',
         history: [['7.0.0', 'accepts several patterns']],
-        arguments: [{ name: 'parameter', type: 'string', multiple: true }],
+        arguments: [multiple(string('parameter'))],
       },
-      help: {
-        summary: 'List the subcommands',
-        complexity: 'O(1)',
-      },
-      resetstat: {
-        summary: 'Reset the statistics reported by INFO',
-        complexity: 'O(1)',
-      },
-      rewrite: {
-        summary: 'Write the running configuration back to its file',
-        complexity: 'O(1)',
-      },
+      help: { summary: 'List the subcommands', complexity: 'O(1)' },
+      resetstat: { summary: 'Reset the statistics reported by INFO', complexity: 'O(1)' },
+      rewrite: { summary: 'Write the running configuration back to its file', complexity: 'O(1)' },
       set: {
         summary: 'Atomically change directives at run time',
         complexity: 'O(N), N = directives',
         history: [['7.0.0', 'accepts several directives']],
-        arguments: [
-          {
-            name: 'data',
-            type: 'block',
-            multiple: true,
-            arguments: [
-              { name: 'parameter', type: 'string' },
-              { name: 'value', type: 'string' },
-            ],
-          },
-        ],
+        arguments: [multiple(block('data', string('parameter'), string('value')))],
       },
     },
   },
 };
 
 export const debugDocs: DocsOf<typeof debugRows> = {
-  debug: {
-    summary: 'Debugging and testing commands',
-    complexity: 'Depends on the subcommand',
-  },
+  debug: { summary: 'Debugging and testing commands', complexity: 'Depends on the subcommand' },
 };
 
 export const hotkeysDocs: DocsOf<typeof hotkeysRows> = {
@@ -135,47 +120,20 @@ export const hotkeysDocs: DocsOf<typeof hotkeysRows> = {
         summary: 'Return the hot keys found by the current or last tracking session',
         complexity: 'O(K), K = keys returned',
       },
-      help: {
-        summary: 'List the subcommands',
-        complexity: 'O(1)',
-      },
-      reset: {
-        summary: 'Discard the results of a stopped tracking session',
-        complexity: 'O(1)',
-      },
+      help: { summary: 'List the subcommands', complexity: 'O(1)' },
+      reset: { summary: 'Discard the results of a stopped tracking session', complexity: 'O(1)' },
       start: {
         summary: 'Start tracking hot keys',
         complexity: 'O(1)',
         arguments: [
-          {
-            name: 'metrics',
-            type: 'block',
-            token: 'METRICS',
-            arguments: [
-              { name: 'count', type: 'integer' },
-              { name: 'cpu', type: 'pure-token', token: 'CPU', optional: true },
-              { name: 'net', type: 'pure-token', token: 'NET', optional: true },
-            ],
-          },
-          { name: 'k', type: 'integer', token: 'COUNT', optional: true },
-          { name: 'seconds', type: 'integer', token: 'DURATION', optional: true },
-          { name: 'ratio', type: 'integer', token: 'SAMPLE', optional: true },
-          {
-            name: 'slots',
-            type: 'block',
-            token: 'SLOTS',
-            optional: true,
-            arguments: [
-              { name: 'count', type: 'integer' },
-              { name: 'slot', type: 'integer', multiple: true },
-            ],
-          },
+          after('METRICS', block('metrics', integer('count'), flag('CPU'), flag('NET'))),
+          option('COUNT', integer('k')),
+          option('DURATION', integer('seconds')),
+          option('SAMPLE', integer('ratio')),
+          option('SLOTS', block('slots', integer('count'), multiple(integer('slot')))),
         ],
       },
-      stop: {
-        summary: 'Stop tracking hot keys and keep the results',
-        complexity: 'O(1)',
-      },
+      stop: { summary: 'Stop tracking hot keys and keep the results', complexity: 'O(1)' },
     },
   },
 };
@@ -185,28 +143,22 @@ export const latencyDocs: DocsOf<typeof latencyRows> = {
     summary: 'Diagnose latency problems',
     complexity: 'Depends on the subcommand',
     subcommands: {
-      doctor: {
-        summary: 'Return a human-readable latency report',
-        complexity: 'O(1)',
-      },
+      doctor: { summary: 'Return a human-readable latency report', complexity: 'O(1)' },
       graph: {
         summary: "Return an ASCII graph of an event's latency spikes",
         complexity: 'O(1)',
-        arguments: [{ name: 'event', type: 'string' }],
+        arguments: [string('event')],
       },
-      help: {
-        summary: 'List the subcommands',
-        complexity: 'O(1)',
-      },
+      help: { summary: 'List the subcommands', complexity: 'O(1)' },
       histogram: {
         summary: 'Return cumulative latency histograms of commands',
         complexity: 'O(N), N = commands with statistics',
-        arguments: [{ name: 'command', type: 'string', optional: true, multiple: true }],
+        arguments: [optional(multiple(string('command')))],
       },
       history: {
         summary: 'Return the timestamped latency samples of an event',
         complexity: 'O(1)',
-        arguments: [{ name: 'event', type: 'string' }],
+        arguments: [string('event')],
       },
       latest: {
         summary: 'Return the latest and the maximum latency of each event',
@@ -215,7 +167,7 @@ export const latencyDocs: DocsOf<typeof latencyRows> = {
       reset: {
         summary: 'Reset the latency samples of the given events, or of all events if none is given',
         complexity: 'O(1)',
-        arguments: [{ name: 'event', type: 'string', optional: true, multiple: true }],
+        arguments: [optional(multiple(string('event')))],
       },
     },
   },
@@ -226,14 +178,8 @@ export const memoryDocs: DocsOf<typeof memoryRows> = {
     summary: 'Diagnose memory usage',
     complexity: 'Depends on the subcommand',
     subcommands: {
-      doctor: {
-        summary: 'Return a human-readable memory report',
-        complexity: 'O(1)',
-      },
-      help: {
-        summary: 'List the subcommands',
-        complexity: 'O(1)',
-      },
+      doctor: { summary: 'Return a human-readable memory report', complexity: 'O(1)' },
+      help: { summary: 'List the subcommands', complexity: 'O(1)' },
       'malloc-stats': {
         summary: "Return the allocator's statistics",
         complexity: 'Depends on how much memory is in use',
@@ -242,31 +188,15 @@ export const memoryDocs: DocsOf<typeof memoryRows> = {
         summary: 'Release unused memory to the operating system',
         complexity: 'Depends on how much memory is in use',
       },
-      stats: {
-        summary: 'Return a breakdown of memory usage',
-        complexity: 'O(1)',
-      },
+      stats: { summary: 'Return a breakdown of memory usage', complexity: 'O(1)' },
       usage: {
         summary: 'Estimate the memory usage of a key in bytes',
         complexity: 'O(N), N = samples',
-        arguments: [
-          { name: 'key', type: 'key', keySpec: 0 },
-          { name: 'count', type: 'integer', token: 'SAMPLES', optional: true },
-        ],
+        arguments: [key(), option('SAMPLES', integer('count'))],
       },
     },
   },
 };
-
-const logType = {
-  name: 'type',
-  type: 'oneof',
-  arguments: [
-    { name: 'slow', type: 'pure-token', token: 'SLOW' },
-    { name: 'large-request', type: 'pure-token', token: 'LARGE-REQUEST' },
-    { name: 'large-reply', type: 'pure-token', token: 'LARGE-REPLY' },
-  ],
-} as const;
 
 export const commandlogDocs: DocsOf<typeof commandlogRows> = {
   commandlog: {
@@ -276,7 +206,7 @@ export const commandlogDocs: DocsOf<typeof commandlogRows> = {
       get: {
         summary: 'Return the newest entries of a command log',
         complexity: 'O(N), N = entries returned',
-        arguments: [{ name: 'count', type: 'integer' }, logType],
+        arguments: [integer('count'), logType],
       },
       help: { summary: 'List the subcommands', complexity: 'O(1)' },
       len: {
@@ -302,20 +232,11 @@ export const slowlogDocs: DocsOf<typeof slowlogRows> = {
         summary: 'Return the newest entries of the slow log',
         complexity: 'O(N), N = entries returned',
         history: [['4.0.0', 'address and name of the client']],
-        arguments: [{ name: 'count', type: 'integer', optional: true }],
+        arguments: [optional(integer('count'))],
       },
-      help: {
-        summary: 'List the subcommands',
-        complexity: 'O(1)',
-      },
-      len: {
-        summary: 'Return the number of entries in the slow log',
-        complexity: 'O(1)',
-      },
-      reset: {
-        summary: 'Clear the slow log',
-        complexity: 'O(N), N = entries',
-      },
+      help: { summary: 'List the subcommands', complexity: 'O(1)' },
+      len: { summary: 'Return the number of entries in the slow log', complexity: 'O(1)' },
+      reset: { summary: 'Clear the slow log', complexity: 'O(N), N = entries' },
     },
   },
 };
@@ -328,15 +249,9 @@ export const serverDocs: DocsOf<typeof serverRows> = {
       ['3.2.2', 'SCHEDULE'],
       ['8.1.0', 'CANCEL'],
     ],
-    arguments: [
-      { name: 'schedule', type: 'pure-token', token: 'SCHEDULE', since: '3.2.2', optional: true },
-      { name: 'cancel', type: 'pure-token', token: 'CANCEL', since: '8.1.0', optional: true },
-    ],
+    arguments: [since('3.2.2', flag('SCHEDULE')), since('8.1.0', flag('CANCEL'))],
   },
-  dbsize: {
-    summary: 'Return the number of keys in the database',
-    complexity: 'O(1)',
-  },
+  dbsize: { summary: 'Return the number of keys in the database', complexity: 'O(1)' },
   flushall: {
     summary: 'Delete all keys from all databases',
     complexity: 'O(N), N = keys in all databases',
@@ -344,17 +259,7 @@ export const serverDocs: DocsOf<typeof serverRows> = {
       ['4.0.0', 'option ASYNC'],
       ['6.2.0', 'option SYNC'],
     ],
-    arguments: [
-      {
-        name: 'flush-type',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'async', type: 'pure-token', token: 'ASYNC', since: '4.0.0' },
-          { name: 'sync', type: 'pure-token', token: 'SYNC', since: '6.2.0' },
-        ],
-      },
-    ],
+    arguments: [flushType],
   },
   flushdb: {
     summary: 'Delete all keys from the current database',
@@ -363,86 +268,44 @@ export const serverDocs: DocsOf<typeof serverRows> = {
       ['4.0.0', 'option ASYNC'],
       ['6.2.0', 'option SYNC'],
     ],
-    arguments: [
-      {
-        name: 'flush-type',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'async', type: 'pure-token', token: 'ASYNC', since: '4.0.0' },
-          { name: 'sync', type: 'pure-token', token: 'SYNC', since: '6.2.0' },
-        ],
-      },
-    ],
+    arguments: [flushType],
   },
-  bgrewriteaof: {
-    summary: 'Rewrite the append-only file in the background',
-    complexity: 'O(1)',
-  },
+  bgrewriteaof: { summary: 'Rewrite the append-only file in the background', complexity: 'O(1)' },
   info: {
     summary: 'Return information and statistics about the server, by section',
     complexity: 'O(1)',
     history: [['7.0.0', 'accepts several sections']],
-    arguments: [{ name: 'section', type: 'string', optional: true, multiple: true }],
+    arguments: [optional(multiple(string('section')))],
   },
-  lastsave: {
-    summary: 'Return the Unix time of the last successful save',
-    complexity: 'O(1)',
-  },
+  lastsave: { summary: 'Return the Unix time of the last successful save', complexity: 'O(1)' },
   lolwut: {
     summary: 'Display a piece of computer art and the version',
-    arguments: [{ name: 'version', type: 'integer', token: 'VERSION', optional: true }],
+    arguments: [option('VERSION', integer('version'))],
   },
   module: {
     summary: 'Manage modules',
     complexity: 'Depends on the subcommand',
     subcommands: {
-      help: {
-        summary: 'List the subcommands',
-        complexity: 'O(1)',
-      },
-      list: {
-        summary: 'List the loaded modules',
-        complexity: 'O(N), N = modules',
-      },
+      help: { summary: 'List the subcommands', complexity: 'O(1)' },
+      list: { summary: 'List the loaded modules', complexity: 'O(N), N = modules' },
       load: {
         summary: 'Load a module; not supported',
         complexity: 'O(1)',
-        arguments: [
-          { name: 'path', type: 'string' },
-          { name: 'arg', type: 'string', optional: true, multiple: true },
-        ],
+        arguments: [string('path'), optional(multiple(string('arg')))],
       },
       loadex: {
         summary: 'Load a module with its configuration; not supported',
         complexity: 'O(1)',
         arguments: [
-          { name: 'path', type: 'string' },
-          {
-            name: 'configs',
-            type: 'block',
-            token: 'CONFIG',
-            optional: true,
-            multiple: true,
-            multipleToken: true,
-            arguments: [
-              { name: 'name', type: 'string' },
-              { name: 'value', type: 'string' },
-            ],
-          },
-          { name: 'args', type: 'string', token: 'ARGS', optional: true, multiple: true },
+          string('path'),
+          optional(repeated(after('CONFIG', block('configs', string('name'), string('value'))))),
+          option('ARGS', multiple(string('args'))),
         ],
       },
-      unload: {
-        summary: 'Unload a module',
-        complexity: 'O(1)',
-        arguments: [{ name: 'name', type: 'string' }],
-      },
+      unload: { summary: 'Unload a module', complexity: 'O(1)', arguments: [string('name')] },
     },
   },
-  monitor: {
-    summary: 'Stream every command that the server processes',
-  },
+  monitor: { summary: 'Stream every command that the server processes' },
   save: {
     summary: 'Save the data set to an RDB file, blocking the server',
     complexity: 'O(N), N = keys of all databases',
@@ -455,32 +318,18 @@ export const serverDocs: DocsOf<typeof serverRows> = {
       ['9.0.0', 'options SAFE and FAILOVER'],
     ],
     arguments: [
-      {
-        name: 'save-selector',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'nosave', type: 'pure-token', token: 'NOSAVE' },
-          { name: 'save', type: 'pure-token', token: 'SAVE' },
-        ],
-      },
-      { name: 'now', type: 'pure-token', token: 'NOW', since: '7.0.0', optional: true },
-      { name: 'force', type: 'pure-token', token: 'FORCE', since: '7.0.0', optional: true },
-      { name: 'safe', type: 'pure-token', token: 'SAFE', since: '9.0.0', optional: true },
-      { name: 'failover', type: 'pure-token', token: 'FAILOVER', since: '9.0.0', optional: true },
-      { name: 'abort', type: 'pure-token', token: 'ABORT', since: '7.0.0', optional: true },
+      optional(oneOf('save-selector', 'NOSAVE', 'SAVE')),
+      since('7.0.0', flag('NOW')),
+      since('7.0.0', flag('FORCE')),
+      since('9.0.0', flag('SAFE')),
+      since('9.0.0', flag('FAILOVER')),
+      since('7.0.0', flag('ABORT')),
     ],
   },
   swapdb: {
     summary: 'Swap the contents of two databases',
     complexity: 'O(N), N = clients that watch or wait for keys in either database',
-    arguments: [
-      { name: 'index1', type: 'integer' },
-      { name: 'index2', type: 'integer' },
-    ],
+    arguments: [integer('index1'), integer('index2')],
   },
-  time: {
-    summary: 'Return the server time in seconds and microseconds',
-    complexity: 'O(1)',
-  },
+  time: { summary: 'Return the server time in seconds and microseconds', complexity: 'O(1)' },
 };

@@ -4,501 +4,248 @@
  */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt } from '../../engine/registry/key-specs.ts';
+import { rowBuilder } from '../../engine/registry/row-builder.ts';
+
+const row = rowBuilder({ group: 'server' });
 
 export const commandRows = {
   command: {
-    arity: -1,
-    flags: 'loading stale sentinel',
-    traits: 'on_member discovery',
-    group: 'server',
-    categories: 'connection',
-    since: '2.8.13',
-    tips: ['nondeterministic_output_order'],
+    ...row(-1, 'loading stale sentinel', {
+      since: '2.8.13',
+      categories: 'connection',
+      traits: 'on_member discovery',
+      tips: ['nondeterministic_output_order'],
+    }),
     runsWithoutSubcommand: true,
     subcommands: {
-      count: {
-        arity: 2,
-        flags: 'loading stale sentinel',
-        categories: 'connection',
-        since: '2.8.13',
-      },
-      docs: {
-        arity: -2,
-        flags: 'loading stale sentinel',
-        categories: 'connection',
+      count: row(2, 'loading stale sentinel', { since: '2.8.13', categories: 'connection' }),
+      docs: row(-2, 'loading stale sentinel', {
         since: '7.0.0',
+        categories: 'connection',
         tips: ['nondeterministic_output_order'],
-      },
-      getkeys: {
-        arity: -3,
-        flags: 'loading stale sentinel',
-        categories: 'connection',
-        since: '2.8.13',
-      },
-      getkeysandflags: {
-        arity: -3,
-        flags: 'loading stale sentinel',
-        categories: 'connection',
+      }),
+      getkeys: row(-3, 'loading stale sentinel', { since: '2.8.13', categories: 'connection' }),
+      getkeysandflags: row(-3, 'loading stale sentinel', {
         since: '7.0.0',
-      },
-      help: {
-        arity: 2,
-        flags: 'loading stale sentinel',
         categories: 'connection',
-        since: '5.0.0',
-      },
-      info: {
-        arity: -2,
-        flags: 'loading stale sentinel',
-        categories: 'connection',
+      }),
+      help: row(2, 'loading stale sentinel', { since: '5.0.0', categories: 'connection' }),
+      info: row(-2, 'loading stale sentinel', {
         since: '2.8.13',
-        tips: ['nondeterministic_output_order'],
-      },
-      list: {
-        arity: -2,
-        flags: 'loading stale sentinel',
         categories: 'connection',
-        since: '7.0.0',
         tips: ['nondeterministic_output_order'],
-      },
+      }),
+      list: row(-2, 'loading stale sentinel', {
+        since: '7.0.0',
+        categories: 'connection',
+        tips: ['nondeterministic_output_order'],
+      }),
     },
   },
-} as const satisfies CommandRows;
+} satisfies CommandRows;
 
 export const configRows = {
   config: {
-    arity: -2,
-    flags: '',
-    traits: 'on_member',
-    group: 'server',
-    categories: '',
-    since: '2.0.0',
+    ...row(-2, '', { since: '2.0.0', traits: 'on_member' }),
     subcommands: {
-      get: {
-        arity: -3,
-        flags: 'admin noscript loading stale',
-        categories: '',
-        since: '2.0.0',
-      },
-      help: {
-        arity: 2,
-        flags: 'loading stale',
-        categories: '',
-        since: '5.0.0',
-      },
-      resetstat: {
-        arity: 2,
-        flags: 'admin noscript loading stale',
-        categories: '',
+      get: row(-3, 'admin noscript loading stale', { since: '2.0.0' }),
+      help: row(2, 'loading stale', { since: '5.0.0' }),
+      resetstat: row(2, 'admin noscript loading stale', {
         since: '2.0.0',
         tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      },
-      rewrite: {
-        arity: 2,
-        flags: 'admin noscript loading stale',
-        categories: '',
+      }),
+      rewrite: row(2, 'admin noscript loading stale', {
         since: '2.8.0',
         tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      },
-      set: {
-        arity: -4,
-        flags: 'admin noscript loading stale',
-        traits: 'unlogged settings',
-        categories: '',
+      }),
+      set: row(-4, 'admin noscript loading stale', {
         since: '2.0.0',
+        traits: 'unlogged settings',
         tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      },
+      }),
     },
   },
-} as const satisfies CommandRows;
+} satisfies CommandRows;
 
 export const debugRows = {
-  debug: {
-    arity: -2,
-    flags: 'admin noscript loading stale protected',
-    traits: 'on_member unlogged',
-    group: 'server',
-    categories: '',
+  debug: row(-2, 'admin noscript loading stale protected', {
     since: '1.0.0',
+    traits: 'on_member unlogged',
     docFlags: 'syscmd',
-  },
-} as const satisfies CommandRows;
+  }),
+} satisfies CommandRows;
 
 export const hotkeysRows = {
   hotkeys: {
-    arity: -2,
-    flags: '',
-    traits: 'on_group',
-    group: 'server',
-    categories: '',
-    since: '8.6.0',
+    ...row(-2, '', { since: '8.6.0', traits: 'on_group' }),
     subcommands: {
-      get: {
-        arity: 2,
-        flags: 'admin noscript',
-        categories: '',
-        since: '8.6.0',
-      },
-      help: {
-        arity: 2,
-        flags: 'loading stale',
-        categories: 'admin',
-        since: '8.6.1',
-      },
-      reset: {
-        arity: 2,
-        flags: 'admin noscript',
-        categories: '',
-        since: '8.6.0',
-      },
-      start: {
-        arity: -2,
-        flags: 'admin noscript',
-        categories: '',
-        since: '8.6.0',
-      },
-      stop: {
-        arity: 2,
-        flags: 'admin noscript',
-        categories: '',
-        since: '8.6.0',
-      },
+      get: row(2, 'admin noscript', { since: '8.6.0' }),
+      help: row(2, 'loading stale', { since: '8.6.1', categories: 'admin' }),
+      reset: row(2, 'admin noscript', { since: '8.6.0' }),
+      start: row(-2, 'admin noscript', { since: '8.6.0' }),
+      stop: row(2, 'admin noscript', { since: '8.6.0' }),
     },
   },
-} as const satisfies CommandRows;
+} satisfies CommandRows;
 
 export const latencyRows = {
   latency: {
-    arity: -2,
-    flags: '',
-    traits: 'on_member',
-    group: 'server',
-    categories: '',
-    since: '2.8.13',
+    ...row(-2, '', { since: '2.8.13', traits: 'on_member' }),
     subcommands: {
-      doctor: {
-        arity: 2,
-        flags: 'admin noscript loading stale',
-        categories: '',
+      doctor: row(2, 'admin noscript loading stale', {
         since: '2.8.13',
         tips: ['nondeterministic_output', 'request_policy:all_nodes', 'response_policy:special'],
-      },
-      graph: {
-        arity: 3,
-        flags: 'admin noscript loading stale',
-        categories: '',
+      }),
+      graph: row(3, 'admin noscript loading stale', {
         since: '2.8.13',
         tips: ['nondeterministic_output', 'request_policy:all_nodes', 'response_policy:special'],
-      },
-      help: {
-        arity: 2,
-        flags: 'loading stale',
-        categories: '',
-        since: '2.8.13',
-      },
-      histogram: {
-        arity: -2,
-        flags: 'admin noscript loading stale',
-        traits: 'on_group',
-        categories: '',
+      }),
+      help: row(2, 'loading stale', { since: '2.8.13' }),
+      histogram: row(-2, 'admin noscript loading stale', {
         since: '7.0.0',
+        traits: 'on_group',
         tips: ['nondeterministic_output', 'request_policy:all_nodes', 'response_policy:special'],
-      },
-      history: {
-        arity: 3,
-        flags: 'admin noscript loading stale',
-        categories: '',
+      }),
+      history: row(3, 'admin noscript loading stale', {
         since: '2.8.13',
         tips: ['nondeterministic_output', 'request_policy:all_nodes', 'response_policy:special'],
-      },
-      latest: {
-        arity: 2,
-        flags: 'admin noscript loading stale',
-        categories: '',
+      }),
+      latest: row(2, 'admin noscript loading stale', {
         since: '2.8.13',
         tips: ['nondeterministic_output', 'request_policy:all_nodes', 'response_policy:special'],
-      },
-      reset: {
-        arity: -2,
-        flags: 'admin noscript loading stale',
-        categories: '',
+      }),
+      reset: row(-2, 'admin noscript loading stale', {
         since: '2.8.13',
         tips: ['request_policy:all_nodes', 'response_policy:agg_sum'],
-      },
+      }),
     },
   },
-} as const satisfies CommandRows;
+} satisfies CommandRows;
 
 export const memoryRows = {
   memory: {
-    arity: -2,
-    flags: '',
-    traits: 'on_member',
-    group: 'server',
-    categories: '',
-    since: '4.0.0',
+    ...row(-2, '', { since: '4.0.0', traits: 'on_member' }),
     subcommands: {
-      doctor: {
-        arity: 2,
-        flags: '',
-        categories: '',
+      doctor: row(2, '', {
         since: '4.0.0',
         tips: ['nondeterministic_output', 'request_policy:all_shards', 'response_policy:special'],
-      },
-      help: {
-        arity: 2,
-        flags: 'loading stale',
-        categories: '',
-        since: '4.0.0',
-      },
-      'malloc-stats': {
-        arity: 2,
-        flags: '',
-        categories: '',
+      }),
+      help: row(2, 'loading stale', { since: '4.0.0' }),
+      'malloc-stats': row(2, '', {
         since: '4.0.0',
         tips: ['nondeterministic_output', 'request_policy:all_shards', 'response_policy:special'],
-      },
-      purge: {
-        arity: 2,
-        flags: '',
-        categories: '',
+      }),
+      purge: row(2, '', {
         since: '4.0.0',
         tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
-      },
-      stats: {
-        arity: 2,
-        flags: '',
-        categories: '',
+      }),
+      stats: row(2, '', {
         since: '4.0.0',
         tips: ['nondeterministic_output', 'request_policy:all_shards', 'response_policy:special'],
-      },
-      usage: {
-        arity: -3,
-        flags: 'readonly',
-        traits: 'on_reader',
-        categories: '',
-        keys: [keyAt(2, 'RO')],
-        since: '4.0.0',
-      },
+      }),
+      usage: row(-3, 'readonly', { since: '4.0.0', keys: [keyAt(2, 'RO')], traits: 'on_reader' }),
     },
   },
-} as const satisfies CommandRows;
-
-const logFlags = { flags: 'admin loading stale', categories: '', since: '8.1.0' } as const;
+} satisfies CommandRows;
 
 export const commandlogRows = {
   commandlog: {
-    arity: -2,
-    flags: '',
-    traits: 'on_group',
-    group: 'server',
-    categories: '',
-    since: '8.1.0',
+    ...row(-2, '', { since: '8.1.0', traits: 'on_group' }),
     subcommands: {
-      get: {
-        ...logFlags,
-        arity: 4,
+      get: row(4, 'admin loading stale', {
+        since: '8.1.0',
         tips: ['request_policy:all_nodes', 'nondeterministic_output'],
-      },
-      help: { arity: 2, flags: 'loading stale', categories: '', since: '8.1.0' },
-      len: {
-        ...logFlags,
-        arity: 3,
+      }),
+      help: row(2, 'loading stale', { since: '8.1.0' }),
+      len: row(3, 'admin loading stale', {
+        since: '8.1.0',
         tips: ['request_policy:all_nodes', 'response_policy:agg_sum', 'nondeterministic_output'],
-      },
-      reset: {
-        ...logFlags,
-        arity: 3,
+      }),
+      reset: row(3, 'admin loading stale', {
+        since: '8.1.0',
         tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      },
+      }),
     },
   },
-} as const satisfies CommandRows;
+} satisfies CommandRows;
 
 export const slowlogRows = {
   slowlog: {
-    arity: -2,
-    flags: '',
-    traits: 'on_group',
-    group: 'server',
-    categories: '',
-    since: '2.2.12',
+    ...row(-2, '', { since: '2.2.12', traits: 'on_group' }),
     subcommands: {
-      get: {
-        arity: -2,
-        flags: 'admin loading stale',
-        categories: '',
+      get: row(-2, 'admin loading stale', {
         since: '2.2.12',
         tips: ['request_policy:all_nodes', 'nondeterministic_output'],
-      },
-      help: {
-        arity: 2,
-        flags: 'loading stale',
-        categories: '',
-        since: '6.2.0',
-      },
-      len: {
-        arity: 2,
-        flags: 'admin loading stale',
-        categories: '',
+      }),
+      help: row(2, 'loading stale', { since: '6.2.0' }),
+      len: row(2, 'admin loading stale', {
         since: '2.2.12',
         tips: ['request_policy:all_nodes', 'response_policy:agg_sum', 'nondeterministic_output'],
-      },
-      reset: {
-        arity: 2,
-        flags: 'admin loading stale',
-        categories: '',
+      }),
+      reset: row(2, 'admin loading stale', {
         since: '2.2.12',
         tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      },
+      }),
     },
   },
-} as const satisfies CommandRows;
+} satisfies CommandRows;
 
 export const serverRows = {
-  bgsave: {
-    arity: -1,
-    flags: 'admin noscript no_async_loading',
-    traits: 'on_member unlogged',
-    group: 'server',
-    categories: '',
+  bgsave: row(-1, 'admin noscript no_async_loading', {
     since: '1.0.0',
-  },
-  dbsize: {
-    arity: 1,
-    flags: 'readonly fast',
-    group: 'server',
+    traits: 'on_member unlogged',
+  }),
+  dbsize: row(1, 'readonly fast', {
+    since: '1.0.0',
     categories: 'keyspace',
-    since: '1.0.0',
     tips: ['request_policy:all_shards', 'response_policy:agg_sum'],
-  },
-  flushall: {
-    arity: -1,
-    flags: 'write',
-    group: 'server',
-    categories: 'keyspace dangerous',
+  }),
+  flushall: row(-1, 'write', {
     since: '1.0.0',
-    tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
-  },
-  flushdb: {
-    arity: -1,
-    flags: 'write',
-    group: 'server',
     categories: 'keyspace dangerous',
-    since: '1.0.0',
     tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
-  },
-  bgrewriteaof: {
-    arity: 1,
-    flags: 'admin noscript no_async_loading',
+  }),
+  flushdb: row(-1, 'write', {
+    since: '1.0.0',
+    categories: 'keyspace dangerous',
+    tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
+  }),
+  bgrewriteaof: row(1, 'admin noscript no_async_loading', {
+    since: '1.0.0',
     traits: 'on_member unlogged',
-    group: 'server',
-    categories: '',
+  }),
+  info: row(-1, 'loading stale sentinel', {
     since: '1.0.0',
-  },
-  info: {
-    arity: -1,
-    flags: 'loading stale sentinel',
-    traits: 'on_member discovery',
-    group: 'server',
     categories: 'dangerous',
-    since: '1.0.0',
+    traits: 'on_member discovery',
     tips: ['nondeterministic_output', 'request_policy:all_shards', 'response_policy:special'],
-  },
-  lastsave: {
-    arity: 1,
-    flags: 'loading stale fast',
-    traits: 'on_member',
-    group: 'server',
-    categories: 'admin dangerous',
+  }),
+  lastsave: row(1, 'loading stale fast', {
     since: '1.0.0',
-    tips: ['nondeterministic_output'],
-  },
-  lolwut: {
-    arity: -1,
-    flags: 'readonly fast',
-    traits: 'on_member no_data',
-    group: 'server',
-    categories: '',
-    since: '5.0.0',
-  },
-  module: {
-    arity: -2,
-    flags: '',
+    categories: 'admin dangerous',
     traits: 'on_member',
-    group: 'server',
-    categories: '',
-    since: '4.0.0',
+    tips: ['nondeterministic_output'],
+  }),
+  lolwut: row(-1, 'readonly fast', { since: '5.0.0', traits: 'on_member no_data' }),
+  module: {
+    ...row(-2, '', { since: '4.0.0', traits: 'on_member' }),
     subcommands: {
-      help: {
-        arity: 2,
-        flags: 'loading stale',
-        categories: '',
-        since: '5.0.0',
-      },
-      list: {
-        arity: 2,
-        flags: 'admin noscript',
-        categories: '',
-        since: '4.0.0',
-        tips: ['nondeterministic_output_order'],
-      },
-      load: {
-        arity: -3,
-        flags: 'admin noscript no_async_loading protected',
-        categories: '',
-        since: '4.0.0',
-      },
-      loadex: {
-        arity: -3,
-        flags: 'admin noscript no_async_loading protected',
-        categories: '',
-        since: '7.0.0',
-      },
-      unload: {
-        arity: 3,
-        flags: 'admin noscript no_async_loading protected',
-        categories: '',
-        since: '4.0.0',
-      },
+      help: row(2, 'loading stale', { since: '5.0.0' }),
+      list: row(2, 'admin noscript', { since: '4.0.0', tips: ['nondeterministic_output_order'] }),
+      load: row(-3, 'admin noscript no_async_loading protected', { since: '4.0.0' }),
+      loadex: row(-3, 'admin noscript no_async_loading protected', { since: '7.0.0' }),
+      unload: row(3, 'admin noscript no_async_loading protected', { since: '4.0.0' }),
     },
   },
-  monitor: {
-    arity: 1,
-    flags: 'admin noscript loading stale',
-    group: 'server',
-    categories: '',
+  monitor: row(1, 'admin noscript loading stale', { since: '1.0.0' }),
+  save: row(1, 'admin noscript no_async_loading no_multi', {
     since: '1.0.0',
-  },
-  save: {
-    arity: 1,
-    flags: 'admin noscript no_async_loading no_multi',
     traits: 'on_member unlogged',
-    group: 'server',
-    categories: '',
+  }),
+  shutdown: row(-1, 'admin noscript loading stale no_multi allow_busy sentinel', {
     since: '1.0.0',
-  },
-  shutdown: {
-    arity: -1,
-    flags: 'admin noscript loading stale no_multi allow_busy sentinel',
     traits: 'on_member',
-    group: 'server',
-    categories: '',
-    since: '1.0.0',
-  },
-  swapdb: {
-    arity: 3,
-    flags: 'write fast',
-    group: 'server',
-    categories: 'keyspace dangerous',
-    since: '4.0.0',
-  },
-  time: {
-    arity: 1,
-    flags: 'loading stale fast',
-    group: 'server',
-    categories: '',
-    since: '2.6.0',
-    tips: ['nondeterministic_output'],
-  },
-} as const satisfies CommandRows;
+  }),
+  swapdb: row(3, 'write fast', { since: '4.0.0', categories: 'keyspace dangerous' }),
+  time: row(1, 'loading stale fast', { since: '2.6.0', tips: ['nondeterministic_output'] }),
+} satisfies CommandRows;

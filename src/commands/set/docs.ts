@@ -1,216 +1,201 @@
 /** COMMAND DOCS entries for the set commands. */
+import type { DocsOf } from '../../engine/command-doc.ts';
 import {
-  type ArgumentDoc,
-  type CommandDoc,
-  choiceDoc,
-  type DocsOf,
-  keywordDoc,
-} from '../../engine/command-doc.ts';
+  after,
+  block,
+  flag,
+  integer,
+  key,
+  multiple,
+  oneOf,
+  option,
+  optional,
+  pattern,
+  since,
+  string,
+  unixTime,
+} from '../../engine/registry/argument-docs.ts';
 import type { setRows } from './rows.ts';
 
-const key: ArgumentDoc = { name: 'key', type: 'key', keySpec: 0 };
-const members: ArgumentDoc = {
-  name: 'members',
-  type: 'block',
-  token: 'MEMBERS',
-  arguments: [
-    { name: 'nummembers', type: 'integer' },
-    { name: 'member', type: 'string', multiple: true },
-  ],
-};
-const seconds: ArgumentDoc = { name: 'seconds', type: 'integer' };
-const milliseconds: ArgumentDoc = { name: 'milliseconds', type: 'integer' };
-const unixSeconds: ArgumentDoc = { name: 'unix-time-seconds', type: 'unix-time' };
-const unixMs: ArgumentDoc = { name: 'unix-time-milliseconds', type: 'unix-time' };
-const condition: ArgumentDoc = {
-  ...choiceDoc('condition', 'NX', 'XX', 'GT', 'LT'),
-  optional: true,
-};
-const keys: ArgumentDoc[] = [
-  { name: 'numkeys', type: 'integer' },
-  { ...key, multiple: true },
-];
-const limit: ArgumentDoc = { name: 'limit', type: 'integer', token: 'LIMIT', optional: true };
-
-function onMembers(summary: string, ...options: ArgumentDoc[]): CommandDoc {
-  return { summary, complexity: 'O(N), N = members given', arguments: [key, ...options, members] };
-}
+const members = after(
+  'MEMBERS',
+  block('members', integer('nummembers'), multiple(string('member'))),
+);
+const expiryCondition = optional(oneOf('condition', 'NX', 'XX', 'GT', 'LT'));
 
 export const setDocs: DocsOf<typeof setRows> = {
-  saddex: onMembers(
-    'Add members to a set and set their expiration. MXX requires that all of them exist, and MNX that none exists',
-    { ...choiceDoc('condition', 'MNX', 'MXX'), optional: true },
-    {
-      name: 'expiration',
-      type: 'oneof',
-      optional: true,
-      arguments: [
-        { ...seconds, token: 'EX' },
-        { ...milliseconds, token: 'PX' },
-        { ...unixSeconds, token: 'EXAT' },
-        { ...unixMs, token: 'PXAT' },
-        keywordDoc('KEEPTTL'),
-      ],
-    },
-  ),
-  sexpire: onMembers('Set the time to live of set members in seconds', seconds, condition),
-  spexpire: onMembers(
-    'Set the time to live of set members in milliseconds',
-    milliseconds,
-    condition,
-  ),
-  sexpireat: onMembers(
-    'Set the expiration of set members as a Unix time in seconds',
-    unixSeconds,
-    condition,
-  ),
-  spexpireat: onMembers(
-    'Set the expiration of set members as a Unix time in milliseconds',
-    unixMs,
-    condition,
-  ),
-  sttl: onMembers('Return the remaining time to live of set members in seconds'),
-  spttl: onMembers('Return the remaining time to live of set members in milliseconds'),
-  sexpiretime: onMembers('Return the expiration of set members as a Unix time in seconds'),
-  spexpiretime: onMembers('Return the expiration of set members as a Unix time in milliseconds'),
-  spersist: onMembers('Remove the expiration of set members'),
+  saddex: {
+    summary:
+      'Add members to a set and set their expiration. MXX requires that all of them exist, and MNX that none exists',
+    complexity: 'O(N), N = members given',
+    arguments: [
+      key(),
+      optional(oneOf('condition', 'MNX', 'MXX')),
+      optional(
+        oneOf(
+          'expiration',
+          after('EX', integer('seconds')),
+          after('PX', integer('milliseconds')),
+          after('EXAT', unixTime('unix-time-seconds')),
+          after('PXAT', unixTime('unix-time-milliseconds')),
+          'KEEPTTL',
+        ),
+      ),
+      members,
+    ],
+  },
+  sexpire: {
+    summary: 'Set the time to live of set members in seconds',
+    complexity: 'O(N), N = members given',
+    arguments: [key(), integer('seconds'), expiryCondition, members],
+  },
+  spexpire: {
+    summary: 'Set the time to live of set members in milliseconds',
+    complexity: 'O(N), N = members given',
+    arguments: [key(), integer('milliseconds'), expiryCondition, members],
+  },
+  sexpireat: {
+    summary: 'Set the expiration of set members as a Unix time in seconds',
+    complexity: 'O(N), N = members given',
+    arguments: [key(), unixTime('unix-time-seconds'), expiryCondition, members],
+  },
+  spexpireat: {
+    summary: 'Set the expiration of set members as a Unix time in milliseconds',
+    complexity: 'O(N), N = members given',
+    arguments: [key(), unixTime('unix-time-milliseconds'), expiryCondition, members],
+  },
+  sttl: {
+    summary: 'Return the remaining time to live of set members in seconds',
+    complexity: 'O(N), N = members given',
+    arguments: [key(), members],
+  },
+  spttl: {
+    summary: 'Return the remaining time to live of set members in milliseconds',
+    complexity: 'O(N), N = members given',
+    arguments: [key(), members],
+  },
+  sexpiretime: {
+    summary: 'Return the expiration of set members as a Unix time in seconds',
+    complexity: 'O(N), N = members given',
+    arguments: [key(), members],
+  },
+  spexpiretime: {
+    summary: 'Return the expiration of set members as a Unix time in milliseconds',
+    complexity: 'O(N), N = members given',
+    arguments: [key(), members],
+  },
+  spersist: {
+    summary: 'Remove the expiration of set members',
+    complexity: 'O(N), N = members given',
+    arguments: [key(), members],
+  },
   sdiffcard: {
     summary: 'Count the members of the first set that are in none of the others',
     complexity: 'O(N*M) at worst, N = size of the first set, M = sets',
-    arguments: [...keys, limit],
+    arguments: [integer('numkeys'), multiple(key()), option('LIMIT', integer('limit'))],
   },
   sunioncard: {
     summary: 'Count the members in the union of sets',
     complexity: 'O(N), N = members of all sets',
-    arguments: [...keys, { ...keywordDoc('APPROX'), optional: true }, limit],
+    arguments: [
+      integer('numkeys'),
+      multiple(key()),
+      flag('APPROX'),
+      option('LIMIT', integer('limit')),
+    ],
   },
   sadd: {
     summary: 'Add members to a set, creating the key if it does not exist',
     complexity: 'O(1) per member',
     history: [['2.4.0', 'accepts several members']],
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'member', type: 'string', multiple: true },
-    ],
+    arguments: [key(), multiple(string('member'))],
   },
   scard: {
     summary: 'Return the number of members in a set',
     complexity: 'O(1)',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0 }],
+    arguments: [key()],
   },
   sdiff: {
     summary: 'Return the difference between the first set and the others',
     complexity: 'O(N), N = members of all sets',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
+    arguments: [multiple(key())],
   },
   sdiffstore: {
     summary: 'Store the difference between the first set and the others',
     complexity: 'O(N), N = members of all sets',
-    arguments: [
-      { name: 'destination', type: 'key', keySpec: 0 },
-      { name: 'key', type: 'key', keySpec: 1, multiple: true },
-    ],
+    arguments: [key('destination'), multiple(key('key', 1))],
   },
   sinter: {
     summary: 'Return the intersection of sets',
     complexity: 'O(N*M) at worst, N = size of the smallest set, M = sets',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
+    arguments: [multiple(key())],
   },
   sintercard: {
     summary: 'Count the members in the intersection of sets',
     complexity: 'O(N*M) at worst, N = size of the smallest set, M = sets',
-    arguments: [
-      { name: 'numkeys', type: 'integer' },
-      { name: 'key', type: 'key', keySpec: 0, multiple: true },
-      { name: 'limit', type: 'integer', token: 'LIMIT', optional: true },
-    ],
+    arguments: [integer('numkeys'), multiple(key()), option('LIMIT', integer('limit'))],
   },
   sinterstore: {
     summary: 'Store the intersection of sets',
     complexity: 'O(N*M) at worst, N = size of the smallest set, M = sets',
-    arguments: [
-      { name: 'destination', type: 'key', keySpec: 0 },
-      { name: 'key', type: 'key', keySpec: 1, multiple: true },
-    ],
+    arguments: [key('destination'), multiple(key('key', 1))],
   },
   sismember: {
     summary: 'Check whether a value is a member of a set',
     complexity: 'O(1)',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'member', type: 'string' },
-    ],
+    arguments: [key(), string('member')],
   },
   smembers: {
     summary: 'Return all members of a set',
     complexity: 'O(N), N = size of the set',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0 }],
+    arguments: [key()],
   },
   smismember: {
     summary: 'Check whether each given value is a member of a set',
     complexity: 'O(N), N = members requested',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'member', type: 'string', multiple: true },
-    ],
+    arguments: [key(), multiple(string('member'))],
   },
   smove: {
     summary: 'Move a member from one set to another',
     complexity: 'O(1)',
-    arguments: [
-      { name: 'source', type: 'key', keySpec: 0 },
-      { name: 'destination', type: 'key', keySpec: 1 },
-      { name: 'member', type: 'string' },
-    ],
+    arguments: [key('source'), key('destination', 1), string('member')],
   },
   spop: {
     summary: 'Remove and return random members of a set',
     complexity: 'O(1) for a single member, otherwise O(N), N = count',
     history: [['3.2.0', 'argument count']],
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'count', type: 'integer', since: '3.2.0', optional: true },
-    ],
+    arguments: [key(), since('3.2.0', optional(integer('count')))],
   },
   srandmember: {
     summary: 'Return random members of a set without removing them',
     complexity: 'O(1) for a single member, otherwise O(N), N = members returned',
     history: [['2.6.0', 'argument count']],
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'count', type: 'integer', since: '2.6.0', optional: true },
-    ],
+    arguments: [key(), since('2.6.0', optional(integer('count')))],
   },
   srem: {
     summary: 'Remove members from a set, and delete the key if no members remain',
     complexity: 'O(N), N = members',
     history: [['2.4.0', 'accepts several members']],
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'member', type: 'string', multiple: true },
-    ],
+    arguments: [key(), multiple(string('member'))],
   },
   sscan: {
     summary: 'Iterate over the members of a set',
     complexity: 'O(1) per call, O(N) for a full iteration, N = size of the set',
     arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'cursor', type: 'integer' },
-      { name: 'pattern', type: 'pattern', token: 'MATCH', optional: true },
-      { name: 'count', type: 'integer', token: 'COUNT', optional: true },
+      key(),
+      integer('cursor'),
+      option('MATCH', pattern('pattern')),
+      option('COUNT', integer('count')),
     ],
   },
   sunion: {
     summary: 'Return the union of sets',
     complexity: 'O(N), N = members of all sets',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
+    arguments: [multiple(key())],
   },
   sunionstore: {
     summary: 'Store the union of sets',
     complexity: 'O(N), N = members of all sets',
-    arguments: [
-      { name: 'destination', type: 'key', keySpec: 0 },
-      { name: 'key', type: 'key', keySpec: 1, multiple: true },
-    ],
+    arguments: [key('destination'), multiple(key('key', 1))],
   },
 };

@@ -1,187 +1,99 @@
 /** Command table rows for the set commands: arity, flags, key specs and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
 import { countedKeys, keyAt, keysFrom } from '../../engine/registry/key-specs.ts';
+import { rowBuilder } from '../../engine/registry/row-builder.ts';
 
-const changesTimes = {
-  flags: 'write fast',
-  group: 'set',
-  categories: 'set',
-  keys: [keyAt(1, 'RW update')],
-  since: '8.12.0',
-} as const;
-const setsTimes = { ...changesTimes, arity: -6 } as const;
-const readsTimes = {
-  ...changesTimes,
-  arity: -5,
-  flags: 'readonly fast',
-  keys: [keyAt(1, 'RO access')],
-} as const;
-const countsMembers = {
-  arity: -3,
-  flags: 'readonly',
-  group: 'set',
-  categories: 'set',
-  keys: [countedKeys(1, 'RO access')],
-  keyFinder: 'counted',
-  since: '8.10.0',
-} as const;
+const row = rowBuilder({ group: 'set', categories: 'set' });
 
 export const setRows = {
-  sadd: {
-    arity: -3,
-    flags: 'write denyoom fast',
-    group: 'set',
-    categories: 'set',
-    keys: [keyAt(1, 'RW insert')],
+  sadd: row(-3, 'write denyoom fast', { since: '1.0.0', key: 'RW insert' }),
+  scard: row(2, 'readonly fast', { since: '1.0.0', key: 'RO' }),
+  sdiff: row(-2, 'readonly', {
     since: '1.0.0',
-  },
-  scard: {
-    arity: 2,
-    flags: 'readonly fast',
-    group: 'set',
-    categories: 'set',
-    keys: [keyAt(1, 'RO')],
-    since: '1.0.0',
-  },
-  sdiff: {
-    arity: -2,
-    flags: 'readonly',
-    group: 'set',
-    categories: 'set',
     keys: [keysFrom(1, 'RO access')],
-    since: '1.0.0',
     tips: ['nondeterministic_output_order'],
-  },
-  sdiffstore: {
-    arity: -3,
-    flags: 'write denyoom',
-    group: 'set',
-    categories: 'set',
+  }),
+  sdiffstore: row(-3, 'write denyoom', {
+    since: '1.0.0',
     keys: [keyAt(1, 'OW update'), keysFrom(2, 'RO access')],
+  }),
+  sinter: row(-2, 'readonly', {
     since: '1.0.0',
-  },
-  sinter: {
-    arity: -2,
-    flags: 'readonly',
-    group: 'set',
-    categories: 'set',
     keys: [keysFrom(1, 'RO access')],
-    since: '1.0.0',
     tips: ['nondeterministic_output_order'],
-  },
-  sintercard: {
-    arity: -3,
-    flags: 'readonly',
-    group: 'set',
-    categories: 'set',
+  }),
+  sintercard: row(-3, 'readonly', {
+    since: '7.0.0',
     keys: [countedKeys(1, 'RO access')],
     keyFinder: 'counted',
-    since: '7.0.0',
-  },
-  sinterstore: {
-    arity: -3,
-    flags: 'write denyoom',
-    group: 'set',
-    categories: 'set',
+  }),
+  sinterstore: row(-3, 'write denyoom', {
+    since: '1.0.0',
     keys: [keyAt(1, 'RW update'), keysFrom(2, 'RO access')],
+  }),
+  sismember: row(3, 'readonly fast', { since: '1.0.0', key: 'RO' }),
+  smembers: row(2, 'readonly', {
     since: '1.0.0',
-  },
-  sismember: {
-    arity: 3,
-    flags: 'readonly fast',
-    group: 'set',
-    categories: 'set',
-    keys: [keyAt(1, 'RO')],
-    since: '1.0.0',
-  },
-  smembers: {
-    arity: 2,
-    flags: 'readonly',
-    group: 'set',
-    categories: 'set',
-    keys: [keyAt(1, 'RO access')],
-    since: '1.0.0',
+    key: 'RO access',
     tips: ['nondeterministic_output_order'],
-  },
-  smismember: {
-    arity: -3,
-    flags: 'readonly fast',
-    group: 'set',
-    categories: 'set',
-    keys: [keyAt(1, 'RO access')],
-    since: '6.2.0',
-  },
-  smove: {
-    arity: 4,
-    flags: 'write fast',
-    group: 'set',
-    categories: 'set',
+  }),
+  smismember: row(-3, 'readonly fast', { since: '6.2.0', key: 'RO access' }),
+  smove: row(4, 'write fast', {
+    since: '1.0.0',
     keys: [keyAt(1, 'RW access delete'), keyAt(2, 'RW insert')],
+  }),
+  spop: row(-2, 'write fast', {
     since: '1.0.0',
-  },
-  spop: {
-    arity: -2,
-    flags: 'write fast',
-    group: 'set',
-    categories: 'set',
-    keys: [keyAt(1, 'RW access delete')],
-    since: '1.0.0',
+    key: 'RW access delete',
     tips: ['nondeterministic_output'],
-  },
-  srandmember: {
-    arity: -2,
-    flags: 'readonly',
-    group: 'set',
-    categories: 'set',
-    keys: [keyAt(1, 'RO access')],
+  }),
+  srandmember: row(-2, 'readonly', {
     since: '1.0.0',
+    key: 'RO access',
     tips: ['nondeterministic_output'],
-  },
-  srem: {
-    arity: -3,
-    flags: 'write fast',
-    group: 'set',
-    categories: 'set',
-    keys: [keyAt(1, 'RW delete')],
-    since: '1.0.0',
-  },
-  sscan: {
-    arity: -3,
-    flags: 'readonly',
-    traits: 'cursor',
-    group: 'set',
-    categories: 'set',
-    keys: [keyAt(1, 'RO access')],
+  }),
+  srem: row(-3, 'write fast', { since: '1.0.0', key: 'RW delete' }),
+  sscan: row(-3, 'readonly', {
     since: '2.8.0',
+    key: 'RO access',
+    traits: 'cursor',
     tips: ['nondeterministic_output'],
-  },
-  sunion: {
-    arity: -2,
-    flags: 'readonly',
-    group: 'set',
-    categories: 'set',
+  }),
+  sunion: row(-2, 'readonly', {
+    since: '1.0.0',
     keys: [keysFrom(1, 'RO access')],
-    since: '1.0.0',
     tips: ['nondeterministic_output_order'],
-  },
-  sunionstore: {
-    arity: -3,
-    flags: 'write denyoom',
-    group: 'set',
-    categories: 'set',
-    keys: [keyAt(1, 'OW update'), keysFrom(2, 'RO access')],
+  }),
+  sunionstore: row(-3, 'write denyoom', {
     since: '1.0.0',
-  },
-  saddex: { ...changesTimes, arity: -5, flags: 'write denyoom fast' },
-  sdiffcard: countsMembers,
-  sexpire: setsTimes,
-  sexpireat: setsTimes,
-  sexpiretime: readsTimes,
-  spersist: { ...changesTimes, arity: -5 },
-  spexpire: setsTimes,
-  spexpireat: setsTimes,
-  spexpiretime: readsTimes,
-  spttl: { ...readsTimes, tips: ['nondeterministic_output'] },
-  sttl: { ...readsTimes, tips: ['nondeterministic_output'] },
-  sunioncard: countsMembers,
-} as const satisfies CommandRows;
+    keys: [keyAt(1, 'OW update'), keysFrom(2, 'RO access')],
+  }),
+  saddex: row(-5, 'write denyoom fast', { since: '8.12.0', key: 'RW update' }),
+  sdiffcard: row(-3, 'readonly', {
+    since: '8.10.0',
+    keys: [countedKeys(1, 'RO access')],
+    keyFinder: 'counted',
+  }),
+  sexpire: row(-6, 'write fast', { since: '8.12.0', key: 'RW update' }),
+  sexpireat: row(-6, 'write fast', { since: '8.12.0', key: 'RW update' }),
+  sexpiretime: row(-5, 'readonly fast', { since: '8.12.0', key: 'RO access' }),
+  spersist: row(-5, 'write fast', { since: '8.12.0', key: 'RW update' }),
+  spexpire: row(-6, 'write fast', { since: '8.12.0', key: 'RW update' }),
+  spexpireat: row(-6, 'write fast', { since: '8.12.0', key: 'RW update' }),
+  spexpiretime: row(-5, 'readonly fast', { since: '8.12.0', key: 'RO access' }),
+  spttl: row(-5, 'readonly fast', {
+    since: '8.12.0',
+    key: 'RO access',
+    tips: ['nondeterministic_output'],
+  }),
+  sttl: row(-5, 'readonly fast', {
+    since: '8.12.0',
+    key: 'RO access',
+    tips: ['nondeterministic_output'],
+  }),
+  sunioncard: row(-3, 'readonly', {
+    since: '8.10.0',
+    keys: [countedKeys(1, 'RO access')],
+    keyFinder: 'counted',
+  }),
+} satisfies CommandRows;

@@ -1,52 +1,51 @@
 /** COMMAND DOCS entries for the stream commands. */
 import type { DocsOf } from '../../engine/command-doc.ts';
+import {
+  after,
+  block,
+  flag,
+  integer,
+  key,
+  keyword,
+  multiple,
+  oneOf,
+  option,
+  optional,
+  shownAs,
+  since,
+  string,
+  unixTime,
+} from '../../engine/registry/argument-docs.ts';
 import type { streamRows } from './rows.ts';
 
-const references = {
-  name: 'condition',
-  type: 'oneof',
-  optional: true,
-  arguments: [
-    { name: 'keepref', type: 'pure-token', token: 'KEEPREF' },
-    { name: 'delref', type: 'pure-token', token: 'DELREF' },
-    { name: 'acked', type: 'pure-token', token: 'ACKED' },
-  ],
-} as const;
-
-const listedIds = {
-  name: 'ids',
-  type: 'block',
-  token: 'IDS',
-  arguments: [
-    { name: 'numids', type: 'integer' },
-    { name: 'id', type: 'string', multiple: true },
-  ],
-} as const;
-
-const replyLimits = [
-  { name: 'maxcount', type: 'integer', token: 'MAXCOUNT', since: '8.10.0', optional: true },
-  { name: 'maxsize', type: 'integer', token: 'MAXSIZE', since: '8.10.0', optional: true },
-] as const;
+const references = optional(oneOf('condition', 'KEEPREF', 'DELREF', 'ACKED'));
+const ids = after('IDS', block('ids', integer('numids'), multiple(string('id'))));
+const laterReferences = since('8.2.0', references);
+const trim = block(
+  'trim',
+  oneOf('strategy', 'MAXLEN', since('6.2.0', keyword('MINID'))),
+  optional(oneOf('operator', keyword('=', 'equal'), keyword('~', 'approximately'))),
+  string('threshold'),
+  since('6.2.0', option('LIMIT', integer('count'))),
+);
+const streams = after('STREAMS', block('streams', multiple(key()), multiple(string('id'))));
+const readOptions = [
+  option('COUNT', integer('count')),
+  since('8.10.0', option('MAXCOUNT', integer('maxcount'))),
+  since('8.10.0', option('MAXSIZE', integer('maxsize'))),
+  option('BLOCK', integer('milliseconds')),
+];
 
 export const streamDocs: DocsOf<typeof streamRows> = {
   xack: {
     summary: "Acknowledge entries, removing them from a consumer group's pending entries list",
     complexity: 'O(N), N = IDs',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'group', type: 'string' },
-      { name: 'id', type: 'string', multiple: true },
-    ],
+    arguments: [key(), string('group'), multiple(string('id'))],
   },
   xackdel: {
     summary: 'Acknowledge entries for a consumer group and conditionally delete them',
     complexity: 'O(1) for each entry',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'group', type: 'string' },
-      references,
-      listedIds,
-    ],
+    arguments: [key(), string('group'), references, ids],
   },
   xadd: {
     summary: 'Append an entry to a stream, creating the key if it does not exist',
@@ -57,76 +56,29 @@ export const streamDocs: DocsOf<typeof streamRows> = {
       ['8.2.0', '`KEEPREF`, `DELREF` and `ACKED`'],
     ],
     arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      {
-        name: 'nomkstream',
-        type: 'pure-token',
-        token: 'NOMKSTREAM',
-        since: '6.2.0',
-        optional: true,
-      },
-      { ...references, since: '8.2.0' },
-      {
-        name: 'idmp',
-        type: 'oneof',
-        since: '8.6.0',
-        optional: true,
-        arguments: [
-          { name: 'pid', display: 'producer-id', type: 'string', token: 'IDMPAUTO' },
-          {
-            name: 'idmp',
-            type: 'block',
-            token: 'IDMP',
-            arguments: [
-              { name: 'pid', display: 'producer-id', type: 'string' },
-              { name: 'iid', display: 'idempotent-id', type: 'string' },
-            ],
-          },
-        ],
-      },
-      {
-        name: 'trim',
-        type: 'block',
-        optional: true,
-        arguments: [
-          {
-            name: 'strategy',
-            type: 'oneof',
-            arguments: [
-              { name: 'maxlen', type: 'pure-token', token: 'MAXLEN' },
-              { name: 'minid', type: 'pure-token', token: 'MINID', since: '6.2.0' },
-            ],
-          },
-          {
-            name: 'operator',
-            type: 'oneof',
-            optional: true,
-            arguments: [
-              { name: 'equal', type: 'pure-token', token: '=' },
-              { name: 'approximately', type: 'pure-token', token: '~' },
-            ],
-          },
-          { name: 'threshold', type: 'string' },
-          { name: 'count', type: 'integer', token: 'LIMIT', since: '6.2.0', optional: true },
-        ],
-      },
-      {
-        name: 'id-selector',
-        type: 'oneof',
-        arguments: [
-          { name: 'auto-id', type: 'pure-token', token: '*' },
-          { name: 'id', type: 'string' },
-        ],
-      },
-      {
-        name: 'data',
-        type: 'block',
-        multiple: true,
-        arguments: [
-          { name: 'field', type: 'string' },
-          { name: 'value', type: 'string' },
-        ],
-      },
+      key(),
+      since('6.2.0', flag('NOMKSTREAM')),
+      laterReferences,
+      since(
+        '8.6.0',
+        optional(
+          oneOf(
+            'idmp',
+            after('IDMPAUTO', shownAs('producer-id', string('pid'))),
+            after(
+              'IDMP',
+              block(
+                'idmp',
+                shownAs('producer-id', string('pid')),
+                shownAs('idempotent-id', string('iid')),
+              ),
+            ),
+          ),
+        ),
+      ),
+      optional(trim),
+      oneOf('id-selector', keyword('*', 'auto-id'), string('id')),
+      multiple(block('data', string('field'), string('value'))),
     ],
   },
   xautoclaim: {
@@ -134,13 +86,13 @@ export const streamDocs: DocsOf<typeof streamRows> = {
     complexity: 'O(1) for a small `COUNT`',
     history: [['7.0.0', 'the reply lists pending entries that were deleted']],
     arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'group', type: 'string' },
-      { name: 'consumer', type: 'string' },
-      { name: 'min-idle-time', type: 'string' },
-      { name: 'start', type: 'string' },
-      { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-      { name: 'justid', type: 'pure-token', token: 'JUSTID', optional: true },
+      key(),
+      string('group'),
+      string('consumer'),
+      string('min-idle-time'),
+      string('start'),
+      option('COUNT', integer('count')),
+      flag('JUSTID'),
     ],
   },
   xcfgset: {
@@ -148,41 +100,38 @@ export const streamDocs: DocsOf<typeof streamRows> = {
       'Set how many idempotent IDs a stream remembers for detecting duplicate entries, and for how long',
     complexity: 'O(1), plus O(N), N = idempotent IDs discarded',
     arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'idmp-duration', type: 'integer', token: 'IDMP-DURATION', optional: true },
-      { name: 'idmp-maxsize', type: 'integer', token: 'IDMP-MAXSIZE', optional: true },
+      key(),
+      option('IDMP-DURATION', integer('idmp-duration')),
+      option('IDMP-MAXSIZE', integer('idmp-maxsize')),
     ],
   },
   xclaim: {
     summary: 'Transfer the ownership of pending entries to a consumer',
     complexity: 'O(log N), N = pending entries of the group',
     arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'group', type: 'string' },
-      { name: 'consumer', type: 'string' },
-      { name: 'min-idle-time', type: 'string' },
-      { name: 'id', type: 'string', multiple: true },
-      { name: 'ms', type: 'integer', token: 'IDLE', optional: true },
-      { name: 'unix-time-milliseconds', type: 'unix-time', token: 'TIME', optional: true },
-      { name: 'count', type: 'integer', token: 'RETRYCOUNT', optional: true },
-      { name: 'force', type: 'pure-token', token: 'FORCE', optional: true },
-      { name: 'justid', type: 'pure-token', token: 'JUSTID', optional: true },
-      { name: 'lastid', type: 'string', token: 'LASTID', optional: true },
+      key(),
+      string('group'),
+      string('consumer'),
+      string('min-idle-time'),
+      multiple(string('id')),
+      option('IDLE', integer('ms')),
+      option('TIME', unixTime('unix-time-milliseconds')),
+      option('RETRYCOUNT', integer('count')),
+      flag('FORCE'),
+      flag('JUSTID'),
+      option('LASTID', string('lastid')),
     ],
   },
   xdel: {
     summary: 'Delete entries by their IDs',
     complexity: 'O(1) for each ID',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'id', type: 'string', multiple: true },
-    ],
+    arguments: [key(), multiple(string('id'))],
   },
   xdelex: {
     summary:
       'Delete entries, with a choice of how to handle references to those entries in consumer groups',
     complexity: 'O(1) for each entry',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0 }, references, listedIds],
+    arguments: [key(), references, ids],
   },
   xgroup: {
     summary: 'Manage consumer groups',
@@ -193,72 +142,38 @@ export const streamDocs: DocsOf<typeof streamRows> = {
         complexity: 'O(1)',
         history: [['7.0.0', '`ENTRIESREAD`']],
         arguments: [
-          { name: 'key', type: 'key', keySpec: 0 },
-          { name: 'group', type: 'string' },
-          {
-            name: 'id-selector',
-            type: 'oneof',
-            arguments: [
-              { name: 'id', type: 'string' },
-              { name: 'new-id', type: 'pure-token', token: '$' },
-            ],
-          },
-          { name: 'mkstream', type: 'pure-token', token: 'MKSTREAM', optional: true },
-          { name: 'entries-read', type: 'integer', token: 'ENTRIESREAD', optional: true },
+          key(),
+          string('group'),
+          oneOf('id-selector', string('id'), keyword('$', 'new-id')),
+          flag('MKSTREAM'),
+          option('ENTRIESREAD', integer('entries-read')),
         ],
       },
       createconsumer: {
         summary: 'Create a consumer in a group',
         complexity: 'O(1)',
-        arguments: [
-          { name: 'key', type: 'key', keySpec: 0 },
-          { name: 'group', type: 'string' },
-          { name: 'consumer', type: 'string' },
-        ],
+        arguments: [key(), string('group'), string('consumer')],
       },
       delconsumer: {
         summary: 'Delete a consumer and its pending entries',
         complexity: 'O(N), N = pending entries of the consumer',
-        arguments: [
-          { name: 'key', type: 'key', keySpec: 0 },
-          { name: 'group', type: 'string' },
-          { name: 'consumer', type: 'string' },
-        ],
+        arguments: [key(), string('group'), string('consumer')],
       },
       destroy: {
         summary: 'Delete a consumer group',
         complexity: 'O(N), N = pending entries of the group',
-        arguments: [
-          { name: 'key', type: 'key', keySpec: 0 },
-          { name: 'group', type: 'string' },
-        ],
+        arguments: [key(), string('group')],
       },
-      help: {
-        summary: 'List the subcommands',
-        complexity: 'O(1)',
-      },
+      help: { summary: 'List the subcommands', complexity: 'O(1)' },
       setid: {
         summary: 'Set the last delivered ID of a consumer group',
         complexity: 'O(1)',
         history: [['7.0.0', '`ENTRIESREAD`']],
         arguments: [
-          { name: 'key', type: 'key', keySpec: 0 },
-          { name: 'group', type: 'string' },
-          {
-            name: 'id-selector',
-            type: 'oneof',
-            arguments: [
-              { name: 'id', type: 'string' },
-              { name: 'new-id', type: 'pure-token', token: '$' },
-            ],
-          },
-          {
-            name: 'entriesread',
-            type: 'integer',
-            display: 'entries-read',
-            token: 'ENTRIESREAD',
-            optional: true,
-          },
+          key(),
+          string('group'),
+          oneOf('id-selector', string('id'), keyword('$', 'new-id')),
+          option('ENTRIESREAD', shownAs('entries-read', integer('entriesread'))),
         ],
       },
     },
@@ -266,12 +181,7 @@ export const streamDocs: DocsOf<typeof streamRows> = {
   xidmprecord: {
     summary: 'Record the idempotent ID of an existing entry; used in append-only files',
     complexity: 'O(log N), N = entries of the stream',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'pid', type: 'string' },
-      { name: 'iid', type: 'string' },
-      { name: 'stream-id', type: 'string' },
-    ],
+    arguments: [key(), string('pid'), string('iid'), string('stream-id')],
   },
   xinfo: {
     summary: 'Inspect streams, consumer groups and consumers',
@@ -286,21 +196,15 @@ export const streamDocs: DocsOf<typeof streamRows> = {
             "`inactive`; `idle` is the time since the consumer's last attempted interaction",
           ],
         ],
-        arguments: [
-          { name: 'key', type: 'key', keySpec: 0 },
-          { name: 'group', type: 'string' },
-        ],
+        arguments: [key(), string('group')],
       },
       groups: {
         summary: 'List the groups of a stream',
         complexity: 'O(1)',
         history: [['7.0.0', '`entries-read` and `lag`']],
-        arguments: [{ name: 'key', type: 'key', keySpec: 0 }],
+        arguments: [key()],
       },
-      help: {
-        summary: 'List the subcommands',
-        complexity: 'O(1)',
-      },
+      help: { summary: 'List the subcommands', complexity: 'O(1)' },
       stream: {
         summary: 'Describe a stream',
         complexity: 'O(1)',
@@ -313,51 +217,23 @@ export const streamDocs: DocsOf<typeof streamRows> = {
           ['7.2.0', '`active-time`; `seen-time` changed its meaning'],
         ],
         arguments: [
-          { name: 'key', type: 'key', keySpec: 0 },
-          {
-            name: 'full-block',
-            type: 'block',
-            optional: true,
-            arguments: [
-              { name: 'full', type: 'pure-token', token: 'FULL' },
-              { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-            ],
-          },
+          key(),
+          optional(block('full-block', 'FULL', option('COUNT', integer('count')))),
         ],
       },
     },
   },
-  xlen: {
-    summary: 'Count the entries of a stream',
-    complexity: 'O(1)',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0 }],
-  },
+  xlen: { summary: 'Count the entries of a stream', complexity: 'O(1)', arguments: [key()] },
   xnack: {
     summary: 'Release pending entries so that other consumers can claim them',
     complexity: 'O(1) for each ID',
     arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'group', type: 'string' },
-      {
-        name: 'mode',
-        type: 'oneof',
-        arguments: [
-          { name: 'silent', type: 'pure-token', token: 'SILENT' },
-          { name: 'fail', type: 'pure-token', token: 'FAIL' },
-          { name: 'fatal', type: 'pure-token', token: 'FATAL' },
-        ],
-      },
-      {
-        name: 'ids',
-        type: 'block',
-        token: 'IDS',
-        arguments: [
-          { name: 'numids', type: 'integer' },
-          { name: 'id', type: 'string', multiple: true },
-        ],
-      },
-      { name: 'count', type: 'integer', token: 'RETRYCOUNT', optional: true },
-      { name: 'force', type: 'pure-token', token: 'FORCE', optional: true },
+      key(),
+      string('group'),
+      oneOf('mode', 'SILENT', 'FAIL', 'FATAL'),
+      ids,
+      option('RETRYCOUNT', integer('count')),
+      flag('FORCE'),
     ],
   },
   xpending: {
@@ -365,118 +241,57 @@ export const streamDocs: DocsOf<typeof streamRows> = {
     complexity: 'O(N), N = entries returned; O(1) for the summary',
     history: [['6.2.0', '`IDLE`, and exclusive ranges']],
     arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'group', type: 'string' },
-      {
-        name: 'filters',
-        type: 'block',
-        optional: true,
-        arguments: [
-          { name: 'min-idle-time', type: 'integer', token: 'IDLE', since: '6.2.0', optional: true },
-          { name: 'start', type: 'string' },
-          { name: 'end', type: 'string' },
-          { name: 'count', type: 'integer' },
-          { name: 'consumer', type: 'string', optional: true },
-        ],
-      },
+      key(),
+      string('group'),
+      optional(
+        block(
+          'filters',
+          since('6.2.0', option('IDLE', integer('min-idle-time'))),
+          string('start'),
+          string('end'),
+          integer('count'),
+          optional(string('consumer')),
+        ),
+      ),
     ],
   },
   xrange: {
     summary: 'Return the entries in an ID range',
     complexity: 'O(N), N = entries returned',
     history: [['6.2.0', 'exclusive ranges']],
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'start', type: 'string' },
-      { name: 'end', type: 'string' },
-      { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-    ],
+    arguments: [key(), string('start'), string('end'), option('COUNT', integer('count'))],
   },
   xread: {
     summary: 'Read entries after the given IDs from one or more streams, optionally blocking',
-    arguments: [
-      { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-      ...replyLimits,
-      { name: 'milliseconds', type: 'integer', token: 'BLOCK', optional: true },
-      {
-        name: 'streams',
-        type: 'block',
-        token: 'STREAMS',
-        arguments: [
-          { name: 'key', type: 'key', keySpec: 0, multiple: true },
-          { name: 'id', type: 'string', multiple: true },
-        ],
-      },
-    ],
+    arguments: [...readOptions, streams],
   },
   xreadgroup: {
     summary: 'Read entries as a member of a consumer group, optionally blocking',
     complexity: 'O(N), N = entries returned',
     history: [['8.4.0', '`CLAIM`']],
     arguments: [
-      {
-        name: 'group-block',
-        type: 'block',
-        token: 'GROUP',
-        arguments: [
-          { name: 'group', type: 'string' },
-          { name: 'consumer', type: 'string' },
-        ],
-      },
-      { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-      ...replyLimits,
-      { name: 'milliseconds', type: 'integer', token: 'BLOCK', optional: true },
-      {
-        name: 'min-idle-time',
-        type: 'integer',
-        token: 'CLAIM',
-        since: '8.4.0',
-        optional: true,
-      },
-      { name: 'noack', type: 'pure-token', token: 'NOACK', optional: true },
-      {
-        name: 'streams',
-        type: 'block',
-        token: 'STREAMS',
-        arguments: [
-          { name: 'key', type: 'key', keySpec: 0, multiple: true },
-          { name: 'id', type: 'string', multiple: true },
-        ],
-      },
+      after('GROUP', block('group-block', string('group'), string('consumer'))),
+      ...readOptions,
+      since('8.4.0', option('CLAIM', integer('min-idle-time'))),
+      flag('NOACK'),
+      streams,
     ],
   },
   xrevrange: {
     summary: 'Return the entries in an ID range, in reverse order',
     complexity: 'O(N), N = entries returned',
     history: [['6.2.0', 'exclusive ranges']],
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'end', type: 'string' },
-      { name: 'start', type: 'string' },
-      { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-    ],
+    arguments: [key(), string('end'), string('start'), option('COUNT', integer('count'))],
   },
   xsetid: {
     summary: 'Set the last ID of a stream, for replication',
     complexity: 'O(1)',
     history: [['7.0.0', '`ENTRIESADDED` and `MAXDELETEDID`']],
     arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'last-id', type: 'string' },
-      {
-        name: 'entries-added',
-        type: 'integer',
-        token: 'ENTRIESADDED',
-        since: '7.0.0',
-        optional: true,
-      },
-      {
-        name: 'max-deleted-id',
-        type: 'string',
-        token: 'MAXDELETEDID',
-        since: '7.0.0',
-        optional: true,
-      },
+      key(),
+      string('last-id'),
+      since('7.0.0', option('ENTRIESADDED', integer('entries-added'))),
+      since('7.0.0', option('MAXDELETEDID', string('max-deleted-id'))),
     ],
   },
   xtrim: {
@@ -486,34 +301,6 @@ export const streamDocs: DocsOf<typeof streamRows> = {
       ['6.2.0', '`MINID` and `LIMIT`'],
       ['8.2.0', '`KEEPREF`, `DELREF` and `ACKED`'],
     ],
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      {
-        name: 'trim',
-        type: 'block',
-        arguments: [
-          {
-            name: 'strategy',
-            type: 'oneof',
-            arguments: [
-              { name: 'maxlen', type: 'pure-token', token: 'MAXLEN' },
-              { name: 'minid', type: 'pure-token', token: 'MINID', since: '6.2.0' },
-            ],
-          },
-          {
-            name: 'operator',
-            type: 'oneof',
-            optional: true,
-            arguments: [
-              { name: 'equal', type: 'pure-token', token: '=' },
-              { name: 'approximately', type: 'pure-token', token: '~' },
-            ],
-          },
-          { name: 'threshold', type: 'string' },
-          { name: 'count', type: 'integer', token: 'LIMIT', since: '6.2.0', optional: true },
-        ],
-      },
-      { ...references, since: '8.2.0' },
-    ],
+    arguments: [key(), trim, laterReferences],
   },
 };

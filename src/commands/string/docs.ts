@@ -1,253 +1,168 @@
 /** COMMAND DOCS entries for the string commands. */
 import type { DocsOf } from '../../engine/command-doc.ts';
+import {
+  after,
+  block,
+  double,
+  flag,
+  integer,
+  key,
+  keyword,
+  multiple,
+  oneOf,
+  option,
+  optional,
+  since,
+  string,
+  unixTime,
+} from '../../engine/registry/argument-docs.ts';
 import type { stringRows } from './rows.ts';
+
+const expiryTimes = [
+  after('EX', integer('seconds')),
+  after('PX', integer('milliseconds')),
+  after('EXAT', unixTime('unix-time-seconds')),
+  after('PXAT', unixTime('unix-time-milliseconds')),
+];
+const expirationOrPersist = optional(oneOf('expiration', ...expiryTimes, 'PERSIST'));
+const keysAndValues = multiple(block('data', key(), string('value')));
 
 export const stringDocs: DocsOf<typeof stringRows> = {
   append: {
     summary: 'Append to a string, creating the key if it does not exist',
     complexity: 'O(1) amortised; the string may be copied when it grows',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'value', type: 'string' },
-    ],
+    arguments: [key(), string('value')],
   },
   decr: {
     summary: 'Decrement an integer by one; a missing key counts as 0',
     complexity: 'O(1)',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0 }],
+    arguments: [key()],
   },
   decrby: {
     summary: 'Decrement an integer by a given amount; a missing key counts as 0',
     complexity: 'O(1)',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'decrement', type: 'integer' },
-    ],
+    arguments: [key(), integer('decrement')],
   },
   delex: {
     summary:
       'Delete a key. If a condition is given, the value of the key or the digest of that value must meet the condition',
     complexity: 'O(1), or O(N) when comparing a digest, N = length of the string',
     arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      {
-        name: 'condition',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'ifeq-value', type: 'string', token: 'IFEQ' },
-          { name: 'ifne-value', type: 'string', token: 'IFNE' },
-          { name: 'ifdeq-digest', type: 'string', token: 'IFDEQ' },
-          { name: 'ifdne-digest', type: 'string', token: 'IFDNE' },
-        ],
-      },
+      key(),
+      optional(
+        oneOf(
+          'condition',
+          after('IFEQ', string('ifeq-value')),
+          after('IFNE', string('ifne-value')),
+          after('IFDEQ', string('ifdeq-digest')),
+          after('IFDNE', string('ifdne-digest')),
+        ),
+      ),
     ],
   },
   delifeq: {
     summary: 'Delete a key only if its value equals the given string',
     complexity: 'O(1)',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'value', type: 'string' },
-    ],
+    arguments: [key(), string('value')],
   },
   digest: {
     summary: 'Return the XXH3 hash of a string',
     complexity: 'O(N), N = length of the string',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0 }],
+    arguments: [key()],
   },
-  get: {
-    summary: 'Return the string value of a key',
-    complexity: 'O(1)',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0 }],
-  },
+  get: { summary: 'Return the string value of a key', complexity: 'O(1)', arguments: [key()] },
   getdel: {
     summary: 'Return the string value of a key and delete the key',
     complexity: 'O(1)',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0 }],
+    arguments: [key()],
   },
   getex: {
     summary: 'Return the string value of a key and optionally change its expiration',
     complexity: 'O(1)',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      {
-        name: 'expiration',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'seconds', type: 'integer', token: 'EX' },
-          { name: 'milliseconds', type: 'integer', token: 'PX' },
-          { name: 'unix-time-seconds', type: 'unix-time', token: 'EXAT' },
-          { name: 'unix-time-milliseconds', type: 'unix-time', token: 'PXAT' },
-          { name: 'persist', type: 'pure-token', token: 'PERSIST' },
-        ],
-      },
-    ],
+    arguments: [key(), expirationOrPersist],
   },
   getrange: {
     summary: 'Return a substring by byte offsets',
     complexity: 'O(N), N = bytes returned',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'start', type: 'integer' },
-      { name: 'end', type: 'integer' },
-    ],
+    arguments: [key(), integer('start'), integer('end')],
   },
   getset: {
     summary: 'Set the string value of a key and return the previous value',
     complexity: 'O(1)',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'value', type: 'string' },
-    ],
+    arguments: [key(), string('value')],
   },
   incr: {
     summary: 'Increment an integer by one; a missing key counts as 0',
     complexity: 'O(1)',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0 }],
+    arguments: [key()],
   },
   incrby: {
     summary: 'Increment an integer by a given amount; a missing key counts as 0',
     complexity: 'O(1)',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'increment', type: 'integer' },
-    ],
+    arguments: [key(), integer('increment')],
   },
   incrbyfloat: {
     summary: 'Increment a number by a floating-point amount; a missing key counts as 0',
     complexity: 'O(1)',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'increment', type: 'double' },
-    ],
+    arguments: [key(), double('increment')],
   },
   increx: {
     summary: 'Increment a number within bounds and set the expiration of the key',
     complexity: 'O(1)',
     arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      {
-        name: 'increment',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'float', type: 'double', token: 'BYFLOAT' },
-          { name: 'integer', type: 'integer', token: 'BYINT' },
-        ],
-      },
-      { name: 'saturate', type: 'pure-token', token: 'SATURATE', optional: true },
-      { name: 'lowerbound', type: 'string', token: 'LBOUND', optional: true },
-      { name: 'upperbound', type: 'string', token: 'UBOUND', optional: true },
-      {
-        name: 'expiration',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'seconds', type: 'integer', token: 'EX' },
-          { name: 'milliseconds', type: 'integer', token: 'PX' },
-          { name: 'unix-time-seconds', type: 'unix-time', token: 'EXAT' },
-          { name: 'unix-time-milliseconds', type: 'unix-time', token: 'PXAT' },
-          { name: 'persist', type: 'pure-token', token: 'PERSIST' },
-        ],
-      },
-      { name: 'enx', type: 'pure-token', token: 'ENX', optional: true },
+      key(),
+      optional(
+        oneOf('increment', after('BYFLOAT', double('float')), after('BYINT', integer('integer'))),
+      ),
+      flag('SATURATE'),
+      option('LBOUND', string('lowerbound')),
+      option('UBOUND', string('upperbound')),
+      expirationOrPersist,
+      flag('ENX'),
     ],
   },
   lcs: {
     summary: 'Find the longest common subsequence of two strings',
     complexity: 'O(N*M), N and M = lengths of the two strings',
     arguments: [
-      { name: 'key1', type: 'key', keySpec: 0 },
-      { name: 'key2', type: 'key', keySpec: 0 },
-      { name: 'len', type: 'pure-token', token: 'LEN', optional: true },
-      { name: 'idx', type: 'pure-token', token: 'IDX', optional: true },
-      { name: 'min-match-len', type: 'integer', token: 'MINMATCHLEN', optional: true },
-      { name: 'withmatchlen', type: 'pure-token', token: 'WITHMATCHLEN', optional: true },
+      key('key1'),
+      key('key2'),
+      flag('LEN'),
+      flag('IDX'),
+      option('MINMATCHLEN', integer('min-match-len')),
+      flag('WITHMATCHLEN'),
     ],
   },
   mget: {
     summary: 'Return the string values of multiple keys, with nil for missing keys',
     complexity: 'O(N), N = keys read',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
+    arguments: [multiple(key())],
   },
   mset: {
     summary: 'Atomically set the string values of multiple keys',
     complexity: 'O(N), N = keys written',
-    arguments: [
-      {
-        name: 'data',
-        type: 'block',
-        multiple: true,
-        arguments: [
-          { name: 'key', type: 'key', keySpec: 0 },
-          { name: 'value', type: 'string' },
-        ],
-      },
-    ],
+    arguments: [keysAndValues],
   },
   msetex: {
     summary:
       'Atomically set multiple keys, with an optional condition and expiration that apply to all of the keys',
     complexity: 'O(N), N = keys written',
     arguments: [
-      { name: 'numkeys', type: 'integer' },
-      {
-        name: 'data',
-        type: 'block',
-        multiple: true,
-        arguments: [
-          { name: 'key', type: 'key', keySpec: 0 },
-          { name: 'value', type: 'string' },
-        ],
-      },
-      {
-        name: 'condition',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'nx', type: 'pure-token', token: 'NX' },
-          { name: 'xx', type: 'pure-token', token: 'XX' },
-        ],
-      },
-      {
-        name: 'expiration',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'seconds', type: 'integer', token: 'EX' },
-          { name: 'milliseconds', type: 'integer', token: 'PX' },
-          { name: 'unix-time-seconds', type: 'unix-time', token: 'EXAT' },
-          { name: 'unix-time-milliseconds', type: 'unix-time', token: 'PXAT' },
-          { name: 'keepttl', type: 'pure-token', token: 'KEEPTTL' },
-        ],
-      },
+      integer('numkeys'),
+      keysAndValues,
+      optional(oneOf('condition', 'NX', 'XX')),
+      optional(oneOf('expiration', ...expiryTimes, 'KEEPTTL')),
     ],
   },
   msetnx: {
     summary: 'Atomically set multiple keys only if none of them exists',
     complexity: 'O(N), N = keys written',
-    arguments: [
-      {
-        name: 'data',
-        type: 'block',
-        multiple: true,
-        arguments: [
-          { name: 'key', type: 'key', keySpec: 0 },
-          { name: 'value', type: 'string' },
-        ],
-      },
-    ],
+    arguments: [keysAndValues],
   },
   psetex: {
     summary: 'Set the string value of a key with a time to live in milliseconds',
     complexity: 'O(1)',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'milliseconds', type: 'integer' },
-      { name: 'value', type: 'string' },
-    ],
+    arguments: [key(), integer('milliseconds'), string('value')],
   },
   set: {
     summary:
@@ -261,75 +176,58 @@ export const stringDocs: DocsOf<typeof stringRows> = {
       ['8.4.0', 'options IFEQ, IFNE, IFDEQ and IFDNE'],
     ],
     arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'value', type: 'string' },
-      {
-        name: 'condition',
-        type: 'oneof',
-        since: '2.6.12',
-        optional: true,
-        arguments: [
-          { name: 'nx', type: 'pure-token', token: 'NX' },
-          { name: 'xx', type: 'pure-token', token: 'XX' },
-          { name: 'ifeq-value', type: 'string', token: 'IFEQ', since: '8.4.0' },
-          { name: 'ifne-value', type: 'string', token: 'IFNE', since: '8.4.0' },
-          { name: 'ifdeq-digest', type: 'string', token: 'IFDEQ', since: '8.4.0' },
-          { name: 'ifdne-digest', type: 'string', token: 'IFDNE', since: '8.4.0' },
-        ],
-      },
-      { name: 'get', type: 'pure-token', token: 'GET', since: '6.2.0', optional: true },
-      {
-        name: 'expiration',
-        type: 'oneof',
-        optional: true,
-        arguments: [
-          { name: 'seconds', type: 'integer', token: 'EX', since: '2.6.12' },
-          { name: 'milliseconds', type: 'integer', token: 'PX', since: '2.6.12' },
-          { name: 'unix-time-seconds', type: 'unix-time', token: 'EXAT', since: '6.2.0' },
-          { name: 'unix-time-milliseconds', type: 'unix-time', token: 'PXAT', since: '6.2.0' },
-          { name: 'keepttl', type: 'pure-token', token: 'KEEPTTL', since: '6.0.0' },
-        ],
-      },
+      key(),
+      string('value'),
+      since(
+        '2.6.12',
+        optional(
+          oneOf(
+            'condition',
+            'NX',
+            'XX',
+            since('8.4.0', after('IFEQ', string('ifeq-value'))),
+            since('8.4.0', after('IFNE', string('ifne-value'))),
+            since('8.4.0', after('IFDEQ', string('ifdeq-digest'))),
+            since('8.4.0', after('IFDNE', string('ifdne-digest'))),
+          ),
+        ),
+      ),
+      since('6.2.0', flag('GET')),
+      optional(
+        oneOf(
+          'expiration',
+          since('2.6.12', after('EX', integer('seconds'))),
+          since('2.6.12', after('PX', integer('milliseconds'))),
+          since('6.2.0', after('EXAT', unixTime('unix-time-seconds'))),
+          since('6.2.0', after('PXAT', unixTime('unix-time-milliseconds'))),
+          since('6.0.0', keyword('KEEPTTL')),
+        ),
+      ),
     ],
   },
   setex: {
     summary: 'Set the string value of a key with a time to live in seconds',
     complexity: 'O(1)',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'seconds', type: 'integer' },
-      { name: 'value', type: 'string' },
-    ],
+    arguments: [key(), integer('seconds'), string('value')],
   },
   setnx: {
     summary: 'Set the string value of a key only if the key does not exist',
     complexity: 'O(1)',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'value', type: 'string' },
-    ],
+    arguments: [key(), string('value')],
   },
   setrange: {
     summary: 'Overwrite part of a string at an offset, padding with zero bytes if needed',
     complexity: 'O(1) for short values, otherwise O(M), M = bytes written',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'offset', type: 'integer' },
-      { name: 'value', type: 'string' },
-    ],
+    arguments: [key(), integer('offset'), string('value')],
   },
   strlen: {
     summary: 'Return the length of a string in bytes',
     complexity: 'O(1)',
-    arguments: [{ name: 'key', type: 'key', keySpec: 0 }],
+    arguments: [key()],
   },
   substr: {
     summary: 'Return a substring by byte offsets',
     complexity: 'O(N), N = bytes returned',
-    arguments: [
-      { name: 'key', type: 'key', keySpec: 0 },
-      { name: 'start', type: 'integer' },
-      { name: 'end', type: 'integer' },
-    ],
+    arguments: [key(), integer('start'), integer('end')],
   },
 };

@@ -1,29 +1,22 @@
 /** The subcommands of SENTINEL that clients use for discovery. Only Raft mode registers them. */
 import { replyHelp } from '../../commands/help.ts';
 import { type CommandDefinition, type CommandRows, family } from '../../engine/command.ts';
+import { rowBuilder } from '../../engine/registry/row-builder.ts';
 import type { Discovery } from './discovery.ts';
 
-const row = {
-  flags: 'admin noscript loading stale no_multi',
-  categories: '',
-  since: '0.2.0',
-} as const;
-const named = { ...row, arity: 3 } as const;
-const plain = { ...row, arity: 2 } as const;
+const row = rowBuilder({ group: 'sentinel' });
+const since = '0.2.0';
+const named = row(3, 'admin noscript loading stale no_multi', { since });
+const plain = row(2, 'admin noscript loading stale no_multi', { since });
 
 const rows = {
   sentinel: {
-    arity: -2,
-    flags: '',
-    traits: 'on_member discovery',
-    group: 'sentinel',
-    categories: '',
-    since: row.since,
+    ...row(-2, '', { since, traits: 'on_member discovery' }),
     subcommands: {
       ckquorum: named,
       'get-master-addr-by-name': named,
       'get-primary-addr-by-name': named,
-      help: { ...plain, flags: 'loading stale' },
+      help: row(2, 'loading stale', { since }),
       master: named,
       masters: plain,
       myid: plain,
@@ -34,7 +27,7 @@ const rows = {
       slaves: named,
     },
   },
-} as const satisfies CommandRows;
+} satisfies CommandRows;
 
 const help = [
   'CKQUORUM <raft-group-name>',

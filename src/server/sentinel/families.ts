@@ -1,7 +1,6 @@
 /** A Sentinel's commands: its own, plus the general server commands that touch no data. */
 import { aclFamily } from '../../commands/acl/acl.ts';
 import { connectionCommands } from '../../commands/connection/connection.ts';
-import * as deferredDocs from '../../commands/docs.ts';
 import { pubsubCommands } from '../../commands/pubsub/pubsub.ts';
 import { commandFamily } from '../../commands/server/command.ts';
 import { infoFamily } from '../../commands/server/info.ts';
@@ -9,12 +8,11 @@ import { shutdownFamily } from '../../commands/server/shutdown.ts';
 import type { CommandDefinition } from '../../engine/command.ts';
 import type { InfoSection } from '../../engine/info/info.ts';
 import { sentinelFamily } from '../../sentinel/commands.ts';
-import { sentinelDocs } from '../../sentinel/rows.ts';
 import { journalFamily } from '../../services/journal/commands.ts';
 import { eventsOf } from '../../services/journal/events.ts';
 import { sentinelJournal } from '../../services/journal/journals.ts';
-import { journalDocs } from '../../services/journal/rows.ts';
 import { ServerAcl } from '../acl-file.ts';
+import * as deferredDocs from '../command-docs.ts';
 import { clientsSection } from '../info/clients.ts';
 import { cpuSection, serverSection } from '../info/process.ts';
 import { statsSection } from '../info/stats.ts';
@@ -38,7 +36,7 @@ export function sentinelFamilies(
         ...command,
         subcommands: command.subcommands.filter(({ row }) => isForSentinels(row.flags)),
       })),
-    commandFamily(() => ({ ...deferredDocs.docs, ...sentinelDocs, ...journalDocs })),
+    commandFamily(() => deferredDocs.docsOfSentinel()),
     aclFamily(new ServerAcl(node)),
     infoFamily(() => {
       sections ??= sectionsOf(node());

@@ -1,18 +1,20 @@
 /** Command table rows for the Bloom filter commands: arity, flags, key specs and ACL categories. */
-import { rowMakers, uncached, writtenKey } from '../probabilistic/declarations.ts';
+import type { CommandRows } from '../../engine/command.ts';
+import { rowBuilder } from '../../engine/registry/row-builder.ts';
 
-const { fast, read, write } = rowMakers('bloom', '1.0.0');
+const row = rowBuilder({ group: 'bloom', categories: 'bloom' });
 
+/** As in Redis, most key specs have only the flag RW or RO, and none such as ACCESS or UPDATE. */
 export const bloomRows = {
-  'bf.add': write(3, { isConstant: true }),
-  'bf.card': read(2, { flags: 'readonly fast', since: '2.4.4' }),
-  'bf.debug': read(2, { tips: uncached }),
-  'bf.exists': read(3, { isConstant: true }),
-  'bf.info': read(-2, { flags: 'readonly fast', tips: uncached }),
-  'bf.insert': write(-4),
-  'bf.loadchunk': write(4),
-  'bf.madd': write(-3),
-  'bf.mexists': read(-3),
-  'bf.reserve': write(-4, { categories: fast }),
-  'bf.scandump': read(3, { keys: writtenKey, tips: uncached }),
-};
+  'bf.add': row(3, 'write denyoom', { since: '1.0.0', key: 'RW', isConstant: true }),
+  'bf.card': row(2, 'readonly fast', { since: '2.4.4', key: 'RO' }),
+  'bf.debug': row(2, 'readonly', { since: '1.0.0', key: 'RO', tips: ['dont_cache'] }),
+  'bf.exists': row(3, 'readonly', { since: '1.0.0', key: 'RO', isConstant: true }),
+  'bf.info': row(-2, 'readonly fast', { since: '1.0.0', key: 'RO', tips: ['dont_cache'] }),
+  'bf.insert': row(-4, 'write denyoom', { since: '1.0.0', key: 'RW' }),
+  'bf.loadchunk': row(4, 'write denyoom', { since: '1.0.0', key: 'RW' }),
+  'bf.madd': row(-3, 'write denyoom', { since: '1.0.0', key: 'RW' }),
+  'bf.mexists': row(-3, 'readonly', { since: '1.0.0', key: 'RO' }),
+  'bf.reserve': row(-4, 'write denyoom', { since: '1.0.0', categories: 'bloom fast', key: 'RW' }),
+  'bf.scandump': row(3, 'readonly', { since: '1.0.0', key: 'RW', tips: ['dont_cache'] }),
+} satisfies CommandRows;

@@ -1,25 +1,26 @@
 /**
  * Command table rows for the cuckoo filter commands: arity, flags, key specs and ACL categories.
  */
-import { keyAt } from '../../engine/registry/key-specs.ts';
-import { rowMakers, uncached, writtenKey } from '../probabilistic/declarations.ts';
+import type { CommandRows } from '../../engine/command.ts';
+import { rowBuilder } from '../../engine/registry/row-builder.ts';
 
-const { fast, read, write } = rowMakers('cuckoo', '1.0.0');
+const row = rowBuilder({ group: 'cuckoo', categories: 'cuckoo' });
 
+/** As in Redis, most key specs have only the flag RW or RO, and none such as ACCESS or UPDATE. */
 export const cuckooRows = {
-  'cf.add': write(3),
-  'cf.addnx': write(3),
+  'cf.add': row(3, 'write denyoom', { since: '1.0.0', key: 'RW' }),
+  'cf.addnx': row(3, 'write denyoom', { since: '1.0.0', key: 'RW' }),
   // Redis lists CF.COMPACT under @read, although the command changes the filter and is replicated.
-  'cf.compact': read(-1, { flags: 'readonly may_replicate', keys: [keyAt(1, 'RW access update')] }),
-  'cf.count': read(3, { isConstant: true }),
-  'cf.debug': read(2, { tips: uncached }),
-  'cf.del': write(3, { flags: 'write' }),
-  'cf.exists': read(3, { isConstant: true }),
-  'cf.info': read(2, { flags: 'readonly fast', tips: uncached }),
-  'cf.insert': write(-4),
-  'cf.insertnx': write(-4),
-  'cf.loadchunk': write(4),
-  'cf.mexists': read(-3),
-  'cf.reserve': write(-3, { categories: fast }),
-  'cf.scandump': read(3, { keys: writtenKey, tips: uncached }),
-};
+  'cf.compact': row(-1, 'readonly may_replicate', { since: '1.0.0', key: 'RW access update' }),
+  'cf.count': row(3, 'readonly', { since: '1.0.0', key: 'RO', isConstant: true }),
+  'cf.debug': row(2, 'readonly', { since: '1.0.0', key: 'RO', tips: ['dont_cache'] }),
+  'cf.del': row(3, 'write', { since: '1.0.0', key: 'RW' }),
+  'cf.exists': row(3, 'readonly', { since: '1.0.0', key: 'RO', isConstant: true }),
+  'cf.info': row(2, 'readonly fast', { since: '1.0.0', key: 'RO', tips: ['dont_cache'] }),
+  'cf.insert': row(-4, 'write denyoom', { since: '1.0.0', key: 'RW' }),
+  'cf.insertnx': row(-4, 'write denyoom', { since: '1.0.0', key: 'RW' }),
+  'cf.loadchunk': row(4, 'write denyoom', { since: '1.0.0', key: 'RW' }),
+  'cf.mexists': row(-3, 'readonly', { since: '1.0.0', key: 'RO' }),
+  'cf.reserve': row(-3, 'write denyoom', { since: '1.0.0', categories: 'cuckoo fast', key: 'RW' }),
+  'cf.scandump': row(3, 'readonly', { since: '1.0.0', key: 'RW', tips: ['dont_cache'] }),
+} satisfies CommandRows;

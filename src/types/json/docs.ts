@@ -1,115 +1,176 @@
 /** COMMAND DOCS entries for the JSON commands. */
-import { asciiUpper } from '../../base/ascii.ts';
-import type { ArgumentDoc, CommandDoc, DocsOf } from '../../engine/command-doc.ts';
+import type { DocsOf } from '../../engine/command-doc.ts';
+import {
+  block,
+  double,
+  integer,
+  key,
+  literals,
+  multiple,
+  oneOf,
+  option,
+  optional,
+  string,
+} from '../../engine/registry/argument-docs.ts';
 import type { jsonRows } from './rows.ts';
 
-const key: ArgumentDoc = { name: 'key', type: 'key', keySpec: 0 };
-const path: ArgumentDoc = { name: 'path', type: 'string' };
-const anyPath: ArgumentDoc = { ...path, optional: true };
-const json: ArgumentDoc = { name: 'json', type: 'string' };
-const number: ArgumentDoc = { name: 'number', type: 'double' };
-const index: ArgumentDoc = { name: 'index', type: 'integer' };
-const start: ArgumentDoc = { name: 'start', type: 'integer' };
-const stop: ArgumentDoc = { name: 'stop', type: 'integer' };
-const inputFormat = choice('format', 'format-token', ['STRING', 'JSON']);
-
+const inputFormat = option(
+  'FORMAT',
+  block('format', oneOf('format-token', ...literals('STRING JSON'))),
+);
 const perMatch = 'O(M), M = values that the path visits';
 const perByte = 'O(M+N), M = values that the path visits, N = size of the values read or written';
 
-function doc(summary: string, complexity: string, ...rest: ArgumentDoc[]): CommandDoc {
-  return { summary, complexity, arguments: [key, ...rest] };
-}
-
-function block(name: string, ...parts: ArgumentDoc[]): ArgumentDoc {
-  return { name, type: 'block', optional: true, arguments: parts };
-}
-
-function option(name: string, value: ArgumentDoc = { name, type: 'string' }): ArgumentDoc {
-  return { ...block(name, value), token: asciiUpper(name) };
-}
-
-function oneOf(name: string, words: string[]): ArgumentDoc {
-  const token = (word: string): ArgumentDoc => ({
-    name: word,
-    type: 'pure-token',
-    token: asciiUpper(word),
-  });
-  return { name, type: 'oneof', arguments: words.map(token) };
-}
-
-function choice(name: string, valueName: string, words: string[]): ArgumentDoc {
-  return option(name, oneOf(valueName, words));
-}
-
 export const jsonDocs: DocsOf<typeof jsonRows> = {
-  'json.arrappend': doc('Append values to JSON arrays', perByte, path, { ...json, multiple: true }),
-  'json.arrindex': doc(
-    'Return the index of the first occurrence of a value in each JSON array that matches a path',
-    perByte,
-    path,
-    { name: 'json-value', type: 'string' },
-    block('range', start, { ...stop, optional: true }),
-  ),
-  'json.arrinsert': doc('Insert values into JSON arrays before an index', perByte, path, index, {
-    ...json,
-    multiple: true,
-  }),
-  'json.arrlen': doc('Return the length of JSON arrays', perMatch, anyPath),
-  'json.arrpop': doc(
-    'Remove and return one element from each JSON array that matches a path',
-    perByte,
-    choice('format', 'format-token', ['STRINGS', 'EXPAND1', 'EXPAND']),
-    block('path_index', path, { ...index, optional: true }),
-  ),
-  'json.arrtrim': doc('Trim JSON arrays to a range of elements', perByte, path, start, stop),
-  'json.clear': doc(
-    'Remove the contents of JSON arrays and objects, and set JSON numbers to 0',
-    perByte,
-    anyPath,
-  ),
+  'json.arrappend': {
+    summary: 'Append values to JSON arrays',
+    complexity: perByte,
+    arguments: [key(), string('path'), multiple(string('json'))],
+  },
+  'json.arrindex': {
+    summary:
+      'Return the index of the first occurrence of a value in each JSON array that matches a path',
+    complexity: perByte,
+    arguments: [
+      key(),
+      string('path'),
+      string('json-value'),
+      optional(block('range', integer('start'), optional(integer('stop')))),
+    ],
+  },
+  'json.arrinsert': {
+    summary: 'Insert values into JSON arrays before an index',
+    complexity: perByte,
+    arguments: [key(), string('path'), integer('index'), multiple(string('json'))],
+  },
+  'json.arrlen': {
+    summary: 'Return the length of JSON arrays',
+    complexity: perMatch,
+    arguments: [key(), optional(string('path'))],
+  },
+  'json.arrpop': {
+    summary: 'Remove and return one element from each JSON array that matches a path',
+    complexity: perByte,
+    arguments: [
+      key(),
+      option(
+        'FORMAT',
+        block('format', oneOf('format-token', ...literals('STRINGS EXPAND1 EXPAND'))),
+      ),
+      optional(block('path_index', string('path'), optional(integer('index')))),
+    ],
+  },
+  'json.arrtrim': {
+    summary: 'Trim JSON arrays to a range of elements',
+    complexity: perByte,
+    arguments: [key(), string('path'), integer('start'), integer('stop')],
+  },
+  'json.clear': {
+    summary: 'Remove the contents of JSON arrays and objects, and set JSON numbers to 0',
+    complexity: perByte,
+    arguments: [key(), optional(string('path'))],
+  },
   'json.debug': { summary: 'Report the memory usage of JSON values', complexity: perByte },
-  'json.del': doc('Delete JSON values', perByte, anyPath),
-  'json.forget': doc('Delete JSON values; an alias of JSON.DEL', perByte, anyPath),
-  'json.get': doc(
-    'Return JSON values as text',
-    perByte,
-    option('indent'),
-    option('newline'),
-    option('space'),
-    choice('format', 'format-token', ['STRING', 'EXPAND1', 'EXPAND']),
-    { ...anyPath, multiple: true },
-  ),
-  'json.merge': doc('Apply a JSON merge patch to values', perByte, path, json, inputFormat),
+  'json.del': {
+    summary: 'Delete JSON values',
+    complexity: perByte,
+    arguments: [key(), optional(string('path'))],
+  },
+  'json.forget': {
+    summary: 'Delete JSON values; an alias of JSON.DEL',
+    complexity: perByte,
+    arguments: [key(), optional(string('path'))],
+  },
+  'json.get': {
+    summary: 'Return JSON values as text',
+    complexity: perByte,
+    arguments: [
+      key(),
+      option('INDENT', block('indent', string('indent'))),
+      option('NEWLINE', block('newline', string('newline'))),
+      option('SPACE', block('space', string('space'))),
+      option(
+        'FORMAT',
+        block('format', oneOf('format-token', ...literals('STRING EXPAND1 EXPAND'))),
+      ),
+      optional(multiple(string('path'))),
+    ],
+  },
+  'json.merge': {
+    summary: 'Apply a JSON merge patch to values',
+    complexity: perByte,
+    arguments: [key(), string('path'), string('json'), inputFormat],
+  },
   'json.mget': {
     summary: 'Return the values at the same path in several JSON documents',
     complexity: perByte,
-    arguments: [{ ...key, multiple: true }, path],
+    arguments: [multiple(key()), string('path')],
   },
   'json.mset': {
     summary: 'Set values in several JSON documents atomically',
     complexity: perByte,
-    arguments: [{ name: 'triplet', type: 'block', multiple: true, arguments: [key, path, json] }],
+    arguments: [multiple(block('triplet', key(), string('path'), string('json')))],
   },
-  'json.numincrby': doc('Increment JSON numbers', perMatch, path, number),
-  'json.nummultby': doc('Multiply JSON numbers', perMatch, path, number),
-  'json.numpowby': doc('Raise JSON numbers to a power', perMatch, path, number),
-  'json.objkeys': doc('Return the member names of JSON objects', perByte, anyPath),
-  'json.objlen': doc('Return the number of members of JSON objects', perMatch, anyPath),
-  'json.resp': doc('Return JSON values as nested RESP replies', perByte, anyPath),
-  'json.set': doc(
-    'Create a JSON document, or set values in an existing document',
-    perByte,
-    path,
-    json,
-    { ...oneOf('condition', ['nx', 'xx']), optional: true },
-    choice('fpha', 'fpha-type', ['BF16', 'FP16', 'FP32', 'FP64']),
-    inputFormat,
-  ),
-  'json.strappend': doc('Append to JSON strings', perByte, anyPath, {
-    name: 'json-string',
-    type: 'string',
-  }),
-  'json.strlen': doc('Return the length of JSON strings in bytes', perByte, anyPath),
-  'json.toggle': doc('Invert JSON booleans', perMatch, path),
-  'json.type': doc('Return the type of JSON values', perMatch, anyPath),
+  'json.numincrby': {
+    summary: 'Increment JSON numbers',
+    complexity: perMatch,
+    arguments: [key(), string('path'), double('number')],
+  },
+  'json.nummultby': {
+    summary: 'Multiply JSON numbers',
+    complexity: perMatch,
+    arguments: [key(), string('path'), double('number')],
+  },
+  'json.numpowby': {
+    summary: 'Raise JSON numbers to a power',
+    complexity: perMatch,
+    arguments: [key(), string('path'), double('number')],
+  },
+  'json.objkeys': {
+    summary: 'Return the member names of JSON objects',
+    complexity: perByte,
+    arguments: [key(), optional(string('path'))],
+  },
+  'json.objlen': {
+    summary: 'Return the number of members of JSON objects',
+    complexity: perMatch,
+    arguments: [key(), optional(string('path'))],
+  },
+  'json.resp': {
+    summary: 'Return JSON values as nested RESP replies',
+    complexity: perByte,
+    arguments: [key(), optional(string('path'))],
+  },
+  'json.set': {
+    summary: 'Create a JSON document, or set values in an existing document',
+    complexity: perByte,
+    arguments: [
+      key(),
+      string('path'),
+      string('json'),
+      optional(oneOf('condition', 'NX', 'XX')),
+      option('FPHA', block('fpha', oneOf('fpha-type', ...literals('BF16 FP16 FP32 FP64')))),
+      inputFormat,
+    ],
+  },
+  'json.strappend': {
+    summary: 'Append to JSON strings',
+    complexity: perByte,
+    arguments: [key(), optional(string('path')), string('json-string')],
+  },
+  'json.strlen': {
+    summary: 'Return the length of JSON strings in bytes',
+    complexity: perByte,
+    arguments: [key(), optional(string('path'))],
+  },
+  'json.toggle': {
+    summary: 'Invert JSON booleans',
+    complexity: perMatch,
+    arguments: [key(), string('path')],
+  },
+  'json.type': {
+    summary: 'Return the type of JSON values',
+    complexity: perMatch,
+    arguments: [key(), optional(string('path'))],
+  },
 };

@@ -1,11 +1,4 @@
-/**
- * Shared pieces of the type descriptors, command table rows and COMMAND DOCS entries of the five
- * probabilistic types.
- */
-import { asciiLower } from '../../base/ascii.ts';
-import type { CommandRow } from '../../engine/command.ts';
-import type { ArgumentDoc, ArgumentType } from '../../engine/command-doc.ts';
-import { keyAt } from '../../engine/registry/key-specs.ts';
+/** The parts of the type descriptor that the five probabilistic types share. */
 import { moduleTypeNumber, type TypeDescriptor } from '../descriptor.ts';
 import type { ModuleDescriptor } from '../module.ts';
 
@@ -60,61 +53,3 @@ export function probabilisticType(declaration: Declaration): TypeDescriptor {
     module: bloomModule,
   };
 }
-
-/** As in Redis, the key specs have only the flag RW or RO, and none such as ACCESS or UPDATE. */
-export const writtenKey = [keyAt(1, 'RW')];
-const readKey = [keyAt(1, 'RO')];
-export const uncached = ['dont_cache'];
-
-type RowMaker = (arity: number, rest?: Partial<CommandRow>) => CommandRow;
-
-/**
- * Returns the functions `read` and `write`, which create the command table rows of one type. Also
- * returns `fast`, the `categories` value for a command that is in both the type's ACL category and
- * the category `@fast`.
- */
-export function rowMakers(
-  category: string,
-  since: string,
-): { readonly read: RowMaker; readonly write: RowMaker; readonly fast: string } {
-  const maker =
-    (flags: string, keys: typeof readKey): RowMaker =>
-    (arity, rest) => ({
-      arity,
-      flags,
-      group: category,
-      categories: category,
-      keys,
-      since,
-      ...rest,
-    });
-  return {
-    read: maker('readonly', readKey),
-    write: maker('write denyoom', writtenKey),
-    fast: `${category} fast`,
-  };
-}
-
-export const key: ArgumentDoc = { name: 'key', type: 'key', keySpec: 0 };
-export const keyAndItem: readonly ArgumentDoc[] = [key, { name: 'item', type: 'string' }];
-export const items: ArgumentDoc = { name: 'item', type: 'string', multiple: true };
-
-/** Describes an optional keyword. A value follows the keyword unless `type` is `pure-token`. */
-export function option(token: string, type: ArgumentType = 'integer'): ArgumentDoc {
-  return { name: asciiLower(token), type, token, optional: true };
-}
-
-export const increments: ArgumentDoc = {
-  name: 'items',
-  type: 'block',
-  multiple: true,
-  arguments: [keyAndItem[1], { name: 'increment', type: 'integer' }],
-};
-export const scanDumpArguments: readonly ArgumentDoc[] = [
-  key,
-  { name: 'iterator', type: 'integer' },
-];
-export const loadChunkArguments: readonly ArgumentDoc[] = [
-  ...scanDumpArguments,
-  { name: 'data', type: 'string' },
-];

@@ -1,65 +1,73 @@
 /** COMMAND DOCS entries for the search commands (FT.*). */
-import type { ArgumentDoc, ArgumentType, DocsOf } from '../../engine/command-doc.ts';
+import type { ArgumentDoc, DocsOf } from '../../engine/command-doc.ts';
+import {
+  after,
+  block,
+  double,
+  integer,
+  key,
+  literal,
+  literals,
+  multiple,
+  oneOf,
+  option,
+  optional,
+  repeated,
+  string,
+} from '../../engine/registry/argument-docs.ts';
 import type { searchRows } from './rows.ts';
 
-const text = (name: string): ArgumentDoc => ({ name, type: 'string' });
-const texts = (name: string): ArgumentDoc => ({ name, type: 'string', multiple: true });
-const keyword = (token: string): ArgumentDoc => ({ name: token, type: 'pure-token', token });
-const flag = (token: string): ArgumentDoc => ({ ...keyword(token), optional: true });
-const option = (token: string, name: string, type: ArgumentType = 'string'): ArgumentDoc => ({
-  name,
-  type,
-  token,
-  optional: true,
-});
-const choice = (name: string, ...tokens: string[]): ArgumentDoc => ({
-  name,
-  type: 'oneof',
-  arguments: tokens.map(keyword),
-});
-const block = (token: string, ...parts: ArgumentDoc[]): ArgumentDoc => ({
-  name: token,
-  type: 'block',
-  token,
-  optional: true,
-  arguments: parts,
-});
-const count: ArgumentDoc = { name: 'count', type: 'integer' };
-const list = (token: string, name: string): ArgumentDoc => block(token, count, texts(name));
+const count = integer('count');
 
-const index = text('index');
-const query = text('query');
-const key: ArgumentDoc = { name: 'key', type: 'key', keySpec: 0 };
-const dialect = option('DIALECT', 'dialect', 'integer');
-const limit = block('LIMIT', { name: 'offset', type: 'integer' }, count);
+/** An optional keyword that several arguments follow. */
+function clause(token: string, ...parts: ArgumentDoc[]): ArgumentDoc {
+  return option(token, block(token, ...parts));
+}
+
+/** A clause with a count and that many strings. */
+function list(token: string, name: string): ArgumentDoc {
+  return clause(token, count, multiple(string(name)));
+}
+
+const index = string('index');
+const query = string('query');
+const dialect = option('DIALECT', integer('dialect'));
+const limit = clause('LIMIT', integer('offset'), count);
 const queryOptions = [
-  option('TIMEOUT', 'milliseconds', 'integer'),
+  option('TIMEOUT', integer('milliseconds')),
   list('PARAMS', 'name-or-value'),
   dialect,
 ];
-const fields: ArgumentDoc = {
-  name: 'field',
-  type: 'block',
-  multiple: true,
-  arguments: [
-    text('path'),
-    option('AS', 'name'),
-    choice('type', 'TEXT', 'TAG', 'NUMERIC', 'GEO', 'GEOSHAPE', 'VECTOR'),
-    { ...texts('option'), optional: true },
-  ],
-};
+const fields = multiple(
+  block(
+    'field',
+    string('path'),
+    option('AS', string('name')),
+    oneOf('type', ...literals('TEXT TAG NUMERIC GEO GEOSHAPE VECTOR')),
+    optional(multiple(string('option'))),
+  ),
+);
 const pipeline = [
   list('LOAD', 'field'),
-  block('GROUPBY', count, texts('property'), {
-    ...block('REDUCE', text('function'), count, texts('argument'), option('AS', 'name')),
-    multiple: true,
-    multipleToken: true,
-  }),
+  clause(
+    'GROUPBY',
+    count,
+    multiple(string('property')),
+    repeated(
+      clause(
+        'REDUCE',
+        string('function'),
+        count,
+        multiple(string('argument')),
+        option('AS', string('name')),
+      ),
+    ),
+  ),
   list('SORTBY', 'property'),
-  block('APPLY', text('expression'), { ...text('name'), token: 'AS' }),
-  option('FILTER', 'expression'),
+  clause('APPLY', string('expression'), after('AS', string('name'))),
+  option('FILTER', string('expression')),
   limit,
-] as const;
+];
 const replicated = {
   summary: 'Repeat on a replica a change that its primary made to search indexes or dictionaries',
 };
@@ -70,57 +78,63 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     complexity: 'O(1); existing keys are indexed in the background',
     arguments: [
       index,
-      { ...choice('key-type', 'HASH', 'JSON'), token: 'ON', optional: true },
+      option('ON', oneOf('key-type', ...literals('HASH JSON'))),
       list('PREFIX', 'prefix'),
-      option('FILTER', 'expression'),
-      option('LANGUAGE', 'language'),
-      option('LANGUAGE_FIELD', 'language-field'),
-      option('SCORE', 'score', 'double'),
-      option('SCORE_FIELD', 'score-field'),
-      option('PAYLOAD_FIELD', 'payload-field'),
-      option('TEMPORARY', 'seconds', 'integer'),
+      option('FILTER', string('expression')),
+      option('LANGUAGE', string('language')),
+      option('LANGUAGE_FIELD', string('language-field')),
+      option('SCORE', double('score')),
+      option('SCORE_FIELD', string('score-field')),
+      option('PAYLOAD_FIELD', string('payload-field')),
+      option('TEMPORARY', integer('seconds')),
       list('STOPWORDS', 'word'),
-      ...['MAXTEXTFIELDS', 'NOOFFSETS', 'NOHL', 'NOFIELDS', 'NOFREQS', 'SKIPINITIALSCAN'].map(flag),
-      keyword('SCHEMA'),
+      ...literals('MAXTEXTFIELDS NOOFFSETS NOHL NOFIELDS NOFREQS SKIPINITIALSCAN').map(optional),
+      literal('SCHEMA'),
       fields,
     ],
   },
   'ft.alter': {
     summary: 'Add fields to an index',
     complexity: 'O(1); existing keys are indexed in the background',
-    arguments: [index, flag('SKIPINITIALSCAN'), keyword('SCHEMA'), keyword('ADD'), fields],
+    arguments: [
+      index,
+      optional(literal('SKIPINITIALSCAN')),
+      literal('SCHEMA'),
+      literal('ADD'),
+      fields,
+    ],
   },
   'ft.dropindex': {
     summary: 'Drop an index, and optionally its documents',
     complexity: 'O(1), or O(N) with DD, N = documents',
-    arguments: [index, flag('DD')],
+    arguments: [index, optional(literal('DD'))],
   },
   'ft.info': {
     summary: 'Describe an index, or list the documents that could not be indexed',
     complexity: 'O(1)',
-    arguments: [index, flag('FAILURES')],
+    arguments: [index, optional(literal('FAILURES'))],
   },
   'ft._list': { summary: 'List the indexes of the database', complexity: 'O(N), N = indexes' },
   'ft.config': {
     summary: 'Get or set a search configuration option',
     complexity: 'O(1)',
     arguments: [
-      choice('action', 'GET', 'SET'),
-      text('option'),
-      { ...text('value'), optional: true },
+      oneOf('action', ...literals('GET SET')),
+      string('option'),
+      optional(string('value')),
     ],
   },
   'ft.aliasadd': {
     summary: 'Add an alias for an index',
     complexity: 'O(1)',
-    arguments: [text('alias'), index],
+    arguments: [string('alias'), index],
   },
   'ft.aliasupdate': {
     summary: 'Add an alias for an index, or point an existing alias to another index',
     complexity: 'O(1)',
-    arguments: [text('alias'), index],
+    arguments: [string('alias'), index],
   },
-  'ft.aliasdel': { summary: 'Remove an alias', complexity: 'O(1)', arguments: [text('alias')] },
+  'ft.aliasdel': { summary: 'Remove an alias', complexity: 'O(1)', arguments: [string('alias')] },
   'ft.aliaslist': {
     summary: 'List the aliases of an index',
     complexity: 'O(N), N = aliases',
@@ -132,24 +146,15 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     arguments: [
       index,
       query,
-      ...[
-        'NOCONTENT',
-        'VERBATIM',
-        'WITHSCORES',
-        'WITHPAYLOADS',
-        'WITHSORTKEYS',
-        'SUMMARIZE',
-        'HIGHLIGHT',
-        'INORDER',
-        'EXPLAINSCORE',
-      ].map(flag),
+      ...literals('NOCONTENT VERBATIM WITHSCORES WITHPAYLOADS WITHSORTKEYS').map(optional),
+      ...literals('SUMMARIZE HIGHLIGHT INORDER EXPLAINSCORE').map(optional),
       list('INKEYS', 'key'),
       list('INFIELDS', 'field'),
       list('RETURN', 'field'),
-      option('SLOP', 'slop', 'integer'),
-      option('LANGUAGE', 'language'),
-      option('SCORER', 'scorer'),
-      block('SORTBY', text('field'), { ...choice('order', 'ASC', 'DESC'), optional: true }),
+      option('SLOP', integer('slop')),
+      option('LANGUAGE', string('language')),
+      option('SCORER', string('scorer')),
+      clause('SORTBY', string('field'), optional(oneOf('order', ...literals('ASC DESC')))),
       limit,
       ...queryOptions,
     ],
@@ -160,13 +165,13 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     arguments: [
       index,
       query,
-      flag('VERBATIM'),
-      flag('ADDSCORES'),
+      optional(literal('VERBATIM')),
+      optional(literal('ADDSCORES')),
       ...pipeline,
-      block(
+      clause(
         'WITHCURSOR',
-        option('COUNT', 'count', 'integer'),
-        option('MAXIDLE', 'milliseconds', 'integer'),
+        option('COUNT', integer('count')),
+        option('MAXIDLE', integer('milliseconds')),
       ),
       ...queryOptions,
     ],
@@ -176,12 +181,17 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     complexity: 'O(N), N = matches',
     arguments: [
       index,
-      { ...query, token: 'SEARCH' },
-      { ...text('field'), token: 'VSIM' },
-      text('vector'),
+      after('SEARCH', query),
+      after('VSIM', string('field')),
+      string('vector'),
       list('KNN', 'argument'),
       list('RANGE', 'argument'),
-      block('COMBINE', choice('method', 'RRF', 'LINEAR'), count, texts('argument')),
+      clause(
+        'COMBINE',
+        oneOf('method', ...literals('RRF LINEAR')),
+        count,
+        multiple(string('argument')),
+      ),
       ...pipeline,
       ...queryOptions,
     ],
@@ -190,10 +200,10 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     summary: 'Read more results from an FT.AGGREGATE cursor, or delete the cursor',
     complexity: 'O(N), N = rows read',
     arguments: [
-      choice('action', 'READ', 'DEL'),
+      oneOf('action', ...literals('READ DEL')),
       index,
-      { name: 'cursor', type: 'integer' },
-      option('COUNT', 'count', 'integer'),
+      integer('cursor'),
+      option('COUNT', integer('count')),
     ],
   },
   'ft.explain': {
@@ -211,9 +221,9 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     complexity: 'O(N), N = matches',
     arguments: [
       index,
-      choice('command', 'SEARCH', 'AGGREGATE', 'HYBRID'),
-      flag('LIMITED'),
-      { ...query, token: 'QUERY' },
+      oneOf('command', ...literals('SEARCH AGGREGATE HYBRID')),
+      optional(literal('LIMITED')),
+      after('QUERY', query),
     ],
   },
   'ft.spellcheck': {
@@ -222,20 +232,25 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     arguments: [
       index,
       query,
-      option('DISTANCE', 'distance', 'integer'),
-      block('TERMS', choice('mode', 'INCLUDE', 'EXCLUDE'), text('dictionary')),
+      option('DISTANCE', integer('distance')),
+      clause('TERMS', oneOf('mode', ...literals('INCLUDE EXCLUDE')), string('dictionary')),
       dialect,
     ],
   },
   'ft.tagvals': {
     summary: 'List the values of a TAG field',
     complexity: 'O(N), N = values',
-    arguments: [index, text('field')],
+    arguments: [index, string('field')],
   },
   'ft.synupdate': {
     summary: 'Add terms to a synonym group',
     complexity: 'O(1); existing keys are indexed in the background',
-    arguments: [index, text('group'), flag('SKIPINITIALSCAN'), texts('term')],
+    arguments: [
+      index,
+      string('group'),
+      optional(literal('SKIPINITIALSCAN')),
+      multiple(string('term')),
+    ],
   },
   'ft.syndump': {
     summary: 'List the synonyms of an index',
@@ -245,84 +260,84 @@ export const searchDocs: DocsOf<typeof searchRows> = {
   'ft.dictadd': {
     summary: 'Add terms to a spelling dictionary',
     complexity: 'O(1) for each term',
-    arguments: [text('dictionary'), texts('term')],
+    arguments: [string('dictionary'), multiple(string('term'))],
   },
   'ft.dictdel': {
     summary: 'Remove terms from a spelling dictionary',
     complexity: 'O(1) for each term',
-    arguments: [text('dictionary'), texts('term')],
+    arguments: [string('dictionary'), multiple(string('term'))],
   },
   'ft.dictdump': {
     summary: 'List the terms of a spelling dictionary',
     complexity: 'O(N), N = terms',
-    arguments: [text('dictionary')],
+    arguments: [string('dictionary')],
   },
   'ft.sugadd': {
     summary: 'Add a string to an autocomplete dictionary',
     complexity: 'O(log(N)), N = suggestions',
     arguments: [
-      key,
-      text('string'),
-      { name: 'score', type: 'double' },
-      flag('INCR'),
-      option('PAYLOAD', 'payload'),
+      key(),
+      string('string'),
+      double('score'),
+      optional(literal('INCR')),
+      option('PAYLOAD', string('payload')),
     ],
   },
   'ft.sugdel': {
     summary: 'Remove a string from an autocomplete dictionary',
     complexity: 'O(log(N)), N = suggestions',
-    arguments: [key, text('string')],
+    arguments: [key(), string('string')],
   },
   'ft.sugget': {
     summary: 'Return the best autocomplete suggestions for a prefix',
     complexity: 'O(N), N = suggestions with the prefix',
     arguments: [
-      key,
-      text('prefix'),
-      ...['FUZZY', 'WITHSCORES', 'WITHPAYLOADS'].map(flag),
-      option('MAX', 'count', 'integer'),
+      key(),
+      string('prefix'),
+      ...literals('FUZZY WITHSCORES WITHPAYLOADS').map(optional),
+      option('MAX', integer('count')),
     ],
   },
   'ft.suglen': {
     summary: 'Return the number of strings in an autocomplete dictionary',
     complexity: 'O(1)',
-    arguments: [key],
+    arguments: [key()],
   },
   'ft.add': {
     summary: 'Store a document as a hash and add the document to an index',
     complexity: 'O(N), N = fields',
     arguments: [
       index,
-      key,
-      { name: 'score', type: 'double' },
-      flag('REPLACE'),
-      flag('PARTIAL'),
-      option('LANGUAGE', 'language'),
-      option('PAYLOAD', 'payload'),
-      option('IF', 'expression'),
-      keyword('FIELDS'),
-      texts('field-or-value'),
+      key(),
+      double('score'),
+      optional(literal('REPLACE')),
+      optional(literal('PARTIAL')),
+      option('LANGUAGE', string('language')),
+      option('PAYLOAD', string('payload')),
+      option('IF', string('expression')),
+      literal('FIELDS'),
+      multiple(string('field-or-value')),
     ],
   },
   'ft.del': {
     summary: 'Delete a document',
     complexity: 'O(1)',
-    arguments: [index, key, flag('DD')],
+    arguments: [index, key(), optional(literal('DD'))],
   },
   'ft.get': {
     summary: 'Return the fields of a document',
     complexity: 'O(N), N = fields',
-    arguments: [index, key],
+    arguments: [index, key()],
   },
   'ft.mget': {
     summary: 'Return the fields of several documents',
     complexity: 'O(N), N = fields',
-    arguments: [index, texts('key')],
+    arguments: [index, multiple(string('key'))],
   },
   'ft.drop': {
     summary: 'Drop an index and its documents',
     complexity: 'O(N), N = documents',
-    arguments: [index, flag('KEEPDOCS')],
+    arguments: [index, optional(literal('KEEPDOCS'))],
   },
   'ft.synadd': { summary: 'No longer supported', complexity: 'O(1)' },
   'ft._sync': { summary: 'Copy index definitions between cluster nodes' },

@@ -1,24 +1,28 @@
 /** Command table rows for the t-digest commands: arity, flags, key specs and ACL categories. */
-import { countedKeys } from '../../engine/registry/key-specs.ts';
-import { rowMakers, uncached, writtenKey } from '../probabilistic/declarations.ts';
+import type { CommandRows } from '../../engine/command.ts';
+import { countedKeys, keyAt } from '../../engine/registry/key-specs.ts';
+import { rowBuilder } from '../../engine/registry/row-builder.ts';
 
-const { fast, read, write } = rowMakers('tdigest', '2.4.0');
-const query = read(-3, { categories: fast });
-const extreme = read(2, { categories: fast });
+const row = rowBuilder({ group: 'tdigest', categories: 'tdigest fast' });
 
+/** As in Redis, most key specs have only the flag RW or RO, and none such as ACCESS or UPDATE. */
 export const tDigestRows = {
-  'tdigest.add': write(-3),
-  'tdigest.byrank': query,
-  'tdigest.byrevrank': query,
-  'tdigest.cdf': query,
-  'tdigest.create': write(-2, { categories: fast }),
-  'tdigest.info': read(2, { categories: fast, tips: uncached }),
-  'tdigest.max': extreme,
-  'tdigest.merge': write(-4, { keys: [...writtenKey, countedKeys(2, 'RO')] }),
-  'tdigest.min': extreme,
-  'tdigest.quantile': query,
-  'tdigest.rank': query,
-  'tdigest.reset': write(2, { categories: fast }),
-  'tdigest.revrank': query,
-  'tdigest.trimmed_mean': read(4),
-};
+  'tdigest.add': row(-3, 'write denyoom', { since: '2.4.0', categories: 'tdigest', key: 'RW' }),
+  'tdigest.byrank': row(-3, 'readonly', { since: '2.4.0', key: 'RO' }),
+  'tdigest.byrevrank': row(-3, 'readonly', { since: '2.4.0', key: 'RO' }),
+  'tdigest.cdf': row(-3, 'readonly', { since: '2.4.0', key: 'RO' }),
+  'tdigest.create': row(-2, 'write denyoom', { since: '2.4.0', key: 'RW' }),
+  'tdigest.info': row(2, 'readonly', { since: '2.4.0', key: 'RO', tips: ['dont_cache'] }),
+  'tdigest.max': row(2, 'readonly', { since: '2.4.0', key: 'RO' }),
+  'tdigest.merge': row(-4, 'write denyoom', {
+    since: '2.4.0',
+    categories: 'tdigest',
+    keys: [keyAt(1, 'RW'), countedKeys(2, 'RO')],
+  }),
+  'tdigest.min': row(2, 'readonly', { since: '2.4.0', key: 'RO' }),
+  'tdigest.quantile': row(-3, 'readonly', { since: '2.4.0', key: 'RO' }),
+  'tdigest.rank': row(-3, 'readonly', { since: '2.4.0', key: 'RO' }),
+  'tdigest.reset': row(2, 'write denyoom', { since: '2.4.0', key: 'RW' }),
+  'tdigest.revrank': row(-3, 'readonly', { since: '2.4.0', key: 'RO' }),
+  'tdigest.trimmed_mean': row(4, 'readonly', { since: '2.4.0', categories: 'tdigest', key: 'RO' }),
+} satisfies CommandRows;

@@ -1,14 +1,16 @@
 /** Command table rows for the top-k commands: arity, flags, key specs and ACL categories. */
-import { rowMakers } from '../probabilistic/declarations.ts';
+import type { CommandRows } from '../../engine/command.ts';
+import { rowBuilder } from '../../engine/registry/row-builder.ts';
 
-const { fast, read, write } = rowMakers('topk', '2.0.0');
+const row = rowBuilder({ group: 'topk', categories: 'topk' });
 
+/** As in Redis, most key specs have only the flag RW or RO, and none such as ACCESS or UPDATE. */
 export const topKRows = {
-  'topk.add': write(-3),
-  'topk.count': read(-3),
-  'topk.incrby': write(-4),
-  'topk.info': read(2, { categories: fast }),
-  'topk.list': read(-2),
-  'topk.query': read(-3),
-  'topk.reserve': write(-3, { categories: fast }),
-};
+  'topk.add': row(-3, 'write denyoom', { since: '2.0.0', key: 'RW' }),
+  'topk.count': row(-3, 'readonly', { since: '2.0.0', key: 'RO' }),
+  'topk.incrby': row(-4, 'write denyoom', { since: '2.0.0', key: 'RW' }),
+  'topk.info': row(2, 'readonly', { since: '2.0.0', categories: 'topk fast', key: 'RO' }),
+  'topk.list': row(-2, 'readonly', { since: '2.0.0', key: 'RO' }),
+  'topk.query': row(-3, 'readonly', { since: '2.0.0', key: 'RO' }),
+  'topk.reserve': row(-3, 'write denyoom', { since: '2.0.0', categories: 'topk fast', key: 'RW' }),
+} satisfies CommandRows;

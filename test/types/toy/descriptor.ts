@@ -9,7 +9,7 @@ import type { Digest } from '../../../src/base/digest.ts';
 import { type CommandRows, family } from '../../../src/engine/command.ts';
 import type { Context } from '../../../src/engine/context.ts';
 import { fanOut } from '../../../src/engine/fan-out.ts';
-import { keyAt } from '../../../src/engine/registry/key-specs.ts';
+import { rowBuilder } from '../../../src/engine/registry/row-builder.ts';
 import type { AuxiliaryKind, AuxiliaryState, ModuleItem } from '../../../src/keyspace/auxiliary.ts';
 import { eventClasses } from '../../../src/keyspace/events.ts';
 import type { Arena } from '../../../src/memory/arena.ts';
@@ -186,13 +186,13 @@ function keys(ctx: Context): void {
   });
 }
 
-const common = { group: 'toy', categories: 'toy', since: '1.0.0' } as const;
+const row = rowBuilder({ group: 'toy', categories: 'toy' });
 const rows = {
-  'toy.add': { ...common, arity: 3, flags: 'write denyoom', keys: [keyAt(1, 'RW insert')] },
-  'toy.keys': { ...common, arity: 1, flags: 'readonly' },
-  'toy.label': { ...common, arity: -1, flags: 'may_replicate' },
-  'toy.len': { ...common, arity: 2, flags: 'readonly fast', keys: [keyAt(1, 'RO')] },
-} as const satisfies CommandRows;
+  'toy.add': row(3, 'write denyoom', { since: '1.0.0', key: 'RW insert' }),
+  'toy.keys': row(1, 'readonly', { since: '1.0.0' }),
+  'toy.label': row(-1, 'may_replicate', { since: '1.0.0' }),
+  'toy.len': row(2, 'readonly fast', { since: '1.0.0', key: 'RO' }),
+} satisfies CommandRows;
 
 export const toyType: TypeDescriptor = {
   tag: toyTag,
