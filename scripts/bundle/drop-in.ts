@@ -188,7 +188,9 @@ export declare function useRealTime(url?: string): () => void;
  * Makes every server load these modules, which are results of \`defineModule\` or paths of files.
  * Call it before the first client connects. Experimental.
  */
-export declare function loadModules(...modules: (string | { name: string; commands: object })[]): void;
+export declare function loadModules(
+  ...modules: (string | { name: string; commands: object })[]
+): void;
 `;
 }
 

@@ -54,7 +54,9 @@ export declare const server: RunningServer;
  * runner's \`setupFiles\`, because a server that is running restarts, which disconnects its
  * clients. Experimental.
  */
-export declare function loadModules(...modules: { name: string; commands: object }[]): Promise<void>;
+export declare function loadModules(
+  ...modules: { name: string; commands: object }[]
+): Promise<void>;
 `;
 }
 

@@ -35,7 +35,7 @@ test('every server of a group gets the modules, also in the simulator', async (t
       const fork = await (await world.startServer({ modules })).fork();
       assert.equal(await call(fork, 'M.ONE'), 1);
     },
-    { seeds: 1, faults: [] },
+    { seeds: 1, faults: false, log: 'silent' },
   );
 });
 
