@@ -16,7 +16,7 @@
  *     looked up.
  */
 
-import { assert } from '../base/assert.ts';
+import { assert, Bug } from '../base/assert.ts';
 import type { Context } from './context.ts';
 import { type FlagTable, maskOf } from './registry/flag-words.ts';
 import { type KeyFinderName, keyFinders } from './registry/key-finders.ts';
@@ -240,6 +240,10 @@ export type DryRun = Pick<Context, 'args' | 'command' | 'db' | 'keyRights' | 'ke
 /** Returns the key or pattern for which the handler's own ACL checks would refuse the request. */
 export type KeyCheck = (request: DryRun) => string | undefined;
 
+// Tests run without a type check, so these messages repeat what the compiler would say.
+const rowsFile = 'the rows.ts of the directory that calls family() in this stack trace';
+const handlersFile = 'the file that calls family() in this stack trace';
+
 /** Pairs each row of a command family with its handler. */
 export function family<const Rows extends CommandRows>(
   rows: Rows,
@@ -247,6 +251,9 @@ export function family<const Rows extends CommandRows>(
   alike: { readonly [Name in keyof NoInfer<Rows>]?: BatchHandler } = {},
 ): CommandDefinition[] {
   const named: Readonly<Record<string, unknown>> = handlers;
+  for (const name in named) {
+    if (!(name in rows)) throw new Bug(`${name} has a handler but no row: add one to ${rowsFile}`);
+  }
   return Object.entries(rows).map(([name, row]) => ({
     ...define(name, row, named[name]),
     runSimilar: alike[name],
@@ -256,25 +263,25 @@ export function family<const Rows extends CommandRows>(
 function define(name: string, row: CommandRow, handlers: unknown): CommandDefinition {
   const { group } = row;
   if (row.subcommands === undefined) {
-    return { name, row, group, run: handlerOf(handlers), subcommands: [] };
+    return { name, row, group, run: handlerOf(name, handlers), subcommands: [] };
   }
-  const named = handlers as Readonly<Record<string, unknown>>;
-  const run = row.runsWithoutSubcommand === true ? handlerOf(named.self) : undefined;
+  const named = (handlers ?? {}) as Readonly<Record<string, unknown>>;
+  const run = row.runsWithoutSubcommand === true ? handlerOf(name, named.self) : undefined;
   const subcommands = Object.entries(row.subcommands).map(
     ([sub, subRow]): CommandDefinition => ({
       name: sub,
       row: subRow,
       group,
-      run: handlerOf(named[sub]),
+      run: handlerOf(sub, named[sub]),
       subcommands: [],
     }),
   );
   return { name, row, group, run, subcommands };
 }
 
-function handlerOf(value: unknown): Handler {
-  assert(typeof value === 'function', 'family: every row has a handler');
-  return value as Handler;
+function handlerOf(name: string, value: unknown): Handler {
+  if (typeof value === 'function') return value as Handler;
+  throw new Bug(`${name} has a row but no handler: add one to ${handlersFile}`);
 }
 
 /** The compiled command. */
