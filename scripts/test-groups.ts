@@ -69,7 +69,7 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     paths: [
       ...besideSources,
       ...below('test/clients', 'ioredis node-redis'),
-      'test/types/registered',
+      ...below('test', 'matrix/coverage system/sweep-coverage types/registered'),
       ...below('test/system', 'embedded/open simulator start-server startup topologies'),
     ],
     repeats: true,

@@ -1,6 +1,10 @@
-/** Compares the command table and docs with what Redis 7.2 reports. */
+/**
+ * Compares the command table and docs with the golden files `test/golden/command-*.json`, which
+ * hold what Redis 7.2 and some newer servers report. A new command needs no golden entry:
+ * `test/compat/tables.test.ts` compares its row with a running Redis, if Redis has the command.
+ */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { latin1 } from '../base/bytes.ts';
 import { docs as ownDocs } from '../commands/docs.ts';
@@ -49,12 +53,20 @@ const handlers = Object.fromEntries(
 const registry = new Registry([family(rows, handlers)]);
 const commands = Array.from({ length: registry.idCount }, (_, id) => registry.byId(id));
 
-/** Returns true unless the command or argument is too new to have a golden entry. */
+/** Returns true unless only Starling has the argument, or it is newer than the golden files. */
 function isDescribed({ since = '' }: { readonly since?: string }): boolean {
-  return !/^(8\.1[02]|9\.2)\./.test(since);
+  return !/^(0|8\.1[02]|9\.2)\./.test(since);
 }
 
-const described = commands.filter(({ row }) => isDescribed(row));
+/** Returns the path of the file that has the command's row or docs, for a failure's message. */
+function fileOf({ name }: Command, file: 'rows.ts' | 'docs.ts'): string {
+  const directory = new URL('../../../src/commands/', import.meta.url);
+  const family = readdirSync(directory).find((entry) => {
+    const path = new URL(`${entry}/rows.ts`, directory);
+    return existsSync(path) && readFileSync(path, 'utf8').includes(`\n  ${name.split('|')[0]}: `);
+  });
+  return family === undefined ? `the ${file} of its family` : `src/commands/${family}/${file}`;
+}
 
 function docOf(command: Command): CommandDoc | undefined {
   if (command.parent === undefined) return docs[command.name];
@@ -102,9 +114,41 @@ function tree(what: 'info' | 'docs'): Readonly<Record<string, Facts>> {
   return { ...golden(`command-${what}-7.2.json`), ...golden(`command-${what}-newer.json`) };
 }
 
+/** Compares every command that has a golden entry with that entry. */
+function assertGolden(what: 'info' | 'docs', factsOf: (command: Command) => Facts): void {
+  const expected = tree(what);
+  for (const command of commands.filter(({ name }) => name in expected)) {
+    try {
+      assert.deepEqual(factsOf(command), expected[command.name]);
+    } catch (error) {
+      const file = fileOf(command, what === 'info' ? 'rows.ts' : 'docs.ts');
+      assert.fail(
+        `${command.name} differs from its golden entry. Correct ${file}, or, if Redis has ` +
+          `changed the command, put the entry in test/golden/command-${what}-newer.json.\n${error}`,
+      );
+    }
+  }
+}
+
 test("every row matches Redis's COMMAND INFO", () => {
-  const facts = tree('info');
-  for (const command of described) assert.deepEqual(infoFacts(command), facts[command.name]);
+  assertGolden('info', infoFacts);
+});
+
+test('a command that claims to be as old as Redis 7.2 has golden entries', () => {
+  const [infos, entries] = [tree('info'), tree('docs')];
+  for (const command of commands.filter(({ row }) => /^([1-6]\.|7\.[0-2]\.)/.test(row.since))) {
+    assert.ok(
+      command.name in infos && command.name in entries,
+      `Redis 7.2 does not have ${command.name}. In ${fileOf(command, 'rows.ts')}, set since to ` +
+        "the version of Redis or Valkey that introduced it, or to Starling's next version (0.x).",
+    );
+  }
+});
+
+test('every command has docs', () => {
+  for (const command of commands.filter((one) => docOf(one) === undefined)) {
+    assert.fail(`${command.name} has no docs: add them to ${fileOf(command, 'docs.ts')}`);
+  }
 });
 
 test('ACL rules may name every subcommand of Redis 7.2', () => {
@@ -138,22 +182,23 @@ function docFacts(command: Command): Facts {
 
 test("Starling's own commands use none of Redis's names", () => {
   const facts = tree('info');
+  const own = commands.filter(({ row }) => row.since.startsWith('0.')).map(({ name }) => name);
   assert.deepEqual(
-    Object.keys(replicationCommandRows).filter((name) => name in facts),
+    [...own, ...Object.keys(replicationCommandRows)].filter((name) => name in facts),
     [],
   );
 });
 
 test('the documentation has the arguments and the versions of Redis', () => {
-  const facts = tree('docs');
-  for (const command of described) assert.deepEqual(docFacts(command), facts[command.name]);
+  assertGolden('docs', docFacts);
 });
 
 test('every argument that is a key names a key spec of its command', () => {
   for (const command of commands) {
     const text = JSON.stringify(docOf(command)?.arguments ?? []);
     for (const [, index] of text.matchAll(/"keySpec":(\d+)/g)) {
-      assert.ok(Number(index) < command.keySpecs.length, command.name);
+      if (Number(index) < command.keySpecs.length) continue;
+      assert.fail(`${command.name} has no key spec ${index} in ${fileOf(command, 'rows.ts')}`);
     }
   }
 });

@@ -1,35 +1,14 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { exemptions, families } from '../sweep/families.ts';
-import { Client, Server } from '../sweep/server.ts';
+import { families } from '../sweep/families.ts';
 import { Sweep } from '../sweep/sweep.ts';
-import { commandsOf, inputsOf } from '../sweep/template.ts';
+import { inputsOf } from '../sweep/template.ts';
 
 const options = { program: await shippedProgram('starling-server'), heapMb: 256 };
 
 /** The beginnings of the inputs that run at full size for every commit, one for each mechanism. */
 const sample = ['SORT :list LIMIT', 'GEOADD out', 'JSON.DEL', 'SUBSCRIBE', 'CLUSTER GETKEYSINSLOT'];
-
-test('every command has either an input or an exemption', async (t) => {
-  const server = await Server.start(options);
-  t.after(() => server.stop());
-  const client = new Client(server);
-  const names = (await client.run('COMMAND LIST')).split('\r\n').filter((line) => /^\w/.test(line));
-  client.close();
-  const covered = new Set(
-    Object.values(families)
-      .flatMap((family) => [...Object.values(family.fixtures), ...inputsOf(family)])
-      .flatMap(commandsOf),
-  );
-  const isContainer = (name: string): boolean => names.some((one) => one.startsWith(`${name}|`));
-  assert.deepEqual(
-    names
-      .filter((name) => !covered.has(name) && !isContainer(name) && !name.endsWith('|help'))
-      .sort(),
-    Object.values(exemptions).join(' ').split(/\s+/).sort(),
-  );
-});
 
 test('every input passes at a small size', async (t) => {
   assert.ok((await run(t, 100, () => true)) > 0);

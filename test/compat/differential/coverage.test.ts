@@ -2,63 +2,27 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../../src/base/prng.ts';
+import type { Answer } from '../../../src/sim/answer.ts';
+import { Stage } from '../../matrix/stage.ts';
 import { ownCommandTable } from './commands.ts';
 import { Generator } from './generator.ts';
-import { entriesOf, RunningServer } from './servers.ts';
 import type { Step } from './step.ts';
 import type { Words } from './wire.ts';
 
 const steps = 20_000;
+const thisFile = 'test/compat/differential/coverage.test.ts';
 
-/** Commands that the differential test does not send, each with the reason. */
-const excused: Readonly<Record<string, string>> = {
-  bgrewriteaof: 'what it replies hangs on whether one before it is still at work',
-  'client|capa': 'Redis does not have it',
-  bgbackup: 'Redis does not have it',
-  'cluster|cancelslotmigrations': 'Redis does not have it',
-  'cluster|flushslot': 'the same',
-  'cluster|getslotmigrations': 'the same',
-  'cluster|journal': 'the same',
-  'cluster|migrateslots': 'the same',
-  'cluster|migration': 'the same',
-  'cluster|slot-stats': 'the same',
-  'cluster|syncslots': 'the same',
-  clusterscan: 'the same',
-  shardscope: 'only Starling has it',
-  failover: 'needs a replica',
-  'hotkeys|get': 'only Redis 8.6 has it',
-  'hotkeys|help': 'the same',
-  'hotkeys|reset': 'the same',
-  'hotkeys|start': 'the same',
-  'hotkeys|stop': 'the same',
-  journal: 'Redis does not have it',
-  pfselftest: 'stops the server for seconds',
-  psync: 'makes a client a replica: the tests of replication do so',
-  replconf: 'the same',
-  raft: 'only Starling has it',
-  'raft|add': 'the same',
-  'raft|canstop': 'the same',
-  'raft|compare': 'the same',
-  'raft|rekey': 'the same',
-  'raft|upgrade': 'the same',
-  'raft|elections': 'the same',
-  'raft|help': 'the same',
-  'raft|members': 'the same',
-  'raft|recover': 'the same',
-  'raft|remove': 'the same',
-  'raft|status': 'the same',
-  'raft|transfer': 'the same',
-  replicaof: 'takes the data of another server',
-  slaveof: 'the same',
-  replication: 'Redis does not have it',
-  'replication|fence': 'the same',
-  'replication|help': 'the same',
-  'replication|journal': 'the same',
-  'replication|ledger': 'the same',
-  'replication|preview': 'the same',
-  'replication|replay': 'the same',
-  'script|debug': 'Redis takes it only behind the reply to the request before',
-  sync: 'as psync',
+/** Commands that the differential test does not send, by reason. */
+const exemptions: Readonly<Record<string, string>> = {
+  'Its reply depends on whether an earlier rewrite is still running': 'bgrewriteaof',
+  'Redis 7.0, the default peer, does not have it':
+    'client|capa cluster|cancelslotmigrations cluster|flushslot cluster|getslotmigrations ' +
+    'cluster|journal cluster|migrateslots cluster|migration cluster|slot-stats cluster|syncslots ' +
+    'clusterscan shardscope hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop',
+  'It needs a second server, so the tests of replication send it':
+    'failover psync replconf replicaof slaveof sync',
+  'It stops the server for seconds': 'pfselftest',
+  'Redis accepts it only after it has sent the reply to the previous request': 'script|debug',
 };
 
 /**
@@ -106,24 +70,34 @@ function hasArity(words: Words, arity: number | undefined): boolean {
   return arity > 0 ? words.length === arity : words.length >= -arity;
 }
 
-test('every command that Starling has is sent, or its absence has a reason', async () => {
-  const server = await RunningServer.own();
-  try {
-    const wire = await server.connect();
-    const { reply } = await wire.run('COMMAND');
-    wire.close();
-    const arities = new Map(entriesOf(reply).map(({ name, arity }) => [name, arity]));
-    const drawn = drawnNames(arities);
-    const listed = [...arities.keys()];
-    const missing = listed.filter(
-      (name) => !drawn.has(name) && !(name in excused) && !isOfModule(name),
-    );
-    assert.deepEqual(missing, []);
-    assert.deepEqual(
-      Object.keys(excused).filter((name) => drawn.has(name) || !arities.has(name)),
-      [],
-    );
-  } finally {
-    server.stop();
-  }
+/** Returns the arity of every command and subcommand, and the names that need templates. */
+function readCommands(): { arities: Map<string, number>; required: string[] } {
+  const node = new Stage(1).add('table').boot();
+  const [infos] = node.askAll([['COMMAND']]) as Answer[][][];
+  const entries = infos.flatMap((info) => [info, ...(info[9] as Answer[][])]);
+  // Templates of Starling's own commands serve the tests that need no peer, which check keys.
+  const isOwnWithoutKeys = (info: Answer[]): boolean => {
+    const [[, doc]] = node.askAll([['COMMAND', 'DOCS', String(info[0])]]) as string[][][];
+    return doc[doc.indexOf('since') + 1].startsWith('0.') && (info[8] as Answer[]).length === 0;
+  };
+  return {
+    arities: new Map(entries.map(([name, arity]) => [String(name), Number(arity)])),
+    required: entries
+      .filter((info) => !isOfModule(String(info[0])) && !isOwnWithoutKeys(info))
+      .map(([name]) => String(name)),
+  };
+}
+
+test('every command that Starling has is sent, or its absence has a reason', () => {
+  const { arities, required } = readCommands();
+  const drawn = drawnNames(arities);
+  const excused = Object.values(exemptions).join(' ').split(' ');
+  const missing = required.filter((name) => !drawn.has(name) && !excused.includes(name));
+  assert.ok(
+    missing.length === 0,
+    `Add a template for ${missing.join(', ')} to test/compat/differential/families/, or an ` +
+      `exemption to ${thisFile}.`,
+  );
+  const stale = excused.filter((name) => drawn.has(name) || !required.includes(name));
+  assert.ok(stale.length === 0, `Remove ${stale.join(', ')} from the exemptions in ${thisFile}.`);
 });

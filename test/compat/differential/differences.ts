@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { newerDifferences, withoutLag, withoutServer } from './newer-differences.ts';
 import { type Kind, type Version, valkeyFrom } from './servers.ts';
-import { newestNames } from './sources/newest-names.ts';
+import { newerNames } from './sources/newest-names.ts';
 import { valkeyDifferences } from './valkey-differences.ts';
 import type { Words } from './wire.ts';
 
@@ -405,7 +405,7 @@ function hasArity(words: Words): boolean {
 }
 
 function isNewer(word: string): boolean {
-  return word.toLowerCase() in newerCommands || newestNames.has(word.toLowerCase());
+  return word.toLowerCase() in newerCommands || newerNames.has(word.toLowerCase());
 }
 
 /** BITCOUNT key start end unit, BITPOS key bit start end unit. */

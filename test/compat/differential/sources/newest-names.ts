@@ -1,18 +1,29 @@
-/** Lists the commands of Redis 8.10, Redis 8.12 and Valkey 9.2, which no comparison server has. */
+/** Derives from the versions in the command table which commands a comparison server may lack. */
 import { rows } from '../../../../src/commands/rows.ts';
+import type { CommandRows } from '../../../../src/engine/command.ts';
+import { arrayRows } from '../../../../src/types/array/rows.ts';
+import { vectorSetRows } from '../../../../src/types/vector-set/rows.ts';
 
-const newestVersions = /^(8\.1[02]|9\.2)\./;
+const allRows: CommandRows = { ...rows, ...arrayRows, ...vectorSetRows };
 
-/** The names, in the form of COMMAND INFO. */
-export const newestNames: ReadonlySet<string> = new Set(
-  Object.entries(rows)
-    .flatMap(([name, row]) => [
-      { name, since: row.since },
-      ...Object.entries(row.subcommands ?? {}).map(([sub, { since }]) => ({
-        name: `${name}|${sub}`,
-        since,
-      })),
-    ])
-    .filter(({ since }) => newestVersions.test(since))
-    .map(({ name }) => name),
-);
+/** The commands of Redis 8.10, Redis 8.12 and Valkey 9.2, which no comparison server has. */
+export const newestNames = namesSince(/^(8\.1[02]|9\.2)\./);
+
+/** The commands that came after Redis 7.2, and those that only Starling has (version 0.x). */
+export const newerNames = namesSince(/^(?![1-6]\.|7\.[0-2]\.)/);
+
+/** Returns names in the form of COMMAND INFO. */
+function namesSince(versions: RegExp): ReadonlySet<string> {
+  return new Set(
+    Object.entries(allRows)
+      .flatMap(([name, row]) => [
+        { name, since: row.since },
+        ...Object.entries(row.subcommands ?? {}).map(([sub, { since }]) => ({
+          name: `${name}|${sub}`,
+          since,
+        })),
+      ])
+      .filter(({ since }) => versions.test(since))
+      .map(({ name }) => name),
+  );
+}
