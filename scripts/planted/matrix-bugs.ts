@@ -4,8 +4,33 @@ import type { PlantedBug } from './bugs.ts';
 const about = 'a former bug';
 const traversal = 'keyspace/traversal.ts';
 const keyspace = 'keyspace/keyspace.ts';
+const migrateTest = '../test/matrix/migrate.test.ts';
 
 export const plantedMatrixBugs: readonly PlantedBug[] = [
+  {
+    name: 'MIGRATE trusts the keys that a script declares',
+    about: 'a bug of 0.6.0',
+    file: 'engine/waiting/moving-keys.ts',
+    text: "command.group === 'scripting' || command.group === 'module';",
+    by: 'false;',
+    test: migrateTest,
+  },
+  {
+    name: 'MIGRATE ignores the destination of a compaction rule',
+    about: 'a bug of 0.6.0',
+    file: 'cluster/migrate.ts',
+    text: 'keys.some(({ hasLinks }) => hasLinks)',
+    by: 'false',
+    test: migrateTest,
+  },
+  {
+    name: 'MIGRATE deletes a key that was written during its transfer',
+    about: 'a bug of 0.6.0',
+    file: 'cluster/migrate.ts',
+    text: 'if (written.has(name)) {',
+    by: "if (written.has(name) && name === '') {",
+    test: migrateTest,
+  },
   {
     name: 'matrix: a target expires the keys that it imports',
     about,

@@ -4,10 +4,10 @@
  *   payloads ──▶ RESTORE on the target ──▶ OK ──▶ local delete ──▶ reply
  *                                      └─▶ error or no reply: the keys stay
  *
- * (1) The server keeps serving clients during the transfer. Only a client that writes one of the
- *     transferred keys must wait, because the local delete would otherwise discard its write.
- * (2) A key is deleted only after the target has confirmed it, and only on a primary. If this
- *     server has become a replica in the meantime, only its primary may delete the key.
+ * (1) The server keeps serving clients during the transfer. A command that may write one of the
+ *     keys waits (engine/waiting/moving-keys.ts), because the local delete would discard its write.
+ * (2) A key is deleted only if the target has confirmed it and nothing has written it since, and
+ *     only on a primary. If this server has become a replica, only its primary may delete the key.
  * (3) Connections are cached for a while, because migrating a slot takes many calls.
  * (4) A Raft leader first commits an entry in the client's name. The target therefore receives only
  *     committed values, and the next leader does not repeat the command. If the leader steps down,
@@ -21,6 +21,7 @@ import type { Engine } from '../engine/engine.ts';
 import { requireFreeHeap } from '../engine/large-requests/heap-guard.ts';
 import { fail, replyErrors } from '../engine/reply-error.ts';
 import type { Session } from '../engine/session.ts';
+import type { Transfer } from '../engine/waiting/moving-keys.ts';
 import type { Database } from '../keyspace/database.ts';
 import { eventClasses } from '../keyspace/events.ts';
 import { Link, type Words } from '../link/link.ts';
@@ -39,8 +40,8 @@ export interface MigrationHost {
   /** Whether connections to targets use TLS. */
   readonly isTls: boolean;
   /**
-   * Whether transferred keys can be deleted at this moment: 'later' while writes are paused, and
-   * 'never' on a replica.
+   * Whether transferred keys can be deleted at this moment: 'later' while writes are paused or a
+   * script runs, and 'never' on a replica.
    */
   readonly mayDeleteKeys: 'yes' | 'later' | 'never';
   /** Set while the server leads a Raft group. */
@@ -70,6 +71,8 @@ interface MovedKey {
   readonly key: Uint8Array;
   readonly name: string;
   readonly request: Words;
+  /** True if the key's type can link it to other keys. */
+  readonly hasLinks: boolean;
 }
 
 interface CachedConnection {
@@ -84,6 +87,9 @@ const timeoutMsDefault = 1000;
 const idleMsMax = 10_000;
 const cachedConnectionsMax = 64;
 const retryMs = 20;
+const writtenError =
+  'ERR A key was modified during the transfer, and remains on this server. ' +
+  'Repeat MIGRATE with REPLACE';
 const late = new Set(['timed out waiting for a reply', 'connection timed out']);
 
 export function migrateFamily(migration: () => Migration): CommandDefinition[] {
@@ -97,7 +103,6 @@ export class Migration {
 
   constructor(host: MigrationHost) {
     this.#host = host;
-    // Use the RDB version of Redis 7.0, which later versions of Redis accept too.
   }
 
   migrate(ctx: Context): void {
@@ -116,7 +121,8 @@ export class Migration {
       ended: () => reply.ok(),
     });
     const { leader } = this.#host;
-    const move = new Move(this, { db, keys, leader, order, session });
+    const transfer = order.copies ? undefined : beginTransfer(ctx, keys);
+    const move = new Move(this, { db, keys, leader, order, session, transfer });
     if (leader === undefined) move.send();
     else {
       ctx.propagateAs('PING');
@@ -142,14 +148,16 @@ export class Migration {
     const more = order.replaces ? ['REPLACE'] : [];
     const form = backLengthSetting(ctx.engine.config);
     if (this.#writer?.backLength !== form) {
+      // Use the RDB version of Redis 7.0, which later versions of Redis accept too.
       this.#writer = new PayloadWriter(keyspace, rdbVersions.redis70, form);
     }
     for (let i = order.firstKey; i < order.endKey; i++) {
       args.checkText(i);
       const ref = ctx.read(i);
       if (ref === 0) continue;
+      const store = keyspace.values.optionalStoreOf(ref);
       if (this.#host.isCluster && !order.copies) {
-        const link = keyspace.values.optionalStoreOf(ref)?.crossSlotLink?.(ref, ctx.db);
+        const link = store?.crossSlotLink?.(ref, ctx.db);
         if (link !== undefined) fail(`ERR Can't migrate: ${link}`);
       }
       const expiryMs = expiryOf(keyspace.arena, ref);
@@ -157,7 +165,8 @@ export class Migration {
       this.#writer.write(ref, compresses, ctx.engine.config.enumeration('rdb-version') === '10');
       const payload = this.#writer.bytes.slice(0, this.#writer.length);
       const key = args.copy(i);
-      keys.push({ key, name: args.text(i), request: [restore, key, ttlMs, payload, ...more] });
+      const request = [restore, key, ttlMs, payload, ...more];
+      keys.push({ key, name: args.text(i), request, hasLinks: store?.crossSlotLink !== undefined });
     }
     return keys;
   }
@@ -204,19 +213,30 @@ export class Migration {
   }
 }
 
+function beginTransfer({ command, db, engine }: Context, keys: readonly MovedKey[]): Transfer {
+  const { cluster, moving } = engine;
+  return moving.begin({
+    database: db.index,
+    names: new Set(keys.map(({ name }) => name)),
+    slot: cluster?.isSlotOpen(command) === true ? cluster.slotOf(command) : undefined,
+    hasLinks: keys.some(({ hasLinks }) => hasLinks),
+  });
+}
+
 interface MovePlan {
   readonly db: Database;
   readonly keys: readonly MovedKey[];
   readonly leader: MigrationLeader | undefined;
   readonly order: Order;
   readonly session: Session;
+  /** Undefined with COPY, which deletes nothing, so that no command has to wait. */
+  readonly transfer: Transfer | undefined;
 }
 
 /** One MIGRATE call, from sending the keys to the reply. */
 class Move {
   readonly #migration: Migration;
   readonly #plan: MovePlan;
-  readonly #names: readonly string[];
   #arrived: MovedKey[] = [];
   #error: string | undefined;
   #unanswered = 0;
@@ -225,8 +245,6 @@ class Move {
   constructor(migration: Migration, plan: MovePlan) {
     this.#migration = migration;
     this.#plan = plan;
-    this.#names = plan.keys.map(({ name }) => name);
-    if (!plan.order.copies) migration.host.engine.moving.begin(plan.db.index, this.#names);
   }
 
   send(): void {
@@ -277,46 +295,54 @@ class Move {
   /** Deletes the transferred keys as soon as that is allowed, then replies. */
   #settle(cached: CachedConnection): void {
     const { engine, event, mayDeleteKeys, platform } = this.#migration.host;
-    const { db, order, session } = this.#plan;
+    const { session, transfer } = this.#plan;
     if (this.#abandons()) return;
     if (mayDeleteKeys === 'later') {
       platform.clock.after(retryMs, () => event(() => this.#settle(cached)));
       return;
     }
-    if (!order.copies) {
-      engine.moving.end(db.index, this.#names);
-      if (mayDeleteKeys === 'yes') for (const { key } of this.#arrived) this.#remove(key);
-    }
+    if (transfer !== undefined) engine.moving.end(transfer);
+    const mayDelete = transfer !== undefined && mayDeleteKeys === 'yes';
+    const kept = mayDelete && !this.#removeArrived(transfer) ? writtenError : undefined;
     const isLost = this.#unanswered > 0;
     const lost = isLost ? lossError(cached) : undefined;
     const refused =
       this.#error === undefined ? lost : `ERR Target instance replied with error: ${this.#error}`;
-    if (!session.isClosed) engine.unblock(session, refused);
-    if (!order.copies) engine.waits.retry('migration');
+    if (!session.isClosed) engine.unblock(session, refused ?? kept);
+    if (transfer !== undefined) engine.waits.retry('migration');
   }
 
   /** Gives up if the Raft leader has stepped down; see (4). Returns true if it has. */
   #abandons(): boolean {
     const { engine, event, platform } = this.#migration.host;
-    const { db, leader, order } = this.#plan;
+    const { leader, transfer } = this.#plan;
     if (leader?.hasEnded !== true) return false;
-    if (!order.copies) {
-      engine.moving.end(db.index, this.#names);
+    if (transfer !== undefined) {
+      engine.moving.end(transfer);
       platform.clock.soon(() => event(() => engine.waits.retry('migration')));
     }
     return true;
   }
 
-  #remove(key: Uint8Array): void {
+  /** Deletes the keys that the target has confirmed. Returns false if one has to stay; see (2). */
+  #removeArrived({ written }: Transfer): boolean {
     const { engine } = this.#migration.host;
     const { db } = this.#plan;
     const { keyspace } = engine;
-    const ref = db.find(key, 0, key.length);
-    if (ref === 0) return;
-    keyspace.remove(db, ref, keyspace.settings.lazyServerDel);
-    engine.deleted(db.index, key, 0, key.length, false);
-    engine.keyChanged(db, key, 0, key.length, eventClasses.generic, 'del');
-    engine.stats.dirty++;
+    let isComplete = true;
+    for (const { key, name } of this.#arrived) {
+      const ref = db.find(key, 0, key.length);
+      if (ref === 0) continue;
+      if (written.has(name)) {
+        isComplete = false;
+        continue;
+      }
+      keyspace.remove(db, ref, keyspace.settings.lazyServerDel);
+      engine.deleted(db.index, key, 0, key.length, false);
+      engine.keyChanged(db, key, 0, key.length, eventClasses.generic, 'del');
+      engine.stats.dirty++;
+    }
+    return isComplete;
   }
 }
 

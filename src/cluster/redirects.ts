@@ -169,11 +169,14 @@ export class Redirects {
     return migratingTo.has(slot) || importingFrom.has(slot);
   }
 
-  /** Tests whether the key exists, without touching or expiring it. */
+  /**
+   * Tests whether the key exists, without touching or expiring it. A key that expires or is evicted
+   * during its transfer still counts, because its copy could overwrite a write on the target.
+   */
   #isHere(database: number, key: Uint8Array, start: number, end: number): boolean {
-    const { keyspace } = this.#engine;
+    const { keyspace, moving } = this.#engine;
     const ref = keyspace.databases[database].find(key, start, end);
-    return ref !== 0 && !keyspace.isExpired(ref);
+    return (ref !== 0 && !keyspace.isExpired(ref)) || moving.has(database, key, start, end);
   }
 
   #judge(

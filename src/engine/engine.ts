@@ -158,7 +158,7 @@ export class Engine implements KeyspaceListener {
   fed: ((author: Session) => void) | undefined;
   /** The server-wide gates that are enabled. */
   readonly gates = new ServerGates();
-  readonly moving = new MovingKeys(this.gates);
+  readonly moving: MovingKeys = new MovingKeys(this);
   /** Notified before and after all data is deliberately deleted, as by FLUSHALL. */
   flushing: { begins(): void; ended(): void } | undefined;
   /** Called when a command has succeeded without changing data, before its unit ends. */

@@ -26,6 +26,7 @@ const argumentTypeError = 'Lua redis lib command arguments must be strings or in
 /** These errors occur before a command is looked up, so the error statistics do not count them. */
 export const argumentErrors: ReadonlySet<string> = new Set([noArguments, argumentTypeError]);
 
+const nonLocalError = 'Script attempted to access a non local key in a cluster node';
 const crossSlotError = 'Script attempted to access keys that do not hash to the same slot';
 
 const writeOrReplicateFlags = commandFlags.write | commandFlags.mayReplicate;
@@ -157,8 +158,11 @@ export class ScriptCalls {
   }
 
   #redirection(run: ScriptRun, command: Command): string | undefined {
-    const { cluster } = this.#engine;
+    const { cluster, context, gates, moving } = this.#engine;
     if (cluster === undefined || run.caller.isPrimary) return undefined;
+    // The script cannot wait for MIGRATE, and it would get this error afterwards.
+    const mayMove = command.isWrite && gates.isOn('moving');
+    if (mayMove && moving.isNamedBy(command, context.args)) return nonLocalError;
     const redirection = cluster.redirect(this.session, command);
     if (redirection === undefined) {
       const slot = run.slot === undefined ? -1 : cluster.slotOf(command);
@@ -170,9 +174,7 @@ export class ScriptCalls {
       return undefined;
     }
     if (redirection.startsWith('ERR ')) return redirection.slice('ERR '.length);
-    if (!redirection.startsWith('CLUSTERDOWN The cluster is down')) {
-      return 'Script attempted to access a non local key in a cluster node';
-    }
+    if (!redirection.startsWith('CLUSTERDOWN The cluster is down')) return nonLocalError;
     return redirection.includes('read')
       ? 'Script attempted to execute a write command while the cluster is down and readonly'
       : 'Script attempted to execute a command while the cluster is down';

@@ -13,9 +13,27 @@ const modules = new Map(
 
 export const moduleArgs = [...modules.keys()].flatMap((path) => ['--loadmodule', path]);
 
+/** A server that loads this module has `RELAY key JSON`, which runs the command in JSON. */
+export const relayPath = '/relay.js';
+const relay = {
+  name: 'relay',
+  commands: {
+    relay: {
+      access: 'write',
+      keys: 1,
+      args: ['string'],
+      run: (redis: { call(...words: string[]): unknown }, _keys: string[], [words]: string[]) =>
+        redis.call(...JSON.parse(words)),
+    },
+  },
+};
+
 export function withModules(platform: Platform): Platform {
   return {
     ...platform,
-    loadModule: (path) => ({ exports: modules.get(path)?.exports, text: '' }),
+    loadModule: (path) => ({
+      exports: path === relayPath ? { default: relay } : modules.get(path)?.exports,
+      text: '',
+    }),
   };
 }

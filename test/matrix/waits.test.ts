@@ -10,6 +10,7 @@ import { latin1 } from '../../src/base/bytes.ts';
 import { extent } from '../../src/base/extent.conformance.ts';
 import { type Command, commandFlags } from '../../src/engine/command.ts';
 import { Digester } from '../../src/engine/digest.ts';
+import type { Transfer } from '../../src/engine/waiting/moving-keys.ts';
 import { waitRules } from '../../src/engine/waiting/reasons.ts';
 import { ask, numbers, tinySlices } from '../../src/server/scheduling/testing.ts';
 import { type TestClient, TestServer } from '../../src/server/testing.ts';
@@ -40,6 +41,7 @@ interface Reason {
 const say = (server: TestServer, lines: string): void =>
   server.connect().send(`${lines.replaceAll('; ', '\r\n')}\r\n`);
 const keys = ['hash', 'list', 'set', 'stream', 'count', 'none'];
+const transfers = new WeakMap<object, Transfer>();
 const stopping = ['SHUTDOWN', 'SIGTERM', 'REPLICAOF'];
 const pauseOf = (reason: 'restart' | 'snapshot'): Reason => ({
   isPause: true,
@@ -77,9 +79,12 @@ const reasons: Readonly<Record<string, Reason>> = {
     outlasts: stopping,
   },
   migration: {
-    begin: ({ server }) => server.engine.moving.begin(0, keys),
+    begin({ server }) {
+      const plan = { database: 0, names: new Set(keys), slot: undefined, hasLinks: false };
+      transfers.set(server, server.engine.moving.begin(plan));
+    },
     end({ server }) {
-      server.engine.moving.end(0, keys);
+      server.engine.moving.end(transfers.get(server)!);
       server.event(() => server.engine.waits.retry('migration'));
     },
     outlasts: stopping,

@@ -54,12 +54,11 @@ export const replicaGate: Gate = {
   stop: () => "ERR Replica can't interact with the keyspace",
 };
 
-/** A write to a key that MIGRATE is transferring waits until the transfer ends. */
+/** A command that may write a key that MIGRATE is transferring waits until the transfer ends. */
 export const movingGate: Gate = {
   concerns: ({ flags, name }) => (flags & (write | mayReplicate)) !== 0 || name === 'exec',
-  stop({ context, moving, waits }, session, command) {
-    const { args } = context;
-    if (session.isPrimary || !moving.concerns(session, command, args)) return undefined;
+  stop({ moving, waits }, session, command) {
+    if (session.isPrimary || !moving.delays(session, command)) return undefined;
     waits.begin(session, command, 'migration');
     return kept;
   },

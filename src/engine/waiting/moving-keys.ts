@@ -1,62 +1,142 @@
 /**
- * Keys that MIGRATE is transferring. A command that writes one of them waits until the transfer
- * succeeds or fails. Reads of these keys, and commands on other keys, are not affected.
+ * The keys that MIGRATE is transferring. Redis blocks all clients during a transfer. Here only the
+ * commands that may write these keys wait for it (docs/decisions/migrate.md).
+ *
+ * (1) A key is deleted after its transfer only if no write has really changed it meanwhile. The
+ *     other rules merely keep that from happening, so a wrong prediction cannot lose a write.
+ * (2) A command that writes only the keys that it names waits if it names a moving key. Databases
+ *     are not compared, because COPY, MOVE and a transaction can write to another one.
+ * (3) A script or a module command can write any key, and cannot wait once it has begun. It waits
+ *     for every transfer, except one from another slot that is being migrated. If it then does
+ *     write such a key, that call is refused, as it would be after the transfer.
+ * (4) A key with links, such as the destination of a compaction rule, is changed by commands that
+ *     name another key. Its transfer makes every write wait as in (3).
+ * (5) While a command waits as in (3), so does a new MIGRATE. Transfers that overlap could
+ *     otherwise delay that command forever.
  */
-
 import { latin1, textBytesMax } from '../../base/bytes.ts';
-import type { Args } from '../args.ts';
-import type { Command } from '../command.ts';
-import type { ServerGates } from '../gates/gates.ts';
+import { keySlot } from '../../base/crc16.ts';
+import type { KeyObserver } from '../../keyspace/observers.ts';
+import { type Command, commandFlags } from '../command.ts';
+import type { Engine } from '../engine.ts';
+import { flagsWithin } from '../gates/gate.ts';
 import { findKeys, KeyPositions, type Request } from '../registry/key-specs.ts';
+import { mayWriteKeys } from '../scheduling/written-keys.ts';
 import type { Session } from '../session.ts';
 
-export class MovingKeys {
-  /** Entries have the form `database:key`. */
-  readonly #names = new Set<string>();
+export interface TransferPlan {
+  readonly database: number;
+  readonly names: ReadonlySet<string>;
+  /** The slot of the keys, if that slot is being migrated in a cluster. */
+  readonly slot: number | undefined;
+  /** See (4). */
+  readonly hasLinks: boolean;
+}
+
+export interface Transfer extends TransferPlan {
+  /** The keys that have been written since the transfer began; see (1). */
+  readonly written: Set<string>;
+}
+
+export class MovingKeys implements KeyObserver {
+  readonly #engine: Engine;
+  readonly #transfers = new Set<Transfer>();
   readonly #positions = new KeyPositions();
-  readonly #gates: ServerGates;
+  /** See (5). */
+  #delaysTransfers = false;
 
-  constructor(gates: ServerGates) {
-    this.#gates = gates;
+  constructor(engine: Engine) {
+    this.#engine = engine;
   }
 
-  begin(database: number, names: readonly string[]): void {
-    for (const name of names) this.#names.add(`${database}:${name}`);
-    this.#gates.set('moving', true);
+  begin(plan: TransferPlan): Transfer {
+    const transfer = { ...plan, written: new Set<string>() };
+    this.#transfers.add(transfer);
+    this.#engine.keyspace.observers.add(this);
+    this.#engine.gates.set('moving', true);
+    return transfer;
   }
 
-  end(database: number, names: readonly string[]): void {
-    for (const name of names) this.#names.delete(`${database}:${name}`);
-    this.#gates.set('moving', this.#names.size > 0);
+  /** The caller must then retry the waiting commands. */
+  end(transfer: Transfer): void {
+    this.#transfers.delete(transfer);
+    this.#delaysTransfers = false;
+    if (this.#transfers.size > 0) return;
+    this.#engine.keyspace.observers.remove(this);
+    this.#engine.gates.set('moving', false);
   }
 
-  has(database: number, name: string): boolean {
-    return this.#names.has(`${database}:${name}`);
+  has(database: number, key: Uint8Array, start: number, end: number): boolean {
+    return this.#transferOf(key, start, end, database) !== undefined;
   }
 
-  /**
-   * Returns true if the command, or the transaction that it executes, may write a migrating key.
-   */
-  concerns({ database, transaction }: Session, command: Command, args: Args): boolean {
-    if (transaction === undefined) return this.#isChanged(database, command, args);
-    if (command.name !== 'exec') return false;
+  /** Returns true if the request in the context, or the transaction that it executes, must wait. */
+  delays(session: Session, command: Command): boolean {
+    const { transaction } = session;
+    if (transaction !== undefined && command.name !== 'exec') return false;
+    const changes = commandFlags.write | commandFlags.mayReplicate;
+    if ((flagsWithin(this.#engine, session, command) & changes) === 0) return false;
+    if (command.name === 'migrate' && this.#delaysTransfers) return true;
+    if (transaction === undefined) return this.#mayWrite(command, this.#engine.context.args);
     const { queue } = transaction;
-    return queue.commands.some((queued, i) => this.#isChanged(database, queued, queue.at(i)));
+    return queue.commands.some((queued, i) => this.#mayWrite(queued, queue.at(i)));
   }
 
-  #isChanged(database: number, command: Command, request: Request): boolean {
-    const isScript = command.group === 'scripting';
-    if (!command.isWrite && !isScript) return false;
+  #mayWrite(command: Command, request: Request): boolean {
+    if (!mayWriteKeys(command)) return false;
     const positions = this.#positions;
     findKeys(command, request, positions);
-    // A command that declares no keys might write any key.
-    if (positions.count === 0) return true;
+    const { bounds, bytes } = request;
+    const at = 2 * positions.indexes[0];
+    const ownSlot = positions.count > 0 ? keySlot(bytes, bounds[at], bounds[at + 1]) : undefined;
+    const isProgram = command.group === 'scripting' || command.group === 'module';
+    for (const { hasLinks, slot } of this.#transfers) {
+      const isElsewhere = slot !== undefined && ownSlot !== undefined && slot !== ownSlot;
+      if (isElsewhere || !(isProgram || hasLinks || positions.count === 0)) continue;
+      this.#delaysTransfers = true;
+      return true;
+    }
+    return this.isNamedBy(command, request);
+  }
+
+  /** Returns true if the request names a moving key, in any database; see (2). */
+  isNamedBy(command: Command, request: Request): boolean {
+    const positions = this.#positions;
+    findKeys(command, request, positions);
     const { bounds, bytes } = request;
     for (let i = 0; i < positions.count; i++) {
       const at = 2 * positions.indexes[i];
-      if (bounds[at + 1] - bounds[at] > textBytesMax) return true;
-      if (this.#names.has(`${database}:${latin1(bytes, bounds[at], bounds[at + 1])}`)) return true;
+      if (this.#transferOf(bytes, bounds[at], bounds[at + 1]) !== undefined) return true;
     }
     return false;
+  }
+
+  #transferOf(key: Uint8Array, start: number, end: number, database?: number) {
+    if (this.#transfers.size === 0 || end - start > textBytesMax) return undefined;
+    const name = latin1(key, start, end);
+    for (const transfer of this.#transfers) {
+      const isThere = database === undefined || database === transfer.database;
+      if (isThere && transfer.names.has(name)) return transfer;
+    }
+    return undefined;
+  }
+
+  // The keyspace reports what really happens; see (1).
+
+  changed(database: number, key: Uint8Array, start: number, end: number): void {
+    const { context, running } = this.#engine;
+    // Expiry is not a write, because the target's copy expires too.
+    if (running === undefined || !context.command.isWrite) return;
+    this.#transferOf(key, start, end, database)?.written.add(latin1(key, start, end));
+  }
+
+  flushing(): void {}
+
+  swapping(): void {
+    this.loaded();
+  }
+
+  loaded(): void {
+    for (const { names, written } of this.#transfers) for (const name of names) written.add(name);
   }
 }

@@ -17,6 +17,8 @@ export function migrationOf(server: Server): Migration {
     },
     get mayDeleteKeys() {
       if (server.replication.isReplica) return 'never';
+      // A slow script must not see a key vanish between two of its commands.
+      if (engine.gates.busy !== undefined) return 'later';
       // A failover pauses writes to compare replication offsets. Deleting a key would change our
       // offset, so deletions must wait until the pause ends.
       return engine.pause.delays(engine.keyspace.nowMs, true) ? 'later' : 'yes';

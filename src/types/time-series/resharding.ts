@@ -21,8 +21,10 @@ export function requireLinkedKeys(ctx: Context): void {
 }
 
 function check({ args, command, db, engine, keyspace: { arena } }: Context): void {
-  const isAway = (name: string): boolean =>
-    engine.moving.has(db.index, name) || db.find(latin1Bytes(name), 0, name.length) === 0;
+  const isAway = (name: string): boolean => {
+    const key = latin1Bytes(name);
+    return engine.moving.has(db.index, key, 0, key.length) || db.find(key, 0, key.length) === 0;
+  };
   findKeys(command, args, keys);
   for (let i = 0; i < keys.count; i++) {
     const ref = db.find(args.bytes, args.start(keys.indexes[i]), args.end(keys.indexes[i]));
