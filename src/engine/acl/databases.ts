@@ -50,6 +50,12 @@ export function deniedDatabaseAt(
   return (usesCurrent || mayHaveKeys(command)) && !allowed.has(current) ? 0 : -1;
 }
 
+/** Returns the database that COPY or MOVE writes, if the request names one. */
+export function destinationDatabase(command: Command, request: Request): number | undefined {
+  const at = command.keySpecs.length > 0 ? namedAt(command, request).at(-1) : undefined;
+  return at === undefined ? undefined : databaseAt(request, at);
+}
+
 /** Returns the indexes of the arguments that name databases. */
 function namedAt({ name }: Command, request: Request): number[] {
   const { count } = request;

@@ -73,6 +73,8 @@ export interface ReplayHost {
   readonly hasher: Hasher;
   /** Returns the request's command if it is a write that can be replayed. */
   writeOf(request: KeptRequest, database: number): Command | undefined;
+  /** Returns the database that COPY or MOVE writes, if the request names one that exists. */
+  destinationOf(command: Command, request: KeptRequest): number | undefined;
   hasKey(database: number, name: Uint8Array): boolean;
   /** Returns true if the key still has the value that a replay of stream `id` produced. */
   isOurs(database: number, name: Uint8Array, id: string): boolean;
@@ -241,12 +243,16 @@ export class ReplayPlan {
       hasKeyless ||= positions.count === 0;
       this.isWide ||= positions.count === 0 && !isPresent && command.group !== 'scripting';
       const isElsewhere = this.#host.isElsewhere(command, request);
-      for (let i = 0; i < positions.count; i++) {
-        const start = request.bounds[2 * positions.indexes[i]];
-        const end = request.bounds[2 * positions.indexes[i] + 1];
+      const destination = this.#host.destinationOf(command, request);
+      // The last key of COPY or MOVE counts once more, in the database that the command names.
+      const count = positions.count + (destination === undefined ? 0 : 1);
+      for (let i = 0; i < count; i++) {
+        const scope = i < positions.count ? database : (destination as number);
+        const at = 2 * positions.indexes[Math.min(i, positions.count - 1)];
+        const [start, end] = [request.bounds[at], request.bounds[at + 1]];
         const key =
-          this.#keys.find(database, request.bytes, start, end) ||
-          this.#keys.add(database, request.bytes, start, end);
+          this.#keys.find(scope, request.bytes, start, end) ||
+          this.#keys.add(scope, request.bytes, start, end);
         if (isElsewhere) this.#judge(key, movedRank);
         // A unit that is already applied does not join its keys into a group.
         if (isPresent) continue;

@@ -11,6 +11,7 @@
  */
 
 import { latin1 } from '../../base/bytes.ts';
+import { destinationDatabase } from '../../engine/acl/databases.ts';
 import type { KeptRequest } from '../../engine/args.ts';
 import { type Command, commandFlags } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
@@ -54,6 +55,10 @@ export function planOf(
       writeOf(request, database) {
         if (keyspace.databases[database] === undefined) fail('ERR DB index is out of range');
         return writeOf(registry, request);
+      },
+      destinationOf(command, request) {
+        const named = destinationDatabase(command, request);
+        return named === undefined ? undefined : keyspace.databases[named]?.index;
       },
       hasKey: (database, name) => find(database, name) !== 0,
       isOurs: (database, name, id) => {

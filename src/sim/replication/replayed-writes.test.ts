@@ -296,3 +296,17 @@ test('a transaction that spans databases is replayed in each of them', () => {
   assert.equal(replay(shard, promoted, filesOf(shard, former)[0]), 2);
   assert.deepEqual(run(shard, promoted, 'GET k', 'SELECT 1', 'GET k'), ['0', 'OK', '1']);
 });
+
+test('COPY and MOVE conflict with a change in the database that they write', () => {
+  const shard = new Shard(1, ['one', 'two', 'three'], []);
+  const [former, , promoted] = shard.machines;
+  run(shard, former, 'MSET a old moved old');
+  shard.advance(1000);
+  part(
+    shard,
+    (primary) => run(shard, primary, 'COPY a b DB 1 REPLACE', 'MOVE moved 1'),
+    () => run(shard, promoted, 'SELECT 1', 'SET b new', 'SET moved new', 'DEL moved'),
+  );
+  assert.equal(replay(shard, promoted, filesOf(shard, former)[0]), 0);
+  assert.deepEqual(run(shard, promoted, 'SELECT 1', 'MGET b moved'), ['OK', ['new', null]]);
+});
