@@ -21,7 +21,7 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { cluster } from '../src/sim/cluster/stage.ts';
-import type { Topology } from '../src/sim/harness/topology.ts';
+import { drawSeed, type Topology } from '../src/sim/harness/topology.ts';
 import { maintenance } from '../src/sim/maintenance/stage.ts';
 import { operations } from '../src/sim/operations/stage.ts';
 import { raftGroup } from '../src/sim/raft/stage.ts';
@@ -102,7 +102,7 @@ function playBatch(world: WorldKind, from: number, commit: string): string {
   let failovers = 0;
   for (let seed = from; seed < from + batchSeeds; seed++) {
     const at = seed % profiles.length;
-    const stage = topology.stage(topology.draw(seed, profiles[at]));
+    const stage = topology.stage(drawSeed(topology, seed, profiles[at]));
     stage.world.isHashing = false;
     const result = stage.play();
     failovers += result.totals.get('promotions') ?? 0;

@@ -99,17 +99,20 @@ function searchesFor(bug: PlantedBug, seeds: number, hint: string | undefined): 
   }
   const options = ['--until-failure', world ?? '--replication'];
   if (profile !== undefined) options.push('--profile', profile);
-  const ranges = hint === undefined ? [] : [[hint, '--seeds', '1']];
-  return [...ranges, ['1', '--seeds', `${seeds}`]].map((range) => ({
+  const ranges = hint === undefined ? [] : [[...hint.split(' '), '--seeds', '1']];
+  // A bug that the plain environment shows may be rarer in the drawn ones, so both are searched.
+  const whole = ['1', '--seeds', `${seeds}`];
+  const wholes = hint?.endsWith('--plain') ? [[...whole, '--plain'], whole] : [whole];
+  return [...ranges, ...wholes].map((range) => ({
     args: [launcher, 'src/sim/main.ts', ...range, ...options],
-    report: /^seed (\d+)\n[^\n]*\n/m,
+    report: /^seed (\d+(?: --plain)?)\n[^\n]*\n/m,
   }));
 }
 
-/** `npm test` plays seed 1 of each topology. */
+/** `npm test` plays seed 1 of each topology in the plain environment. */
 function isHintQuick({ profile, test }: PlantedBug, hint: string | undefined): boolean {
   if (test !== undefined) return isIn(`src/${test}`, groups.quick);
-  return hint === '1' && profile === undefined;
+  return hint === '1 --plain' && profile === undefined;
 }
 
 export function copyOfProject(): string {

@@ -27,7 +27,7 @@ export class SimHost implements Host {
   readonly osName = 'Sim 1.0 virtual';
   readonly runtimeVersion = 'v99.0.0';
   readonly archBits = 64;
-  readonly processors = 2;
+  readonly processors: number;
   readonly userId = 1000;
   readonly systemMemoryBytes = 4096 * mebibyte;
   /** Tests replace these functions to simulate a container. */
@@ -53,6 +53,7 @@ export class SimHost implements Host {
     this.pid = pid;
     this.fileMark = String(pid);
     this.hostname = simProcess.machine.name;
+    this.processors = simProcess.machine.world.environment.processors;
   }
 
   environment(): undefined {

@@ -133,6 +133,10 @@ export class Machine {
     this.address = `10.0.0.${number}`;
     this.#random = world.forkRandom();
     this.disk = new SimDisk(this, this.#random.fork());
+    const { aheadMsMax, lateMsMax, remains } = world.environment;
+    this.disk.remains = remains;
+    if (lateMsMax > 0) this.lateMs = this.#random.below(lateMsMax + 1);
+    if (aheadMsMax > 0) this.clockSkewMs = this.#random.below(aheadMsMax + 1);
   }
 
   get isRunning(): boolean {

@@ -2,8 +2,9 @@
  * `npm run sim -- <seed>`: runs the scenario for a seed and prints one line per event, with one
  * column per member. Exits with status 1 if an invariant is violated.
  */
+import type { Scenario } from './harness/scenario.ts';
 import type { Outcome } from './harness/stage.ts';
-import { playSeed, shrink, type Topology } from './harness/topology.ts';
+import { drawSeed, shrink, type Topology } from './harness/topology.ts';
 import { topologies } from './topologies.ts';
 
 const usage = `npm run sim -- [seed] [option]...
@@ -15,13 +16,15 @@ invariant is violated.
   --until-failure   ... and stops at the first that fails
   --marks           ... with the rare branches that were reached, and how often
   --profile NAME    the kind of scenario; by default chosen by the seed
+  --plain           idle servers on identical machines, instead of the seed's environment
   --shrink          minimizes a failing scenario before printing it
 
 Topologies (default: the first) and their profiles:
 ${topologies.map(([name, it]) => `  ${name.padEnd(18)}${it.profiles.join(', ')}`).join('\n')}
 `;
-const known = ['--until-failure', '--marks', '--shrink', '--seeds', '--profile', '--help', '-h'];
+const known = '--until-failure --marks --plain --shrink --seeds --profile --help -h'.split(' ');
 const words = process.argv.slice(2);
+const isPlain = words.includes('--plain');
 /** The width over which the members' columns are spread. */
 const traceWidth = 160;
 const logPrefix = /^\d+:(\w) \d+ \w+ \d+ [\d:.]+ /;
@@ -42,8 +45,12 @@ function main(): void {
   else playMany(topology, seed, seeds, profile);
 }
 
+function scenarioOf(topology: Topology, seed: number, profile: string | undefined): Scenario {
+  return isPlain ? topology.draw(seed, profile) : drawSeed(topology, seed, profile);
+}
+
 function playOne(topology: Topology, seed: number, profile: string | undefined): void {
-  let scenario = topology.draw(seed, profile);
+  let scenario = scenarioOf(topology, seed, profile);
   if (words.includes('--shrink')) {
     const [violation] = topology.stage(scenario).play().violations;
     if (violation !== undefined) scenario = shrink(topology, scenario, violation.invariant);
@@ -66,14 +73,14 @@ function playMany(topology: Topology, first: number, seeds: number, profile?: st
   const sums = { totals: new Map<string, number>(), marks: new Map<string, number>() };
   let [played, failed, virtualUs] = [0, 0, 0];
   for (; played < seeds && !(failed > 0 && words.includes('--until-failure')); played++) {
-    const outcome = playSeed(topology, first + played, profile);
+    const outcome = topology.stage(scenarioOf(topology, first + played, profile)).play();
     virtualUs += outcome.virtualUs;
     for (const what of ['totals', 'marks'] as const) {
       for (const [name, n] of outcome[what]) sums[what].set(name, (sums[what].get(name) ?? 0) + n);
     }
     if (outcome.violations.length === 0) continue;
     failed++;
-    console.log(`seed ${first + played}`);
+    console.log(`seed ${first + played}${isPlain ? ' --plain' : ''}`);
     printViolations(outcome);
   }
   const hours = (virtualUs / 3.6e9).toFixed(1);

@@ -4,6 +4,7 @@
  * promoted. This is the smallest topology, and the model for new ones.
  */
 import { Prng } from '../base/prng.ts';
+import { environmentArgs } from './environment.ts';
 import { HistoryClients } from './harness/history-clients.ts';
 import { ServerMember } from './harness/member.ts';
 import { Observer } from './harness/observer.ts';
@@ -33,9 +34,10 @@ export const single: Topology<SingleScenario> = {
 };
 
 class SingleStage extends Stage<SingleScenario> {
-  readonly members = this.scenario.servers.map(
-    (args, i) => new ServerMember(this.world.addMachine(`s${i + 1}`), args),
-  );
+  readonly members = this.scenario.servers.map((own, i) => {
+    const args = [...environmentArgs(this.world.environment), ...own];
+    return new ServerMember(this.world.addMachine(`s${i + 1}`), args);
+  });
   readonly observer = new Observer();
   readonly #clients: HistoryClients = new HistoryClients(this, () => 's1', /^UNCONFIRMED/);
 

@@ -11,8 +11,8 @@
  */
 import { assert } from '../base/assert.ts';
 import { Prng } from '../base/prng.ts';
-import type { Conditions } from './conditions/conditions.ts';
 import { EffectHash } from './effect-hash.ts';
+import { type Environment, plainEnvironment } from './environment.ts';
 import { EventQueue, type SimEvent } from './event-queue.ts';
 import { Machine } from './machine.ts';
 import { Wire } from './platform/wire.ts';
@@ -23,12 +23,11 @@ const beginMs = 1_704_067_200_000;
 export class World {
   readonly seed: number;
   readonly wire: Wire;
-  /** Without them, links have no bandwidth limit, and lookups and blocking calls take no time. */
-  readonly conditions: Conditions | undefined;
+  readonly environment: Environment;
   /** Duration of one event loop iteration, which is the delay before a `Clock.soon` callback. */
-  turnUs = 1;
+  turnUs: number;
   /** If true, the members of a topology interrupt their commands as often as possible. */
-  hasTinySlices = false;
+  hasTinySlices: boolean;
   /** The machine whose program ran in the latest event, if any. */
   acting: Machine | undefined;
   /** Receives one human-readable line per effect. */
@@ -41,8 +40,10 @@ export class World {
   #nowUs = 0;
   readonly #machines: Machine[] = [];
 
-  constructor(seed: number, conditions?: Conditions) {
-    this.conditions = conditions;
+  constructor(seed: number, environment = plainEnvironment) {
+    this.environment = environment;
+    this.turnUs = environment.turnUs;
+    this.hasTinySlices = environment.hasTinySlices;
     this.seed = seed;
     this.#random = new Prng(seed);
     this.wire = new Wire(this);

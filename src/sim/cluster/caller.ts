@@ -5,6 +5,8 @@
  * (1) Writes are most likely to be lost in the short time while a primary is being replaced. If a
  *     write is acknowledged while a replica considers the slot's primary failed, the client keeps
  *     writing to that slot with almost no delay.
+ * (2) If the targets of MIGRATE are slow, the client likewise hurries to slots that are being
+ *     migrated.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { keySlot } from '../../base/crc16.ts';
@@ -13,9 +15,10 @@ import type { Words } from '../../link/link.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { textOf } from '../answer.ts';
 import type { ClusterMember } from './member.ts';
+import type { Mover } from './mover.ts';
 import { RequestClient } from './request-client.ts';
 import type { ClusterStage } from './stage.ts';
-import { type Kind, kinds, text } from './written-values.ts';
+import { indirectKinds, type Kind, kinds, text } from './written-values.ts';
 
 const keysEach = 30;
 const delayMsMax = 100;
@@ -36,6 +39,7 @@ export interface Written {
 
 interface Write {
   readonly key: string;
+  readonly kind: Kind;
   readonly number: number;
   readonly value: string;
   readonly words: Words;
@@ -46,6 +50,10 @@ export class ClusterCaller {
   isDone = false;
   readonly #name: string;
   readonly #requestClient: RequestClient;
+  /** The connections on which the client blocks. */
+  readonly #waiter: RequestClient;
+  /** Undefined if the client does not prefer migrating slots (2). */
+  readonly #mover: Mover | undefined;
   readonly #random: Prng;
   readonly #members: readonly ClusterMember[];
   readonly #observer: ClusterStage['observer'];
@@ -55,17 +63,21 @@ export class ClusterCaller {
   /** The value type of each key, indexed by key number. */
   readonly #kinds: readonly Kind[];
 
-  constructor(name: string, { members, observer, scenario, world }: ClusterStage) {
+  constructor(name: string, { members, observer, scenario, world }: ClusterStage, mover: Mover) {
+    const { hasIndirectWrites, migrateStallMsMax } = world.environment;
     this.#name = name;
     this.#requestClient = new RequestClient(world.addMachine(name).boot());
+    this.#waiter = new RequestClient(this.#requestClient.platform);
+    this.#mover = migrateStallMsMax > 0 ? mover : undefined;
     this.#random = world.forkRandom();
     this.#members = members;
     this.#observer = observer;
-    this.#kinds = scenario.hasAllKinds ? kinds : [text];
+    const allKinds = hasIndirectWrites ? indirectKinds : kinds;
+    this.#kinds = scenario.hasAllKinds ? allKinds : [text];
   }
 
   /** Keeps writing until `isDone` is set. */
-  next(number = this.#random.below(keysEach)): void {
+  next(number = this.#pickKey()): void {
     if (this.isDone) return;
     const key = `${this.#name}:${number}`;
     const value = `${this.#name}.${++this.#count}`;
@@ -73,7 +85,18 @@ export class ClusterCaller {
     const entry = this.written.get(key) ?? { kind, sent: [], kept: [] };
     this.written.set(key, entry);
     entry.sent.push(value);
-    this.#write({ key, number, value, words: kind.write(key, value, this.#count) }, redirectsMax);
+    const host = this.#hosts.get(slotOf(key));
+    if (kind.waiter && host !== undefined) this.#waiter.ask(host, kind.waiter(key), () => {});
+    const words = kind.write(key, value, this.#count);
+    this.#write({ key, kind, number, value, words }, redirectsMax);
+  }
+
+  #pickKey(): number {
+    const first = this.#random.below(keysEach);
+    const mover = this.#mover;
+    if (mover === undefined || mover.isIdle) return first;
+    const numbers = Array.from({ length: keysEach }, (_, i) => (first + i) % keysEach);
+    return numbers.find((number) => mover.isMoving(slotOf(`${this.#name}:${number}`))) ?? first;
   }
 
   #later(ms: number, number?: number): void {
@@ -100,7 +123,7 @@ export class ClusterCaller {
     if (code === 'MOVED' && redirects > 0) {
       this.#hosts.set(slot, host);
       this.#write(write, redirects - 1);
-    } else if (code === 'ASK' && redirects > 0) {
+    } else if (code === 'ASK' && redirects > 0 && write.kind.ignoresAsk !== true) {
       this.#requestClient.ask(host, ['ASKING'], () => {});
       this.#requestClient.ask(host, write.words, (answer) => {
         this.#answered(write, redirects - 1, answer);
@@ -115,7 +138,11 @@ export class ClusterCaller {
     this.#observer.count('writes');
     const entry = this.written.get(key);
     if (entry?.kind.isPassing?.(this.#count) !== true) entry?.kept.push(value);
-    if (this.#hurried < hurriedMax && this.#isBeingReplaced(slotOf(key))) {
+    const slot = slotOf(key);
+    if (
+      this.#hurried < hurriedMax &&
+      (this.#isBeingReplaced(slot) || this.#mover?.isMoving(slot))
+    ) {
       this.#hurried++;
       this.#later(1 + this.#random.below(hurriedMsMax), number);
     } else this.#later(1 + this.#random.below(delayMsMax));

@@ -14,7 +14,6 @@ import { serverPort } from '../simulation.ts';
 import type { ClusterMember } from './member.ts';
 import type { RequestClient } from './request-client.ts';
 
-const keysAtOnce = 10;
 const moveTimeoutMs = 2000;
 
 interface KeysMove {
@@ -29,12 +28,22 @@ export class Mover {
   moved = 0;
   readonly #requestClient: RequestClient;
   readonly #members: readonly ClusterMember[];
+  readonly #beforeMigrate: (from: ClusterMember, to: ClusterMember) => void;
   /** Slots that are being migrated. */
   readonly #slots = new Set<number>();
 
-  constructor(requestClient: RequestClient, members: readonly ClusterMember[]) {
+  constructor(
+    requestClient: RequestClient,
+    members: readonly ClusterMember[],
+    beforeMigrate: (from: ClusterMember, to: ClusterMember) => void,
+  ) {
+    this.#beforeMigrate = beforeMigrate;
     this.#requestClient = requestClient;
     this.#members = members;
+  }
+
+  get isIdle(): boolean {
+    return this.#slots.size === 0;
   }
 
   /** Returns true while the migration has commands pending, even if the slot is no longer open. */
@@ -117,9 +126,11 @@ export class Mover {
       }
       const place = [to.machine.address, serverPort, '', 0, moveTimeoutMs];
       const next = (): void => this.#moveKeys(move);
+      this.#beforeMigrate(from, to);
       this.#order(from, ['MIGRATE', ...place, 'KEYS', ...keys], next, failed);
     };
-    this.#order(from, ['CLUSTER', 'GETKEYSINSLOT', slot, keysAtOnce], take, failed);
+    const { migrateKeysMax } = from.machine.world.environment;
+    this.#order(from, ['CLUSTER', 'GETKEYSINSLOT', slot, migrateKeysMax], take, failed);
   }
 
   /**
@@ -128,6 +139,8 @@ export class Mover {
    * Returns true if there was nothing left to repair.
    */
   fix(): boolean {
+    // Closing a slot while its migration is still running would strand keys on the target.
+    if (!this.isIdle) return false;
     let isFixed = true;
     for (const member of this.#members) {
       const { cluster, server } = member;

@@ -1,7 +1,7 @@
 /** A primary restarts with less data before the cluster has marked it as failed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { playSeed } from '../harness/topology.ts';
+import { playPlainSeed } from '../harness/topology.ts';
 import { AddressPool } from './addresses.ts';
 import { cluster as topology } from './stage.ts';
 import { firstShardKey, isPrimary, TestCluster } from './testing.ts';
@@ -80,7 +80,7 @@ for (const setting of [
 }
 
 test('quick restarts under load lose no confirmed write', () => {
-  assert.deepEqual(playSeed(topology, 1, 'rollbacks').violations, []);
+  assert.deepEqual(playPlainSeed(topology, 1, 'rollbacks').violations, []);
 });
 
 for (const value of ['later', 'saved']) {

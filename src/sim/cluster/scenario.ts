@@ -86,6 +86,7 @@ export interface ClusterScenario extends Scenario<OwnFault> {
   readonly callers: number;
   /** Whether clients also write hashes, lists, sorted sets and streams. */
   readonly hasAllKinds: boolean;
+  /** The duration of one event loop iteration, if the scenario has no environment. */
   readonly turnUs: number;
   /** `givesSlot`, `handover` and `loses` select the final checks (recovery-checks.ts). */
   readonly givesSlot: boolean;
@@ -153,6 +154,10 @@ const faultsOf: Record<ClusterProfile, readonly FaultKind[]> = {
   rollbacks: [],
   addresses: ['readdress', 'readdress', 'readdress', 'kill', 'pause', 'cut'],
 };
+
+export function allowsMoves(profile: ClusterProfile): boolean {
+  return faultsOf[profile].includes('move');
+}
 
 /**
  * Every seed that is a multiple of this number uses the `addresses` profile. Adding that profile to

@@ -4,6 +4,7 @@
  *   create ──▶ faults ──▶ heal ──▶ converge ──▶ close open slots ──▶ check ──▶ recovery checks
  */
 import { slotCount } from '../../base/crc16.ts';
+import { environmentArgs } from '../environment.ts';
 import { Stage, samplePeriodUs, usPerMs } from '../harness/stage.ts';
 import type { Topology } from '../harness/topology.ts';
 import { AddressPool } from './addresses.ts';
@@ -16,6 +17,7 @@ import { SlotOutages } from './outages.ts';
 import { RecoveryChecks } from './recovery-checks.ts';
 import { RequestClient } from './request-client.ts';
 import {
+  allowsMoves,
   type ClusterScenario,
   type ClusterStep,
   clusterProfiles,
@@ -32,6 +34,8 @@ type StepOf<Kind> = Extract<ClusterStep, { readonly is: Kind }>;
  * hold three elections, rejoin the cluster and complete a full sync.
  */
 const convergenceUsMax = 90_000_000;
+const reshardPeriodUs = 1_000_000;
+const reshardSlots = 3;
 const fixPeriodUs = 500_000;
 const promotedLine = "I'm the new master.";
 
@@ -43,16 +47,21 @@ export const cluster: Topology<ClusterScenario> = {
 };
 
 export class ClusterStage extends Stage<ClusterScenario, ClusterMember> {
+  /** The environment must not weaken an AOF that the scenario relies on. */
+  readonly #args = [
+    ...environmentArgs(this.world.environment),
+    ...(this.scenario.appendsAlways ? ['--appendfsync', 'always'] : []),
+  ];
   readonly members = Array.from(
     { length: this.scenario.shards * (1 + this.scenario.replicasEach) + this.scenario.idlers },
-    (_, i) => new ClusterMember(this.world.addMachine(`n${i + 1}`), this.scenario),
+    (_, i) => new ClusterMember(this.world.addMachine(`n${i + 1}`), this.scenario, this.#args),
   );
   readonly observer = new ClusterObserver(this.members);
   readonly #operator = new RequestClient(this.world.addMachine('operator').boot());
-  readonly #mover = new Mover(this.#operator, this.members);
+  readonly #mover = new Mover(this.#operator, this.members, (from, to) => this.#stall(from, to));
   readonly #callers: readonly ClusterCaller[] = Array.from(
     { length: this.scenario.callers },
-    (_, i) => new ClusterCaller(`c${i + 1}`, this),
+    (_, i) => new ClusterCaller(`c${i + 1}`, this, this.#mover),
   );
   readonly #addresses = new AddressPool();
   /** Undefined until the cluster has formed. */
@@ -69,10 +78,21 @@ export class ClusterStage extends Stage<ClusterScenario, ClusterMember> {
     // can have taken over its slots.
     for (const { cluster } of members) if (cluster !== undefined) cluster.health.isNew = true;
     this.expect('L', () => observer.convergenceProblem(members), foundUsMax, samplePeriodUs);
-    world.turnUs = scenario.turnUs;
+    if (scenario.environment === undefined) world.turnUs = scenario.turnUs;
     this.record(undefined, 'the cluster has formed');
     this.#outages = new SlotOutages(this);
     for (const caller of this.#callers) caller.next();
+    if (world.environment.keepsResharding && allowsMoves(scenario.profile)) this.#keepResharding();
+  }
+
+  #keepResharding(): void {
+    this.world.after(reshardPeriodUs, () => {
+      if (this.isHealed) return;
+      const owners = this.members.filter(({ cluster }) => cluster?.myself.isVoter === true);
+      const to = owners[this.#operator.platform.random.below(Math.max(1, owners.length))];
+      if (to !== undefined && this.#mover.isIdle) this.#move(reshardSlots, to);
+      this.#keepResharding();
+    });
   }
 
   protected override inspected(member: ClusterMember): void {
@@ -159,6 +179,13 @@ export class ClusterStage extends Stage<ClusterScenario, ClusterMember> {
       } else if (other && how === 'cut') this.cut(member, other, forMs);
       else if (other) this.world.wire.snip(member.machine, other.machine, 1);
     });
+  }
+
+  /** Makes the target of a MIGRATE slow, so that clients meet keys that are in transit. */
+  #stall(from: ClusterMember, to: ClusterMember): void {
+    const { migrateStallMsMax } = this.world.environment;
+    if (migrateStallMsMax === 0 || this.isHealed) return;
+    this.cut(from, to, 1 + this.#operator.platform.random.below(migrateStallMsMax));
   }
 
   /** The slots that clients have written to. */

@@ -8,9 +8,14 @@
 import type { Words } from '../../link/link.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { textOf } from '../answer.ts';
+import { blockingMove, undeclared } from '../indirect-writes.ts';
 
 export interface Kind {
   readonly write: (key: string, value: string, count: number) => Words;
+  /** A blocking command, which another connection sends first and which the write then serves. */
+  readonly waiter?: (key: string) => Words;
+  /** If true, the client gives the write up instead of following an ASK redirect. */
+  readonly ignoresAsk?: boolean;
   /** Returns true if the value of the client's `count`th write expires before the final check. */
   readonly isPassing?: (count: number) => boolean;
   /** Builds the request that reads the values back. `sent` lists all values sent for `key`. */
@@ -71,6 +76,30 @@ const stream: Kind = {
   },
 };
 
+/**
+ * A list that a script extends without declaring it. An ASK redirect is about the declared key.
+ * Following it could create a second list on the target, in Redis too.
+ */
+const undeclaredList: Kind = {
+  ...list,
+  write: (key, value) => undeclared(['RPUSH', key, value], textKey(key, 'declared')),
+  ignoresAsk: true,
+};
+
+const readBothLists = `return {redis.call('LRANGE', KEYS[1], 0, -1),
+  redis.call('LRANGE', KEYS[2], 0, -1)}`;
+
+/**
+ * A queue whose elements a blocked client moves to a list. An interrupted MIGRATE leaves a copy of
+ * the queue on its target, so an element may be in both.
+ */
+const servedList: Kind = {
+  write: (key, value) => ['RPUSH', textKey(key, 'queue'), value],
+  waiter: (key) => blockingMove(textKey(key, 'queue'), key),
+  read: (key) => ['EVAL', readBothLists, 2, key, textKey(key, 'queue')],
+  values: (reply) => [...new Set(itemsOf(reply).flatMap(itemsOf).map(textOf))],
+};
+
 function isPassing(count: number): boolean {
   return count % 4 === 0;
 }
@@ -82,6 +111,12 @@ function isPassing(count: number): boolean {
 export const kinds: readonly Kind[] = [
   ...[text, text, hash, text, text, list],
   ...[text, text, sortedSet, text, text, stream],
+];
+
+/** Like `kinds`, but half of the strings give way to lists that are written indirectly. */
+export const indirectKinds: readonly Kind[] = [
+  ...[undeclaredList, text, hash, servedList, text, list],
+  ...[undeclaredList, text, sortedSet, undeclaredList, text, stream],
 ];
 
 function itemsOf(reply: Reply | undefined): readonly Reply[] {

@@ -7,6 +7,7 @@ import { Prng } from '../../base/prng.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { RequestWord } from '../../resp/request-writer.ts';
 import type { Answer } from '../answer.ts';
+import { plainEnvironment } from '../environment.ts';
 import type { Member } from '../harness/member.ts';
 import { Observer } from '../harness/observer.ts';
 import type { Scenario } from '../harness/scenario.ts';
@@ -51,7 +52,8 @@ export class ConditionsStage extends Stage<ConditionsScenario> {
   readonly #raftObservers = new Map<Member, RaftObserver>();
 
   constructor(scenario: ConditionsScenario, script: Script) {
-    super(scenario, new World(scenario.seed, scenario.conditions));
+    const { conditions, environment = plainEnvironment, seed } = scenario;
+    super(scenario, new World(seed, { ...environment, conditions }));
     const machine = this.world.addMachine('clients');
     machine.isNearby = true;
     this.world.isHashing = false;
@@ -99,9 +101,12 @@ export class ConditionsStage extends Stage<ConditionsScenario> {
   within(what: string, budget: Budget, isDone: () => boolean): void {
     const { conditions } = this.scenario;
     const { bytes = 0, lookups = 0, ms, roundTrips = 0, syncs = 0 } = budget;
+    // A message waits for the end of a turn at its sender and at its receiver.
+    const { lateMsMax, turnUs } = this.world.environment;
+    const hopMs = lateMsMax + 2 * Math.floor(turnUs / usPerMs);
     const limitMs =
       ms +
-      roundTrips * conditions.roundTripMs +
+      roundTrips * (conditions.roundTripMs + 2 * hopMs) +
       syncs * conditions.syncMs +
       lookups * conditions.lookupMs +
       bytes / bytesPerMs(conditions);

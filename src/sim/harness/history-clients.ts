@@ -7,7 +7,12 @@ import { Link } from '../../link/link.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { answerOf } from '../answer.ts';
 import { checkHistory, describeAnomaly } from '../history/checker.ts';
-import { commandsToSend, type Request, Workload } from '../history/workload.ts';
+import {
+  commandsToSend,
+  indirectCommandsToSend,
+  type Request,
+  Workload,
+} from '../history/workload.ts';
 import { serverPort } from '../simulation.ts';
 import type { Stage } from './stage.ts';
 
@@ -83,7 +88,9 @@ export class HistoryClients {
     const request = reads === undefined ? this.#workload.next(this.#random) : reads.pop();
     if (request === undefined) return;
     const operation = this.#workload.invoke(name, request, world.nowUs);
-    const commands = commandsToSend(request);
+    const commands = world.environment.hasIndirectWrites
+      ? indirectCommandsToSend(request, this.#random)
+      : commandsToSend(request);
     this.#inFlight++;
     for (const words of commands.slice(0, -1)) link.send(words);
     link.send(commands[commands.length - 1], (reply) => {

@@ -3,6 +3,7 @@
  * is generated from a seed before the run, so that it can be printed and shrunk.
  */
 import type { Prng } from '../../base/prng.ts';
+import type { Environment } from '../environment.ts';
 
 /** `kill` is SIGKILL, `crash` is a power failure that loses unsynced data, `pause` is SIGSTOP. */
 export type Stop = 'kill' | 'crash' | 'pause';
@@ -31,6 +32,8 @@ export interface Scenario<Own = unknown> {
   readonly steps: readonly Step<Own>[];
   /** After this time all faults are healed. */
   readonly troubleMs: number;
+  /** Added by the harness. A scenario without one runs in the plain environment. */
+  readonly environment?: Environment;
 }
 
 const stepsMax = 10;

@@ -24,6 +24,10 @@ export type Trace = (atUs: number, machine: Machine | undefined, text: string) =
 export const usPerMs = 1000;
 export const samplePeriodUs = 100_000;
 
+export function worldOf({ environment, seed }: Scenario): World {
+  return new World(seed, environment);
+}
+
 export abstract class Stage<S extends Scenario = Scenario, M extends Member = Member> {
   readonly scenario: S;
   readonly world: World;
@@ -34,7 +38,7 @@ export abstract class Stage<S extends Scenario = Scenario, M extends Member = Me
   readonly #linesRead: number[] = [];
   #sampledUs = 0;
 
-  constructor(scenario: S, world = new World(scenario.seed)) {
+  constructor(scenario: S, world = worldOf(scenario)) {
     this.scenario = scenario;
     this.world = world;
   }
@@ -57,7 +61,8 @@ export abstract class Stage<S extends Scenario = Scenario, M extends Member = Me
   play(trace?: Trace): Outcome {
     const { observer, scenario, world } = this;
     this.#trace = trace;
-    world.hasTinySlices = scenario.seed % 3 === 0;
+    // Seeds that were recorded without an environment depend on this rule.
+    if (scenario.environment === undefined) world.hasTinySlices = scenario.seed % 3 === 0;
     try {
       this.begin();
       for (const step of scenario.steps) {

@@ -1,4 +1,5 @@
 /** A topology as the command line and the tests see it, and the shrinker for its failures. */
+import { drawEnvironment, plainerThan } from '../environment.ts';
 import type { Scenario } from './scenario.ts';
 import type { Outcome, Stage } from './stage.ts';
 
@@ -15,7 +16,25 @@ export interface Topology<S extends Scenario = Scenario> {
 /** Maximum number of scenarios that the shrinker tries. */
 const triesMax = 300;
 
+/** Returns the topology's scenario for a seed, in the environment of that seed. */
+export function drawSeed<S extends Scenario>(
+  topology: Topology<S>,
+  seed: number,
+  profile?: S['profile'],
+): S {
+  return { ...topology.draw(seed, profile), environment: drawEnvironment(seed) };
+}
+
 export function playSeed<S extends Scenario>(
+  topology: Topology<S>,
+  seed: number,
+  profile?: S['profile'],
+): Outcome {
+  return topology.stage(drawSeed(topology, seed, profile)).play();
+}
+
+/** Plays a seed that was recorded in the plain environment, as `--plain` does. */
+export function playPlainSeed<S extends Scenario>(
   topology: Topology<S>,
   seed: number,
   profile?: S['profile'],
@@ -38,7 +57,9 @@ export function shrink<S extends Scenario>(
   for (let scenario = failing; ; ) {
     const lastMs = Math.max(0, ...scenario.steps.map(({ atMs }) => atMs));
     const troubleMs = Math.max(lastMs + 1, Math.floor(scenario.troubleMs / 2));
+    const plainer = scenario.environment === undefined ? [] : plainerThan(scenario.environment);
     const smaller: S | undefined = [
+      ...plainer.map((environment) => ({ ...scenario, environment })),
       ...sublists(scenario.steps).map((steps) => ({ ...scenario, steps })),
       ...(topology.simplify?.(scenario) ?? []),
       ...(troubleMs < scenario.troubleMs ? [{ ...scenario, troubleMs }] : []),

@@ -8,6 +8,7 @@
  */
 import type { Prng } from '../../base/prng.ts';
 import type { Answer } from '../answer.ts';
+import { blockingMove, undeclared } from '../indirect-writes.ts';
 import { type Command, isRead, type Operation } from './operation.ts';
 
 export type Request = Pick<Operation, 'object' | 'form' | 'commands'>;
@@ -106,6 +107,19 @@ export function commandsToSend({ commands, form }: Request): readonly (readonly 
   if (form !== 'script') return form === 'multi' ? [['MULTI'], ...commands, ['EXEC']] : commands;
   const values = commands.map(([name, , value]) => (name === 'RPUSH' ? value : ''));
   return [['EVAL', script, String(commands.length), ...commands.map(([, key]) => key), ...values]];
+}
+
+/** Like `commandsToSend`, but half of the single writes change their key indirectly. */
+export function indirectCommandsToSend(
+  request: Request,
+  random: Prng,
+): readonly (readonly string[])[] {
+  if (request.form !== 'command' || isRead(request) || random.chance(0.5))
+    return commandsToSend(request);
+  const [command] = request.commands;
+  const [name, key] = command;
+  if (name === 'LPOP') return [blockingMove(key, `${key}:taken`)];
+  return [undeclared(command, `${key}:declared`)];
 }
 
 function listsOf(object: string): string[] {

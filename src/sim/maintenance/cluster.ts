@@ -2,7 +2,7 @@
 import { ClusterMember } from '../cluster/member.ts';
 import { bootCluster } from '../cluster/nodes-files.ts';
 import { ClusterObserver } from '../cluster/observer.ts';
-import { World } from '../world.ts';
+import { worldOf } from '../harness/stage.ts';
 import {
   argsOf,
   commonOrders,
@@ -26,7 +26,7 @@ export const clusterDeployment: DeploymentKind = {
   ],
   minorOrders: commonOrders,
   create(scenario) {
-    const world = new World(scenario.seed);
+    const world = worldOf(scenario);
     const shards = 1 + 2 * scenario.variant;
     // A restart of the primary must not cause a failover, which may lose writes.
     const settings = { nodeTimeoutMs: 6000, appendsAlways: scenario.hasAof, syncReplicas: 0 };

@@ -50,7 +50,7 @@ export function directivesOf(scenario: MaintenanceScenario): (readonly [string, 
   return [
     ['appendonly', hasAof ? 'yes' : 'no'],
     ['appendfsync', 'always'],
-    ['save', '3600 1'],
+    ['save', scenario.environment?.savesOften ? '1 1' : '3600 1'],
     ['repl-backlog-size', '16384'],
     ['repl-diskless-sync', isDiskless ? 'yes' : 'no'],
     ['repl-diskless-sync-delay', String(syncDelaySeconds)],

@@ -2,10 +2,10 @@
 import type { Platform } from '../../platform/platform.ts';
 import type { Server } from '../../server/server.ts';
 import { ServerMember } from '../harness/member.ts';
+import { worldOf } from '../harness/stage.ts';
 import type { Machine } from '../machine.ts';
 import { startServer } from '../server.ts';
 import { serverPort } from '../simulation.ts';
-import { World } from '../world.ts';
 import {
   argsOf,
   commonOrders,
@@ -27,7 +27,7 @@ export const replicationDeployment: DeploymentKind = {
   ],
   minorOrders: commonOrders,
   create(scenario) {
-    const world = new World(scenario.seed);
+    const world = worldOf(scenario);
     const servers = Array.from({ length: 1 + scenario.replicas }, (_, i) => {
       return new RoleKeeper(world.addMachine(`s${i + 1}`), argsOf(scenario), i === 0 ? '' : 's1');
     });

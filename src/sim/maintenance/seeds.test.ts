@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { repetitions } from '../../base/extent.conformance.ts';
-import { playSeed } from '../harness/topology.ts';
+import { playPlainSeed, playSeed } from '../harness/topology.ts';
 import type { MaintenanceScenario, Round } from './scenario.ts';
 import { maintenance } from './stage.ts';
 
@@ -48,9 +48,9 @@ test('a replica that resumes at offset 0 knows later which writes of a former pr
 });
 
 test('a failover while a replica loads its payload does not disturb the next full sync', () => {
-  assert.deepEqual(playSeed(maintenance, 424_907_914, 'cluster').violations, []);
+  assert.deepEqual(playPlainSeed(maintenance, 424_907_914, 'cluster').violations, []);
 });
 
 test('a primary sends no PING to its replicas while it saves its final snapshot', () => {
-  assert.deepEqual(playSeed(maintenance, 581_716_076, 'replication').violations, []);
+  assert.deepEqual(playPlainSeed(maintenance, 581_716_076, 'replication').violations, []);
 });

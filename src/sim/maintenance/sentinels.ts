@@ -1,4 +1,5 @@
 /** A primary with replicas, monitored by one Sentinel or by three. */
+import { worldOf } from '../harness/stage.ts';
 import { Group, primaryName, sentinelPort } from '../sentinel/group.ts';
 import {
   commonOrders,
@@ -15,7 +16,7 @@ export const sentinelDeployment: DeploymentKind = {
   minorOrders: commonOrders,
   create(scenario) {
     const lines = directivesOf(scenario).map((words) => words.join(' '));
-    const group = new Group(scenario.seed, {
+    const group = new Group(worldOf(scenario), {
       shards: [1 + scenario.replicas],
       sentinels: 1 + 2 * scenario.variant,
       quorum: 1 + scenario.variant,

@@ -5,6 +5,7 @@ import type { Words } from '../../link/link.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { textOf } from '../answer.ts';
 import { RequestClient } from '../cluster/request-client.ts';
+import { undeclared } from '../indirect-writes.ts';
 import type { Deployment } from './deployment.ts';
 
 const listCount = 16;
@@ -56,7 +57,9 @@ export class Writer {
 
   #write(): void {
     const n = this.#count++;
-    this.#ask(['RPUSH', keyOf(n % listCount), n], (reply) => {
+    const push = ['RPUSH', keyOf(n % listCount), n];
+    const isIndirect = this.#deployment.world.environment.hasIndirectWrites && n % 3 === 0;
+    this.#ask(isIndirect ? undeclared(push) : push, (reply) => {
       if (reply?.is === 'integer') this.#acknowledged.push(n);
     });
   }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { repetitions } from '../../base/extent.conformance.ts';
-import { playSeed } from '../harness/topology.ts';
+import { playPlainSeed, playSeed } from '../harness/topology.ts';
 import { operations } from './stage.ts';
 
 const first = Number(process.env.SEED ?? 1);
@@ -25,7 +25,9 @@ test('the sequences make replicas ask for a failover, and refuse to sync', () =>
   ] as const;
   const seeds = Array.from({ length: 50 }, (_, i) => 12 + i);
   for (const [profile, total] of goals) {
-    const isReached = seeds.some((seed) => playSeed(operations, seed, profile).totals.has(total));
+    const isReached = seeds.some((seed) =>
+      playPlainSeed(operations, seed, profile).totals.has(total),
+    );
     assert.ok(isReached, `${profile} has no ${total}`);
   }
 });
@@ -43,8 +45,8 @@ const regressions = {
 for (const [name, seeds] of Object.entries(regressions)) {
   test(name, () => {
     for (const seed of seeds) {
-      const { violations } = playSeed(operations, seed);
-      assert.deepEqual(violations, [], `npm run sim -- ${seed} --operations`);
+      const { violations } = playPlainSeed(operations, seed);
+      assert.deepEqual(violations, [], `npm run sim -- ${seed} --operations --plain`);
     }
   });
 }

@@ -185,7 +185,7 @@ export class SimConnection implements Connection {
   #pieceLength(length: number, windowBytes: number): number {
     const room = Math.min(length, windowBytes - this.#inFlightBytes);
     // Random cuts would shrink the pieces of a long transfer, and multiply its events.
-    if (this.#simProcess.machine.world.conditions !== undefined)
+    if (this.#simProcess.machine.world.environment.conditions !== undefined)
       return Math.min(length, burstBytes);
     const style = this.#random.below(8);
     if (style === 0) return 1;

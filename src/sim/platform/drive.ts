@@ -163,7 +163,7 @@ export class SimDrive implements Disk {
 function slowSyncUs({ machine }: SimProcess, random: Prng): number {
   const stalledUs = machine.disk.stalledUntilUs - machine.world.nowUs;
   if (stalledUs > 0) return stalledUs;
-  const syncMs = machine.world.conditions?.syncMs;
+  const syncMs = machine.world.environment.conditions?.syncMs;
   return syncMs === undefined ? 0 : 750 * syncMs + random.below(250 * syncMs);
 }
 

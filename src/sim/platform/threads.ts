@@ -18,8 +18,6 @@ import {
 } from '../../platform/threads.ts';
 import type { SimProcess } from '../machine.ts';
 
-const sliceUsMax = 400;
-
 export function simThreads(simProcess: SimProcess, random: Prng, disk: Disk): Threads {
   return {
     run(kind, data, owner, done) {
@@ -83,7 +81,8 @@ class SlicedJob implements RunningJob {
    * job finishes if `work` returns true or throws. Otherwise the next slice is scheduled.
    */
   #slice(work: () => boolean): void {
-    const delayUs = 1 + this.#random.below(sliceUsMax) + Math.ceil(this.#pausedUs);
+    const { jobStepUsMax } = this.#simProcess.machine.world.environment;
+    const delayUs = 1 + this.#random.below(jobStepUsMax) + Math.ceil(this.#pausedUs);
     this.#pausedUs = 0;
     this.#simProcess.after(delayUs, () => {
       if (!this.#isRunning) return;

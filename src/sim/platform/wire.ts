@@ -43,6 +43,8 @@ const inFlightBytes = 65_536;
 const loopBytesMax = 64;
 /** How much data one connection can queue at a link's bottleneck. */
 const queueMs = 50;
+/** A program counts as busy enough for I/O threads at a random time within this period. */
+const idleUsMax = 2_000_000;
 
 interface Listener {
   readonly simProcess: SimProcess;
@@ -86,19 +88,23 @@ export class Wire {
 
   networkOf(simProcess: SimProcess): Network {
     let ioThreads: SimIoThreads | undefined;
-    const { conditions } = this.#world;
+    const { conditions } = this.#world.environment;
     const resolver = conditions && simResolver(simProcess, conditions, this.#random.fork());
     const names = resolver && new NameCache(simClock(simProcess), resolver);
     const serve = (at: ListenAt, accepted: (connection: Connection) => void) =>
       'host' in at && at.forClients === true
         ? (connection: Connection) => accepted(ioThreads?.serve(connection) ?? connection)
         : accepted;
+    const startThreads: Network['startThreads'] = (count, ended, done) => {
+      ioThreads = new SimIoThreads(simProcess, this.#random.fork());
+      ioThreads.start(count, ended);
+      simProcess.after(1000, () => done(undefined));
+    };
     return {
       listen: (at, accepted, done) => this.#listen(simProcess, at, serve(at, accepted), done),
-      startThreads: (count, ended, done) => {
-        ioThreads = new SimIoThreads(simProcess, this.#random.fork());
-        ioThreads.start(count, ended);
-        simProcess.after(1000, () => done(undefined));
+      startThreads,
+      startThreadsWhenBusy: (count, ended, done) => {
+        simProcess.after(this.#random.below(idleUsMax), () => startThreads(count, ended, done));
       },
       get threads() {
         return ioThreads?.threads ?? [];
@@ -255,7 +261,8 @@ export class Wire {
   }
 
   #conditionsOf(from: Machine, to: Machine): Conditions | undefined {
-    return from === to || from.isNearby || to.isNearby ? undefined : this.#world.conditions;
+    const isNear = from === to || from.isNearby || to.isNearby;
+    return isNear ? undefined : this.#world.environment.conditions;
   }
 
   #listen(

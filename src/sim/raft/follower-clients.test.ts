@@ -11,6 +11,7 @@ import type { Server } from '../../server/server.ts';
 import { createRestApi } from '../../services/rest/api.ts';
 import type { Answer } from '../answer.ts';
 import { goodConditions } from '../conditions/conditions.ts';
+import { plainEnvironment } from '../environment.ts';
 import { serverPort } from '../simulation.ts';
 import { World } from '../world.ts';
 import type { GroupClient } from './client.ts';
@@ -349,7 +350,7 @@ test('every member presents itself as a writable primary', () => {
 
 test('a member whose greeting is delayed is not taken for a client', () => {
   // With conditions, the simulator sends the greeting in one packet, as a real network does.
-  const group = new Group(new World(13, goodConditions));
+  const group = new Group(new World(13, { ...plainEnvironment, conditions: goodConditions }));
   const [follower] = group.followers;
   const socket = new Socket(group, follower);
   group.advance(600);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1 } from '../../base/bytes.ts';
 import { repetitions } from '../../base/extent.conformance.ts';
-import { playSeed } from '../harness/topology.ts';
+import { playPlainSeed, playSeed } from '../harness/topology.ts';
 import { Group } from './group.ts';
 import { raftGroup } from './stage.ts';
 
@@ -304,7 +304,7 @@ test('no client sees some of the deletions of FT.DROPINDEX without the others', 
 test('the scenarios that once failed violate no invariant', () => {
   // A full disk, and a timer that is cancelled during a pause.
   for (const seed of [97_000_018, 97_000_398])
-    assert.deepEqual(playSeed(raftGroup, seed).violations, []);
+    assert.deepEqual(playPlainSeed(raftGroup, seed).violations, []);
 });
 
 test('random scenarios violate no invariant, and a seed always gives the same run', () => {

@@ -1,8 +1,8 @@
 /** A Raft group for the maintenance simulation. A fourth member joins three founders. */
 import type { ServerMember } from '../harness/member.ts';
+import { worldOf } from '../harness/stage.ts';
 import type { DeploymentKind } from '../maintenance/deployment.ts';
 import { serverPort } from '../simulation.ts';
-import { World } from '../world.ts';
 import { RaftMember } from './member.ts';
 
 const founders = 3;
@@ -27,8 +27,8 @@ export const raftDeployment: DeploymentKind = {
     'subject: RAFT RECOVER',
     'subject: RAFT UPGRADE',
   ],
-  create({ seed }) {
-    const world = new World(seed);
+  create(scenario) {
+    const world = worldOf(scenario);
     const names = Array.from({ length: founders + 1 }, (_, i) => `m${i + 1}`);
     const servers = names.map((name, i) => {
       return new RaftMember(

@@ -13,6 +13,7 @@ import { Prng } from '../../base/prng.ts';
 import { memberOf } from '../../raft/core/membership.ts';
 import type { Raft } from '../../raft/raft.ts';
 import type { Answer } from '../answer.ts';
+import { environmentArgs } from '../environment.ts';
 import { HistoryClients } from '../harness/history-clients.ts';
 import { ServerMember } from '../harness/member.ts';
 import { drawSteps, type Scenario, type Step } from '../harness/scenario.ts';
@@ -79,6 +80,7 @@ class RaftStage extends Stage<RaftScenario, RaftMember> {
   readonly observer = new RaftObserver();
   readonly #replica = new ServerMember(this.world.addMachine('replica'), [
     ...['--replicaof', 'm1', String(serverPort)],
+    ...environmentArgs(this.world.environment),
   ]);
   #history: HistoryClients | undefined;
   #sessions: SessionClients | undefined;

@@ -107,6 +107,7 @@ export class Caller {
         random,
         unique: () => `${this.name}.${++this.#written};`,
         nowMs: world.wallMs + clockSkewMs,
+        hasIndirectWrites: world.environment.hasIndirectWrites,
       };
       this.#queue = [...requestSourceOf(requestSource, this.#plan.is === 'writer')];
     }

@@ -10,12 +10,14 @@
  */
 import type { Prng } from '../../base/prng.ts';
 import type { Words } from '../../link/link.ts';
+import { blockingMove, undeclared } from '../indirect-writes.ts';
 
 export interface RequestSource {
   readonly random: Prng;
   /** Returns a unique value, which appears verbatim in the replication stream. */
   unique(): string;
   readonly nowMs: number;
+  readonly hasIndirectWrites: boolean;
 }
 
 const keys = 5;
@@ -108,6 +110,13 @@ const writes: readonly Maker[] = [
   ],
 ];
 
+const indirectWrites: readonly Maker[] = [
+  ...writes,
+  ({ random, unique }) => [undeclared(random.pick(changes)(random, unique()))],
+  ({ random, unique }) => [undeclared(random.pick(changes)(random, unique()), 'declared')],
+  ({ random }) => [blockingMove(key('l', random), key('l', random))],
+];
+
 const reads: readonly Maker[] = [
   () => [['MGET', 'pair:a', 'pair:b']],
   ({ random }) => [['GET', key('until', random)]],
@@ -117,6 +126,7 @@ const reads: readonly Maker[] = [
 
 /** Returns the next group of related requests for a writer or a reader. */
 export function requestSourceOf(requestSource: RequestSource, isWriter: boolean): readonly Words[] {
-  const { random } = requestSource;
-  return random.pick(isWriter && random.chance(0.85) ? writes : reads)(requestSource);
+  const { hasIndirectWrites, random } = requestSource;
+  const allWrites = hasIndirectWrites ? indirectWrites : writes;
+  return random.pick(isWriter && random.chance(0.85) ? allWrites : reads)(requestSource);
 }

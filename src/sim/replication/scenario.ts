@@ -73,10 +73,7 @@ export interface ReplicationScenario extends Scenario<OwnFault> {
    * the primary.
    */
   readonly endsAsChain: boolean;
-  /**
-   * Duration of one event loop iteration. Input that arrives during this time is handled in the
-   * same iteration.
-   */
+  /** The duration of one event loop iteration, if the scenario has no environment. */
   readonly turnUs: number;
   /**
    * If true, a separate server replays the whole replication stream at the end, and must end up

@@ -6,7 +6,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { repetitions } from '../../base/extent.conformance.ts';
-import { playSeed } from '../harness/topology.ts';
+import type { Outcome } from '../harness/stage.ts';
+import { playPlainSeed, playSeed } from '../harness/topology.ts';
 import { markNames } from './marks.ts';
 import { type Profile, profiles } from './scenario.ts';
 import { replication } from './stage.ts';
@@ -14,23 +15,26 @@ import { replication } from './stage.ts';
 const first = Number(process.env.SEED ?? 1);
 const count = Number(process.env.SEEDS ?? repetitions(40));
 
-function assertGood(seed: number, profile?: Profile): void {
-  const { violations } = playSeed(replication, seed, profile);
+function assertGood({ violations }: Outcome, options: string): void {
   const lines = violations.map(({ invariant, text }) => `${invariant}: ${text}`);
-  assert.deepEqual(lines, [], `npm run sim -- ${seed}${profile ? ` --profile ${profile}` : ''}`);
+  assert.deepEqual(lines, [], `npm run sim -- ${options}`);
 }
 
 test(`no invariant is broken in ${count} scenarios`, () => {
-  for (let seed = first; seed < first + count; seed++) assertGood(seed);
+  for (let seed = first; seed < first + count; seed++)
+    assertGood(playSeed(replication, seed), `${seed}`);
 });
 
 test('seeds that once failed now pass', () => {
   const list = readFileSync(new URL('../../../../test/seeds.txt', import.meta.url), 'latin1');
   for (const line of list.split('\n')) {
-    const [seed, profile] = line.split(' ');
+    const [seed, profile, environment] = line.split(' ');
     if (line === '' || seed === '#') continue;
     assert.ok(profiles.includes(profile as Profile), line);
-    assertGood(Number(seed), profile as Profile);
+    assert.ok(environment === 'plain' || environment === 'drawn', line);
+    const [play, option] = environment === 'plain' ? [playPlainSeed, ' --plain'] : [playSeed, ''];
+    const outcome = play(replication, Number(seed), profile as Profile);
+    assertGood(outcome, `${seed} --profile ${profile}${option}`);
   }
 });
 

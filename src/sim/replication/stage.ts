@@ -80,7 +80,7 @@ export class ReplicationStage extends Stage<ReplicationScenario, Member> {
 
   protected begin(): void {
     const { members, world } = this;
-    world.turnUs = this.scenario.turnUs;
+    if (this.scenario.environment === undefined) world.turnUs = this.scenario.turnUs;
     world.wire.tap = (from, to, bytes) => this.#listen(from, to, bytes);
     for (const name of markNames) this.observer.mark(name, 0);
     for (const member of members) {

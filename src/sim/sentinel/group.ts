@@ -176,9 +176,10 @@ export class Group {
   readonly sentinels: readonly SentinelMember[];
   #operator: Platform | undefined;
 
-  constructor(seed: number, plan: Partial<GroupPlan> = {}) {
+  /** Takes the seed of a new world, or an empty world. */
+  constructor(seed: number | World, plan: Partial<GroupPlan> = {}) {
     this.plan = { ...usual, ...plan };
-    this.world = new World(seed);
+    this.world = seed instanceof World ? seed : new World(seed);
     const shards: Shard[] = [];
     let known = 0;
     for (const size of this.plan.shards) {

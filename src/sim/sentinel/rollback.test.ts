@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { Failure } from '../../platform/failure.ts';
-import { playSeed } from '../harness/topology.ts';
+import { playPlainSeed } from '../harness/topology.ts';
 import { serverPort } from '../simulation.ts';
 import { type DataMember, Group } from './group.ts';
 import { sentinels } from './stage.ts';
@@ -185,7 +185,7 @@ test('two Sentinels with one ID each warn once, and no other does', () => {
 });
 
 test('quick restarts under load lose no confirmed write', () => {
-  assert.deepEqual(playSeed(sentinels, 1, 'rollbacks').violations, []);
+  assert.deepEqual(playPlainSeed(sentinels, 1, 'rollbacks').violations, []);
 });
 
 function shutDown(group: Group, member: DataMember, how: 'SAVE' | 'NOSAVE'): void {

@@ -4,9 +4,10 @@
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Prng } from '../../base/prng.ts';
+import { environmentDirectives } from '../environment.ts';
 import { HistoryClients } from '../harness/history-clients.ts';
 import type { Stop } from '../harness/scenario.ts';
-import { Stage, usPerMs } from '../harness/stage.ts';
+import { Stage, usPerMs, worldOf } from '../harness/stage.ts';
 import type { Topology } from '../harness/topology.ts';
 import { serverPort } from '../simulation.ts';
 import { configFile, type DataMember, Group, type SentinelMember, sentinelPort } from './group.ts';
@@ -50,15 +51,17 @@ export class SentinelStage extends Stage<SentinelScenario, Member> {
   #history: HistoryClients | undefined;
 
   constructor(scenario: SentinelScenario) {
-    const group = new Group(scenario.seed, {
+    const world = worldOf(scenario);
+    const group = new Group(world, {
       ...scenario,
       own: (sentinel, shard) => scenario.plans[sentinel][shard],
       serverLines: (server) => [
         `replica-priority ${scenario.priorities[server]}`,
         `repl-sync-replicas ${scenario.syncReplicas}`,
+        ...environmentDirectives(world.environment).map((directive) => directive.join(' ')),
       ],
     });
-    super(scenario, group.world);
+    super(scenario, world);
     this.group = group;
     this.members = [...group.servers, ...group.sentinels];
     this.observer = new SentinelObserver(group.shards);

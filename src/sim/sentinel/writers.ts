@@ -16,6 +16,7 @@
 import type { Prng } from '../../base/prng.ts';
 import { textOf } from '../answer.ts';
 import { RequestClient } from '../cluster/request-client.ts';
+import { undeclared } from '../indirect-writes.ts';
 import type { DataMember, SentinelMember } from './group.ts';
 import type { SentinelStage } from './stage.ts';
 
@@ -56,7 +57,9 @@ export class Writers {
       host ||= this.#stage.askSentinel(random);
       if (host === '') return void clock.after(retryMs, next);
       const key = `${name}:${++count}`;
-      client.ask(host, ['SET', key, 'v'], (reply) => {
+      const set = ['SET', key, 'v'];
+      const isIndirect = this.#stage.world.environment.hasIndirectWrites && count % 3 === 0;
+      client.ask(host, isIndirect ? undeclared(set) : set, (reply) => {
         if (textOf(reply) === 'OK') this.#acknowledged.push(key);
         else host = '';
         clock.after(host === '' ? retryMs : 1 + random.below(this.delayMsMax ?? delayMsMax), next);

@@ -10,7 +10,12 @@ import type { Timer } from '../../platform/clock.ts';
 import type { Stage } from '../harness/stage.ts';
 import { checkHistory, describeAnomaly } from '../history/checker.ts';
 import { isRead } from '../history/operation.ts';
-import { commandsToSend, type Request, Workload } from '../history/workload.ts';
+import {
+  commandsToSend,
+  indirectCommandsToSend,
+  type Request,
+  Workload,
+} from '../history/workload.ts';
 import { Caller, type Setting } from './caller.ts';
 import { tags } from './tags.ts';
 
@@ -120,7 +125,7 @@ export class Chasers {
     });
     const [[word, key]] = commands;
     const blocks = word === 'LPOP' && this.#setting.random.chance(0.5);
-    const sent = blocks ? [['BLPOP', key, '0.1']] : commandsToSend({ ...request, commands });
+    const sent = blocks ? [['BLPOP', key, '0.1']] : this.#commandsOf({ ...request, commands });
     this.#inFlight++;
     caller.call(tag, sent, (answer) => {
       const result = blocks && Array.isArray(answer) ? answer[1] : answer;
@@ -128,6 +133,12 @@ export class Chasers {
       workload.complete(operation, result, world.nowUs);
       done(typeof operation.outcome === 'object');
     });
+  }
+
+  #commandsOf(request: Request): readonly (readonly string[])[] {
+    return this.#stage.world.environment.hasIndirectWrites
+      ? indirectCommandsToSend(request, this.#setting.random)
+      : commandsToSend(request);
   }
 
   #rest(next: () => void): void {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { bytesOf, newHandshake, takeBytes } from '../../shards/links/handshake.ts';
-import { playSeed } from '../harness/topology.ts';
+import { playPlainSeed } from '../harness/topology.ts';
 import type { GroupClient } from '../raft/client.ts';
 import { ShardedCluster } from './cluster.ts';
 import { shards } from './stage.ts';
@@ -66,5 +66,5 @@ test('a removed shard that lacks the latest settings redirects a new shard', () 
 });
 
 test('a shard joins although its founder loses power just after founding the group', () => {
-  assert.deepEqual(playSeed(shards, 798_464_680, 'mixed').violations, []);
+  assert.deepEqual(playPlainSeed(shards, 798_464_680, 'mixed').violations, []);
 });
