@@ -14,7 +14,7 @@ export const starling = 'starling';
 
 const startMs = 60_000;
 const directives = ['--port', '0', '--unixsocket', 'socket', '--save', ''];
-const logLengthMax = 2000;
+const logLengthMax = 8000;
 const commandsAtOnce = 1000;
 /** In a failover, each Sentinel may disconnect a server's clients twice in quick succession. */
 const reconnectsMax = 10;
@@ -73,6 +73,11 @@ export class Peer {
       }
       await new Promise((done) => setTimeout(done, 20));
     }
+  }
+
+  /** The end of the server's log. */
+  get log(): string {
+    return this.#log();
   }
 
   /** Sends SIGTERM and waits for the server to exit. */

@@ -57,7 +57,7 @@ async function watch(
   t: TestContext,
   command: readonly string[],
   lines: readonly string[],
-): Promise<void> {
+): Promise<Peer> {
   const directory = scratchDirectory(t);
   const file = join(directory, 'sentinel.conf');
   const own = [
@@ -79,6 +79,7 @@ async function watch(
     const [raw] = await sentinel.run(['SENTINEL', 'REPLICAS', 'ours']);
     return raw.includes('master-link-status\r\n$2\r\nok');
   });
+  return sentinel;
 }
 
 async function isReplaced(old: Node, by: Node): Promise<void> {
@@ -155,15 +156,24 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
   const shell = ({ peer }: Node, line: string) =>
     execSync(line, { cwd: peer.directory, encoding: 'latin1' });
 
-  async function watchedPair(t: TestContext, quorum = 1): Promise<[Node, Node]> {
+  async function watchedPair(t: TestContext, quorum = 1): Promise<[Node, Node, Peer]> {
     const [primary, replica] = await Promise.all([nodeOf(t, starling), nodeOf(t, starling)]);
     await replicateFrom(replica, primary);
     await fill(primary, replica, 'older');
-    await watch(t, ownSentinel, [`sentinel monitor ours 127.0.0.1 ${primary.port} ${quorum}`]);
+    const monitor = `sentinel monitor ours 127.0.0.1 ${primary.port} ${quorum}`;
+    const sentinel = await watch(t, ownSentinel, [monitor]);
     await until('the primary knows of its Sentinel', () =>
       shell(primary, 'cat .dump.rdb.own').includes('sentinel 1'),
     );
-    return [primary, replica];
+    return [primary, replica, sentinel];
+  }
+
+  /** Starts the primary, and waits until the replica has its older data and its log says why. */
+  async function isRestored(t: TestContext, [primary, replica]: Node[], reason: string) {
+    const { peer } = await started(t, primary);
+    await hasKeys(replica, 1);
+    const line = `The data files count as restored: ${reason}`;
+    await until(`the primary logs "${line}"`, () => peer.log.includes(line));
   }
 
   test('chown, chmod and a hard link are no restore, and the loaded file is kept', async (t) => {
@@ -180,8 +190,7 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     const [primary, replica] = await watchedPair(t);
     const client = await Client.connect(t, primary.port);
     await assert.rejects(client.run('SHUTDOWN', 'NOSAVE'));
-    await started(t, primary);
-    await hasKeys(replica, 1);
+    await isRestored(t, [primary, replica], 'this server was stopped with SHUTDOWN NOSAVE');
   });
 
   test('a copy of the whole directory is a restore', async (t) => {
@@ -190,8 +199,22 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     shell(primary, 'mkdir backup && cp -p dump.rdb .dump.rdb.own backup');
     await primary.peer.end();
     shell(primary, 'cp -pR backup/. .');
-    await started(t, primary);
-    await hasKeys(replica, 1);
+    await isRestored(t, [primary, replica], 'their directory has been copied');
+  });
+
+  test('with replica-on-rollback refuse, a directory that was moved costs no write', async (t) => {
+    const [primary, replica, sentinel] = await watchedPair(t);
+    await sentinel.text('SENTINEL', 'DEBUG', 'info-period', '500');
+    await kill(primary);
+    shell(primary, 'for f in dump.rdb .dump.rdb.own; do cp -p $f new && mv new $f; done');
+    if (statSync(primary.peer.directory).birthtimeMs === 0) return t.skip('no creation times');
+    await replica.peer.text('CONFIG', 'SET', 'replica-on-rollback', 'refuse');
+    const old = await started(t, primary);
+    await until('the Sentinel knows', () => sentinel.log.includes('+master-rollback'));
+    await old.peer.text('SET', 'saved', 'too-early');
+    await replica.peer.text('REPLICAOF', 'NO', 'ONE');
+    await isReplaced(old, replica);
+    assert.match(shell(old, 'cat lost-writes*'), /too-early/);
   });
 
   test('a directory that is restored in place after a save and a crash stays', async (t) => {
@@ -200,8 +223,7 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     await primary.peer.text('SAVE');
     await kill(primary);
     shell(primary, 'cp -pR backup/. .');
-    await started(t, primary);
-    await hasKeys(replica, 1);
+    await isRestored(t, [primary, replica], 'a replica knows that later ones were saved');
   });
 
   for (const [line, isRestore] of [
@@ -238,8 +260,7 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     await primary.peer.end();
     assert.equal(shell(primary, 'find backup -newer dump.rdb'), '');
     shell(primary, 'cp -p backup dump.rdb');
-    await started(t, primary);
-    await hasKeys(replica, 1);
+    await isRestored(t, [primary, replica], 'the RDB file is not the one that this server left');
   });
 
   test('a shutdown without a save leaves the file time alone in plain replication', async (t) => {

@@ -15,11 +15,13 @@
 import type { RoleGuard } from '../../engine/engine.ts';
 import type { Session } from '../../engine/session.ts';
 import { surveyAof } from '../../persistence/file-survey.ts';
+import type { Continuation } from '../history.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';
 import { parseDataPosition } from '../restart/data-position.ts';
 import { failoverWindowSeconds, type RollbackState } from '../rollback.ts';
 import type { StartupReport } from '../startup-report.ts';
+import { olderDataLine, restoredLine } from './older-data.ts';
 
 const secondUs = 1_000_000;
 /** How long a replica's report is valid. */
@@ -50,6 +52,8 @@ export class StartupData {
   /** When each replica last asked for a failover, unless it has withdrawn the request since. */
   readonly #requestsUs = new Map<string, number>();
   #wasReportedEarly = false;
+  #hadReplicas = false;
+  #hasExplained = false;
 
   constructor(server: ReplicationHost, replication: Replication) {
     this.#server = server;
@@ -65,6 +69,7 @@ export class StartupData {
     const position = parseDataPosition(restored || this.#server.loading.position || fromRedis);
     this.#loaded = { position, source: this.#sourceOf(position !== undefined) };
     this.#before = this.#writes;
+    this.#hadReplicas = ownFiles.replicas > 0;
   }
 
   #sourceOf(hasPosition: boolean): StartupReport['source'] {
@@ -110,10 +115,27 @@ export class StartupData {
 
   /** Called with the version of this server's files that a replica remembers. */
   filesRecalled(version: string): void {
-    if (this.source !== 'own' || !this.#replication.restart.ownFiles.recalled(version)) return;
+    const { ownFiles } = this.#replication.restart;
+    if (this.source !== 'own' || !ownFiles.recalled(version)) return;
     this.#loaded = { ...this.#loaded, source: 'other' };
-    const line = 'The data files count as restored: a replica knows that later ones were saved.';
-    this.#server.log.write('notice', line);
+    this.#hasExplained = true;
+    this.#server.log.write('notice', restoredLine(ownFiles.whyRestored('rdb')));
+  }
+
+  /**
+   * Called when a replica needs a full sync. If it may have newer data than this server loaded, the
+   * log says why it gives that data up. One such line is enough for a run.
+   */
+  partialResyncRefused(replica: string, answer: Continuation, offset: number): void {
+    const { report } = this;
+    if (report === undefined || this.#replication.isReplica || this.#hasExplained) return;
+    if (this.#replication.isRaftMember) return;
+    const isAhead = answer === 'behindSecondId' || (answer === 'unknownId' && offset > 1);
+    // A replica that has restarted too may have lost its position, but not its data.
+    const mayBeAhead = this.#hadReplicas && report.seconds < failoverWindowSeconds;
+    if (!isAhead && !(mayBeAhead && (answer === 'askedForAll' || answer === 'unknownId'))) return;
+    this.#hasExplained = true;
+    this.#server.log.write('notice', olderDataLine(this.#server, report, replica));
   }
 
   /** Called before a full sync. Some restores look like a crash, and must not lose their file. */

@@ -98,6 +98,7 @@ export class SyncRequests {
     if (answer !== 'continue') {
       if (answer !== 'askedForAll') this.#server.engine.stats.refusedSyncs++;
       for (const line of this.#refusalLines(replica, wanted, answer)) this.#log('notice', line);
+      this.#replication.startupData.partialResyncRefused(replica.name, answer, wanted.offset);
       this.#record(replica, wanted, answer);
       return false;
     }

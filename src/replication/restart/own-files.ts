@@ -73,6 +73,10 @@ export class OwnFiles {
   #end: RunEnd = 'crash';
   #wasInSync = false;
   #hasExited = false;
+  /** Why no file is this server's own, whatever the record says about it. */
+  #whyDisowned: string | undefined;
+  /** The files that had the recorded contents and modification time at start-up. */
+  #unchanged = { rdb: false, aof: false };
   #stampedManifest: Manifest | undefined;
   /** The record on disk without its creation time, or empty if there is none. */
   #text = '';
@@ -100,6 +104,8 @@ export class OwnFiles {
     this.#end = this.lastEnd ?? 'crash';
     this.#rdb = this.#verified(dataFiles.rdbPath, rdb);
     this.#aof = this.#verified(this.#manifestPath, aof);
+    this.#unchanged = { rdb: this.#rdb !== '', aof: this.#aof !== '' };
+    if (rdb === undefined) this.#whyDisowned = 'this server has no record of writing them';
     this.restoredPosition = this.#rdb === '' ? '' : restored;
     const originOf = (path: string, isOwn: boolean): FileOrigin => {
       if (isOwn) return 'own';
@@ -109,19 +115,33 @@ export class OwnFiles {
       rdb: originOf(dataFiles.rdbPath, this.#rdb !== '' && this.#end !== 'nosave'),
       aof: originOf(this.#manifestPath, this.#aof !== '' && this.#end === 'crash'),
     };
-    if (Number(created) !== 0 && Number(created) !== createdMs) this.#disown();
+    if (Number(created) !== 0 && Number(created) !== createdMs) {
+      this.#disown('their directory has been copied, or moved to another disk');
+    }
+  }
+
+  /** Explains, for the log, why a file was found to be `other`. */
+  whyRestored(file: 'rdb' | 'aof'): string {
+    if (this.#whyDisowned !== undefined) return this.#whyDisowned;
+    if (!this.#unchanged[file]) {
+      return `the ${file === 'rdb' ? 'RDB file' : 'AOF'} is not the one that this server left`;
+    }
+    return this.lastEnd === 'nosave'
+      ? 'this server was stopped with SHUTDOWN NOSAVE'
+      : 'after a shutdown, the AOF lacks writes only if it was edited or replaced';
   }
 
   /** Takes the version that a replica remembers. Returns true if that proves a restore. */
   recalled(version: string): boolean {
     // From its first sync on, this run reports versions itself.
     const isRestored = !this.#wasInSync && provesRestore(version, this.#filesAtStart);
-    if (isRestored) this.#disown();
+    if (isRestored) this.#disown('a replica knows that later ones were saved');
     return isRestored;
   }
 
   /** See (3). */
-  #disown(): void {
+  #disown(reason: string): void {
+    this.#whyDisowned = reason;
     const disowned = (origin: FileOrigin) => (origin === 'own' ? 'other' : origin);
     this.found = { rdb: disowned(this.found.rdb), aof: disowned(this.found.aof) };
     this.lastEnd = undefined;

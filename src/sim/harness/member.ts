@@ -46,6 +46,11 @@ export class ServerMember implements Member {
     return line.includes('Flushing old') ? 'flushed' : 'synced';
   }
 
+  /** True if the log of the latest run has such a line. */
+  hasLogged(pattern: RegExp): boolean {
+    return this.machine.lines.some((line, i) => i >= this.#firstLine && pattern.test(line));
+  }
+
   /** The contents of the ledger, the files in which the server records writes that it discarded. */
   get ledger(): string {
     const ledger = this.server?.replication.ledger;

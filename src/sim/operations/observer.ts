@@ -7,6 +7,7 @@
  *   O2  a replica waits for an operator only if the primary lacks semi-synchronous writes
  *   O3  a primary takes no write while a replica is waiting to replace it, if a failover can happen
  *   O4  a server starts with the data of the file that its configuration selects
+ *   O6  if a replica gives up data for what its primary loaded, the primary's log says why
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Server } from '../../server/server.ts';
@@ -30,6 +31,8 @@ interface Run {
   /** What it must load, if that is certain. */
   readonly expected: DataSet | undefined;
   loaded?: DataSet;
+  /** What it had when its link to the primary went down. */
+  unlinked?: DataSet | undefined;
   /** Its `master_rollback`. */
   state?: string | undefined;
   /** Its request to replace its primary. `data` is what the primary had once it had to know. */
@@ -49,6 +52,8 @@ const noticeMs = 200;
  * The time for the Sentinels to connect to a replica, and for the replica to repeat its request.
  */
 const connectMs = 3000;
+const restoreLine = /The data files count as restored: /;
+const olderDataLine = /The data files count as restored: |gives up any writes that this server/;
 
 export class RuleObserver extends Observer<ServerMember> {
   readonly #operator: Operator;
@@ -98,6 +103,7 @@ export class RuleObserver extends Observer<ServerMember> {
         );
       }
     }
+    this.#checkExplanation(member, server, run);
     const state = server.replication.link?.rollback.state;
     if (state === run.state) {
       const isExempt = !server.replication.rollback.isAsking && this.#mayLackQuorum(run);
@@ -113,6 +119,32 @@ export class RuleObserver extends Observer<ServerMember> {
     if (state !== undefined) this.#checkDecision(name, server, run);
   }
 
+  #checkExplanation(member: ServerMember, replica: Server, run: Run): void {
+    const { link } = replica.replication;
+    const kept = run.unlinked;
+    if (link === undefined) run.unlinked = undefined;
+    else if (link.state !== 'connected') {
+      // Only a replica that was in sync is certain to tell its primary how far it had come.
+      if (kept === undefined && member.syncState === 'synced') run.unlinked = dataOf(replica);
+    } else if (kept !== undefined) {
+      run.unlinked = undefined;
+      const primary = this.#primaryOf(replica);
+      const { isRestored, loaded } = (primary && this.#runs.get(primary)) ?? {};
+      if (primary?.server?.replication.isReplica !== false || loaded === undefined) return;
+      if (primary.syncState === 'synced') return;
+      const data = dataOf(replica);
+      if (!kept.some((key) => !data.includes(key) && !loaded.includes(key))) return;
+      this.count('older data');
+      if (!primary.hasLogged(isRestored ? restoreLine : olderDataLine)) {
+        this.report('O6', `${member.name} gave up ${describeData(kept)} for ${describeData(data)}`);
+      }
+    }
+  }
+
+  #primaryOf({ replication }: Server): ServerMember | undefined {
+    return this.#members.find(({ machine }) => machine.address === replication.link?.host);
+  }
+
   #mayLackQuorum({ startMs }: Run): boolean {
     const { sentinels, site } = this.#operator.deployment;
     const isEarly = site.nowMs < Math.max(startMs, this.#sentinelStartMs) + connectMs;
@@ -121,9 +153,7 @@ export class RuleObserver extends Observer<ServerMember> {
 
   #checkDecision(name: string, replica: Server, run: Run): void {
     const { deployment, flushes } = this.#operator;
-    const primary = this.#members.find(
-      ({ machine }) => machine.address === replica.replication.link?.host,
-    );
+    const primary = this.#primaryOf(replica);
     const { isRestored, loaded } = (primary && this.#runs.get(primary)) ?? {};
     if (primary?.server === undefined || loaded === undefined) return;
     const data = dataOf(replica);
