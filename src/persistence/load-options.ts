@@ -36,6 +36,7 @@ export function loadOptions(
     replaces: false,
     library: loading.library,
     aux: auxTaker(log, loading, keyspace.nowMs),
+    loaded: (size) => engine.stats.snapshotSizes.loaded(size),
     notice: (line) => log('notice', line),
     warning: (line) => log('warning', line),
     command: (database, request) => {

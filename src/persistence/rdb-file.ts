@@ -12,6 +12,7 @@
  */
 
 import { assert } from '../base/assert.ts';
+import type { SnapshotForm } from '../engine/stats/snapshot-sizes.ts';
 import type { BulkItem } from '../keyspace/auxiliary.ts';
 import type { DatabaseRoots } from '../keyspace/key-walk.ts';
 import type { View } from '../memory/view.ts';
@@ -24,6 +25,11 @@ import { RdbWriter, type RdbWriterOptions } from './rdb/rdb-writer.ts';
 
 /** The options for one of two formats: RDB, or the commands of an AOF base file. */
 export type SnapshotFormat = RdbWriterOptions | BaseCommandsOptions;
+
+export function formOf(format: SnapshotFormat): SnapshotForm {
+  if (!('version' in format)) return 'commands';
+  return format.compresses ? 'compressed' : 'uncompressed';
+}
 
 export interface RdbFilePlan {
   /** An absolute path. */

@@ -1,5 +1,6 @@
 /** Server-wide counters, and per-command counters indexed by command id. */
 import type { Session } from '../session.ts';
+import { SnapshotSizes } from './snapshot-sizes.ts';
 
 const outputLimitTimesMax = 100;
 
@@ -23,6 +24,8 @@ export class CommandStats {
 
 export class Stats {
   readonly commands: CommandStats;
+  /** CONFIG RESETSTAT leaves these alone, because they describe the data. */
+  readonly snapshotSizes = new SnapshotSizes();
   /** Error replies by code (`ERR`, `WRONGTYPE`, …). */
   readonly errors = new Map<string, number>();
   commandsRun = 0;

@@ -11,6 +11,7 @@
  * block by block and feeds the blocks to the parser.
  */
 import type { InnerRequest } from '../../engine/frame.ts';
+import type { SnapshotSize } from '../../engine/stats/snapshot-sizes.ts';
 import type { AuxiliaryStates } from '../../keyspace/auxiliary.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { KeyObservers } from '../../keyspace/observers.ts';
@@ -59,6 +60,8 @@ export interface RdbReaderOptions {
   readonly library?: (code: string) => string | undefined;
   /** Called for each expired key that is skipped. */
   readonly dropped?: (database: number, key: Uint8Array, start: number, end: number) => void;
+  /** Called when the file is complete. Its size is counted after decompression. */
+  readonly loaded?: (size: SnapshotSize) => void;
   /** Logs a line at notice level. */
   readonly notice?: (line: string) => void;
   /** Logs a line at warning level. If absent, `notice` is used. */
@@ -75,8 +78,11 @@ export class RdbReader {
   readonly #parser: RdbParser;
   #decompressor: Decompressor | undefined;
   #isDone = false;
+  readonly #options: RdbReaderOptions;
+  #dataBytes = 0;
 
   constructor(options: RdbReaderOptions) {
+    this.#options = options;
     this.#expansion = new Expansion(options.expansionBytes ?? expansionBytesDefault, this);
     this.#parser = new RdbParser(options, this.#expansion);
   }
@@ -146,6 +152,18 @@ export class RdbReader {
 
   /** Processes about `bytes` bytes of RDB data, counted after decompression. */
   step(bytes: number): RdbProgress {
+    const { keyspace, loaded } = this.#options;
+    // The previous data set may be freed between two steps, so each step is measured separately.
+    const usedBytes = keyspace.arena.usedBytes;
+    const progress = this.#step(bytes);
+    this.#dataBytes += keyspace.arena.usedBytes - usedBytes;
+    if (progress === 'done') {
+      loaded?.({ dataBytes: this.#dataBytes, fileBytes: this.#parser.input.position });
+    }
+    return progress;
+  }
+
+  #step(bytes: number): RdbProgress {
     const parser = this.#parser;
     if (this.#decompressor === undefined) {
       const progress = parser.step(bytes);

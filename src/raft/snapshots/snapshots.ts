@@ -11,6 +11,7 @@
  *     begins again at normal priority, before writes slow down.
  */
 
+import { formOf } from '../../persistence/rdb-file.ts';
 import { saveJob, threadPlan } from '../../persistence/save-job.ts';
 import { rootsOf } from '../../persistence/snapshot-jobs.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -189,6 +190,8 @@ export class Snapshots {
       format: { ...host.snapshotFormat(), sums: true },
       syncsOften: true,
     };
+    const { keyspace, stats } = host.engine;
+    const written = stats.snapshotSizes.taken(keyspace, formOf(plan.format));
     const failed = host.snapshots.run('raft', {
       kind: isUrgent ? { ...saveJob, isUrgent: true } : saveJob,
       data: ({ freezeAuxiliary, keyDelay, memory, progress }) => {
@@ -199,6 +202,7 @@ export class Snapshots {
         const report = outcome.is === 'done' ? outcome.reports[0] : undefined;
         const isCurrent = outcome.is !== 'cancelled' && applier.rollbacks === rollbacks;
         if (isCurrent && outcome.is === 'done' && report === undefined && 'sizeBytes' in stat) {
+          written(stat.sizeBytes);
           done({ ...info, name, bytes: stat.sizeBytes });
           return;
         }

@@ -7,7 +7,7 @@
 
 import type { RoomAnswer, Shortage } from '../../persistence/directory/file-sink.ts';
 import { isOutOfSpace } from '../../persistence/directory/publish.ts';
-import { RdbFile, type RdbFilePlan, temporaryPath } from '../../persistence/rdb-file.ts';
+import { formOf, RdbFile, type RdbFilePlan, temporaryPath } from '../../persistence/rdb-file.ts';
 import { type RoomRequest, saveJob, threadPlan } from '../../persistence/save-job.ts';
 import type { SnapshotPurpose } from '../../persistence/snapshot-jobs.ts';
 import { pieceMemory, pieceOf, streamJob } from '../../persistence/stream-job.ts';
@@ -20,11 +20,13 @@ export const cancelled: Failure = failure('ECANCELED');
 
 /** Blocks until the file is written. */
 export function writeSnapshotNow(
-  { directory, engine, platform }: Server,
+  server: Server,
   plan: RdbFilePlan,
   { isOptional = false, keyDelayUs = 0 } = {},
 ): Failure | undefined {
+  const { directory, engine, platform } = server;
   const { arena, auxiliary } = engine.keyspace;
+  const noteSize = sizeNoter(server, plan);
   const { budget } = directory;
   const path = temporaryPath(plan);
   for (;;) {
@@ -49,7 +51,10 @@ export function writeSnapshotNow(
       isDone = file.step(keyDelayUs >= 1 ? 1 : unitsAtOnce);
       if (keyDelayUs > 0) platform.host.stall(Math.round((file.keys - keys) * keyDelayUs));
     }
-    if (file.error === undefined) return undefined;
+    if (file.error === undefined) {
+      noteSize();
+      return undefined;
+    }
     if (!hasNewRoom) return new Failure('EIO', file.error);
   }
 }
@@ -74,6 +79,7 @@ export function writeSnapshot(
     if (makeRoom !== undefined) return makeRoom() ? 'retry' : 'fail';
     return directory.budget.makeRoomFor(path, lackOf(request, usedBytes));
   };
+  const noteSize = sizeNoter(server, plan);
   let failed: Failure | undefined;
   return snapshots.run(purpose, {
     kind: saveJob,
@@ -88,10 +94,20 @@ export function writeSnapshot(
     done: (outcome) => {
       if (outcome.is === 'cancelled') failed = cancelled;
       else if (outcome.is === 'failed') failed = new Failure('EIO', outcome.why);
-      if (failed !== undefined) directory.disk.unlinkNow(path);
+      if (failed === undefined) noteSize();
+      else directory.disk.unlinkNow(path);
       done(failed);
     },
   });
+}
+
+/** Called when the snapshot is taken. The result must be called when its file is complete. */
+function sizeNoter({ engine, platform }: Server, plan: RdbFilePlan): () => void {
+  const written = engine.stats.snapshotSizes.taken(engine.keyspace, formOf(plan.format));
+  return () => {
+    const stat = platform.disk.statNow(temporaryPath(plan));
+    if (!(stat instanceof Failure)) written(stat.sizeBytes);
+  };
 }
 
 /** Extrapolates the size of an unfinished file from the share of the arena that has been read. */

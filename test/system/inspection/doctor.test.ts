@@ -3,6 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { posix } from 'node:path';
 import { test } from 'node:test';
 import { Prng } from '../../../src/base/prng.ts';
 import { diagnose } from '../../../src/doctor/diagnosis.ts';
@@ -659,6 +660,59 @@ test('a disk without room for the next save is reported, whatever its data takes
     assert.equal(save(), 'err');
   }
 });
+
+/** Stores 1 MB that does not compress. */
+function addNoise(site: Site, seed: number): void {
+  const random = new Prng(seed);
+  for (let i = 0; i < 20; i++) {
+    const noise = Array.from({ length: 50_000 }, () => random.below(36).toString(36));
+    site.ask(1, `SET noise${i} ${noise.join('')}`);
+  }
+}
+
+const misleadingFiles: Readonly<Record<string, (site: Site) => void>> = {
+  'a file from a server that needed more memory, as Redis does': (site) => {
+    addNoise(site, 1);
+    site.ask(1, 'SAVE');
+    const { disk } = site.machine(1);
+    const path = posix.join(site.ask(1, 'CONFIG GET dir').split(',')[1], 'dump.rdb');
+    const file = Buffer.from(disk.contentOf(path) ?? []);
+    file.writeInt32LE(50_000_000, file.indexOf('used-mem') + 'used-mem'.length + 1);
+    site.write(1, path, file.fill(0, file.length - 8).toString('latin1'));
+    site.restart(1);
+  },
+  'the deletion of the data that compressed best': (site) => {
+    fill(site, 50);
+    addNoise(site, 1);
+    site.ask(1, 'SAVE');
+    for (const key of site.ask(1, 'KEYS [^n]*').split(',')) site.ask(1, `DEL ${key}`);
+  },
+  'the empty file that FLUSHALL ASYNC saves': (site) => {
+    for (let i = 0; i < 100; i++) site.ask(1, `SETRANGE zeros${i} 20000 x`);
+    site.ask(1, 'FLUSHALL ASYNC');
+    addNoise(site, 1);
+  },
+  'a file from before rdbcompression was turned off': (site) => {
+    fill(site, 10);
+    site.ask(1, 'SAVE');
+    site.ask(1, 'CONFIG SET rdbcompression no');
+  },
+};
+
+for (const [situation, prepare] of Object.entries(misleadingFiles)) {
+  test(`a lack of disk space is reported after ${situation}`, async () => {
+    const site = new Site('appendonly no');
+    prepare(site);
+    const { disk } = site.machine(1);
+    const isFound = async (freeBytes: number): Promise<boolean> => {
+      disk.quotaBytes = disk.usedBytes + freeBytes;
+      return (await site.doctor(1)).findings.some(({ rule }) => rule === 'disk-space');
+    };
+    assert.equal(await isFound(2_000_000), false);
+    assert.equal(await isFound(800_000), true);
+    assert.match(site.ask(1, 'SAVE'), /ERR/);
+  });
+}
 
 test('a disk that does not answer is reported as not checked', async () => {
   const site = new Site('');
