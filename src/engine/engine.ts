@@ -50,7 +50,6 @@ import { LatencyHistograms } from './stats/latency-histogram.ts';
 import { LatencyMonitor } from './stats/latency-monitor.ts';
 import { MemoryAccount } from './stats/memory-account.ts';
 import { Monitors } from './stats/monitor.ts';
-import { NestedTimes } from './stats/nested-times.ts';
 import { Stats } from './stats/stats.ts';
 import { Stopwatch } from './stats/stopwatch.ts';
 import { Switches } from './switches.ts';
@@ -79,10 +78,6 @@ export type EngineLog = (
   message: string,
   topic?: LogTopic,
 ) => void;
-
-/** A command with more arguments or argument bytes than this is timed individually. */
-const smallArguments = 16;
-const smallArgumentBytes = 4096;
 
 /** The errors with which commands are rejected because of the server's replication role. */
 export interface RoleGuard {
@@ -134,7 +129,6 @@ export class Engine implements KeyspaceListener {
   readonly commandTiming: CommandTiming;
   readonly latency = new LatencyMonitor();
   readonly histograms: LatencyHistograms;
-  readonly nestedTimes: NestedTimes;
   readonly stopwatch: Stopwatch;
   readonly time: EventTime;
   readonly log: EngineLog;
@@ -188,10 +182,7 @@ export class Engine implements KeyspaceListener {
     this.#silence.guard = { allows: () => false };
     this.stats = new Stats(options.registry.idCount);
     this.histograms = new LatencyHistograms(options.registry.idCount);
-    this.nestedTimes = new NestedTimes(options.registry.idCount);
-    this.stopwatch = new Stopwatch(options.monotonicUs, (id, us, calls) =>
-      this.#took(id, us, calls),
-    );
+    this.stopwatch = new Stopwatch(options.monotonicUs);
     this.time = new EventTime(this.keyspace, this.stopwatch, options.monotonicUs);
     this.context = new Context(this, new Args());
     this.log = options.log;
@@ -385,19 +376,13 @@ export class Engine implements KeyspaceListener {
 
   // Command execution.
 
-  /** Returns true if the command is cheap enough to share one clock reading with other commands. */
-  isTimedInGroup(command: Command): boolean {
-    if (!command.isSmall || !this.commandTiming.allowsGroups) return false;
-    const { args } = this.context;
-    const { count } = args;
-    return count <= smallArguments && args.end(count - 1) - args.start(0) <= smallArgumentBytes;
-  }
-
-  /** Records `calls` calls of a command that took `us` microseconds each. */
-  #took(commandId: number, us: number, calls: number): void {
-    this.stats.commands.usec[commandId] += us * calls;
-    this.stats.commandUs += us * calls;
-    if (this.#tracksLatency) this.histograms.record(commandId, us, calls);
+  /** Like `observe`, for `calls` pipelined requests that took `us` together (execute-rows.ts). */
+  observeRow(session: Session, command: Command, us: number, calls: number): void {
+    this.stats.commands.usec[command.id] += us;
+    this.stats.commandUs += us;
+    if (this.#tracksLatency) this.histograms.record(command.id, us / calls, calls);
+    if (us >= this.clientTime.countedUs) this.clientTime.used(session, command, us);
+    if (us >= this.commandTiming.slowUs) this.commandTiming.wasSlow(session, command, us);
   }
 
   /** Records statistics for a finished command, whose arguments are in the context. */

@@ -5,8 +5,11 @@
  *
  * (1) This path is not used if a feature such as MONITOR must observe each command.
  * (2) The client gets the same replies as if the requests had run one by one.
+ * (3) Each command is timed, and the reading at its end is the start of the next. A batch handler
+ *     is timed as a whole, so the slow log has one entry for all the requests that it ran.
  */
 import { systemMemory } from '../base/system-memory.ts';
+import type { Args } from './args.ts';
 import { type Command, commandFlags } from './command.ts';
 import type { Engine } from './engine.ts';
 import { replyError, takes } from './execute.ts';
@@ -16,12 +19,15 @@ import type { Session } from './session.ts';
 
 /**
  * The maximum size in bytes of a row that is passed to a batch handler, a function that runs a
- * whole row in one call. The limit ensures that the row's commands are small enough to share one
- * clock reading.
+ * whole row in one call.
  */
 const similarBytesMax = 65_536;
 
-/** Maximum number of commands per clock reading. */
+/** A request with more arguments or argument bytes than this runs individually. */
+const smallArguments = 16;
+const smallArgumentBytes = 4096;
+
+/** The maximum number of commands in a row without a batch handler. */
 const sameMax = 16;
 /** A row ends when unsent replies exceed this size, so that output limits can be checked. */
 const sameReplyBytesMax = 8192;
@@ -47,12 +53,13 @@ export function executeSimilar(
   if (needsIndividualExecution(engine, session, command)) return 0;
   batch.open(engine, first);
   const isShort = batch.starts[first + alike - 1] - batch.starts[first] <= similarBytesMax;
-  if (!isShort || !engine.isTimedInGroup(command)) return 0;
+  if (!isShort || !isSmall(context.args)) return 0;
   context.session = session;
   context.reply = session.reply;
   context.command = command;
   context.db = keyspace.databases[session.database];
   engine.running = session;
+  const startUs = stopwatch.read();
   const count = runSimilar(context, batch, first, alike);
   engine.running = undefined;
   if (count === 0) return 0;
@@ -60,7 +67,8 @@ export function executeSimilar(
   session.commandsRun += count;
   stats.commandsRun += count;
   stats.commands.calls[command.id] += count;
-  if (stopwatch.ran(command, count)) engine.time.pass(stopwatch.lastUs);
+  engine.observeRow(session, command, stopwatch.read() - startUs, count);
+  engine.time.pass(stopwatch.lastUs);
   for (let i = 0; i < count && engine.feed !== undefined; i++) {
     batch.open(engine, first + i);
     engine.propagation.commandEnded(session.database, context.args, true);
@@ -92,12 +100,16 @@ export function executeSame(
   const end = Math.min(batch.count, first + sameMax);
   let i = first;
   let mark = 0;
+  let startUs = stopwatch.read();
   do {
     mark = session.reply.length;
     batch.open(engine, i);
-    if (!takes(command, context.args) || !engine.isTimedInGroup(command)) break;
+    if (!takes(command, context.args) || !isSmall(context.args)) break;
     if (engine.feed === undefined) runOne(engine, session, command);
     else runAndPropagate(engine, session, command);
+    const endUs = stopwatch.read();
+    engine.observeRow(session, command, endUs - startUs, 1);
+    startUs = endUs;
     i++;
   } while (
     i < end &&
@@ -116,7 +128,7 @@ export function executeSame(
   session.commandsRun += count;
   stats.commandsRun += count;
   stats.commands.calls[command.id] += count;
-  if (stopwatch.ran(command, count)) engine.time.pass(stopwatch.lastUs);
+  engine.time.pass(startUs);
   // Without an AOF or a replica, nothing has cleared the propagation state yet.
   engine.propagation.settle();
   if (blocking.hasReady) blocking.serve();
@@ -131,6 +143,11 @@ function isBatchable(command: Command): boolean {
   return (
     command.firstKey > 0 && command.subcommandNames === undefined && (command.flags & unfit) === 0
   );
+}
+
+function isSmall(args: Args): boolean {
+  const { count } = args;
+  return count <= smallArguments && args.end(count - 1) - args.start(0) <= smallArgumentBytes;
 }
 
 /** Each command is its own unit of the stream, as it is outside a row. */
@@ -165,7 +182,7 @@ function runOne({ context, stats }: Engine, session: Session, command: Command):
  * `maxmemory`) might stop the command.
  */
 function needsIndividualExecution(engine: Engine, session: Session, command: Command): boolean {
-  if (systemMemory.isLimited) return true;
+  if (!command.isSmall || !engine.commandTiming.allowsRows || systemMemory.isLimited) return true;
   return (
     (command.gates & (engine.gates.bits | session.gates)) !== 0 ||
     session.replyMode !== 'on' ||

@@ -136,10 +136,8 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
   const mark = reply.mark();
   // Decided before the command runs, because EXEC discards the transaction.
   const isWatched = engine.writeWatch !== undefined && mayWrite(engine, session, command);
-  const isDue = isAgain || (running !== undefined && engine.nestedTimes.isDue(command));
-  const isAlone = isDue || !engine.isTimedInGroup(command);
-  const startUs = isAlone ? engine.stopwatch.beginSingle() : 0;
-  if (isAlone && running === undefined) engine.time.pass(startUs);
+  const startUs = engine.stopwatch.read();
+  if (running === undefined) engine.time.pass(startUs);
   if (keyspace.readers !== undefined && command.isWrite) engine.reads.beforeWrite(session, command);
   // In a nested call, such as from a script, the running session remains the client's.
   const client = running ?? session;
@@ -160,9 +158,9 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
   else if (client.tracking !== undefined) {
     engine.tracking.ran(client, command, context.args, running === undefined);
   }
-  const durationUs = isAlone ? engine.stopwatch.endSingle() - startUs : 0;
+  const durationUs = engine.stopwatch.read() - startUs;
   engine.running = running;
-  if (isAlone && running === undefined) {
+  if (running === undefined) {
     engine.time.pass(engine.stopwatch.lastUs);
     const { clientTime } = engine;
     if (durationUs >= clientTime.countedUs) clientTime.used(session, command, durationUs);
@@ -182,22 +180,11 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
   if (stats.errorReplies > stats.errorsAttributed) commands.failed[command.id]++;
   else if (engine.unchanged !== undefined && stats.dirty === dirtyBefore) engine.unchanged(command);
   stats.errorsAttributed = stats.errorReplies;
-  if (!session.isCounted) {
+  if (session.isCounted) {
+    count(engine, session, command, durationUs + session.blockedUs, replyBytes);
+  } else if (durationUs >= engine.commandTiming.slowUs) {
     // A slow command has stalled this server, wherever it came from.
-    if (durationUs >= engine.commandTiming.slowUs && isAlone) {
-      engine.commandTiming.wasSlow(session, command, durationUs);
-    }
-  } else if (isAlone) {
-    if (running !== undefined) engine.nestedTimes.timed(command, durationUs);
-    countSingle(engine, session, command, durationUs + session.blockedUs, replyBytes);
-  } else if (running !== undefined) {
-    const us = engine.nestedTimes.untimed(command, replyBytes);
-    countSingle(engine, session, command, us, replyBytes);
-  } else {
-    commands.calls[command.id]++;
-    stats.commandsRun++;
-    session.commandsRun++;
-    if (engine.stopwatch.ran(command, 1)) engine.time.pass(engine.stopwatch.lastUs);
+    engine.commandTiming.wasSlow(session, command, durationUs);
   }
   // Only an increase counts as a change, because SAVE lowers the dirty counter.
   const isDirty = stats.dirty > dirtyBefore;
@@ -207,8 +194,8 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
   }
 }
 
-/** Counts a command that is not timed in a group. */
-function countSingle(
+/** Adds a finished command to the statistics and the logs. */
+function count(
   engine: Engine,
   session: Session,
   command: Command,

@@ -226,7 +226,6 @@ export class TestEngine {
     this.engine.context.args.set(bytes, bounds, pieces.length);
     execute(this.engine, session, undefined);
     if (this.engine.waits.hasDue) this.engine.waits.runDue();
-    this.engine.stopwatch.settle();
     bytes.fill(overwritten);
   }
 }

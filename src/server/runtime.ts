@@ -279,7 +279,6 @@ export abstract class Runtime {
   }
 
   endEvent(): void {
-    this.engine.stopwatch.settle();
     if (this.clientMemory.isOn) this.#limitClients();
     this.commandsEnded();
     this.#serveWaiting();

@@ -485,7 +485,7 @@ test('a script that becomes busy runs each step once', () => {
   assert.ok(Number(us) > 6000, 'the slices count as time of the script');
 });
 
-test('every nested command is counted, although most short ones are not timed', () => {
+test('every nested command is counted and timed', () => {
   const server = new TestServer();
   const client = server.connect();
   server.readingUs = 3;

@@ -210,6 +210,11 @@ export class TestServer {
     startTicking(server);
   }
 
+  /** Moves the clock without running timers, as a slow command does. */
+  stall(us: number): void {
+    this.#us += us;
+  }
+
   configure(directives: Readonly<Record<string, string>>): void {
     const failed = this.server.config.set(Object.entries(directives), {
       isLocal: true,

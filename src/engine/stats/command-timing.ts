@@ -1,7 +1,7 @@
 /**
  * Coordinates the features that use command timings: the slow log, the latency monitor, hot key
- * tracking and slot statistics. If none of them needs each command timed individually, small
- * commands (fast and non-blocking) are run and timed in groups.
+ * tracking and slot statistics. Unless one of them has to see every command, pipelined requests may
+ * run in rows (`execute-rows.ts`).
  */
 import { type Command, commandFlags } from '../command.ts';
 import type { Config } from '../config/config.ts';
@@ -10,22 +10,20 @@ import type { Session } from '../session.ts';
 import type { HotKeys } from './hot-keys.ts';
 import { enabledMetrics, SlotStats } from './slot-stats.ts';
 
+/** Rows are not used if the slow log or latency threshold is below this value. */
+const rowUsMin = 1000;
 /**
- * If the slow log or latency threshold is below this value, every command is timed individually.
+ * Nor are they used if `commandlog-request-larger-than` is at most `rowRequestBytesMax`, or if
+ * `commandlog-reply-larger-than` is at most `rowReplyBytesMax`.
  */
-const groupTimingUsMin = 1000;
-/**
- * Commands are also timed individually if `commandlog-request-larger-than` is at most
- * `groupRequestBytesMax`, or if `commandlog-reply-larger-than` is at most `groupReplyBytesMax`.
- */
-const groupRequestBytesMax = 4096;
-const groupReplyBytesMax = 8192;
+const rowRequestBytesMax = 4096;
+const rowReplyBytesMax = 8192;
 
 export class CommandTiming {
   /** The lower of the slow log and latency thresholds; infinite if both are disabled. */
   slowUs = 0;
-  /** True if commands are allowed to be run and timed in groups. */
-  allowsGroups = false;
+  /** True if pipelined requests may run in rows. */
+  allowsRows = false;
   /** True if `collect` must be called for every command. */
   isCollecting = false;
   /** Created when slot statistics are first enabled, and kept if they are disabled again. */
@@ -64,11 +62,11 @@ export class CommandTiming {
     const { latency, logs } = this.#engine;
     this.slowUs = Math.min(logs.slowUs, latency.thresholdUs);
     this.isCollecting = this.#hotKeys !== undefined || this.#countsSlots;
-    this.allowsGroups =
+    this.allowsRows =
       !this.isCollecting &&
-      this.slowUs >= groupTimingUsMin &&
-      logs.requestBytes > groupRequestBytesMax &&
-      logs.replyBytes > groupReplyBytesMax;
+      this.slowUs >= rowUsMin &&
+      logs.requestBytes > rowRequestBytesMax &&
+      logs.replyBytes > rowReplyBytesMax;
   }
 
   /** The hot key tracker, or undefined if tracking is not active. */

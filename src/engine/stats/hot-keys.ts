@@ -1,7 +1,7 @@
 /**
  * HOTKEYS: attributes the CPU time and network bytes of commands to keys.
  *
- *   active    ──▶ each command is timed individually and its cost is split among its keys
+ *   active    ──▶ each command runs individually and its cost is split among its keys
  *   inactive  ──▶ nothing is measured
  *
  * (1) Each command of a transaction counts separately. Commands called by a script are charged to

@@ -5,13 +5,10 @@
 import type { Engine } from '../engine.ts';
 
 /** Runs `work`, whose commands must run in a session with `isCounted` off. */
-export function uncounted<Result>({ keyspace, stopwatch }: Engine, work: () => Result): Result {
+export function uncounted<Result>({ keyspace }: Engine, work: () => Result): Result {
   const { expiredKeys, fieldExpiry, hits, misses } = keyspace;
   const { expired } = fieldExpiry;
-  stopwatch.settle();
   const result = work();
-  // The next counted command must not be charged for this time.
-  stopwatch.beginSingle();
   keyspace.hits = hits;
   keyspace.misses = misses;
   keyspace.expiredKeys = expiredKeys;

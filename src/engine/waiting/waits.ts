@@ -176,7 +176,7 @@ export class Waits {
     this.end(session);
     // The first pass of the gates has used up the command's ASKING.
     session.isAsking ||= session.hasAsked;
-    engine.time.pass(engine.stopwatch.beginSingle());
+    engine.time.pass(engine.stopwatch.read());
     const outer = this.resuming;
     this.resuming = wait;
     executeAgain(engine, session, wait.command, false);
