@@ -8,6 +8,8 @@
  * (1) An invalidation is a push message to the client or to its redirect target. The target can use
  *     RESP2 if it has a Pub/Sub subscription.
  * (2) Invalidations are deferred until the running command ends, so that they do not split a reply.
+ *     A slow script ends with its last slice. Its caller would otherwise drop a key from its cache
+ *     first, and then store the script's reply, which may have an older value.
  * (3) A key leaves the tracking table when it is invalidated. The table holds at most
  *     `tracking-table-max-keys` keys and `tableBytesMax` bytes; excess keys are invalidated as if
  *     they had changed.
@@ -286,7 +288,7 @@ export class Tracking {
   /** Sends the invalidations deferred by (2). */
   commandEnds(): void {
     this.#isFlushed = false;
-    if (this.#lateSessions.length === 0) return;
+    if (this.#lateSessions.length === 0 || this.#engine.gates.busy !== undefined) return;
     const keys = this.#lateKeys;
     for (const [i, session] of this.#lateSessions.entries()) {
       const length = this.#lateLengths[i];
@@ -303,6 +305,7 @@ export class Tracking {
 
   /** Enforces the table's size limit and broadcasts the changes made during the event. */
   eventEnds(): void {
+    if (this.#engine.gates.busy !== undefined) return;
     this.#boundKeys();
     for (const { keys, sessions } of this.#prefixes.values()) {
       if (keys.size === 0) continue;

@@ -5,11 +5,14 @@
  *
  * (1) Only one script runs at a time, and its changes are propagated to replicas and the AOF as one
  *     atomic unit.
+ * (2) Every slice runs on behalf of the caller, as the first one does. Client-side caching, CLIENT
+ *     NO-TOUCH, WAIT and the ACL log all depend on the client whose command is running.
  */
 import { keepArgs } from '../engine/command-queue.ts';
 import type { Engine } from '../engine/engine.ts';
 import { frame } from '../engine/frame.ts';
 import { fail } from '../engine/reply-error.ts';
+import type { Session } from '../engine/session.ts';
 import { LuaError } from '../lua/error.ts';
 import type { Allowance } from '../lua/heap.ts';
 import type { JsonSettings } from '../lua/library/json.ts';
@@ -51,6 +54,8 @@ export class ScriptRunner {
   /** The error that ended the script, if any. */
   #failure: LuaError | Stop | undefined;
   #isPaused = false;
+  /** True if the caller sent CLIENT CACHING just before the slow script. */
+  #isAfterClientCaching = false;
   #thresholdUs = 0;
   /** When the current slice ends. */
   #sliceEndUs = 0;
@@ -147,6 +152,7 @@ export class ScriptRunner {
         `is: ${name}.`,
     );
     if (isFunction) run.request = keepArgs(run.command, engine.context.args);
+    this.#isAfterClientCaching = caller.tracking?.isAfterClientCaching === true;
     engine.gates.busy = busyText(run);
     engine.feed?.holdUnit();
     engine.blockWithoutKeys(caller, {
@@ -173,10 +179,8 @@ export class ScriptRunner {
     engine.feed?.resumeUnit();
     // Time is frozen for a script.
     keyspace.setTime(run.startedMs);
-    engine.running = this.calls.session;
-    frame(engine, this.calls.session, this.#advance);
+    this.#advanceFor(run.caller);
     run.caller.blockedUs += this.machine.monotonicUs() - startUs;
-    engine.running = undefined;
     keyspace.setTime(nowMs);
     if (this.#isPaused) {
       engine.feed?.holdUnit();
@@ -198,8 +202,22 @@ export class ScriptRunner {
       engine.unblock(caller, undefined);
     }
     this.#ended();
+    engine.commandEnds();
     if (engine.blocking.hasReady) engine.blocking.serve();
   };
+
+  /** See (2). */
+  #advanceFor(caller: Session): void {
+    const engine = this.#engine;
+    const { tracking } = caller;
+    // The effect of CLIENT CACHING ended when the command's handler returned.
+    if (tracking !== undefined) tracking.isAfterClientCaching = this.#isAfterClientCaching;
+    // A client that has disconnected is no longer blocked, and nothing may be charged to it.
+    engine.running = caller.blocked === undefined ? this.calls.session : caller;
+    frame(engine, this.calls.session, this.#advance);
+    engine.running = undefined;
+    if (tracking !== undefined) tracking.isAfterClientCaching = false;
+  }
 
   #killed(lua: Lua): never {
     this.#engine.log('notice', 'Lua script killed by user with SCRIPT KILL.');

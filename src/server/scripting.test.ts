@@ -485,6 +485,76 @@ test('a script that becomes busy runs each step once', () => {
   assert.ok(Number(us) > 6000, 'the slices count as time of the script');
 });
 
+/** Runs `body` in a script that has already exceeded `busy-reply-threshold`. */
+function runWhenBusy(server: TestServer, client: TestClient, body: string): string {
+  server.configure({ 'busy-reply-threshold': '5' });
+  const delay = "for i = 1, 2000 do redis.call('PING') end";
+  server.readingUs = 25;
+  client.say(
+    'EVAL',
+    `${delay} local result = (function() ${body} end)() ${delay} return result`,
+    '0',
+  );
+  assert.equal(client.heard(), '');
+  const other = server.connect();
+  while (other.ask('PING').startsWith('-BUSY')) {
+    // Such a command is allowed meanwhile, and must not release the script's invalidations.
+    other.ask('HELLO', '2');
+    server.advance(1);
+  }
+  server.readingUs = 0;
+  return client.heard();
+}
+
+const invalidationOfK = '>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n';
+
+function trackingClient(server: TestServer, ...options: string[]): TestClient {
+  const client = server.connect();
+  client.ask('HELLO', '3');
+  client.ask('CLIENT', 'TRACKING', 'ON', ...options);
+  return client;
+}
+
+for (const [mode, caching, isTracked] of [
+  [undefined, undefined, true],
+  ['OPTIN', 'YES', true],
+  ['OPTIN', undefined, false],
+  ['OPTOUT', 'NO', false],
+] as const) {
+  test(`a busy script's reads are tracked like any others (${mode}, CACHING ${caching})`, () => {
+    const server = new TestServer();
+    const client = trackingClient(server, ...(mode === undefined ? [] : [mode]));
+    if (caching !== undefined) client.ask('CLIENT', 'CACHING', caching);
+    runWhenBusy(server, client, "return redis.call('GET', 'k')");
+    server.connect().ask('SET', 'k', 'v');
+    assert.equal(client.heard(), isTracked ? invalidationOfK : '');
+    assert.doesNotMatch(client.ask('CLIENT', 'TRACKINGINFO'), /caching-/);
+  });
+}
+
+for (const options of [[], ['BCAST'], ['NOLOOP'], ['BCAST', 'NOLOOP']]) {
+  test(`a busy script's own writes invalidate after its reply (${options})`, () => {
+    const server = new TestServer();
+    const client = trackingClient(server, ...options);
+    client.ask('GET', 'k');
+    const received = runWhenBusy(server, client, "redis.call('SET', 'k', 'v') return 1");
+    assert.equal(received, `:1\r\n${options.includes('NOLOOP') ? '' : invalidationOfK}`);
+  });
+}
+
+test("a busy script keeps its caller's CLIENT NO-TOUCH, and its name in the ACL log", () => {
+  const server = new TestServer();
+  const client = server.connect();
+  client.ask('SET', 'k', 'v');
+  client.ask('CLIENT', 'NO-TOUCH', 'ON');
+  client.ask('CLIENT', 'SETNAME', 'caller');
+  client.ask('ACL', 'SETUSER', 'default', '-incr');
+  server.advance(10_000);
+  runWhenBusy(server, client, "redis.pcall('INCR', 'n') return redis.call('GET', 'k')");
+  assert.match(client.ask('OBJECT', 'IDLETIME', 'k'), /^:1\d\r/);
+  assert.match(client.ask('ACL', 'LOG'), /name=caller/);
+});
+
 test('every nested command is counted and timed', () => {
   const server = new TestServer();
   const client = server.connect();

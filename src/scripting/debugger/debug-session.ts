@@ -308,6 +308,7 @@ export class DebugSession implements Inflow {
       caller.carrier.close('afterReplies');
     }
     this.#ended();
+    engine.commandEnds();
     if (this.#mode === 'sync') engine.waits.retry('debugger');
     if (engine.blocking.hasReady) engine.blocking.serve();
   }
