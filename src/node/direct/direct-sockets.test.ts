@@ -5,8 +5,11 @@
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readFileSync, readlinkSync } from 'node:fs';
-import { test } from 'node:test';
+import { mkdirSync, mkdtempSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { networkConformance } from '../../platform/network.conformance.ts';
 import type { Connection, Listening, Network, NetworkBackend } from '../../platform/network.ts';
 import { halfCloseConformance } from '../../platform/network-half-close.conformance.ts';
@@ -237,7 +240,29 @@ const loneRequests = `
     console.log(waits.length, iterations < reads / 2, countsWaits);
   });`;
 
+/** Runs Node in a directory where `starling.mjs` is the program above. Returns its output. */
+function runLoneRequests(t: TestContext, args: readonly string[], options = ''): string {
+  const root = mkdtempSync(join(tmpdir(), 'starling-lead-'));
+  t.after(() => rmSync(root, { recursive: true }));
+  const cwd = join(root, 'package', 'bin');
+  const entry = JSON.stringify(join(cwd, 'starling.mjs'));
+  const files = {
+    'starling.mjs': loneRequests,
+    'agent.mjs': '',
+    'application.mjs': `import ${entry};`,
+    '../../manager.cjs': `import((process.argv[1] = ${entry}));`,
+  };
+  mkdirSync(cwd, { recursive: true });
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
+  const env = { ...process.env, NODE_OPTIONS: options };
+  const run = spawnSync(process.execPath, args, { cwd, encoding: 'utf8', env, timeout: 60_000 });
+  assert.deepEqual([run.status, run.stderr], [0, '']);
+  return run.stdout;
+}
+
 if (isExpected) {
+  // Sockets lead only in our own programs, and the tests in this process must cover that.
+  process.argv[1] = fileURLToPath(new URL('../../bin/starling-server.js', import.meta.url));
   const all = { io_uring: withRing, aio: withAio, 'I/O threads': trials('io_uring', 2) };
   for (const [name, make] of Object.entries(all)) {
     networkConformance(`direct sockets, ${name}`, make);
@@ -255,19 +280,25 @@ if (isExpected) {
 
   test('each accepted socket has its own keepalive time', on(withRing, changingKeepAlive));
 
-  test('sockets that lead the event loop delay none of its events, and let the process exit', () => {
-    const args = ['--input-type=module', '-e', loneRequests];
-    const options = { encoding: 'utf8', timeout: 60_000 } as const;
-    const { status, stderr, stdout } = spawnSync(process.execPath, args, options);
-    assert.deepEqual([status, stdout + stderr], [0, '0 true true\n']);
+  test('sockets that lead the event loop delay none of its events, and let the process exit', (t) => {
+    assert.equal(runLoneRequests(t, ['starling.mjs']), '0 true true\n');
   });
 
-  test('sockets do not lead if Node would report the use of a deprecated function', () => {
-    const flags = ['--pending-deprecation', '--throw-deprecation', '--input-type=module'];
-    const options = { encoding: 'utf8', timeout: 60_000 } as const;
-    const run = spawnSync(process.execPath, [...flags, '-e', loneRequests], options);
-    assert.deepEqual([run.status, run.stderr], [0, '']);
+  test('sockets do not lead if Node would report the use of a deprecated function', (t) => {
+    const flags = ['--pending-deprecation', '--throw-deprecation'];
+    assert.match(runLoneRequests(t, [...flags, 'starling.mjs']), /^0 \w+ false\n$/);
   });
+
+  for (const [name, args, options] of [
+    ['a preloaded agent', ['--import', './agent.mjs', 'starling.mjs'], ''],
+    ['an agent in NODE_OPTIONS', ['starling.mjs'], '--import=./agent.mjs'],
+    ['an application', ['application.mjs'], ''],
+    ['a process manager', ['../../manager.cjs'], ''],
+  ] as const) {
+    test(`the event loop utilization is true in a process with ${name}`, (t) => {
+      assert.match(runLoneRequests(t, args, options), /^0 \w+ false\n$/);
+    });
+  }
 
   test('start-up prints no warning, and falls back if FFI is disabled', () => {
     const outputs = [[], ['--no-experimental-ffi']].map((flags) => {

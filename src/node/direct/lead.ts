@@ -14,9 +14,11 @@
  *     as with TLS clients or on an idle server, the set follows again.
  * (3) The kernel visits every socket when the sets change places, so a set must have followed for a
  *     number of polls that is proportional to its size.
+ * (4) The set never leads in a process that also runs other code (own-process.ts).
  */
 import { isMainThread } from 'node:worker_threads';
 import { monotonicMs, setImmediate } from '../timers.ts';
+import { runsOnlyOurCode } from './own-process.ts';
 import type { Poller, Watched } from './poller.ts';
 import type { EventLoop, System } from './system.ts';
 
@@ -39,6 +41,8 @@ export class Lead {
   readonly #runTicks: () => void;
   #followed = 0;
   #credit = 0;
+  /** See (4). It is decided late, so that it costs nothing at start-up. */
+  #mayLead: boolean | undefined;
 
   /** Returns undefined if this thread's event loop is not accessible. */
   static of(system: System, poller: Poller<Watched>, serve: Serve): Lead | undefined {
@@ -66,7 +70,8 @@ export class Lead {
     const poller = this.#poller;
     if (++this.#followed < followedPolls.min + followedPolls.perSocket * poller.size) return;
     this.#followed = 0;
-    if (poller.isLeading || !poller.lead(this.#loop.fd)) return;
+    this.#mayLead ??= runsOnlyOurCode();
+    if (!this.#mayLead || poller.isLeading || !poller.lead(this.#loop.fd)) return;
     this.#credit = creditMax;
     setImmediate(this.#run);
   }
