@@ -25,6 +25,7 @@ import { loadsFromSocket, PayloadReceiver, type SyncPoint } from './payload-rece
 import type { RollbackGuard } from './rollback-guard.ts';
 import { PrimaryStream } from './stream.ts';
 import { SyncBuffer } from './sync-buffer.ts';
+import { SyncWaits } from './sync-waits.ts';
 import type { Transfer } from './transfer.ts';
 import { UpstreamLink, type UpstreamOptions } from './upstream-link.ts';
 
@@ -72,13 +73,7 @@ export class PrimaryLink extends UpstreamLink {
   /** An ACK is due once the AOF is fsynced up to this offset. -1 means that no ACK is pending. */
   #owedOffset = -1;
   #pauseSeconds = 0;
-  /** Describes the data of the current full sync, while it calls for a copy of ours. */
-  #lesserData: string | undefined;
-  /** Set while the full sync waits for that copy, or for the ledger. */
-  #cancelCopy: (() => void) | undefined;
-  #afterScript: (() => void) | undefined;
-  /** What arrived before the connection was paused for the copy. */
-  readonly #heldPayload: Uint8Array[] = [];
+  readonly #waits: SyncWaits;
   readonly #fence = new Fence();
   #receiver: PayloadReceiver | undefined;
   #frames: FrameReader | undefined;
@@ -93,6 +88,7 @@ export class PrimaryLink extends UpstreamLink {
     this.startedWithFile = options.startsWithFile;
     this.rollback = server.replication.rollback;
     this.syncBuffer = new SyncBuffer(server);
+    this.#waits = new SyncWaits(server, this);
     this.#carrier = new LinkCarrier(() => super.lost(''));
     const nowMs = server.engine.keyspace.nowMs;
     const reply = new ReplyWriter(new ReplyBuffers());
@@ -290,7 +286,8 @@ export class PrimaryLink extends UpstreamLink {
     const { engine, replication } = this.#server;
     replication.startupData.keepLoadedFile();
     const shortfall = this.rollback.shortfallOf(this.lineage ?? lineageAt(point));
-    this.#lesserData = shortfall && `the ${shortfall} data of primary ${this.host}:${this.port}`;
+    this.#waits.lesserData =
+      shortfall && `the ${shortfall} data of primary ${this.host}:${this.port}`;
     const isDiskless = loadsFromSocket(this.#server);
     const unsaved = this.hasOwnData
       ? replication.ledger.prepare(this.lineage, isDiskless)
@@ -299,14 +296,15 @@ export class PrimaryLink extends UpstreamLink {
       this.perform(this.machine.unsaved(unsaved, engine.keyspace.nowMs));
       return;
     }
-    if (shortfall === 'older' && replication.ledger.hasAllWrites) this.#lesserData = undefined;
+    if (shortfall === 'older' && replication.ledger.hasAllWrites)
+      this.#waits.lesserData = undefined;
     this.#receiver = PayloadReceiver.begin(this.#server, point, {
       broken: () => this.abandon(),
       failed: (reason) => this.#retry(reason),
       loading: (load) => {
         this.machine.state = 'loading';
         if (this.#isPrimaryRedis) this.keepAlive();
-        if (!this.#awaitsCopy(load)) load();
+        if (!this.#waits.awaitsCopy(load)) load();
       },
       keepAlive: () => this.keepAlive(),
       loaded: (database) => this.#loaded(database),
@@ -339,50 +337,21 @@ export class PrimaryLink extends UpstreamLink {
   }
 
   protected takePayload(bytes: Uint8Array, at: number, end: number): number {
-    const keepsData = this.#lesserData !== undefined || this.#server.replication.ledger.isDeferred;
+    const waits = this.#waits;
     // Newlines keep the link alive until the payload begins.
-    if (this.#receiver?.flushesFirst === true && keepsData && this.#cancelCopy === undefined) {
+    if (this.#receiver?.flushesFirst === true && waits.keepsData && !waits.isWaiting) {
       if (bytes[at] === newline) return at + 1;
-      if (this.#awaitsCopy(() => this.#takeHeldPayload())) this.connection?.pause();
+      if (waits.awaitsCopy(() => this.#takeHeldPayload())) this.connection?.pause();
     }
-    if (this.#awaitsScript(() => this.#takeHeldPayload())) this.connection?.pause();
-    if (this.#cancelCopy === undefined) return this.#frames?.take(bytes, at, end) ?? end;
-    this.#heldPayload.push(new Uint8Array(bytes.subarray(at, end)));
+    if (waits.awaitsScript(() => this.#takeHeldPayload())) this.connection?.pause();
+    if (!waits.isWaiting) return this.#frames?.take(bytes, at, end) ?? end;
+    waits.holdPayload(bytes, at, end);
     return end;
   }
 
   #takeHeldPayload(): void {
-    for (const bytes of this.#heldPayload.splice(0)) this.take(bytes, bytes.length);
+    for (const bytes of this.#waits.takeHeldPayload()) this.take(bytes, bytes.length);
     if (!this.syncBuffer.isFull) this.connection?.resume();
-  }
-
-  /** Returns true if the local data is saved first, because the full sync would lose some of it. */
-  #awaitsCopy(next: () => void): boolean {
-    const { previousData, replication } = this.#server;
-    const resume = (): void => {
-      this.#cancelCopy = undefined;
-      if (!this.#awaitsCopy(next)) next();
-    };
-    if (this.#awaitsScript(resume)) return true;
-    const successor = this.#lesserData;
-    if (replication.ledger.isDeferred) this.#cancelCopy = replication.ledger.store(resume);
-    else if (successor !== undefined) {
-      this.#lesserData = undefined;
-      if (!this.hasOwnData) return false;
-      this.#cancelCopy = previousData.keep(successor, loadsFromSocket(this.#server), resume);
-    }
-    return this.#cancelCopy !== undefined;
-  }
-
-  /** Returns true if a slow script is running, whose data a full sync must not replace. */
-  #awaitsScript(next: () => void): boolean {
-    if (this.#server.engine.gates.busy === undefined || this.#cancelCopy !== undefined)
-      return false;
-    this.#afterScript = next;
-    this.#cancelCopy = () => {
-      this.#afterScript = this.#cancelCopy = undefined;
-    };
-    return true;
   }
 
   #loaded(database: number): void {
@@ -429,7 +398,7 @@ export class PrimaryLink extends UpstreamLink {
     this.rollback.inSync();
     replication.startupData.superseded();
     replication.restart.ownFiles.primaryVersion = '';
-    this.#lesserData = undefined;
+    this.#waits.lesserData = undefined;
     this.hasOwnData = true;
     // The sync succeeded, so this server has no writes that the primary lacks.
     replication.ledger.ownSince = undefined;
@@ -482,10 +451,9 @@ export class PrimaryLink extends UpstreamLink {
    */
   applyDeferred(): void {
     const { engine } = this.#server;
-    const next = this.#afterScript;
-    if (next !== undefined && engine.gates.busy === undefined) {
+    const next = this.#waits.takeAfterScript();
+    if (next !== undefined) {
       this.machine.lastIoMs = engine.keyspace.nowMs;
-      this.#cancelCopy?.();
       next();
     }
     if (!this.#isDeferred) return;
@@ -561,9 +529,7 @@ export class PrimaryLink extends UpstreamLink {
   protected abandon(): void {
     const { engine, replication } = this.#server;
     this.close();
-    this.#cancelCopy?.();
-    this.#cancelCopy = undefined;
-    this.#heldPayload.length = 0;
+    this.#waits.cancel();
     this.#receiver?.drop();
     this.#receiver = undefined;
     replication.ledger.cancel();
@@ -591,7 +557,7 @@ export class PrimaryLink extends UpstreamLink {
 
   /** Called once a second. */
   tick(): void {
-    if (this.#cancelCopy !== undefined) {
+    if (this.#waits.isWaiting) {
       this.machine.lastIoMs = this.nowMs;
       this.keepAlive();
     }
