@@ -8,7 +8,7 @@ import { emptyChunk, type GuardedChunk, type SnapshotMemory } from './pages.ts';
 import { PassedBlocks } from './passed-blocks.ts';
 import { preparedMax } from './view.ts';
 
-// pages.ts and page-reader.ts repeat these constants, for the reason that arena.ts gives.
+// pages.ts and page-reader.ts repeat these constants, for the reason that arena-memory.ts gives.
 const chunkShift = 22;
 const chunkUnitMask = 0x3fffff;
 const pageShift = 12;

@@ -26,10 +26,11 @@
  */
 import { assert } from '../base/assert.ts';
 import { systemMemory } from '../base/system-memory.ts';
-import type { Arena, WriteBarrier } from './arena.ts';
+import type { Arena } from './arena.ts';
+import type { WriteBarrier } from './arena-memory.ts';
 import { bitmapBytes, PassedBlocks, type SharedBitmap } from './passed-blocks.ts';
 
-// pages.ts and page-reader.ts repeat these constants, for the reason that arena.ts gives.
+// pages.ts and page-reader.ts repeat these constants, for the reason that arena-memory.ts gives.
 const chunkShift = 22;
 const chunkUnitMask = 0x3fffff;
 const pageShift = 12;

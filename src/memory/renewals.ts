@@ -10,7 +10,8 @@
  */
 import { systemMemory } from '../base/system-memory.ts';
 import type { Host } from '../platform/host.ts';
-import type { Arena, WriteBarrier } from './arena.ts';
+import type { Arena } from './arena.ts';
+import type { WriteBarrier } from './arena-memory.ts';
 import { updateChunkHolders } from './chunk-holders.ts';
 import { type ByteRange, IdleDiscards } from './idle-discards.ts';
 import { NewMemory } from './new-memory.ts';
