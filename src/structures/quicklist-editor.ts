@@ -1,6 +1,7 @@
 /**
  * Creates and modifies quicklists (quicklist.ts). Nodes are created, split and merged by the same
  * rules as in Redis 7.2. A packed node holds a listpack, and a plain node holds one large element.
+ * quicklist-nodes.ts allocates and links the nodes.
  *
  * (1) The bytes to store must not lie in the list being edited.
  * (2) A cursor argument must be on an element, that is, its `next` must have returned true.
@@ -22,19 +23,13 @@ import {
   headNode,
   headWord,
   isPlain,
-  kindOf,
-  kindWord,
   nextNode,
-  nextWord,
-  nodeBytes,
   nodeCount,
   nodeData,
   nodeDataBytes,
   nodeElements,
   nodesWord,
-  plainHeaderBytes,
   previousNode,
-  previousWord,
   rootBytes,
   tailNode,
   tailWord,
@@ -49,6 +44,7 @@ import {
   packedBytesMax,
   packedThresholdDefault,
 } from './quicklist-limits.ts';
+import { QuicklistNodes } from './quicklist-nodes.ts';
 
 /** Merging two listpacks saves one header and one terminator. */
 const mergeSavedBytes = listpack.emptyBytes;
@@ -62,8 +58,7 @@ const roomShare = 3;
 const packedThresholdMax = 2 ** 32 - 2 ** 20;
 
 export class Quicklists {
-  /** The node at which defragmentation continues, or 0. It never refers to a freed node. */
-  bookmark = 0;
+  readonly nodes: QuicklistNodes;
   readonly #arena: Arena;
   readonly #listpacks: Listpacks;
   readonly #floating: FloatingListpacks;
@@ -73,6 +68,7 @@ export class Quicklists {
 
   constructor(arena: Arena, listpacks: Listpacks) {
     this.#arena = arena;
+    this.nodes = new QuicklistNodes(arena);
     this.#listpacks = listpacks;
     this.#floating = new FloatingListpacks(arena, listpacks, roomShare);
     this.#ends = new QuicklistEnds(arena);
@@ -113,7 +109,7 @@ export class Quicklists {
     const node = headNode(arena, ref);
     assert(nodeCount(arena, ref) === 1 && !isPlain(arena, node), 'quicklist: one packed node');
     const data = nodeData(arena, node);
-    this.#freeNode(node);
+    this.nodes.free(node);
     arena.free(ref);
     return data;
   }
@@ -124,19 +120,18 @@ export class Quicklists {
     for (let node = headNode(arena, ref); node !== 0; node = nextNode(arena, node)) {
       const data = nodeData(arena, node);
       if (isPlain(arena, node)) {
-        this.#append(copied, this.#newNode(containerPlain, this.#copyPlain(data), 1));
+        this.nodes.append(
+          copied,
+          this.nodes.create(containerPlain, this.nodes.copyPlainData(data), 1),
+        );
       } else {
         const block = this.#floating.copy(data);
-        this.#append(copied, this.#newNode(containerPacked, block, nodeElements(arena, node)));
+        this.nodes.append(
+          copied,
+          this.nodes.create(containerPacked, block, nodeElements(arena, node)),
+        );
       }
     }
-    return copied;
-  }
-
-  #copyPlain(data: number): number {
-    const length = plainHeaderBytes + this.#arena.i32(data, 0);
-    const copied = this.#arena.alloc(length);
-    this.#arena.copyBlock(data, 0, copied, 0, length);
     return copied;
   }
 
@@ -154,7 +149,7 @@ export class Quicklists {
     for (let left = nodes; node !== 0 && left > 0; left--) {
       const next = nextNode(arena, node);
       arena.free(nodeData(arena, node));
-      this.#freeNode(node);
+      this.nodes.free(node);
       node = next;
     }
     arena.setI32(ref, headWord, node);
@@ -168,17 +163,12 @@ export class Quicklists {
     const start = startOf(this.#arena, listpackRef);
     const elements = listpack.count(this.#arena, listpackRef, start);
     if (elements === 0) this.#arena.free(listpackRef);
-    else this.#append(ref, this.#newNode(containerPacked, listpackRef, elements));
+    else this.nodes.append(ref, this.nodes.create(containerPacked, listpackRef, elements));
   }
 
   /** Appends the bytes as a plain node, whatever their size. */
   appendPlain(ref: number, bytes: Uint8Array, start: number, end: number): void {
-    this.#append(ref, this.#plainNode(bytes, start, end));
-  }
-
-  #append(ref: number, node: number): void {
-    this.#addElements(ref, nodeElements(this.#arena, node));
-    this.#link(ref, tailNode(this.#arena, ref), node, true);
+    this.nodes.append(ref, this.nodes.createPlain(bytes, start, end));
   }
 
   // Operations at the head and the tail.
@@ -191,13 +181,13 @@ export class Quicklists {
     if (this.#allowsInsert(ref, head, end - start)) {
       const data = nodeData(arena, head);
       const most = nodeBytesUsual(fillOf(arena, ref));
-      this.#setData(head, data, this.#floating.prepend(data, bytes, start, end, most));
-      this.#addNodeElements(head, 1);
+      this.nodes.setData(head, data, this.#floating.prepend(data, bytes, start, end, most));
+      this.nodes.addNodeElements(head, 1);
     } else {
       this.#fit(head);
-      this.#link(ref, head, this.#nodeOf(bytes, start, end, this.#firstBytes(ref)), false);
+      this.nodes.link(ref, head, this.#nodeOf(bytes, start, end, this.#firstBytes(ref)), false);
     }
-    this.#addElements(ref, 1);
+    this.nodes.addElements(ref, 1);
   }
 
   /** Appends an element. @hot bench/micro/listpack.ts */
@@ -208,13 +198,13 @@ export class Quicklists {
     if (this.#allowsInsert(ref, tail, end - start)) {
       const data = nodeData(arena, tail);
       const most = nodeBytesUsual(fillOf(arena, ref));
-      this.#setData(tail, data, this.#floating.append(data, bytes, start, end, most));
-      this.#addNodeElements(tail, 1);
+      this.nodes.setData(tail, data, this.#floating.append(data, bytes, start, end, most));
+      this.nodes.addNodeElements(tail, 1);
     } else {
       this.#fit(tail);
-      this.#link(ref, tail, this.#nodeOf(bytes, start, end, this.#firstBytes(ref)), true);
+      this.nodes.link(ref, tail, this.#nodeOf(bytes, start, end, this.#firstBytes(ref)), true);
     }
-    this.#addElements(ref, 1);
+    this.nodes.addElements(ref, 1);
   }
 
   /** Removes the first element of a list that is not empty. */
@@ -222,12 +212,12 @@ export class Quicklists {
     if (this.#ends.popHead(ref)) return;
     const node = headNode(this.#arena, ref);
     if (nodeElements(this.#arena, node) === 1) {
-      this.#removeNode(ref, node);
+      this.nodes.remove(ref, node);
       return;
     }
     const data = nodeData(this.#arena, node);
-    this.#setData(node, data, this.#floating.removeFirst(data));
-    this.#removedOne(ref, node);
+    this.nodes.setData(node, data, this.#floating.removeFirst(data));
+    this.nodes.removedOne(ref, node);
   }
 
   /** Removes the last element of a list that is not empty. */
@@ -238,12 +228,12 @@ export class Quicklists {
   /** Removes the last element of the node, and the node itself if that leaves it empty. */
   #removeLast(ref: number, node: number): void {
     if (nodeElements(this.#arena, node) === 1) {
-      this.#removeNode(ref, node);
+      this.nodes.remove(ref, node);
       return;
     }
     const data = nodeData(this.#arena, node);
-    this.#setData(node, data, this.#floating.removeLast(data));
-    this.#removedOne(ref, node);
+    this.nodes.setData(node, data, this.#floating.removeLast(data));
+    this.nodes.removedOne(ref, node);
   }
 
   // Edits in the middle. They first convert a floating listpack (one that starts at an offset
@@ -269,7 +259,7 @@ export class Quicklists {
     const node = cursor.nodeRef;
     const size = end - start;
     const isAtEdge = cursor.index === (isAfter ? nodeElements(arena, node) - 1 : 0);
-    this.#addElements(ref, 1);
+    this.nodes.addElements(ref, 1);
     if (this.#allowsInsert(ref, node, size)) {
       this.#insertInto(node, cursor.at, bytes, start, end, isAfter);
       return;
@@ -280,13 +270,13 @@ export class Quicklists {
     }
     const split = this.#split(node, cursor.index, isAfter);
     if (this.#isLarge(size)) {
-      const own = this.#plainNode(bytes, start, end);
-      this.#link(ref, node, own, isAfter);
-      this.#link(ref, own, split, isAfter);
+      const own = this.nodes.createPlain(bytes, start, end);
+      this.nodes.link(ref, node, own, isAfter);
+      this.nodes.link(ref, own, split, isAfter);
       return;
     }
     this.#addToEnd(split, bytes, start, end, !isAfter);
-    this.#link(ref, node, split, isAfter);
+    this.nodes.link(ref, node, split, isAfter);
     this.#mergeAround(ref, node);
   }
 
@@ -303,8 +293,8 @@ export class Quicklists {
     const moved = isAfter
       ? this.#listpacks.insertAfter(data, place, bytes, start, end)
       : this.#listpacks.insertBefore(data, place, bytes, start, end);
-    this.#setData(node, data, moved);
-    this.#addNodeElements(node, 1);
+    this.nodes.setData(node, data, moved);
+    this.nodes.addNodeElements(node, 1);
   }
 
   /** Inserts at the edge of a full node: into the neighbour if it has room, or as a new node. */
@@ -321,7 +311,7 @@ export class Quicklists {
     if (this.#allowsInsert(ref, neighbour, end - start)) {
       this.#addToEnd(neighbour, bytes, start, end, !isAfter);
     } else {
-      this.#link(ref, node, this.#nodeOf(bytes, start, end, 0), isAfter);
+      this.nodes.link(ref, node, this.#nodeOf(bytes, start, end, 0), isAfter);
     }
   }
 
@@ -331,8 +321,8 @@ export class Quicklists {
     const moved = isLast
       ? this.#listpacks.append(data, bytes, start, end)
       : this.#listpacks.prepend(data, bytes, start, end);
-    this.#setData(node, data, moved);
-    this.#addNodeElements(node, 1);
+    this.nodes.setData(node, data, moved);
+    this.nodes.addNodeElements(node, 1);
   }
 
   replace(cursor: QuicklistCursor, bytes: Uint8Array, start: number, end: number): void {
@@ -342,16 +332,16 @@ export class Quicklists {
     const isLarge = this.#isLarge(end - start);
     if (wasPlain && isLarge) {
       arena.free(nodeData(arena, node));
-      arena.setI32(node, dataWord, this.#plainData(bytes, start, end));
+      arena.setI32(node, dataWord, this.nodes.plainData(bytes, start, end));
     } else if (wasPlain) {
       this.#insert(cursor, bytes, start, end, true);
-      this.#removeNode(cursor.listRef, node);
+      this.nodes.remove(cursor.listRef, node);
     } else if (isLarge) {
       this.#replaceByPlain(cursor, bytes, start, end);
     } else {
       const at = cursor.at - startOf(arena, nodeData(arena, node));
       const data = this.#settled(node);
-      this.#setData(node, data, this.#listpacks.replace(data, at, bytes, start, end));
+      this.nodes.setData(node, data, this.#listpacks.replace(data, at, bytes, start, end));
     }
   }
 
@@ -362,10 +352,10 @@ export class Quicklists {
     const node = cursor.nodeRef;
     const isLast = cursor.index === nodeElements(arena, node) - 1;
     const split = isLast ? 0 : this.#split(node, cursor.index, true);
-    const own = this.#plainNode(bytes, start, end);
-    this.#link(ref, node, own, true);
-    if (split !== 0) this.#link(ref, own, split, true);
-    this.#addElements(ref, 1);
+    const own = this.nodes.createPlain(bytes, start, end);
+    this.nodes.link(ref, node, own, true);
+    if (split !== 0) this.nodes.link(ref, own, split, true);
+    this.nodes.addElements(ref, 1);
     const isOnly = nodeElements(arena, node) === 1;
     this.#removeLast(ref, node);
     if (!isOnly) this.#mergeAround(ref, own);
@@ -378,14 +368,14 @@ export class Quicklists {
     const previous = previousNode(arena, node);
     const next = nextNode(arena, node);
     if (nodeElements(arena, node) === 1) {
-      this.#removeNode(cursor.listRef, node);
+      this.nodes.remove(cursor.listRef, node);
       cursor.removedNode(previous, next);
       return;
     }
     const at = cursor.at - startOf(arena, nodeData(arena, node));
     const data = this.#settled(node);
-    this.#setData(node, data, this.#listpacks.remove(data, at));
-    this.#removedOne(cursor.listRef, node);
+    this.nodes.setData(node, data, this.#listpacks.remove(data, at));
+    this.nodes.removedOne(cursor.listRef, node);
     cursor.removedFromNode(this.#listpacks.at);
   }
 
@@ -398,12 +388,12 @@ export class Quicklists {
     const node = cursor.nodeRef;
     const at = cursor.at - startOf(arena, nodeData(arena, node));
     const data = this.#settled(node);
-    this.#setData(node, data, this.#listpacks.removeMatches(data, at, search, most));
+    this.nodes.setData(node, data, this.#listpacks.removeMatches(data, at, search, most));
     const removed = this.#listpacks.removedMatches;
-    this.#addNodeElements(node, -removed);
-    this.#addElements(cursor.listRef, -removed);
+    this.nodes.addNodeElements(node, -removed);
+    this.nodes.addElements(cursor.listRef, -removed);
     cursor.removedFromNode(0);
-    if (nodeElements(arena, node) === 0) this.#removeNode(cursor.listRef, node);
+    if (nodeElements(arena, node) === 0) this.nodes.remove(cursor.listRef, node);
     return removed;
   }
 
@@ -422,7 +412,7 @@ export class Quicklists {
       const next = nextNode(arena, node);
       const own = nodeElements(arena, node);
       const removed = Math.min(left, own - offset);
-      if (removed === own) this.#removeNode(ref, node);
+      if (removed === own) this.nodes.remove(ref, node);
       else this.#removeFromNode(ref, node, offset, removed);
       left -= removed;
       node = next;
@@ -433,14 +423,9 @@ export class Quicklists {
 
   #removeFromNode(ref: number, node: number, offset: number, elements: number): void {
     const data = nodeData(this.#arena, node);
-    this.#setData(node, data, this.#floating.removeRange(data, offset, elements));
-    this.#addNodeElements(node, -elements);
-    this.#addElements(ref, -elements);
-  }
-
-  #removedOne(ref: number, node: number): void {
-    this.#addNodeElements(node, -1);
-    this.#addElements(ref, -1);
+    this.nodes.setData(node, data, this.#floating.removeRange(data, offset, elements));
+    this.nodes.addNodeElements(node, -elements);
+    this.nodes.addElements(ref, -elements);
   }
 
   // Limits.
@@ -479,10 +464,10 @@ export class Quicklists {
     const at = listpack.seek(arena, data, kept);
     const back = this.#listpacks.copyFrom(data, at, elements - kept);
     const front = this.#listpacks.cutOff(data, at, kept);
-    this.#setPacked(node, isAfter ? front : back, isAfter ? kept : elements - kept);
+    this.nodes.setPacked(node, isAfter ? front : back, isAfter ? kept : elements - kept);
     return isAfter
-      ? this.#newNode(containerPacked, back, elements - kept)
-      : this.#newNode(containerPacked, front, kept);
+      ? this.nodes.create(containerPacked, back, elements - kept)
+      : this.nodes.create(containerPacked, front, kept);
   }
 
   /**
@@ -506,8 +491,8 @@ export class Quicklists {
     const arena = this.#arena;
     const elements = nodeElements(arena, a) + nodeElements(arena, b);
     const data = this.#listpacks.merge(this.#settled(a), this.#settled(b), elements);
-    this.#setPacked(a, data, elements);
-    this.#unlink(ref, b);
+    this.nodes.setPacked(a, data, elements);
+    this.nodes.unlink(ref, b);
     return true;
   }
 
@@ -519,101 +504,23 @@ export class Quicklists {
   }
 
   #nodeOf(bytes: Uint8Array, start: number, end: number, capacity: number): number {
-    if (this.#isLarge(end - start)) return this.#plainNode(bytes, start, end);
+    if (this.#isLarge(end - start)) return this.nodes.createPlain(bytes, start, end);
     const empty = this.#listpacks.create(capacity);
-    return this.#newNode(containerPacked, this.#listpacks.append(empty, bytes, start, end), 1);
-  }
-
-  #plainNode(bytes: Uint8Array, start: number, end: number): number {
-    return this.#newNode(containerPlain, this.#plainData(bytes, start, end), 1);
-  }
-
-  #plainData(bytes: Uint8Array, start: number, end: number): number {
-    const arena = this.#arena;
-    const data = arena.alloc(plainHeaderBytes + end - start);
-    arena.setI32(data, 0, end - start);
-    arena.copyIn(data, plainHeaderBytes, bytes, start, end);
-    return data;
-  }
-
-  #newNode(container: number, data: number, elements: number): number {
-    const arena = this.#arena;
-    const node = arena.alloc(nodeBytes);
-    arena.setI32(node, previousWord, 0);
-    arena.setI32(node, nextWord, 0);
-    arena.setI32(node, dataWord, data);
-    arena.setI32(node, kindWord, kindOf(container, elements));
-    return node;
-  }
-
-  /** Links a node after or before `beside`, which is 0 in an empty list. */
-  #link(ref: number, beside: number, node: number, isAfter: boolean): void {
-    const arena = this.#arena;
-    const previous = isAfter || beside === 0 ? beside : previousNode(arena, beside);
-    const next = isAfter && beside !== 0 ? nextNode(arena, beside) : beside;
-    this.#join(ref, previous, node);
-    this.#join(ref, node, next);
-    arena.setI32(ref, nodesWord, nodeCount(arena, ref) + 1);
-  }
-
-  /** Makes two nodes neighbours; 0 stands for the end of the list. */
-  #join(ref: number, previous: number, next: number): void {
-    const arena = this.#arena;
-    if (previous === 0) arena.setI32(ref, headWord, next);
-    else arena.setI32(previous, nextWord, next);
-    if (next === 0) arena.setI32(ref, tailWord, previous);
-    else arena.setI32(next, previousWord, previous);
-  }
-
-  /** Unlinks and frees the node. The caller disposes of its data and updates the element count. */
-  #unlink(ref: number, node: number): void {
-    const arena = this.#arena;
-    if (node === this.bookmark) this.bookmark = nextNode(arena, node);
-    this.#join(ref, previousNode(arena, node), nextNode(arena, node));
-    arena.setI32(ref, nodesWord, nodeCount(arena, ref) - 1);
-    this.#freeNode(node);
-  }
-
-  #freeNode(node: number): void {
-    if (node === this.bookmark) this.bookmark = 0;
-    this.#arena.free(node);
-  }
-
-  #removeNode(ref: number, node: number): void {
-    this.#addElements(ref, -nodeElements(this.#arena, node));
-    this.#arena.free(nodeData(this.#arena, node));
-    this.#unlink(ref, node);
-  }
-
-  #setPacked(node: number, data: number, elements: number): void {
-    this.#arena.setI32(node, dataWord, data);
-    this.#arena.setI32(node, kindWord, kindOf(containerPacked, elements));
+    return this.nodes.create(containerPacked, this.#listpacks.append(empty, bytes, start, end), 1);
   }
 
   /** Releases the spare room of a node that is no longer at an end of the list. */
   #fit(node: number): void {
     if (node === 0 || isPlain(this.#arena, node)) return;
     const data = nodeData(this.#arena, node);
-    this.#setData(node, data, this.#floating.fit(data));
+    this.nodes.setData(node, data, this.#floating.fit(data));
   }
 
   /** Converts the packed node's listpack to an ordinary one if it is floating, and returns it. */
   #settled(node: number): number {
     const data = nodeData(this.#arena, node);
     const settled = this.#floating.settle(data);
-    this.#setData(node, data, settled);
+    this.nodes.setData(node, data, settled);
     return settled;
-  }
-
-  #setData(node: number, data: number, moved: number): void {
-    if (moved !== data) this.#arena.setI32(node, dataWord, moved);
-  }
-
-  #addNodeElements(node: number, added: number): void {
-    this.#arena.setI32(node, kindWord, this.#arena.i32(node, kindWord) + added);
-  }
-
-  #addElements(ref: number, added: number): void {
-    this.#arena.setI32(ref, elementsWord, this.#arena.i32(ref, elementsWord) + added);
   }
 }

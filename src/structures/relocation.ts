@@ -156,19 +156,23 @@ function moveIdLeaf(mover: Relocator, root: number, id: Id): number {
 
 /**
  * A list has no index by which the walk could find its position again after a yield. The next node
- * is therefore stored in `editor.bookmark`, which the editor updates if it frees that node.
+ * is therefore stored in `editor.nodes.bookmark`, which the editor updates if it frees that node.
  */
 export function* relocateQuicklist(mover: Relocator, list: Locator, editor: Quicklists): Walk {
   const { arena } = mover;
   const words = { previous: quicklist.previousWord, next: quicklist.nextWord };
   const root = list();
-  editor.bookmark = quicklist.headNode(arena, root);
-  for (let left = quicklist.nodeCount(arena, root); left > 0 && editor.bookmark !== 0; left--) {
-    const node = mover.move(editor.bookmark);
+  editor.nodes.bookmark = quicklist.headNode(arena, root);
+  for (
+    let left = quicklist.nodeCount(arena, root);
+    left > 0 && editor.nodes.bookmark !== 0;
+    left--
+  ) {
+    const node = mover.move(editor.nodes.bookmark);
     linkNeighbours(arena, node, words);
     if (quicklist.previousNode(arena, node) === 0) arena.setI32(root, quicklist.headWord, node);
-    editor.bookmark = quicklist.nextNode(arena, node);
-    if (editor.bookmark === 0) arena.setI32(root, quicklist.tailWord, node);
+    editor.nodes.bookmark = quicklist.nextNode(arena, node);
+    if (editor.nodes.bookmark === 0) arena.setI32(root, quicklist.tailWord, node);
     mover.moveAt(node, quicklist.dataWord);
     if (!mover.isSpent) continue;
     yield;
