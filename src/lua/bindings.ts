@@ -27,6 +27,9 @@ export interface ScriptEnvironment {
   readonly inputs: readonly string[];
 }
 
+/** A name with more fields than this, such as `a.b.c.d`, is not looked up in the libraries. */
+const libraryDepthMax = 2;
+
 /** All the globals through which a script can reach `setfenv`. */
 const reflectionNames = ['_G', 'getfenv', 'load', 'loadstring', 'setfenv'];
 
@@ -60,7 +63,7 @@ export class Bindings {
   }
 
   /** Returns the table or function that the expression always evaluates to, if any. */
-  constantOf(expression: Expression): LuaObject | undefined {
+  constantOf(expression: Expression, fieldsMax = libraryDepthMax): LuaObject | undefined {
     switch (expression.is) {
       case 'global':
         return this.#field(this.#globals, expression.name);
@@ -68,8 +71,10 @@ export class Bindings {
         return expression.variable.constant;
       case 'index': {
         const { key, object } = expression;
-        const isNamed = key.is === 'constant' && typeof key.value === 'string';
-        return isNamed ? this.#field(this.constantOf(object), key.value as string) : undefined;
+        if (fieldsMax === 0 || key.is !== 'constant' || typeof key.value !== 'string') {
+          return undefined;
+        }
+        return this.#field(this.constantOf(object, fieldsMax - 1), key.value);
       }
       default:
         return undefined;

@@ -99,6 +99,8 @@ export function hasRoom(state: State, argumentCount: number): boolean {
 
 /** Makes the call after the JavaScript stack has been emptied. */
 export function postponed(state: State, called: LuaFunction, args: readonly LuaValue[]): Outcome {
+  // Library functions that only call each other have no other point at which they can be paused.
+  state.mustPause();
   return state.suspend(continuation(() => called.run(...args)));
 }
 

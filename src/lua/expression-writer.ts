@@ -50,14 +50,58 @@ export abstract class ExpressionWriter {
   protected readonly inputs = new Map<string, string>();
   /** The length of the longest list of operands. V8 keeps such a list on the stack. */
   protected operandsMax = 0;
+  /** The link of a chain whose value is already in the lowest free register (see `value`). */
+  #evaluated: Expression | undefined;
 
   constructor(out: CodeWriter, code: FunctionCode) {
     this.out = out;
     this.code = code;
   }
 
-  /** Generates a single value. Later code cannot change the operand. */
+  /**
+   * Generates a single value. Later code cannot change the operand.
+   *
+   * Lua limits the nesting of expressions, but not the length of a *chain* such as `a + b + c` or
+   * `a.b().c`, in which each *link* is the first operand of the next. The links are therefore
+   * generated in a loop, innermost first.
+   */
   protected value(expression: Expression): string {
+    const { out } = this;
+    if (expression === this.#evaluated) return out.take();
+    const links: Expression[] = [];
+    let first = this.#firstOperand(expression);
+    while (first !== undefined) {
+      const link = first;
+      first = this.#firstOperand(link);
+      if (first !== undefined) links.push(link);
+    }
+    const { top } = out;
+    for (const link of links.reverse()) {
+      const register = this.#single(link);
+      assert(register === `r${top}`, 'lua: a link leaves its value in the lowest free register');
+      out.top = top;
+      this.#evaluated = link;
+    }
+    return this.#single(expression);
+  }
+
+  /** Returns undefined if the expression is not a link of a chain. */
+  #firstOperand(expression: Expression): Expression | undefined {
+    switch (expression.is) {
+      case 'and':
+      case 'or':
+      case 'binary':
+        return expression.left;
+      case 'call':
+        return expression.called;
+      case 'index':
+        return this.code.bindings?.constantOf(expression) ? undefined : expression.object;
+      default:
+        return undefined;
+    }
+  }
+
+  #single(expression: Expression): string {
     const { out } = this;
     const known = this.code.bindings?.constantOf(expression);
     if (known !== undefined) return out.constant(known);
@@ -219,7 +263,9 @@ export abstract class ExpressionWriter {
       } else operands.push(this.value(expression));
       this.operandsMax = Math.max(this.operandsMax, operands.length);
     }
-    return (array === undefined ? '' : `...${spread}(${array}),`) + operands.join(',');
+    if (array === undefined) return operands.join(',');
+    const all = `...${array},${operands.join(',')}`;
+    return spread === 'wide' ? `...wide([${all}])` : all;
   }
 
   /**
@@ -237,7 +283,9 @@ export abstract class ExpressionWriter {
     } else if (expression.is === 'and' || expression.is === 'or') {
       const isOr = expression.is === 'or';
       const decided = isOr === sense ? label : out.open();
-      this.jump(expression.left, isOr, decided, isOr);
+      for (const term of termsOf(expression.left, expression.is)) {
+        this.jump(term, isOr, decided, isOr);
+      }
       this.jump(expression.right, sense, label, jumpsIf);
       if (decided !== label) out.close(decided);
     } else if (expression.is === 'unary' && expression.operator === 'not') {
@@ -406,8 +454,10 @@ export abstract class ExpressionWriter {
     const { top } = out;
     for (const [i, { key, value, line }] of items.entries()) {
       if (key === undefined) {
-        const pushed = i === items.length - 1 ? this.list([value], 'all') : this.value(value);
-        out.emit(`${list}.push(${pushed});`);
+        // A call can have more results than `push` can take as arguments.
+        const isOpen = i === items.length - 1 && isMultiValue(value);
+        if (isOpen) out.emit(`${list}=[...${list},${this.list([value], 'all')}];`);
+        else out.emit(`${list}.push(${this.value(value)});`);
       } else {
         const start = isName(key) ? `setString(${out.key(key.value)}` : `set(${this.direct(key)}`;
         const code = `${table}.${start},${this.direct(value)});`;
@@ -422,6 +472,17 @@ export abstract class ExpressionWriter {
     out.top--;
     return table;
   }
+}
+
+/** Returns the operands of a chain such as `a or b or c`, from left to right. */
+function termsOf(chain: Expression, operator: 'and' | 'or'): Expression[] {
+  const terms: Expression[] = [];
+  let rest = chain;
+  for (; (rest.is === 'and' || rest.is === 'or') && rest.is === operator; rest = rest.left) {
+    terms.push(rest.right);
+  }
+  terms.push(rest);
+  return terms.reverse();
 }
 
 export function isBoxed({ isAssigned, isCaptured }: Variable): boolean {

@@ -237,6 +237,7 @@ const endless: readonly string[] = [
   'local t = setmetatable({}, {__lt = function() while true do end end}) return t < t',
   'coroutine.wrap(function() while true do end end)()',
   'for _ in function() return 1 end do end',
+  'setmetatable({}, {__call = pcall})()',
 ];
 
 test('a script can be paused at any loop or call, resumed, and discarded', () => {

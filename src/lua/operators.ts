@@ -5,7 +5,7 @@
  * (1) An operator returns `pending` if its metamethod was suspended. The operator's result is then
  *     delivered when the caller is resumed (`continuation.ts`).
  */
-import { continuation, hasRoom, postponed } from './continuation.ts';
+import { callNested, continuation, hasRoom, postponed } from './continuation.ts';
 import { LuaError } from './error.ts';
 import { flat } from './heap.ts';
 import { numberText, parseNumber } from './number-text.ts';
@@ -18,7 +18,6 @@ import {
   LuaFunction,
   type LuaValue,
   nativeFunction,
-  type Outcome,
   pending,
   Userdata,
 } from './value.ts';
@@ -120,7 +119,7 @@ export class Operators {
       };
       return nativeFunction(fail);
     }
-    return nativeFunction((...args): Outcome => target.run(value, ...args));
+    return nativeFunction((...args) => callNested(this.#state, target.prepare(), [value, ...args]));
   }
 
   index(object: LuaValue, key: LuaValue): Operated {

@@ -7,8 +7,12 @@ import { type LuaFunction, pending } from './value.ts';
 
 /** The approximate number of JavaScript stack slots that a call needs besides its registers. */
 export const frameSlots = 24;
-/** The stack limit in slots. It is half of Node's stack, to leave room for the script's host. */
-export const slotsMax = 60_000;
+/**
+ * The stack limit in slots, which is a quarter of Node's stack. The arguments of the innermost call
+ * can take another quarter (`linkage.ts`). The other half is left for what that call runs, such as
+ * the compiler or a command with a deeply nested query.
+ */
+export const slotsMax = 30_000;
 
 /** A script's budget: the loop iterations and calls between two clock checks (about 50 µs). */
 const budgetMax = 10_000;

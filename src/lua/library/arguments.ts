@@ -21,6 +21,9 @@ export type Args = readonly LuaValue[];
 /** The functions of a library by their names. */
 export type Library = Readonly<Record<string, LuaFunction>>;
 
+/** The number of values that fit on Lua's stack for one call. */
+export const resultsMax = 8000;
+
 /** Wraps a library function. */
 export function plain(run: (...args: LuaValue[]) => Outcome): LuaFunction {
   return nativeFunction(run);

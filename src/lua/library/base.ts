@@ -30,11 +30,11 @@ import {
   isAbsent,
   type Library,
   plain,
+  resultsMax,
   stringArg,
   tableArg,
 } from './arguments.ts';
 import { ipairs, next, pairs } from './iterators.ts';
-import { resultsMax } from './string.ts';
 
 export interface BaseParts {
   readonly state: State;

@@ -1,6 +1,7 @@
 /**
  * Decodes JSON as lua-cjson does. Error messages use lua-cjson's token names, and numbers can have
- * any form that C's strtod accepts.
+ * any form that C's strtod accepts. The reader does not recurse, because a script can raise the
+ * limit on nesting.
  */
 import { utf8Of } from '../../base/byte-text.ts';
 import { LuaError } from '../error.ts';
@@ -10,6 +11,7 @@ import { RecordBuilder } from '../record.ts';
 import { LuaTable } from '../table.ts';
 import { TextBuilder } from '../text-builder.ts';
 import { type LuaValue, nullPointer } from '../value.ts';
+import { resultsMax } from './arguments.ts';
 import type { JsonSettings } from './json.ts';
 
 /** The field of a metatable that makes `cjson.encode` write a table as an array. */
@@ -70,12 +72,25 @@ const hexDigits = /^[\da-fA-F]{4}$/;
 /** The memory charged for a decoded number or a string header. */
 const tokenBytes = 32;
 
+/** An array or an object whose end has not been read yet. */
+interface Open {
+  readonly outer: Open | undefined;
+  readonly depth: number;
+  /** The slots of Lua's stack that lua-cjson would use up to here, which limit its nesting. */
+  readonly slots: number;
+  readonly array: LuaTable | undefined;
+  readonly record: RecordBuilder | undefined;
+  /** The number of elements in the array. */
+  length: number;
+  /** The key of the object's next value. */
+  key: LuaValue;
+}
+
 export class JsonReader {
   readonly #text: string;
   readonly #settings: JsonSettings;
   readonly #heap: Heap;
   #at = 0;
-  #depth = 0;
   #token: Token = 'T_END';
   #tokenAt = 0;
   /** The token's value, or the error description for T_ERROR. */
@@ -236,47 +251,62 @@ export class JsonReader {
     return hexDigits.test(digits) ? Number.parseInt(digits, 16) : undefined;
   }
 
+  /** Reads the value that begins with the current token. */
   #read(): LuaValue {
-    switch (this.#token) {
-      case 'T_STRING':
-      case 'T_NUMBER':
-      case 'T_BOOLEAN':
-      case 'T_NULL':
-        return this.#value;
-      case 'T_OBJ_BEGIN':
-      case 'T_ARR_BEGIN':
-        return this.#nested();
-      default:
-        return this.#fail('value');
+    let open: Open | undefined;
+    for (;;) {
+      let value = this.#value;
+      const token = this.#token;
+      if (token === 'T_OBJ_BEGIN' || token === 'T_ARR_BEGIN') {
+        const inner = this.#open(open, token === 'T_OBJ_BEGIN');
+        if (this.#next() !== (token === 'T_OBJ_BEGIN' ? 'T_OBJ_END' : 'T_ARR_END')) {
+          if (token === 'T_OBJ_BEGIN') inner.key = this.#key();
+          open = inner;
+          continue;
+        }
+        value = tableOf(inner);
+      } else if (!isScalar(token)) this.#fail('value');
+      for (; open !== undefined && !this.#add(open, value); open = open.outer) {
+        value = tableOf(open);
+      }
+      if (open === undefined) return value;
     }
   }
 
-  #nested(): LuaTable {
-    this.#depth++;
-    if (this.#depth > this.#settings.decodeDepthMax) {
-      const where = `(${this.#depth}) at character ${this.#at}`;
+  #open(outer: Open | undefined, isObject: boolean): Open {
+    const depth = (outer?.depth ?? 0) + 1;
+    const slots = (outer?.slots ?? 1) + (isObject ? 2 : 1);
+    if (depth > this.#settings.decodeDepthMax || slots >= resultsMax) {
+      const where = `(${depth}) at character ${this.#at}`;
       throw LuaError.runtime(`Found too many nested data structures ${where}`);
     }
-    const table = this.#token === 'T_OBJ_BEGIN' ? this.#object() : this.#array();
-    this.#depth--;
-    return table;
+    const array = isObject ? undefined : this.#newArray();
+    const record = isObject ? new RecordBuilder(this.#heap) : undefined;
+    return { outer, depth, slots, array, record, length: 0, key: undefined };
   }
 
-  #object(): LuaTable {
-    const record = new RecordBuilder(this.#heap);
-    let token = this.#next();
-    if (token === 'T_OBJ_END') return record.finish();
-    for (;;) {
-      if (token !== 'T_STRING') this.#fail('object key string');
-      const key = this.#value;
-      if (!this.#accept(colon) && this.#next() !== 'T_COLON') this.#fail('colon');
-      this.#next();
-      record.add(key, this.#read());
-      token = this.#accept(comma) ? 'T_COMMA' : this.#next();
-      if (token === 'T_OBJ_END') return record.finish();
-      if (token !== 'T_COMMA') this.#fail('comma or object end');
-      token = this.#next();
+  /** Adds a value. Moves to the next value and returns true, unless the array or object ends. */
+  #add(open: Open, value: LuaValue): boolean {
+    const { array, record } = open;
+    if (record === undefined) array?.setNumber(++open.length, value);
+    else record.add(open.key, value);
+    const token = this.#accept(comma) ? 'T_COMMA' : this.#next();
+    if (token !== 'T_COMMA') {
+      if (token === (record === undefined ? 'T_ARR_END' : 'T_OBJ_END')) return false;
+      this.#fail(record === undefined ? 'comma or array end' : 'comma or object end');
     }
+    this.#next();
+    if (record !== undefined) open.key = this.#key();
+    return true;
+  }
+
+  /** Returns the key in the current token, and moves to its value. */
+  #key(): LuaValue {
+    if (this.#token !== 'T_STRING') this.#fail('object key string');
+    const key = this.#value;
+    if (!this.#accept(colon) && this.#next() !== 'T_COLON') this.#fail('colon');
+    this.#next();
+    return key;
   }
 
   /** Consumes the next character if its code is `code`. This is faster than reading a token. */
@@ -286,21 +316,14 @@ export class JsonReader {
     return true;
   }
 
-  #array(): LuaTable {
+  #newArray(): LuaTable {
     const table = new LuaTable(this.#heap, 0, 0);
     if (this.#settings.marksArrays) {
       table.meta = new LuaTable(this.#heap, 0, 1);
       table.meta.set(arrayMark, true);
       table.meta.isReadOnly = true;
     }
-    if (this.#next() === 'T_ARR_END') return table;
-    for (let i = 1; ; i++) {
-      table.setNumber(i, this.#read());
-      const token = this.#accept(comma) ? 'T_COMMA' : this.#next();
-      if (token === 'T_ARR_END') return table;
-      if (token !== 'T_COMMA') this.#fail('comma or array end');
-      this.#next();
-    }
+    return table;
   }
 
   #fail(expected: string): never {
@@ -308,6 +331,16 @@ export class JsonReader {
     const at = this.#tokenAt + 1;
     throw LuaError.runtime(`Expected ${expected} but found ${found} at character ${at}`);
   }
+}
+
+function tableOf({ array, record }: Open): LuaTable {
+  return record === undefined ? (array as LuaTable) : record.finish();
+}
+
+function isScalar(token: Token): boolean {
+  return (
+    token === 'T_STRING' || token === 'T_NUMBER' || token === 'T_BOOLEAN' || token === 'T_NULL'
+  );
 }
 
 function isSpace(code: number): boolean {

@@ -10,7 +10,16 @@ import { numberText } from '../number-text.ts';
 import { LuaTable } from '../table.ts';
 import { typeName } from '../type-name.ts';
 import { isTrue, type LuaFunction, type LuaValue, nullPointer } from '../value.ts';
-import { type Args, intArg, isAbsent, type Library, large, plain, stringArg } from './arguments.ts';
+import {
+  type Args,
+  intArg,
+  isAbsent,
+  type Library,
+  large,
+  plain,
+  resultsMax,
+  stringArg,
+} from './arguments.ts';
 import { arrayMark, JsonReader } from './json-reader.ts';
 
 /** Settings that scripts can change. They persist across scripts until the scripts are flushed. */
@@ -36,6 +45,8 @@ type Names<T> = {
 
 const intMax = 0x7fffffff;
 const inheritanceMax = 100;
+/** lua-cjson needs this many free slots on Lua's stack to encode a table. */
+const spareSlots = 3;
 
 /**
  * Returns a reader and a writer to keep alive, so that V8 does not discard their hidden classes and
@@ -191,10 +202,23 @@ const needsEscape = Uint8Array.from({ length: 256 }, (_, code) =>
   Number(code < 32 || code === quote || code === 47 || code === 92 || code === 127),
 );
 
+/** A table that has been written in part. */
+interface Open {
+  readonly outer: Open | undefined;
+  readonly depth: number;
+  /** The slots of Lua's stack that lua-cjson would use up to here, which limit its nesting. */
+  readonly slots: number;
+  readonly table: LuaTable;
+  /** The length of an array, or -1 for an object. */
+  readonly length: number;
+  /** The number of elements written, or the position after the last entry written. */
+  position: number;
+}
+
+/** The writer does not recurse, because a script can raise the limit on nesting. */
 class JsonWriter {
   readonly output: ByteBuilder;
   readonly #settings: JsonSettings;
-  #depth = 0;
 
   constructor(settings: JsonSettings, heap: Heap) {
     this.#settings = settings;
@@ -202,11 +226,20 @@ class JsonWriter {
   }
 
   write(value: LuaValue): void {
+    let open: Open | undefined;
+    if (value instanceof LuaTable) open = this.#open(value, undefined);
+    else this.#scalar(value);
+    while (open !== undefined) {
+      const inner: LuaTable | undefined = open.length < 0 ? this.#object(open) : this.#array(open);
+      open = inner === undefined ? open.outer : this.#open(inner, open);
+    }
+  }
+
+  #scalar(value: LuaValue): void {
     const { output } = this;
     if (typeof value === 'string') this.#string(value);
     else if (typeof value === 'number') this.#number(value);
     else if (typeof value === 'boolean') output.add(value ? 'true' : 'false');
-    else if (value instanceof LuaTable) this.#table(value);
     else if (value === undefined || value === nullPointer) output.add('null');
     else fail(value, 'type not supported');
   }
@@ -247,34 +280,42 @@ class JsonWriter {
     return sign + formatGeneral(Math.abs(value), precision, false);
   }
 
-  #table(table: LuaTable): void {
-    this.#depth++;
-    if (this.#depth > this.#settings.encodeDepthMax) {
-      throw LuaError.runtime(`Cannot serialise, excessive nesting (${this.#depth})`);
+  #open(table: LuaTable, outer: Open | undefined): Open {
+    const depth = (outer?.depth ?? 0) + 1;
+    const slots = outer === undefined ? 1 : outer.slots + (outer.length < 0 ? 2 : 1);
+    if (depth > this.#settings.encodeDepthMax || slots + spareSlots > resultsMax) {
+      throw LuaError.runtime(`Cannot serialise, excessive nesting (${depth})`);
     }
-    const isMarked = isMarkedArray(table);
-    const length = isMarked ? table.length : this.#arrayLength(table);
-    if (isMarked || length > 0) this.#array(table, length);
-    else this.#object(table);
-    this.#depth--;
+    // An empty table is an object unless it is marked.
+    const length = isMarkedArray(table) ? table.length : this.#arrayLength(table) || -1;
+    this.output.byte(length < 0 ? openBrace : openBracket);
+    return { outer, depth, slots, table, length, position: 0 };
   }
 
-  #array(table: LuaTable, length: number): void {
-    this.output.byte(openBracket);
-    for (let i = 1; i <= length; i++) {
+  /** Continues an array up to its end, or up to an element that is a table, which it returns. */
+  #array(open: Open): LuaTable | undefined {
+    const { length, table } = open;
+    for (let i = open.position + 1; i <= length; i++) {
       if (i > 1) this.output.byte(comma);
-      this.write(table.getNumber(i));
+      const value = table.getNumber(i);
+      if (value instanceof LuaTable) {
+        open.position = i;
+        return value;
+      }
+      this.#scalar(value);
     }
     this.output.byte(closeBracket);
+    return undefined;
   }
 
-  #object(table: LuaTable): void {
+  /** Like `#array`, for an object. */
+  #object(open: Open): LuaTable | undefined {
     const { output } = this;
-    const first = table.seek(0);
-    output.byte(openBrace);
-    for (let position = first; position >= 0; position = table.seek(position + 1)) {
-      const key = table.keyAt(position);
-      if (position !== first) output.byte(comma);
+    const { table } = open;
+    for (let at = table.seek(open.position); at >= 0; at = table.seek(at + 1)) {
+      const key = table.keyAt(at);
+      if (open.position > 0) output.byte(comma);
+      open.position = at + 1;
       if (typeof key === 'string') this.#string(key);
       else if (typeof key === 'number') {
         output.byte(quote);
@@ -282,9 +323,12 @@ class JsonWriter {
         output.byte(quote);
       } else fail(key, 'table key must be a number or string');
       output.byte(colon);
-      this.write(table.valueAt(position));
+      const value = table.valueAt(at);
+      if (value instanceof LuaTable) return value;
+      this.#scalar(value);
     }
     output.byte(closeBrace);
+    return undefined;
   }
 
   /**

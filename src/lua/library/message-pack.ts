@@ -12,6 +12,7 @@ import {
   type Library,
   large,
   plain,
+  resultsMax,
   stringArg,
 } from './arguments.ts';
 import {
@@ -23,12 +24,12 @@ import {
   floatText,
   numberAt,
 } from './bytes.ts';
-import { resultsMax } from './string.ts';
 
 /** Tables nested deeper than this are encoded as nil, because a table can contain itself. */
 const nestingMax = 16;
 /** The memory charged per decoded value. A string's bytes are shared with the input. */
 const valueBytes = 40;
+const arrayTooDeep = 'stack overflow (in function mp_decode_to_lua_array)';
 const tooManyResults =
   'stack overflow (too many return values at once; use unpack_one or unpack_limit instead.)';
 
@@ -151,14 +152,28 @@ function unpack(args: Args, limit: number, offset: number, heap: Heap): Results 
   return isAll ? values : [reader.isAtEnd ? -1 : reader.at, ...values];
 }
 
-/** Deeper nesting would overflow the JavaScript stack. */
-const unpackDepthMax = 1000;
+/** lua-cmsgpack uses two slots of Lua's stack for each level of nesting. */
+const unpackDepthMax = resultsMax / 2 - 1;
 
+/** An array or a map whose values have not all been read yet. */
+interface Open {
+  readonly outer: Open | undefined;
+  readonly depth: number;
+  readonly array: LuaTable | undefined;
+  readonly record: RecordBuilder | undefined;
+  /** The number of values, including a map's keys. */
+  readonly length: number;
+  count: number;
+  /** The key of the map's next value. */
+  key: LuaValue;
+}
+
+/** The unpacker does not recurse, because the deepest values would overflow JavaScript's stack. */
 class Unpacker {
   readonly #text: string;
   readonly #heap: Heap;
   at: number;
-  #depth = 0;
+  #open: Open | undefined = undefined;
 
   constructor(text: string, at: number, heap: Heap) {
     this.#text = text;
@@ -188,6 +203,20 @@ class Unpacker {
   }
 
   read(): LuaValue {
+    for (;;) {
+      let open = this.#open;
+      let value = this.#item();
+      if (this.#open !== open) continue;
+      for (; open !== undefined && add(open, value); open = this.#open) {
+        value = open.array ?? open.record?.finish();
+        this.#open = open.outer;
+      }
+      if (open === undefined) return value;
+    }
+  }
+
+  /** Reads a value. If it is an array or a map that is not empty, only opens it. */
+  #item(): LuaValue {
     this.#heap.reserve(valueBytes);
     const code = this.#text.charCodeAt(this.#take(1));
     if (code < 0x80) return code;
@@ -239,28 +268,29 @@ class Unpacker {
     }
   }
 
-  #descend(): void {
-    if (++this.#depth > unpackDepthMax) {
-      throw LuaError.runtime('stack overflow (in function mp_decode_to_lua_array)');
-    }
+  #array(length: number): LuaValue {
+    const array = new LuaTable(this.#heap, 0, 0);
+    return length === 0 ? array : this.#descend(array, undefined, length);
   }
 
-  #array(length: number): LuaTable {
-    this.#descend();
-    const table = new LuaTable(this.#heap, 0, 0);
-    for (let i = 1; i <= length; i++) table.setNumber(i, this.read());
-    this.#depth--;
-    return table;
-  }
-
-  #map(length: number): LuaTable {
-    this.#descend();
+  #map(length: number): LuaValue {
     const record = new RecordBuilder(this.#heap);
-    for (let i = 0; i < length; i++) {
-      const key = this.read();
-      record.add(key, this.read());
-    }
-    this.#depth--;
-    return record.finish();
+    return length === 0 ? record.finish() : this.#descend(undefined, record, 2 * length);
   }
+
+  #descend(array: Open['array'], record: Open['record'], length: number): undefined {
+    const outer = this.#open;
+    const depth = (outer?.depth ?? 0) + 1;
+    if (depth > unpackDepthMax) throw LuaError.runtime(array ? arrayTooDeep : tooManyResults);
+    this.#open = { outer, depth, array, record, length, count: 0, key: undefined };
+  }
+}
+
+/** Returns true if the value completes the array or map. */
+function add(open: Open, value: LuaValue): boolean {
+  const count = ++open.count;
+  if (open.array !== undefined) open.array.setNumber(count, value);
+  else if (count % 2 === 1) open.key = value;
+  else open.record?.add(open.key, value);
+  return count === open.length;
 }

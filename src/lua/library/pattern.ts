@@ -4,6 +4,9 @@
  *
  * As in C, the pattern ends at its first zero byte, and reading past the end of a string gives
  * zero.
+ *
+ * The matcher does not recurse, because a pattern can have any number of items. It records each
+ * choice that it may have to revise, and each change to the captures after it, on the *trail*.
  */
 import { asciiUpper } from '../../base/ascii.ts';
 import { LuaError } from '../error.ts';
@@ -96,6 +99,22 @@ function codesOf(pattern: string, heap: Heap): readonly number[] {
   return codes;
 }
 
+/**
+ * The kinds of entries on the trail. An entry has four numbers, of which the first is its kind.
+ *
+ *   greedy   the end of the repetition, the index of the next item, the lowest possible end
+ *   lazy     the end of the repetition, the index of the next item, the index of the item
+ *   opened   nothing
+ *   closed   the index of the capture
+ */
+const greedy = 0;
+const lazy = 1;
+const opened = 2;
+const closed = 3;
+const entryWidth = 4;
+/** All matchers can share this trail, because a match runs no Lua code. */
+const sharedTrail = new Array<number>(64 * entryWidth).fill(0);
+
 export class Matcher {
   readonly #text: string;
   readonly #heap: Heap;
@@ -106,6 +125,8 @@ export class Matcher {
   readonly #lengths: number[] = [];
   #level = 0;
   #steps = 0;
+  #trail = sharedTrail;
+  #trailLength = 0;
 
   constructor(text: string, pattern: string, heap: Heap) {
     this.#text = text;
@@ -153,7 +174,10 @@ export class Matcher {
    */
   match(at: number, from: number): number {
     this.#level = 0;
-    return this.#match(at, from);
+    this.#trailLength = 0;
+    let end = this.#advance(at, from);
+    while (end < 0 && this.#trailLength > 0) end = this.#backtrack();
+    return end;
   }
 
   whole(from: number, to: number): string {
@@ -186,7 +210,8 @@ export class Matcher {
     return length === position ? start + 1 : this.whole(start, start + length);
   }
 
-  #match(start: number, from: number): number {
+  /** Matches the rest of the pattern with the first choice for each item. Returns the end or -1. */
+  #advance(start: number, from: number): number {
     const text = this.#text;
     const pattern = this.#pattern;
     let at = start;
@@ -196,11 +221,16 @@ export class Matcher {
       if (p >= this.#length) return at;
       const code = pattern[p];
       if (code === open) {
-        return this.#pattern[p + 1] === close
-          ? this.#open(at, p + 2, position)
-          : this.#open(at, p + 1, unfinished);
+        const isPosition = pattern[p + 1] === close;
+        this.#open(at, isPosition ? position : unfinished);
+        p += isPosition ? 2 : 1;
+        continue;
       }
-      if (code === close) return this.#close(at, p + 1);
+      if (code === close) {
+        this.#close(at);
+        p++;
+        continue;
+      }
       if (code === dollar && p + 1 === this.#length) return at === text.length ? at : -1;
       if (code === percent) {
         const next = this.#pattern[p + 1];
@@ -214,22 +244,64 @@ export class Matcher {
       }
       const end = this.#classEnd(p);
       const suffix = this.#pattern[end];
-      if (suffix === star) return this.#maxExpand(at, p, end);
-      if (suffix === minus) return this.#minExpand(at, p, end);
-      const isMatch = at < text.length && this.#singleMatch(text.charCodeAt(at), p, end);
-      if (suffix === plus) return isMatch ? this.#maxExpand(at + 1, p, end) : -1;
-      if (suffix === question) {
-        if (isMatch) {
-          const found = this.#match(at + 1, end + 1);
-          if (found >= 0) return found;
+      if (suffix === minus) this.#record(lazy, at, end + 1, p);
+      else if (suffix === star || suffix === plus) {
+        const lowest = suffix === plus ? at + 1 : at;
+        at = this.#span(at, p, end, true);
+        if (at < lowest) return -1;
+        if (at > lowest) this.#record(greedy, at, end + 1, lowest);
+      } else {
+        const isMatch = at < text.length && this.#singleMatch(text.charCodeAt(at), p, end);
+        if (suffix !== question) {
+          if (!isMatch) return -1;
+          at++;
+          p = end;
+          continue;
         }
-        p = end + 1;
-        continue;
+        if (isMatch) this.#record(greedy, ++at, end + 1, at - 1);
       }
-      if (!isMatch) return -1;
-      at++;
-      p = end;
+      p = end + 1;
     }
+  }
+
+  /** Revises the last entry of the trail. Returns the end of a match that this leads to, or -1. */
+  #backtrack(): number {
+    const trail = this.#trail;
+    const entry = this.#trailLength - entryWidth;
+    const kind = trail[entry];
+    const at = trail[entry + 1];
+    const next = trail[entry + 2];
+    if (kind === greedy) {
+      if (--trail[entry + 1] === trail[entry + 3]) this.#trailLength = entry;
+      return this.#advance(at - 1, next);
+    }
+    if (kind === lazy) {
+      const text = this.#text;
+      if (at < text.length && this.#singleMatch(text.charCodeAt(at), trail[entry + 3], next - 1)) {
+        return this.#advance(++trail[entry + 1], next);
+      }
+    } else if (kind === opened) this.#level--;
+    else this.#lengths[at] = unfinished;
+    this.#trailLength = entry;
+    return -1;
+  }
+
+  #record(kind: number, first: number, second: number, third: number): void {
+    const entry = this.#trailLength;
+    if (entry === this.#trail.length) this.#growTrail();
+    const trail = this.#trail;
+    trail[entry] = kind;
+    trail[entry + 1] = first;
+    trail[entry + 2] = second;
+    trail[entry + 3] = third;
+    this.#trailLength = entry + entryWidth;
+  }
+
+  #growTrail(): void {
+    const trail = this.#trail;
+    if (trail.length > lengthMax / 2) throw LuaError.runtime('pattern too complex');
+    this.#heap.reserve(2 * trail.length * objectBytes.slot);
+    this.#trail = trail.concat(trail);
   }
 
   /** Matches `%b`, `%f` or a back reference such as `%1`. Returns the next position, or -1. */
@@ -306,42 +378,21 @@ export class Matcher {
     return -1;
   }
 
-  #maxExpand(start: number, p: number, end: number): number {
-    for (let at = this.#span(start, p, end, true); at >= start; at--) {
-      const found = this.#match(at, end + 1);
-      if (found >= 0) return found;
-    }
-    return -1;
-  }
-
-  #minExpand(start: number, p: number, end: number): number {
-    const text = this.#text;
-    for (let at = start; ; at++) {
-      const found = this.#match(at, end + 1);
-      if (found >= 0) return found;
-      if (at >= text.length || !this.#singleMatch(text.charCodeAt(at), p, end)) return -1;
-    }
-  }
-
-  #open(at: number, p: number, length: number): number {
+  #open(at: number, length: number): void {
     const level = this.#level;
     if (level >= capturesMax) throw LuaError.runtime('too many captures');
     this.#starts[level] = at;
     this.#lengths[level] = length;
     this.#level = level + 1;
-    const found = this.#match(at, p);
-    if (found < 0) this.#level--;
-    return found;
+    if (this.#trailLength > 0) this.#record(opened, 0, 0, 0);
   }
 
-  #close(at: number, p: number): number {
+  #close(at: number): void {
     let level = this.#level - 1;
     while (level >= 0 && this.#lengths[level] !== unfinished) level--;
     if (level < 0) throw LuaError.runtime('invalid pattern capture');
     this.#lengths[level] = at - this.#starts[level];
-    const found = this.#match(at, p);
-    if (found < 0) this.#lengths[level] = unfinished;
-    return found;
+    if (this.#trailLength > 0) this.#record(closed, level, 0, 0);
   }
 
   /** Matches a back reference to an earlier capture. */

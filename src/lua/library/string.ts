@@ -30,6 +30,7 @@ import {
   isAbsent,
   type Library,
   plain,
+  resultsMax,
   stringArg,
 } from './arguments.ts';
 import { format } from './format.ts';
@@ -42,9 +43,6 @@ const shortLengthMax = 1024;
 
 /** Matches a pattern with a special character before its first zero byte, where it ends. */
 const specials = /^[^\0]*?[$^*+?.([%-]/;
-
-/** The number of values that fit on Lua's stack for one call. */
-export const resultsMax = 8000;
 
 export function stringLibrary(state: State, operators: Operators): Library {
   const { heap } = state;

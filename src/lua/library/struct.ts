@@ -10,10 +10,10 @@ import {
   type Library,
   numberArg,
   plain,
+  resultsMax,
   stringArg,
 } from './arguments.ts';
 import { doubleAt, doubleText, floatAt, floatText } from './bytes.ts';
-import { resultsMax } from './string.ts';
 
 const integerSizeMax = 32;
 const intMax = 0x7fffffff;
