@@ -185,7 +185,7 @@ export class Link {
       });
     }
     for (const words of greeting) this.send(words);
-    this.#pending.push(...early);
+    for (const request of early) this.#pending.push(request);
     for (const bytes of unsent) connection.write(bytes, 0, bytes.length);
     this.#watch();
     listener.opened?.();

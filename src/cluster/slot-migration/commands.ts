@@ -6,6 +6,7 @@ import { asciiLower, asciiUpper } from '../../base/ascii.ts';
 import { slotCount } from '../../base/crc16.ts';
 import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import type { Session } from '../../engine/session.ts';
 import type { Cluster } from '../cluster.ts';
@@ -283,6 +284,5 @@ function finish(ctx: Context, service: ClusterService): void {
 /** Propagates the command verbatim to replicas and the AOF. */
 function propagate(ctx: Context): void {
   if (!ctx.isFed) return;
-  const { args } = ctx;
-  ctx.propagateAs(...Array.from({ length: args.count }, (_, i) => args.copy(i)));
+  RequestBuilder.of().addRange(ctx.args, 0).propagate(ctx);
 }

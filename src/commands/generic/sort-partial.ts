@@ -31,16 +31,19 @@ function sortPart(items: Uint32Array, compare: Compare, part: Range, wanted: Ran
   while (to - from >= insertionMax) {
     swap(items, from, pivotOf(items, compare, from, to));
     const { less, greater } = divide(items, compare, from, to);
-    if (less > 1 && touches(wanted, from, from + less)) {
-      sortPart(items, compare, { from, to: from + less }, wanted);
-    }
-    if (greater <= 1 || !touches(wanted, to - greater, to)) return;
-    from = to - greater;
+    const left = { from, to: from + less };
+    const right = { from: to - greater, to };
+    // Only the smaller side is sorted by recursion, so no input can make the recursion deep.
+    const smaller = less < greater ? left : right;
+    if (touches(wanted, smaller)) sortPart(items, compare, smaller, wanted);
+    const larger = less < greater ? right : left;
+    if (!touches(wanted, larger)) return;
+    ({ from, to } = larger);
   }
   insertionSort(items, compare, from, to);
 }
 
-function touches(wanted: Range, from: number, to: number): boolean {
+function touches(wanted: Range, { from, to }: Range): boolean {
   return wanted.from < to && wanted.to > from;
 }
 

@@ -54,7 +54,7 @@ export class User {
     const { selectors } = this.own;
     if (this.roles.length === 0) return selectors;
     const { roles } = this.#host;
-    return selectors.concat(...this.roles.map((name) => roles.get(name)?.selectors ?? []));
+    return selectors.concat(this.roles.flatMap((name) => roles.get(name)?.selectors ?? []));
   }
 
   /** Copies the flags, passwords and permissions of another user. */

@@ -440,7 +440,7 @@ export class FileLoader {
     this.#file = undefined;
     const { cuts } = this.#replay;
     const path = this.#path;
-    this.#host.loading.cuts.push(...cuts.map((cut) => ({ ...cut, path })));
+    for (const cut of cuts) this.#host.loading.cuts.push({ ...cut, path });
     this.#done(outcome);
   }
 }

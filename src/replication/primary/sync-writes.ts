@@ -31,7 +31,7 @@ class Wait implements Hold {
   offset = 0;
   sinceMs = 0;
   /** Where each write's reply starts in the held output; negative if the reply is suppressed. */
-  readonly replyStarts: number[] = [];
+  replyStarts: number[] = [];
   /** The error that replaces the replies to the writes, if they were not confirmed. */
   error: string | undefined;
   readonly session: Session;
@@ -177,7 +177,7 @@ export class SyncWrites implements WriteWatch, CommitPolicy {
       if (this.#server.clients.connectionOf(session) === undefined) continue;
       const earlier = this.#unsubmitted.get(session);
       if (earlier !== undefined) {
-        wait.replyStarts.unshift(...earlier.replyStarts);
+        wait.replyStarts = earlier.replyStarts.concat(wait.replyStarts);
         this.#waits.delete(earlier);
       }
       wait.offset = this.#writtenOffset;

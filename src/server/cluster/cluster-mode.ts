@@ -240,7 +240,8 @@ export class ClusterMode implements ClusterService {
 
   run(work: () => void): void {
     const { clock } = this.#server.platform;
-    this.#effects.push(...this.cluster.input(this.nowMs, clock.nowMs(), work));
+    for (const effect of this.cluster.input(this.nowMs, clock.nowMs(), work))
+      this.#effects.push(effect);
     if (this.#isPerforming) return;
     this.#isPerforming = true;
     for (let effect = this.#effects.shift(); effect !== undefined; effect = this.#effects.shift()) {

@@ -180,7 +180,7 @@ export function planRestore(
   }
   const before = earlier.map(lastSecond).filter((second) => second !== undefined);
   return {
-    before: before.length === 0 ? undefined : Math.max(...before),
+    before: before.length === 0 ? undefined : before.reduce((a, b) => Math.max(a, b)),
     after: spans.map(({ snapshot }) => secondOf(snapshot.atMs)).find((second) => second > toSecond),
   };
 }

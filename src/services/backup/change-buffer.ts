@@ -93,7 +93,7 @@ export class ChangeBuffer {
   }
 
   #keep(pieces: readonly Uint8Array[]): void {
-    this.#pieces.push(...pieces);
+    for (const piece of pieces) this.#pieces.push(piece);
     this.bufferedBytes += memoryOf(pieces);
   }
 
@@ -111,7 +111,7 @@ export class ChangeBuffer {
     this.end();
     this.#follow();
     this.#keep([recalled.rest]);
-    this.#parts.push(...recalled.parts);
+    for (const part of recalled.parts) this.#parts.push(part);
     for (const { pieces } of this.#parts) this.bufferedBytes += memoryOf(pieces);
     this.#recalledMs = this.#parts.at(-1)?.atMs;
   }

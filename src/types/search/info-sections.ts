@@ -110,7 +110,7 @@ const sections: Readonly<Record<string, (state: State) => InfoField[]>> = {
     const counts = indexes.map(({ failures }) => failures.total.count);
     return [
       ['errors_indexing_failures', sum(counts, (count) => count)],
-      ['errors_for_index_with_max_failures', Math.max(0, ...counts)],
+      ['errors_for_index_with_max_failures', counts.reduce((a, b) => Math.max(a, b), 0)],
     ];
   },
   dialect_statistics: ({ indexes }) =>

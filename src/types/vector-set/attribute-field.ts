@@ -5,6 +5,7 @@
  * (1) The text after the field does not have to be valid JSON. A field counts as missing if its
  *     value is an object or is malformed.
  * (2) `true` is returned as 1 and `false` as 0. Unicode escapes in strings are not decoded.
+ * (3) A list inside a list is returned as an empty list, because no operator reads its elements.
  */
 
 /** A value in a filter expression. Strings have one character per byte. */
@@ -16,6 +17,7 @@ const literals: readonly (readonly [string, FieldValue])[] = [
   ['null', null],
 ];
 const escapes: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
+const innerList: FieldValue = [];
 const numberText = /[-+.\deE]+/y;
 const space = /[\t-\r ]*/y;
 
@@ -38,7 +40,7 @@ class Scanner {
       if (!this.#skipString()) return undefined;
       const isIt = this.#text.slice(start, this.#at - 1) === name;
       if (!this.#takes(':')) return undefined;
-      if (isIt) return this.#value();
+      if (isIt) return this.#takes('[') ? this.#list() : this.#scalar();
       if (!this.#skipValue() || !this.#takes(',')) return undefined;
     }
     return undefined;
@@ -94,10 +96,8 @@ class Scanner {
     return false;
   }
 
-  #value(): FieldValue | undefined {
-    const first = this.#next();
-    if (first === '[') return this.#list();
-    if (first !== '"') return this.#plain();
+  #scalar(): FieldValue | undefined {
+    if (this.#next() !== '"') return this.#plain();
     const start = this.#at + 1;
     if (!this.#skipString()) return undefined;
     const text = this.#text.slice(start, this.#at - 1);
@@ -120,16 +120,26 @@ class Scanner {
     return Number.isNaN(value) ? undefined : value;
   }
 
+  /** Reads what follows `[`. It does not recurse, because nothing limits the nesting; see (3). */
   #list(): FieldValue | undefined {
     const values: FieldValue[] = [];
-    this.#at++;
-    if (this.#takes(']')) return values;
-    for (;;) {
-      const value = this.#value();
-      if (value === undefined) return undefined;
-      values.push(value);
-      if (this.#takes(']')) return values;
-      if (!this.#takes(',')) return undefined;
+    let depth = 1;
+    for (let isFirst = true; ; ) {
+      if (this.#takes('[')) {
+        if (depth++ === 1) values.push(innerList);
+        isFirst = true;
+        continue;
+      }
+      if (!isFirst || this.#next() !== ']') {
+        const value = this.#scalar();
+        if (value === undefined) return undefined;
+        if (depth === 1) values.push(value);
+      }
+      while (!this.#takes(',')) {
+        if (!this.#takes(']')) return undefined;
+        if (--depth === 0) return values;
+      }
+      isFirst = false;
     }
   }
 }

@@ -232,15 +232,20 @@ class TokenReader {
   /** Reads a number or a quoted string. */
   #value(): (Token & { is: 'value' }) | undefined {
     const quote = this.#text[this.at];
-    if (quote === '"' || quote === "'") {
-      const text = this.#match(quote === '"' ? /"(?:[^"\\]|\\.)*"/sy : /'(?:[^'\\]|\\.)*'/sy);
-      if (text !== undefined) return { is: 'value', value: text.slice(1, -1) };
-      this.at = this.#text.length;
-      return undefined;
-    }
+    if (quote === '"' || quote === "'") return this.#string(quote);
     const text = this.#match(/-?[\d.eE]+/y);
     const value = text === undefined ? Number.NaN : Number(text);
     return Number.isNaN(value) ? undefined : { is: 'value', value };
+  }
+
+  /** A regular expression would overflow V8's stack on a string of several megabytes. */
+  #string(quote: string): (Token & { is: 'value' }) | undefined {
+    const text = this.#text;
+    const start = this.at + 1;
+    let end = start;
+    while (end < text.length && text[end] !== quote) end += text[end] === '\\' ? 2 : 1;
+    this.at = Math.min(end + 1, text.length);
+    return end < text.length ? { is: 'value', value: text.slice(start, end) } : undefined;
   }
 
   #list(): Token | undefined {

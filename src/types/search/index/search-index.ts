@@ -103,7 +103,7 @@ export class SearchIndex implements IndexReader {
       if (store.tags !== undefined) this.sweeper.add(store.tags);
     }
     const paths = [...fields.map(({ path }) => path), languageField, scoreField];
-    paths.push(...(this.#filter?.paths(this.field) ?? []));
+    for (const path of this.#filter?.paths(this.field) ?? []) paths.push(path);
     this.#paths = paths.filter((path) => path !== undefined);
   }
 
