@@ -17,7 +17,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type PlantedBug, plantedBugs } from './planted/bugs.ts';
 import { groups, isIn } from './test-groups.ts';
@@ -93,7 +93,7 @@ function searchesFor(bug: PlantedBug, seeds: number, hint: string | undefined): 
   if (test !== undefined) {
     const filters = hint === undefined ? [] : [[`--test-name-pattern=^${escaped(hint)}$`]];
     return [...filters, []].map((filter) => ({
-      args: ['--test-reporter=tap', ...filter, launcher, `src/${test}`],
+      args: ['--test-reporter=tap', ...filter, launcher, posix.join('src', test)],
       report: /^ *not ok \d+ - (.*)\n[\s\S]*?^ *\.\.\.$/m,
     }));
   }
@@ -111,7 +111,7 @@ function searchesFor(bug: PlantedBug, seeds: number, hint: string | undefined): 
 
 /** `npm test` plays seed 1 of each topology in the plain environment. */
 function isHintQuick({ profile, test }: PlantedBug, hint: string | undefined): boolean {
-  if (test !== undefined) return isIn(`src/${test}`, groups.quick);
+  if (test !== undefined) return isIn(posix.join('src', test), groups.quick);
   return hint === '1 --plain' && profile === undefined;
 }
 

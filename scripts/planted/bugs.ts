@@ -8,6 +8,7 @@
  * (2) `about` is the Redis issue or commit, or another reason for the entry.
  */
 
+import { plantedGrowthBugs } from './growth-bugs.ts';
 import { plantedMatrixBugs } from './matrix-bugs.ts';
 import { plantedRaftBugs } from './raft-bugs.ts';
 import { plantedRollbackBugs } from './rollback-bugs.ts';
@@ -27,7 +28,7 @@ export interface PlantedBug {
   /** The kind of scenario. By default, each seed chooses one. */
   readonly profile?: string;
   /**
-   * A test under `src/` that must fail when the bug is injected. If no test is named, the
+   * A test, relative to `src/`, that must fail when the bug is injected. If no test is named, the
    * simulator must fail for at least one seed.
    */
   readonly test?: string;
@@ -573,4 +574,5 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...plantedSliceBugs,
   ...plantedSnapshotBugs,
   ...plantedMatrixBugs,
+  ...plantedGrowthBugs,
 ];

@@ -21,10 +21,10 @@ export const plantedGrowthBugs: readonly PlantedBug[] = [
     name: 'growth: cjson.decode recurses up to the depth that a script allows',
     about,
     file: 'lua/library/json-reader.ts',
-    text: 'const array = isObject ? undefined : this.#newArray();',
-    by: `const descend = (left: number): void => [left].forEach(() => left > 0 && descend(left - 1));
-      if (depth % 500 === 0) descend(depth);
-      const array = isObject ? undefined : this.#newArray();`,
+    text: 'open = inner; continue;',
+    by: `[inner].forEach((each) => {
+      while (this.#add(each, this.#read()));
+    });`,
     test: scripts,
   },
   {
