@@ -1,6 +1,8 @@
 /** Parses expressions, and provides the token helpers that the whole parser uses. */
+
+import { pow } from '../base/portable-math/precise.ts';
 import { type Lexer, tokens, tokenText } from './lexer.ts';
-import { modulo, power } from './operators.ts';
+import { modulo } from './operators.ts';
 import { Scopes } from './scope.ts';
 import type {
   BinaryOperator,
@@ -381,7 +383,7 @@ const arithmetic: Readonly<Record<string, (a: number, b: number) => number>> = {
   '*': (a, b) => a * b,
   '/': (a, b) => a / b,
   '%': modulo,
-  '^': power,
+  '^': pow,
 };
 
 /** Folds an arithmetic operation on two constants. Returns undefined if it cannot be folded. */

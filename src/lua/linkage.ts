@@ -2,12 +2,13 @@
  * The run-time support for compiled code: the helper functions, and the short names by which the
  * code refers to everything outside itself. `writer.ts` explains the generated code.
  */
+import { pow } from '../base/portable-math/precise.ts';
 import { SuspendedCall } from './continuation.ts';
 import { LuaError } from './error.ts';
 import type { FunctionCode } from './function-code.ts';
 import { objectBytes } from './heap.ts';
 import { inext, next } from './library/iterators.ts';
-import { type Operators, power, toNumber } from './operators.ts';
+import { type Operators, toNumber } from './operators.ts';
 import type { State } from './state.ts';
 import { hashOfString, LuaTable } from './table.ts';
 import type { Frame } from './trace.ts';
@@ -89,7 +90,7 @@ export function linkageOf(state: State, operators: Operators): Linkage {
       return values;
     },
     floor: Math.floor,
-    pow: power,
+    pow,
     isList: Array.isArray,
     close: (outer, code, upvalues) => {
       heap.charge(objectBytes.closure + upvalues.length * objectBytes.slot);

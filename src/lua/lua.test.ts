@@ -282,6 +282,23 @@ test('random numbers and packed values are those of Redis', () => {
   }
 });
 
+test('powers, logarithms and the header of a dump are those of Redis', () => {
+  const expected = {
+    'local n = -4 print(10000 * 10^-4 == 1, 10^n == 1e-4, math.pow(10, n) == 1e-4, "10"^n == 1e-4)':
+      'true\ttrue\ttrue\ttrue',
+    'print(("%.17g %.17g"):format(math.exp(1), math.log(3)))':
+      '2.7182818284590451 1.0986122886681098',
+    'print(string.dump(function() end):byte(1, 12))': '27 76 117 97 81 0 1 4 8 4 8 0'.replaceAll(
+      ' ',
+      '\t',
+    ),
+    'print(pcall(string.dump, type))': 'false\tunable to dump given function',
+  };
+  for (const [program, printed] of Object.entries(expected)) {
+    for (const { output } of inAllModes(program)) assert.equal(output, `${printed}\n`, program);
+  }
+});
+
 test('a script that is killed at a pause reports its line', () => {
   const lines: readonly (readonly [program: string, line: number])[] = [
     ['local i = 0\nwhile true do\n  i = i + 1\nend', 2],

@@ -5,6 +5,7 @@
  * (1) An operator returns `pending` if its metamethod was suspended. The operator's result is then
  *     delivered when the caller is resumed (`continuation.ts`).
  */
+import { pow } from '../base/portable-math/precise.ts';
 import { callNested, continuation, hasRoom, postponed } from './continuation.ts';
 import { LuaError } from './error.ts';
 import { flat } from './heap.ts';
@@ -52,13 +53,6 @@ export function toNumber(value: LuaValue): number | undefined {
   return typeof value === 'string' ? parseNumber(value) : undefined;
 }
 
-/** Follows C's pow: 1 to any power is 1, and -1 to an infinite power is also 1. */
-export function power(base: number, exponent: number): number {
-  if (base === 1) return 1;
-  if (base === -1 && (exponent === Infinity || exponent === -Infinity)) return 1;
-  return base ** exponent;
-}
-
 export function modulo(a: number, b: number): number {
   return a - Math.floor(a / b) * b;
 }
@@ -76,7 +70,7 @@ function compute(event: Arithmetic, a: number, b: number): number {
     case '__mod':
       return modulo(a, b);
     case '__pow':
-      return power(a, b);
+      return pow(a, b);
     case '__unm':
       return -a;
   }

@@ -2,8 +2,9 @@
  * Lua's `math` library. Random numbers come from the drand48 generator, as in Redis, so a given
  * seed produces the same sequence on every machine.
  */
+
+import { exp, log, log10, pow } from '../../base/portable-math/precise.ts';
 import { LuaError } from '../error.ts';
-import { power } from '../operators.ts';
 import type { LuaFunction, LuaValue } from '../value.ts';
 import { type Args, intArg, type Library, numberArg, plain } from './arguments.ts';
 
@@ -57,10 +58,10 @@ const oneArgument = {
   cos: Math.cos,
   cosh: Math.cosh,
   deg: (value: number): number => value / (Math.PI / 180),
-  exp: Math.exp,
+  exp,
   floor: Math.floor,
-  log: Math.log,
-  log10: Math.log10,
+  log,
+  log10,
   rad: (value: number): number => value * (Math.PI / 180),
   sin: Math.sin,
   sinh: Math.sinh,
@@ -88,7 +89,7 @@ export function mathLibrary(random: Random): Library {
     min: plain((...args) => pick(args, false)),
     mod: fmod,
     modf: plain((...args) => modf(numberArg(args, 0))),
-    pow: ofTwo(power),
+    pow: ofTwo(pow),
     random: plain((...args) => randomNumber(random, args)),
     randomseed: plain((...args) => {
       random.seed(intArg(args, 0));

@@ -51,11 +51,7 @@ export function stringLibrary(state: State, operators: Operators): Library {
   return {
     byte: plain((...args) => byte(args, heap)),
     char: plain((...args) => character(args, heap)),
-    // There is no bytecode to dump, and Redis would refuse to load it anyway.
-    dump: plain((...args) => {
-      functionArg(args, 0);
-      return '\x1bLuaQ';
-    }),
+    dump: plain((...args) => dump(functionArg(args, 0))),
     find: plain((...args) => find(args, true, heap)),
     format: plain((...args) => format(args, heap)),
     gfind: gmatch,
@@ -69,6 +65,16 @@ export function stringLibrary(state: State, operators: Operators): Library {
     sub: plain((...args) => part(args, heap)),
     upper: plain((...args) => converted(stringArg(args, 0), asciiUpper, heap)),
   };
+}
+
+/**
+ * There is no bytecode to dump, and Redis would refuse to load it anyway. Libraries such as
+ * lua-MessagePack call this function to read the header, which describes a 64-bit little-endian
+ * machine with double-precision numbers.
+ */
+function dump({ isNative }: LuaFunction): string {
+  if (isNative) throw LuaError.runtime('unable to dump given function');
+  return '\x1bLuaQ\x00\x01\x04\x08\x04\x08\x00';
 }
 
 function converted(text: string, convert: (window: string) => string, heap: Heap): string {

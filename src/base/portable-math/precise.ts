@@ -1,0 +1,166 @@
+/**
+ * Powers, exponentials and logarithms that nearly always equal those of glibc, and so those of
+ * Redis on Linux. V8's own can be wrong in the last bit: on Node.js 20, `10 ** -4` is not 0.0001.
+ *
+ * Like glibc, these functions compute about 68 bits and round once. An intermediate value is the
+ * sum of two doubles, a *high* and a much smaller *low* part. `power.ts` rounds correctly in every
+ * case, but is a hundred times as slow.
+ */
+import { exponentOf, scaled } from './logarithms.ts';
+import { power as slowPower } from './power.ts';
+
+/** The exponential of a larger magnitude is too close to overflow or underflow for two doubles. */
+const exponentMax = 700;
+/** Beyond this magnitude, the exponential is infinite or zero. */
+const finiteMax = 750;
+
+/** ln 2 in two parts. The high part has 32 bits, so its product with a small integer is exact. */
+const ln2High = 0.6931471803691238;
+const ln2Low = 1.9082149292705877e-10;
+/** log10 2 in two parts. */
+const log2High = 0.30102999566361177;
+const log2Low = 3.694239077158931e-13;
+
+/** The steps between two powers of two. */
+const steps = 64;
+/** 2^(i / steps) in two parts. */
+const highs = new Float64Array(steps);
+const lows = new Float64Array(steps);
+/** 2^(i - scaleBias). */
+const scaleBias = 1022;
+const scales = Float64Array.from({ length: 2046 }, (_, i) => scaled(1, i - scaleBias));
+/** The low part of the last result of `logarithm`, and the two parts of that of `excess`. */
+const parts = new Float64Array(3);
+
+// Multiply by the 64th root of 2 repeatedly. The root comes from taking square roots, each
+// corrected by one step of Newton's method.
+{
+  let [rootHigh, rootLow] = [2, 0];
+  for (let i = 1; i < steps; i *= 2) {
+    const root = Math.sqrt(rootHigh);
+    rootLow = (rootHigh - root * root - productError(root, root) + rootLow) / (2 * root);
+    rootHigh = root;
+  }
+  highs[0] = 1;
+  for (let i = 1; i < steps; i++) {
+    const high = highs[i - 1] * rootHigh;
+    const low =
+      productError(highs[i - 1], rootHigh) + highs[i - 1] * rootLow + lows[i - 1] * rootHigh;
+    highs[i] = high + low;
+    lows[i] = sumError(high, low);
+  }
+}
+
+/** C's `pow`. */
+export function pow(base: number, exponent: number): number {
+  if (exponent === 2) return base * base;
+  if (base === 1 || (base === -1 && Math.abs(exponent) === Infinity)) return 1;
+  const size = Math.abs(base);
+  const isInteger = Number.isInteger(exponent);
+  const isSpecial = size === 0 || !Number.isFinite(base) || !Number.isFinite(exponent);
+  if (isSpecial || size === 1 || (base < 0 && !isInteger)) return base ** exponent;
+  if (isInteger && exponent >= 0 && exponent < 64 && Number.isInteger(base)) {
+    const exact = integerPower(base, exponent);
+    if (Number.isSafeInteger(exact)) return exact;
+  }
+  const sign = base < 0 && exponent % 2 !== 0 ? -1 : 1;
+  const logHigh = logarithm(size);
+  const high = exponent * logHigh;
+  if (Math.abs(high) > finiteMax) return high > 0 ? sign * Infinity : sign * 0;
+  if (Math.abs(high) > exponentMax) return slowPower(base, exponent);
+  return sign * exponential(high, productError(exponent, logHigh) + exponent * parts[0]);
+}
+
+export function exp(x: number): number {
+  return Math.abs(x) <= exponentMax ? exponential(x, 0) : Math.exp(x);
+}
+
+export function log(x: number): number {
+  return x > 0 && x < Infinity ? logarithm(x) : Math.log(x);
+}
+
+/** glibc's result is not the nearest double, so this function takes the same steps as glibc. */
+export function log10(x: number): number {
+  if (!(x > 0 && x < Infinity)) return Math.log10(x);
+  const twos = exponentOf(x) + (x < 1 ? 1 : 0);
+  return twos * log2Low + Math.LOG10E * logarithm(scaled(x, -twos)) + twos * log2High;
+}
+
+function integerPower(base: number, exponent: number): number {
+  let result = 1;
+  for (let rest = exponent, square = base; rest > 0; rest >>= 1, square *= square) {
+    if ((rest & 1) === 1) result *= square;
+  }
+  return result;
+}
+
+/** Returns e^(high + low). */
+function exponential(high: number, low: number): number {
+  const count = stepCount(high);
+  excess(high, low, count);
+  const power = highs[count & (steps - 1)];
+  const rounded = power + parts[1] + (sumError(power, parts[1]) + parts[2]);
+  return rounded * scales[scaleBias + Math.floor(count / steps)];
+}
+
+/** Returns ln x, and leaves its low part in `parts`. It corrects V8's result by Newton's method. */
+function logarithm(x: number): number {
+  const estimate = Math.log(x);
+  const count = stepCount(estimate);
+  excess(estimate, 0, count);
+  const power = highs[count & (steps - 1)];
+  const twos = Math.floor(count / steps);
+  const mantissa = Math.abs(twos) < scaleBias ? x * scales[scaleBias - twos] : scaled(x, -twos);
+  const correction = (mantissa - power - parts[1] - parts[2]) / mantissa;
+  parts[0] = sumError(estimate, correction);
+  return estimate + correction;
+}
+
+/** Returns the number of steps for which 2^(count / steps) is nearest to e^x. */
+function stepCount(x: number): number {
+  return Math.round(x * (steps / Math.LN2)) | 0;
+}
+
+/**
+ * Leaves in `parts` by how much e^(high + low) exceeds the high part of 2^(count / steps), after
+ * both have been divided by the whole powers of two.
+ */
+function excess(high: number, low: number, count: number): void {
+  const coarse = high - count * (ln2High / steps);
+  const fine = low - count * (ln2Low / steps);
+  const r = coarse + fine;
+  // The Taylor series of e^r - 1. Only its first two terms need a low part.
+  const half = (r * r) / 2;
+  const rest = half * r * (1 / 3 + r * (1 / 12 + r * (1 / 60 + r * (1 / 360 + r / 2520))));
+  const seriesHigh = r + half;
+  const seriesLow =
+    sumError(r, half) + productError(r, r) / 2 + rest + sumError(coarse, fine) * (1 + r);
+  const step = count & (steps - 1);
+  parts[1] = highs[step] * seriesHigh;
+  parts[2] =
+    productError(highs[step], seriesHigh) +
+    highs[step] * seriesLow +
+    lows[step] * (1 + seriesHigh + seriesLow);
+}
+
+/** Returns exactly what rounding drops from `a + b` (Knuth). */
+function sumError(a: number, b: number): number {
+  const sum = a + b;
+  const part = sum - a;
+  return a - (sum - part) + (b - part);
+}
+
+/** Returns exactly what rounding drops from `a * b` (Dekker). */
+function productError(a: number, b: number): number {
+  const aHigh = upperHalf(a);
+  const bHigh = upperHalf(b);
+  const aLow = a - aHigh;
+  const bLow = b - bHigh;
+  return aHigh * bHigh - a * b + aHigh * bLow + aLow * bHigh + aLow * bLow;
+}
+
+/** Rounds to 26 bits, so that the product of two such numbers is exact. */
+function upperHalf(x: number): number {
+  const shifted = x * 134_217_729;
+  return shifted - (shifted - x);
+}
