@@ -23,10 +23,13 @@ export interface Compiler {
   readonly script: ScriptEnvironment | undefined;
 }
 
-/** Returns the main function, or throws a Lua syntax error. See `chunk-name.ts` for `name`. */
+/**
+ * Returns the main function, or throws a Lua syntax error. No JavaScript is generated until the
+ * function is called. See `chunk-name.ts` for `name`.
+ */
 export function compile(text: string, name: string, compiler: Compiler): LuaFunction {
   const { code } = compileChunk(text, name, compiler, undefined);
-  return code.close(compiler.env, emptyResults()).prepare();
+  return code.close(compiler.env, emptyResults());
 }
 
 /** Like `compile`, but returns the main function's code. See `parse` for `placeholders`. */

@@ -52,7 +52,7 @@ export class Templates {
     const shape = text.length <= textLengthMax ? shapeOf(text, linkage.R.heap) : undefined;
     const code = shape && this.#codeOf(text, shape);
     if (shape === undefined || code === undefined) return compile(text, this.#name, this.#compiler);
-    return code.close(env, shape.literals).prepare();
+    return code.close(env, shape.literals);
   }
 
   #codeOf(text: string, { key, literals }: Shape): FunctionCode | undefined {

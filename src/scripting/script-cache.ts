@@ -4,7 +4,7 @@ import { asciiLower } from '../base/ascii.ts';
 import { sourceView } from '../base/bytes.ts';
 import { emptySlots } from '../base/shapes.ts';
 import type { Args } from '../engine/args.ts';
-import type { LuaFunction } from '../lua/value.ts';
+import { type Compilable, CompiledScripts } from './compiled-scripts.ts';
 
 /**
  * The limit on cached scripts that were sent with EVAL and never with SCRIPT LOAD. A limit is
@@ -16,19 +16,12 @@ const textSlots = 1024;
 /** The number of characters that choose a text's slot. */
 const textSamples = 16;
 
-export interface Script {
+export interface Script extends Compilable {
   readonly sha: string;
   /** `sha` as words, which are compared faster than bytes. */
   readonly shaWords: readonly number[];
   readonly text: string;
-  /** The source code without the shebang. */
-  readonly body: string;
   readonly flags: number;
-  /**
-   * The compiled script. It belongs to one Lua state, so the script must be compiled again if a
-   * copy of the cache is used with a different state.
-   */
-  main: LuaFunction;
   /** A logical timestamp for LRU eviction. */
   lastUse: number;
 }
@@ -39,6 +32,7 @@ export class ScriptCache {
   readonly #scripts = new Map<string, Script>();
   /** Evictable scripts: those that were not loaded with SCRIPT LOAD. */
   readonly #evictable = new Set<Script>();
+  compiled = new CompiledScripts();
   /** Total size of the scripts' source code. */
   textBytes = 0;
   /** Number of EVAL scripts evicted. */
@@ -104,12 +98,12 @@ export class ScriptCache {
     script.lastUse = ++this.#uses;
   }
 
-  /** Replaces the cache's content with a copy of `other`. */
+  /** Replaces the cache's content with a copy of `other`. Code belongs to one Lua state, so it is not copied. */
   become(other: ScriptCache): void {
     if (other === this) return;
     this.clear();
     for (const script of other.#scripts.values()) {
-      const own = { ...script };
+      const own = { ...script, main: undefined };
       this.#scripts.set(own.sha, own);
       if (other.#evictable.has(script)) this.#evictable.add(own);
       this.changed?.(own.sha);
@@ -122,6 +116,7 @@ export class ScriptCache {
     for (const sha of this.#scripts.keys()) this.changed?.(sha);
     this.#scripts.clear();
     this.#evictable.clear();
+    this.compiled = new CompiledScripts();
     this.#victims = [];
     this.textBytes = 0;
     this.#recent = emptySlots(recentSlots);
@@ -147,6 +142,7 @@ export class ScriptCache {
     const script = this.#scripts.get(sha);
     if (script === undefined) return;
     this.#evictable.delete(script);
+    this.compiled.remove(script);
     this.#scripts.delete(sha);
     this.textBytes -= script.body.length;
     this.#recent[shaSlot(sha.charCodeAt(0), sha.charCodeAt(1))] = undefined;

@@ -76,9 +76,11 @@ export class Scripts {
       text,
       body,
       flags,
-      main,
+      main: undefined,
+      runs: 0,
       lastUse: 0,
     };
+    this.cache.compiled.add(script, main);
     this.cache.add(script);
     return script;
   }
@@ -127,7 +129,9 @@ export class Scripts {
   eval(ctx: Context, script: Script, keyCount: number): void {
     this.cache.use(script);
     const lua = this.#lua;
-    if (script.main.env !== lua.globals) script.main = this.#compile(script.body);
+    const main = script.main ?? this.#compile(script.body);
+    if (script.main === undefined) this.cache.compiled.add(script, main);
+    script.runs++;
     const run = this.#admit(ctx, script);
     requireHeapSpace(this.#runner.machine.allowance, ctx.args);
     try {
@@ -136,7 +140,7 @@ export class Scripts {
     } catch (error) {
       rethrowAsReply(error);
     }
-    this.#runner.start(run, lua, script.main, emptyResults());
+    this.#runner.start(run, lua, main, emptyResults());
   }
 }
 

@@ -154,6 +154,25 @@ test('a restored script runs with the arguments and the time limit of its new se
   assert.match(to.connect().ask('PING'), /^-BUSY /);
 });
 
+test('of many scripts, only the recent and the frequent ones keep their code', () => {
+  const test = new TestServer();
+  const client = test.connect();
+  const { cache } = test.server.scripting.scripts;
+  const load = (i: number): string =>
+    client.ask('SCRIPT', 'LOAD', `local v${i} = ${i} return v${i}`).slice(5, -2);
+  const shas = Array.from({ length: 150 }, (_, i) => load(i));
+  const compiled = (): number => shas.filter((sha) => cache.find(sha)?.main).length;
+  assert.equal(compiled(), 100);
+  assert.equal(cache.find(shas[149])?.main?.isReady, false);
+  for (let round = 0; round < 9; round++) {
+    for (const [i, sha] of shas.entries())
+      assert.equal(client.ask('EVALSHA', sha, '0'), `:${i}\r\n`);
+    if (round === 0) assert.equal(compiled(), 100);
+  }
+  for (let i = 150; i < 300; i++) load(i);
+  assert.equal(compiled(), 150);
+});
+
 test('functions of a library share variables, which are deleted with it', () => {
   const client = new TestServer().connect();
   client.say('FUNCTION', 'LOAD', library);
