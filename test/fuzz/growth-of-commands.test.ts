@@ -87,6 +87,31 @@ function growExample(host: GrowthHost, lines: readonly string[], prng: Prng): vo
   }
 }
 
+/** Options such as GROUPBY form a pipeline, so each group of adjacent arguments is repeated too. */
+function repeatOptions(host: GrowthHost, lines: readonly string[]): void {
+  const [words, ...rest] = lines.map((line) =>
+    line.split('  ').map((word) => partsOf(word).join('')),
+  );
+  if (rest.length > 0) return;
+  for (let from = 3; from < words.length; from++) {
+    for (let to = from + 1; to <= words.length; to++) {
+      const span = words.slice(from, to);
+      const all = [124, 250, 2000].map((size) =>
+        words.slice(0, from).concat(Array(size).fill(span).flat(), words.slice(to)),
+      );
+      host.ask([...reset, ...all], `${words[0]} «${span.join(' ')}»`);
+    }
+  }
+}
+
+test('no option of a query overflows the stack when it is repeated', () => {
+  const host = new GrowthHost();
+  withFreeStack(commandStackBytes, () => {
+    for (const lines of examples) repeatOptions(host, lines);
+  });
+  host.assertNoCrash();
+});
+
 test('no language in the arguments of a command can overflow the stack', () => {
   const host = new GrowthHost();
   withFreeStack(commandStackBytes, () => {
