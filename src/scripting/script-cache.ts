@@ -98,7 +98,7 @@ export class ScriptCache {
     script.lastUse = ++this.#uses;
   }
 
-  /** Replaces the cache's content with a copy of `other`. Code belongs to one Lua state, so it is not copied. */
+  /** Replaces the content with a copy of `other`, except for code, which belongs to a Lua state. */
   become(other: ScriptCache): void {
     if (other === this) return;
     this.clear();

@@ -20,7 +20,7 @@ const commandStackBytes = 450 * 1024;
 /** Repeated arguments need no recursion, and this stack cannot hold `manyWords` of them. */
 const smallStackBytes = 100 * 1024;
 const manyWords = 13_000;
-/** Input just within a limit on nesting needs the most stack, so sizes near each limit are tried. */
+/** Input just within a limit on nesting needs the most stack, so sizes near each one are tried. */
 const sizesNearLimits = [60, 124, 250, 495, 990];
 const largeSize = 6000;
 /** Each seed tries all ways to nest an example, and this share of the ways to repeat a part. */

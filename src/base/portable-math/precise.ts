@@ -6,7 +6,7 @@
  * sum of two doubles, a *high* and a much smaller *low* part. `power.ts` rounds correctly in every
  * case, but is a hundred times as slow.
  */
-import { exponentOf, scaled } from './logarithms.ts';
+import { exponentOf, exp as roughExp, log as roughLog, scaled } from './logarithms.ts';
 import { power as slowPower } from './power.ts';
 
 /** The exponential of a larger magnitude is too close to overflow or underflow for two doubles. */
@@ -72,16 +72,16 @@ export function pow(base: number, exponent: number): number {
 }
 
 export function exp(x: number): number {
-  return Math.abs(x) <= exponentMax ? exponential(x, 0) : Math.exp(x);
+  return Math.abs(x) <= exponentMax ? exponential(x, 0) : roughExp(x);
 }
 
 export function log(x: number): number {
-  return x > 0 && x < Infinity ? logarithm(x) : Math.log(x);
+  return x > 0 && x < Infinity ? logarithm(x) : roughLog(x);
 }
 
 /** glibc's result is not the nearest double, so this function takes the same steps as glibc. */
 export function log10(x: number): number {
-  if (!(x > 0 && x < Infinity)) return Math.log10(x);
+  if (!(x > 0 && x < Infinity)) return roughLog(x);
   const twos = exponentOf(x) + (x < 1 ? 1 : 0);
   return twos * log2Low + Math.LOG10E * logarithm(scaled(x, -twos)) + twos * log2High;
 }
@@ -103,9 +103,9 @@ function exponential(high: number, low: number): number {
   return rounded * scales[scaleBias + Math.floor(count / steps)];
 }
 
-/** Returns ln x, and leaves its low part in `parts`. It corrects V8's result by Newton's method. */
+/** Returns ln x, and leaves its low part in `parts`. It corrects an estimate by Newton's method. */
 function logarithm(x: number): number {
-  const estimate = Math.log(x);
+  const estimate = roughLog(x);
   const count = stepCount(estimate);
   excess(estimate, 0, count);
   const power = highs[count & (steps - 1)];
