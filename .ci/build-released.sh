@@ -7,9 +7,9 @@
 # The release's own sources and bundler are used, with this checkout's compiler and libraries. That
 # takes seconds, where its own `npm ci` takes minutes.
 set -eu
-released=${2:-0439645b}
 dest=${1:?usage: build-released.sh DEST [COMMIT]}
 root=$(dirname "$(readlink -f "$0")")/..
+released=${2:-$(awk '$1 == "STARLING_RELEASED" { print $2 }' "$root/.ci/releases.tsv")}
 if [ "$dest" = --is-possible ]; then exec git -C "$root" cat-file -e "$released"; fi
 mkdir -p "$dest"
 git -C "$root" archive "$released" | tar -x -C "$dest"

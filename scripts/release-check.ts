@@ -4,7 +4,7 @@
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -32,19 +32,11 @@ const steps: Readonly<Record<string, readonly string[]>> = {
 /** Builds and downloads the servers to compare with, unless the environment names them. */
 function provideServers(directory: string): void {
   const { env } = process;
-  const releases = {
-    STARLING_RELEASED: [],
-    STARLING_RELEASED_0_4: ['d3eda863'],
-    STARLING_RELEASED_0_3: ['348d2c59'],
-    STARLING_RELEASED_0_2: ['1410a7c0'],
-  };
-  for (const [name, commit] of Object.entries(releases)) {
+  const releases = readFileSync(join(options.cwd, '.ci/releases.tsv'), 'utf8');
+  for (const [, name, commit] of releases.matchAll(/^(\w+)\t(\w+)/gm)) {
     if (env[name]) continue;
-    execFileSync(
-      join(options.cwd, '.ci/build-released.sh'),
-      [join(directory, name), ...commit],
-      options,
-    );
+    const builder = join(options.cwd, '.ci/build-released.sh');
+    execFileSync(builder, [join(directory, name), commit], options);
     env[name] = join(directory, name, 'dist/package/bin/starling-server.js');
   }
   if (env.STARLING_REDIS_LATEST && env.STARLING_REDIS && env.STARLING_VALKEY) return;

@@ -21,8 +21,6 @@ export const omitted = [
   // Tests of internals.
   'src/tools/cli/statistics',
   ...below('test/system', 'code-cache memory-return spill-files'),
-  // The module that it tests was removed. Remove this entry after a release.
-  'src/scripting/journal',
   // Long searches for crashes and lost writes.
   ...below('test/system', 'backup-damage embedded/seeded hostile raft/faults sweep'),
 ];

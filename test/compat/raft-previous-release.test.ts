@@ -20,7 +20,8 @@ const current = undefined;
 const writePauseMs = 30;
 
 const releases = {
-  '0.5.0': 'STARLING_RELEASED',
+  '0.6.0': 'STARLING_RELEASED',
+  '0.5.0': 'STARLING_RELEASED_0_5',
   '0.4.0': 'STARLING_RELEASED_0_4',
   '0.3.0': 'STARLING_RELEASED_0_3',
   '0.2.0': 'STARLING_RELEASED_0_2',
@@ -82,7 +83,7 @@ class Writer {
   }
 }
 
-for (const version of ['0.5.0', '0.4.0', '0.3.0'] as const) {
+for (const version of ['0.6.0', '0.5.0', '0.4.0', '0.3.0'] as const) {
   testFrom(version, 'a group is upgraded and taken back under writes', upgradeGroup);
 }
 
@@ -109,7 +110,7 @@ async function upgradeGroup(t: TestContext, released: string): Promise<void> {
   await writer.verify();
 }
 
-for (const version of ['0.5.0', '0.4.0', '0.3.0', '0.2.0'] as const) {
+for (const version of ['0.6.0', '0.5.0', '0.4.0', '0.3.0', '0.2.0'] as const) {
   testFrom(version, 'a cluster is upgraded and taken back in the middle of moves', upgradeCluster);
 }
 

@@ -62,7 +62,7 @@ describe('generated operations', { concurrency: 3, skip: whyImpossible() }, () =
       process.env.STARLING_RELEASED_0_4,
       extent(laterFaults.slice(2, 3), laterFaults.slice(0, -1)),
     ],
-    ['0.5.0', process.env.STARLING_RELEASED, extent(latestFaults.slice(0, 1), latestFaults)],
+    ['0.5.0', process.env.STARLING_RELEASED_0_5, extent(latestFaults.slice(0, 1), latestFaults)],
   ] as const;
   for (const [release, program = '', known] of releases) {
     for (const [seed, fault, expected] of known) {

@@ -37,6 +37,8 @@ export interface Plan {
 export const variedSeedMin = 100_000;
 /** Lower seeds keep the meaning that they had when they found the faults of 0.4.0. */
 const directorySeedMin = 200_000;
+/** Lower seeds keep the meaning that they had when they found the faults of 0.5.0. */
+const previousReleaseSeedMin = 300_000;
 const dnsStates = ['healthy', 'slow', 'failing'] as const;
 
 export function drawPlan(seed: number): Plan {
@@ -60,7 +62,15 @@ export function drawPlan(seed: number): Plan {
   );
   const steps = actions.flatMap((action) => vary(action, settings, random));
   const plan = { settings, steps, hasTraffic: random.chance(0.5) };
-  return seed < directorySeedMin ? plan : withDirectoryRestore(plan, random);
+  if (seed < directorySeedMin) return plan;
+  const restoring = withDirectoryRestore(plan, random);
+  return seed < previousReleaseSeedMin ? restoring : withPreviousRelease(restoring, random);
+}
+
+/** Makes half of the upgrades start from 0.6.0. */
+function withPreviousRelease(plan: Plan, random: Prng): Plan {
+  if (plan.settings.release === 'current' || random.chance(0.5)) return plan;
+  return { ...plan, settings: { ...plan.settings, release: '0.6' } };
 }
 
 /** Also draws the file system, and upgrades from 0.5.0. */
