@@ -20,7 +20,7 @@ const script = (name: string, ...args: string[]) => ['npm', 'run', '-s', name, '
 
 /** The command of each step. */
 const steps: Readonly<Record<string, readonly string[]>> = {
-  platforms: [join(options.cwd, '.ci/run'), 'emulation', 'windows'],
+  occasional: [join(options.cwd, '.ci/run'), '--occasional'],
   'previous-tests': script('previous-tests'),
   operations: script('operations', '--seeds', '40'),
   'generated-tests': script('generated-tests'),

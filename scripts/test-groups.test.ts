@@ -26,11 +26,17 @@ test('the second tier has every file of the first', () => {
   );
 });
 
-test('CI runs every group that owns files, except the soak tests', () => {
-  const pipeline = readFileSync(new URL('../../.ci/run', import.meta.url), 'utf8');
-  for (const [name, { repeats }] of Object.entries(groups)) {
-    if (repeats || name === 'soak') continue;
-    assert.match(pipeline, new RegExp(`_steps=\\([^)]*\\b${name}\\b`));
+test('CI runs every group that owns files or takes them over, except the soak tests', () => {
+  const read = (name: string) =>
+    readFileSync(new URL(`../../.ci/${name}`, import.meta.url), 'utf8');
+  const pipeline = read('run');
+  const listIn = (name: string): string[] =>
+    RegExp(`${name}=\\(([^)]*)`).exec(pipeline)?.[1].split(/\s+/) ?? assert.fail(name);
+  const occasional = read('occasional-steps.tsv').match(/^[\w-]+/gm) ?? [];
+  const steps = [...listIn('general_steps'), ...occasional];
+  const owners = Object.keys(groups).filter((name) => !groups[name].repeats && name !== 'soak');
+  for (const name of [...owners, ...listIn('others'), ...occasional]) {
+    assert(steps.includes(name), `${name} is not a step of .ci/run`);
     assert.match(pipeline, new RegExp(` tests ${name} \\d+ .* --${name}\\b`));
   }
 });

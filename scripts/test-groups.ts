@@ -101,6 +101,7 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     libraries: 'test/webpack',
     hasNoDeadlines: true,
   },
+  sweep: { about: 'A sample of commands with a million elements', paths: ['test/sweep'] },
   emulation: { about: 'The rules of macOS and Windows, on Linux', paths: ['test/emulation'] },
   windows: { about: 'Windows, in Wine', paths: ['test/windows'] },
   // Real processes for a fixed time on the wall clock, so it belongs to `.ci/long`.
@@ -130,7 +131,7 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     repeats: true,
     libraries: 'test/clients',
   },
-  // CI takes these three groups out of the other steps, and runs them at the same time as those.
+  // CI takes these two groups out of the other steps, and runs them at the same time as those.
   computing: {
     about: 'Long tests that do not depend on real time',
     paths: [...below('src', 'sim types'), ...below('test', 'model compat/check-aof')],
@@ -140,14 +141,31 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     isParallel: true,
     hasNoDeadlines: true,
   },
-  waiting: {
-    about: 'Long tests that use little CPU time, in their own network namespaces',
-    paths: ['test/helm', 'test/clients/raft-haproxy'],
-    repeats: true,
-  },
   differential: {
     about: 'Random commands and scripts, compared with Redis and PUC Lua',
     paths: below('test/compat', 'differential lua'),
+    repeats: true,
+  },
+  // CI leaves these five groups out of the other steps; see `.ci/occasional-steps.tsv`.
+  helm: { about: 'The Helm chart, in a real control plane', paths: ['test/helm'], repeats: true },
+  installers: {
+    about: 'The package from Git, and the examples in real test runners',
+    paths: below('test/package', 'install runners'),
+    repeats: true,
+  },
+  'old-releases': {
+    about: 'Raft groups and clusters that also run releases before the last two',
+    paths: below('test/compat', 'raft-old-releases raft-upgrade'),
+    repeats: true,
+  },
+  operations: {
+    about: 'Fixed sequences of restarts, restores and failovers, compared with Redis',
+    paths: ['test/compat/operations/operations'],
+    repeats: true,
+  },
+  runbooks: {
+    about: 'The deployment guides and runbooks, in network namespaces',
+    paths: ['test/compat/manual/procedures'],
     repeats: true,
   },
   src: { about: 'Every test in src/', paths: ['src'], repeats: true, isParallel: true },

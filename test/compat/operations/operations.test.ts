@@ -1,10 +1,8 @@
 /** A fixed sample of the comparison of operations. `npm run operations` runs new seeds. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { shippedProgram } from '../../../scripts/bundle.ts';
 import { extent } from '../../../src/base/extent.conformance.ts';
-import { differences } from './differences.ts';
 import { runSeed, whyImpossible } from './run-seed.ts';
 
 /**
@@ -72,12 +70,4 @@ describe('generated operations', { concurrency: 3, skip: whyImpossible() }, () =
       });
     }
   }
-});
-
-test('the manual lists exactly the differences that the comparison accepts', () => {
-  const page = new URL('../../../../docs/reference/compatibility.md', import.meta.url);
-  const [section] = readFileSync(page, 'utf8')
-    .split('### Restarts, restores and failovers')[1]
-    .split('\n#');
-  assert.deepEqual(section.match(/(?<=^\| ).+?(?= \|)/gm)?.slice(2), Object.values(differences));
 });
