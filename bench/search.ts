@@ -8,7 +8,6 @@
  *
  * The npm packages are installed in a temporary directory, unless `--packages` names a directory
  * that already has them. WordNet has 117,000 definitions, which are repeated for a larger size.
- * search-pauses.ts measures how indexing affects the latency of other clients.
  */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Provides the word definitions in WordNet, which the search benchmarks use as documents. */
+/** Provides the word definitions in WordNet, which the search benchmark uses as documents. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
