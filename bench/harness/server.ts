@@ -7,15 +7,15 @@
  * A save needs a second core for its child process or thread, so benchmarks that save allow each
  * server to use both cores.
  */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { linkSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { linkSync, mkdirSync, mkdtempSync, readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { bundleIfOld } from '../../scripts/bundle.ts';
+import { ServerProcess } from '../../test/server-process.ts';
 import { Connection } from './connection.ts';
 import type { Pair } from './statistics.ts';
 
@@ -23,7 +23,6 @@ export type ServerName = keyof Pair<unknown>;
 
 const serverCore = 0;
 const clientCore = 1;
-const startDeadlineMs = 120_000;
 const retryMs = 5;
 
 /**
@@ -114,30 +113,19 @@ export interface ServerOptions {
   readonly port?: number;
 }
 
-/** Functions that kill the running servers, which must not outlive the benchmark. */
-const running = new Set<() => void>();
-process.once('exit', () => {
-  for (const end of running) end();
-});
-
 /** Makes a signal stop the servers. A signal's default action would skip the exit handler. */
 export function exitOnSignals(): void {
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(130));
 }
 
-export class Server {
+export class Server extends ServerProcess {
   readonly port: number;
   tlsPort: number | undefined;
   isStarling = false;
-  readonly pid: number;
-  readonly directory: string;
-  readonly #child: ChildProcess;
 
-  private constructor(child: ChildProcess, port: number, directory: string) {
-    this.#child = child;
-    this.pid = child.pid ?? 0;
+  private constructor(command: readonly string[], port: number, directory: string) {
+    super(command, { directory, ownsDirectory: true, ignoresOutput: true });
     this.port = port;
-    this.directory = directory;
   }
 
   static async start(name: ServerName, options: ServerOptions = {}): Promise<Server> {
@@ -152,53 +140,21 @@ export class Server {
     const program = options.program ?? programs[name];
     const command = [...program, ...network, ...quiet, ...tls, ...(options.args ?? [])];
     const words = options.usesBothCores ? onBothCores(command) : onCore(serverCore, command);
-    const child = spawn(words[0], words.slice(1), { cwd: directory, stdio: 'ignore' });
-    child.on('error', () => {});
-    const server = new Server(child, port, directory);
+    const server = new Server(words, port, directory);
     server.tlsPort = tlsPort;
     server.isStarling = program.some((word) => word.endsWith('starling-server.js'));
-    running.add(server.#kill);
-    await server.#ready(program);
+    await server.ready(() => ping(port), retryMs);
     return server;
   }
+}
 
-  get isRunning(): boolean {
-    return this.#child.exitCode === null && this.#child.signalCode === null;
+async function ping(port: number): Promise<void> {
+  const connection = await Connection.open(port, 'PING');
+  try {
+    await connection.run(['PING']);
+  } finally {
+    connection.close();
   }
-
-  async stop(): Promise<void> {
-    if (this.isRunning) {
-      const gone = once(this.#child, 'exit');
-      this.#child.kill('SIGKILL');
-      await gone;
-    }
-    running.delete(this.#kill);
-    this.#kill();
-  }
-
-  async #ready(program: readonly string[]): Promise<void> {
-    const deadline = performance.now() + startDeadlineMs;
-    while (this.isRunning && this.pid !== 0 && performance.now() < deadline) {
-      try {
-        const connection = await Connection.open(this.port, 'PING');
-        try {
-          await connection.run(['PING']);
-        } finally {
-          connection.close();
-        }
-        return;
-      } catch {
-        await sleep(retryMs);
-      }
-    }
-    await this.stop();
-    throw new Error(`${program.join(' ')} did not start`);
-  }
-
-  readonly #kill = (): void => {
-    this.#child.kill('SIGKILL');
-    rmSync(this.directory, { recursive: true, force: true });
-  };
 }
 
 export function temporaryDirectory(): string {

@@ -1,9 +1,7 @@
 /** `starling doctor` and `starling compare` on real Redis and Valkey servers. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { diagnose } from '../../src/doctor/diagnosis.ts';
@@ -12,7 +10,6 @@ import { defaultTlsOptions } from '../../src/tools/client/tls-options.ts';
 import { socketTransport } from '../../src/tools/doctor/transport.ts';
 import { compare, equal, runStarling, urlOf } from '../system/inspection/program.ts';
 import { freePort } from '../system/ports.ts';
-import { scratchDirectory } from '../system/program.ts';
 import { until } from '../until.ts';
 import { changes, everyType } from './every-type.ts';
 import { linked, type Node, nodeOf } from './nodes.ts';
@@ -38,17 +35,8 @@ async function replicaOf(
 }
 
 async function sentinelOf(t: TestContext, { kind, port: primaryPort }: Node): Promise<Node> {
-  const [directory, port] = [scratchDirectory(t), await freePort()];
-  const lines = [
-    `port ${port}`,
-    'bind 127.0.0.1',
-    'unixsocket socket',
-    `sentinel monitor ours 127.0.0.1 ${primaryPort} 2`,
-  ];
-  writeFileSync(join(directory, 'sentinel.conf'), lines.join('\n'));
-  const child = spawn(kind, ['sentinel.conf', '--sentinel'], { cwd: directory });
-  t.after(() => child.kill('SIGKILL'));
-  const peer = await Peer.of(kind, child, directory);
+  const lines = [`sentinel monitor ours 127.0.0.1 ${primaryPort} 2`];
+  const { peer, port } = await Peer.startSentinel(t, [kind, 'sentinel.conf', '--sentinel'], lines);
   await until('the Sentinel has reached the replica', async () =>
     /flags\s+\$5\s+slave\s.*master-link-status\s+\$2\s+ok/s.test(
       await peer.text('SENTINEL', 'REPLICAS', 'ours'),

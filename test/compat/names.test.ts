@@ -69,7 +69,7 @@ async function withBoth(
     for (const wire of wires) await wire.run('HELLO', '3');
     await compare(wires[0], wires[1]);
   } finally {
-    for (const server of servers) server.stop();
+    for (const server of servers) await server.stop();
   }
 }
 

@@ -1,9 +1,9 @@
 /** The connection through which tests poll a server. */
 import assert from 'node:assert/strict';
-import { ChildProcess } from 'node:child_process';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { ServerProcess } from '../server-process.ts';
 import { scratchDirectory } from '../system/program.ts';
 import { Peer } from './peer.ts';
 
@@ -15,7 +15,7 @@ test('a peer outlasts several disconnections, but not a server that is gone', as
     socket.on('data', () => (kills-- > 0 ? socket.destroy() : socket.write('+PONG\r\n')));
   });
   server.listen(join(directory, 'socket')).unref();
-  const peer = await Peer.of('mock', new ChildProcess(), directory);
+  const peer = await Peer.of(new ServerProcess([process.execPath, '--version'], { directory }));
   kills = 6;
   assert.equal(await peer.text('PING'), 'PONG');
   kills = 100;

@@ -1,10 +1,15 @@
-/** Runs a real Redis in a directory for the duration of a test, for tests that exchange files. */
-import { type ChildProcess, spawn } from 'node:child_process';
+/**
+ * Runs Redis, Valkey or Starling for the duration of a test, with a connection to its Unix socket.
+ * The test chooses the directory, so that servers can exchange files.
+ */
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
+import { ServerProcess } from '../server-process.ts';
+import { freePort } from '../system/ports.ts';
+import { scratchDirectory } from '../system/program.ts';
 import { Teardown } from '../system/teardown.ts';
 import { Wire, type Words } from './differential/wire.ts';
 
@@ -12,7 +17,6 @@ const serverPath = await shippedProgram('starling-server');
 /** A program name that selects this build's server. */
 export const starling = 'starling';
 
-const startMs = 60_000;
 const directives = ['--port', '0', '--unixsocket', 'socket', '--save', ''];
 const logLengthMax = 8000;
 const commandsAtOnce = 1000;
@@ -22,73 +26,68 @@ const reconnectsMax = 10;
 export class Peer {
   readonly directory: string;
   #wire: Wire;
-  readonly #child: ChildProcess;
-  readonly #log: () => string;
+  readonly #server: ServerProcess;
 
-  private constructor(wire: Wire, child: ChildProcess, directory: string, log: () => string) {
-    this.directory = directory;
+  private constructor(server: ServerProcess, wire: Wire) {
+    this.directory = server.directory;
+    this.#server = server;
     this.#wire = wire;
-    this.#child = child;
-    this.#log = log;
   }
 
-  static async start(
+  static start(
     t: TestContext,
     program: string,
     directory: string,
     args: readonly string[] = [],
   ): Promise<Peer> {
-    const all = [...directives, '--enable-debug-command', 'yes', ...args];
     const script = program === starling ? serverPath : program;
-    const child = script.endsWith('.js')
-      ? spawn(process.execPath, [script, ...all], { cwd: directory })
-      : spawn(program, all, { cwd: directory });
-    Teardown.of(t).watch(child);
-    return Peer.of(program, child, directory).catch((error) => {
-      Teardown.of(t).excuse(child);
+    const command = script.endsWith('.js') ? [process.execPath, script] : [program];
+    const all = [...command, ...directives, '--enable-debug-command', 'yes', ...args];
+    return Peer.#watched(t, new ServerProcess(all, { directory }));
+  }
+
+  /** Starts a Sentinel on a free port. `command` must name the file `sentinel.conf`. */
+  static async startSentinel(
+    t: TestContext,
+    command: readonly string[],
+    lines: readonly string[],
+  ): Promise<{ peer: Peer; port: number }> {
+    const [directory, port] = [scratchDirectory(t), await freePort()];
+    const addresses = [`port ${port}`, 'bind 127.0.0.1', 'unixsocket socket'];
+    writeFileSync(join(directory, 'sentinel.conf'), [...addresses, ...lines, ''].join('\n'));
+    return { peer: await Peer.#watched(t, new ServerProcess(command, { directory })), port };
+  }
+
+  static #watched(t: TestContext, server: ServerProcess): Promise<Peer> {
+    Teardown.of(t).watch(server.child);
+    return Peer.of(server).catch((error) => {
+      Teardown.of(t).excuse(server.child);
       throw error;
     });
   }
 
-  /** Connects to a server that was started in `directory`, through its Unix socket there. */
-  static async of(program: string, child: ChildProcess, directory: string): Promise<Peer> {
-    const path = join(directory, 'socket');
-    const deadline = Date.now() + startMs;
-    let log = '';
-    for (const stream of [child.stdout, child.stderr]) {
-      stream?.on('data', (bytes) => {
-        log = (log + bytes).slice(-logLengthMax);
-      });
-    }
-    for (;;) {
-      if (child.exitCode !== null || Date.now() > deadline) {
-        throw new Error(`${program} does not start:\n${log}`);
-      }
-      // The socket file appears shortly before the server accepts connections.
-      const wire = existsSync(path) ? await Wire.open(path).catch(() => undefined) : undefined;
-      if (wire !== undefined) {
-        const peer = new Peer(wire, child, directory, () => log);
-        while ((await peer.#runReconnecting(['PING'])).startsWith('-LOADING'));
-        return peer;
-      }
-      await new Promise((done) => setTimeout(done, 20));
-    }
+  /** Connects to the Unix socket in the server's directory, and waits until its data is loaded. */
+  static async of(server: ServerProcess): Promise<Peer> {
+    const wire = await server.ready(() => Wire.open(join(server.directory, 'socket')));
+    const peer = new Peer(server, wire);
+    while ((await peer.#runReconnecting(['PING'])).startsWith('-LOADING'));
+    return peer;
   }
 
   /** The end of the server's log. */
   get log(): string {
-    return this.#log();
+    return this.#server.log.slice(-logLengthMax);
   }
 
   /** Sends SIGTERM and waits for the server to exit. */
   async end(): Promise<void> {
-    const ended = once(this.#child, 'exit');
-    this.#child.kill('SIGTERM');
+    const ended = once(this.#server.child, 'exit');
+    this.#server.signal('SIGTERM');
     await ended;
   }
 
   kill(): void {
-    this.#child.kill('SIGKILL');
+    this.#server.signal('SIGKILL');
   }
 
   /** Runs commands in order and returns their raw replies. */
@@ -121,7 +120,7 @@ export class Peer {
         if (!this.#wire.isClosed || reconnects === reconnectsMax) throw error;
       }
       this.#wire = await Wire.open(join(this.directory, 'socket')).catch((cause) => {
-        throw new Error(`${words[0]}: the server is gone:\n${this.#log()}`, { cause });
+        throw new Error(`${words[0]}: the server is gone:\n${this.log}`, { cause });
       });
     }
   }

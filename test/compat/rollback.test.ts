@@ -1,12 +1,12 @@
 /** A primary is killed and restarted with less data, in deployments that include Redis. */
 import assert from 'node:assert/strict';
-import { execSync, spawn } from 'node:child_process';
-import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { execSync } from 'node:child_process';
+import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { freePort } from '../system/ports.ts';
-import { Client, scratchDirectory } from '../system/program.ts';
+import { Client } from '../system/program.ts';
 import { until } from '../until.ts';
 import { info, linked, type Node, nodeOf, replicateFrom } from './nodes.ts';
 import { Peer, starling } from './peer.ts';
@@ -58,17 +58,7 @@ async function watch(
   command: readonly string[],
   lines: readonly string[],
 ): Promise<Peer> {
-  const directory = scratchDirectory(t);
-  const file = join(directory, 'sentinel.conf');
-  const own = [
-    `port ${await freePort()}`,
-    'bind 127.0.0.1',
-    `unixsocket ${join(directory, 'socket')}`,
-  ];
-  writeFileSync(file, [...own, ...lines, ''].join('\n'));
-  const child = spawn(command[0], [...command.slice(1), file], { cwd: directory });
-  t.after(() => child.kill('SIGKILL'));
-  const sentinel = await Peer.of(command[0], child, directory);
+  const { peer: sentinel } = await Peer.startSentinel(t, [...command, 'sentinel.conf'], lines);
   // A loaded host could keep the Sentinel in TILT mode.
   await sentinel.text('SENTINEL', 'DEBUG', 'tilt-trigger', '600000');
   if (command !== ownSentinel) {

@@ -3,35 +3,20 @@
  * manual failover.
  */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { freePort } from '../system/ports.ts';
-import { scratchDirectory } from '../system/program.ts';
 import { until } from '../until.ts';
 import { info, type Node, nodeOf, replicateFrom, settled } from './nodes.ts';
 import { Peer, starling } from './peer.ts';
 
 const quorum = 2;
 
-/** Starts a Sentinel and connects to it over TCP. */
 async function sentinelOf(t: TestContext, { port: primaryPort }: Node): Promise<Peer> {
-  const port = await freePort();
-  const directory = scratchDirectory(t);
-  const file = join(directory, 'sentinel.conf');
   const lines = [
-    `port ${port}`,
-    'bind 127.0.0.1',
-    `unixsocket ${join(directory, 'socket')}`,
     `sentinel monitor ours 127.0.0.1 ${primaryPort} ${quorum}`,
     'sentinel down-after-milliseconds ours 1000',
     'sentinel failover-timeout ours 5000',
   ];
-  writeFileSync(file, `${lines.join('\n')}\n`);
-  const child = spawn('redis-sentinel', [file], { cwd: directory });
-  t.after(() => child.kill('SIGKILL'));
-  return Peer.of('redis-sentinel', child, directory);
+  return (await Peer.startSentinel(t, ['redis-sentinel', 'sentinel.conf'], lines)).peer;
 }
 
 /** Returns the fields of SENTINEL MASTER. */

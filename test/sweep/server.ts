@@ -2,12 +2,11 @@
  * A server process with a small heap, and a client for it. The client does not parse replies, which
  * would cost more than the commands: it sends a PING after the requests and reads up to its reply.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ServerProcess } from '../server-process.ts';
 import { freePort } from '../system/ports.ts';
 import { encode } from './template.ts';
 
@@ -25,29 +24,18 @@ const settings = `--bind 127.0.0.1 --enable-debug-command yes --repl-diskless-sy
 
 export class Server {
   readonly port: number;
-  readonly #directory = mkdtempSync(join(tmpdir(), 'starling-sweep-'));
-  readonly #child: ChildProcess;
-  readonly #closed: Promise<unknown>;
-  #output = '';
+  readonly #process: ServerProcess;
 
   private constructor({ heapMb, program }: ServerOptions, port: number, args: readonly string[]) {
-    this.port = port;
+    const directory = mkdtempSync(join(tmpdir(), 'starling-sweep-'));
     const all = ['--port', `${port}`, '--save', '', ...settings.split(/\s+/), ...args];
     if (args.includes('--sentinel')) {
-      writeFileSync(join(this.#directory, 'sentinel.conf'), '');
+      writeFileSync(join(directory, 'sentinel.conf'), '');
       all.unshift('sentinel.conf');
     }
-    this.#child = spawn(process.execPath, [`--max-old-space-size=${heapMb}`, program, ...all], {
-      cwd: this.#directory,
-    });
-    const kill = (): boolean => this.#child.kill('SIGKILL');
-    process.once('exit', kill);
-    this.#closed = once(this.#child, 'close').then(() => process.off('exit', kill));
-    for (const stream of [this.#child.stdout, this.#child.stderr]) {
-      stream?.on('data', (bytes) => {
-        this.#output += bytes;
-      });
-    }
+    const command = [process.execPath, `--max-old-space-size=${heapMb}`, program, ...all];
+    this.port = port;
+    this.#process = new ServerProcess(command, { directory, ownsDirectory: true });
   }
 
   static async start(
@@ -56,23 +44,16 @@ export class Server {
     port?: number,
   ): Promise<Server> {
     const server = new Server(options, port ?? (await freePort()), args);
-    await new Promise<void>((done, failed) => {
-      server.#child.stdout?.on('data', () => {
-        if (/Ready to accept connections|Sentinel ID is/.test(server.#output)) done();
-      });
-      server.#child.on('close', () => failed(new Error(server.#output)));
-    });
+    const isSentinel = args.includes('--sentinel');
+    await server.#process.line(isSentinel ? 'Sentinel ID is' : 'Ready to accept connections');
     return server;
   }
 
   /** Kills the server. Returns the lines of its log that explain a failure, if there are any. */
   async stop(): Promise<string | undefined> {
-    this.#child.kill('SIGKILL');
-    await this.#closed;
-    rmSync(this.#directory, { recursive: true, force: true });
-    return /(FATAL ERROR|\w+Error:|Bug:|CRITICAL|Evicting).{0,200}(\n.* at .*){0,2}/.exec(
-      this.#output,
-    )?.[0];
+    await this.#process.stop();
+    const failure = /(FATAL ERROR|\w+Error:|Bug:|CRITICAL|Evicting).{0,200}(\n.* at .*){0,2}/;
+    return failure.exec(this.#process.log)?.[0];
   }
 }
 

@@ -10,7 +10,6 @@
  *     server that has fallen back to libuv fails the test.
  */
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,12 +17,11 @@ import type { TestContext } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import type { Reply } from '../../src/resp/reply.ts';
 import { Connection } from '../../src/tools/client/connection.ts';
+import { type End, ServerProcess, waitMs } from '../server-process.ts';
 import { freePort } from './ports.ts';
 import { Teardown } from './teardown.ts';
 
 const serverPath = await shippedProgram('starling-server');
-/** The limit only ends a wait that would never end. */
-const waitMs = 90_000;
 const ioThreads = process.env.STARLING_IO_THREADS ?? '';
 const threadArgs = ioThreads === '' ? [] : ['--io-threads', ioThreads];
 export const expectsDirectSockets = process.env.STARLING_DIRECT_SOCKETS !== undefined;
@@ -62,115 +60,59 @@ export interface ProgramOptions {
   readonly usesLibuv?: boolean;
 }
 
-export interface End {
-  readonly code: number | null;
-  readonly signal: string | null;
-}
-
-/** A server's process. */
-export class Program {
-  readonly pid: number;
-  readonly #child: ChildProcess;
+/** A server's process that belongs to a test. */
+export class Program extends ServerProcess {
   readonly #mustBeDirect: boolean;
   readonly #teardown: Teardown;
   #isKilled = false;
-  #end: End | undefined;
-  #output = '';
-  #complaints = '';
-  readonly #waiting = new Set<() => void>();
 
   constructor(t: TestContext, args: readonly string[], options: ProgramOptions = {}) {
-    const directory = options.directory ?? scratchDirectory(t);
-    const env = { ...process.env, ...options.environment };
-    const { filesMax, peer } = options;
-    this.#mustBeDirect = expectsDirectSockets && peer === undefined && options.usesLibuv !== true;
-    const limit = ['/bin/sh', '-c', `ulimit -n ${filesMax} && exec "$0" "$@"`];
-    const command = [
-      ...(options.launcher ?? []),
-      ...(filesMax === undefined ? [] : limit),
-      ...(peer === undefined ? [process.execPath, serverPath] : [peer]),
-    ];
-    // The configuration file, or `-` for standard input, must be the first argument.
-    const at = args[0]?.startsWith('-') && args[0] !== '-' ? 0 : 1;
-    const isQuestion = at === 0 && args.length === 1;
-    const more = isQuestion ? [] : threadArgs;
-    const all = [...command.slice(1), ...args.slice(0, at), ...more, ...args.slice(at)];
-    this.#child = spawn(command[0], all, { cwd: directory, env });
-    assert(this.#child.pid !== undefined);
-    this.pid = this.#child.pid;
-    this.#child.stdin?.end(options.input);
-    this.#child.stdout?.on('data', (bytes) => {
-      this.#output += String(bytes);
-      for (const look of [...this.#waiting]) look();
-    });
-    this.#child.stderr?.on('data', (bytes) => {
-      this.#complaints += String(bytes);
-    });
-    this.#child.on('close', (code, signal) => {
-      this.#end = { code, signal };
-      for (const look of [...this.#waiting]) look();
-    });
+    const { directory = scratchDirectory(t), environment, input, peer, usesLibuv } = options;
+    super(commandLineOf(args, options), { directory, environment, input });
+    assert(this.pid !== 0, `${this.child.spawnfile} cannot be started`);
+    this.#mustBeDirect = expectsDirectSockets && peer === undefined && usesLibuv !== true;
     this.#teardown = Teardown.of(t);
-    this.#teardown.watch(this.#child);
+    this.#teardown.watch(this.child);
   }
 
-  /** Its standard output so far. */
-  get output(): string {
-    return this.#output;
-  }
-
-  /** Its standard error so far. */
-  get complaints(): string {
-    return this.#complaints;
-  }
-
-  /** Returns the number of occurrences of `text` in the output. */
-  count(text: string): number {
-    return this.#output.split(text).length - 1;
-  }
-
-  /** Waits until `text` has occurred `times` times in the output. */
-  async line(text: string, times = 1): Promise<void> {
-    const isThere = (): boolean => this.count(text) >= times;
-    await this.#within(`the line "${text}"`, isThere);
-    const hasStarted = /Ready to accept connections|Sentinel ID is/.test(this.#output);
+  override async line(text: string, times = 1): Promise<void> {
+    await super.line(text, times).catch((error) => {
+      // This error already reports the exit, if there was one.
+      this.#teardown.excuse(this.child);
+      throw error;
+    });
+    const hasStarted = /Ready to accept connections|Sentinel ID is/.test(this.output);
     if (this.#mustBeDirect && hasStarted) {
-      assert.match(this.#output, /Network backend: (?:io_uring|aio)$/m);
+      assert.match(this.output, /Network backend: (?:io_uring|aio)$/m);
     }
   }
 
-  signal(name: NodeJS.Signals): void {
+  override signal(name: NodeJS.Signals): void {
     this.#isKilled ||= name === 'SIGKILL';
-    this.#child.kill(name);
+    super.signal(name);
   }
 
-  /** Waits for the process to exit. */
-  async end(): Promise<End> {
-    await this.#within('its end', () => this.#end !== undefined);
-    assert(this.#end !== undefined);
-    if (!this.#isKilled) this.#teardown.excuse(this.#child);
-    return this.#end;
+  override async end(): Promise<End> {
+    const end = await super.end();
+    if (!this.#isKilled) this.#teardown.excuse(this.child);
+    return end;
   }
+}
 
-  #within(what: string, isDone: () => boolean): Promise<void> {
-    return new Promise((done, failed) => {
-      const timer = setTimeout(() => {
-        this.#waiting.delete(look);
-        failed(new Error(`no ${what} within ${waitMs} ms; output:\n${this.#output}`));
-      }, waitMs);
-      const look = (): void => {
-        const isLost = this.#end !== undefined && !isDone();
-        if (!isDone() && !isLost) return;
-        clearTimeout(timer);
-        this.#waiting.delete(look);
-        if (isLost) this.#teardown.excuse(this.#child);
-        if (isLost) failed(new Error(`no ${what} before the end; output:\n${this.#output}`));
-        else done();
-      };
-      this.#waiting.add(look);
-      look();
-    });
-  }
+function commandLineOf(args: readonly string[], options: ProgramOptions): string[] {
+  const { filesMax, launcher = [], peer } = options;
+  const limit = ['/bin/sh', '-c', `ulimit -n ${filesMax} && exec "$0" "$@"`];
+  // The configuration file, or `-` for standard input, must be the first argument.
+  const at = args[0]?.startsWith('-') && args[0] !== '-' ? 0 : 1;
+  const isQuestion = at === 0 && args.length === 1;
+  return [
+    ...launcher,
+    ...(filesMax === undefined ? [] : limit),
+    ...(peer === undefined ? [process.execPath, serverPath] : [peer]),
+    ...args.slice(0, at),
+    ...(isQuestion ? [] : threadArgs),
+    ...args.slice(at),
+  ];
 }
 
 /** A client of a server. */

@@ -33,7 +33,7 @@ export async function differential(options: Options): Promise<Report> {
     ] as const;
     return await compared(options, [replicas[0].primary, replicas[1].primary], replicas);
   } finally {
-    for (const server of started) server.stop();
+    for (const server of started) await server.stop();
   }
 }
 
@@ -61,8 +61,8 @@ async function compared(
     if (last !== undefined) lines.push(...shownStep(last));
     for (const server of [peer, own]) {
       // A crashed server keeps running until it has written its crash report.
-      const isReporting = /BUG REPORT|ERR_ASSERTION/.test(server.output);
-      if (isReporting || !server.isRunning) lines.push(`${server.name} ended:`, server.output);
+      const isReporting = /BUG REPORT|ERR_ASSERTION/.test(server.log);
+      if (isReporting || !server.isRunning) lines.push(`${server.name} ended:`, server.log);
     }
     return { isEqual: false, text: lines.join('\n') };
   }

@@ -2,21 +2,15 @@
  * Runs the two servers that are compared: Starling and the peer, which is Redis or Valkey. Each is
  * a process with its own temporary directory.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { shippedProgram } from '../../../scripts/bundle.ts';
 import type { Reply } from '../../../src/resp/reply.ts';
+import { ServerProcess } from '../../server-process.ts';
 import { Wire } from './wire.ts';
 
 const ownPath = await shippedProgram('starling-server');
-/**
- * The maximum number of polls while a server starts. Unlike a timeout, a count does not run out
- * while the machine is stalled.
- */
-const checksMax = 10_000;
-const checkIntervalMs = 20;
 
 /** A version as one number: Redis 7.2.6 is 70206. For Valkey, `valkeyFrom` is added. */
 export type Version = number;
@@ -50,25 +44,17 @@ const directives = [
   ]),
 ].flat();
 
-export class RunningServer {
+export class RunningServer extends ServerProcess {
   readonly name: string;
-  readonly path: string;
-  readonly #child: ChildProcess;
-  /** The server's working directory. */
-  readonly directory: string;
-  #output = '';
+  readonly #socketPath: string;
 
   private constructor(name: string, command: readonly string[], more: readonly string[]) {
+    const directory = mkdtempSync(join(tmpdir(), 'compat-'));
+    const socketPath = join(directory, 'socket');
+    const all = [...command, ...directives, ...more, '--unixsocket', socketPath];
+    super(all, { directory, ownsDirectory: true });
     this.name = name;
-    this.directory = mkdtempSync(join(tmpdir(), 'compat-'));
-    this.path = join(this.directory, 'socket');
-    const args = [...command.slice(1), ...directives, ...more, '--unixsocket', this.path];
-    this.#child = spawn(command[0], args, { cwd: this.directory });
-    for (const stream of [this.#child.stdout, this.#child.stderr]) {
-      stream?.on('data', (bytes) => {
-        this.#output += String(bytes);
-      });
-    }
+    this.#socketPath = socketPath;
   }
 
   /** Starts the bundled Starling server, with the extra directives in `more`. */
@@ -87,35 +73,12 @@ export class RunningServer {
     more: readonly string[],
   ): Promise<RunningServer> {
     const server = new RunningServer(name, command, more);
-    for (let looks = 0; !(await server.#isThere()); looks++) {
-      if (!server.isRunning || looks > checksMax) {
-        server.stop();
-        throw new Error(`${name} does not start:\n${server.#output}`);
-      }
-      await new Promise((done) => setTimeout(done, checkIntervalMs));
-    }
+    (await server.ready(() => server.connect())).close();
     return server;
   }
 
-  /** Tries to connect, because the socket file appears shortly before the server is ready. */
-  async #isThere(): Promise<boolean> {
-    if (!existsSync(this.path)) return false;
-    const wire = await this.connect().catch(() => undefined);
-    wire?.close();
-    return wire !== undefined;
-  }
-
   connect(): Promise<Wire> {
-    return Wire.open(this.path);
-  }
-
-  /** The server's output so far. */
-  get output(): string {
-    return this.#output;
-  }
-
-  get isRunning(): boolean {
-    return this.#child.exitCode === null && this.#child.signalCode === null;
+    return Wire.open(this.#socketPath);
   }
 
   async kind(): Promise<Kind> {
@@ -133,11 +96,6 @@ export class RunningServer {
     if (match === null) throw new Error(`${this.name} tells no version`);
     const [major, minor, patch] = match.slice(1).map(Number);
     return (valkey === null ? 0 : valkeyFrom) + major * 10_000 + minor * 100 + patch;
-  }
-
-  stop(): void {
-    this.#child.kill('SIGKILL');
-    rmSync(this.directory, { recursive: true, force: true });
   }
 }
 
