@@ -146,7 +146,7 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     paths: below('test/compat', 'differential lua'),
     repeats: true,
   },
-  // CI leaves these five groups out of the other steps; see `.ci/occasional-steps.tsv`.
+  // CI leaves the next six groups out of the other steps; see `.ci/occasional-steps.tsv`.
   helm: { about: 'The Helm chart, in a real control plane', paths: ['test/helm'], repeats: true },
   installers: {
     about: 'The package from Git, and the examples in real test runners',
@@ -166,6 +166,11 @@ export const groups: Readonly<Record<string, TestGroup>> = {
   runbooks: {
     about: 'The deployment guides and runbooks, in network namespaces',
     paths: ['test/compat/manual/procedures'],
+    repeats: true,
+  },
+  tools: {
+    about: '`starling-cli --cluster` and `starling compare` on real clusters under traffic',
+    paths: below('test/compat', 'cluster-tool compare-traffic'),
     repeats: true,
   },
   src: { about: 'Every test in src/', paths: ['src'], repeats: true, isParallel: true },
