@@ -304,8 +304,8 @@ export class Command {
    */
   gates = 0;
   /**
-   * True if the command takes constant time and never blocks. Such a command is not worth timing
-   * individually.
+   * True if the command is usually short and never blocks. Pipelined calls of it may run in a row
+   * (execute-rows.ts), and the scheduler does not defer it.
    */
   readonly isSmall: boolean;
   readonly keySpecs: readonly KeySpec[];
