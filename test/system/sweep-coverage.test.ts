@@ -5,6 +5,13 @@ import { SimServer } from '../../src/sim/testing.ts';
 import { exemptions, families } from '../sweep/families.ts';
 import { commandsOf, inputsOf } from '../sweep/template.ts';
 
+/** Nothing large is at work in a command that takes constant time and has a fixed arity. */
+function isAlwaysSmall(server: SimServer, name: string): boolean {
+  const [[, arity]] = server.ask('COMMAND', 'INFO', name) as [string, number][];
+  const [, docs] = server.ask('COMMAND', 'DOCS', name) as string[][];
+  return arity > 0 && docs[docs.indexOf('complexity') + 1] === 'O(1)';
+}
+
 test('every command has either an input or an exemption', () => {
   const server = new SimServer(1);
   server.start([]);
@@ -19,7 +26,9 @@ test('every command has either an input or an exemption', () => {
     (name) => !covered.has(name) && !isContainer(name) && !name.endsWith('|help'),
   );
   const exempt = Object.values(exemptions).join(' ').split(/\s+/);
-  const missing = uncovered.filter((name) => !exempt.includes(name));
+  const missing = uncovered.filter(
+    (name) => !exempt.includes(name) && !isAlwaysSmall(server, name),
+  );
   assert.ok(
     missing.length === 0,
     `Add an input for ${missing.join(', ')} to test/sweep/inputs/, or an exemption to ` +
