@@ -39,7 +39,7 @@ interface Template {
 export class Templates {
   readonly #name: string;
   readonly #compiler: Compiler;
-  readonly #templates = new Map<string, Template>();
+  #templates = new Map<string, Template>();
 
   constructor(name: string, compiler: Compiler) {
     this.#name = name;
@@ -59,7 +59,8 @@ export class Templates {
     const template = this.#templates.get(key);
     if (template === undefined) {
       const { code } = compileChunk(text, this.#name, this.#compiler, undefined);
-      if (this.#templates.size === templatesMax) this.#templates.clear();
+      // After `clear`, V8 would keep the old templates until its next full garbage collection.
+      if (this.#templates.size === templatesMax) this.#templates = new Map();
       this.#templates.set(key, { literals, placeholders: new Set(), code });
       return code;
     }

@@ -4,20 +4,19 @@
  * without code is compiled again when it is next run.
  *
  * The scripts that were compiled last keep their code. After that, only those that have run often
- * enough to repay a compilation keep it, up to a total size.
+ * enough to repay a compilation keep it, up to a share of the heap.
  *
  * (1) A script has code if and only if it is in one of the two queues.
  */
 import type { LuaFunction } from '../lua/value.ts';
 
-/** Applications with no more scripts than this never compile one twice. */
-export const recentScriptsMax = 100;
-const frequentRunsMin = 8;
-/** The total size of the frequent scripts, in characters. Their code takes about 30 MB. */
-const frequentSizeMax = 2_000_000;
-/** What every script's code costs besides its text, and what a script from a template costs. */
-const ownCodeSize = 300;
-const sharedCodeSize = 64;
+/** An application with no more scripts than this never has one compiled twice. */
+const recentScriptsMax = 100;
+const frequentRunsMin = 4;
+/** The share of the heap limit that the code of the frequent scripts may take. */
+const frequentHeapShare = 1 / 8;
+/** Estimates for a script's own code, and for a script that shares the code of a template. */
+const codeBytes = { base: 4000, perCharacter: 20, shared: 500 };
 
 export interface Compilable {
   /** The source code without the shebang. */
@@ -31,29 +30,29 @@ export class CompiledScripts {
   /** Both queues have their oldest script first. */
   readonly #recent = new Set<Compilable>();
   readonly #frequent = new Set<Compilable>();
-  #frequentSize = 0;
+  #frequentBytes = 0;
 
   /** Gives a script its code. Other scripts may lose theirs. */
-  add(script: Compilable, main: LuaFunction): void {
+  add(script: Compilable, main: LuaFunction, heapLimitBytes: number): void {
     script.main = main;
     this.#recent.add(script);
     if (this.#recent.size <= recentScriptsMax) return;
     const [oldest] = this.#recent;
-    if (oldest.runs >= frequentRunsMin) this.#promote(oldest);
+    if (oldest.runs >= frequentRunsMin) this.#promote(oldest, heapLimitBytes * frequentHeapShare);
     else this.remove(oldest);
   }
 
   remove(script: Compilable): void {
-    if (this.#frequent.delete(script)) this.#frequentSize -= sizeOf(script);
+    if (this.#frequent.delete(script)) this.#frequentBytes -= bytesOf(script);
     else this.#recent.delete(script);
     script.main = undefined;
   }
 
-  #promote(script: Compilable): void {
+  #promote(script: Compilable, bytesMax: number): void {
     this.#recent.delete(script);
-    this.#frequentSize += sizeOf(script);
+    this.#frequentBytes += bytesOf(script);
     for (const oldest of this.#frequent) {
-      if (this.#frequentSize <= frequentSizeMax) break;
+      if (this.#frequentBytes <= bytesMax) break;
       this.remove(oldest);
       oldest.runs = 0;
     }
@@ -61,6 +60,7 @@ export class CompiledScripts {
   }
 }
 
-function sizeOf({ body, main }: Compilable): number {
-  return main?.code?.chunk.isTemplate === true ? sharedCodeSize : ownCodeSize + body.length;
+function bytesOf({ body, main }: Compilable): number {
+  if (main?.code?.chunk.isTemplate === true) return codeBytes.shared;
+  return codeBytes.base + codeBytes.perCharacter * body.length;
 }

@@ -80,9 +80,13 @@ export class Scripts {
       runs: 0,
       lastUse: 0,
     };
-    this.cache.compiled.add(script, main);
+    this.#keepCode(script, main);
     this.cache.add(script);
     return script;
+  }
+
+  #keepCode(script: Script, main: LuaFunction): void {
+    this.cache.compiled.add(script, main, this.#engine.heapUse.limitBytes);
   }
 
   flush(): void {
@@ -130,7 +134,7 @@ export class Scripts {
     this.cache.use(script);
     const lua = this.#lua;
     const main = script.main ?? this.#compile(script.body);
-    if (script.main === undefined) this.cache.compiled.add(script, main);
+    if (script.main === undefined) this.#keepCode(script, main);
     script.runs++;
     const run = this.#admit(ctx, script);
     requireHeapSpace(this.#runner.machine.allowance, ctx.args);
