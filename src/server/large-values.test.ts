@@ -5,7 +5,8 @@ import { slowTest } from '../base/slow-test.conformance.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Connection } from '../platform/network.ts';
 import { encodeRequest } from '../resp/request-writer.ts';
-import { RequestClient, SimServer } from '../sim/testing.ts';
+import { PipelinedClient } from '../sim/pipelined-client.ts';
+import { SimServer } from '../sim/testing.ts';
 
 const mebibyte = 1024 * 1024;
 
@@ -45,7 +46,7 @@ test('large values that are stored still cause evictions', () => {
 function stall(server: SimServer, name: string, count: number, next?: Uint8Array) {
   const { network } = server.world.addMachine(name).boot();
   const get = encodeRequest(['GET', 'large']);
-  const client = new RequestClient();
+  const client = new PipelinedClient();
   let link: Connection | undefined;
   network.connect({ host: server.machine.address, port: 6379 }, client, (result) => {
     assert(!(result instanceof Failure));

@@ -4,9 +4,9 @@ import { slowTest } from '../base/slow-test.conformance.ts';
 import { TestCluster } from '../sim/cluster/testing.ts';
 import { SimHost } from '../sim/host.ts';
 import type { Machine } from '../sim/machine.ts';
+import { PipelinedClient } from '../sim/pipelined-client.ts';
 import { Group } from '../sim/raft/group.ts';
 import { Group as SentinelGroup, sentinelPort } from '../sim/sentinel/group.ts';
-import { RequestClient } from '../sim/testing.ts';
 import { OwnRequests } from './own-requests.ts';
 
 /** Leaves 60 descriptors for clients and links. */
@@ -17,7 +17,7 @@ function limitFiles(t: TestContext): void {
 /** Opens 100 connections. Returns a function that counts those still open. */
 function crowd({ address, world }: Machine, port = 6379): () => number {
   const { network } = world.addMachine('crowd').boot();
-  const clients = Array.from({ length: 100 }, () => new RequestClient());
+  const clients = Array.from({ length: 100 }, () => new PipelinedClient());
   for (const client of clients) network.connect({ host: address, port }, client, () => {});
   return () => clients.filter(({ isLost }) => !isLost).length;
 }

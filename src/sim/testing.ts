@@ -11,41 +11,17 @@
 import { assert } from '../base/assert.ts';
 import type { Prng } from '../base/prng.ts';
 import { Failure } from '../platform/failure.ts';
-import type { Connection, ConnectionHandler } from '../platform/network.ts';
 import type { Platform } from '../platform/platform.ts';
-import { ReplyParser } from '../resp/reply-parser.ts';
-import { encodeRequest, type RequestWord } from '../resp/request-writer.ts';
+import type { RequestWord } from '../resp/request-writer.ts';
 import type { Server } from '../server/server.ts';
 import { start } from '../server/startup.ts';
-import { type Answer, answerOf } from './answer.ts';
+import type { Answer } from './answer.ts';
 import type { Machine } from './machine.ts';
+import { PipelinedClient } from './pipelined-client.ts';
 import { World } from './world.ts';
 
-const port = 6379;
 /** Anything that takes longer than this in virtual time counts as hung. */
 const waitUsMax = 600_000_000;
-
-/** Collects the replies on a connection. */
-export class RequestClient implements ConnectionHandler {
-  readonly replies: Answer[] = [];
-  isLost = false;
-  readonly #parser = new ReplyParser();
-
-  received(bytes: Uint8Array, end: number): void {
-    for (let at = 0; at < end; at = this.#parser.position) {
-      const reply = this.#parser.next(bytes, at, end);
-      if (reply === undefined) return;
-      assert(reply.is !== 'broken', 'sim server: replies follow the protocol');
-      this.replies.push(answerOf(reply));
-    }
-  }
-
-  drained(): void {}
-
-  closed(): void {
-    this.isLost = true;
-  }
-}
 
 export class SimServer {
   readonly world: World;
@@ -53,18 +29,15 @@ export class SimServer {
   /** The platform of the current run. */
   platform: Platform | undefined;
   configFile: string | undefined;
-  readonly #client: Machine;
   readonly #clientPlatform: Platform;
   /** The server, once it accepts clients. */
   server: Server | undefined;
-  #requestClient: RequestClient | undefined;
-  #connection: Connection | undefined;
+  #client: PipelinedClient | undefined;
 
   constructor(seed: number) {
     this.world = new World(seed);
     this.machine = this.world.addMachine('server');
-    this.#client = this.world.addMachine('client');
-    this.#clientPlatform = this.#client.boot();
+    this.#clientPlatform = this.world.addMachine('client').boot();
   }
 
   /** Starts the server. `prepare` may write files first, or return a replacement platform. */
@@ -82,7 +55,7 @@ export class SimServer {
         this.server = server;
       },
     });
-    this.#requestClient = undefined;
+    this.#client = undefined;
   }
 
   /**
@@ -104,23 +77,19 @@ export class SimServer {
 
   /** Sends requests without waiting for their replies. */
   send(...requests: readonly (readonly RequestWord[])[]): void {
-    const connection = this.#connect();
-    for (const words of requests) {
-      const bytes = encodeRequest(words);
-      connection?.write(bytes, 0, bytes.length);
-    }
+    const client = this.#connect();
+    for (const words of requests) client.send(words);
   }
 
   /** Waits for `count` replies. Returns fewer if the server exits or disconnects first. */
   answers(count: number): Answer[] {
-    const requestClient = this.#requestClient;
-    if (requestClient === undefined) return [];
+    const client = this.#client;
+    if (client === undefined) return [];
     this.world.runUntil(
-      () =>
-        requestClient.replies.length >= count || requestClient.isLost || !this.machine.isRunning,
+      () => client.replies.length >= count || client.isLost || !this.machine.isRunning,
       waitUsMax,
     );
-    return requestClient.replies.splice(0, count);
+    return client.replies.splice(0, count);
   }
 
   /** Advances virtual time by `ms`. */
@@ -128,20 +97,12 @@ export class SimServer {
     this.world.advance(ms);
   }
 
-  #connect(): Connection | undefined {
-    if (this.#requestClient !== undefined && !this.#requestClient.isLost) return this.#connection;
-    const requestClient = new RequestClient();
-    this.#requestClient = requestClient;
-    this.#connection = undefined;
-    let isDone = false;
-    const to = { host: this.machine.address, port };
-    this.#clientPlatform.network.connect(to, requestClient, (result) => {
-      isDone = true;
-      if (result instanceof Failure) requestClient.isLost = true;
-      else this.#connection = result;
-    });
-    this.world.runUntil(() => isDone, waitUsMax);
-    return this.#connection;
+  #connect(): PipelinedClient {
+    if (this.#client?.isLost === false) return this.#client;
+    const client = PipelinedClient.open(this.#clientPlatform, this.machine.address);
+    this.#client = client;
+    this.world.runUntil(() => client.connection !== undefined || client.isLost, waitUsMax);
+    return client;
   }
 
   // The disk.

@@ -12,7 +12,7 @@ import type { Member } from '../harness/member.ts';
 import { Observer } from '../harness/observer.ts';
 import type { Scenario } from '../harness/scenario.ts';
 import { Stage, usPerMs } from '../harness/stage.ts';
-import { GroupClient } from '../raft/client.ts';
+import { PipelinedClient } from '../pipelined-client.ts';
 import { RaftMember } from '../raft/member.ts';
 import { RaftObserver } from '../raft/observer.ts';
 import { World } from '../world.ts';
@@ -116,8 +116,8 @@ export class ConditionsStage extends Stage<ConditionsScenario> {
     this.record(undefined, `${what}: ${(this.world.nowUs - startUs) / usPerMs} of ${limitMs} ms`);
   }
 
-  connect({ machine }: Member, port?: number): GroupClient {
-    const client = new GroupClient(this.#clients, machine.address, port);
+  connect({ machine }: Member, port?: number): PipelinedClient {
+    const client = PipelinedClient.open(this.#clients, machine.address, port);
     this.within('connecting', { ms: 200, syncs: 20 }, () => client.connection !== undefined);
     return client;
   }

@@ -30,15 +30,15 @@ class Pair extends Shard {
     const client = this.connect(this.primary);
     asked(this, client, 'SELECT', '3');
     for (let i = 0; i < count; i++) {
-      client.say(['INCR', 'n'], ['PUBLISH', 'c', 'm'], ['MULTI'], ['RPUSH', 'l', i]);
-      client.say(['INCR', 'm'], ['EXEC']);
+      client.send(['INCR', 'n'], ['PUBLISH', 'c', 'm'], ['MULTI'], ['RPUSH', 'l', i]);
+      client.send(['INCR', 'm'], ['EXEC']);
       this.advance(7);
     }
     this.advance(20);
   }
 
   shutDown(machine: Machine): void {
-    this.connect(machine).say(['SHUTDOWN']);
+    this.connect(machine).send(['SHUTDOWN']);
     this.until('it has exited', () => !machine.isRunning);
   }
 
@@ -111,11 +111,11 @@ test('a replica has the data of its primary after a power failure at any time', 
   const kinds = new Set<string>();
   for (let seed = 1; seed <= repetitions(12); seed++) {
     const pair = syncedPair(seed, ['no', 'everysec', 'always'][seed % 3]);
-    if (seed % 4 === 0) pair.connect(pair.replica).say(['BGREWRITEAOF']);
+    if (seed % 4 === 0) pair.connect(pair.replica).send(['BGREWRITEAOF']);
     if (seed === 2) {
       // Synced writes during an unfinished rewrite always leave the AOF without a resume point.
       const slowly = ['CONFIG', 'SET', 'rdb-key-save-delay', '1000000'];
-      pair.connect(pair.replica).say(slowly, ['BGREWRITEAOF']);
+      pair.connect(pair.replica).send(slowly, ['BGREWRITEAOF']);
       pair.write(10);
     }
     pair.world.after(pair.world.forkRandom().below(100_000), () => pair.replica.crash());
@@ -204,8 +204,8 @@ test('a primary continues its history only with the base that it wrote', () => {
     const { primary } = pair;
     const rewrite = (): string => {
       const client = pair.connect(primary);
-      client.say(['CONFIG', 'SET', 'aof-use-rdb-preamble', preamble], ['SELECT', '3']);
-      client.say(['INCR', 'n'], ['BGREWRITEAOF']);
+      client.send(['CONFIG', 'SET', 'aof-use-rdb-preamble', preamble], ['SELECT', '3']);
+      client.send(['INCR', 'n'], ['BGREWRITEAOF']);
       pair.advance(2000);
       const { directory, manifest } = pair.server(primary).aof.log;
       return directory.disk.loadTextNow(directory.pathOf(manifest.base?.name ?? '')) as string;

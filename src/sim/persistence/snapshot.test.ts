@@ -251,7 +251,7 @@ test('a server that shuts down under load keeps every acknowledged write', () =>
     for (; counted < scene.random.below(20); counted++) other.ask('INCR', 'n');
     if (scene.random.below(2) === 0) scene.beginSave();
     scene.talker.send(['SHUTDOWN', 'SAVE']);
-    while (scene.server.isRunning && !other.isClosed) {
+    while (scene.server.isRunning && !other.isLost) {
       other.send(['INCR', 'n']);
       const answered = scene.world.runUntil(
         () => !scene.server.isRunning || other.hasReply,

@@ -4,13 +4,13 @@ import { test } from 'node:test';
 import type { RequestWord } from '../../resp/request-writer.ts';
 import type { Server } from '../../server/server.ts';
 import type { Answer } from '../answer.ts';
-import type { GroupClient } from './client.ts';
+import type { PipelinedClient } from '../pipelined-client.ts';
 import { Group } from './group.ts';
 import type { RaftMember } from './member.ts';
 
 const names = Array.from({ length: 600 }, (_, i) => `e${i}`);
 
-function prepare(group: Group, member: RaftMember, ...requests: RequestWord[][]): GroupClient {
+function prepare(group: Group, member: RaftMember, ...requests: RequestWord[][]): PipelinedClient {
   const client = group.connect(member);
   client.send(...requests);
   assert.doesNotMatch(group.replies(client, requests.length).join('|'), /(^|\|)-/);
@@ -35,7 +35,7 @@ function stall(group: Group, { machine }: RaftMember, meanwhile: () => void): vo
 function scanAll(
   group: Group,
   words: string[],
-  between: (call: number) => GroupClient,
+  between: (call: number) => PipelinedClient,
   keep = (cursor: string) => cursor,
 ): string[] {
   const found = new Set<string>();
@@ -286,7 +286,7 @@ test('CLIENT PAUSE ALL holds the READONLY reads of a follower until its deadline
 });
 
 /** Starts an endless read-only script on a follower. */
-function spin(group: Group, member: RaftMember): GroupClient {
+function spin(group: Group, member: RaftMember): PipelinedClient {
   const { engine, scripting } = member.server as Server;
   // Virtual time does not pass during an event, so the script is given a clock that does.
   const { monotonicUs } = scripting.runner.machine;

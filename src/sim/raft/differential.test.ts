@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { repetitions } from '../../base/extent.conformance.ts';
 import { Prng } from '../../base/prng.ts';
-import type { GroupClient } from './client.ts';
+import type { PipelinedClient } from '../pipelined-client.ts';
 import { Group } from './group.ts';
 import { Outsider } from './outsider.ts';
 
@@ -46,7 +46,7 @@ for (let seed = 1; seed <= repetitions(3); seed++) {
     const standalone = new Outsider(group, 'standalone', [...args, ...user]);
     const [follower, other] = group.followers;
     const history: string[] = [];
-    let pair: GroupClient[] = [];
+    let pair: PipelinedClient[] = [];
     const send = (line: string): void => {
       history.push(line);
       for (const client of pair) client.send(...line.split('; ').map((one) => one.split(' ')));

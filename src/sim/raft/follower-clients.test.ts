@@ -12,16 +12,16 @@ import { createRestApi } from '../../services/rest/api.ts';
 import type { Answer } from '../answer.ts';
 import { goodConditions } from '../conditions/conditions.ts';
 import { plainEnvironment } from '../environment.ts';
+import type { PipelinedClient } from '../pipelined-client.ts';
 import { serverPort } from '../simulation.ts';
 import { World } from '../world.ts';
-import type { GroupClient } from './client.ts';
 import { Group } from './group.ts';
 import type { RaftMember } from './member.ts';
 import { infoOf } from './outsider.ts';
 
 const megabyte = 1024 * 1024;
 
-function pipeline(group: Group, client: GroupClient, ...requests: RequestWord[][]): Answer[] {
+function pipeline(group: Group, client: PipelinedClient, ...requests: RequestWord[][]): Answer[] {
   client.send(...requests);
   return group.replies(client, requests.length);
 }

@@ -2,8 +2,8 @@
 import type { Platform } from '../../platform/platform.ts';
 import type { RequestWord } from '../../resp/request-writer.ts';
 import type { Answer } from '../answer.ts';
+import { PipelinedClient } from '../pipelined-client.ts';
 import { World } from '../world.ts';
-import { GroupClient } from './client.ts';
 import { RaftMember } from './member.ts';
 
 const waitUsMax = 60_000_000;
@@ -66,15 +66,15 @@ export class Group {
     });
   }
 
-  connect(member: RaftMember, port?: number): GroupClient {
-    const client = new GroupClient(this.#clients, member.machine.address, port);
+  connect(member: RaftMember, port?: number): PipelinedClient {
+    const client = PipelinedClient.open(this.#clients, member.machine.address, port);
     this.until('the client connects', () => client.connection !== undefined);
     return client;
   }
 
   /** Sends one request and returns its reply, or `undefined` if the connection is lost. */
-  ask(to: RaftMember | GroupClient, ...words: readonly RequestWord[]): Answer | undefined {
-    const client = to instanceof GroupClient ? to : this.connect(to);
+  ask(to: RaftMember | PipelinedClient, ...words: readonly RequestWord[]): Answer | undefined {
+    const client = to instanceof PipelinedClient ? to : this.connect(to);
     client.send(words);
     const [reply] = this.replies(client, 1);
     if (client !== to) client.close();
@@ -82,7 +82,7 @@ export class Group {
   }
 
   /** Returns the next replies, or fewer if the connection is lost. */
-  replies(client: GroupClient, count: number): Answer[] {
+  replies(client: PipelinedClient, count: number): Answer[] {
     this.until('the replies arrive', () => client.isLost || client.replies.length >= count);
     return client.replies.splice(0, count);
   }

@@ -5,12 +5,12 @@ import type { RequestWord } from '../../resp/request-writer.ts';
 import type { Server } from '../../server/server.ts';
 import type { Answer } from '../answer.ts';
 import { ServerMember } from '../harness/member.ts';
-import type { GroupClient } from './client.ts';
+import type { PipelinedClient } from '../pipelined-client.ts';
 import type { Group } from './group.ts';
 import { RaftMember } from './member.ts';
 
 export class Outsider extends ServerMember {
-  readonly client: GroupClient;
+  readonly client: PipelinedClient;
   readonly #group: Group;
   /** The group's helpers need only a member's machine. */
   readonly #target: RaftMember;
@@ -39,7 +39,7 @@ export class Outsider extends ServerMember {
     return this.#group.ask(this.client, ...words);
   }
 
-  connect(): GroupClient {
+  connect(): PipelinedClient {
     return this.#group.connect(this.#target);
   }
 

@@ -17,7 +17,7 @@ import type { Prng } from '../../base/prng.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Answer } from '../answer.ts';
 import type { Stage } from '../harness/stage.ts';
-import { GroupClient } from './client.ts';
+import { PipelinedClient } from '../pipelined-client.ts';
 
 /** A member that has lost power does not close its connections. */
 const silenceMsMax = 15_000;
@@ -150,7 +150,7 @@ export class SessionClients {
   #connect(setUp: readonly Request[], newScript: () => Script): void {
     const { observer } = this.#stage;
     const { clock } = this.#platform;
-    const client = new GroupClient(this.#platform, this.#route(this.#random));
+    const client = PipelinedClient.open(this.#platform, this.#route(this.#random));
     const script = newScript();
     const waiting: Request[] = [];
     let isBegun = false;

@@ -19,8 +19,8 @@ import { ServerMember } from '../harness/member.ts';
 import { drawSteps, type Scenario, type Step } from '../harness/scenario.ts';
 import { Stage, usPerMs } from '../harness/stage.ts';
 import type { Topology } from '../harness/topology.ts';
+import { PipelinedClient } from '../pipelined-client.ts';
 import { serverPort } from '../simulation.ts';
-import { GroupClient } from './client.ts';
 import { RaftMember } from './member.ts';
 import { RaftObserver } from './observer.ts';
 import { SessionClients } from './sessions.ts';
@@ -306,7 +306,7 @@ class RaftStage extends Stage<RaftScenario, RaftMember> {
 
   #ask({ machine }: ServerMember, requests: readonly (readonly string[])[]): Answer[] {
     const platform = this.world.addMachine(`checker ${this.world.nowUs}`).boot();
-    const client = new GroupClient(platform, machine.address);
+    const client = PipelinedClient.open(platform, machine.address);
     this.run(() => client.connection !== undefined, settleUsMax);
     client.send(...requests);
     this.run(() => client.replies.length === requests.length, settleUsMax);

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { repetitions } from '../../base/extent.conformance.ts';
 import type { SimHost } from '../host.ts';
-import type { GroupClient } from './client.ts';
+import type { PipelinedClient } from '../pipelined-client.ts';
 import { Group } from './group.ts';
 import type { RaftMember } from './member.ts';
 
 /** Starts a client that sends the next request when it has a reply. */
-function loop(group: Group, member: RaftMember, ...words: string[]): GroupClient {
+function loop(group: Group, member: RaftMember, ...words: string[]): PipelinedClient {
   const client = group.connect(member);
   client.changed = () => client.isLost || client.send(words);
   client.changed();

@@ -12,7 +12,7 @@ import type { Platform } from '../../platform/platform.ts';
 import type { Raft } from '../../raft/raft.ts';
 import type { Answer } from '../answer.ts';
 import type { Stage } from '../harness/stage.ts';
-import { GroupClient } from './client.ts';
+import { PipelinedClient } from '../pipelined-client.ts';
 
 const names = ['ada', 'bob'];
 /** A member that has lost power does not close its connections. */
@@ -114,7 +114,7 @@ export class UserClients {
   /** Runs `begin` on a new connection, and again whenever that has ended. */
   #connect(begin: (ask: Ask, end: () => void) => void): void {
     const { clock } = this.#platform;
-    const client = new GroupClient(this.#platform, this.#route(this.#random));
+    const client = PipelinedClient.open(this.#platform, this.#route(this.#random));
     let waiting: { count: number; replied: Parameters<Ask>[1] } | undefined;
     let [isBegun, isEnded] = [false, false];
     let timer = clock.after(silenceMsMax, () => end());

@@ -148,7 +148,7 @@ test('a former primary that was shut down knows its lost writes without an AOF',
     const times = 1 + random.below(2);
     for (let i = 0; i < times; i++) {
       // A restarted server may write more and exit again before it learns of the new primary.
-      shard.connect(former).say(['SHUTDOWN', random.chance(0.5) ? 'NOW' : 'SAVE']);
+      shard.connect(former).send(['SHUTDOWN', random.chance(0.5) ? 'NOW' : 'SAVE']);
       shard.until('it has ended', () => !former.isRunning);
       const isReplica = i === times - 1 && random.chance(0.5);
       const primary = `${promoted.address} ${serverPort}`;
@@ -192,7 +192,7 @@ test('a replica that restarts from its AOF has lost nothing', () => {
     const operator = shard.connect(former);
     const writer = write(shard, former);
     shard.advance(1000);
-    operator.say(['FAILOVER', 'TO', promoted.address, String(serverPort)]);
+    operator.send(['FAILOVER', 'TO', promoted.address, String(serverPort)]);
     shard.until('the replica leads', () => !shard.server(promoted).replication.isReplica);
     const client = shard.connect(promoted);
     for (let i = 0; i < 20; i++) asked(shard, client, 'SADD', 'log', `later ${i}`);

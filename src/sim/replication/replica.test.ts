@@ -373,7 +373,7 @@ test('a write that SHUTDOWN has paused does not run after the replicas have caug
   writer.send(['SET', 'k', 'paused']);
   pair.advance(1);
   pair.world.wire.heal(primary.machine, replica.machine);
-  pair.until(() => writer.isClosed);
+  pair.until(() => writer.isLost);
   assert.ok(!writer.hasReply);
   assert.equal(replica.client.ask('GET', 'k'), 'before');
   assert.equal(pair.offsets[0], pair.offsets[1]);

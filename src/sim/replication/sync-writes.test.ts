@@ -30,18 +30,18 @@ test('replies to a pipeline wait together and in order, and read-only clients do
   const [primary, replica] = shard.machines;
   const writer = shard.connect(primary);
   const reader = shard.connect(primary);
-  writer.say(
+  writer.send(
     ...[['SET', 'k', 1], ['GET', 'k'], ['MULTI'], ['INCR', 'k'], ['GET', 'k']],
     ...[['EXEC'], ['SET', 'k', 9, 'NX'], ['PING']],
   );
   shard.advance(1000);
-  reader.say(['GET', 'k'], ['PUBLISH', 'channel', 'message']);
+  reader.send(['GET', 'k'], ['PUBLISH', 'channel', 'message']);
   shard.advance(1000);
-  assert.deepEqual(writer.heard(), []);
-  assert.deepEqual(reader.heard(), ['2', 0]);
+  assert.deepEqual(writer.take(), []);
+  assert.deepEqual(reader.take(), ['2', 0]);
   shard.heal(replica, primary);
   shard.advance(1000);
-  assert.deepEqual(writer.heard(), [
+  assert.deepEqual(writer.take(), [
     ...['OK', '1', 'OK', 'QUEUED', 'QUEUED'],
     ...[[2, '2'], null, 'PONG'],
   ]);
@@ -53,22 +53,22 @@ test('a write that changes nothing waits for the writes before it, and only for 
   const script = "if redis.call('SISMEMBER', 's', 'a') == 1 then return 0 end";
   const retries = [[['SADD', 's', 'a']], [['DEL', 'none']], [['EVAL', script, 0]]];
   const client = shard.connect(primary);
-  client.say(['SADD', 's', 'a']);
+  client.send(['SADD', 's', 'a']);
   shard.advance(6000);
-  assert.deepEqual(client.heard(), [late]);
+  assert.deepEqual(client.take(), [late]);
   for (const retry of [...retries, [['MULTI'], ['SADD', 's', 'a'], ['EXEC']]]) {
-    client.say(...retry);
+    client.send(...retry);
     shard.advance(6000);
-    assert.equal(client.heard().at(-1), late, JSON.stringify(retry));
+    assert.equal(client.take().at(-1), late, JSON.stringify(retry));
   }
   shard.heal(replica, primary);
-  client.say(['SADD', 's', 'a']);
+  client.send(['SADD', 's', 'a']);
   shard.advance(3000);
-  assert.deepEqual(client.heard(), [0]);
+  assert.deepEqual(client.take(), [0]);
   shard.cut(replica, primary);
-  client.say(['DEL', 'none']);
+  client.send(['DEL', 'none']);
   shard.advance(100);
-  assert.deepEqual(client.heard(), [0]);
+  assert.deepEqual(client.take(), [0]);
 });
 
 test('a blocked client gets its reply once replicas have confirmed the pop', () => {
@@ -76,42 +76,42 @@ test('a blocked client gets its reply once replicas have confirmed the pop', () 
   const [primary, replica] = shard.machines;
   const waiting = shard.connect(primary);
   const pushing = shard.connect(primary);
-  waiting.say(['BLPOP', 'list', 0]);
+  waiting.send(['BLPOP', 'list', 0]);
   shard.advance(100);
-  pushing.say(['RPUSH', 'list', 'a']);
+  pushing.send(['RPUSH', 'list', 'a']);
   shard.advance(1000);
-  assert.deepEqual([...waiting.heard(), ...pushing.heard()], []);
+  assert.deepEqual([...waiting.take(), ...pushing.take()], []);
   shard.heal(replica, primary);
   shard.advance(1000);
-  assert.deepEqual([waiting.heard(), pushing.heard()], [[['list', 'a']], [1]]);
+  assert.deepEqual([waiting.take(), pushing.take()], [[['list', 'a']], [1]]);
 });
 
 test('a write that has waited for the end of a pause waits for replicas too', () => {
   const shard = deafShard(3);
   const [primary, replica] = shard.machines;
   const [operator, writer] = [shard.connect(primary), shard.connect(primary)];
-  operator.say(['CLIENT', 'PAUSE', 60_000, 'WRITE']);
+  operator.send(['CLIENT', 'PAUSE', 60_000, 'WRITE']);
   shard.advance(100);
-  writer.say(['SET', 'k', 1]);
+  writer.send(['SET', 'k', 1]);
   shard.advance(100);
-  operator.say(['CLIENT', 'UNPAUSE']);
+  operator.send(['CLIENT', 'UNPAUSE']);
   shard.advance(1000);
-  assert.deepEqual([operator.heard(), writer.heard()], [['OK', 'OK'], []]);
+  assert.deepEqual([operator.take(), writer.take()], [['OK', 'OK'], []]);
   shard.heal(replica, primary);
   shard.advance(1000);
-  assert.deepEqual(writer.heard(), ['OK']);
+  assert.deepEqual(writer.take(), ['OK']);
 });
 
 test('suppressed replies do not cause a timeout, and later replies wait', () => {
   const shard = deafShard(3);
   const [primary, replica] = shard.machines;
   const client = shard.connect(primary);
-  client.say(['CLIENT', 'REPLY', 'OFF'], ['SET', 'k', 1], ['CLIENT', 'REPLY', 'ON'], ['GET', 'k']);
+  client.send(['CLIENT', 'REPLY', 'OFF'], ['SET', 'k', 1], ['CLIENT', 'REPLY', 'ON'], ['GET', 'k']);
   shard.advance(1000);
-  assert.deepEqual(client.heard(), []);
+  assert.deepEqual(client.take(), []);
   shard.heal(replica, primary);
   shard.advance(1000);
-  assert.deepEqual(client.heard(), ['OK', '1']);
+  assert.deepEqual(client.take(), ['OK', '1']);
 });
 
 test('a shorter timeout applies to a write that is already waiting', () => {
@@ -119,11 +119,11 @@ test('a shorter timeout applies to a write that is already waiting', () => {
   const [primary] = shard.machines;
   const [client, operator] = [shard.connect(primary), shard.connect(primary)];
   asked(shard, operator, 'CONFIG', 'SET', 'repl-sync-timeout-ms', '30000');
-  client.say(['SET', 'k', 1]);
+  client.send(['SET', 'k', 1]);
   shard.advance(100);
   asked(shard, operator, 'CONFIG', 'SET', 'repl-sync-timeout-ms', '200');
   shard.advance(200);
-  assert.match(String(client.heard()), /UNCONFIRMED/);
+  assert.match(String(client.take()), /UNCONFIRMED/);
 });
 
 test('a waiting client that disconnects or is killed leaks nothing', () => {
@@ -132,11 +132,11 @@ test('a waiting client that disconnects or is killed leaks nothing', () => {
   const { engine, replication } = shard.server(primary);
   const [going, sent] = [shard.connect(primary), shard.connect(primary)];
   const before = engine.sessions.size;
-  for (const client of [going, sent]) client.say(['SET', 'k', 1]);
+  for (const client of [going, sent]) client.send(['SET', 'k', 1]);
   shard.advance(1000);
   assert.equal(replication.syncWrites.waiting, 2);
   going.close();
-  shard.connect(primary).say(['CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes']);
+  shard.connect(primary).send(['CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes']);
   shard.advance(1000);
   assert.equal(replication.syncWrites.waiting, 0);
   assert.equal(engine.sessions.size, before - 1);
@@ -146,14 +146,14 @@ test('on timeout, only the replies of writes become errors', () => {
   const shard = deafShard(5);
   const [primary] = shard.machines;
   const client = shard.connect(primary);
-  client.say(
+  client.send(
     ...[['PING'], ['SET', 'k', 1], ['LRANGE', 'l', 0, -1], ['RPUSH', 'l', 'a'], ['GET', 'k']],
     ...[['MULTI'], ['INCR', 'k'], ['EXEC'], ['PING']],
   );
   shard.advance(4000);
-  assert.deepEqual(client.heard(), []);
+  assert.deepEqual(client.take(), []);
   shard.advance(2000);
-  assert.deepEqual(client.heard(), [
+  assert.deepEqual(client.take(), [
     ...['PONG', late, [], late, '1'],
     ...['OK', 'QUEUED', late, 'PONG'],
   ]);
@@ -163,14 +163,14 @@ test('on timeout, only the replies of writes become errors', () => {
 test('the journal of a cluster says that writes are not confirmed, and why', () => {
   const shard = new Shard(5, ['primary'], [...sync, ['cluster-enabled', 'yes']]);
   const client = shard.connect(shard.machines[0]);
-  client.say(['CLUSTER', 'ADDSLOTSRANGE', 0, 16_383]);
+  client.send(['CLUSTER', 'ADDSLOTSRANGE', 0, 16_383]);
   shard.advance(3000);
-  client.say(['SET', 'k', 1], ['SET', 'k', 2]);
+  client.send(['SET', 'k', 1], ['SET', 'k', 2]);
   shard.advance(12_000);
-  assert.deepEqual(client.heard(), ['OK', late, late]);
-  client.say(['CLUSTER', 'JOURNAL', 100]);
+  assert.deepEqual(client.take(), ['OK', late, late]);
+  client.send(['CLUSTER', 'JOURNAL', 100]);
   shard.advance(100);
-  const entries = JSON.stringify(client.heard()).split('writes-unconfirmed');
+  const entries = JSON.stringify(client.take()).split('writes-unconfirmed');
   assert.equal(entries.length, 2);
   assert.match(entries[1], /replicas=0 repl-sync-replicas=1/);
 });
@@ -179,30 +179,30 @@ test('on timeout with fallback, replies are sent, and wait again once replicas c
   const shard = deafShard(6);
   const [primary, replica] = shard.machines;
   const client = shard.connect(primary);
-  client.say(['CONFIG', 'SET', 'repl-sync-on-timeout', 'fallback'], ['SET', 'k', 1]);
+  client.send(['CONFIG', 'SET', 'repl-sync-on-timeout', 'fallback'], ['SET', 'k', 1]);
   shard.advance(6000);
-  client.say(['SET', 'k', 2]);
+  client.send(['SET', 'k', 2]);
   shard.advance(10);
-  assert.deepEqual(client.heard(), ['OK', 'OK', 'OK']);
+  assert.deepEqual(client.take(), ['OK', 'OK', 'OK']);
   const { syncWrites } = shard.server(primary).replication;
   assert.deepEqual([syncWrites.state, syncWrites.unconfirmed], ['fallback', 2]);
   shard.heal(replica, primary);
   shard.until('replicas keep up', () => syncWrites.state === 'on');
   shard.cut(replica, primary);
-  client.say(['SET', 'k', 3]);
+  client.send(['SET', 'k', 3]);
   shard.advance(1000);
-  assert.deepEqual(client.heard(), []);
+  assert.deepEqual(client.take(), []);
 });
 
 test('a primary that becomes a replica confirms no more writes', () => {
   const shard = deafShard(7);
   const [primary, replica] = shard.machines;
   const client = shard.connect(primary);
-  client.say(['SET', 'k', 1]);
+  client.send(['SET', 'k', 1]);
   shard.advance(1000);
   shard.replicateFrom(primary, replica);
   shard.advance(10);
-  assert.deepEqual(client.heard(), [
+  assert.deepEqual(client.take(), [
     '-UNCONFIRMED Write applied, but this server became a replica before enough replicas had it',
   ]);
 });
@@ -215,13 +215,13 @@ test('a manual failover confirms the writes before it', () => {
     const operator = shard.connect(primary);
     shard.advance(1500);
     writers.forEach((writer, at) => {
-      shard.world.after(at * 20, () => writer.say(['SET', `k${at}`, 1]));
+      shard.world.after(at * 20, () => writer.send(['SET', `k${at}`, 1]));
     });
-    shard.world.after(200, () => operator.say(['FAILOVER']));
+    shard.world.after(200, () => operator.send(['FAILOVER']));
     shard.advance(3000);
-    assert.deepEqual(operator.heard(), ['OK']);
+    assert.deepEqual(operator.take(), ['OK']);
     assert.equal(shard.server(primary).replication.isReplica, true);
-    const replies = writers.flatMap((writer) => writer.heard());
+    const replies = writers.flatMap((writer) => writer.take());
     const others = replies.filter((reply) => reply !== 'OK' && !String(reply).includes('READONLY'));
     assert.deepEqual(others, [], `seed ${seed}`);
   }
@@ -279,9 +279,9 @@ test('when the primary is killed, the furthest replica has every acknowledged wr
     shard.promote(promoted);
     const reader = shard.connect(promoted);
     clients.forEach(({ history }, number) => {
-      reader.say(['LRANGE', `log:${number}`, 0, -1]);
+      reader.send(['LRANGE', `log:${number}`, 0, -1]);
       shard.advance(100);
-      const [kept] = reader.heard();
+      const [kept] = reader.take();
       const there = new Set(Array.isArray(kept) ? kept : []);
       for (const { reply, words } of history) {
         if (reply?.is !== 'integer') continue;
@@ -300,21 +300,21 @@ test('a fenced replica applies writes but confirms none until the fence ends', (
   const [writer, sentinel] = [shard.connect(primary), shard.connect(replica)];
   const endings = [
     () => shard.advance(1200),
-    () => sentinel.say(['REPLICATION', 'FENCE', 0]),
-    () => sentinel.say(['REPLICAOF', primary.address, serverPort]),
+    () => sentinel.send(['REPLICATION', 'FENCE', 0]),
+    () => sentinel.send(['REPLICAOF', primary.address, serverPort]),
   ];
   for (const [i, end] of endings.entries()) {
     const { offset } = shard.server(replica).replication;
     assert.equal(asked(shard, sentinel, 'REPLICATION', 'FENCE', 3000), 'OK');
-    writer.say(['SET', 'k', i]);
+    writer.send(['SET', 'k', i]);
     shard.advance(2000);
-    assert.deepEqual([writer.heard(), asked(shard, sentinel, 'GET', 'k')], [[], `${i}`]);
+    assert.deepEqual([writer.take(), asked(shard, sentinel, 'GET', 'k')], [[], `${i}`]);
     const info = String(asked(shard, sentinel, 'INFO', 'replication'));
     assert.ok(info.includes(`sync_writes_fenced_offset:${offset}\r\n`), info);
     end();
     shard.advance(100);
-    assert.deepEqual(writer.heard(), ['OK']);
-    sentinel.heard();
+    assert.deepEqual(writer.take(), ['OK']);
+    sentinel.take();
   }
 });
 
@@ -338,14 +338,14 @@ test('each request of a pipeline with one command is replicated in its own form'
   const keys = Array.from({ length: 40 }, (_, i) => `k${i}`);
   // The first form is rewritten, the second is propagated as it is, and the third changes nothing.
   const forms = [['EX', 1000], ['GET'], ['XX']];
-  writer.say(...keys.map((key, i) => ['SET', key, key, ...forms[i % 3]]));
+  writer.send(...keys.map((key, i) => ['SET', key, key, ...forms[i % 3]]));
   shard.advance(1000);
-  assert.equal(writer.heard().length, keys.length);
+  assert.equal(writer.take().length, keys.length);
   const [ours, theirs] = [primary, replica].map((machine) => {
     const reader = shard.connect(machine);
-    reader.say(['MGET', ...keys], ...keys.map((key) => ['PEXPIRETIME', key]));
+    reader.send(['MGET', ...keys], ...keys.map((key) => ['PEXPIRETIME', key]));
     shard.advance(100);
-    return reader.heard();
+    return reader.take();
   });
   assert.deepEqual(
     ours[0],

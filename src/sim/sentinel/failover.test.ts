@@ -220,13 +220,13 @@ function handOver(group: Group): void {
   let sent = 0;
   const endUs = group.world.nowUs + 30_000_000;
   // Write until the server has become a replica or the connection closes.
-  while (!writer.isClosed && group.primary === old) {
+  while (!writer.isLost && group.primary === old) {
     assert.ok(group.world.nowUs < endUs, 'the primary is replaced in time');
     writer.send(['SET', `key:${++sent}`, 'v']);
     if (sent === 50) {
       group.order(group.sentinels[0].machine, sentinelPort, ['SENTINEL', 'FAILOVER', primaryName]);
     }
-    group.until(() => writer.hasReply || writer.isClosed);
+    group.until(() => writer.hasReply || writer.isLost);
     if (!writer.hasReply || writer.next() !== 'OK') break;
     answered++;
   }
@@ -319,7 +319,7 @@ test('no client stays at a primary that has handed over, whichever Sentinel it a
   group.order(leader.machine, sentinelPort, ['SENTINEL', 'FAILOVER', primaryName]);
   let connections = 1;
   while (reportedPrimary() === address) {
-    if (client.isClosed) {
+    if (client.isLost) {
       client = connect();
       connections++;
     }
@@ -327,7 +327,7 @@ test('no client stays at a primary that has handed over, whichever Sentinel it a
   }
   assert.ok(connections > 1, 'it was sent back');
   group.advance(5000);
-  assert.ok(client.isClosed);
+  assert.ok(client.isLost);
 });
 
 test('a client blocked on a queue is disconnected without an error in a failover', () => {
@@ -340,7 +340,7 @@ test('a client blocked on a queue is disconnected without an error in a failover
   worker.send(['BRPOP', 'celery', 'celery:3', 'celery:6', 'celery:9', 1000]);
   group.advance(10);
   group.order(leader.machine, sentinelPort, ['SENTINEL', 'FAILOVER', primaryName]);
-  group.until(() => worker.isClosed);
+  group.until(() => worker.isLost);
   assert.ok(!worker.hasReply);
   group.until(() => group.isAgreed() && group.primary.machine.address !== address);
 });

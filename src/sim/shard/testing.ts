@@ -3,17 +3,16 @@
  * partitioned, killed and promoted, and clients can connect to any of them.
  */
 import { assert } from '../../base/assert.ts';
-import { Failure, failure } from '../../platform/failure.ts';
-import type { Connection } from '../../platform/network.ts';
+import { failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { encodeRequest, type RequestWord } from '../../resp/request-writer.ts';
+import type { RequestWord } from '../../resp/request-writer.ts';
 import type { Server } from '../../server/server.ts';
 import { start } from '../../server/startup.ts';
 import type { Answer } from '../answer.ts';
 import type { Machine } from '../machine.ts';
+import { PipelinedClient } from '../pipelined-client.ts';
 import { type DiskCall, FaultyDisk } from '../platform/faulty-disk.ts';
 import { serverPort } from '../simulation.ts';
-import { RequestClient } from '../testing.ts';
 import { World } from '../world.ts';
 
 const waitUsMax = 300_000_000;
@@ -21,42 +20,16 @@ const writing: readonly DiskCall[] = ['write', 'rename', 'unlink', 'mkdir', 'rep
 
 export type Settings = readonly (readonly [name: string, value: string])[];
 
-/** A client that sends requests to one server without waiting, and collects the replies. */
-export class PipelinedClient {
-  readonly #connection: Connection;
-  readonly #requestClient: RequestClient;
-
-  constructor(connection: Connection, requestClient: RequestClient) {
-    this.#connection = connection;
-    this.#requestClient = requestClient;
-  }
-
-  /** Sends the requests in a single write. */
-  say(...requests: readonly (readonly RequestWord[])[]): void {
-    const bytes = Uint8Array.from(requests.flatMap((words) => [...encodeRequest(words)]));
-    this.#connection.write(bytes, 0, bytes.length);
-  }
-
-  /** Returns the replies received since the last call. */
-  heard(): Answer[] {
-    return this.#requestClient.replies.splice(0);
-  }
-
-  close(): void {
-    this.#connection.destroy();
-  }
-}
-
 /** Sends a request and returns its reply. */
 export function asked(
   shard: Shard,
   client: PipelinedClient,
   ...words: readonly RequestWord[]
 ): Answer {
-  client.say(words);
+  client.send(words);
   const replies: Answer[] = [];
   shard.until('there is a reply', () => {
-    replies.push(...client.heard());
+    replies.push(...client.take());
     return replies.length > 0;
   });
   return replies[0];
@@ -135,18 +108,9 @@ export class Shard {
   }
 
   connect(machine: Machine): PipelinedClient {
-    const requestClient = new RequestClient();
-    let client: PipelinedClient | undefined;
     const platform = this.world.addMachine(`client ${this.world.nowUs}`).boot();
-    platform.network.connect(
-      { host: machine.address, port: serverPort },
-      requestClient,
-      (result) => {
-        if (!(result instanceof Failure)) client = new PipelinedClient(result, requestClient);
-      },
-    );
-    this.until('the client is connected', () => client !== undefined);
-    assert(client !== undefined, 'shard: the client is connected');
+    const client = PipelinedClient.open(platform, machine.address);
+    this.until('the client is connected', () => client.connection !== undefined);
     return client;
   }
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { bytesOf, newHandshake, takeBytes } from '../../shards/links/handshake.ts';
 import { playPlainSeed } from '../harness/topology.ts';
-import type { GroupClient } from '../raft/client.ts';
+import type { PipelinedClient } from '../pipelined-client.ts';
 import { ShardedCluster } from './cluster.ts';
 import { shards } from './stage.ts';
 
@@ -30,7 +30,7 @@ test('a password lets a connection only join, and only until it is revoked', () 
   const cluster = new ShardedCluster(2, 1, { size: 1, args: ['--requirepass', 'old'] });
   const [first] = cluster.groups;
   const second = cluster.add({ args: ['--cluster-join', `${first.leader.name}:1`] });
-  const shakeHands = (): GroupClient => {
+  const shakeHands = (): PipelinedClient => {
     const client = first.connect(first.leader);
     const handshake = newHandshake(cluster.shardOf(second), 'guest');
     const take = (...words: (string | Uint8Array)[]) =>

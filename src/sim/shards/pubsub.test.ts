@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { repetitions } from '../../base/extent.conformance.ts';
 import type { Answer } from '../answer.ts';
-import type { GroupClient } from '../raft/client.ts';
+import type { PipelinedClient } from '../pipelined-client.ts';
 import type { Group } from '../raft/group.ts';
 import type { RaftMember } from '../raft/member.ts';
 import { keyIn, ShardedCluster } from './cluster.ts';
@@ -12,17 +12,17 @@ function subscribe(
   member: RaftMember,
   kind = 'SUBSCRIBE',
   name = 'news',
-): GroupClient {
+): PipelinedClient {
   const client = group.connect(member);
   assert.deepEqual(group.ask(client, kind, name), [kind.toLowerCase(), name, 1]);
   return client;
 }
 
-function heard({ replies }: GroupClient): Answer[] {
+function heard({ replies }: PipelinedClient): Answer[] {
   return replies.map((reply) => (reply as Answer[]).at(-1) as Answer);
 }
 
-function publish(group: Group, from: RaftMember | GroupClient, ...messages: string[]): void {
+function publish(group: Group, from: RaftMember | PipelinedClient, ...messages: string[]): void {
   for (const text of messages)
     assert.equal(typeof group.ask(from, 'PUBLISH', 'news', text), 'number');
 }
@@ -100,7 +100,7 @@ test('a subscriber that stays connected through failovers on both sides misses n
       if (i === 10) b.leader.machine.crash();
       if (i === 10 + 4 * seed) a.leader.machine.crash();
     }
-    const isDone = (one: GroupClient) => one.isLost || heard(one).includes('m29');
+    const isDone = (one: PipelinedClient) => one.isLost || heard(one).includes('m29');
     a.until('all messages have arrived', () => subscribers.every(isDone));
     for (const one of subscribers) {
       assert.deepEqual(heard(one), one.isLost ? texts.slice(0, one.replies.length) : texts);

@@ -8,10 +8,10 @@ import { joinBytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
 import { encodeRequest, type RequestWord } from '../../resp/request-writer.ts';
 import type { Machine } from '../machine.ts';
+import { PipelinedClient } from '../pipelined-client.ts';
 import { SimConnection } from '../platform/connection.ts';
 import { asked, type Settings, Shard } from '../shard/testing.ts';
 import { serverPort } from '../simulation.ts';
-import { RequestClient } from '../testing.ts';
 
 type Request = readonly RequestWord[];
 
@@ -22,7 +22,7 @@ const sync: Settings = [
 
 /** Connects to the primary, sends the requests and half-closes. */
 function halfClosed(shard: Shard, ...requests: readonly Request[]) {
-  const client = new RequestClient();
+  const client = new PipelinedClient();
   const { network } = shard.world.addMachine(`client ${shard.world.nowUs}`).boot();
   const results: unknown[] = [];
   const to = { host: shard.machines[0].address, port: serverPort };
@@ -36,7 +36,7 @@ function halfClosed(shard: Shard, ...requests: readonly Request[]) {
   return { client, connection };
 }
 
-function repliesUntilClosed(shard: Shard, client: RequestClient) {
+function repliesUntilClosed(shard: Shard, client: PipelinedClient) {
   shard.until('the server closes the connection', () => client.isLost);
   return client.replies;
 }

@@ -5,10 +5,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import { failure } from '../../platform/failure.ts';
+import { PipelinedClient } from '../pipelined-client.ts';
 import { type FaultOf, FaultyDisk } from '../platform/faulty-disk.ts';
 import { startServer } from '../server.ts';
 import { type SimulationEnd, simulate } from '../simulation.ts';
-import { putFile, RequestClient, SimServer } from '../testing.ts';
+import { putFile, SimServer } from '../testing.ts';
 
 function run(seed: number): SimulationEnd {
   return simulate({ seed, clients: 5, requestsEach: 100, startServer });
@@ -119,7 +120,7 @@ test('the number of clients is limited by the open file limit', () => {
   });
   assert(server.isReady());
   assert.deepEqual(server.ask('CONFIG', 'GET', 'maxclients'), ['maxclients', '1']);
-  const second = new RequestClient();
+  const second = new PipelinedClient();
   const { network } = server.world.addMachine('second').boot();
   network.connect({ host: server.machine.address, port: 6379 }, second, () => {});
   server.world.runUntil(() => second.isLost, 1_000_000);

@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { Failure } from '../../platform/failure.ts';
 import { WarmUp } from '../../server/warm-up/warm-up.ts';
-import { RequestClient, SimServer } from '../testing.ts';
+import { PipelinedClient } from '../pipelined-client.ts';
+import { SimServer } from '../testing.ts';
 
 const MB = 2 ** 20;
 
@@ -80,7 +81,7 @@ test('a server does not warm up if it has few file descriptors left', () => {
 });
 
 test('another program gets no reply from the temporary server', () => {
-  const stranger = new RequestClient();
+  const stranger = new PipelinedClient();
   const ping = latin1Bytes('PING\r\n');
   const { network, sim } = started([], (port) =>
     network.connect({ host: '127.0.0.1', port }, stranger, (link) => {

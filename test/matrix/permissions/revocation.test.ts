@@ -1,7 +1,7 @@
 /** Revokes a user in each way, in each state of a session, on each surface. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { GroupClient } from '../../../src/sim/raft/client.ts';
+import { PipelinedClient } from '../../../src/sim/pipelined-client.ts';
 import { commandsOf } from '../data.ts';
 import { consoleOf, type Deployment, deployments, restOf } from './deployments.ts';
 
@@ -43,8 +43,8 @@ function operate({ front, primary, stage }: Deployment) {
       for (const line of lines.split('; ')) primary.order(line);
       settle();
     },
-    connect(state: string): GroupClient {
-      const client = new GroupClient(platform, front.machine.address);
+    connect(state: string): PipelinedClient {
+      const client = PipelinedClient.open(platform, front.machine.address);
       stage.until('the user connects', () => client.connection !== undefined, 1);
       client.send(...commandsOf(`HELLO 3 AUTH u pw; ${state}`));
       settle();

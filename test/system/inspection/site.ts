@@ -12,7 +12,7 @@ import { bytesOf, listOf } from '../../../src/replies/reply.ts';
 import { start } from '../../../src/server/startup.ts';
 import type { Answer } from '../../../src/sim/answer.ts';
 import type { Machine } from '../../../src/sim/machine.ts';
-import { GroupClient } from '../../../src/sim/raft/client.ts';
+import { PipelinedClient } from '../../../src/sim/pipelined-client.ts';
 import { keepFile } from '../../../src/sim/sentinel/group.ts';
 import { World } from '../../../src/sim/world.ts';
 
@@ -92,7 +92,7 @@ export class Site {
   /** Returns the replies, and the messages of the following `listenMs`. */
   send(at: At, commands: readonly (readonly string[])[], listenMs = 0): Answer[] {
     const [host, port] = addressAt(at).split(':');
-    const client = new GroupClient(this.#operator, host, Number(port));
+    const client = PipelinedClient.open(this.#operator, host, Number(port));
     const wait = (isDone: () => boolean): void => {
       this.world.runUntil(() => client.isLost || isDone(), 1000 * this.replyMsMax);
       if (isDone()) return;
