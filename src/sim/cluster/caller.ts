@@ -14,9 +14,9 @@ import type { Prng } from '../../base/prng.ts';
 import type { Words } from '../../link/link.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { textOf } from '../answer.ts';
+import { RequestClient } from '../request-client.ts';
 import type { ClusterMember } from './member.ts';
 import type { Mover } from './mover.ts';
-import { RequestClient } from './request-client.ts';
 import type { ClusterStage } from './stage.ts';
 import { indirectKinds, type Kind, kinds, text } from './written-values.ts';
 

@@ -10,9 +10,9 @@
 import type { Words } from '../../link/link.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { textOf } from '../answer.ts';
+import type { RequestClient } from '../request-client.ts';
 import { serverPort } from '../simulation.ts';
 import type { ClusterMember } from './member.ts';
-import type { RequestClient } from './request-client.ts';
 
 const moveTimeoutMs = 2000;
 

@@ -7,6 +7,7 @@ import { slotCount } from '../../base/crc16.ts';
 import { environmentArgs } from '../environment.ts';
 import { Stage, samplePeriodUs, usPerMs } from '../harness/stage.ts';
 import type { Topology } from '../harness/topology.ts';
+import { RequestClient } from '../request-client.ts';
 import { AddressPool } from './addresses.ts';
 import { ClusterCaller, slotOf, type Written } from './caller.ts';
 import { ClusterMember } from './member.ts';
@@ -15,7 +16,6 @@ import { bootCluster } from './nodes-files.ts';
 import { ClusterObserver } from './observer.ts';
 import { SlotOutages } from './outages.ts';
 import { RecoveryChecks } from './recovery-checks.ts';
-import { RequestClient } from './request-client.ts';
 import {
   allowsMoves,
   type ClusterScenario,

@@ -2,11 +2,11 @@
 import { assert } from '../../base/assert.ts';
 import type { Words } from '../../link/link.ts';
 import { textOf } from '../answer.ts';
+import { RequestClient } from '../request-client.ts';
 import { World } from '../world.ts';
 import { ClusterMember } from './member.ts';
 import { bootCluster } from './nodes-files.ts';
 import { ClusterObserver } from './observer.ts';
-import { RequestClient } from './request-client.ts';
 
 const shards = 3;
 /** A key whose slot belongs to the first shard. */

@@ -12,13 +12,13 @@
  */
 import { assert } from '../../base/assert.ts';
 import { Digester } from '../../engine/digest.ts';
-import { RequestClient } from '../cluster/request-client.ts';
 import type { Member, ServerMember } from '../harness/member.ts';
 import { Observer } from '../harness/observer.ts';
 import type { Step } from '../harness/scenario.ts';
 import { Stage, samplePeriodUs, usPerMs } from '../harness/stage.ts';
 import type { Topology } from '../harness/topology.ts';
 import { raftDeployment } from '../raft/maintenance.ts';
+import { RequestClient } from '../request-client.ts';
 import { clusterDeployment } from './cluster.ts';
 import type { Deployment, DeploymentKind, Order } from './deployment.ts';
 import { replicationDeployment } from './replication.ts';

@@ -4,8 +4,8 @@ import { Prng } from '../../base/prng.ts';
 import type { Words } from '../../link/link.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { textOf } from '../answer.ts';
-import { RequestClient } from '../cluster/request-client.ts';
 import { undeclared } from '../indirect-writes.ts';
+import { RequestClient } from '../request-client.ts';
 import type { Deployment } from './deployment.ts';
 
 const listCount = 16;

@@ -3,7 +3,6 @@
  */
 import { assert } from '../../base/assert.ts';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
-import { Link } from '../../link/link.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { startSentinel } from '../../server/sentinel/startup.ts';
@@ -11,12 +10,13 @@ import type { Server } from '../../server/server.ts';
 import { start } from '../../server/startup.ts';
 import { type Answer, answerOf } from '../answer.ts';
 import { ServerMember } from '../harness/member.ts';
+import { RequestClient } from '../request-client.ts';
 import { serverPort } from '../simulation.ts';
 import type { World } from '../world.ts';
 import type { Settings } from './sequence.ts';
 import type { Command, Site } from './site.ts';
 
-const replyMsMax = 6000;
+const timeouts = { connectMsMax: 6000, replyMsMax: 6000 };
 
 export class Machines implements Site {
   readonly kind = 'simulator';
@@ -25,8 +25,7 @@ export class Machines implements Site {
   /** Called just before a program starts. */
   starting: (machine: number) => void = () => {};
   readonly #world: World;
-  readonly #operator: Platform;
-  readonly #links = new Map<number, Link>();
+  readonly #operator: RequestClient;
   #removals = 0;
 
   constructor(world: World, { sentinels, servers, volume }: Settings) {
@@ -37,7 +36,7 @@ export class Machines implements Site {
       if (volume !== undefined) machine.disk.quotaBytes = Math.ceil(volume * this.unitBytes);
       return new ConfiguredMember(machine);
     });
-    this.#operator = world.addMachine('operator').boot();
+    this.#operator = new RequestClient(world.addMachine('operator').boot(), timeouts);
   }
 
   get nowMs(): number {
@@ -72,22 +71,10 @@ export class Machines implements Site {
   }
 
   ask(machine: number, commands: readonly Command[], done: (answers: Answer[]) => void): void {
-    let link = this.#links.get(machine);
-    if (link === undefined || link.isClosed) {
-      const to = { host: this.addressOf(machine)[0], port: serverPort };
-      link = new Link({
-        platform: this.#operator,
-        to,
-        listener: {},
-        connectMsMax: replyMsMax,
-        replyMsMax,
-      });
-      this.#links.set(machine, link);
-      link.open();
-    }
+    const [host] = this.addressOf(machine);
     const answers: Answer[] = [];
     for (const [i, command] of commands.entries()) {
-      link.send(command, (reply) => {
+      this.#operator.ask(host, command, (reply) => {
         if (reply !== undefined) answers.push(answerOf(reply));
         if (i === commands.length - 1) done(reply === undefined ? [] : answers);
       });

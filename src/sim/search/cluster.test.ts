@@ -12,8 +12,8 @@ import { catalogOf } from '../../types/search/catalog/catalog.ts';
 import { schemaDump } from '../../types/search/storage/testing.ts';
 import { type Answer, answerOf } from '../answer.ts';
 import { ClusterMember } from '../cluster/member.ts';
-import { RequestClient } from '../cluster/request-client.ts';
 import { isPrimary, TestCluster } from '../cluster/testing.ts';
+import { RequestClient } from '../request-client.ts';
 import { serverPort } from '../simulation.ts';
 import { type Ask, createIndex, createReader, isForReader, SearchModel } from './testing.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { textOf } from '../answer.ts';
-import { RequestClient } from '../cluster/request-client.ts';
+import { RequestClient } from '../request-client.ts';
 import { serverPort } from '../simulation.ts';
 import { Group, primaryName, sentinelPort } from './group.ts';
 

@@ -15,8 +15,8 @@
  */
 import type { Prng } from '../../base/prng.ts';
 import { textOf } from '../answer.ts';
-import { RequestClient } from '../cluster/request-client.ts';
 import { undeclared } from '../indirect-writes.ts';
+import { RequestClient } from '../request-client.ts';
 import type { DataMember, SentinelMember } from './group.ts';
 import type { SentinelStage } from './stage.ts';
 

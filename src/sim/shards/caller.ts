@@ -1,10 +1,10 @@
 /** A client of a simulated cluster of Raft groups. It follows MOVED, and repeats nothing else. */
 import type { Prng } from '../../base/prng.ts';
-import { Link, type Words } from '../../link/link.ts';
+import type { Words } from '../../link/link.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { type Answer, answerOf, textOf } from '../answer.ts';
 import type { Observer } from '../harness/observer.ts';
-import { serverPort } from '../simulation.ts';
+import { RequestClient } from '../request-client.ts';
 
 /** What the clients of one run share. */
 export interface Setting {
@@ -24,14 +24,13 @@ const expectedErrors = /^(MOVED|NOLEADER|LOADING|CLUSTERDOWN|EXECABORT) /;
 
 export class Caller {
   readonly #setting: Setting;
-  readonly #replyMsMax: number;
-  readonly #links = new Map<string, Link>();
+  readonly #client: RequestClient;
   /** Where each hash tag was last served. */
   readonly #hosts = new Map<string, string>();
 
   constructor(setting: Setting, replyMsMax = 2000) {
     this.#setting = setting;
-    this.#replyMsMax = replyMsMax;
+    this.#client = new RequestClient(setting.platform, { connectMsMax, replyMsMax });
   }
 
   /** Pipelines commands whose keys have the hash tag, and reports the answer to the last. */
@@ -58,10 +57,9 @@ export class Caller {
     commands: readonly Words[],
     done: (answer: Answer | undefined, error?: string) => void,
   ): void {
-    const link = this.#linkTo(host);
     let error: string | undefined;
     for (const [i, words] of commands.entries()) {
-      link.send(words, (reply) => {
+      this.#client.ask(host, words, (reply) => {
         if (reply?.is === 'error') error ??= textOf(reply);
         if (i === commands.length - 1) done(reply && answerOf(reply), error);
       });
@@ -73,19 +71,8 @@ export class Caller {
     this.#hosts.set(tag, host);
   }
 
-  /** Gives up the connection to a host, as a TCP keepalive would after a power failure. */
   forget(host: string): void {
-    this.#links.get(host)?.close();
-  }
-
-  #linkTo(host: string): Link {
-    const { platform } = this.#setting;
-    const to = { host, port: serverPort };
-    const limits = { connectMsMax, replyMsMax: this.#replyMsMax };
-    const link = this.#links.get(host) ?? new Link({ platform, to, listener: {}, ...limits });
-    this.#links.set(host, link);
-    link.open();
-    return link;
+    this.#client.forget(host);
   }
 }
 

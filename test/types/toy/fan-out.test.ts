@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { Prng } from '../../../src/base/prng.ts';
 import { textOf } from '../../../src/sim/answer.ts';
 import type { ClusterMember } from '../../../src/sim/cluster/member.ts';
-import { RequestClient } from '../../../src/sim/cluster/request-client.ts';
 import { isPrimary, TestCluster } from '../../../src/sim/cluster/testing.ts';
+import { RequestClient } from '../../../src/sim/request-client.ts';
 import { serverPort } from '../../../src/sim/simulation.ts';
 
 /** The tags are in slots 3300, 7365 and 15495: one for each shard. */
