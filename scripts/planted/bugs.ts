@@ -568,6 +568,19 @@ export const plantedBugs: readonly PlantedBug[] = [
     world: '--maintenance',
     profile: 'sentinels',
   },
+  {
+    name: 'a slot migration loses what scripts write to undeclared keys',
+    about: 'a bug of 0.6.0',
+    file: 'engine/waiting/moving-keys.ts',
+    text: "const isProgram = command.group === 'scripting' || command.group === 'module';",
+    // Three mechanisms prevent the loss, and the bug turns them all off.
+    by: `const isProgram = false;
+      this.#engine.keyspace.observers.remove(this);
+      this.isNamedBy = () => false;
+      if (positions.count > 0) return MovingKeys.prototype.isNamedBy.call(this, command, request);`,
+    world: '--cluster',
+    profile: 'moves',
+  },
   ...plantedRaftBugs,
   ...plantedRollbackBugs,
   ...plantedShardBugs,
