@@ -4,15 +4,32 @@
  */
 import type { Prng } from '../../base/prng.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
-import type { SimProcess } from '../machine.ts';
+import type { Machine, SimProcess } from '../machine.ts';
+import type { World } from '../world.ts';
 import type { Conditions } from './conditions.ts';
 
 /** libuv gives lookups half of its four threads. */
 const threads = 2;
 /** glibc's default: two attempts of 5 s. */
 const timeoutMs = 10_000;
+/** A lookup that takes this long has run into a timeout, or waits behind one. */
+const stuckMs = 500;
 const temporary = new Failure('EAI_AGAIN', 'Temporary failure in name resolution');
 const unknown = new Failure('ENOTFOUND', 'Name or service not known');
+
+export interface StuckLookup {
+  readonly asker: SimProcess;
+  /** The machine whose name is being looked up. */
+  readonly machine: Machine;
+  readonly untilUs: number;
+}
+
+/** Returns true while a program cannot find a machine that has power, because of a timeout. */
+export function hasNameOutage({ nowUs, wire }: World): boolean {
+  return wire.stuckLookups.some(({ asker, machine, untilUs }) => {
+    return nowUs < untilUs && machine.isPowered && !asker.isOver;
+  });
+}
 
 export function simResolver(simProcess: SimProcess, conditions: Conditions, random: Prng) {
   const { world } = simProcess.machine;
@@ -24,7 +41,11 @@ export function simResolver(simProcess: SimProcess, conditions: Conditions, rand
     freeAtUs.sort((a, b) => a - b);
     freeAtUs[0] =
       Math.max(freeAtUs[0], world.nowUs) + 1000 * (isSilent ? timeoutMs : conditions.lookupMs);
-    simProcess.after(freeAtUs[0] - world.nowUs, () => {
+    const delayUs = freeAtUs[0] - world.nowUs;
+    if (machine !== undefined && delayUs >= 1000 * stuckMs) {
+      world.wire.stuckLookups.push({ asker: simProcess, machine, untilUs: freeAtUs[0] });
+    }
+    simProcess.after(delayUs, () => {
       if (fails) done(temporary);
       else done(machine === undefined ? unknown : [machine.address]);
     });

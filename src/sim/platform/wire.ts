@@ -23,7 +23,7 @@ import type {
   TcpEndpoint,
 } from '../../platform/network.ts';
 import { bytesPerMs, type Conditions } from '../conditions/conditions.ts';
-import { simResolver } from '../conditions/resolver.ts';
+import { type StuckLookup, simResolver } from '../conditions/resolver.ts';
 import type { SimEvent } from '../event-queue.ts';
 import type { Machine, SimProcess } from '../machine.ts';
 import type { World } from '../world.ts';
@@ -70,6 +70,7 @@ export class Wire {
   readonly #snips = new Map<number, number>();
   /** Until when each route's bandwidth is taken. */
   readonly #busyUntilUs = new Map<number, number>();
+  readonly stuckLookups: StuckLookup[] = [];
   /** Lets an observer see every write before it is sent. */
   tap: ((from: Machine, to: Machine, bytes: Uint8Array) => void) | undefined;
   /** The connections with writes deferred by the current `batchWrites` call, if one is running. */

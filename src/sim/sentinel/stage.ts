@@ -4,6 +4,7 @@
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Prng } from '../../base/prng.ts';
+import { hasNameOutage } from '../conditions/resolver.ts';
 import { environmentDirectives } from '../environment.ts';
 import { HistoryClients } from '../harness/history-clients.ts';
 import type { Stop } from '../harness/scenario.ts';
@@ -88,6 +89,8 @@ export class SentinelStage extends Stage<SentinelScenario, Member> {
 
   protected override sample(): void {
     for (const sentinel of this.group.sentinels) this.observer.sample(sentinel);
+    // The time limit of a failover assumes that the servers can find each other.
+    if (hasNameOutage(this.world)) this.#outages.disturbed();
     this.#outages.check(this.world.nowUs / usPerMs);
   }
 
