@@ -48,7 +48,7 @@ test('the same seed twice gives the same hash over all effects', () => {
 test('a run of many seeds reaches rare branches of replication', () => {
   const reached = new Set<string>();
   for (let seed = 1; seed <= 12; seed++) {
-    const { marks } = playSeed(replication, seed, 'all');
+    const { marks } = playPlainSeed(replication, seed, 'all');
     for (const [name, times] of marks) if (times > 0) reached.add(name);
   }
   assert.ok(reached.size > markNames.length / 2);
