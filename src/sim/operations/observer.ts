@@ -52,6 +52,8 @@ const noticeMs = 200;
  * The time for the Sentinels to connect to a replica, and for the replica to repeat its request.
  */
 const connectMs = 3000;
+/** An operator has promoted a cluster node by force, which may discard data. */
+const takeoverLine = /Taking over the master \(user request\)/;
 const restoreLine = /The data files count as restored: /;
 const olderDataLine = /The data files count as restored: |gives up any writes that this server/;
 
@@ -131,7 +133,7 @@ export class RuleObserver extends Observer<ServerMember> {
       const primary = this.#primaryOf(replica);
       const { isRestored, loaded } = (primary && this.#runs.get(primary)) ?? {};
       if (primary?.server?.replication.isReplica !== false || loaded === undefined) return;
-      if (primary.syncState === 'synced') return;
+      if (primary.syncState === 'synced' || primary.hasLogged(takeoverLine)) return;
       const data = dataOf(replica);
       if (!kept.some((key) => !data.includes(key) && !loaded.includes(key))) return;
       this.count('older data');
