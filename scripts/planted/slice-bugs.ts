@@ -104,9 +104,9 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'slices: a waiting write is lost with its client',
     about,
-    file: 'engine/waiting/waits.ts',
-    text: "else if (outcome === 'runs') this.resume(wait);",
-    by: "else if (outcome === 'runs') this.end(session);",
+    file: 'server/clients/departure.ts',
+    text: 'engine.waits.resume(wait);',
+    by: 'engine.waits.end(session);',
     test,
   },
 ];

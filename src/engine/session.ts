@@ -14,6 +14,7 @@ import type { HeldOutput } from './clients/commit-barrier.ts';
 import type { Command } from './command.ts';
 import { gateBits } from './gates/gates.ts';
 import type { Subscriptions } from './pubsub.ts';
+import type { Request } from './registry/key-specs.ts';
 import type { SessionTracking } from './tracking.ts';
 import type { Transaction } from './transaction.ts';
 import type { Arrival } from './waiting/arrivals.ts';
@@ -46,8 +47,8 @@ export interface Carrier {
   readonly queryFreeBytes: number;
   /** The buffered input that follows the running request, or the one that waits. */
   readonly laterBytes?: number;
-  /** Returns true if the buffered input has a complete request of such a command. */
-  hasBuffered?(isWanted: (command: Command) => boolean): boolean;
+  /** Returns the complete requests of the buffered input. None of them may be running. */
+  buffered?(): Iterable<BufferedRequest>;
   /** True if requests wait until the client has read its replies. */
   readonly isThrottled?: boolean;
   /** Runs those requests now, as far as memory allows. */
@@ -68,6 +69,14 @@ export interface Carrier {
   setSuspended(isSuspended: boolean): void;
   /** Redirects input to `inflow` while the session is suspended. Pass undefined to stop. */
   divert?(inflow: Inflow | undefined): void;
+}
+
+/** A request that has not run. Its arguments are valid until the next request is taken. */
+export interface BufferedRequest extends Request {
+  readonly command: Command | undefined;
+  /** Its position, counted from the start of the buffered input. */
+  readonly startAt: number;
+  readonly endAt: number;
 }
 
 /** Receives client input that bypasses the engine, such as debugger commands. */

@@ -10,8 +10,7 @@
  * (3) What an event does to a wait depends only on the row of its reason (reasons.ts).
  */
 import { assert } from '../../base/assert.ts';
-import { finishBlocked } from '../blocked-commands.ts';
-import { type Command, commandFlags } from '../command.ts';
+import type { Command } from '../command.ts';
 import { keepArgs } from '../command-queue.ts';
 import type { Engine } from '../engine.ts';
 import { executeAgain } from '../execute.ts';
@@ -220,22 +219,12 @@ export class Waits {
 
   // Events.
 
-  /** Applies `close` or `reset` to the client's wait, and to those of its further requests. */
-  clientLeft(session: Session, event: 'close' | 'reset'): void {
-    if (session.leftBy !== 'reset') session.leftBy = event;
+  /** The application may go on with another connection, which must not overtake this one. */
+  clientClosed(session: Session): void {
     const wait = waitOf(session);
     if (wait === undefined || session.isClosing) return;
-    const outcome = waitRules[wait.reason][event];
-    const isRead = (wait.command.command.flags & commandFlags.readonly) !== 0;
-    if (event === 'close') {
-      // The application may go on with another connection, which must not overtake this one.
-      if (outcome === 'runs' && hasWrite(session)) this.#due.add(wait);
-      this.hasDue = this.#due.size > 0;
-    } else if (outcome !== 'drops' && (isRead || wait.reason === 'reply')) {
-      // No one will see the reply. MONITOR has shown a read that has begun, so that one counts.
-      this.end(session);
-      if (wait.reason === 'reply') finishBlocked(this.#engine, session, wait.command);
-    } else if (outcome === 'runs') this.resume(wait);
+    if (waitRules[wait.reason].close === 'runs' && hasWrite(session)) this.#due.add(wait);
+    this.hasDue = this.#due.size > 0;
   }
 
   /** Returns the clients with received writes that must run before the event. */
@@ -287,5 +276,7 @@ export class Waits {
 /** Returns true if the client's waiting command, or a request behind it, may change data. */
 function hasWrite({ blocked, carrier }: Session): boolean {
   if (blocked !== undefined && mayChangeData(blocked.command.command)) return true;
-  return carrier.hasBuffered?.(mayChangeData) === true;
+  for (const { command } of carrier.buffered?.() ?? [])
+    if (command !== undefined && mayChangeData(command)) return true;
+  return false;
 }

@@ -25,11 +25,10 @@ import type { TurnEnd } from '../../engine/clients/commit-barrier.ts';
 import type { InputRoute, RoutedConnection } from '../../engine/clients/input-route.ts';
 import { QueryBuffer } from '../../engine/clients/query-buffer.ts';
 import { ReplyShare } from '../../engine/clients/reply-share.ts';
-import type { Command } from '../../engine/command.ts';
 import { execute, replyError } from '../../engine/execute.ts';
 import { replyErrors } from '../../engine/reply-error.ts';
 import type { RequestBatch } from '../../engine/request-batch.ts';
-import type { Inflow } from '../../engine/session.ts';
+import type { BufferedRequest, Inflow } from '../../engine/session.ts';
 import { Session } from '../../engine/session.ts';
 import { isOwnWait } from '../../engine/waiting/reasons.ts';
 import { ownChunkBytes } from '../../memory/arena.ts';
@@ -44,6 +43,7 @@ import { RequestParser } from '../../resp/request-parser.ts';
 import { blockHeadBytes } from '../../values/records.ts';
 import type { Runtime } from '../runtime.ts';
 import { addressText, isLocalAddress } from './addresses.ts';
+import { bufferedRequests } from './buffered-requests.ts';
 import { Departure } from './departure.ts';
 import { RequestRunner } from './request-runner.ts';
 import { Throttle } from './throttle.ts';
@@ -201,24 +201,24 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
   }
 
   closeWhenDone(): void {
-    this.#departure ??= new Departure(this.#server, this);
-    this.#runner.afterRun = () => this.#departure?.closeIfDone(this.#inflow !== undefined);
-    this.#server.engine.waits.clientLeft(this.session, 'close');
-    this.#runner.afterRun();
+    this.#depart().close();
   }
 
   closed(reason: string): void {
     this.#server.beginEvent();
     if (!this.session.isClosed) this.#server.clients.lost(this, reason);
-    this.#departure ??= new Departure(this.#server, this);
-    this.#finishDeparture(this.#departure);
+    this.#depart().reset();
     this.#server.endEvent();
   }
 
-  #finishDeparture(departure: Departure): void {
-    if (!departure.runWrites()) return;
-    this.#isDestroyed = true;
-    this.#dispose();
+  #depart(): Departure {
+    this.#departure ??= new Departure(this.#server, this, {
+      query: this.#query,
+      runner: this.#runner,
+      run: (start, end) => this.#run(this.#query.bytes, start, end),
+      isDiverted: () => this.#inflow !== undefined,
+    });
+    return this.#departure;
   }
 
   // Called by the engine.
@@ -276,8 +276,8 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     return Math.max(0, Math.min(length, end - at));
   }
 
-  hasBuffered(isWanted: (command: Command) => boolean): boolean {
-    return this.throttle.has(isWanted);
+  buffered(): Iterable<BufferedRequest> {
+    return bufferedRequests(this.#server, this.#query);
   }
 
   get isThrottled(): boolean {
@@ -380,7 +380,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
   /** Runs the buffered requests after the client has been unblocked or unpaused. */
   resume(): void {
     if (this.#departure?.isOrphan === true) {
-      this.#finishDeparture(this.#departure);
+      this.#departure.reset();
       return;
     }
     if (this.throttle.isOn) this.throttle.update();
@@ -435,10 +435,8 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     }
   }
 
-  runReceivedWrites(hasWaited = false): void {
-    this.#runner.afterRun = undefined;
-    this.#parser.forget();
-    this.throttle.clientLeft((bytes, start, end) => this.#run(bytes, start, end), hasWaited);
+  runReceivedWrites(): void {
+    this.#depart().runWrites();
   }
 
   /** Returns for how long pending output has made no progress. Must be called regularly. */

@@ -73,6 +73,12 @@ export class RequestRunner {
     return at;
   }
 
+  /** Forgets `afterRun` and the request that has been parsed in part. */
+  forgetInput(): void {
+    this.afterRun = undefined;
+    this.#parser.forget();
+  }
+
   /** Runs the gathered requests. Returns the offset of the first one that was not run. */
   #runBatch(): number {
     const session = this.#session;

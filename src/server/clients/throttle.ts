@@ -4,27 +4,18 @@
  *
  * (1) Requests that only read may wait indefinitely. Any other request is called a write here.
  * (2) If the client stops reading and a write waits, its requests run while memory allows it.
- * (3) If the client disconnects, its waiting writes run without replies. So do those behind a
- *     command that waits for the server (departure.ts).
+ * (3) If the client disconnects, its waiting writes run without replies (departure.ts).
  */
 import type { QueryBuffer } from '../../engine/clients/query-buffer.ts';
-import { type Command, commandFlags } from '../../engine/command.ts';
 import { isOwnWait } from '../../engine/waiting/reasons.ts';
-import { RequestParser } from '../../resp/request-parser.ts';
 import type { Runtime } from '../runtime.ts';
+import { bufferedRequests, isRead } from './buffered-requests.ts';
 import type { ClientConnection } from './connection.ts';
 
 /** Keeps (2) well below the absolute limit of an output buffer. */
 const outputBytesMax = 512 * 1024 * 1024;
 /** With this much input behind a command that waits for the server, the link is not read. */
 const pacedQueryBytesMax = 256 * 1024;
-
-interface WaitingRequest {
-  readonly start: number;
-  readonly end: number;
-  readonly command: Command | undefined;
-  readonly isWrite: boolean;
-}
 
 export class Throttle {
   isOn = false;
@@ -87,58 +78,11 @@ export class Throttle {
     this.update();
   }
 
-  /**
-   * See (3). `run` runs one request. Reads are skipped, because their replies could be huge.
-   * `hasWaited` is true if the input has been behind a command that no longer waits.
-   */
-  clientLeft(
-    run: (bytes: Uint8Array, start: number, end: number) => void,
-    hasWaited: boolean,
-  ): void {
-    const { route, session } = this.#connection;
-    if (route?.isDirect === false) return;
-    if (!hasWaited && !this.isOn && session.blocked?.reason === undefined) return;
-    session.replyMode = 'off';
-    this.#server.engine.waits.clientLeft(session, 'reset');
-    let doneAt = this.#query.start;
-    for (const { end, isWrite, start } of this.#waiting(0)) {
-      this.isOn = false;
-      if (!this.#connection.mayRun()) break;
-      session.replyMode = 'off';
-      // A read that is refused aborts its transaction.
-      if (isWrite || session.transaction !== undefined) run(this.#query.bytes, start, end);
-      doneAt = end;
-    }
-    this.isOn = false;
-    if (!session.isClosed) this.#query.doneUntil(doneAt);
-  }
-
-  /** Returns true if the waiting input has a complete request of such a command. */
-  has(isWanted: (command: Command) => boolean): boolean {
-    for (const { command } of this.#waiting(0))
-      if (command !== undefined && isWanted(command)) return true;
-    return false;
-  }
-
   #hasWrite(): boolean {
-    for (const { end, isWrite } of this.#waiting(this.#readOnlyBytes)) {
-      if (isWrite) return true;
-      this.#readOnlyBytes = end - this.#query.start;
+    for (const request of bufferedRequests(this.#server, this.#query, this.#readOnlyBytes)) {
+      if (!isRead(request)) return true;
+      this.#readOnlyBytes = request.endAt;
     }
     return false;
-  }
-
-  *#waiting(skippedBytes: number): Generator<WaitingRequest> {
-    const { engine, requestLimits } = this.#server;
-    const { bytes, end } = this.#query;
-    const parser = new RequestParser(requestLimits);
-    for (let start = this.#query.start + skippedBytes; start < end; start = parser.position) {
-      const count = parser.next(bytes, start, end);
-      if (count < 0) return;
-      if (count === 0) continue;
-      const command = engine.registry.findRequested(parser.source, parser.bounds, count);
-      const reads = ((command?.flags ?? 0) & commandFlags.readonly) !== 0;
-      yield { start, end: parser.position, command, isWrite: !reads && command?.name !== 'ping' };
-    }
   }
 }
