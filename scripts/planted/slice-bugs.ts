@@ -3,6 +3,8 @@ import type { PlantedBug } from './bugs.ts';
 
 const about = 'a long read sees one instant';
 const test = 'server/scheduling/long-reads.test.ts';
+const order = 'a received write is not overtaken';
+const waitsTest = 'server/scheduling/backlogs.test.ts';
 
 export const plantedSliceBugs: readonly PlantedBug[] = [
   {
@@ -105,8 +107,40 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
     name: 'slices: a waiting write is lost with its client',
     about,
     file: 'server/clients/departure.ts',
-    text: 'engine.waits.resume(wait);',
-    by: 'engine.waits.end(session);',
+    text: "if ((flags & commandFlags.readonly) === 0 && wait.reason !== 'reply') return;",
+    by: 'if ((flags & commandFlags.readonly) < 0) return;',
     test,
+  },
+  {
+    name: 'waiting: a later write overtakes those of a departed client',
+    about: order,
+    file: 'engine/waiting/claims.ts',
+    text: 'if (isWhole) this.#claim(session, session.bytesRead);',
+    by: 'if (isWhole) this.#claim(session, 0);',
+    test: waitsTest,
+  },
+  {
+    name: 'waiting: the writes behind a claim lose their order',
+    about: order,
+    file: 'engine/waiting/claims.ts',
+    text: "session.blocked?.reason === 'claim'",
+    by: "session.blocked?.reason === 'pause'",
+    test: waitsTest,
+  },
+  {
+    name: 'waiting: a pause does not wait for the write behind a read',
+    about: order,
+    file: 'engine/waiting/earlier-writes.ts',
+    text: 'if (endBytes > writer.endBytes || ticket > this.#ticket) break;',
+    by: 'if (endBytes >= writer.endBytes || ticket > this.#ticket) break;',
+    test: waitsTest,
+  },
+  {
+    name: 'waiting: clients are read beyond the budget',
+    about: 'waiting requests take limited memory',
+    file: 'engine/waiting/waits.ts',
+    text: '(!this.#isOverBudget && carrier.queryBytes < inputBytesMax)',
+    by: 'carrier.queryBytes < inputBytesMax',
+    test: waitsTest,
   },
 ];

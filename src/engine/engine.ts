@@ -432,6 +432,7 @@ export class Engine implements KeyspaceListener {
     this.blocking.expire(nowMs, (session) => this.unblock(session, undefined));
     if (this.blocking.hasReady && this.gates.busy === undefined) this.blocking.serve();
     if (this.pause.untilMs !== 0 && this.pause.pass(nowMs)) this.#pauseEnded();
+    this.waits.checkEvents();
   }
 
   /** Unblocks a session with an error or a timeout reply. Returns false if it was not blocked. */

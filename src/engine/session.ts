@@ -51,8 +51,10 @@ export interface Carrier {
   buffered?(): Iterable<BufferedRequest>;
   /** True if requests wait until the client has read its replies. */
   readonly isThrottled?: boolean;
-  /** Runs those requests now, as far as memory allows. */
-  liftThrottle?(): void;
+  /** Has those requests run at the end of the event. Returns false if memory does not allow it. */
+  liftThrottle?(): boolean;
+  /** Has the connection look again, at the end of the event, whether it may run and read. */
+  resumeSoon?(): void;
   /** The part of `queryBytes` taken by the complete arguments of a partial request. */
   readonly queryArgumentBytes: number;
   /** Bytes of buffers actually allocated for the connection, including replies. */
@@ -128,7 +130,7 @@ export class Session implements HeapUser {
   scriptRestriction: ((command: Command, first?: string) => string | undefined) | undefined;
   /** The peer is this server's primary, which has already executed the commands. */
   isPrimary = false;
-  /** How the client has left. A session that never had a client counts as reset. */
+  /** How the client has left, if the session has outlived that. */
   leftBy: 'close' | 'reset' | undefined;
   /** The client is connected to another Raft member, which counts its connection and traffic. */
   isForwarded = false;

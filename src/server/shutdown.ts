@@ -2,8 +2,8 @@
  * Shuts the server down on SHUTDOWN, SIGTERM or SIGINT. A signal only requests the shutdown and the
  * next tick performs it, so DEBUG PAUSE-CRON and SHUTDOWN ABORT can intervene.
  *
- *   requested ──▶ replicas catch up ──▶ frozen ──▶ data set saved ──▶ exit
- *                                          └──▶ thawed and running, if the save failed
+ *   requested ──▶ earlier writes run ──▶ replicas catch up ──▶ frozen ──▶ data set saved ──▶ exit
+ *                                                                 └──▶ thawed, if the save failed
  *
  * With the `failover` option, a cluster primary first waits until a replica has taken over. The
  * primary keeps voting in elections while it waits, and then shuts down as a replica.
@@ -17,6 +17,7 @@
  */
 
 import type { ShutdownOptions } from '../commands/server/shutdown.ts';
+import { EarlierWrites } from '../engine/waiting/earlier-writes.ts';
 import type { SignalName } from '../platform/host.ts';
 import type { RunEnd } from '../replication/restart/own-files.ts';
 import { requestFailover } from './cluster/shutdown-failover.ts';
@@ -40,6 +41,8 @@ export class Shutdown {
   /** True while a signal waits for the initial AOF; see (3). */
   #awaitsAof = false;
   #lost: string | undefined;
+  /** Set while waiting for the writes that were received before a signal. */
+  #cancelWait: (() => void) | undefined;
   /** Set while waiting for replicas to catch up. */
   #waitForReplicas: { readonly options: ShutdownOptions; readonly untilMs: number } | undefined;
   /** Set while waiting for a replica to take over. */
@@ -106,12 +109,20 @@ export class Shutdown {
 
   /** Shuts down. If that fails, `failed` is called, either synchronously or later. */
   run(options: ShutdownOptions, failed: (error: string) => void): void {
-    const { engine, log, raft } = this.#server;
-    // For the SHUTDOWN command, a gate has done this.
-    if (engine.running === undefined) engine.waits.runWritesBefore('shutdown');
+    const { engine } = this.#server;
     this.#waiting.push(failed);
-    if (this.#isInProgress) return;
+    if (this.#isInProgress && this.#cancelWait === undefined) return;
     this.#isInProgress = true;
+    this.#cancelWait?.();
+    // The SHUTDOWN command has waited for the earlier writes at a gate.
+    const writes = engine.running === undefined ? new EarlierWrites(engine) : undefined;
+    if (writes?.remain()) this.#cancelWait = engine.waits.after(writes, () => this.#begin(options));
+    else this.#begin(options);
+  }
+
+  #begin(options: ShutdownOptions): void {
+    const { engine, log, raft } = this.#server;
+    this.#cancelWait = undefined;
     log.write('notice', 'User requested shutdown...', 'life');
     if (this.#failsOver(options)) return;
     if (raft !== undefined && !options.now && engine.gates.busy === undefined) {
@@ -217,7 +228,7 @@ export class Shutdown {
 
   /** Returns false if no shutdown is pending. */
   abort(): boolean {
-    const isWaiting = this.#waitForReplicas !== undefined || this.#failover !== undefined;
+    const isWaiting = (this.#cancelWait ?? this.#waitForReplicas ?? this.#failover) !== undefined;
     if (this.#asked === undefined && !isWaiting) return false;
     this.#asked = undefined;
     this.#awaitsAof = false;
@@ -228,6 +239,8 @@ export class Shutdown {
 
   /** Cancels the shutdown and reports an error to the clients that requested it. */
   #giveUp(): void {
+    this.#cancelWait?.();
+    this.#cancelWait = undefined;
     this.#waitForReplicas = undefined;
     this.#failover = undefined;
     this.#isInProgress = false;

@@ -42,6 +42,8 @@ export class TestLink implements Connection {
   room = Number.POSITIVE_INFINITY;
   keepAliveSeconds = 0;
   isOpen = true;
+  /** The server has asked not to get input. A test may deliver some anyway. */
+  isPaused = false;
   readonly #turnEnds: () => void;
   #isCloseReported = false;
   #taken = '';
@@ -69,8 +71,13 @@ export class TestLink implements Connection {
     return this.#waiting.length === 0;
   }
 
-  pause(): void {}
-  resume(): void {}
+  pause(): void {
+    this.isPaused = true;
+  }
+
+  resume(): void {
+    this.isPaused = false;
+  }
 
   setKeepAlive(seconds: number): void {
     this.keepAliveSeconds = seconds;

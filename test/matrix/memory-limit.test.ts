@@ -320,6 +320,12 @@ function waitingServer(stage: Stage, role = 'a primary'): Node {
   return node;
 }
 
+function endSave(stage: Stage, node: Node): void {
+  node.order('BGSAVE CANCEL');
+  stage.until('no writer waits', () => node.server.engine.waits.count() === 0);
+  stage.world.advance(100);
+}
+
 function floodedServer(stage: Stage, role: string): Node {
   const [node] = roles[role](stage);
   finish(stage, overwriteAll(node, 'a'));
@@ -399,13 +405,31 @@ for (const role of ['a primary', 'a Raft leader']) {
     const carrier = sessions.find((one) => one.blocked?.command.command.name === 'incr')?.carrier;
     assert.ok(carrier instanceof ClientConnection);
     carrier.closed('Connection reset by peer');
+    endSave(stage, node);
     assert.equal(node.ask('GET count'), '3');
+    assert.ok(carrier.session.isClosed);
     stage.world.advance(8000);
     assert.equal(new Set(stage.nodes.map((one) => one.ask('DEBUG DIGEST'))).size, 1);
   });
 }
 
-test('the waiting writes of a client that closes its side run at once, with replies', () => {
+test('a Raft leader runs the waiting writes of a client that a follower has lost', () => {
+  const stage = new Stage(1);
+  const leader = waitingServer(stage, 'a Raft leader');
+  const follower = stage.nodes.find((node) => node !== leader)!;
+  follower.send(Array(3).fill(['INCR', 'count']));
+  stage.world.advance(300);
+  const { carrier } = [...follower.server.engine.sessions.values()].at(-1)!;
+  assert.ok(carrier instanceof ClientConnection);
+  carrier.closed('Connection reset by peer');
+  stage.world.advance(100);
+  assert.ok(leader.server.engine.sessions.has(carrier.session.id));
+  endSave(stage, leader);
+  assert.equal(leader.ask('GET count'), '3');
+  assert.ok(!leader.server.engine.sessions.has(carrier.session.id));
+});
+
+test('the waiting writes of a client that closes its side run later, with replies', () => {
   const stage = new Stage(1);
   const node = waitingServer(stage);
   const client = node.send(Array(3).fill(['INCR', 'count']));
@@ -414,7 +438,9 @@ test('the waiting writes of a client that closes its side run at once, with repl
   assert.ok(carrier instanceof ClientConnection && !client.isDone);
   carrier.finished();
   stage.world.advance(100);
-  assert.ok(carrier.session.isClosed && node.server.writePace.isWaiting);
+  assert.ok(!client.isDone && node.server.writePace.isWaiting);
+  endSave(stage, node);
+  assert.ok(carrier.session.isClosed);
   assert.equal(client.replies.length, 3);
 });
 

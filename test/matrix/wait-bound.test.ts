@@ -1,5 +1,8 @@
 /**
  * Draws mixed loads, and compares the wait of every request with execution in order of arrival.
+ * Clients also leave, pause the server and exceed the budget of waiting requests. A bystander with
+ * a cheap command must not notice any of that.
+ *
  * Time is virtual: it passes when a key changes, a read takes a step or memory is freed.
  */
 import assert from 'node:assert/strict';
@@ -41,7 +44,20 @@ const kinds: Record<string, (random: Prng, own: () => string) => string[][]> = {
       'us:400',
     ]),
   deletions: (random, own) => Array.from({ length: random.pick([1, 60]) }, () => ['DEL', own()]),
+  'write behind long reads': (random) => [
+    ...repeated(random.pick([1, 30]), words(`HKEYS h${random.below(2)}`)),
+    words('HDEL h1 none'),
+  ],
+  'many scripts': () => repeated(100, script(2000)),
+  pause: () => [words('CLIENT PAUSE 0 WRITE')],
+  'beyond the budget': () => [script(2000), ['EXISTS', 'k'.repeat(60_000)]],
 };
+
+type Departure = (client: TestClient) => void;
+const departures: readonly Departure[] = [
+  ({ link }) => link.handler.finished?.(),
+  ({ link }) => link.hangUp(),
+];
 
 /** Returns a server with the data of the loads, whose work advances its clock. */
 function timedServer(directives: Readonly<Record<string, string>>): TestServer {
@@ -108,6 +124,8 @@ interface Sender {
   readonly depth: number;
   readonly pauseUs: number;
   readonly unanswered: Pipeline[];
+  /** Applied in the iteration after it has sent its only pipeline. */
+  leave: Departure | undefined;
   remaining: number;
   nextUs: number;
 }
@@ -123,9 +141,17 @@ function drawSenders(server: TestServer, random: Prng): { senders: Sender[]; lon
   };
   for (let groups = 2 + random.below(3); groups > 0; groups--) {
     const kind = random.pick(Object.keys(kinds));
-    const isOnce = kind === 'deletions' || random.chance(0.4);
+    const isFlood = kind === 'beyond the budget';
+    const mayLeave = /write|many/.test(kind);
+    const leave = mayLeave && random.chance(0.6) ? random.pick(departures) : undefined;
+    const isOnce = kind === 'deletions' || isFlood || leave !== undefined || random.chance(0.4);
     const isCrowd = kind.endsWith('read') || kind.startsWith('cheap');
-    for (let count = random.pick(isCrowd ? [1, 4, 30] : [1, 1, 3]); count > 0; count--) {
+    const spreadUs = isFlood ? 1 : isOnce ? 60_000 : 5000;
+    for (
+      let count = isFlood ? 170 : random.pick(isCrowd ? [1, 4, 30] : [1, 1, 3]);
+      count > 0;
+      count--
+    ) {
       const requests = kinds[kind](random, own);
       longestUs = Math.max(longestUs, ...requests.map(costUs));
       senders.push({
@@ -136,8 +162,9 @@ function drawSenders(server: TestServer, random: Prng): { senders: Sender[]; lon
         depth: random.pick(isCrowd ? [1, 1, 3] : [1, 3, 8]),
         pauseUs: random.pick([0, 0, 5000]),
         unanswered: [],
+        leave,
         remaining: isOnce ? 1 : 1000,
-        nextUs: random.below(isOnce ? 60_000 : 5000),
+        nextUs: random.below(spreadUs),
       });
     }
   }
@@ -167,9 +194,15 @@ function play(seed: number): string[] {
     sender.nextUs = nowUs() + sender.pauseUs;
     sender.client.send(sender.text);
   };
+  const depart = (sender: Sender, leave: Departure): void => {
+    sender.leave = undefined;
+    leave(sender.client);
+    if (!sender.client.isOpen) sender.unanswered.length = 0;
+  };
   const receive = (sender: Sender): void => {
     for (let ends = sender.client.heard().split('\nend\r').length - 1; ends > 0; ends--) {
-      const pipeline = sender.unanswered.shift() as Pipeline;
+      const pipeline = sender.unanswered.shift();
+      if (pipeline === undefined) return;
       const [waitUs, orderedUs] = [nowUs() - pipeline.sentUs, pipeline.inOrderUs - pipeline.sentUs];
       sender.nextUs = nowUs() + sender.pauseUs;
       if (waitUs > bound.inOrderFactor * orderedUs + allowanceUs)
@@ -178,8 +211,14 @@ function play(seed: number): string[] {
   };
   server.inOneTurn(() => {
     while (senders.some((sender) => sender.unanswered.length > 0 || maySend(sender))) {
-      for (const sender of senders) if (maySend(sender) && sender.nextUs <= nowUs()) send(sender);
+      const askedUs = nowUs();
+      for (const sender of senders) {
+        if (sender.remaining === 0 && sender.leave !== undefined) depart(sender, sender.leave);
+        if (maySend(sender) && sender.nextUs <= nowUs()) send(sender);
+      }
       const hasWork = server.iterate();
+      // This is how long a bystander's GET can wait, whatever has arrived before it.
+      if (nowUs() - askedUs > allowanceUs) late.set('', `a bystander: ${nowUs() - askedUs} µs`);
       for (const sender of senders) receive(sender);
       // The loop's own time delays serial execution too.
       const idleUs = hasWork ? costs.iterationUs : 10 * costs.iterationUs;

@@ -1,7 +1,7 @@
 /**
  * Crosses every reason for which a command can wait with what can happen meanwhile. The outcome
  * must be that of a server on which, as in Redis, only a pause or the debugger makes a command
- * wait.
+ * wait. No event may make the server do the waiting work at once, which would block bystanders.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -11,7 +11,7 @@ import { extent } from '../../src/base/extent.conformance.ts';
 import { type Command, commandFlags } from '../../src/engine/command.ts';
 import { Digester } from '../../src/engine/digest.ts';
 import type { Transfer } from '../../src/engine/waiting/moving-keys.ts';
-import { waitRules } from '../../src/engine/waiting/reasons.ts';
+import { waitKinds } from '../../src/engine/waiting/reasons.ts';
 import { ask, numbers, tinySlices } from '../../src/server/scheduling/testing.ts';
 import { type TestClient, TestServer } from '../../src/server/testing.ts';
 
@@ -38,8 +38,11 @@ interface Reason {
   readonly outlasts?: readonly string[];
 }
 
-const say = (server: TestServer, lines: string): void =>
-  server.connect().send(`${lines.replaceAll('; ', '\r\n')}\r\n`);
+function say(server: TestServer, lines: string): TestClient {
+  const client = server.connect();
+  client.send(`${lines.replaceAll('; ', '\r\n')}\r\n`);
+  return client;
+}
 const keys = ['hash', 'list', 'set', 'stream', 'count', 'none'];
 const transfers = new WeakMap<object, Transfer>();
 const stopping = ['SHUTDOWN', 'SIGTERM', 'REPLICAOF'];
@@ -76,7 +79,6 @@ const reasons: Readonly<Record<string, Reason>> = {
     setup: [`MSET ${numbers(2400, (i) => `m${i} 1`)}`],
     before: 'FT.CREATE index PREFIX 1 m SCHEMA f TAG\r\nFT.SEARCH index *',
     isBehind: true,
-    outlasts: stopping,
   },
   migration: {
     begin({ server }) {
@@ -87,7 +89,18 @@ const reasons: Readonly<Record<string, Reason>> = {
       server.engine.moving.end(transfers.get(server)!);
       server.event(() => server.engine.waits.retry('migration'));
     },
-    outlasts: stopping,
+  },
+  claim: {
+    begin(server) {
+      const writes = keys.map((key) => `PERSIST ${key}\r\n`).join('');
+      const { link } = say(server, `HGETALL other\r\n${writes}`);
+      link.handler.finished?.();
+    },
+  },
+  earlierWrites: {
+    others: ['HGETALL other; SET earlier 1'],
+    before: 'CLIENT PAUSE 0',
+    isBehind: true,
   },
   restart: { ...pauseOf('restart'), outlasts: stopping },
   raftSnapshot: { ...pauseOf('snapshot'), outlasts: stopping },
@@ -110,15 +123,17 @@ const reasons: Readonly<Record<string, Reason>> = {
   },
 };
 
-/** What the client sends, and what another client sends a moment later. */
+/** What the client sends, and what other clients send a moment later, each one line. */
 const requests: readonly (readonly [own: string, later?: string])[] = [
   ['HSET hash new 1'],
   ['HSET hash new 1; MSET count 1; INCR count'],
   ['MULTI; HSET hash new 1; INCR count; EXEC'],
   [`EVAL "return redis.call('HSET', KEYS[1], 'new', 1)" 1 hash`],
   ['SDIFF set none; INCR count'],
+  [`${'SORT set ALPHA STORE none; '.repeat(4)}INCR count`],
   ['BLPOP list 0; INCR count'],
   ['BLPOP none 0; INCR count', 'RPUSH none 1'],
+  ['BLMOVE none list LEFT LEFT 0', 'BLPOP none 0; INCR count\nRPUSH none 1'],
   ['XREAD BLOCK 0 STREAMS stream $', 'XADD stream 9-9 f v'],
 ];
 
@@ -171,6 +186,38 @@ function serverWith(reason: Reason, directives: Readonly<Record<string, string>>
   return server;
 }
 
+/** A client of other keys. With `tinySlices`, an iteration should do one step of waiting work. */
+class Bystander {
+  /** What has made it wait, if anything. */
+  stall: string | undefined;
+  readonly #server: TestServer;
+  readonly #client: TestClient;
+  #slowCommands = 0;
+
+  constructor(server: TestServer) {
+    this.#server = server;
+    this.#client = server.connect();
+    server.server.engine.monitors.addObserver(({ command }) => {
+      if (command.name === 'sort') this.#slowCommands++;
+    });
+  }
+
+  /** Applies an event, and ends the iteration of the event loop. */
+  during(name: string, apply: () => unknown): void {
+    const { gates, reads } = this.#server.server.engine;
+    const { forced } = reads;
+    this.#slowCommands = 0;
+    this.#client.heard();
+    apply();
+    this.#client.say('PERSIST', 'bystander');
+    this.#server.iterate();
+    const isHeld = (['pause', 'debug', 'snapshot'] as const).some((gate) => gates.isOn(gate));
+    if (reads.forced > forced) this.stall = `${name} finishes a long read without a break`;
+    else if (this.#slowCommands > 2) this.stall = `${name} runs slow commands without a break`;
+    else if (!isHeld && this.#client.heard() === '') this.stall = `${name} delays a bystander`;
+  }
+}
+
 interface Case {
   readonly reason: Reason;
   readonly request: (typeof requests)[number];
@@ -185,6 +232,8 @@ interface Order {
   readonly early: number;
   /** How many events come before the other client's request. With -1, it comes first of all. */
   readonly other: number;
+  /** The client leaves first, because the event before that has waited for the other's write. */
+  readonly leavesFirst?: boolean;
 }
 
 const inOrder: Order = { early: Number.POSITIVE_INFINITY, other: 0 };
@@ -195,7 +244,7 @@ function outcomeOf({ reason, request, sequence }: Case, order?: Order) {
     reason,
     order === undefined ? tinySlices : { 'scheduler-slice-us': '0' },
   );
-  const { early, other } = order ?? inOrder;
+  const { early, leavesFirst, other } = order ?? inOrder;
   const lines = request[0].split('; ');
   const { engine } = server.server;
   const client = server.connect();
@@ -225,11 +274,12 @@ function outcomeOf({ reason, request, sequence }: Case, order?: Order) {
     server.server.event(() => {});
   };
   const sendOther = (when: Order['other']): void => {
-    if (when === other && request[1] !== undefined) say(server, request[1]);
+    if (when === other) for (const sent of request[1]?.split('\n') ?? []) say(server, sent);
     server.iterate();
   };
   const applies = order === undefined || reason.isInRedis === true;
   let isBlocked = false;
+  const bystander = new Bystander(server);
   server.inOneTurn(() => {
     if (applies || reason.directives !== undefined) reason.begin?.(server);
     for (const line of reason.others ?? []) say(server, line);
@@ -237,11 +287,11 @@ function outcomeOf({ reason, request, sequence }: Case, order?: Order) {
     send([reason.before, ...lines.slice(0, early)]);
     isBlocked = session !== undefined && / flags=\w*b/.test(engine.describe(session));
     if (applies) reason.after?.(server);
-    for (const [i, name] of sequence.entries()) {
+    for (const [i, name] of (leavesFirst ? [...sequence].reverse() : sequence).entries()) {
       sendOther(i);
       // A client that has yet to be heard leaves afterwards.
-      if (early >= lines.length || !leaving.includes(name)) events[name](server, client);
-      server.iterate();
+      const applies = early >= lines.length || !leaving.includes(name);
+      bystander.during(name, () => applies && events[name](server, client));
     }
     if (early < lines.length) {
       send(lines.slice(early));
@@ -250,6 +300,7 @@ function outcomeOf({ reason, request, sequence }: Case, order?: Order) {
     sendOther(sequence.length);
   });
   reason.end?.(server);
+  server.advance(200);
   server.server.event(() => engine.unpause('client'));
   server.advance(200);
   const isOver = sequence.some((name) => name === 'reset' || name.startsWith('S'));
@@ -264,7 +315,7 @@ function outcomeOf({ reason, request, sequence }: Case, order?: Order) {
     heard: isOver ? '' : client.heard(),
   };
   assert.equal(engine.pause.isFrozen ? 0 : engine.waits.count(), 0, 'every wait ends');
-  return { isBlocked, outcome };
+  return { isBlocked, outcome, stall: bystander.stall };
 }
 
 /** Returns the differences from the order of arrival that the manual allows. */
@@ -278,7 +329,9 @@ function otherOrders({ reason, request, sequence }: Case): Order[] {
   const mayWait = request[1] !== undefined && (reason.begin ?? reason.after) !== undefined;
   const others = mayWait || isUnseen ? [...sequence.keys(), sequence.length] : [0];
   if (isUnseen) others.push(-1);
-  return earlies.flatMap((early) => others.map((other) => ({ early, other })));
+  const orders = earlies.flatMap((early) => others.map((other) => ({ early, other })));
+  const mayLeaveFirst = mayWait && leaving.includes(sequence[1]);
+  return mayLeaveFirst ? [...orders, { early: count, other: 1, leavesFirst: true }] : orders;
 }
 
 /** Returns what is wrong, if anything. */
@@ -287,6 +340,7 @@ function problemOf(one: Case): string | undefined {
   const [own, redis] = [outcomeOf(one), outcomeOf(one, inOrder)];
   const mayShow = redis.isBlocked || reason.isPause === true;
   if (own.isBlocked && !mayShow) return 'the client is shown as blocked';
+  if (own.stall !== undefined) return `${request[0]}: ${own.stall}`;
   if (isDeepStrictEqual(own.outcome, redis.outcome)) return undefined;
   if (
     otherOrders(one).some((order) => isDeepStrictEqual(own.outcome, outcomeOf(one, order).outcome))
@@ -314,28 +368,59 @@ for (const [name, reason] of Object.entries(reasons)) {
 }
 
 test('every reason is crossed with the events', () => {
-  // A handover needs a cluster, and has the rule of a pause.
-  assert.deepEqual(waitRules.handover, waitRules.pause);
-  assert.deepEqual([...Object.keys(reasons), 'handover'].sort(), Object.keys(waitRules).sort());
+  // A handover needs a cluster, and is of the same kind as a pause.
+  assert.deepEqual(waitKinds.handover, waitKinds.pause);
+  assert.deepEqual([...Object.keys(reasons), 'handover'].sort(), Object.keys(waitKinds).sort());
 });
 
-for (const name of ['time', 'lock', 'freeing', 'snapshot', 'migration', 'restart']) {
-  for (const leaves of leaving) {
-    test(`a write that waits for ${name} is not overtaken after a ${leaves}`, () => {
-      const reason = reasons[name];
-      const server = serverWith(reason, tinySlices);
-      const client = server.connect();
-      server.inOneTurn(() => {
-        reason.begin?.(server);
-        for (const line of reason.others ?? []) say(server, line);
-        const lines = [reason.before ?? 'PING', 'HMSET hash m1 old', 'MSET count old'];
-        client.send(`${lines.join('\r\n')}\r\n`);
-        server.server.event(() => {});
-        events[leaves](server, client);
-        say(server, 'SET count new');
-      });
-      reason.end?.(server);
-      assert.equal(ask(server.connect(), 'GET count'), '$3\r\nnew\r\n');
-    });
-  }
+/** The writes of three clients, which all set `m1` or `count` to the client's name. */
+const writers: Readonly<Record<string, (name: string) => string>> = {
+  commands: (name) => `HMSET hash m1 ${name}; MSET count ${name}`,
+  transactions: (name) => `MULTI; MSET count ${name}; HSET hash m1 ${name}; EXEC`,
+  scripts: (name) =>
+    `EVAL "redis.call('HSET', KEYS[1], 'm1', ARGV[1]) redis.call('SET', KEYS[2], ARGV[1])" ` +
+    `2 hash count ${name}`,
+};
+
+for (const name of ['time', 'reply', 'lock', 'freeing', 'snapshot', 'migration', 'restart']) {
+  test(`a write that waits for ${name} is not overtaken after its client has left`, () => {
+    const reason = reasons[name];
+    for (const [kind, write] of Object.entries(writers)) {
+      for (const leaves of leaving) {
+        const server = serverWith(reason, tinySlices);
+        server.inOneTurn(() => {
+          reason.begin?.(server);
+          for (const line of reason.others ?? []) say(server, line);
+          const client = say(server, `${reason.before ?? 'PING'}; ${write('first')}`);
+          server.server.event(() => {});
+          events[leaves](server, client);
+          // After a server-wide wait, a cheap write may overtake the script of a connected client.
+          if (reason.end === undefined) say(server, writers.scripts('second'));
+          say(server, 'SET count third');
+          say(server, 'HSET hash m1 third');
+        });
+        reason.end?.(server);
+        const values = say(server, 'GET count; HGET hash m1').heard();
+        assert.equal(values, '$5\r\nthird\r\n'.repeat(2), `${kind}, ${leaves}`);
+      }
+    }
+  });
 }
+
+test('no event lets a write overtake an earlier one that waits for the same key', () => {
+  for (const [kind, write] of Object.entries(writers)) {
+    for (const name of [...leaving, 'PAUSE']) {
+      const server = serverWith(reasons.lock, tinySlices);
+      server.inOneTurn(() => {
+        say(server, 'HGETALL hash');
+        say(server, writers.transactions('first'));
+        const client = say(server, write('second'));
+        server.server.event(() => {});
+        events[name](server, client);
+      });
+      server.server.event(() => server.server.engine.unpause('client'));
+      const values = say(server, 'HGET hash m1; GET count').heard();
+      assert.equal(values, '$6\r\nsecond\r\n'.repeat(2), `${kind}, ${name}`);
+    }
+  }
+});

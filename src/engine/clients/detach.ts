@@ -5,7 +5,7 @@ import type { Session } from '../session.ts';
 /** Afterwards the session gets no more output and has no more effects. It keeps its replies. */
 export function detach(engine: Engine, session: Session): void {
   engine.blocking.forget(session);
-  engine.waits.end(session);
+  engine.waits.forget(session);
   engine.freeing.forget(session);
   engine.watched.unwatch(session);
   endPushes(engine, session);

@@ -26,8 +26,8 @@ export interface RoutedConnection extends Carrier {
   mayRun(): boolean;
   /** Runs input on this server. What cannot run yet is kept, and counts as `queryBytes`. */
   runInput(bytes: Uint8Array, start: number, end: number): void;
-  /** Runs the received writes that have had to wait. The connection must be closed next. */
-  runReceivedWrites(): void;
+  /** Closes the connection now. The session stays until its received writes have run. */
+  closeAfterWrites(): void;
   /** Forgets the input that has not run. */
   dropInput(): void;
   /** Makes the connection call `InputRoute.resumed` at the end of the event. */

@@ -27,7 +27,7 @@ import {
 import type { Gate } from './gate.ts';
 import { memoryGate, memoryQueueGate, snapshotGate } from './memory.ts';
 import { type RaftHooks, raftGate, sentinelPortGate, sharedSettingGate } from './raft.ts';
-import { earlierWritesGate, freeingGate, lockGate, timeGate } from './scheduling.ts';
+import { claimGate, earlierWritesGate, freeingGate, lockGate, timeGate } from './scheduling.ts';
 import {
   movingGate,
   noMultiGate,
@@ -64,6 +64,7 @@ const rows = {
   moving: movingGate,
   snapshot: snapshotGate,
   lock: lockGate,
+  claim: claimGate,
   time: timeGate,
   earlierWrites: earlierWritesGate,
   sharedSetting: sharedSettingGate,

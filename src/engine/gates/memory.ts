@@ -1,10 +1,10 @@
 /** Gates (checks that run before a command) that enforce `maxmemory` and the memory limit. */
 
-import { type Command, commandFlags } from '../command.ts';
+import { commandFlags } from '../command.ts';
 import type { Engine } from '../engine.ts';
-import { findKeys, KeyPositions, keyFlags } from '../registry/key-specs.ts';
 import { replyErrors } from '../reply-error.ts';
 import { mayDefer } from '../scheduling/deferrable.ts';
+import { findsNoData } from '../scheduling/written-keys.ts';
 import type { Session } from '../session.ts';
 import { flagsOf, flagsWithin, type Gate, isExec, kept } from './gate.ts';
 
@@ -19,12 +19,12 @@ export const memoryGate: Gate = {
     const state = session.isPrimary ? 'fits' : engine.memoryLimit.keep();
     if (state === 'fits' || (flagsOf(session, command) & denyOom) === 0) return undefined;
     if (state === 'runs') {
-      if (!mayDefer(engine, session, command, 'eviction')) return undefined;
+      if (!mayDefer(engine, session, command)) return undefined;
       const bytes = requestBytes(engine, session);
       return engine.memoryLimit.largeWrites.delays(session, command, bytes) ? kept : undefined;
     }
     if (engine.keyspace.reclaimer.isIdle) return replyErrors.oom;
-    if (!mayDefer(engine, session, command, 'eviction')) {
+    if (!mayDefer(engine, session, command)) {
       return engine.memoryLimit.isFull() ? replyErrors.oom : undefined;
     }
     engine.waits.begin(session, command, 'eviction', { work: {} });
@@ -53,12 +53,11 @@ export const snapshotGate: Gate = {
   concerns: (command) => command.isWrite || command.group === 'scripting' || isExec(command),
   stop(engine, session, command) {
     const isQueued = session.transaction !== undefined && !isExec(command);
-    if (session.isPrimary || isQueued || !engine.waits.allows(session, 'snapshot'))
-      return undefined;
+    if (session.repeats || isQueued) return undefined;
     const flags = flagsWithin(engine, session, command);
     if ((flags & (write | mayReplicate)) === 0) return undefined;
     if ((command.flags & blocking) !== 0) {
-      if (!findsData(engine, session, command)) return undefined;
+      if (engine.blocking.isServingKey || findsNoData(engine, session, command)) return undefined;
     } else if (isLight(engine, session)) return undefined;
     engine.waits.begin(session, command, 'snapshot');
     return kept;
@@ -75,19 +74,4 @@ function isLight(engine: Engine, session: Session): boolean {
 /** For EXEC, this is the size of the transaction. */
 function requestBytes({ context: { args } }: Engine, { transaction }: Session): number {
   return transaction?.bytesUsed ?? args.end(args.count - 1) - args.start(0);
-}
-
-const keys = new KeyPositions();
-
-function findsData(engine: Engine, session: Session, command: Command): boolean {
-  if (engine.blocking.isServingKey) return false;
-  const { args } = engine.context;
-  const db = engine.keyspace.databases[session.database];
-  findKeys(command, args, keys);
-  for (let i = 0; i < keys.count; i++) {
-    const at = keys.indexes[i];
-    const isSource = (keys.flags[i] & keyFlags.insert) === 0;
-    if (isSource && db.find(args.bytes, args.start(at), args.end(at)) !== 0) return true;
-  }
-  return false;
 }

@@ -1,18 +1,19 @@
 /** Gates (checks that run before a command) that make a command wait for the server's own time. */
 
+import type { Args } from '../args.ts';
 import { type Command, commandFlags } from '../command.ts';
-import { dependsOnArrival, isClient, mayDefer, mayTakeLong } from '../scheduling/deferrable.ts';
-import { mayWriteKeys } from '../scheduling/written-keys.ts';
-import type { Session } from '../session.ts';
-import type { ServerEvent } from '../waiting/waits.ts';
+import { dependsOnArrival, mayDefer, mayTakeLong, mayWait } from '../scheduling/deferrable.ts';
+import { findsNoData, mayWriteKeys } from '../scheduling/written-keys.ts';
+import { isSentinel, type Session } from '../session.ts';
+import { EarlierWrites } from '../waiting/earlier-writes.ts';
+import type { Wait } from '../waiting/wait.ts';
 import { type Gate, isExec, kept } from './gate.ts';
 
 export const timeGate: Gate = {
   concerns: (command) => mayTakeLong(command),
   stop(engine, session, command) {
     const { clientTime, waits } = engine;
-    if (!mayDefer(engine, session, command, 'time') || dependsOnArrival(engine, command))
-      return undefined;
+    if (!mayDefer(engine, session, command) || dependsOnArrival(engine, command)) return undefined;
     if (!clientTime.mustWait(session, command)) return undefined;
     waits.begin(session, command, 'time', { work: {} });
     return kept;
@@ -24,8 +25,7 @@ export const freeingGate: Gate = {
   concerns: () => true,
   stop(engine, session, command) {
     const { freeing, waits } = engine;
-    if (!mayDefer(engine, session, command, 'freeing') || dependsOnArrival(engine, command))
-      return undefined;
+    if (!mayDefer(engine, session, command) || dependsOnArrival(engine, command)) return undefined;
     waits.begin(session, command, 'freeing', { work: { blocker: () => freeing.jobOf(session) } });
     return kept;
   },
@@ -35,42 +35,59 @@ export const freeingGate: Gate = {
 export const lockGate: Gate = {
   concerns: (command) => mayWriteKeys(command),
   stop(engine, session, command) {
-    if (!mayDefer(engine, session, command, 'lock')) return undefined;
+    if (!mayDefer(engine, session, command) || findsNoData(engine, session, command))
+      return undefined;
     return engine.reads.delaysWriter(session, command) ? kept : undefined;
   },
 };
 
-const events = new Map<string, ServerEvent>([
-  ['client|pause', 'pause'],
-  ['shutdown', 'shutdown'],
-  ['replicaof', 'roleChange'],
-  ['slaveof', 'roleChange'],
-  ['failover', 'roleChange'],
-  ['raft|transfer', 'roleChange'],
+/** Enabled while waiting writes have claimed keys (waiting/claims.ts). */
+export const claimGate: Gate = {
+  concerns: (command) => mayWriteKeys(command),
+  stop(engine, session, command) {
+    if (!mayWait(engine, session, command) || findsNoData(engine, session, command))
+      return undefined;
+    return engine.waits.claims.delays(session, command) ? kept : undefined;
+  },
+};
+
+const stoppingNames = new Set([
+  'client|pause',
+  'shutdown',
+  'replicaof',
+  'slaveof',
+  'failover',
+  'raft|transfer',
 ]);
 
 /**
- * Always enabled. A command that stops writes comes after those that the server has received. They
- * cannot run in the middle of this client's input, so the command waits for the next slice.
+ * A Sentinel promotes a replica even without a reply. The writes that other clients got confirmed
+ * in the meantime would then be lost.
  */
+const sentinelMsMax = 250;
+
+/** Always enabled. A command that stops writes comes after those that the server has received. */
 export const earlierWritesGate: Gate = {
-  concerns: (command) => events.has(command.name) || isExec(command),
-  stop({ waits }, session, command) {
-    const event = eventOf(session, command);
-    if (event === undefined || !isClient(session) || session.deniesBlocking) return undefined;
-    if (waits.resuming?.finish !== undefined) return undefined;
-    if (waits.writersBefore(event, session).length === 0) return undefined;
-    const finish = (resume: () => void): void => {
-      waits.runWritesBefore(event, session);
-      resume();
-    };
-    waits.begin(session, command, 'time', { work: {}, finish });
+  concerns: (command) => stoppingNames.has(command.name) || isExec(command),
+  stop(engine, session, command) {
+    const { waits } = engine;
+    if (!stopsWrites(session, command, engine.context.args) || !mayWait(engine, session, command))
+      return undefined;
+    if (waits.resuming?.reason === 'earlierWrites') return undefined;
+    const writes = new EarlierWrites(engine, {
+      sender: session,
+      msMax: isSentinel(session) ? sentinelMsMax : Number.POSITIVE_INFINITY,
+    });
+    if (!writes.remain()) return undefined;
+    const left = waits.after(writes, () => waits.resume(wait));
+    const wait: Wait = waits.begin(session, command, 'earlierWrites', { left });
     return kept;
   },
 };
 
-function eventOf({ transaction }: Session, command: Command): ServerEvent | undefined {
-  if (transaction === undefined) return events.get(command.name);
-  if (!isExec(command) || (transaction.flags & commandFlags.admin) === 0) return undefined;
-  return transaction.queue.commands.map(({ name }) => events.get(name)).find((event) => event);
+function stopsWrites({ transaction }: Session, command: Command, args: Args): boolean {
+  if (command.name === 'shutdown') return args.count === 1 || !args.is(1, 'abort');
+  if (!isExec(command)) return true;
+  if (transaction === undefined || (transaction.flags & commandFlags.admin) === 0) return false;
+  return transaction.queue.commands.some(({ name }) => stoppingNames.has(name));
 }

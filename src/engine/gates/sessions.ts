@@ -75,9 +75,7 @@ export const pauseGate: Gate = {
     const propagating = command.group === 'pubsub' && mayPublish ? write : write | mayReplicate;
     const propagates = (flagsWithin(engine, session, command) & propagating) !== 0;
     if (session.isMonitor || !pause.delays(context.nowMs, propagates)) return undefined;
-    const reason = reasonOf(engine, session);
-    if (!waits.allows(session, reason)) return undefined;
-    waits.begin(session, command, reason);
+    waits.begin(session, command, reasonOf(engine, session));
     return kept;
   },
 };

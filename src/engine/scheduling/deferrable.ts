@@ -5,24 +5,23 @@
 import { type Command, commandFlags } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import type { Session } from '../session.ts';
-import type { WaitReason } from '../waiting/reasons.ts';
 
-/** Other servers and the AOF cannot wait. */
-export function isClient({ isClosing, isPrimary, isReplica, leftBy, user }: Session): boolean {
-  return leftBy !== 'reset' && user !== undefined && !isPrimary && !isReplica && !isClosing;
+/** Other servers, the AOF and the server's own requests cannot wait. */
+export function isClient({ isClosing, isReplica, repeats, user }: Session): boolean {
+  return user !== undefined && !repeats && !isReplica && !isClosing;
 }
 
-/** Returns true if the request in the context may wait for this reason. */
-export function mayDefer(
-  { blocking, scheduler, waits }: Engine,
-  session: Session,
-  command: Command,
-  reason: WaitReason,
-): boolean {
+/** Returns true if the request in the context may wait for other requests. */
+export function mayWait({ blocking, waits }: Engine, session: Session, command: Command): boolean {
   if (session.transaction !== undefined && command.name !== 'exec') return false;
   // A command that was blocked must get the data that woke it, and keep its deadline.
-  if (blocking.isServingKey || session.deniesBlocking || !scheduler.slicesCommands) return false;
-  return isClient(session) && waits.allows(session, reason);
+  if (blocking.isServingKey || session.deniesBlocking) return false;
+  return isClient(session) && !waits.isAboutToLead;
+}
+
+/** Returns true if the request in the context may become a job of the run queue. */
+export function mayDefer(engine: Engine, session: Session, command: Command): boolean {
+  return engine.scheduler.slicesCommands && mayWait(engine, session, command);
 }
 
 /**

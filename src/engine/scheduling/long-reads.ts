@@ -33,7 +33,7 @@ import type { Wait, WaitOptions } from '../waiting/wait.ts';
 import { dependsOnArrival, mayDefer } from './deferrable.ts';
 import { KeyQueues } from './key-queues.ts';
 import type { Job } from './run-queue.ts';
-import { type NumberOfKey, type WrittenKeys, writtenKeys } from './written-keys.ts';
+import { findsNoData, keysOfRequest, type WrittenKeys, writtenKeys } from './written-keys.ts';
 
 /** A step ends after this many elements, or when it has written `stepBytes`. */
 const elementsPerStep = 512;
@@ -66,13 +66,12 @@ interface Read extends Subject {
 }
 
 interface LockWait extends WaitOptions {
-  readonly queues: KeyQueues;
+  readonly queues: Pick<KeyQueues<never, Job>, 'add' | 'remove'>;
   readonly keys: WrittenKeys;
   readonly blocker: (own: Job) => Job | undefined;
 }
 
 const positions = new KeyPositions();
-const refOf: NumberOfKey = (db, bytes, start, end) => db.find(bytes, start, end);
 
 export class LongReads implements KeyspaceReaders {
   /** The cursors for the running handler. A read that is suspended keeps them. */
@@ -84,8 +83,8 @@ export class LongReads implements KeyspaceReaders {
   readonly #engine: Engine;
   /** Replaced on each change, because a read can end during an iteration. */
   #reads: readonly Read[] = [];
-  readonly #writers = new KeyQueues('ticket');
-  readonly #readers = new KeyQueues('sequence');
+  readonly #writers = new KeyQueues<'ticket', Job>('ticket');
+  readonly #readers = new KeyQueues<'sequence', Job>('sequence');
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -108,7 +107,7 @@ export class LongReads implements KeyspaceReaders {
     const { command, reply, session } = context;
     const subject = this.#maySuspend(refs) ? this.#subjectOf(refs) : undefined;
     const hasRoom = subject !== undefined && this.#hasRoom(session, subject);
-    if (subject === undefined || (!hasRoom && !this.#mayWaitForRoom(session, command))) {
+    if (subject === undefined || (!hasRoom && dependsOnArrival(engine, command))) {
       while (!reply.isOverflown && !step(reply, true));
       return;
     }
@@ -138,7 +137,7 @@ export class LongReads implements KeyspaceReaders {
     const { args, command, reply, session } = engine.context;
     // Under a limit on its address space, a read must be able to fail (allocation-guard.ts).
     if (reply !== session.reply || systemMemory.isLimited) return false;
-    if (!mayDefer(engine, session, command, 'reply')) return false;
+    if (!mayDefer(engine, session, command)) return false;
     const hasPushes = session.tracking !== undefined || session.subscriptions !== undefined;
     if (!hasPushes && !engine.tracking.isTarget(session)) return true;
     // A message about a key that is not locked could overtake a reply that predates the change.
@@ -156,8 +155,9 @@ export class LongReads implements KeyspaceReaders {
     return { command, db, keys: new Set(keys) };
   }
 
-  readonly #hashOf: NumberOfKey = (db, bytes, start, end) =>
-    this.#engine.keyspace.hasher.hash(bytes, start, end) ^ db.index;
+  #hashOf(db: Database, bytes: Uint8Array, start: number, end: number): number {
+    return this.#engine.keyspace.hasher.hash(bytes, start, end) ^ db.index;
+  }
 
   #hasRoom(session: Session, subject: Subject): boolean {
     const { runQueue, waits } = this.#engine;
@@ -183,10 +183,6 @@ export class LongReads implements KeyspaceReaders {
     );
     if (similar.length >= similarReadsMax) return oldestOf(similar);
     return this.#reads.length >= readsMax ? oldestOf(this.#reads) : undefined;
-  }
-
-  #mayWaitForRoom(session: Session, command: Command): boolean {
-    return this.#engine.waits.allows(session, 'lock') && !dependsOnArrival(this.#engine, command);
   }
 
   #waitForRoom(session: Session, subject: Subject): void {
@@ -218,7 +214,7 @@ export class LongReads implements KeyspaceReaders {
         this.#updateGate();
       },
     });
-    queues.add(wait.job as Job, keys, (key) => this.#isLocked(key));
+    queues.add(wait.job as Job, keys);
     this.#updateGate();
   }
 
@@ -301,22 +297,23 @@ export class LongReads implements KeyspaceReaders {
 
   // Writers.
 
-  /** Makes the request in the context wait, and returns true, if it names a locked key. */
+  /**
+   * Makes the request in the context wait, and returns true, if it names a key that is locked or
+   * that an earlier writer waits for.
+   */
   delaysWriter(session: Session, command: Command): boolean {
-    const keys = writtenKeys(this.#engine, session, command, this.#hashOf);
-    const ticket = this.#engine.waits.arrivals.ticketOf(session);
-    const mustWait =
-      keys === 'all'
-        ? this.#blockerOfWriter(ticket, keys) !== undefined
-        : keys.some((key) => this.#isLocked(key) || this.#writers.isContested(ticket, key));
-    if (!mustWait) return false;
+    const { context, keyspace, waits } = this.#engine;
+    const db = keyspace.databases[session.database];
+    const keys = writtenKeys(session, command, context.args, (bytes, start, end) =>
+      this.#hashOf(db, bytes, start, end),
+    );
+    if (keys !== 'all' && keys.length === 0) return false;
+    const isLocked = this.#reads.some((read) => keys === 'all' || hasAny(read.keys, keys));
+    if (!isLocked && this.#writers.before(waits.arrivals.ticketOf(session), keys) === undefined)
+      return false;
     const blocker = (job: Job): Job | undefined => this.#blockerOfWriter(job.ticket, keys);
     this.#wait(session, command, { queues: this.#writers, keys, blocker });
     return true;
-  }
-
-  #isLocked(key: number): boolean {
-    return this.#reads.some(({ keys }) => keys.has(key));
   }
 
   #blockerOfWriter(ticket: number, keys: WrittenKeys): Job | undefined {
@@ -328,7 +325,9 @@ export class LongReads implements KeyspaceReaders {
 
   /** Called just before a write command runs, whatever its origin. */
   beforeWrite(session: Session, command: Command): void {
-    const keys = writtenKeys(this.#engine, session, command, refOf);
+    if (findsNoData(this.#engine, session, command)) return;
+    const { args, db } = this.#engine.context;
+    const keys = keysOfRequest(command, args, (bytes, start, end) => db.find(bytes, start, end));
     if (keys !== 'all') for (const ref of keys) this.changing(ref);
   }
 

@@ -42,8 +42,8 @@ const loneSteps = 10;
 
 export class RunQueue {
   readonly #engine: Engine;
-  readonly #byArrival = new SortedJobs('ticket');
-  readonly #byUse = new SortedJobs('rankUs');
+  readonly #byArrival = new SortedJobs<'ticket', Job>('ticket');
+  readonly #byUse = new SortedJobs<'rankUs', Job>('rankUs');
   /** A job is ranked before the next step, when its client has been charged for the latest one. */
   #unranked: Job[] = [];
   #size = 0;

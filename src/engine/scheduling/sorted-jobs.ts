@@ -2,16 +2,13 @@
  * Jobs in the order of a number, which must not change while a job is here. Ties keep their order.
  */
 import { assert } from '../../base/assert.ts';
-import type { Job } from './run-queue.ts';
 
-export type JobOrder = 'ticket' | 'sequence' | 'rankUs';
-
-export class SortedJobs {
+export class SortedJobs<Order extends string, Job extends Readonly<Record<Order, number>>> {
   /** In descending order, so that removing the first job moves nothing. */
   readonly #jobs: Job[] = [];
-  readonly #key: JobOrder;
+  readonly #key: Order;
 
-  constructor(key: JobOrder) {
+  constructor(key: Order) {
     this.#key = key;
   }
 

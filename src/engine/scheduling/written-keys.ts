@@ -1,14 +1,17 @@
-/** Finds the keys that a request declares it may write, before it runs. */
-import type { Database } from '../../keyspace/database.ts';
+/**
+ * Finds the keys that a request declares it may write, before it runs. A script or a module's
+ * command can write others too, so this decides only the order of commands that wait. The nested
+ * commands that do the writing name their own keys.
+ */
 import { type Command, commandFlags } from '../command.ts';
 import type { Engine } from '../engine.ts';
-import { findKeys, KeyPositions } from '../registry/key-specs.ts';
+import { findKeys, KeyPositions, keyFlags, type Request } from '../registry/key-specs.ts';
 import type { Session } from '../session.ts';
 
 /** A number for each key, or `all` for a command on whole databases. */
 export type WrittenKeys = readonly number[] | 'all';
 
-export type NumberOfKey = (db: Database, bytes: Uint8Array, start: number, end: number) => number;
+export type NumberOfKey = (bytes: Uint8Array, start: number, end: number) => number;
 
 const databaseCommands = new Set(['flushall', 'flushdb', 'swapdb']);
 const positions = new KeyPositions();
@@ -24,31 +27,50 @@ export function mayChangeData(command: Command): boolean {
   return mayWriteKeys(command) || (command.flags & commandFlags.mayReplicate) !== 0;
 }
 
-/** Returns the keys of the request in the context. */
+/** Like `keysOfRequest`, but for EXEC it returns the keys of the client's transaction. */
 export function writtenKeys(
-  { context: { args }, keyspace }: Engine,
-  { database, transaction }: Session,
+  { transaction }: Session,
   command: Command,
+  request: Request,
   numberOf: NumberOfKey,
 ): WrittenKeys {
   const queue = command.name === 'exec' ? transaction?.queue : undefined;
-  const db = keyspace.databases[database];
+  if (queue === undefined) return keysOfRequest(command, request, numberOf);
+  const keys = queue.commands.map((queued, i) => keysOfRequest(queued, queue.at(i), numberOf));
+  return keys.includes('all') ? 'all' : (keys as number[][]).flat();
+}
+
+export function keysOfRequest(
+  command: Command,
+  request: Request,
+  numberOf: NumberOfKey,
+): WrittenKeys {
+  if (databaseCommands.has(command.name)) return 'all';
   const keys: number[] = [];
-  for (let i = 0; i < (queue?.length ?? 1); i++) {
-    const part = queue?.at(i) ?? {
-      command,
-      bytes: args.bytes,
-      bounds: args.bounds,
-      count: args.count,
-    };
-    const { bounds, bytes } = part;
-    if (databaseCommands.has(part.command.name)) return 'all';
-    if (!mayWriteKeys(part.command)) continue;
-    findKeys(part.command, part, positions);
-    for (let k = 0; k < positions.count; k++) {
-      const at = 2 * positions.indexes[k];
-      keys.push(numberOf(db, bytes, bounds[at], bounds[at + 1]));
-    }
+  if (!mayWriteKeys(command)) return keys;
+  const { bounds, bytes } = request;
+  findKeys(command, request, positions);
+  for (let k = 0; k < positions.count; k++) {
+    const at = 2 * positions.indexes[k];
+    keys.push(numberOf(bytes, bounds[at], bounds[at + 1]));
   }
   return keys;
+}
+
+/**
+ * Returns true if the request in the context is a blocking command that has nothing to take, such
+ * as BLMOVE from an empty list. It writes nothing yet, and if it waited it would lose its deadline
+ * and its place among the blocked clients.
+ */
+export function findsNoData(engine: Engine, session: Session, command: Command): boolean {
+  if ((command.flags & commandFlags.blocking) === 0) return false;
+  const { args } = engine.context;
+  const db = engine.keyspace.databases[session.database];
+  findKeys(command, args, positions);
+  for (let i = 0; i < positions.count; i++) {
+    const at = positions.indexes[i];
+    const isSource = (positions.flags[i] & keyFlags.insert) === 0;
+    if (isSource && db.find(args.bytes, args.start(at), args.end(at)) !== 0) return false;
+  }
+  return true;
 }

@@ -18,9 +18,14 @@ export class Arrivals {
 
   /** Records the input that the client has sent so far. */
   record(session: Session): void {
+    if ((session.arrivals?.length ?? 0) < arrivalsMax) this.recordLast(session);
+  }
+
+  /** Like `record`, but without a limit, for a client that will not be read any more. */
+  recordLast(session: Session): void {
     session.arrivals ??= [];
     const { arrivals, bytesRead } = session;
-    if (arrivals.length === arrivalsMax || arrivals.at(-1)?.endBytes === bytesRead) return;
+    if (arrivals.at(-1)?.endBytes === bytesRead) return;
     arrivals.push({ ticket: ++this.lastTicket, endBytes: bytesRead });
   }
 

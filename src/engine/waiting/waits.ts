@@ -7,29 +7,38 @@
  * (1) A session has at most one wait, and runs no other request meanwhile.
  * (2) A waiting command has not been counted or shown. It passes the gates again when it resumes,
  *     so it may wait again, and in Raft mode it can be repeated on the next leader.
- * (3) What an event does to a wait depends only on the row of its reason (reasons.ts).
+ * (3) No event makes a waiting command run early, because it would block the other clients. The
+ *     event waits instead (earlier-writes.ts), and so do later writes (claims.ts).
+ * (4) Memory is bounded by not reading. While the waiting requests exceed their budget, no waiting
+ *     client is read, so each holds at most the read that completed its waiting command.
  */
 import { assert } from '../../base/assert.ts';
 import type { Command } from '../command.ts';
 import { keepArgs } from '../command-queue.ts';
 import type { Engine } from '../engine.ts';
 import { executeAgain } from '../execute.ts';
-import { mayChangeData } from '../scheduling/written-keys.ts';
 import type { Session } from '../session.ts';
 import { Arrivals } from './arrivals.ts';
-import { isOwnWait, type WaitReason, waitRules } from './reasons.ts';
+import { Claims } from './claims.ts';
+import type { EarlierWrites } from './earlier-writes.ts';
+import { isOwnWait, type WaitReason, waitKinds } from './reasons.ts';
 import { type Wait, type WaitOptions, waitOf } from './wait.ts';
 
 /** Waiting requests take memory that Redis would have freed. */
 const budgetBytes = 8 * 1024 * 1024;
+/** With this much input behind its waiting command, a client is not read. */
+const inputBytesMax = 256 * 1024;
 /**
- * After a close, and before a pause, a shutdown or a change of role, each client runs as much input
- * as Redis takes in one read, and more while this time lasts. A long pipeline of slow writes cannot
- * block the server.
+ * The server does not notice the close of a client that it does not read. Over the budget, a client
+ * with less input than this therefore claims its keys as if it had left.
  */
-const catchUp = { bytesMin: 16 * 1024, usMax: 100_000 };
+const claimingBytesMax = 4 * 1024;
 
-export type ServerEvent = 'pause' | 'shutdown' | 'roleChange';
+/** A pause, a shutdown or a change of role that waits. */
+interface WaitingEvent {
+  readonly writes: EarlierWrites;
+  readonly run: () => void;
+}
 
 interface Queue {
   /** In the order in which they began. */
@@ -41,31 +50,34 @@ const noKeys: readonly string[] = [];
 
 export class Waits {
   readonly arrivals = new Arrivals();
+  readonly claims: Claims;
   /** The number of commands that have waited for `time`. */
   postponed = 0;
   /** The wait whose command is passing the gates again, or running. */
   resuming: Wait | undefined;
   /** True if the server must call `runDue` once no request is running. */
   hasDue = false;
+  /** True during `runBeforeLeading`, when no command may wait. */
+  isAboutToLead = false;
   readonly #engine: Engine;
   readonly #queues = new Map<WaitReason, Queue>();
   readonly #due = new Set<Wait>();
   #isRunningDue = false;
   #chargedBytes = 0;
-  /** Set while a client's requests, and those that they unblock, run because of an event. */
-  #urged:
-    | { session: Session; event: ServerEvent | 'close'; endBytes: number; endUs: number }
-    | undefined;
+  #isOverBudget = false;
+  readonly #events = new Set<WaitingEvent>();
 
   constructor(engine: Engine) {
     this.#engine = engine;
+    this.claims = new Claims(engine);
   }
 
   /** Returns the number of waiting clients, or of those that INFO shows in this way. */
   count(shown?: 'blocked' | 'waiting'): number {
     let count = 0;
     for (const [reason, { waits }] of this.#queues) {
-      if (shown === undefined || waitRules[reason].shown === shown) count += waits.size;
+      if (shown === undefined || (waitKinds[reason] === 'work') === (shown === 'waiting'))
+        count += waits.size;
     }
     return count;
   }
@@ -73,20 +85,6 @@ export class Waits {
   /** Returns the size of the commands that wait for this reason. */
   commandBytes(reason: WaitReason): number {
     return this.#queues.get(reason)?.commandBytes ?? 0;
-  }
-
-  /** Returns false if an event has ended the client's waits for this reason; see (3). */
-  allows(session: Session, reason: WaitReason): boolean {
-    const rule = waitRules[reason];
-    const { bytesRead, carrier, leftBy } = session;
-    if (leftBy === 'reset' && rule.reset === 'runs') return false;
-    if (rule.overflow === 'runs' && this.#chargedBytes + carrier.queryBytes > budgetBytes)
-      return false;
-    const urged = this.#urged;
-    if (urged === undefined || rule[urged.event] !== 'runs') return true;
-    const isDue =
-      urged.session === session && bytesRead - (carrier.laterBytes ?? 0) <= urged.endBytes;
-    return !isDue && this.#engine.monotonicUs() > urged.endUs;
   }
 
   /** Makes the request in the context wait. */
@@ -129,12 +127,35 @@ export class Waits {
     return wait;
   }
 
-  /** Called when the input behind a client's command may have changed. */
+  /**
+   * Called when a client has sent input, has run requests after a wait, or has left. None of its
+   * requests may be running.
+   */
   inputChanged(session: Session): void {
+    const { carrier, leftBy } = session;
     const wait = waitOf(session);
-    if (wait === undefined) return;
-    this.arrivals.record(session);
-    this.#charge(wait);
+    if (wait !== undefined) {
+      this.arrivals.record(session);
+      this.#charge(wait);
+    }
+    this.#checkBudget();
+    const isUnheard = this.#isOverBudget && carrier.queryBytes < claimingBytesMax;
+    this.claims.update(session, leftBy !== undefined || isUnheard);
+    this.checkEvents();
+  }
+
+  /** Returns true if the client's connection may be read; see (4). */
+  allowsInput({ blocked, carrier }: Session): boolean {
+    return !isOwnWait(blocked) || (!this.#isOverBudget && carrier.queryBytes < inputBytesMax);
+  }
+
+  /** Reading continues only at half of the budget, because stopping it visits every wait. */
+  #checkBudget(): void {
+    const wasOver = this.#isOverBudget;
+    this.#isOverBudget = this.#chargedBytes > (wasOver ? budgetBytes / 2 : budgetBytes);
+    if (this.#isOverBudget === wasOver) return;
+    for (const { waits } of this.#queues.values())
+      for (const { session } of waits) session.carrier.resumeSoon?.();
   }
 
   #charge(wait: Wait): void {
@@ -155,6 +176,14 @@ export class Waits {
     wait.left?.();
     if (wait.job !== undefined) this.#engine.runQueue.remove(wait.job);
     session.carrier.setSuspended(false);
+  }
+
+  /** Discards the client's waiting command, and releases whatever waits for its requests. */
+  forget(session: Session): void {
+    this.end(session);
+    this.claims.forget(session);
+    this.#checkBudget();
+    this.checkEvents();
   }
 
   /**
@@ -184,10 +213,12 @@ export class Waits {
 
   /** Has the commands that wait for these reasons resumed by `runDue`. */
   retry(...reasons: WaitReason[]): void {
-    for (const reason of reasons) {
-      for (const wait of this.#queues.get(reason)?.waits ?? []) this.#due.add(wait);
-    }
-    this.hasDue = this.#due.size > 0;
+    for (const reason of reasons) this.retryEach(this.#queues.get(reason)?.waits ?? []);
+  }
+
+  retryEach(waits: Iterable<Wait>): void {
+    for (const wait of waits) this.#due.add(wait);
+    this.hasDue ||= this.#due.size > 0;
   }
 
   /**
@@ -195,88 +226,57 @@ export class Waits {
    * request may be running.
    */
   runDue(): void {
-    const { gates, monotonicUs, scheduler } = this.#engine;
-    if (gates.busy !== undefined || this.#isRunningDue) return;
+    const { gates, scheduler } = this.#engine;
+    if (this.#isRunningDue) return;
     this.#isRunningDue = true;
-    const endUs = monotonicUs() + catchUp.usMax;
-    while (this.hasDue) {
+    // A shutdown must not wait for the end of a busy script.
+    if (gates.busy !== undefined) this.#runEvents();
+    while (this.hasDue && gates.busy === undefined) {
       const waits = [...this.#due].sort((one, other) => one.ticket - other.ticket);
       this.#due.clear();
       this.hasDue = false;
       for (const wait of waits) {
-        const { session } = wait;
-        if (session.blocked !== wait) continue;
-        if (session.leftBy === 'close' && hasWrite(session)) {
-          this.#urge(session, 'close', endUs);
-        } else {
-          this.resume(wait);
-          scheduler.resumeClients();
-        }
+        this.resume(wait);
+        scheduler.resumeClients();
       }
+      this.#runEvents();
     }
     this.#isRunningDue = false;
   }
 
   // Events.
 
-  /** The application may go on with another connection, which must not overtake this one. */
-  clientClosed(session: Session): void {
-    const wait = waitOf(session);
-    if (wait === undefined || session.isClosing) return;
-    if (waitRules[wait.reason].close === 'runs' && hasWrite(session)) this.#due.add(wait);
-    this.hasDue = this.#due.size > 0;
+  /** Has `runDue` call `run` once none of the writes remain. Returns a function that cancels it. */
+  after(writes: EarlierWrites, run: () => void): () => void {
+    const event = { writes, run };
+    this.#events.add(event);
+    return () => this.#events.delete(event);
   }
 
-  /** Returns the clients with received writes that must run before the event. */
-  writersBefore(event: ServerEvent, sender?: Session): Session[] {
-    const { gates, sessions } = this.#engine;
-    if (gates.busy !== undefined || this.#urged !== undefined) return [];
-    return [...sessions.values()].filter((session) => {
-      const { blocked, carrier, isClosing } = session;
-      if (session === sender || isClosing) return false;
-      if (blocked === undefined) return carrier.isThrottled === true && hasWrite(session);
-      if (blocked.reason === undefined || waitRules[blocked.reason][event] !== 'runs') return false;
-      return hasWrite(session);
-    });
-  }
-
-  /** Runs those clients' requests in their order of arrival. No request may be running. */
-  runWritesBefore(event: ServerEvent, sender?: Session): void {
-    const endUs = this.#engine.monotonicUs() + catchUp.usMax;
-    const ticketOf = (session: Session): number => waitOf(session)?.ticket ?? 0;
-    const writers = this.writersBefore(event, sender);
-    writers.sort((one, other) => ticketOf(one) - ticketOf(other));
-    for (const session of writers) this.#urge(session, event, endUs);
-  }
-
-  #urge(session: Session, event: ServerEvent | 'close', endUs: number): void {
-    const outer = this.#urged;
-    const endBytes = session.bytesRead - session.carrier.queryBytes + catchUp.bytesMin;
-    this.#urged = { session, event, endBytes, endUs };
-    const wait = waitOf(session);
-    if (wait !== undefined) this.resume(wait);
-    this.#engine.scheduler.resumeClients();
-    session.carrier.liftThrottle?.();
-    this.#urged = outer;
-  }
-
-  /** Runs the waiting commands, reads included, of a Raft follower that becomes the leader. */
-  runBeforeLeading(): void {
-    for (const [reason, { waits }] of [...this.#queues]) {
-      if (reason === 'reply' || waitRules[reason].roleChange !== 'runs') continue;
-      for (const wait of [...waits]) {
-        this.#urged = { session: wait.session, event: 'roleChange', endBytes: 0, endUs: Infinity };
-        this.resume(wait);
-      }
+  #runEvents(): void {
+    for (const event of this.#events) {
+      if (event.writes.remain()) continue;
+      this.#events.delete(event);
+      event.run();
+      this.#engine.scheduler.resumeClients();
     }
-    this.#urged = undefined;
   }
-}
 
-/** Returns true if the client's waiting command, or a request behind it, may change data. */
-function hasWrite({ blocked, carrier }: Session): boolean {
-  if (blocked !== undefined && mayChangeData(blocked.command.command)) return true;
-  for (const { command } of carrier.buffered?.() ?? [])
-    if (command !== undefined && mayChangeData(command)) return true;
-  return false;
+  /** Has `runDue` look at the waiting events. The tick calls this for their time limits. */
+  checkEvents(): void {
+    this.hasDue ||= this.#events.size > 0;
+  }
+
+  /**
+   * Runs the waiting reads of a Raft follower that becomes the leader. This is the exception to
+   * (3): their replies do not wait for a commit, so they must not see the leader's writes.
+   */
+  runBeforeLeading(): void {
+    this.isAboutToLead = true;
+    for (const { waits } of [...this.#queues.values()]) {
+      for (const wait of [...waits])
+        if (wait.job !== undefined && wait.reason !== 'reply') this.resume(wait);
+    }
+    this.isAboutToLead = false;
+  }
 }

@@ -9,6 +9,5 @@ export function fakeSession(nowMs: number): Session {
   session.isAuthenticated = true;
   session.replyMode = 'off';
   session.deniesBlocking = true;
-  session.leftBy = 'reset';
   return session;
 }

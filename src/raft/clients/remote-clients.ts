@@ -152,6 +152,7 @@ export class RemoteClient implements Connection {
   readonly #waiting: MessageOf<'request'>[] = [];
   #deadlineMs: number;
   #isClosed = false;
+  #hasLeft = false;
 
   constructor(owner: RemoteClients, gateway: Gateway, message: MessageOf<'open'>) {
     const { isTls, local, remote } = JSON.parse(message.addresses);
@@ -269,9 +270,12 @@ export class RemoteClient implements Connection {
     return mayReply;
   }
 
+  /** The session stays until its received writes have run, or this member stops leading. */
   disconnected(): void {
-    if (this.#owner.leader.isServing) this.#connection?.runReceivedWrites();
-    this.abandon();
+    this.#hasLeft = true;
+    this.isPaused = false;
+    if (this.#owner.leader.isServing) this.#connection?.closeAfterWrites();
+    else this.abandon();
   }
 
   /** Closes the session without telling the client's member. */
@@ -303,6 +307,7 @@ export class RemoteClient implements Connection {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#owner.forget(this);
+    if (this.#hasLeft) return;
     this.gateway.channel.send({ type: 'closed', client: this.id, isAbrupt });
   }
 }

@@ -116,6 +116,11 @@ export class ClientRoute implements InputRoute {
     return this.#input.length > 0 || this.#state.blocked !== undefined;
   }
 
+  /** True if the session never moves to another leader. After a reset, that follows from (4). */
+  get #isOver(): boolean {
+    return this.session.isClosing || this.session.leftBy === 'reset';
+  }
+
   get inputBytes(): number {
     return this.#input.length;
   }
@@ -155,7 +160,7 @@ export class ClientRoute implements InputRoute {
 
   resumed(): void {
     const { is } = this.#phase;
-    if (this.session.isClosing) return;
+    if (this.#isOver) return;
     if (this.#intake === 'draining') {
       if (is === 'forwarded') this.#send();
     } else if (is !== 'direct' && is !== 'inDoubt') {
@@ -449,7 +454,7 @@ export class ClientRoute implements InputRoute {
   restore(): void {
     const { attachment, host } = this.#router;
     const { session } = this;
-    if (this.attachment !== undefined || session.isClosing || session.blocked !== undefined) return;
+    if (this.attachment !== undefined || this.#isOver || session.blocked !== undefined) return;
     if (attachment === undefined || this.#isRefusing || this.#intake === 'draining') return;
     if (session.reply.length > 0) host.barrier.submit(session);
     this.#mirror.noteSettings();

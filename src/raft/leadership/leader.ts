@@ -69,7 +69,6 @@ export class Leader {
 
   begin(): void {
     const { applier, host, router } = this.#raft;
-    // The reply to a follower's read does not wait for a commit, so it must not see new writes.
     host.engine.waits.runBeforeLeading();
     applier.syncSettings();
     host.replication.history.retainedFrom = this.#loggedOffset;

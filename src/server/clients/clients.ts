@@ -222,15 +222,14 @@ export class Clients {
     const canTimeOut = this.#timeoutMs > 0 && connection.route?.isAway !== true;
     if (canTimeOut && isIdle(connection.session, nowMs - this.#timeoutMs)) {
       this.#server.log.write('verbose', 'Closing idle client');
-      connection.runReceivedWrites();
-      connection.close('now');
+      connection.closeAfterWrites();
       return;
     }
     const stalledMs = connection.stalledMs(nowMs);
     if (stalledMs >= throttledMsMax) connection.throttle.clientStalled();
     if (stalledMs >= stalledMsMax && this.#server.clientMemory.isExcessive(connection)) {
-      connection.runReceivedWrites();
-      this.#evict(connection.session, ' that does not read its replies');
+      this.#logEviction(connection.session, ' that does not read its replies');
+      connection.closeAfterWrites();
       return;
     }
     connection.trim(nowMs);
@@ -282,10 +281,14 @@ export class Clients {
   }
 
   #evict(session: Session, why: string): void {
+    this.#logEviction(session, why);
+    session.carrier.close('now');
+  }
+
+  #logEviction(session: Session, why: string): void {
     const { engine, log } = this.#server;
     log.write('warning', `Evicting client${why}: ${engine.describe(session)}`);
     engine.stats.evictedClients++;
-    session.carrier.close('now');
   }
 
   /** Closes the newest clients if links to new servers need their descriptors. */

@@ -217,6 +217,10 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
       runner: this.#runner,
       run: (start, end) => this.#run(this.#query.bytes, start, end),
       isDiverted: () => this.#inflow !== undefined,
+      dropOutput: () => {
+        this.session.reply.reset();
+        this.#isDraining = false;
+      },
     });
     return this.#departure;
   }
@@ -284,8 +288,8 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     return this.throttle.isOn;
   }
 
-  liftThrottle(): void {
-    this.throttle.clientStalled();
+  liftThrottle(): boolean {
+    return this.throttle.lift();
   }
 
   get queryFreeBytes(): number {
@@ -388,7 +392,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
       if (this.#query.length > 0) this.#runTail();
       else this.#runner.afterRun?.();
     }
-    this.throttle.paceInput();
+    this.throttle.resumed();
     this.route?.resumed();
   }
 
@@ -435,8 +439,8 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     }
   }
 
-  runReceivedWrites(): void {
-    this.#depart().runWrites();
+  closeAfterWrites(): void {
+    this.#depart().reset();
   }
 
   /** Returns for how long pending output has made no progress. Must be called regularly. */
@@ -530,6 +534,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     this.#isRunning = false;
     this.#inPlaceBytes = 0;
     this.#runner.checkOutput();
+    if (this.#isSuspended) this.throttle.paceInput();
     if (session.reply.length > 0 || this.route !== undefined) this.wake();
   }
 

@@ -7,15 +7,12 @@
  * (3) If the client disconnects, its waiting writes run without replies (departure.ts).
  */
 import type { QueryBuffer } from '../../engine/clients/query-buffer.ts';
-import { isOwnWait } from '../../engine/waiting/reasons.ts';
 import type { Runtime } from '../runtime.ts';
 import { bufferedRequests, isRead } from './buffered-requests.ts';
 import type { ClientConnection } from './connection.ts';
 
 /** Keeps (2) well below the absolute limit of an output buffer. */
 const outputBytesMax = 512 * 1024 * 1024;
-/** With this much input behind a command that waits for the server, the link is not read. */
-const pacedQueryBytesMax = 256 * 1024;
 
 export class Throttle {
   isOn = false;
@@ -24,6 +21,7 @@ export class Throttle {
   readonly #server: Runtime;
   readonly #connection: ClientConnection;
   readonly #query: QueryBuffer;
+  /** Set by `lift`, until the connection has resumed. */
   #isLifted = false;
   #isReading = true;
   /** The length of the waiting input that is known to have no write. */
@@ -54,11 +52,21 @@ export class Throttle {
       !(this.#isLifted && this.#hasRoom);
   }
 
+  /** Called when the connection has run what it could. */
+  resumed(): void {
+    if (this.#isLifted) {
+      this.#isLifted = false;
+      this.update();
+    }
+    this.paceInput();
+  }
+
   /** Stops reading while input piles up behind a command that Redis would have run. */
   paceInput(): void {
     const { isDestroyed, link, session } = this.#connection;
-    this.#server.engine.waits.inputChanged(session);
-    const isReading = this.#query.length < pacedQueryBytesMax || !isOwnWait(session.blocked);
+    const { waits } = this.#server.engine;
+    waits.inputChanged(session);
+    const isReading = waits.allowsInput(session);
     if ((isReading && this.#isReading) || isDestroyed || session.leftBy === 'reset') return;
     this.#isReading = isReading;
     if (isReading) link.resume();
@@ -71,11 +79,15 @@ export class Throttle {
 
   /** See (2). */
   clientStalled(): void {
-    if (!this.isOn || !this.#hasRoom || !this.#hasWrite()) return;
+    if (this.isOn && this.#hasWrite()) this.lift();
+  }
+
+  /** Has the requests run at the end of the event. Returns false if memory does not allow it. */
+  lift(): boolean {
+    if (!this.#hasRoom) return false;
     this.#isLifted = true;
-    this.#connection.resume();
-    this.#isLifted = false;
-    this.update();
+    this.#connection.resumeSoon();
+    return true;
   }
 
   #hasWrite(): boolean {

@@ -9,6 +9,7 @@
 import { headerBytes, type Packet, type PacketType } from '../../cluster/bus/packet.ts';
 import { BusLink } from '../../cluster/node.ts';
 import { busPort } from '../../cluster/settings.ts';
+import { EarlierWrites } from '../../engine/waiting/earlier-writes.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Address, Connection } from '../../platform/network.ts';
 import { Listeners } from '../clients/listeners.ts';
@@ -39,6 +40,8 @@ export class Bus implements BusOwner {
   readonly #listeners: Listeners;
   readonly #connections = new Map<BusLink, BusConnection>();
   readonly #unsent: BusConnection[] = [];
+  /** Forgets the request for a manual failover that waits, if there is one. */
+  #cancelFailover: (() => void) | undefined;
 
   constructor(server: Server, mode: ClusterMode) {
     this.#server = server;
@@ -180,9 +183,30 @@ export class Bus implements BusOwner {
 
   packet(link: BusLink, packet: Packet): void {
     if (packet.body.is === this.unheard) return;
-    // The reply gives the offset at which writes were paused, so this cannot be left to the effect.
-    if (packet.body.is === 'mfstart') this.#server.engine.waits.runWritesBefore('roleChange');
+    if (packet.body.is === 'mfstart') this.#requestFailover(link, packet);
+    else this.#receive(link, packet);
+  }
+
+  #receive(link: BusLink, packet: Packet): void {
     this.#mode.run(() => this.#mode.cluster.reception.receive(link, packet));
+  }
+
+  /**
+   * The reply gives the offset at which writes were paused, so the request waits for the earlier
+   * writes. The replica keeps half of its timeout to catch up and win the election.
+   */
+  #requestFailover(link: BusLink, packet: Packet): void {
+    const { engine } = this.#server;
+    const msMax = this.#mode.cluster.settings.manualFailoverMs / 2;
+    const writes = new EarlierWrites(engine, { msMax });
+    this.#cancelFailover?.();
+    if (!writes.remain()) {
+      this.#receive(link, packet);
+      return;
+    }
+    this.#cancelFailover = engine.waits.after(writes, () => {
+      if (this.#connections.has(link)) this.#receive(link, packet);
+    });
   }
 
   unread(link: BusLink, why: string): void {

@@ -159,7 +159,7 @@ test('the journal names the commands that blocked the server, and no read that r
   assert.match(journal, /by SORT k\s+\S+\s+reason\s+\S+\s+client 127.0.0.1:\d+ \(reports\)/);
 });
 
-test('requests that wait for their turn take limited memory, and evict no key', () => {
+test('requests that wait for their turn stop the reading of more, and evict no key', () => {
   const server = new TestServer({
     ...tinySlices,
     maxmemory: '12mb',
@@ -171,7 +171,7 @@ test('requests that wait for their turn take limited memory, and evict no key', 
   const before = waits.postponed;
   server.inOneTurn(() => {
     for (const client of clients) client.send(`SORT k\r\nEXISTS ${'k'.repeat(60_000)}\r\n`);
-    assert(waits.postponed - before > 100 && waits.postponed - before < 150);
+    assert(waits.postponed - before === 199 && clients.at(-1)?.link.isPaused);
   });
   assert(clients.every((client) => client.heard() === '*0\r\n:0\r\n'));
   assert.equal(keyspace.eviction.evictedKeys, 0);

@@ -35,7 +35,7 @@ export function impatient(test: TestServer): TestClient {
   const client = test.connect();
   const session = test.server.engine.sessions.get(client.id);
   assert(session !== undefined, 'test: a client has a session');
-  session.leftBy = 'reset';
+  session.user = undefined;
   return client;
 }
 

@@ -1,6 +1,8 @@
-/** CLUSTER FAILOVER on a replica that does not have its primary's data yet. */
+/** CLUSTER FAILOVER while the replica lacks data, or the primary has writes that wait. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { textOf } from '../answer.ts';
+import { RequestClient } from './request-client.ts';
 import { firstShardKey, isPrimary, TestCluster } from './testing.ts';
 
 for (const [outcome, syncDelay, isPromoted] of [
@@ -40,5 +42,28 @@ for (const how of ['CLUSTER FAILOVER', 'SHUTDOWN FAILOVER']) {
     assert.equal(replication.annotate(['a mark of the backup']), false);
     cluster.advance(2500);
     assert.equal(replication.offset, offset);
+  });
+}
+
+for (const [outcome, waitMs, expected] of [
+  ['comes after a write that the primary has received', 1000, /^OK/],
+  ['succeeds even if such a write waits for too long', 2800, /MOVED/],
+] as const) {
+  test(`a manual failover ${outcome}`, () => {
+    const cluster = new TestCluster(1);
+    const [primary, , , replica] = cluster.members;
+    const server = primary.server ?? assert.fail();
+    const client = new RequestClient(cluster.world.addMachine('client').boot());
+    let answer = '';
+    server.engine.gates.set('snapshot', true);
+    client.ask(primary.machine.address, ['SET', firstShardKey, 'kept'], (reply) => {
+      answer = textOf(reply);
+    });
+    cluster.until(() => server.engine.waits.count() > 0);
+    cluster.ask(replica, 'CLUSTER', 'FAILOVER');
+    cluster.advance(waitMs);
+    server.event(() => server.writePace.end());
+    cluster.until(() => answer !== '' && isPrimary(replica));
+    assert.match(answer, expected);
   });
 }

@@ -1,0 +1,156 @@
+/**
+ * Keeps the writes of a departed client ahead of later writes of the same keys. An application
+ * whose request has timed out goes on with a new connection, and what it writes there must not be
+ * overwritten by the old one.
+ *
+ * (1) Each write in the backlog (backlog.ts) *claims* the keys that it names, until it has run.
+ * (2) A write waits for the claims on its keys that have an earlier ticket, so there is no cycle.
+ *     It then claims its own keys, so that the writes that wait keep their order too.
+ * (3) A key is identified by the hash of its name, in whichever database. A collision only costs
+ *     time. So does the limit on the number of claims, beyond which a write claims all keys.
+ */
+import type { Command } from '../command.ts';
+import type { Engine } from '../engine.ts';
+import { KeyQueues } from '../scheduling/key-queues.ts';
+import {
+  keysOfRequest,
+  type NumberOfKey,
+  type WrittenKeys,
+  writtenKeys,
+} from '../scheduling/written-keys.ts';
+import type { Session } from '../session.ts';
+import { backlogOf, hasPassed, startOfInput } from './backlog.ts';
+import { isOwnWait } from './reasons.ts';
+import type { Wait } from './wait.ts';
+
+/** A claim takes about 400 bytes. */
+const claimsMax = 50_000;
+
+type Key = number | 'all';
+
+/** Stands for all writes of one key that a client has sent with one ticket. */
+interface Claim {
+  readonly keys: WrittenKeys;
+  readonly ticket: number;
+  /** The end of the last of these writes. */
+  endBytes: number;
+  followers: Set<Wait> | undefined;
+}
+
+interface Claimant {
+  /** The next one to be released is the last. */
+  claims: Claim[];
+  /** The requests that end up to here have made their claims. */
+  endBytes: number;
+}
+
+export class Claims {
+  readonly #engine: Engine;
+  readonly #claimants = new Map<Session, Claimant>();
+  readonly #queues = new KeyQueues<'ticket', Claim>('ticket');
+  #count = 0;
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  readonly #hashOf: NumberOfKey = (bytes, start, end) =>
+    this.#engine.keyspace.hasher.hash(bytes, start, end);
+
+  /** Makes the request in the context wait, and returns true, if it names a claimed key. */
+  delays(session: Session, command: Command): boolean {
+    const { context, waits } = this.#engine;
+    const ticket = waits.arrivals.ticketOf(session);
+    this.#release(session, (own) => own.ticket < ticket);
+    const keys = writtenKeys(session, command, context.args, this.#hashOf);
+    const claim = this.#queues.before(ticket, keys);
+    if (claim === undefined) return false;
+    const followers = claim.followers ?? new Set();
+    const wait: Wait = waits.begin(session, command, 'claim', {
+      left: () => followers.delete(wait),
+    });
+    claim.followers = followers.add(wait);
+    return true;
+  }
+
+  /**
+   * Releases the claims of the writes that have run, and makes new ones. `isWhole` means that all
+   * of the backlog claims its keys. No request of the client may be running.
+   */
+  update(session: Session, isWhole: boolean): void {
+    if (!isOwnWait(session.blocked)) {
+      this.forget(session);
+      return;
+    }
+    this.#release(session, ({ endBytes }) => hasPassed(session, endBytes));
+    if (isWhole) this.#claim(session, session.bytesRead);
+    else if (session.blocked?.reason === 'claim') this.#claim(session, startOfInput(session));
+  }
+
+  forget(session: Session): void {
+    if (!this.#claimants.has(session)) return;
+    this.#release(session, () => true);
+    this.#claimants.delete(session);
+  }
+
+  #claim(session: Session, untilBytes: number): void {
+    const claimant = this.#claimants.get(session) ?? { claims: [], endBytes: -1 };
+    if (untilBytes <= claimant.endBytes) return;
+    if (untilBytes === session.bytesRead) this.#engine.waits.arrivals.recordLast(session);
+    const latest = new Map<Key, Claim>();
+    const added: Claim[] = [];
+    for (const { endBytes, keys, ticket } of this.#writesOf(session, untilBytes)) {
+      if (endBytes <= claimant.endBytes) continue;
+      for (const named of keys === 'all' ? [keys] : keys) {
+        const key: Key = this.#count + added.length < claimsMax ? named : 'all';
+        let claim = latest.get(key);
+        if (claim?.ticket !== ticket) {
+          claim = { keys: key === 'all' ? key : [key], ticket, endBytes, followers: undefined };
+          latest.set(key, claim);
+          added.push(claim);
+        }
+        claim.endBytes = endBytes;
+      }
+    }
+    for (const claim of added) this.#queues.add(claim, claim.keys);
+    this.#count += added.length;
+    claimant.claims = added
+      .sort((one, other) => other.endBytes - one.endBytes)
+      .concat(claimant.claims);
+    claimant.endBytes = untilBytes;
+    this.#claimants.set(session, claimant);
+    this.#engine.gates.set('claim', this.#count > 0);
+  }
+
+  /** The writes of a transaction take effect at its EXEC. */
+  *#writesOf(session: Session, untilBytes: number): Generator<Omit<Claim, 'followers'>> {
+    const queue = session.transaction?.queue;
+    let queued = queue?.commands.map((it, i) => keysOfRequest(it, queue.at(i), this.#hashOf));
+    for (const { command, endBytes, request, ticket } of backlogOf(session)) {
+      if (endBytes > untilBytes) return;
+      if (command.name === 'multi') queued ??= [];
+      else if (command.name === 'exec' || command.name === 'discard' || command.name === 'reset') {
+        if (command.name === 'exec')
+          for (const keys of queued ?? []) yield { keys, ticket, endBytes };
+        queued = undefined;
+      } else {
+        const keys = keysOfRequest(command, request, this.#hashOf);
+        if (queued === undefined) yield { keys, ticket, endBytes };
+        else queued.push(keys);
+      }
+    }
+  }
+
+  #release(session: Session, isOver: (claim: Claim) => boolean): void {
+    const claims = this.#claimants.get(session)?.claims;
+    if (claims === undefined) return;
+    const { gates, waits } = this.#engine;
+    for (let claim = claims.at(-1); claim !== undefined && isOver(claim); claim = claims.at(-1)) {
+      claims.pop();
+      this.#queues.remove(claim, claim.keys);
+      this.#count--;
+      waits.retryEach(claim.followers ?? []);
+    }
+    gates.set('claim', this.#count > 0);
+  }
+}
