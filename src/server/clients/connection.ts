@@ -9,8 +9,7 @@
  * (1) All complete requests of a socket read run in place: in the network's buffer, or in the
  *     buffer that collects a turn's short reads (those under 4 KiB). Only an incomplete request at
  *     the end of the read is copied to the query buffer.
- * (2) A turn's replies are sent at the end of the turn, through the commit barrier. If earlier
- *     replies are still unsent, the new replies wait until the link has drained.
+ * (2) A turn's replies are sent at the end of the turn (connection-output.ts).
  * (3) A session runs no requests while it is blocked, suspended, throttled
  *     (throttle.ts) or closing. Input that arrives meanwhile stays in the query buffer,
  *     subject to client-query-buffer-limit.
@@ -19,12 +18,10 @@
  *     Nothing is run, written or counted for it afterwards.
  */
 
-import { assert } from '../../base/assert.ts';
 import { Counted, largeQueryBytes } from '../../engine/clients/client-memory.ts';
 import type { TurnEnd } from '../../engine/clients/commit-barrier.ts';
 import type { InputRoute, RoutedConnection } from '../../engine/clients/input-route.ts';
 import { QueryBuffer } from '../../engine/clients/query-buffer.ts';
-import { ReplyShare } from '../../engine/clients/reply-share.ts';
 import { execute, replyError } from '../../engine/execute.ts';
 import { replyErrors } from '../../engine/reply-error.ts';
 import type { RequestBatch } from '../../engine/request-batch.ts';
@@ -44,65 +41,46 @@ import { blockHeadBytes } from '../../values/records.ts';
 import type { Runtime } from '../runtime.ts';
 import { addressText, isLocalAddress } from './addresses.ts';
 import { bufferedRequests } from './buffered-requests.ts';
+import { ConnectionOutput } from './connection-output.ts';
 import { Departure } from './departure.ts';
 import { RequestRunner } from './request-runner.ts';
 import { Throttle } from './throttle.ts';
 import type { TurnRequests } from './turn-requests.ts';
 
 const droppedBytesMin = 4 * 1024 * 1024;
-/** A client that reads fast would take a huge reply in one turn, while the others wait. */
-const sliceBytes = 1024 * 1024;
 
-/** Output that follows a connection's replies: a replica's RDB payload and command stream. */
-export interface Outflow {
-  /** Sends pending data. Returns false if the link must drain before the rest can be sent. */
-  send(link: Connection): boolean;
-  /** Called when the connection is about to be closed at its output buffer limit. */
-  overflowed(): void;
-  /** The number of unsent bytes in memory. */
-  readonly pendingBytes: number;
-}
-
-export class ClientConnection implements ConnectionHandler, RoutedConnection, ReplyGuard {
+export class ClientConnection
+  extends ConnectionOutput
+  implements ConnectionHandler, RoutedConnection, ReplyGuard
+{
   readonly session: Session;
   readonly counted = new Counted();
   readonly throttle: Throttle;
-  outflow: Outflow | undefined;
   route: InputRoute | undefined;
   readonly #server: Runtime;
   readonly #requests: TurnRequests;
   readonly #token: number;
-  readonly #link: Connection;
   readonly #parser: RequestParser;
   readonly #runner: RequestRunner;
   readonly #query: QueryBuffer;
-  readonly #share: ReplyShare;
   /** The length of the read whose requests are running in place; see (1). */
   #inPlaceBytes = 0;
   #inflow: Inflow | undefined;
   #departure: Departure | undefined;
   #isRunning = false;
   #isSuspended = false;
-  /** The bytes that had left the server when `stalledMs` last saw progress, and when that was. */
-  #progressBytes = 0;
-  #progressMs: number;
   #isFlushing = false;
-  #isDraining = false;
-  /** The output that the last send has left. */
-  #leftBytes = 0;
   #isDestroyed = false;
 
   constructor(server: Runtime, link: Connection, id: number, nowMs: number) {
+    super(server, link, nowMs);
     this.#server = server;
     this.#requests = server.requests;
     this.#token = server.requests.introduce(this);
-    this.#link = link;
     this.#query = new QueryBuffer(server.idleQueries, () => {
       if (server.clientMemory.isOn) server.clientMemory.changed(this);
     });
-    this.#progressMs = nowMs;
     this.#parser = new RequestParser(server.requestLimits, server.requestScratch);
-    this.#share = new ReplyShare(nowMs);
     const reply = new ReplyWriter(server.replyBuffers);
     reply.guard = this;
     this.session = new Session(id, reply, this, nowMs);
@@ -168,29 +146,11 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     );
   }
 
-  /** True if the connection sends only replies, not a replication stream, and is not closing. */
-  get hasPlainOutput(): boolean {
-    return this.outflow === undefined && !this.session.isClosing;
-  }
-
   #countRead(length: number): void {
     const { keyspace, stats } = this.#server.engine;
     stats.countRead(this.session, length, keyspace.nowMs);
     this.#query.wasRead(length);
     if (this.#server.clientMemory.isOn) this.#server.clientMemory.changed(this);
-  }
-
-  drained(): void {
-    this.#server.beginEvent();
-    this.#isDraining = false;
-    this.wake();
-    this.#server.endEvent();
-  }
-
-  cut(range: Uint8Array): void {
-    this.#server.replyBuffers.lose(range);
-    this.#isDraining = true;
-    this.#server.clients.checkOutput(this);
   }
 
   /** The peer sends no more requests, but may still read replies. */
@@ -217,55 +177,44 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
       runner: this.#runner,
       run: (start, end) => this.#run(this.#query.bytes, start, end),
       isDiverted: () => this.#inflow !== undefined,
-      dropOutput: () => {
-        this.session.reply.reset();
-        this.#isDraining = false;
-      },
+      dropOutput: () => this.dropReplies(),
     });
     return this.#departure;
   }
 
   // Called by the engine.
 
-  get link(): Connection {
-    return this.#link;
-  }
-
   get isTls(): boolean {
-    return this.#link.isTls === true;
+    return this.link.isTls === true;
   }
 
   get remoteAddress(): string {
-    return addressText(this.#link.remote);
+    return addressText(this.link.remote);
   }
 
   get localAddress(): string {
-    return addressText(this.#link.local);
+    return addressText(this.link.local);
   }
 
   get isUnixSocket(): boolean {
-    return this.#link.local.kind === 'unix';
+    return this.link.local.kind === 'unix';
   }
 
   get isLocal(): boolean {
-    return isLocalAddress(this.#link.remote);
+    return isLocalAddress(this.link.remote);
   }
 
   get descriptor(): number {
-    return this.#link.descriptor;
+    return this.link.descriptor;
   }
 
   get thread(): number | undefined {
     const hasThreads = (this.#server.platform.network.threads ?? []).length > 0;
-    return hasThreads ? (this.#link.thread ?? 0) : undefined;
+    return hasThreads ? (this.link.thread ?? 0) : undefined;
   }
 
   get isDestroyed(): boolean {
     return this.#isDestroyed;
-  }
-
-  get isDraining(): boolean {
-    return this.#isDraining;
   }
 
   get queryBytes(): number {
@@ -319,24 +268,6 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     return this.#query.bytes.length + this.outputBytes;
   }
 
-  get outputBytes(): number {
-    const flowing = this.outflow === undefined ? 0 : this.outflow.pendingBytes;
-    return this.session.reply.length + this.#earlierBytes + flowing;
-  }
-
-  /** Unsent output that has left the session's reply writer. */
-  get #earlierBytes(): number {
-    return this.#link.pendingBytes + (this.session.heldOutput?.length ?? 0);
-  }
-
-  get replyShareBytes(): number {
-    return this.#share.bytes;
-  }
-
-  get replyPeakBytes(): number {
-    return this.#share.peakBytes;
-  }
-
   /** Returns the first unprocessed bytes, for logging. */
   queryStart(bytesMax: number): Uint8Array {
     const { bytes, end, start } = this.#query;
@@ -355,7 +286,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     session.isClosing = true;
     if (how === 'now' && !this.#isDestroyed) {
       this.#isDestroyed = true;
-      this.#link.destroy();
+      this.link.destroy();
     }
     // A session that is running a request finishes it first; see (4).
     if (!this.#isDestroyed || this.#isRunning || this.#server.engine.running === session) {
@@ -376,7 +307,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
 
   allows(pendingBytes: number): boolean {
     const { clients } = this.#server;
-    return clients.allowsOutput(this, pendingBytes + this.#earlierBytes);
+    return clients.allowsOutput(this, pendingBytes + this.earlierBytes);
   }
 
   // Called by the server.
@@ -413,27 +344,12 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
       this.#dispose();
       return;
     }
-    const { session } = this;
-    const { barrier } = this.#server;
-    this.#share.used(session.reply.length);
-    if (barrier.hasPolicies || session.heldOutput !== undefined) barrier.submit(session);
-    const { heldOutput } = session;
-    if (heldOutput !== undefined) this.#send(heldOutput.released);
-    this.#send(session.reply);
+    const isSent = this.sendOutput();
     // How much of a batched write was sent is known only after the batch.
     if (this.throttle.isOn) this.resumeSoon();
     if (this.#server.clientMemory.isOn) this.#server.clientMemory.changed(this);
-    if (heldOutput !== undefined && heldOutput.holds.length > 0) {
-      if (heldOutput.length > this.#share.bytes) this.#server.clients.checkOutput(this);
-      return;
-    }
-    if (!this.#isDraining && this.outflow !== undefined) {
-      this.#isDraining = !this.outflow.send(this.#link);
-    }
-    if (this.#isDraining) {
-      this.#server.clients.checkOutput(this);
-    } else if (this.session.isClosing) {
-      this.#link.end();
+    if (isSent && this.session.isClosing) {
+      this.link.end();
       this.#isDestroyed = true;
       this.#dispose();
     }
@@ -443,13 +359,8 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     this.#depart().reset();
   }
 
-  /** Returns for how long pending output has made no progress. Must be called regularly. */
-  stalledMs(nowMs: number): number {
-    const sentBytes = this.session.bytesWritten - this.#link.pendingBytes;
-    const waitsForClient = this.session.isForwarded ? this.outputBytes > 0 : this.#isDraining;
-    if (sentBytes !== this.#progressBytes || !waitsForClient) this.#progressMs = nowMs;
-    this.#progressBytes = sentBytes;
-    return nowMs - this.#progressMs;
+  protected checkOutput(): void {
+    this.#server.clients.checkOutput(this);
   }
 
   /** Shrinks oversized buffers and ends needless throttling. Called from the server's tick. */
@@ -460,37 +371,12 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     const had = this.#query.bytes.length;
     this.#query.shrink(idleSeconds, this.#query.length === 0 ? 0 : this.#parser.wantedBytes);
     this.#dropped(had - this.#query.bytes.length);
-    this.#share.resize(this.#server.engine.switches, this.outputBytes, nowMs);
+    this.resizeShare(nowMs);
   }
 
   /** Counts a released buffer as garbage, if it is large enough to be worth a collection. */
   #dropped(bytes: number): void {
     if (bytes >= droppedBytesMin) this.#server.engine.keyspace.arena.droppedBytes += bytes;
-  }
-
-  /** The only place where replies leave the server. */
-  #send(reply: ReplyWriter): void {
-    const before = reply.length;
-    if (this.#isDraining || before === 0) return;
-    const { barrier, engine } = this.#server;
-    const { session } = this;
-    assert(barrier.isOpen, "connection: replies leave only after the turn's changes are settled");
-    // A slice also covers what was added since the last one, or a subscriber could never catch up.
-    const oldBytes = this.#leftBytes || before;
-    const isSliced = oldBytes > 2 * sliceBytes && engine.scheduler.slicesCommands;
-    this.#isDraining = !reply.send(this.#link, isSliced ? oldBytes - sliceBytes : 0);
-    this.#leftBytes = reply.length;
-    if (isSliced && !this.#isDraining && reply.length > 0) this.#continueSoon();
-    const sent = before - reply.length;
-    engine.stats.bytesOut += sent;
-    session.bytesWritten += sent;
-    engine.stats.writes++;
-    session.lastInteractionMs = engine.keyspace.nowMs;
-  }
-
-  #continueSoon(): void {
-    this.#isDraining = true;
-    this.#server.platform.clock.soon(() => this.drained());
   }
 
   #dispose(): void {
