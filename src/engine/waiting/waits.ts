@@ -255,9 +255,11 @@ export class Waits {
 
   #runEvents(): void {
     for (const event of this.#events) {
-      if (event.writes.remain()) continue;
-      this.#events.delete(event);
-      event.run();
+      if (!event.writes.remain()) {
+        this.#events.delete(event);
+        event.run();
+      }
+      // The search for writes can also lift a client's throttle.
       this.#engine.scheduler.resumeClients();
     }
   }

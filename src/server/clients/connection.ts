@@ -178,6 +178,10 @@ export class ClientConnection
       run: (start, end) => this.#run(this.#query.bytes, start, end),
       isDiverted: () => this.#inflow !== undefined,
       dropOutput: () => this.dropReplies(),
+      free: () => {
+        this.#isDestroyed = true;
+        this.#dispose();
+      },
     });
     return this.#departure;
   }
@@ -356,7 +360,7 @@ export class ClientConnection
   }
 
   closeAfterWrites(): void {
-    this.#depart().reset();
+    this.#depart().disconnect();
   }
 
   protected checkOutput(): void {

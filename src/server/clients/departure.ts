@@ -28,6 +28,8 @@ export interface ConnectionParts {
   /** Returns true if the input goes to the script debugger. */
   isDiverted(): boolean;
   dropOutput(): void;
+  /** Frees the connection, whose link is closed already. */
+  free(): void;
 }
 
 export class Departure {
@@ -62,25 +64,32 @@ export class Departure {
     connection.close(connection.outflow === undefined ? 'afterReplies' : 'now');
   }
 
-  /** No reply can be sent any more; see (2). Must be called again whenever an orphan resumes. */
+  /** The server gives the client up, which is treated like a reset. */
+  disconnect(): void {
+    const { link, session } = this.#connection;
+    // A Raft leader looks after a forwarded session for as long as its link is open.
+    if (!session.isForwarded) link.destroy();
+    this.reset();
+  }
+
+  /** The socket is gone; see (2). Must be called again whenever an orphan resumes. */
   reset(): void {
     const connection = this.#connection;
-    const { link, route, session, throttle } = connection;
+    const { route, session, throttle } = connection;
     const hasBacklog = this.isOrphan || throttle.isOn || isOwnWait(session.blocked);
+    const mayRun = hasBacklog && !session.isClosing && route?.isDirect !== false;
     this.#parts.runner.forgetInput();
-    if (hasBacklog && !session.isClosing && route?.isDirect !== false) {
-      if (session.leftBy !== 'reset') {
-        session.leftBy = 'reset';
-        // Raft's link for a forwarded client is what keeps its session in the leader's care.
-        if (!session.isForwarded) link.destroy();
-        this.#parts.dropOutput();
-      }
+    if (mayRun) {
+      if (session.leftBy !== 'reset') this.#parts.dropOutput();
+      session.leftBy = 'reset';
       this.#skipWaitingRead();
       this.#runWrites();
-      this.isOrphan = !session.isClosing && session.blocked !== undefined && !this.#isAbandoned();
-    } else this.isOrphan = false;
+    }
+    this.isOrphan =
+      mayRun && !session.isClosing && session.blocked !== undefined && !this.#isAbandoned();
     if (this.isOrphan) this.#server.engine.waits.inputChanged(session);
-    else connection.close('now');
+    else if (session.isForwarded) connection.close('now');
+    else this.#parts.free();
   }
 
   /** Reads are skipped, because their replies could be huge. */
