@@ -121,6 +121,16 @@ test('a write behind unread replies runs although the client does not read', () 
   }
 });
 
+test('a write behind unread replies runs before a pause', () => {
+  const server = serverWithKeys();
+  server.ask('SET', 'large', new Uint8Array(100_000));
+  stall(server, 'a', 80).send('RPUSH', 'list', 'x');
+  server.advance(10);
+  assert.equal(server.ask('LLEN', 'list'), 0);
+  server.ask('CLIENT', 'PAUSE', '9999', 'WRITE');
+  assert.equal(server.ask('LLEN', 'list'), 1);
+});
+
 test('the writes of a throttled client run when it disconnects', () => {
   // With this little memory, nothing else lets them run.
   const server = serverWithKeys(12 * mebibyte);

@@ -198,23 +198,25 @@ class Bystander {
     this.#server = server;
     this.#client = server.connect();
     server.server.engine.monitors.addObserver(({ command }) => {
-      if (command.name === 'sort') this.#slowCommands++;
+      if (command.name === 'sort' && ++this.#slowCommands > 2)
+        this.stall = 'slow commands run without a break';
     });
+    const iterate = server.iterate.bind(server);
+    server.iterate = () => {
+      this.#slowCommands = 0;
+      return iterate();
+    };
   }
 
   /** Applies an event, and ends the iteration of the event loop. */
   during(name: string, apply: () => unknown): void {
-    const { gates, reads } = this.#server.server.engine;
-    const { forced } = reads;
-    this.#slowCommands = 0;
+    const { gates } = this.#server.server.engine;
     this.#client.heard();
     apply();
     this.#client.say('PERSIST', 'bystander');
     this.#server.iterate();
     const isHeld = (['pause', 'debug', 'snapshot'] as const).some((gate) => gates.isOn(gate));
-    if (reads.forced > forced) this.stall = `${name} finishes a long read without a break`;
-    else if (this.#slowCommands > 2) this.stall = `${name} runs slow commands without a break`;
-    else if (!isHeld && this.#client.heard() === '') this.stall = `${name} delays a bystander`;
+    if (!isHeld && this.#client.heard() === '') this.stall = `${name} delays a bystander`;
   }
 }
 
@@ -315,7 +317,10 @@ function outcomeOf({ reason, request, sequence }: Case, order?: Order) {
     heard: isOver ? '' : client.heard(),
   };
   assert.equal(engine.pause.isFrozen ? 0 : engine.waits.count(), 0, 'every wait ends');
-  return { isBlocked, outcome, stall: bystander.stall };
+  // A blocked BLMOVE cannot wait once it has its element.
+  const isForced = engine.reads.forced > 0 && !request[0].startsWith('BLMOVE');
+  const stall = isForced ? 'a long read is finished without a break' : bystander.stall;
+  return { isBlocked, outcome, stall };
 }
 
 /** Returns the differences from the order of arrival that the manual allows. */

@@ -120,6 +120,7 @@ test('a pause waits for a write behind a long read, while other clients are serv
     assert.deepEqual(heard(), ['', ':1\r\n']);
   });
   assert.deepEqual(heard(), ['+OK\r\n$1\r\n1\r\n', '']);
+  assert.equal(server.server.engine.reads.forced, 0);
 });
 
 for (const [name, limitMs] of Object.entries({ operator: 10_000, 'sentinel-1-cmd': 250 })) {
