@@ -34,7 +34,7 @@ for (const leave of [close, reset]) {
     const { gates, reads } = server.server.engine;
     server.inOneTurn(() => {
       say(server, 'HGETALL hash');
-      leave(say(server, 'HSET hash m1 2', 'SORT none', 'SELECT 1', 'APPEND k a'));
+      leave(say(server, 'HSET hash m1 2', 'EVAL return 0', 'SELECT 1', 'APPEND k a'));
       say(server, 'SELECT 1', `EVAL "redis.call('APPEND', KEYS[1], 'b')" 1 k`);
       say(server, 'SELECT 1', 'APPEND k c');
       const bystander = say(server, 'SET other 1', 'HGET hash m1');
