@@ -149,7 +149,7 @@ export class Claims {
       claims.pop();
       this.#queues.remove(claim, claim.keys);
       this.#count--;
-      waits.retryEach(claim.followers ?? []);
+      for (const follower of claim.followers ?? []) waits.retryOne(follower);
     }
     gates.set('claim', this.#count > 0);
   }

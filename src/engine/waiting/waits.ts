@@ -213,12 +213,25 @@ export class Waits {
 
   /** Has the commands that wait for these reasons resumed by `runDue`. */
   retry(...reasons: WaitReason[]): void {
-    for (const reason of reasons) this.retryEach(this.#queues.get(reason)?.waits ?? []);
+    for (const reason of reasons) {
+      for (const wait of this.#queues.get(reason)?.waits ?? []) this.#due.add(wait);
+    }
+    this.hasDue ||= this.#due.size > 0;
   }
 
-  retryEach(waits: Iterable<Wait>): void {
-    for (const wait of waits) this.#due.add(wait);
-    this.hasDue ||= this.#due.size > 0;
+  /**
+   * Like `retry`, for one command. That of a departed client becomes a job, because thousands of
+   * them can be waiting for each other.
+   */
+  retryOne(wait: Wait): void {
+    const { runQueue, scheduler } = this.#engine;
+    const { session, ticket } = wait;
+    if (session.leftBy !== undefined && scheduler.slicesCommands) {
+      wait.job ??= runQueue.add(session, ticket, { run: () => this.resume(wait) });
+    } else {
+      this.#due.add(wait);
+      this.hasDue = true;
+    }
   }
 
   /**

@@ -58,6 +58,18 @@ test('CLIENT KILL of a departed client releases the writes that wait for it', ()
   });
 });
 
+test('departed clients that wait for each other do not all run in one iteration', () => {
+  const server = slicingServer();
+  const { stats } = server.server.engine;
+  server.inOneTurn(() => {
+    close(say(server, 'HGETALL hash', 'SET last none'));
+    for (let i = 0; i < 50; i++) close(say(server, `SET last ${i}`));
+    for (let before = stats.dirty; server.iterate(); before = stats.dirty)
+      assert(stats.dirty - before <= 2);
+  });
+  assert.equal(ask(server.connect(), 'GET last'), '$2\r\n49\r\n');
+});
+
 test('departed clients that name too many keys still keep their writes in order', () => {
   const server = slicingServer();
   server.inOneTurn(() => {
