@@ -27,6 +27,7 @@ export const memoryGate: Gate = {
     if (!mayDefer(engine, session, command)) {
       return engine.memoryLimit.isFull() ? replyErrors.oom : undefined;
     }
+    if (findsNoData(engine, session, command)) return undefined;
     engine.waits.begin(session, command, 'eviction', { work: {} });
     return kept;
   },
