@@ -4,7 +4,7 @@ import type { PlantedBug } from './bugs.ts';
 const about = 'a long read sees one instant';
 const test = 'server/scheduling/long-reads.test.ts';
 const order = 'a received write is not overtaken';
-const waitsTest = 'server/scheduling/backlogs.test.ts';
+const waitsTest = 'server/scheduling/pending-requests.test.ts';
 
 export const plantedSliceBugs: readonly PlantedBug[] = [
   {

@@ -3,7 +3,7 @@
  * whose request has timed out goes on with a new connection, and what it writes there must not be
  * overwritten by the old one.
  *
- * (1) Each write in the backlog (backlog.ts) *claims* the keys that it names, until it has run.
+ * (1) Each pending write (pending-requests.ts) *claims* the keys that it names, until it has run.
  * (2) A write waits for the claims on its keys that have an earlier ticket, so there is no cycle.
  *     It then claims its own keys, so that the writes that wait keep their order too.
  * (3) A key is identified by the hash of its name, in whichever database. A collision only costs
@@ -19,7 +19,7 @@ import {
   writtenKeys,
 } from '../scheduling/written-keys.ts';
 import type { Session } from '../session.ts';
-import { backlogOf, hasPassed, startOfInput } from './backlog.ts';
+import { hasPassed, pendingRequests, startOfInput } from './pending-requests.ts';
 import { isOwnWait } from './reasons.ts';
 import type { Wait } from './wait.ts';
 
@@ -75,7 +75,7 @@ export class Claims {
 
   /**
    * Releases the claims of the writes that have run, and makes new ones. `isWhole` means that all
-   * of the backlog claims its keys. No request of the client may be running.
+   * pending writes claim their keys. No request of the client may be running.
    */
   update(session: Session, isWhole: boolean): void {
     if (!isOwnWait(session.blocked)) {
@@ -126,7 +126,7 @@ export class Claims {
   *#writesOf(session: Session, untilBytes: number): Generator<Omit<Claim, 'followers'>> {
     const queue = session.transaction?.queue;
     let queued = queue?.commands.map((it, i) => keysOfRequest(it, queue.at(i), this.#hashOf));
-    for (const { command, endBytes, request, ticket } of backlogOf(session)) {
+    for (const { command, endBytes, request, ticket } of pendingRequests(session)) {
       if (endBytes > untilBytes) return;
       if (command.name === 'multi') queued ??= [];
       else if (command.name === 'exec' || command.name === 'discard' || command.name === 'reset') {

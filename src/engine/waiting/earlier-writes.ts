@@ -3,13 +3,13 @@
  * would have run them first. They keep their place in the queues, so other clients notice nothing.
  *
  * Redis runs 16 KiB of each client's input before it turns to the next client. The writes in that
- * part of a backlog therefore get much more time than the rest, and a long pipeline of slow writes
+ * part of the input therefore get much more time than the rest, and a long pipeline of slow writes
  * does not delay a failover for longer than it would on Redis.
  */
 import type { Engine } from '../engine.ts';
 import { mayChangeData } from '../scheduling/written-keys.ts';
 import type { Session } from '../session.ts';
-import { backlogOf, hasPassed, startOfInput } from './backlog.ts';
+import { hasPassed, pendingRequests, startOfInput } from './pending-requests.ts';
 import { waitsForWork } from './reasons.ts';
 
 const firstBytes = 16 * 1024;
@@ -18,10 +18,10 @@ const restMsMax = 500;
 
 interface Writer {
   readonly session: Session;
-  /** The end of the first part of its backlog, and of all of it, at the time of the event. */
+  /** The end of the first part of its input, and of all of it, at the time of the event. */
   readonly firstEndBytes: number;
   readonly endBytes: number;
-  /** Its next write. The backlog is searched again only when this one has run. */
+  /** Its next write. The input is searched again only when this one has run. */
   next: { readonly startBytes: number; readonly endBytes: number } | undefined;
 }
 
@@ -82,7 +82,7 @@ export class EarlierWrites {
   }
 
   #nextWrite(writer: Writer): Writer['next'] {
-    for (const { command, endBytes, startBytes, ticket } of backlogOf(writer.session)) {
+    for (const { command, endBytes, startBytes, ticket } of pendingRequests(writer.session)) {
       if (endBytes > writer.endBytes || ticket > this.#ticket) break;
       if (mayChangeData(command)) return { startBytes, endBytes };
     }

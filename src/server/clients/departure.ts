@@ -76,8 +76,8 @@ export class Departure {
   reset(): void {
     const connection = this.#connection;
     const { route, session, throttle } = connection;
-    const hasBacklog = this.isOrphan || throttle.isOn || isOwnWait(session.blocked);
-    const mayRun = hasBacklog && !session.isClosing && route?.isDirect !== false;
+    const hasPending = this.isOrphan || throttle.isOn || isOwnWait(session.blocked);
+    const mayRun = hasPending && !session.isClosing && route?.isDirect !== false;
     this.#parts.runner.forgetInput();
     if (mayRun) {
       if (session.leftBy !== 'reset') this.#parts.dropOutput();

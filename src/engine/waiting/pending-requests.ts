@@ -1,7 +1,7 @@
 /**
- * A client's *backlog* is its waiting command and the complete requests behind it. A position in
- * the backlog is a number of bytes since the start of the connection. These functions must not be
- * called while a request of the client runs.
+ * A client's *pending requests* are its waiting command and the complete requests behind it. A
+ * position among them is a number of bytes since the start of the connection. These functions must
+ * not be called while a request of the client runs.
  */
 import type { Command } from '../command.ts';
 import { takes } from '../execute.ts';
@@ -9,7 +9,7 @@ import type { Request } from '../registry/key-specs.ts';
 import type { Session } from '../session.ts';
 import { waitOf } from './wait.ts';
 
-export interface BacklogRequest {
+export interface PendingRequest {
   readonly command: Command;
   /** Valid until the next request is taken. */
   readonly request: Request;
@@ -24,14 +24,14 @@ export function startOfInput({ bytesRead, carrier }: Session): number {
   return bytesRead - carrier.queryBytes;
 }
 
-/** Returns true if the request that ends at this position has left the backlog. */
+/** Returns true if the request that ends at this position is no longer pending. */
 export function hasPassed(session: Session, endBytes: number): boolean {
   const startBytes = startOfInput(session);
   return startBytes > endBytes || (startBytes === endBytes && waitOf(session) === undefined);
 }
 
 /** Leaves out the requests that will be refused for their name or their number of arguments. */
-export function* backlogOf(session: Session): Generator<BacklogRequest> {
+export function* pendingRequests(session: Session): Generator<PendingRequest> {
   const at = startOfInput(session);
   const wait = waitOf(session);
   if (wait !== undefined) {
