@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { textOf } from '../answer.ts';
-import { RequestClient } from './request-client.ts';
+import { RequestClient } from '../request-client.ts';
 import { firstShardKey, isPrimary, TestCluster } from './testing.ts';
 
 for (const [outcome, syncDelay, isPromoted] of [
