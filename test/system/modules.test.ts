@@ -85,6 +85,16 @@ test('arguments, nested replies and results are converted', async (t) => {
   assert.ok(Math.abs(time - Date.now() / 1000) < 100);
 });
 
+test('binary values survive as strings', async (t) => {
+  const { ask, write } = await start(t);
+  for (const job of ['\x81\xa2id\xcd\x01\x00', '\xff\xc3\xa9'.repeat(1000)]) {
+    await ask('RPUSH', 'k', job);
+    const move = `redis.call('RPUSH', 'active', redis.call('LINDEX', key, -1))`;
+    assert.deepEqual(await write(`${move}; return redis.call('LPOP', key, 1)`), [job]);
+    assert.equal(await ask('LPOP', 'active'), job);
+  }
+});
+
 test('a faulty handler gets an error, and the server continues', async (t) => {
   const { ask, program, write } = await start(t);
   for (const [body, error] of [

@@ -3,6 +3,7 @@
  */
 import { isUnicode } from '../../base/byte-text.ts';
 import { latin1, stringBytesMax } from '../../base/bytes.ts';
+import { readEscaped } from '../../base/escaped-text.ts';
 import { copyToBuffer, readUtf8 } from '../../base/native-text.ts';
 import { parseSafeInteger } from '../../base/number.ts';
 import type { Args } from '../../engine/args.ts';
@@ -42,8 +43,11 @@ export function argumentValue(args: Args, index: number, type: ArgumentType): un
   return isValid ? text : fail(`ERR argument ${index} is not valid UTF-8`);
 }
 
+/** Binary values survive, so that a handler can pass any reply on to another command. */
 function textOf(bytes: Uint8Array, start: number, end: number): string {
-  return isShortAscii(bytes, start, end) ? latin1(bytes, start, end) : readUtf8(bytes, start, end);
+  return isShortAscii(bytes, start, end)
+    ? latin1(bytes, start, end)
+    : readEscaped(bytes, start, end);
 }
 
 function isShortAscii(bytes: Uint8Array, start: number, end: number): boolean {

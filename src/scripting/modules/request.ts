@@ -1,6 +1,6 @@
 /** Encodes the arguments of a handler's `call` as a request, in a buffer that is reused. */
 import { sourceView } from '../../base/bytes.ts';
-import { utf8Bytes } from '../../base/native-text.ts';
+import { escapedBytes } from '../../base/escaped-text.ts';
 import { integerBytesMax, writeInteger } from '../../base/number.ts';
 import type { InnerRequest } from '../../engine/frame.ts';
 
@@ -51,7 +51,7 @@ export class ModuleRequest implements InnerRequest {
 
   #text(text: string, at: number): number {
     const { length } = text;
-    if (length > loopLengthMax) return this.#copy(utf8Bytes(text), at);
+    if (length > loopLengthMax) return this.#copy(escapedBytes(text), at);
     const bytes = this.#room(at + length);
     let bits = 0;
     for (let i = 0; i < length; i++) {
@@ -59,7 +59,7 @@ export class ModuleRequest implements InnerRequest {
       bytes[at + i] = code;
       bits |= code;
     }
-    return bits < 0x80 ? at + length : this.#copy(utf8Bytes(text), at);
+    return bits < 0x80 ? at + length : this.#copy(escapedBytes(text), at);
   }
 
   #copy(source: Uint8Array, at: number): number {

@@ -1,6 +1,6 @@
 /** Writes what a handler has returned as a reply. */
 import { byteText } from '../../base/byte-text.ts';
-import { utf8Bytes } from '../../base/native-text.ts';
+import { escapedBytes } from '../../base/escaped-text.ts';
 import { ReplyError } from '../../module-api/index.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { bytesOf } from './request.ts';
@@ -42,7 +42,7 @@ export class ResultWriter {
       else reply.double(value);
     } else if (typeof value === 'string') {
       if (shortAscii.test(value)) reply.bulkText(value);
-      else this.#bytes(utf8Bytes(value));
+      else this.#bytes(escapedBytes(value));
     } else if (Array.isArray(value)) this.#array(value, depth);
     else if (value === null || value === undefined) reply.nullBulk();
     else if (typeof value === 'boolean') reply.boolean(value);
