@@ -33,7 +33,7 @@ export function apiPage(): string {
     ...moduleBlocks(declarationsOf('embedded')),
     '## starling/module',
     'This entry point is experimental. See [Commands in TypeScript](../operations/modules.md).',
-    fence('js', "import { defineModule, ReplyError } from 'starling/module';"),
+    fence('js', "import { commandsOf, defineModule, ReplyError } from 'starling/module';"),
     ...moduleBlocks(declarationsOf('module-api')),
     '## starling/lab',
     fence('js', "import { lab } from 'starling/lab';"),

@@ -9,6 +9,10 @@ import { Failure } from '../platform/failure.ts';
 import type { ModuleLoader } from '../platform/module-loader.ts';
 import { attempt } from './failures.ts';
 
+const toolchainHint =
+  "The server loads the file without the project's aliases and loaders. Bundle the file, or pass " +
+  'the module in the modules option (open() then needs inline: true).';
+
 const hints: Readonly<Record<string, string>> = {
   ERR_REQUIRE_ESM: 'An ES module needs Node.js 20.19, 22.12 or later. Compile it to CommonJS.',
   ERR_REQUIRE_ASYNC_MODULE: 'A module and its imports must not use top-level await.',
@@ -37,11 +41,15 @@ function causeOf(path: string, error: unknown): string {
   if (isSyntax && /ts$/i.test(path) && !stripsTypes()) {
     return (
       `Node.js ${process.versions.node} cannot run TypeScript. Compile the file to JavaScript, ` +
-      `or use Node.js 22.18 or later. (${text})`
+      `use Node.js 22.18 or later, or pass the module in the modules option. (${text})`
     );
   }
   if (/TYPESCRIPT_SYNTAX|TYPE_STRIPPING/.test(code) && !code.includes('INVALID')) {
     return `${text}. Compile the file to JavaScript.`;
+  }
+  if (/MODULE_NOT_FOUND|DIR_IMPORT/.test(code)) return `${text}. ${toolchainHint}`;
+  if (/^(?:Cannot use import statement|Unexpected token 'export')/.test(message)) {
+    return `${text}. In a CommonJS project, give an ES module the extension .mts or .mjs.`;
   }
   // A syntax error has its position before the message, and other errors in the first frame.
   const top = String(stack).split(/(?<=^\s+at .*)\n/m, 1)[0];

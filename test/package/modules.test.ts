@@ -8,6 +8,8 @@ import { promisify } from 'node:util';
 import { blocksFor, commandsOf, outputPattern } from '../compat/manual/blocks.ts';
 import { freePort } from '../system/ports.ts';
 import { Client } from '../system/program.ts';
+import { repliesProgram } from './module-replies.ts';
+import { typesProgram } from './module-types.ts';
 import { nodes, packed, project, root, run } from './projects.ts';
 
 const [directory, [current, newest]] = await Promise.all([
@@ -21,15 +23,20 @@ for (const block of blocks.filter((text) => text.startsWith('// '))) {
 }
 // These links stand in for the page's `npm install`, and fix the versions.
 mkdirSync(join(directory, 'node_modules', '@types'), { recursive: true });
-for (const name of ['typescript', '@types/node']) {
+for (const name of ['typescript', '@types/node', 'esbuild']) {
   symlinkSync(join(root, 'node_modules', name), join(directory, 'node_modules', name), 'junction');
 }
 const tsc = join(root, 'node_modules/typescript/bin/tsc');
-const strict = '--strict --skipLibCheck --module nodenext --types node'.split(' ');
+const strict = '--ignoreConfig --strict --skipLibCheck --module nodenext --types node'.split(' ');
 
 test('the page works as it is printed', { skip: process.platform === 'win32' }, async (t) => {
   symlinkSync(tsc, join(directory, 'node_modules/.bin/tsc'));
+  symlinkSync(
+    join(root, 'node_modules/.bin/esbuild'),
+    join(directory, 'node_modules/.bin/esbuild'),
+  );
   const port = await freePort();
+  write('shop.ts', readFileSync(join(directory, 'shop.ts'), 'utf8').replace('6379', String(port)));
   const { NODE_TEST_CONTEXT: _, ...inherited } = process.env;
   const env = { ...inherited, PATH: dirname(newest) + delimiter + process.env.PATH };
   const commands = blocks.filter((text) => text.startsWith('$ ')).flatMap((it) => commandsOf(it));
@@ -44,46 +51,25 @@ test('the page works as it is printed', { skip: process.platform === 'win32' }, 
     }
     const { stdout } = await promisify(execFile)('sh', ['-c', text], { cwd: directory, env });
     assert.match(stdout, outputPattern(command, String), text);
-    if (text.startsWith('node --test')) assert.match(stdout, /pass 1\b/);
+    if (text.startsWith('node --test')) assert.match(stdout, /pass 2\b/);
   }
 });
 
-test('the declaration gives a handler its types', async () => {
-  write(
+test('handlers, nested replies and the typed client have exact types', async () => {
+  write('types.mts', typesProgram);
+  write('replies.mts', await repliesProgram());
+  // Declarations can be emitted only if the package exports every type that a module's type names.
+  const emit = ['--declaration', '--emitDeclarationOnly', '--outDir', 'node_modules/.types'];
+  const output = await run(
+    directory,
+    current,
+    tsc,
+    ...strict,
+    ...emit,
     'types.mts',
-    `import { defineModule } from 'starling/module';
-    type Same<A, B> =
-      (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
-    defineModule({ name: 'types', commands: {
-      all: { access: 'read', keys: 2, args: ['integer', 'bytes', 'string'], run(_, keys, args) {
-        const same: Same<[typeof keys, typeof args],
-          [[string, string], [number, Uint8Array, string]]> = true;
-        return same;
-      } },
-      none: { access: 'read', run(_, keys, args) {
-        const same: Same<[typeof keys, typeof args], [[], []]> = true;
-      } },
-      rest: { access: 'write', keys: ['bytes'], args: ['string'], rest: 'number',
-        run(_, keys, args) {
-        const same: Same<[typeof keys, typeof args],
-          [[Uint8Array], [string, ...number[]]]> = true;
-      } },
-      arrow: { access: 'read', keys: 1, run: ({ call }, [key]) => call('GET', key) },
-      constant: { access: 'read', run: () => 1 },
-    } });
-    // @ts-expect-error
-    defineModule({ name: 'a', commands: { a: { access: 'read', async run() { return 1; } } } });
-    // @ts-expect-error
-    defineModule({ name: 'a', commands: { a: { access: 'read', run: () => ({ a: 1 }) } } });
-    // @ts-expect-error
-    defineModule({ name: 'a', commands: { a: { access: 'read', args: ['int'], run: () => 1 } } });
-    // @ts-expect-error
-    defineModule({ name: 'a', commands: { a: { run: () => 1 } } });`,
-  );
-  assert.equal(
-    await run(directory, current, tsc, ...strict, '--noEmit', 'types.mts', 'bucket.ts'),
-    '',
-  );
+    'replies.mts',
+  ).catch(({ stdout }) => stdout);
+  assert.equal(output, '');
 });
 
 test('modules with npm imports load in every entry point, as TypeScript and compiled', async () => {
@@ -135,4 +121,21 @@ test('a runtime that cannot strip types says to compile the file', async () => {
     run(directory, current, ...flags, server, '--loadmodule', 'stock.ts', '--check-config'),
     ({ stdout }) => /stock\.ts: .*Compile the file to JavaScript/.test(stdout),
   );
+});
+
+test('a file that needs the toolchain of its project gets an error with the remedy', async () => {
+  const server = 'node_modules/starling/dist/package/bin/starling-server.js';
+  mkdirSync(join(directory, 'common'));
+  write('common/package.json', '{ "type": "commonjs" }');
+  write('common/stock.ts', readFileSync(join(directory, 'stock.ts'), 'utf8'));
+  write('common/alias.mts', "import './stock.js';");
+  for (const [file, remedy] of [
+    ['common/stock.ts', /the extension \.mts/],
+    ['common/alias.mts', /Bundle the file, or pass the module in the modules option/],
+  ] as const) {
+    await assert.rejects(
+      run(directory, newest, server, '--loadmodule', file, '--check-config'),
+      ({ stdout }) => remedy.test(stdout),
+    );
+  }
 });

@@ -20,6 +20,8 @@ module.exports = { name: 't', version: 7, commands: {
   't.read': { access: 'read', keys: 1, args: ['string'], run },
   't.Echo': { access: 'read', keys: ['bytes'], args: ['string', 'integer', 'number'], rest: 'bytes',
     run: (_, keys, args) => [keys, args, args.map((each) => typeof each).join()] },
+  't.many': { access: 'read', keys: 1, restKeys: 'string', args: ['string'], optional: ['integer'],
+    run: (_, keys, args) => [keys, args] },
   't.async': { access: 'write', async run(redis) { redis.call('SET', 'async', 1); } },
   't.nest': { access: 'write', args: ['integer'],
     run: ({ call }, _, [n]) => n === 0 ? [] : [call('INCR', 'n'), call('t.nest', n - 1), n] },
@@ -92,6 +94,49 @@ test('binary values survive as strings', async (t) => {
     const move = `redis.call('RPUSH', 'active', redis.call('LINDEX', key, -1))`;
     assert.deepEqual(await write(`${move}; return redis.call('LPOP', key, 1)`), [job]);
     assert.equal(await ask('LPOP', 'active'), job);
+  }
+});
+
+test('a command can take a number of keys, and optional arguments', async (t) => {
+  const { ask, port } = await start(t, '--user app on nopass ~a ~b +t.many +multi +exec');
+  const many = (line: string): Promise<Answer> => ask('t.many', ...line.split(' '));
+  assert.deepEqual(await many('1 a s'), [['a'], ['s']]);
+  assert.deepEqual(await many('2 a b s 7'), [
+    ['a', 'b'],
+    ['s', 7],
+  ]);
+  for (const [line, error] of [
+    ['1 a', /wrong number of arguments/],
+    ['2 a b', /wrong number of arguments for 't.many'/],
+    ['1 a s 7 8', /wrong number of arguments for 't.many'/],
+    ['1 a s x', /not an integer/],
+    ['x a s', /not an integer/],
+    ['0 s 7', /can't be less than 1/],
+    ['-1 a s', /can't be negative/],
+    ['4294967297 a s', /can't be greater than number of args/],
+  ] as const) {
+    await like(many(line), error);
+  }
+  assert.deepEqual(await ask('COMMAND', 'GETKEYS', 't.many', '2', 'a', 'b', 's'), ['a', 'b']);
+  await like(ask('COMMAND', 'INFO', 't.many'), /^t.many,-4,readonly,module,movablekeys,/);
+  await like(
+    ask('COMMAND', 'DOCS', 't.many'),
+    /numkeys.*key.*optional,multiple.*integer.*optional$/,
+  );
+
+  // The typed client's name is the same command, with the same permissions and statistics.
+  const app = await connect(t, port);
+  await app('AUTH', 'app', 'any');
+  await like(
+    app('t.many:typed', '2', 'a', 'secret', 's'),
+    /^-NOPERM No permissions to access a key/,
+  );
+  await like(app('t.read:typed', 'a', ''), /^-NOPERM .* 't.read' command/);
+  for (const line of ['MULTI', 'T.MANY:TYPED 1 a s 7']) await app(...line.split(' '));
+  assert.deepEqual(await app('EXEC'), [[['j"a"'], ['j"s"', 'n7']]]);
+  await like(ask('t.read:typed', 'k', 'return [NaN]'), /NaN cannot be/);
+  for (const line of ['COMMAND LIST', 'INFO commandstats']) {
+    assert.doesNotMatch(String(await ask(...line.split(' '))), /:typed/);
   }
 });
 
@@ -300,6 +345,8 @@ test('in a cluster, declared and nested keys must share a slot', async (t) => {
   assert.equal(await ask('t.write', 'b', `return redis.call('INCR', '{b}2')`), 1);
   await like(ask('t.write', 'b', `redis.call('INCR', 'f')`), /do not hash to the same slot/);
   await like(ask('t.write', 'b', `redis.call('INCR', 'a')`), /non local key/);
+  await like(ask('t.many', '2', 'b', 'f', 's'), /^-CROSSSLOT/);
+  await like(ask('t.many:typed', '1', 'a', 's'), /^-MOVED/);
 });
 
 test('a Raft group runs a command through any member, and other servers do not have it', async (t) => {
@@ -310,6 +357,7 @@ test('a Raft group runs a command through any member, and other servers do not h
   for (const ask of asks) await like(ask('t.write', 'k', body), /Error: late/);
   for (const ask of asks)
     assert.equal(await ask('t.read', 'k', `return redis.call('GET', key)`), '6');
+  for (const ask of asks) assert.equal(await ask('t.read:typed', 'k', 'return 1.5'), 'n1.5');
   const plain = await startInProcess();
   t.after(() => plain.close());
   await like((await connect(t, plain.port))('t.async'), /^-ERR unknown command/);

@@ -24,7 +24,9 @@ export class Registry {
   readonly modules: LoadedModule[] = [];
   /** The enabled commands, by their current lower-case names. */
   readonly #callable = new Map<string, Command>();
-  /** The entries of `#callable` as a lookup table for `find`, rebuilt after each rename. */
+  /** Further names for commands of modules. They are not listed or counted. */
+  readonly #aliases = new Map<string, Command>();
+  /** `#callable` and `#aliases` as a lookup table for `find`, rebuilt after each rename. */
   #names: NameTable<Command>;
   #originals: NameTable<Command>;
   readonly #byId: Command[] = [];
@@ -34,18 +36,22 @@ export class Registry {
     this.#originals = this.#names;
   }
 
-  /** Adds commands that depend on the configuration. Call it before `rename`, at start-up. */
-  add(definitions: readonly CommandDefinition[]): void {
+  /**
+   * Adds commands that depend on the configuration. Call it before `rename`, at start-up. With
+   * `aliasSuffix`, each command is also found by its name followed by that suffix.
+   */
+  add(definitions: readonly CommandDefinition[], aliasSuffix?: string): void {
     assert(this.#names === this.#originals, 'registry: commands are added before any is renamed');
-    this.#names = this.#register(definitions);
+    this.#names = this.#register(definitions, aliasSuffix);
     this.#originals = this.#names;
   }
 
-  #register(definitions: readonly CommandDefinition[]): NameTable<Command> {
+  #register(definitions: readonly CommandDefinition[], aliasSuffix?: string): NameTable<Command> {
     const count = this.#callable.size + definitions.length;
     for (const definition of definitions) {
       const command = commandFor(definition, this.#byId.length);
       this.#callable.set(command.name, command);
+      if (aliasSuffix !== undefined) this.#aliases.set(command.name + aliasSuffix, command);
       this.#byId.push(command);
       if (command.subcommands.length > 0) this.#byId.push(...command.subcommands);
     }
@@ -54,7 +60,12 @@ export class Registry {
       'registry: ids are dense',
     );
     assert(this.#callable.size === count, 'registry: each command name is registered once');
-    return new NameTable(this.#callable);
+    return this.#nameTable();
+  }
+
+  #nameTable(): NameTable<Command> {
+    if (this.#aliases.size === 0) return new NameTable(this.#callable);
+    return new NameTable(new Map([...this.#aliases, ...this.#callable]));
   }
 
   /** The number of enabled commands, not counting subcommands. */
@@ -122,7 +133,7 @@ export class Registry {
     this.#callable.delete(asciiLower(name));
     const isTaken = this.#callable.has(target);
     if (target !== '' && !isTaken) this.#callable.set(target, command);
-    this.#names = new NameTable(this.#callable);
+    this.#names = this.#nameTable();
     return isTaken ? 'name is taken' : 'renamed';
   }
 }

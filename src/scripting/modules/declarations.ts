@@ -3,7 +3,7 @@
  * declarations later. Each function throws an Error that says what is wrong.
  */
 import { asciiLower } from '../../base/ascii.ts';
-import type { ArgumentTypes, Redis } from '../../module-api/index.ts';
+import type { ArgumentTypes, Redis } from '../../module-api/definition.ts';
 
 export type ArgumentType = keyof ArgumentTypes;
 
@@ -12,7 +12,11 @@ export interface DeclaredCommand {
   readonly name: string;
   readonly isWrite: boolean;
   readonly keys: readonly ArgumentType[];
+  readonly restKeys: ArgumentType | undefined;
+  /** Includes the optional arguments. */
   readonly args: readonly ArgumentType[];
+  /** Undefined instead of 0, which keeps a module's digest the same as in earlier releases. */
+  readonly optionalCount: number | undefined;
   readonly rest: ArgumentType | undefined;
   readonly summary: string | undefined;
   readonly run: (redis: Redis, keys: unknown[], args: unknown[]) => unknown;
@@ -32,6 +36,7 @@ type Fields = Readonly<Record<string, unknown>>;
 /** Names appear unquoted in INFO, ACL rules and metrics. */
 const namePattern = /^[a-z][\w.-]{0,63}$/i;
 const nameRule = "a letter followed by at most 63 letters, digits, '.', '_' or '-'";
+const commandFields = ['access', 'keys', 'restKeys', 'args', 'optional', 'rest', 'summary', 'run'];
 const keysMax = 256;
 const keyTypes: readonly unknown[] = ['string', 'bytes'];
 const argumentTypes: readonly unknown[] = [...keyTypes, 'integer', 'number'];
@@ -55,15 +60,20 @@ function declaredCommand(name: string, command: unknown): DeclaredCommand {
   const what = `command '${name}'`;
   expect(namePattern.test(name), `the name of ${what} must be ${nameRule}`);
   expect(isObject(command), `${what} must be an object with access and run`);
-  expectOnly(command, ['access', 'keys', 'args', 'rest', 'summary', 'run'], what);
-  const { access, args = [], keys = 0, rest, run, summary } = command;
+  expectOnly(command, commandFields, what);
+  const { access, args = [], keys = 0, optional = [], rest, restKeys, run, summary } = command;
   expect(access === 'read' || access === 'write', `${what}: access must be 'read' or 'write'`);
   const keyList = isCount(keys, keysMax) ? new Array(keys).fill('string') : keys;
   expect(
     isListOf(keyList, keyTypes),
     `${what}: keys must be an integer from 0 to ${keysMax}, or an array of 'string' or 'bytes'`,
   );
+  expect(
+    restKeys === undefined || keyTypes.includes(restKeys),
+    `${what}: restKeys must be 'string' or 'bytes'`,
+  );
   expect(isListOf(args, argumentTypes), `${what}: args must be an array of ${typeRule}`);
+  expect(isListOf(optional, argumentTypes), `${what}: optional must be an array of ${typeRule}`);
   expect(rest === undefined || argumentTypes.includes(rest), `${what}: rest must be ${typeRule}`);
   expect(summary === undefined || typeof summary === 'string', `${what}: summary must be a string`);
   expect(typeof run === 'function', `${what}: run must be a function`);
@@ -71,7 +81,9 @@ function declaredCommand(name: string, command: unknown): DeclaredCommand {
     name: asciiLower(name),
     isWrite: access === 'write',
     keys: [...keyList],
-    args: [...args],
+    restKeys: restKeys as ArgumentType | undefined,
+    args: [...args, ...optional],
+    optionalCount: optional.length || undefined,
     rest: rest as ArgumentType | undefined,
     summary,
     run: run.bind(command),

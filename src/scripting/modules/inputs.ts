@@ -8,8 +8,8 @@ import { copyToBuffer, readUtf8 } from '../../base/native-text.ts';
 import { parseSafeInteger } from '../../base/number.ts';
 import type { Args } from '../../engine/args.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
-import { ReplyError } from '../../module-api/index.ts';
-import type { ArgumentType } from './declarations.ts';
+import { ReplyError } from '../../module-api/definition.ts';
+import type { ArgumentType, DeclaredCommand } from './declarations.ts';
 
 /** Up to this length, testing for ASCII is faster than a call of the native decoder. */
 const scannedBytesMax = 64;
@@ -20,6 +20,26 @@ const bulkType = 36;
 const arrayType = 42;
 const simpleType = 43;
 const errorType = 45;
+
+/** Returns the number of keys. Fails the command if the other arguments do not fit that number. */
+export function keyCount(args: Args, command: DeclaredCommand): number {
+  const { keys, optionalCount = 0, rest, restKeys } = command;
+  let count = keys.length;
+  let left = args.count - 1;
+  if (restKeys !== undefined) {
+    count = args.safeInteger(1);
+    left--;
+    if (Number.isNaN(count)) fail(replyErrors.notInteger);
+    if (count < 0) fail("ERR Number of keys can't be negative");
+    if (count > left) fail("ERR Number of keys can't be greater than number of args");
+    if (count < keys.length) fail(`ERR Number of keys can't be less than ${keys.length}`);
+  }
+  const surplus = left - count - command.args.length;
+  if (surplus < -optionalCount || (surplus > 0 && rest === undefined)) {
+    fail(`ERR wrong number of arguments for '${command.name}' command`);
+  }
+  return count;
+}
 
 /** Fails the command if the argument does not have the type. */
 export function argumentValue(args: Args, index: number, type: ArgumentType): unknown {

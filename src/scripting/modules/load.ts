@@ -10,8 +10,9 @@ import type { CommandDefinition } from '../../engine/command.ts';
 import type { ArgumentDoc, CommandDoc } from '../../engine/command-doc.ts';
 import type { Config } from '../../engine/config/config.ts';
 import { moduleCommands } from '../../engine/modules.ts';
-import { keyRange } from '../../engine/registry/key-specs.ts';
+import { countedKeys, keyRange } from '../../engine/registry/key-specs.ts';
 import type { Registry } from '../../engine/registry/registry.ts';
+import { typedSuffix } from '../../module-api/typed-reply.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ModuleFile } from '../../platform/module-loader.ts';
 import type { Platform } from '../../platform/platform.ts';
@@ -84,7 +85,7 @@ function add(
   expect(moduleCommands(name, registry) === undefined, `the module name '${name}' is taken`);
   for (const command of commands) {
     expect(!isTaken(command.name, host), `the command name '${command.name}' is taken`);
-    registry.add([definitionOf(command, runner)]);
+    registry.add([definitionOf(command, runner)], typedSuffix);
   }
   // The handlers may come from files that this one imports.
   const code = latin1Bytes(text + byteText(JSON.stringify(module)));
@@ -102,21 +103,25 @@ function isTaken(name: string, { newNames, registry }: ModuleHost): boolean {
 }
 
 function definitionOf(command: DeclaredCommand, runner: ModuleRunner): CommandDefinition {
-  const { args, isWrite, keys, name, rest } = command;
-  const arity = 1 + keys.length + args.length;
+  const { args, isWrite, keys, name, optionalCount = 0, rest, restKeys } = command;
+  const isCounted = restKeys !== undefined;
+  const arity = (isCounted ? 2 : 1) + keys.length + args.length - optionalCount;
+  const isFixed = !isCounted && optionalCount === 0 && rest === undefined;
+  const flags = isWrite ? 'write denyoom module' : 'readonly module';
   const range = { lastKey: keys.length - 1, step: 1 };
   const keyFlags = isWrite ? 'RW access update' : 'RO access';
+  const fixedKeys = keys.length === 0 ? [] : [keyRange(1, keyFlags, range)];
   return {
     name,
     group: 'module',
     row: {
-      arity: rest === undefined ? arity : -arity,
-      flags: isWrite ? 'write denyoom module' : 'readonly module',
+      arity: isFixed ? arity : -arity,
+      flags: isCounted && keys.length === 0 ? `${flags} no_mandatory_keys` : flags,
       // Like a script without keys, it runs on the shard that receives it.
       traits: 'no_data',
       categories: 'slow',
       since: '0.0.0',
-      keys: keys.length === 0 ? [] : [keyRange(1, keyFlags, range)],
+      keys: isCounted ? [countedKeys(1, keyFlags)] : fixedKeys,
     },
     run: (ctx) => runner.run(ctx, command),
     subcommands: [],
@@ -130,12 +135,18 @@ const docTypes = {
   number: 'double',
 } as const;
 
-function docOf({ args, keys, rest, summary = '' }: DeclaredCommand): CommandDoc {
+function docOf(command: DeclaredCommand): CommandDoc {
+  const { args, keys, optionalCount = 0, rest, restKeys, summary = '' } = command;
   const argument = (type: ArgumentType): ArgumentDoc => ({ name: type, type: docTypes[type] });
-  const all: ArgumentDoc[] = [
-    ...keys.map(() => ({ name: 'key', type: 'key', keySpec: 0 }) as const),
-    ...args.map(argument),
-  ];
+  const key: ArgumentDoc = { name: 'key', type: 'key', keySpec: 0 };
+  const all = keys.map(() => key);
+  if (restKeys !== undefined) {
+    all.unshift({ name: 'numkeys', type: 'integer' });
+    all.push({ ...key, optional: true, multiple: true });
+  }
+  for (const [i, type] of args.entries()) {
+    all.push({ ...argument(type), ...(i >= args.length - optionalCount && { optional: true }) });
+  }
   if (rest !== undefined) all.push({ ...argument(rest), optional: true, multiple: true });
   return { summary: byteText(summary), ...(all.length > 0 && { arguments: all }) };
 }

@@ -1,7 +1,8 @@
-/** Writes what a handler has returned as a reply. */
+/** Writes what a handler has returned, as an ordinary reply or as one for the typed client. */
 import { byteText } from '../../base/byte-text.ts';
 import { escapedBytes } from '../../base/escaped-text.ts';
-import { ReplyError } from '../../module-api/index.ts';
+import { ReplyError } from '../../module-api/definition.ts';
+import { tags } from '../../module-api/typed-reply.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { bytesOf } from './request.ts';
 
@@ -18,12 +19,14 @@ export class ResultWriter {
   readonly #reply: ReplyWriter;
   readonly #endMax: number;
   readonly #rejected: (reason: unknown) => void;
+  readonly #isTyped: boolean;
   #elements = 0;
   #problem: string | undefined;
 
   /** `rejected` gets the rejections of promises in the result. */
-  constructor(reply: ReplyWriter, rejected: (reason: unknown) => void) {
+  constructor(reply: ReplyWriter, rejected: (reason: unknown) => void, isTyped: boolean) {
     this.#reply = reply;
+    this.#isTyped = isTyped;
     this.#endMax = reply.length + bytesMax;
     this.#rejected = rejected;
   }
@@ -36,6 +39,7 @@ export class ResultWriter {
 
   #value(value: unknown, depth: number): void {
     const reply = this.#reply;
+    if (this.#isTyped && this.#typedValue(value)) return;
     if (typeof value === 'number') {
       if (Number.isSafeInteger(value)) reply.integer(value);
       else if (Number.isNaN(value)) this.#refuse('NaN');
@@ -51,6 +55,30 @@ export class ResultWriter {
       else this.#refuse('an integer of more than 64 bits');
     } else if (ArrayBuffer.isView(value)) this.#bytes(bytesOf(value));
     else this.#other(value, depth);
+  }
+
+  /** Returns false for arrays, errors, and the values that cannot be a reply. */
+  #typedValue(value: unknown): boolean {
+    if (value === undefined) this.#tagged(tags.undefined, '');
+    else if (typeof value === 'string' || typeof value === 'boolean' || value === null) {
+      this.#tagged(tags.json, JSON.stringify(value));
+    } else if (typeof value === 'number' && !Number.isNaN(value)) {
+      this.#tagged(tags.number, String(value));
+    } else if (typeof value === 'bigint' && BigInt.asIntN(64, value) === value) {
+      this.#tagged(tags.bigint, String(value));
+    } else if (ArrayBuffer.isView(value)) {
+      this.#expectRoom(value.byteLength);
+      const bytes = new Uint8Array(1 + value.byteLength);
+      bytes[0] = tags.bytes.charCodeAt(0);
+      bytes.set(bytesOf(value), 1);
+      this.#bytes(bytes);
+    } else return false;
+    return true;
+  }
+
+  #tagged(tag: string, text: string): void {
+    if (shortAscii.test(text)) this.#reply.bulkText(tag + text);
+    else this.#bytes(escapedBytes(tag + text));
   }
 
   #array(items: readonly unknown[], depth: number): void {
@@ -83,7 +111,8 @@ export class ResultWriter {
       if (depth === 0) throw value;
       const text = errorText(value as Error);
       this.#expectRoom(text.length);
-      this.#reply.error(text);
+      if (this.#isTyped) this.#reply.bulkText(tags.error + text);
+      else this.#reply.error(text);
     } else this.#refuse(`a value of type ${kind}`);
   }
 

@@ -16,14 +16,14 @@ import type { Engine } from '../../engine/engine.ts';
 import { countError } from '../../engine/execute.ts';
 import { frame } from '../../engine/frame.ts';
 import { fail } from '../../engine/reply-error.ts';
-import { type Redis, ReplyError } from '../../module-api/index.ts';
+import { type Redis, ReplyError } from '../../module-api/definition.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { ScriptCalls } from '../calls.ts';
 import { propagationTargets, type ScriptRun } from '../run.ts';
 import type { DeclaredCommand } from './declarations.ts';
 import { describeThrown, FailureLog } from './failures.ts';
-import { argumentValue, NestedError, replyValue } from './inputs.ts';
+import { argumentValue, keyCount, NestedError, replyValue } from './inputs.ts';
 import { ModuleRequest } from './request.ts';
 import { errorText, handlePromise, notSynchronous, ResultWriter } from './result.ts';
 
@@ -66,14 +66,20 @@ export class ModuleRunner {
 
   run(ctx: Context, command: DeclaredCommand): void {
     const { args, engine, reply, session } = ctx;
-    const keys = new Array<unknown>(command.keys.length);
-    const first = 1 + keys.length;
+    const firstKey = command.restKeys === undefined ? 1 : 2;
+    const keys = new Array<unknown>(keyCount(args, command));
+    const first = firstKey + keys.length;
     const values = new Array<unknown>(args.count - first);
-    for (let i = 0; i < keys.length; i++) keys[i] = argumentValue(args, 1 + i, command.keys[i]);
+    for (let i = 0; i < keys.length; i++) {
+      const type = i < command.keys.length ? command.keys[i] : command.restKeys;
+      keys[i] = argumentValue(args, firstKey + i, type ?? 'bytes');
+    }
     for (let i = 0; i < values.length; i++) {
       const type = i < command.args.length ? command.args[i] : command.rest;
       values[i] = argumentValue(args, first + i, type ?? 'bytes');
     }
+    // The command's only other name is the one with the typed client's suffix.
+    const isTyped = args.length(0) !== command.name.length;
     if (this.#depth === depthMax) fail(`ERR module commands are nested more than ${depthMax} deep`);
     const enclosing = this.#run;
     if (enclosing === undefined) this.#callCount = 0;
@@ -94,7 +100,7 @@ export class ModuleRunner {
         mark = reply.mark();
         const rejected = (reason: unknown): void =>
           this.#log.write(engine, run.name, describeThrown(reason));
-        new ResultWriter(reply, rejected).write(result);
+        new ResultWriter(reply, rejected, isTyped).write(result);
       } catch (error) {
         this.#calling = undefined;
         if (mark >= 0) reply.rewind(mark);

@@ -1,0 +1,139 @@
+/**
+ * Sends a module command through each kind of client. The libraries find a command's keys in tables
+ * of their own, which lack module commands. They would therefore neither prefix the keys nor route
+ * by them, so that is done here.
+ *
+ * (1) No library is imported. A client is recognized by its methods.
+ * (2) Bulk strings are requested as bytes.
+ * (3) Some of the members that are used here are not documented. `test/drop-in/modules.test.ts`
+ *     covers every major version of each library.
+ */
+
+export type Word = string | Uint8Array;
+
+export interface Request {
+  readonly name: string;
+  readonly isReadOnly: boolean;
+  /** The arguments before the keys. */
+  readonly head: readonly string[];
+  readonly keys: readonly Word[];
+  readonly args: readonly Word[];
+}
+
+type Send = (request: Request) => Promise<unknown>;
+
+/** Only ioredis and node-redis need it, and they run only where it exists. */
+declare const Buffer: {
+  from(text: string): Uint8Array;
+  from(buffer: ArrayBufferLike, at: number, length: number): Uint8Array;
+  concat(parts: readonly Uint8Array[]): Uint8Array;
+};
+
+export function senderOf(client: object): Send {
+  const has = (name: string): boolean => typeof Reflect.get(Object(client), name) === 'function';
+  // The replies of a pipeline or a transaction come from `exec`, where they cannot be converted.
+  if (has('execAsPipeline') || Reflect.get(Object(client), 'isPipeline') === true) {
+    throw new TypeError('commandsOf: pipelines and transactions are not supported');
+  }
+  if (has('addBuiltinCommand')) return ioredisSender(client as Ioredis);
+  if (has('sendCommand')) return nodeRedisSender(client as NodeRedis);
+  if (has('callBuffer')) {
+    const database = client as { callBuffer(...words: Word[]): Promise<unknown> };
+    return ({ args, head, keys, name }) => database.callBuffer(name, ...head, ...keys, ...args);
+  }
+  throw new TypeError(
+    'commandsOf: the second argument must be a client of ioredis, iovalkey or node-redis, or an ' +
+      'embedded database',
+  );
+}
+
+/** Returns the arguments after the command's name, and the key that determines the slot. */
+function encode({ args, head, keys }: Request, prefix: Word = ''): { words: Word[]; key?: Word } {
+  const prefixed = keys.map((key) =>
+    typeof key === 'string' && typeof prefix === 'string'
+      ? prefix + key
+      : Buffer.concat([bufferOf(prefix), bufferOf(key)]),
+  );
+  const others = args.map((arg) => (typeof arg === 'string' ? arg : bufferOf(arg)));
+  return { words: [...head, ...prefixed, ...others], key: prefixed[0] };
+}
+
+/** The libraries do not accept other kinds of `Uint8Array`. */
+function bufferOf(word: Word): Uint8Array {
+  if (typeof word === 'string') return Buffer.from(word);
+  return Buffer.from(word.buffer, word.byteOffset, word.byteLength);
+}
+
+// node-redis.
+
+interface NodeRedis {
+  sendCommand(...args: unknown[]): Promise<unknown>;
+  readonly _self?: { readonly _keyPrefix?: Word };
+}
+
+/** Version 4 reads the first option, and later versions the second, in which 36 is `$`. */
+function nodeRedisSender(client: NodeRedis): Send {
+  const isCluster = 'getSlotMaster' in client;
+  const isSentinel = 'getMasterNode' in client || 'release' in client;
+  return (request) => {
+    const { key, words } = encode(request, client._self?._keyPrefix ?? '');
+    const route = isCluster ? [key, request.isReadOnly] : isSentinel ? [request.isReadOnly] : [];
+    const options = { returnBuffers: true, typeMapping: { 36: Buffer } };
+    return client.sendCommand(...route, [request.name, ...words], options);
+  };
+}
+
+// ioredis and iovalkey.
+
+const method = 'starlingModuleCommand';
+
+/** A client, or one of its automatic pipelines. */
+interface Ioredis {
+  readonly options: {
+    readonly keyPrefix?: Word;
+    readonly enableAutoPipelining?: boolean;
+    readonly showFriendlyErrorStack?: boolean;
+  };
+  readonly isPipeline?: boolean;
+  readonly _autoPipelines?: ReadonlyMap<string, Ioredis>;
+  addBuiltinCommand(name: string): void;
+  callBuffer(this: unknown, name: string, args: readonly Word[]): object;
+  sendCommand(command: object): Promise<unknown>;
+  [method](this: Ioredis, firstKey: Word, request: Request): Promise<unknown>;
+}
+
+/**
+ * A command that bypassed auto-pipelining would overtake earlier ones. The client therefore gets a
+ * method of its own. ioredis chooses a pipeline by that method's first argument, to which it adds
+ * the prefix, and then calls the same method on the pipeline.
+ */
+function ioredisSender(client: Ioredis): Send {
+  if (!Reflect.has(client, method)) {
+    client.addBuiltinCommand(method);
+    const addToPipeline = client[method];
+    client[method] = function (firstKey, request) {
+      return this.options.enableAutoPipelining && !this.isPipeline
+        ? addToPipeline.call(this, firstKey, request)
+        : this.sendCommand(ioredisCommand(this, request));
+    };
+    // A pipeline copies the client's added methods only when it is created.
+    for (const pending of client._autoPipelines?.values() ?? []) pending[method] = client[method];
+  }
+  return (request) => {
+    const [key = ''] = request.keys;
+    return client[method](typeof key === 'string' ? key : bufferOf(key), request);
+  };
+}
+
+function ioredisCommand(target: Ioredis, request: Request): object {
+  const { keyPrefix, showFriendlyErrorStack } = target.options;
+  const { key, words } = encode(request, keyPrefix || '');
+  // The class of commands is not reachable from a client, so `callBuffer` is made to return one.
+  const builder = { options: { showFriendlyErrorStack }, sendCommand: (built: object) => built };
+  return Object.assign(target.callBuffer.call(builder, request.name, words), {
+    // With all keys, ioredis would fail a whole pipeline because of one command's CROSSSLOT error.
+    getKeys: () => (key === undefined ? [] : [key]),
+    // A pipeline goes where its first command goes, and may also contain writes.
+    isReadOnly: request.isReadOnly && !target.isPipeline,
+  });
+}
