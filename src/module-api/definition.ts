@@ -15,12 +15,6 @@ export type Result =
   // This member makes the compiler infer tuples from array literals.
   | readonly [];
 
-/** What the reply to a command without a declared type may be assigned to. */
-type AnyReply<Text> =
-  | Reply<Text>
-  | (Text extends string ? never : Uint8Array)
-  | readonly AnyReply<Text>[];
-
 /** Runs nested commands with the caller's permissions. It is valid until the handler returns. */
 export interface Redis {
   /**
@@ -39,8 +33,7 @@ export interface Call<Text> {
     command: Name,
     ...args: Args
   ): ReplyTo<Name, Args, Text>;
-  <Value extends AnyReply<Text> = Reply<Text>>(command: string, ...args: Argument[]): Value;
-  <Value>(command: string, ...args: Argument[]): Value;
+  <Value = Reply<Text>>(command: string, ...args: Argument[]): Value;
 }
 
 /** The types that an argument can have, and the values that the handler receives for them. */

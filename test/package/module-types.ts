@@ -64,8 +64,6 @@ export const count: number = redis.call('GET', 'k');
 // @ts-expect-error
 export const hash: Record<string, string> = redis.call('HGETALL', 'k');
 // @ts-expect-error
-export const object: { a: string } = redis.call('JSON.GET', 'k');
-// @ts-expect-error
 redis.call('RPUSH', 'k', redis.call('LINDEX', 'k', 0));
 
 // What compiled with 0.6.0 and was true.
@@ -73,6 +71,7 @@ is<string>()(redis.call<string>('GET', 'k'));
 is<{ length: number }>()(redis.call<{ length: number }>('HVALS', 'k'));
 export const encoding: string | null = redis.call('OBJECT', 'ENCODING', 'k');
 export const names: readonly string[] | undefined = redis.call('SORT', 'k');
+export const sorted = new Set<string>(redis.call('SORT', 'k'));
 export const echoed: Uint8Array = redis.callBuffer('ECHO', 'k');
 export const wide: Reply<Uint8Array> = redis.callBuffer('GET', 'k');
 redis.call('SET', 'k', redis.call('ECHO', redis.call('INCR', 'k')));
@@ -93,7 +92,7 @@ is<number>()(await client.rest([bytes], ['s', 1, 2]));
 is<[string | null, ...(string | null)[]]>()(await client.many(['a', ...words]));
 is<string | null>()(await client.arrow(['a'] as const));
 is<number>()(await client.constant());
-(await client.untyped()) satisfies Reply;
+(await client.untyped()) satisfies Result | void;
 (await commandsOf(annotated, db.connection()).a(['k'])) satisfies Result;
 await client.many(['a'], [undefined]);
 await client.many(['a'], [1, bytes]);
