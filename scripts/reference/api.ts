@@ -101,6 +101,6 @@ function definition(overloads: readonly Declaration[]): string[] {
     const signature = `- ${code(oneLine(text).replace(/^readonly /, ''))}`;
     return doc === '' ? signature : `${signature}\n\n${doc.replace(/^(?=.)/gm, '  ')}`;
   });
-  const parents = / extends (.*)/.exec(head)?.[1];
+  const parents = /^\w+ \w+(?:<[^<>]*>)? extends (.*)/.exec(head)?.[1];
   return [parents === undefined ? '' : `Extends ${code(parents)}.`, ...members];
 }

@@ -27,11 +27,12 @@ export interface Redis {
   callBuffer: Call<Bytes>;
 }
 
-/** `Text` is the type of bulk strings. */
+/** The signatures of `call` and `callBuffer`. `Text` is the type of bulk strings. */
 export interface Call<Text> {
   <Name extends CommandName, const Args extends readonly Argument[]>(
     command: Name,
-    ...args: Args
+    // The second member gives a nested `call` among the arguments a type to infer from.
+    ...args: Args | Argument[]
   ): ReplyTo<Name, Args, Text>;
   <Value = Reply<Text>>(command: string, ...args: Argument[]): Value;
 }
@@ -86,7 +87,7 @@ export type KeysOf<Declared> = [
   ...(Declared extends { restKeys: infer Rest } ? Values<Rest[]> : []),
 ];
 
-/** The other arguments that it receives. */
+/** The other arguments that the handler of a command with this declaration receives. */
 export type ArgsOf<Declared> = [
   ...Values<Declared extends { args: infer Args } ? Args : []>,
   ...(Declared extends { optional: infer Optional } ? Partial<Values<Optional>> : []),

@@ -95,7 +95,7 @@ const watchedFiles = (runner: string, timers: string): Record<string, string> =>
     test('the preset has the module', async () => {
       const redis = new Redis(server.url);
       const lock = commandsOf(lockModule, redis);
-      const results = await Promise.all(['ada', 'bob'].map((token) => lock.acquire(['a'], [token])));
+      const results = await Promise.all(['ada', 'bob'].map((who) => lock.acquire(['a'], [who])));
       redis.disconnect();
       expect(results).toStrictEqual([true, false]);
       expect(server.commands[0][0]).toBe('LOCK.ACQUIRE:TYPED');

@@ -61,7 +61,9 @@ export async function repliesProgram(): Promise<string> {
             redis.call(...(command.split(' ') as [string, ...Argument[]]));
           }
           const words = [name, ...args].map((word) => JSON.stringify(word));
-          const reply = literalOf(redis[method](name, ...args));
+          const reply = literalOf(
+            method === 'call' ? redis.call(name, ...args) : redis.callBuffer(name, ...args),
+          );
           lines.push(`typeOf(redis.${method}(${words}))(${reply});`);
         }
       }

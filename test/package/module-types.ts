@@ -4,7 +4,8 @@ import { open } from 'starling/embedded';
 import { commandsOf, defineModule, ReplyError } from 'starling/module';
 import type { Module, Redis, Reply, Result } from 'starling/module';
 
-type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
+type Same<A, B> =
+  (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
 declare function is<Expected>(): <Actual>(
   value: Actual,
   ...differs: Same<Actual, Expected> extends true ? [] : [never]
@@ -87,7 +88,7 @@ const db = await open(':memory:', { inline: true, modules: [types, annotated] })
 const client = commandsOf(types, db);
 const bytes = new Uint8Array(1);
 is<[string, Buffer, [boolean, bigint]]>()(await client.all(['a', 'b'], [1, bytes, 's']));
-is<void>()(await client.none());
+(await client.none()) satisfies void;
 is<number>()(await client.rest([bytes], ['s', 1, 2]));
 is<[string | null, ...(string | null)[]]>()(await client.many(['a', ...words]));
 is<string | null>()(await client.arrow(['a'] as const));

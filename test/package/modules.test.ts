@@ -117,9 +117,10 @@ test('a runtime that cannot strip types says to compile the file', async () => {
   const flags = Reflect.get(process.features, 'typescript')
     ? ['--no-experimental-strip-types']
     : [];
+  write('typed.ts', 'const count: number = 1;');
   await assert.rejects(
-    run(directory, current, ...flags, server, '--loadmodule', 'stock.ts', '--check-config'),
-    ({ stdout }) => /stock\.ts: .*Compile the file to JavaScript/.test(stdout),
+    run(directory, current, ...flags, server, '--loadmodule', 'typed.ts', '--check-config'),
+    ({ stdout }) => /typed\.ts: .*Compile the file to JavaScript/.test(stdout),
   );
 });
 
