@@ -205,6 +205,21 @@ test('transfers that keep overlapping do not delay a script forever', () => {
   assert.ok(Number(left) > 100, `the script ran with ${left} keys left`);
 });
 
+test('a pipeline of scripts that runs in slices waits for only one of many transfers', () => {
+  const pair = new Pair('--scheduler-slice-elements', '1');
+  const { source, stage } = pair;
+  const keys = Array.from({ length: 100 }, (_, i) => `k${i}`);
+  pair.reset(keys.map((key) => ['SET', key, 'v']));
+  const migration = pair.hold('k0');
+  const count = ['EVAL', 'return redis.call("DBSIZE")', '0'];
+  const scripts = pair.send(Array.from({ length: 50 }, () => count));
+  source.send(keys.map((key) => pair.migrateWords(key)));
+  stage.world.advance(100);
+  pair.release(migration);
+  stage.until('the scripts have run', () => scripts.isDone, 1);
+  assert.deepEqual(new Set(scripts.replies.map(answerOf)), new Set([99]));
+});
+
 /** The source owns all slots, and is migrating the slot of `{b}`. */
 function resharding(): Pair {
   const pair = new Pair('--cluster-enabled', 'yes');

@@ -1,7 +1,7 @@
 /** Gates (checks that run before a command) that make a command wait for the server's own time. */
 
-import type { Args } from '../args.ts';
 import { type Command, commandFlags } from '../command.ts';
+import type { Engine } from '../engine.ts';
 import { dependsOnArrival, mayDefer, mayTakeLong, mayWait } from '../scheduling/deferrable.ts';
 import { findsNoData, mayWriteKeys } from '../scheduling/written-keys.ts';
 import { isSentinel, type Session } from '../session.ts';
@@ -58,6 +58,7 @@ const stoppingNames = new Set([
   'slaveof',
   'failover',
   'raft|transfer',
+  'migrate',
 ]);
 
 /**
@@ -71,7 +72,7 @@ export const earlierWritesGate: Gate = {
   concerns: (command) => stoppingNames.has(command.name) || isExec(command),
   stop(engine, session, command) {
     const { waits } = engine;
-    if (!stopsWrites(session, command, engine.context.args) || !mayWait(engine, session, command))
+    if (!stopsWrites(engine, session, command) || !mayWait(engine, session, command))
       return undefined;
     if (waits.resuming?.reason === 'earlierWrites') return undefined;
     const writes = new EarlierWrites(engine, {
@@ -85,7 +86,9 @@ export const earlierWritesGate: Gate = {
   },
 };
 
-function stopsWrites({ transaction }: Session, command: Command, args: Args): boolean {
+function stopsWrites(engine: Engine, { transaction }: Session, command: Command): boolean {
+  const { args } = engine.context;
+  if (command.name === 'migrate') return engine.moving.delaysNextTransfer;
   if (command.name === 'shutdown') return args.count === 1 || !args.is(1, 'abort');
   if (!isExec(command)) return true;
   if (transaction === undefined || (transaction.flags & commandFlags.admin) === 0) return false;

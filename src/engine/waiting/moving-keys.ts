@@ -11,8 +11,9 @@
  *     write such a key, that call is refused, as it would be after the transfer.
  * (4) A key with links, such as the destination of a compaction rule, is changed by commands that
  *     name another key. Its transfer makes every write wait as in (3).
- * (5) While a command waits as in (3), so does a new MIGRATE. Transfers that overlap could
- *     otherwise delay that command forever.
+ * (5) Once a command has had to wait as in (3), the next MIGRATE waits for the writes that arrived
+ *     before it (earlier-writes.ts). A series of transfers would otherwise delay the command again
+ *     and again.
  */
 import { latin1, textBytesMax } from '../../base/bytes.ts';
 import { keySlot } from '../../base/crc16.ts';
@@ -39,11 +40,11 @@ export interface Transfer extends TransferPlan {
 }
 
 export class MovingKeys implements KeyObserver {
+  /** See (5). */
+  delaysNextTransfer = false;
   readonly #engine: Engine;
   readonly #transfers = new Set<Transfer>();
   readonly #positions = new KeyPositions();
-  /** See (5). */
-  #delaysTransfers = false;
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -52,6 +53,7 @@ export class MovingKeys implements KeyObserver {
   begin(plan: TransferPlan): Transfer {
     const transfer = { ...plan, written: new Set<string>() };
     this.#transfers.add(transfer);
+    this.delaysNextTransfer = false;
     this.#engine.keyspace.observers.add(this);
     this.#engine.gates.set('moving', true);
     return transfer;
@@ -60,7 +62,6 @@ export class MovingKeys implements KeyObserver {
   /** The caller must then retry the waiting commands. */
   end(transfer: Transfer): void {
     this.#transfers.delete(transfer);
-    this.#delaysTransfers = false;
     if (this.#transfers.size > 0) return;
     this.#engine.keyspace.observers.remove(this);
     this.#engine.gates.set('moving', false);
@@ -76,7 +77,6 @@ export class MovingKeys implements KeyObserver {
     if (transaction !== undefined && command.name !== 'exec') return false;
     const changes = commandFlags.write | commandFlags.mayReplicate;
     if ((flagsWithin(this.#engine, session, command) & changes) === 0) return false;
-    if (command.name === 'migrate' && this.#delaysTransfers) return true;
     if (transaction === undefined) return this.#mayWrite(command, this.#engine.context.args);
     const { queue } = transaction;
     return queue.commands.some((queued, i) => this.#mayWrite(queued, queue.at(i)));
@@ -93,7 +93,7 @@ export class MovingKeys implements KeyObserver {
     for (const { hasLinks, slot } of this.#transfers) {
       const isElsewhere = slot !== undefined && ownSlot !== undefined && slot !== ownSlot;
       if (isElsewhere || !(isProgram || hasLinks || positions.count === 0)) continue;
-      this.#delaysTransfers = true;
+      this.delaysNextTransfer = true;
       return true;
     }
     return this.isNamedBy(command, request);
