@@ -21,6 +21,7 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { cluster } from '../src/sim/cluster/stage.ts';
+import { lastingConditions } from '../src/sim/conditions/topology.ts';
 import { drawSeed, type Topology } from '../src/sim/harness/topology.ts';
 import { maintenance } from '../src/sim/maintenance/stage.ts';
 import { operations } from '../src/sim/operations/stage.ts';
@@ -47,6 +48,7 @@ const worlds: readonly WorldKind[] = [
   { name: 'raft', option: '--raft', topology: raftGroup },
   { name: 'shards', option: '--shards', topology: shards },
   { name: 'replication', option: '--replication', topology: replication },
+  { name: 'conditions', option: '--conditions', topology: lastingConditions },
   { name: 'single', option: '--single', topology: single },
 ];
 
