@@ -9,6 +9,7 @@
  *   main.js, module.js           the main script and the API for bundlers that emit ES modules
  *   lab.js, lab.cjs              `starling/lab`: the simulator, which depends on main.cjs
  *   embedded*                    `starling/embedded` (`bundle/embedded.ts`)
+ *   browser*                     `starling/browser` (`bundle/browser.ts`)
  *   module-api.*                 `starling/module`, which needs none of the other files
  *   ioredis*, iovalkey*, redis*  the drop-in clients (`bundle/drop-in.ts`)
  *   vitest.js, jest.cjs          the presets for test runners (`bundle/presets.ts`)
@@ -36,6 +37,7 @@ import {
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, type BuildResult, build, type OutputFile, type Plugin } from 'esbuild';
+import { browserFiles } from './bundle/browser.ts';
 import { makeCache } from './bundle/cache.ts';
 import { consoleChangedMs, consoleScriptOf } from './bundle/console.ts';
 import { declarationsOf } from './bundle/declarations.ts';
@@ -121,7 +123,8 @@ async function bundle(): Promise<void> {
     consoleScriptOf(root),
   ]);
   const plugins = [threads];
-  const [embedded, main, ...programs] = await Promise.all([
+  const [browser, embedded, main, ...programs] = await Promise.all([
+    browserFiles(compiled, common),
     embeddedFiles({ compiled, options: common, plugins, consoleScript }),
     mainScript([
       ...plugins,
@@ -151,8 +154,8 @@ async function bundle(): Promise<void> {
     textFile('lab.js', "export { lab } from './lab.cjs';\n"),
     textFile('lab.d.ts', labTypes.replace('../index.ts', './index.js')),
     textFile('lab.d.cts', labTypes.replace('../index.ts', './index.cjs')),
-    ...Object.entries({ ...presetFiles, ...dropInFiles, ...embedded }).map(([name, text]) =>
-      textFile(name, text),
+    ...Object.entries({ ...presetFiles, ...dropInFiles, ...embedded, ...browser }).map(
+      ([name, text]) => textFile(name, text),
     ),
     ...(await moduleApiFiles()),
     textFile(noticesFile, thirdPartyNotices(root)),

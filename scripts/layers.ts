@@ -37,7 +37,7 @@ export const layers: readonly Layer[] = [
   { layer: 2, directories: ['doctor'], pure: false },
   { layer: 3, directories: ['console'], pure: false },
   { layer: 13, directories: ['testkit', 'embedded'], pure: false },
-  { layer: 14, directories: ['programs'], pure: false },
+  { layer: 14, directories: ['programs', 'browser'], pure: false },
   { layer: 15, directories: ['bin'], pure: false },
 ];
 

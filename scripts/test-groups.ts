@@ -91,7 +91,11 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     paths: below('test', 'compat helm model'),
   },
   clients: { about: 'Client libraries', paths: ['test/clients'], libraries: 'test/clients' },
-  console: { about: 'The web console', paths: ['test/console'], libraries: 'test/console' },
+  console: {
+    about: 'The web console, `starling/browser` and the playground',
+    paths: below('test', 'browser console'),
+    libraries: 'test/console',
+  },
   'drop-in': { about: 'The drop-in clients', paths: ['test/drop-in'], libraries: 'test/drop-in' },
   package: { about: 'The installed package', paths: ['test/package'] },
   runtimes: { about: 'Other versions of Node.js, Bun, Deno and images', paths: ['test/runtimes'] },

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-const entryDirectories = ['embedded', 'module-api', 'testkit', 'testkit/lab'] as const;
+const entryDirectories = ['browser', 'embedded', 'module-api', 'testkit', 'testkit/lab'] as const;
 const output = join(root, 'dist', 'declarations');
 const partExport = /^export (?:type )?\* from '(.*)\.ts';\r?\n/gm;
 const importFromBelow = /^import .* from '\.\/.*';\r?\n/gm;

@@ -31,6 +31,11 @@ export function apiPage(): string {
     '## starling/embedded',
     fence('js', "import { open } from 'starling/embedded';"),
     ...moduleBlocks(declarationsOf('embedded')),
+    '## starling/browser',
+    'This entry point is experimental. See [Starling in a browser](../operations/browser.md). ' +
+      '`Argument`, `Command` and `Reply` are the same as in `starling/embedded`.',
+    fence('js', "import { open } from 'starling/browser';"),
+    ...moduleBlocks(declarationsOf('browser').replace(/^export type /gm, 'type ')),
     '## starling/module',
     'This entry point is experimental. See [Commands in TypeScript](../operations/modules.md).',
     fence('js', "import { commandsOf, defineModule, ReplyError } from 'starling/module';"),

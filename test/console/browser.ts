@@ -11,6 +11,10 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from 'p
 import { freePort } from '../system/ports.ts';
 import { type Program, startServer } from '../system/program.ts';
 
+export type { Page };
+
+/** Keeps Chromium's own services from making requests. */
+const quiet = ['--disable-background-networking', '--disable-component-update', '--disable-sync'];
 const names = ['chromium', 'chromium-browser', 'google-chrome'];
 const executablePath = names
   .map((name) => spawnSync('which', [name], { encoding: 'utf8' }).stdout.trim())
@@ -45,7 +49,10 @@ export async function openPage(
 ): Promise<Page> {
   assert(executablePath !== undefined);
   // Chromium's sandbox refuses to run as root.
-  browser ??= chromium.launch({ executablePath, args: ['--no-sandbox'] });
+  browser ??= chromium.launch({
+    executablePath,
+    args: ['--no-sandbox', '--disable-quic', ...quiet],
+  });
   const context = await (await browser).newContext(options);
   const page = await context.newPage();
   const wrong: string[] = [];

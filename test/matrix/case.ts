@@ -24,12 +24,13 @@ export interface Outcome {
 const hangMs = { fixed: 90_000, perRequest: 1000 };
 /** Enough for active expiry to run, and for the copies to catch up. */
 const settleMs = 250;
-const indexes = 'FT.CREATE hashes SCHEMA 7 TEXT 1 TAG; FT.CREATE documents ON JSON SCHEMA $.s TEXT';
+export const indexes =
+  'FT.CREATE hashes SCHEMA 7 TEXT 1 TAG; FT.CREATE documents ON JSON SCHEMA $.s TEXT';
 const library = `#!lua name=matrix
 redis.register_function('push', function(keys) return redis.call('RPUSH', keys[1], 'x') end)
 redis.register_function{function_name='length', flags={'no-writes'},
   callback=function(keys) return redis.call('LLEN', keys[1]) end}`;
-const code = [
+export const code = [
   ['FUNCTION', 'LOAD', 'REPLACE', library],
   ...scripts.map((script) => ['SCRIPT', 'LOAD', script]),
 ];

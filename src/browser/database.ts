@@ -1,0 +1,54 @@
+/** The database that `open` returns: a `LocalServer`, and the embedded API's client for it. */
+import type { Stream } from '../embedded/calls.ts';
+import { Connections } from '../embedded/connections.ts';
+import {
+  checkOptions,
+  directivesByName,
+  moduleObjects,
+  type OptionTable,
+} from '../options/check.ts';
+import type { BrowserDatabase, BrowserOptions } from './index.ts';
+import { LocalServer } from './local-server.ts';
+import { openStream } from './stream.ts';
+
+const aFunction = { takes: 'a function', accepts: (value: unknown) => typeof value === 'function' };
+
+const optionTable: OptionTable<BrowserOptions> = {
+  name: 'open',
+  example: 'open({ rdb: file })',
+  rows: {
+    rdb: {
+      takes: 'a Uint8Array, an ArrayBuffer or a Blob',
+      accepts: (value) => [Uint8Array, ArrayBuffer, Blob].some((type) => value instanceof type),
+    },
+    onProgress: aFunction,
+    directives: directivesByName,
+    modules: moduleObjects,
+    log: aFunction,
+  },
+};
+
+export async function openDatabase(options: BrowserOptions): Promise<BrowserDatabase> {
+  checkOptions(optionTable, options);
+  const local = await LocalServer.start(options);
+  const connect = (): Promise<Stream> => openStream(local.platform.network, local.address);
+  const connections = new Connections(connect, local.password);
+  const { shared } = connections;
+  local.onEnd = (why) => connections.close(why);
+  // The caller states the type of a reply.
+  return {
+    call: (...words) => shared.call(words, false) as Promise<never>,
+    callBuffer: (...words) => shared.call(words, true) as Promise<never>,
+    transaction: (commands) => connections.transaction(commands, false) as Promise<never>,
+    transactionBuffer: (commands) => connections.transaction(commands, true) as Promise<never>,
+    connection: () => connections.open(),
+    async dump() {
+      await shared.settled();
+      return local.dump();
+    },
+    async close() {
+      await connections.drain();
+      local.end(new Error('The database is closed'));
+    },
+  };
+}

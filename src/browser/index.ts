@@ -1,0 +1,76 @@
+/**
+ * The entry point `starling/browser`: a database in the memory of a page or a worker. It is
+ * experimental.
+ *
+ *   const db = await open();
+ *   await db.call('SET', 'greeting', 'hello');
+ *
+ * (1) The server runs on the caller's thread. It uses no network and no browser storage.
+ * (2) This file's declarations are shipped as they are, so they must not refer to other files.
+ */
+import { openDatabase } from './database.ts';
+
+export interface BrowserOptions {
+  /** An RDB file to start from. If it is damaged, `open` rejects with the cause. */
+  readonly rdb?: Uint8Array | ArrayBuffer | Blob;
+  /** Called while `rdb` is loading, with the share that has been loaded, from 0 to 1. */
+  readonly onProgress?: (share: number) => void;
+  /** Configuration directives, named as in redis.conf: `{ maxmemory: '100mb' }`. */
+  readonly directives?: Readonly<
+    Record<string, string | number | boolean | readonly (string | number)[]>
+  >;
+  /** Modules that add commands, as returned by `defineModule` of `starling/module`. */
+  readonly modules?: readonly { readonly name: string; readonly commands: object }[];
+  /** Receives each line of the server's log. */
+  readonly log?: (line: string) => void;
+}
+
+/** An argument of a command. Strings are sent as UTF-8. */
+export type Argument = string | number | bigint | Uint8Array;
+
+/** The name of a command, followed by its arguments. */
+export type Command = readonly Argument[];
+
+/** A reply. An integer is a bigint only if a number cannot hold it. Errors occur only in arrays. */
+export type Reply<Text = string> = Text | string | number | bigint | null | Error | Reply<Text>[];
+
+/** A private connection, for WATCH and blocking commands. Its calls work as the database's do. */
+export interface BrowserConnection {
+  call<Result = Reply>(command: string, ...args: Argument[]): Promise<Result>;
+  callBuffer<Result = Reply<Uint8Array>>(command: string, ...args: Argument[]): Promise<Result>;
+  /** Returns null, and runs nothing, if a watched key has changed. */
+  transaction<Result = Reply[]>(commands: readonly Command[]): Promise<Result | null>;
+  transactionBuffer<Result = Reply<Uint8Array>[]>(
+    commands: readonly Command[],
+  ): Promise<Result | null>;
+  close(): Promise<void>;
+}
+
+export interface BrowserDatabase {
+  /**
+   * Runs a command, as in `call('SET', 'key', 'value')`. An error reply rejects. All calls share
+   * one connection, so use `transaction` instead of MULTI, and `connection` for WATCH and blocking
+   * commands.
+   */
+  call<Result = Reply>(command: string, ...args: Argument[]): Promise<Result>;
+  /** Like `call`, but returns bulk strings as bytes. */
+  callBuffer<Result = Reply<Uint8Array>>(command: string, ...args: Argument[]): Promise<Result>;
+  /**
+   * Runs commands atomically, and returns their replies. An error reply rejects. If the other
+   * commands ran, the error has all the `replies`.
+   */
+  transaction<Result = Reply[]>(commands: readonly Command[]): Promise<Result>;
+  /** Like `transaction`, but returns bulk strings as bytes. */
+  transactionBuffer<Result = Reply<Uint8Array>[]>(commands: readonly Command[]): Promise<Result>;
+  /** Returns a new connection to the logical database that `call` uses. Close it after use. */
+  connection(): BrowserConnection;
+  /** Returns an RDB file of the data, with every write that was acknowledged before the call. */
+  dump(): Promise<Uint8Array>;
+  /** Waits for pending calls, stops the server and discards the data. */
+  close(): Promise<void>;
+}
+
+/** Starts a new, private database. It keeps nothing when it is closed or the page is left. */
+export function open(options: BrowserOptions = {}): Promise<BrowserDatabase> {
+  return openDatabase(options);
+}
