@@ -38,13 +38,14 @@ export const layers: readonly Layer[] = [
   { layer: 3, directories: ['console'], pure: false },
   { layer: 13, directories: ['testkit', 'embedded'], pure: false },
   { layer: 14, directories: ['programs', 'browser'], pure: false },
-  { layer: 15, directories: ['bin'], pure: false },
+  { layer: 15, directories: ['bin', 'playground'], pure: false },
 ];
 
 /** The libraries that each directory may import. They are bundled into the package. */
 export const bundledLibraries: Readonly<Record<string, readonly string[]>> = {
   console: ['preact', 'uplot'],
   persistence: ['fzstd'],
+  playground: ['preact'],
   types: [
     '@orama/stemmers',
     'double-metaphone',

@@ -2,6 +2,7 @@
  * The manual as a static site: `npm run docs` builds it into `dist/site`. To serve it below a path
  * such as `/starling/`, set STARLING_DOCS_BASE for the build.
  */
+import { execFileSync } from 'node:child_process';
 import { cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineConfig } from 'vitepress';
@@ -31,11 +32,15 @@ export default defineConfig({
   // The search index is one large chunk, which is loaded only when the reader searches.
   vite: { build: { chunkSizeWarningLimit: 2000 } },
   themeConfig: {
+    // Without a target, VitePress would treat the link as one of its own pages.
+    nav: [{ text: 'Playground', link: '/playground/index.html', target: '_self' }],
     sidebar: sidebar(),
     search: { provider: 'local', options: search },
     outline: [2, 3],
   },
   buildEnd({ outDir }) {
     for (const path of downloads) cpSync(join(root, path), join(outDir, sitePath(path)));
+    const playground = join(root, 'dist', 'scripts', 'playground.js');
+    execFileSync(process.execPath, [playground, '--out', join(outDir, 'playground')]);
   },
 });

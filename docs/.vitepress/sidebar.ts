@@ -27,7 +27,12 @@ function itemsIn(directory: string): DefaultTheme.SidebarItem[] {
 }
 
 export function sidebar(): DefaultTheme.SidebarItem[] {
-  const start = ['docs/index.md', 'docs/getting-started.md', 'docs/maturity.md'];
+  const start = [
+    'docs/index.md',
+    'docs/getting-started.md',
+    'docs/playground.md',
+    'docs/maturity.md',
+  ];
   const project = pages.filter((page) => /^(?:docs\/)?[^/]+$/.test(page) && !start.includes(page));
   return [
     { text: 'Getting started', items: start.map(item) },

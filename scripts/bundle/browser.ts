@@ -36,22 +36,27 @@ export async function browserFiles(
 }
 
 /**
- * Returns the options that make the server's code run in a browser. Node's modules and the files
- * that match `absent` become empty, so the bundle must not use what it imports from them.
+ * Returns the options that make the server's code run in a browser. Node's modules, `src/node` and
+ * the files of the test kit that `isAbsent` selects become empty, so the bundle must not use what
+ * it imports from them.
  */
-export function forBrowsers(compiled: string, absent = /^$/) {
+export function forBrowsers(compiled: string, isAbsent = (_path: string): boolean => false) {
   const standIn = (name: string): string => join(compiled, 'browser', 'stand-ins', name);
   const withoutNode: Plugin = {
     name: 'without Node.js',
     setup: ({ onLoad, onResolve }) => {
       const empty = { path: 'empty', namespace: 'absent' };
+      // A CommonJS module can be asked for any export.
+      const nothing = { contents: 'module.exports = {};' };
       onResolve({ filter: /^node:/ }, () => empty);
       onResolve({ filter: /\/node\/timers\.js$/ }, () => ({ path: standIn('timers.js') }));
       onResolve({ filter: /\/node\// }, ({ path, resolveDir }) =>
         resolve(resolveDir, path).startsWith(join(compiled, 'node')) ? empty : undefined,
       );
-      onLoad({ filter: /./, namespace: 'absent' }, () => ({ contents: 'module.exports = {};' }));
-      onLoad({ filter: absent }, () => ({ contents: 'module.exports = {};' }));
+      onLoad({ filter: /[\\/]testkit[\\/]/ }, ({ path }) =>
+        isAbsent(path) ? { contents: "export * from 'node:absent';" } : undefined,
+      );
+      onLoad({ filter: /./, namespace: 'absent' }, () => nothing);
     },
   };
   return {

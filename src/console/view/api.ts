@@ -99,6 +99,18 @@ export type Command = readonly (string | number)[];
 /** The server's limit on commands per request. */
 const commandsMax = 1000;
 
+type Send = (commands: string[][], node: string | undefined) => Promise<readonly Reply[]>;
+
+let send: Send = async (commands, node) => {
+  const body = { ...(node === undefined ? {} : { node }), commands };
+  return (await ask<{ replies: Reply[] }>('commands', body)).replies;
+};
+
+/** Makes the views use a server that is not reached over HTTP, as in the playground. */
+export function sendCommandsWith(other: Send): void {
+  send = other;
+}
+
 /** Returns one reply per command, including error replies. */
 export async function run(
   commands: readonly Command[],
@@ -110,14 +122,12 @@ export async function run(
   const replies: Reply[] = [];
   for (let at = 0; at < commands.length; at += room) {
     const part = [...select, ...commands.slice(at, at + room)];
-    const answer = await ask<{ replies: Reply[] }>('commands', {
-      ...(node === undefined ? {} : { node }),
-      commands: part.map((command) => command.map(String)),
-    });
-    const refusal = select.length === 0 ? undefined : errorOf(answer.replies[0]);
+    const words = part.map((command) => command.map(String));
+    const answers = await send(words, node);
+    const refusal = select.length === 0 ? undefined : errorOf(answers[0]);
     // If SELECT failed, the server did not run the other commands.
     if (refusal !== undefined) throw new ApiError(refusal);
-    replies.push(...answer.replies.slice(select.length));
+    replies.push(...answers.slice(select.length));
   }
   return replies;
 }

@@ -26,7 +26,12 @@ export interface KeyScope {
   readonly nodes: readonly (string | undefined)[];
 }
 
-export function Keys({ query, session }: ViewProps): VNode {
+export interface KeysProps extends ViewProps {
+  /** False if no application uses the server, which then has no hot keys. */
+  readonly hasTraffic?: boolean;
+}
+
+export function Keys({ hasTraffic = true, query, session }: KeysProps): VNode {
   const [tab, setTab] = useState(query.get('tab') ?? 'all');
   const [database, setDatabase] = useState(Number(query.get('db') ?? 0));
   const [open, setOpen] = useState<FoundKey | undefined>(keyOf(query));
@@ -58,7 +63,7 @@ export function Keys({ query, session }: ViewProps): VNode {
         <div class="bar">
           <Tabs
             label="Key list"
-            tabs={{ all: 'All', large: 'Largest', busy: 'Hot keys' }}
+            tabs={{ all: 'All', large: 'Largest', ...(hasTraffic && { busy: 'Hot keys' }) }}
             chosen={tab}
             choose={setTab}
           />

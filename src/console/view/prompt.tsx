@@ -99,7 +99,7 @@ async function answerOf(words: readonly string[], target: CommandTarget): Promis
 }
 
 /** Multi-line text, such as the reply to INFO or LATENCY DOCTOR, is shown unquoted. */
-function shownReply(reply: Reply): string {
+export function shownReply(reply: Reply): string {
   if (typeof reply === 'string' && /^[\x20-\x7e\r\n]*\n[\x20-\x7e\r\n]*$/.test(reply)) {
     return reply.replaceAll('\r\n', '\n');
   }
@@ -112,7 +112,7 @@ interface LineProps {
   readonly send: (line: string) => Promise<void>;
 }
 
-function CommandLine({ database, docs, send }: LineProps): VNode {
+export function CommandLine({ database, docs, send }: LineProps): VNode {
   const [line, setLine] = useState('');
   const [error, setError] = useState('');
   const [chosen, setChosen] = useState(-1);

@@ -281,7 +281,7 @@ const colours = 6;
 const colourOf = (index: number): string => (index < 0 ? '' : `owner-${index % colours}`);
 
 /** Shows all slots from left to right, coloured by owner. */
-function SlotStrip({ nodes }: { nodes: readonly TopologyNode[] }): VNode {
+export function SlotStrip({ nodes }: { nodes: readonly TopologyNode[] }): VNode {
   const owners = ownersOf(nodes);
   const served = owners
     .filter(({ state }) => state !== 'failed')

@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { slowTest } from '../../base/slow-test.conformance.ts';
+import { deployments, type RunName, type ScenarioName } from '../model/catalog.ts';
+import { readRecording, recordingText, stepMs } from '../model/recording.ts';
+import { Session } from './session.ts';
+
+function pass(session: Session, ms: number): void {
+  for (let passed = 0; passed < ms; passed += stepMs) session.step();
+}
+
+/** What each scenario must say in the end. */
+const conclusions: Readonly<Record<ScenarioName, RegExp>> = {
+  resync: /copy of all \d+ keys/,
+  'power-rdb': /lost 4\d acknowledged/,
+  'power-aof': /lost 0 acknowledged/,
+  failover: /replica of node-[23]/,
+  'partition-sentinel': /lost [1-9]\d+ acknowledged/,
+  'partition-raft': /lost 0 acknowledged/,
+  'slot-move': /0 of the client's writes failed, and the move lost 0 /,
+};
+
+for (const [name, conclusion] of Object.entries(conclusions)) {
+  slowTest(`the scenario ${name} reaches its conclusion, whenever it is begun`, async () => {
+    for (const readingMs of [0, 1370, 4810]) {
+      const session = await Session.start(name as ScenarioName);
+      pass(session, readingMs);
+      while (session.guide?.picture.state === 'waiting') {
+        session.act(['next']);
+        while (session.frame.guide?.state === 'running') pass(session, stepMs);
+      }
+      assert.match(session.guide?.picture.texts.at(-1) ?? '', conclusion);
+    }
+  });
+}
+
+for (const name of Object.keys(deployments) as RunName[]) {
+  slowTest(`${name} loses nothing to a kill and a pause, and its recording replays`, async () => {
+    const session = await Session.start(name);
+    const seen = new Set<number>();
+    for (const fault of ['resume', 'kill', 'start', 'pause', 'resume'] as const) {
+      session.act([fault, fault === 'kill' || fault === 'start' ? 'node-1' : 'node-3']);
+      session.act(['command', 'node-2', 'DBSIZE']);
+      for (let i = 0; i < 20; i++) {
+        pass(session, 250);
+        seen.add(session.frame.client.lost);
+      }
+    }
+    const { client, nodes, recording } = session.frame;
+    assert.ok(client.acknowledged > 100 && client.failed > 0);
+    assert.deepEqual([...seen], [0]);
+
+    const replay = await Session.start(name, readRecording(recordingText(recording)));
+    while (replay.step());
+    assert.deepEqual(
+      [replay.replay, replay.frame.client, replay.frame.nodes],
+      ['same', client, nodes],
+    );
+    const other = await Session.start(name, { ...recording, actions: [], endMs: stepMs });
+    other.step();
+    assert.equal(other.replay, 'different');
+  });
+}
+
+test('a link is refused unless the page could have made it', () => {
+  assert.deepEqual(readRecording('[20,"h",[10,"kill","node-1"]]')?.actions, [
+    [10, 'kill', 'node-1'],
+  ]);
+  const wrong = [
+    ...['', '{}', '[]', '[15,"h"]', '[-10,"h"]', '[1e9,"h"]', '["10","h"]', '[10,"h",null]'],
+    ...['[10,"h",[20,"next"]]', '[10,"h",[0,"melt","node-1"]]', '[10,"h",[0,"command","a",1]]'],
+  ];
+  assert.deepEqual(wrong.filter(readRecording), []);
+});

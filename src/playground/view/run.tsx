@@ -1,0 +1,123 @@
+/** A live deployment or a guided scenario. Its servers run in a worker, which sends frames. */
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { CommandDoc } from '../../console/model/command-docs.ts';
+import { linkTo, noteInLink, textOf } from '../../console/view/hooks.ts';
+import { Failure, Loading } from '../../console/view/parts.tsx';
+import { deployments, entryOf, isScenario, type RunName } from '../model/catalog.ts';
+import type { DeploymentRequest, Exchange, Frame } from '../model/messages.ts';
+import { type Action, readRecording } from '../model/recording.ts';
+import { Counters, NodeControls, TimeControls } from './controls.tsx';
+import { Drawing } from './drawing.tsx';
+import { GuidePanel, manualLink } from './guide.tsx';
+import { CommandPanel, EventPanel } from './panels.tsx';
+import { WorkerLink } from './worker-link.ts';
+
+export interface RunProps {
+  readonly name: RunName;
+  /** The recording in the page's address, if there is one. */
+  readonly link: string | null;
+  readonly docs: readonly CommandDoc[];
+}
+
+export function RunView({ docs, link, name }: RunProps): VNode {
+  const [attempt, setAttempt] = useState(0);
+  const startOver = (): void => {
+    noteInLink(name, {});
+    setAttempt(attempt + 1);
+  };
+  const { exchanges, frame, problem, request } = useRun(name, attempt === 0 ? link : null, attempt);
+  const [selected, setSelected] = useState('node-1');
+  const act = (...action: Action): void => request({ is: 'act', action });
+  return (
+    <>
+      <RunHeader name={name} />
+      {problem !== '' && <Failure text={problem} {...(!frame && { again: startOver })} />}
+      {frame === undefined ? (
+        problem === '' && <Loading what="the servers" />
+      ) : (
+        <div class={frame.guide ? `run is-guided ${name}` : 'run'}>
+          {frame.guide && isScenario(name) && (
+            <GuidePanel name={name} frame={frame} next={() => act('next')} />
+          )}
+          <section class="card stage" aria-label="Deployment">
+            <TimeControls name={name} frame={frame} request={request} startOver={startOver} />
+            <Counters client={frame.client} />
+            <Drawing frame={frame} selected={selected} select={setSelected} />
+            <NodeControls frame={frame} selected={selected} act={act} />
+          </section>
+          <EventPanel frame={frame} />
+          <CommandPanel
+            {...{ docs, exchanges, frame, selected }}
+            select={setSelected}
+            send={(node, line) => act('command', node, line)}
+          />
+        </div>
+      )}
+    </>
+  );
+}
+
+function RunHeader({ name }: { name: RunName }): VNode {
+  const { manual, summary, title } = entryOf(name);
+  if (isScenario(name)) return <h1>{title}</h1>;
+  return (
+    <header class="intro">
+      <div class="bar">
+        <h1>Break a live deployment</h1>
+        <nav class="choices" aria-label="Deployments">
+          {Object.entries(deployments).map(([id, entry]) => (
+            <a key={id} href={linkTo(id)} aria-current={id === name ? 'page' : undefined}>
+              {entry.title}
+            </a>
+          ))}
+        </nav>
+      </div>
+      <p>
+        {summary} <a href={manualLink(manual)}>Read more</a>
+      </p>
+    </header>
+  );
+}
+
+interface Run {
+  readonly frame: Frame | undefined;
+  readonly exchanges: readonly Exchange[];
+  readonly problem: string;
+  readonly request: (request: DeploymentRequest) => void;
+}
+
+/** Starts a worker, and another whenever `attempt` changes. */
+function useRun(name: RunName, link: string | null, attempt: number): Run {
+  const [frame, setFrame] = useState<Frame>();
+  const [exchanges, setExchanges] = useState<readonly Exchange[]>([]);
+  const [problem, setProblem] = useState('');
+  const [worker, setWorker] = useState<WorkerLink>();
+  useEffect(() => {
+    const replay = link === null ? undefined : readRecording(link);
+    const isDamaged = link !== null && replay === undefined;
+    setProblem(isDamaged ? 'This link is damaged or incomplete, so it cannot be replayed.' : '');
+    if (isDamaged) return undefined;
+    let isCurrent = true;
+    const started = new WorkerLink((notice) => {
+      if (notice.is === 'frame') setFrame(notice.frame);
+      else if (notice.is === 'exchanges') setExchanges(notice.exchanges);
+      else if (notice.is === 'failed') setProblem(notice.why);
+    });
+    setWorker(started);
+    started.ask({ is: 'start', name, replay }).catch((error: unknown) => {
+      if (isCurrent) setProblem(textOf(error));
+    });
+    return () => {
+      isCurrent = false;
+      started.close('');
+    };
+  }, [name, link, attempt]);
+  const request = (sent: DeploymentRequest): void => {
+    worker?.ask(sent).then(
+      () => setProblem(''),
+      (error: unknown) => setProblem(textOf(error)),
+    );
+  };
+  return { frame, exchanges, problem, request };
+}

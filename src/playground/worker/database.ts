@@ -1,0 +1,73 @@
+/**
+ * The server behind the prompt and the key browser. It is that of `starling/browser`, but it is
+ * reached through the console's client, whose replies the console's views understand.
+ */
+import { LocalServer } from '../../browser/local-server.ts';
+import { starlingVersion } from '../../engine/version.ts';
+import { errorOf, type Reply } from '../../replies/reply.ts';
+import { CommandQueue } from '../../services/console/command-queue.ts';
+import { forbidden } from '../../services/console/forbidden.ts';
+import { RemoteClient } from '../../services/console/remote-client.ts';
+import type { Caller, Notice, Opened } from '../model/messages.ts';
+import { sampleCommands } from '../model/samples.ts';
+
+/** A file may come from a server with more than the default of 16. */
+const databases = 1024;
+
+export class Database {
+  readonly #notify: (notice: Notice) => void;
+  readonly #queues = new Map<Caller, CommandQueue>();
+  #local: LocalServer | undefined;
+
+  constructor(notify: (notice: Notice) => void) {
+    this.#notify = notify;
+  }
+
+  async open(file: Blob | undefined): Promise<Opened> {
+    const onProgress = (share: number): void => this.#notify({ is: 'progress', share });
+    const options = file && { rdb: file, onProgress, directives: { databases } };
+    const local = await LocalServer.start(options ?? {});
+    this.#local = local;
+    if (file === undefined) {
+      const commands = sampleCommands(Date.now()).map((words) => words.map(String));
+      const error = (await this.run('browser', commands)).map(errorOf).find(Boolean);
+      if (error !== undefined) throw new Error(error);
+    }
+    local.onEnd = ({ message }) => this.#notify({ is: 'failed', why: `${message}.` });
+    const { engine, loading } = local.server;
+    const keys = engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0);
+    return { version: starlingVersion, keys, expiredKeys: loading.keysExpired };
+  }
+
+  run(caller: Caller, commands: readonly string[][]): Promise<readonly Reply[]> {
+    return new Promise((resolve, reject) => {
+      const queue = this.#queues.get(caller) ?? this.#connect(caller);
+      const isTaken = queue.run(commands, (replies) => resolve(replies as readonly Reply[]));
+      if (!isTaken) reject(new Error('The server is busy.'));
+    });
+  }
+
+  #connect(caller: Caller): CommandQueue {
+    if (this.#local === undefined) throw new Error('The server has not started.');
+    const { address, platform, server } = this.#local;
+    const commander = new RemoteClient({
+      platform,
+      to: address,
+      credentials: { user: 'default', password: server.config.text('requirepass') },
+      ended: () => this.#queues.delete(caller),
+    });
+    // redis-cli's default protocol gives the replies that visitors know.
+    if (caller === 'prompt') commander.send(['HELLO', '2'], 0, () => {});
+    const queue = new CommandQueue({
+      clock: platform.clock,
+      commander,
+      refusal: (words) =>
+        forbidden(server.engine.registry, words)?.replace(/console.*/, 'playground'),
+      lost: 'ERR The connection was closed',
+      // The console's views expect each request to begin in database 0.
+      undo: ([[name]]) => caller === 'browser' && name === 'SELECT' && commander.reset(),
+    });
+    this.#queues.set(caller, queue);
+    return queue;
+  }
+}
