@@ -68,7 +68,9 @@ function bufferOf(word: Word): Uint8Array {
 
 interface NodeRedis {
   sendCommand(...args: unknown[]): Promise<unknown>;
-  readonly _self?: { readonly _keyPrefix?: Word };
+  /** The client behind a view such as that of `withTypeMapping`. */
+  readonly _self?: NodeRedis;
+  readonly _keyPrefix?: Word;
 }
 
 /** Version 4 reads the first option, and later versions the second, in which 36 is `$`. */
@@ -76,7 +78,7 @@ function nodeRedisSender(client: NodeRedis): Send {
   const isCluster = 'getSlotMaster' in client;
   const isSentinel = 'getMasterNode' in client || 'release' in client;
   return (request) => {
-    const { key, words } = encode(request, client._self?._keyPrefix ?? '');
+    const { key, words } = encode(request, (client._self ?? client)._keyPrefix ?? '');
     const route = isCluster ? [key, request.isReadOnly] : isSentinel ? [request.isReadOnly] : [];
     const options = { returnBuffers: true, typeMapping: { 36: Buffer } };
     return client.sendCommand(...route, [request.name, ...words], options);

@@ -105,6 +105,19 @@ for (const [name, options] of [
   });
 }
 
+test('the multi-database clients of node-redis', async (t) => {
+  const { createMultiDbClient, createMultiDbCluster } = require('redis');
+  for (const [create, { nodeRedis }] of [
+    [createMultiDbClient, server],
+    [createMultiDbCluster, cluster],
+  ]) {
+    const { client } = create({ databases: [{ options: { ...nodeRedis, keyPrefix: 'db:' } }] });
+    await client.connect();
+    t.after(() => client.destroy());
+    await exercise(client, 'db:');
+  }
+});
+
 test('the drop-in clients', async (t) => {
   loadModules(...modules);
   const clients = [new DropIn({ keyPrefix: 'p:' }), await createDropIn().connect()];
