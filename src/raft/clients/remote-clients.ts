@@ -92,6 +92,7 @@ export class RemoteClients {
     const client = found?.gateway === gateway ? found : undefined;
     if (message.type === 'open') this.#open(gateway, message);
     else if (message.type === 'resumed') gateway.isResumed = true;
+    else if (message.type === 'finished') client?.finished();
     else if (message.type === 'close') client?.disconnected();
     else if (message.type === 'flow' && client !== undefined) client.isPaused = message.isPaused;
   }
@@ -268,6 +269,13 @@ export class RemoteClient implements Connection {
     const mayReply = !this.isPaused && !this.gateway.channel.isCongested;
     if (!mayReply) this.#owner.isWithholding = true;
     return mayReply;
+  }
+
+  /** The client sends no more, so its waiting writes must stay ahead of its next connection's. */
+  finished(): void {
+    const { session } = this.#connection as RoutedConnection;
+    session.leftBy ??= 'close';
+    this.#owner.host.engine.waits.inputChanged(session);
   }
 
   /** The session stays until its received writes have run, or this member stops leading. */

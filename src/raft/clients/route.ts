@@ -155,6 +155,9 @@ export class ClientRoute implements InputRoute {
     if (this.isDirect) return false;
     if (this.attachment === undefined && !this.#router.hasLeader) this.#isRefusing = true;
     this.resumed();
+    if (this.#phase.is === 'forwarded' && !this.session.isClosing) {
+      this.#phase.attachment.channel?.send({ type: 'finished', client: this.session.id });
+    }
     return true;
   }
 

@@ -140,6 +140,8 @@ const schemas = {
   compareAllReply: { request: 'number', keys: 'number', problem: 'text' },
   // Hints for eviction (read-reports.ts), from version 2 on.
   keysRead: { keys: 'bytes' },
+  /** A forwarded client has closed its side. An older leader skips this message. */
+  finished: { client: 'number' },
 } as const satisfies Record<string, Record<string, keyof FieldTypes>>;
 
 type Schemas = typeof schemas;

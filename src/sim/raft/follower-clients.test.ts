@@ -330,6 +330,25 @@ test('the writes behind unread replies run when their client disconnects', () =>
   }
 });
 
+test("a closed client's waiting writes stay ahead of those of its next connection", () => {
+  const group = new Group(11, { args: ['--scheduler-slice-elements', '1'] });
+  group.ask(group.leader, 'RPUSH', 'list', ...Array.from({ length: 300 }, (_, i) => `${i}`));
+  group.world.turnUs = 1000;
+  for (const member of [group.leader, group.followers[0]]) {
+    const [reader, closing, next] = [group.leader, member, member].map((it) => group.connect(it));
+    for (const client of [closing, next]) group.ask(client, 'DEL', 'k');
+    reader.send(['LRANGE', 'list', '0', '-1']);
+    group.advance(20);
+    closing.send(['LSET', 'list', '0', 'x'], ['SET', 'k', 'old']);
+    closing.connection?.end();
+    group.advance(20);
+    assert.equal(group.leader.server?.engine.reads.count, 1);
+    assert.equal(group.ask(next, 'SET', 'k', 'new'), 'OK');
+    group.advance(1000);
+    assert.equal(group.ask(next, 'GET', 'k'), 'new');
+  }
+});
+
 test('every member presents itself as a writable primary', () => {
   const group = new Group(12);
   for (const member of group.members) {

@@ -32,6 +32,7 @@ function rareMessages(term: number): Message[] {
     { type: 'resumed' },
     { type: 'detached' },
     { type: 'withheld', client: 1, entryIndex: 1 },
+    { type: 'finished', client: 1 },
     { type: 'busy', token: '', term },
     { type: 'compareAll', request: 1 },
     { type: 'compareAllReply', request: 1, keys: 1, problem: '' },
