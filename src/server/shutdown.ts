@@ -17,7 +17,7 @@
  */
 
 import type { ShutdownOptions } from '../commands/server/shutdown.ts';
-import { EarlierWrites } from '../engine/waiting/earlier-writes.ts';
+import { EarlierWrites, shutdownMsMax } from '../engine/waiting/earlier-writes.ts';
 import type { SignalName } from '../platform/host.ts';
 import type { RunEnd } from '../replication/restart/own-files.ts';
 import { requestFailover } from './cluster/shutdown-failover.ts';
@@ -29,6 +29,8 @@ type ShutdownSignal = (typeof signals)[number];
 
 const directives = { SIGTERM: 'shutdown-on-sigterm', SIGINT: 'shutdown-on-sigint' } as const;
 const secondMs = 1000;
+/** How long received writes are awaited if the system is about to kill the process. */
+const urgentMsMax = 500;
 const failedReply = 'ERR Errors trying to SHUTDOWN. Check logs.';
 
 export class Shutdown {
@@ -109,15 +111,20 @@ export class Shutdown {
 
   /** Shuts down. If that fails, `failed` is called, either synchronously or later. */
   run(options: ShutdownOptions, failed: (error: string) => void): void {
-    const { engine } = this.#server;
+    const { engine, log } = this.#server;
     this.#waiting.push(failed);
     if (this.#isInProgress && this.#cancelWait === undefined) return;
     this.#isInProgress = true;
     this.#cancelWait?.();
     // The SHUTDOWN command has waited for the earlier writes at a gate.
-    const writes = engine.running === undefined ? new EarlierWrites(engine) : undefined;
-    if (writes?.remain()) this.#cancelWait = engine.waits.after(writes, () => this.#begin(options));
-    else this.#begin(options);
+    const msMax = this.#isUrgent ? urgentMsMax : shutdownMsMax;
+    const writes = engine.running === undefined ? new EarlierWrites(engine, { msMax }) : undefined;
+    if (writes?.remain() !== true) {
+      this.#begin(options);
+      return;
+    }
+    log.write('notice', 'Waiting for received writes before shutting down.');
+    this.#cancelWait = engine.waits.after(writes, () => this.#begin(options));
   }
 
   #begin(options: ShutdownOptions): void {

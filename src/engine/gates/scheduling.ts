@@ -5,7 +5,7 @@ import type { Engine } from '../engine.ts';
 import { dependsOnArrival, mayDefer, mayTakeLong, mayWait } from '../scheduling/deferrable.ts';
 import { findsNoData, mayWriteKeys } from '../scheduling/written-keys.ts';
 import { isSentinel, type Session } from '../session.ts';
-import { EarlierWrites } from '../waiting/earlier-writes.ts';
+import { EarlierWrites, shutdownMsMax } from '../waiting/earlier-writes.ts';
 import type { Wait } from '../waiting/wait.ts';
 import { type Gate, isExec, kept } from './gate.ts';
 
@@ -77,7 +77,8 @@ export const earlierWritesGate: Gate = {
     if (waits.resuming?.reason === 'earlierWrites') return undefined;
     const writes = new EarlierWrites(engine, {
       sender: session,
-      msMax: isSentinel(session) ? sentinelMsMax : Number.POSITIVE_INFINITY,
+      msMax: msMaxOf(session, command),
+      isTransfer: command.name === 'migrate',
     });
     if (!writes.remain()) return undefined;
     const left = waits.after(writes, () => waits.resume(wait));
@@ -85,6 +86,11 @@ export const earlierWritesGate: Gate = {
     return kept;
   },
 };
+
+function msMaxOf(session: Session, { name }: Command): number {
+  if (isSentinel(session)) return sentinelMsMax;
+  return name === 'shutdown' ? shutdownMsMax : Number.POSITIVE_INFINITY;
+}
 
 function stopsWrites(engine: Engine, { transaction }: Session, command: Command): boolean {
   const { args } = engine.context;

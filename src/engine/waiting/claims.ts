@@ -7,7 +7,9 @@
  * (2) A write waits for the claims on its keys that have an earlier ticket, so there is no cycle.
  *     It then claims its own keys, so that the writes that wait keep their order too.
  * (3) A key is identified by the hash of its name, in whichever database. A collision only costs
- *     time. So does the limit on the number of claims, beyond which a write claims all keys.
+ *     time.
+ * (4) A claim is much larger than the name of its key. Beyond a limit, the keys of one ticket
+ *     therefore share a *bulk claim*, which is small but slower to search.
  */
 import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
@@ -25,11 +27,14 @@ import type { Wait } from './wait.ts';
 
 /** A claim takes about 400 bytes. */
 const claimsMax = 50_000;
+/** A write that would need more searches than this waits for a bulk claim without searching. */
+const bulkSearchesMax = 100_000;
 
 type Key = number | 'all';
 
 /** Stands for all writes of one key that a client has sent with one ticket. */
 interface Claim {
+  /** Empty in a bulk claim. */
   readonly keys: WrittenKeys;
   readonly ticket: number;
   /** The end of the last of these writes. */
@@ -48,6 +53,8 @@ export class Claims {
   readonly #engine: Engine;
   readonly #claimants = new Map<Session, Claimant>();
   readonly #queues = new KeyQueues<'ticket', Claim>('ticket');
+  /** The sorted keys of each bulk claim; see (4). */
+  readonly #bulk = new Map<Claim, Int32Array>();
   #count = 0;
 
   constructor(engine: Engine) {
@@ -63,7 +70,7 @@ export class Claims {
     const ticket = waits.arrivals.ticketOf(session);
     this.#release(session, (own) => own.ticket < ticket);
     const keys = writtenKeys(session, command, context.args, this.#hashOf);
-    const claim = this.#queues.before(ticket, keys);
+    const claim = this.#queues.before(ticket, keys) ?? this.#bulkBefore(ticket, keys);
     if (claim === undefined) return false;
     const followers = claim.followers ?? new Set();
     const wait: Wait = waits.begin(session, command, 'claim', {
@@ -71,6 +78,15 @@ export class Claims {
     });
     claim.followers = followers.add(wait);
     return true;
+  }
+
+  #bulkBefore(ticket: number, keys: WrittenKeys): Claim | undefined {
+    const meetsAll = keys === 'all' || keys.length * this.#bulk.size > bulkSearchesMax;
+    for (const [claim, sorted] of this.#bulk) {
+      if (claim.ticket >= ticket) continue;
+      if (meetsAll || keys.some((key) => includes(sorted, key | 0))) return claim;
+    }
+    return undefined;
   }
 
   /**
@@ -97,22 +113,27 @@ export class Claims {
     const claimant = this.#claimants.get(session) ?? { claims: [], endBytes: -1 };
     if (untilBytes <= claimant.endBytes) return;
     if (untilBytes === session.bytesRead) this.#engine.waits.arrivals.recordLast(session);
-    const latest = new Map<Key, Claim>();
+    const latest = new Map<Key | 'bulk', Claim>();
+    const bulk = new Map<Claim, number[]>();
     const added: Claim[] = [];
     for (const { endBytes, keys, ticket } of this.#writesOf(session, untilBytes)) {
       if (endBytes <= claimant.endBytes) continue;
       for (const named of keys === 'all' ? [keys] : keys) {
-        const key: Key = this.#count + added.length < claimsMax ? named : 'all';
+        const key = named === 'all' || this.#count + added.length < claimsMax ? named : 'bulk';
         let claim = latest.get(key);
         if (claim?.ticket !== ticket) {
-          claim = { keys: key === 'all' ? key : [key], ticket, endBytes, followers: undefined };
+          const own = key === 'bulk' ? [] : key === 'all' ? key : [key];
+          claim = { keys: own, ticket, endBytes, followers: undefined };
+          if (key === 'bulk') bulk.set(claim, []);
           latest.set(key, claim);
           added.push(claim);
         }
         claim.endBytes = endBytes;
+        if (key === 'bulk') bulk.get(claim)?.push(named as number);
       }
     }
     for (const claim of added) this.#queues.add(claim, claim.keys);
+    for (const [claim, keys] of bulk) this.#bulk.set(claim, Int32Array.from(keys).sort());
     this.#count += added.length;
     claimant.claims = added
       .sort((one, other) => other.endBytes - one.endBytes)
@@ -148,9 +169,21 @@ export class Claims {
     for (let claim = claims.at(-1); claim !== undefined && isOver(claim); claim = claims.at(-1)) {
       claims.pop();
       this.#queues.remove(claim, claim.keys);
+      this.#bulk.delete(claim);
       this.#count--;
       for (const follower of claim.followers ?? []) waits.retryOne(follower);
     }
     gates.set('claim', this.#count > 0);
   }
+}
+
+function includes(sorted: Int32Array, key: number): boolean {
+  let low = 0;
+  let high = sorted.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (sorted[middle] < key) low = middle + 1;
+    else high = middle;
+  }
+  return low < sorted.length && sorted[low] === key;
 }

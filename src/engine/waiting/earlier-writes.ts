@@ -4,7 +4,8 @@
  *
  * Redis runs 16 KiB of each client's input before it turns to the next client. The writes in that
  * part of the input therefore get much more time than the rest, and a long pipeline of slow writes
- * does not delay a failover for longer than it would on Redis.
+ * does not delay a failover for longer than it would on Redis. A write that waits for an index or
+ * for MIGRATE gets only the shorter time, because such a wait can last for minutes.
  */
 import type { Engine } from '../engine.ts';
 import { mayChangeData } from '../scheduling/written-keys.ts';
@@ -15,6 +16,8 @@ import { waitsForWork } from './reasons.ts';
 const firstBytes = 16 * 1024;
 const firstMsMax = 10_000;
 const restMsMax = 500;
+/** Docker kills a process 10 seconds after SIGTERM, and the final save needs its share of those. */
+export const shutdownMsMax = 4000;
 
 interface Writer {
   readonly session: Session;
@@ -30,6 +33,8 @@ export interface EarlierWritesOptions {
   readonly sender?: Session;
   /** Shortens the time limit. */
   readonly msMax?: number;
+  /** The event is a MIGRATE, which has to outwait the earlier transfers (moving-keys.ts). */
+  readonly isTransfer?: boolean;
 }
 
 export class EarlierWrites {
@@ -39,8 +44,11 @@ export class EarlierWrites {
   readonly #ticket: number;
   readonly #startUs: number;
   readonly #msMax: number;
+  readonly #isTransfer: boolean;
 
-  constructor(engine: Engine, { msMax = firstMsMax, sender }: EarlierWritesOptions = {}) {
+  constructor(engine: Engine, options: EarlierWritesOptions = {}) {
+    const { isTransfer = false, msMax = firstMsMax, sender } = options;
+    this.#isTransfer = isTransfer;
     this.#engine = engine;
     this.#ticket = sender ? engine.waits.arrivals.ticketOf(sender) : Number.POSITIVE_INFINITY;
     this.#msMax = Math.min(msMax, firstMsMax);
@@ -75,7 +83,10 @@ export class EarlierWrites {
     if (writer.next === undefined || hasPassed(session, writer.next.endBytes))
       writer.next = this.#nextWrite(writer);
     if (writer.next === undefined) return false;
-    if (ms >= restMsMax && writer.next.startBytes >= writer.firstEndBytes) return false;
+    const reason = blocked?.reason;
+    const isOpenEnded = reason === 'index' || (reason === 'migration' && !this.#isTransfer);
+    const isRest = writer.next.startBytes >= writer.firstEndBytes;
+    if (ms >= restMsMax && (isRest || isOpenEnded)) return false;
     return (
       blocked !== undefined || carrier.isThrottled !== true || carrier.liftThrottle?.() === true
     );

@@ -9,8 +9,9 @@
  *     so it may wait again, and in Raft mode it can be repeated on the next leader.
  * (3) No event makes a waiting command run early, because it would block the other clients. The
  *     event waits instead (earlier-writes.ts), and so do later writes (claims.ts).
- * (4) Memory is bounded by not reading. While the waiting requests exceed their budget, no waiting
- *     client is read, so each holds at most the read that completed its waiting command.
+ * (4) Memory is bounded by not reading. While the input behind the waiting commands exceeds its
+ *     budget, no waiting client is read. The server would not notice if such a client closed, so
+ *     its writes claim their keys as if it had.
  */
 import { assert } from '../../base/assert.ts';
 import type { Command } from '../command.ts';
@@ -24,15 +25,10 @@ import type { EarlierWrites } from './earlier-writes.ts';
 import { isOwnWait, type WaitReason, waitKinds } from './reasons.ts';
 import { type Wait, type WaitOptions, waitOf } from './wait.ts';
 
-/** Waiting requests take memory that Redis would have freed. */
+/** The input behind waiting commands takes memory that Redis would have freed. */
 const budgetBytes = 8 * 1024 * 1024;
 /** With this much input behind its waiting command, a client is not read. */
 const inputBytesMax = 256 * 1024;
-/**
- * The server does not notice the close of a client that it does not read. Over the budget, a client
- * with less input than this therefore claims its keys as if it had left.
- */
-const claimingBytesMax = 4 * 1024;
 
 /** A pause, a shutdown or a change of role that waits. */
 interface WaitingEvent {
@@ -132,15 +128,13 @@ export class Waits {
    * requests may be running.
    */
   inputChanged(session: Session): void {
-    const { carrier, leftBy } = session;
     const wait = waitOf(session);
     if (wait !== undefined) {
       this.arrivals.record(session);
       this.#charge(wait);
     }
     this.#checkBudget();
-    const isUnheard = this.#isOverBudget && carrier.queryBytes < claimingBytesMax;
-    this.claims.update(session, leftBy !== undefined || isUnheard);
+    this.claims.update(session, session.leftBy !== undefined || this.#isOverBudget);
     this.checkEvents();
   }
 
@@ -159,7 +153,7 @@ export class Waits {
   }
 
   #charge(wait: Wait): void {
-    const bytes = isOwnWait(wait) ? wait.command.bytes.length + wait.session.carrier.queryBytes : 0;
+    const bytes = isOwnWait(wait) ? wait.session.carrier.queryBytes : 0;
     this.#chargedBytes += bytes - wait.chargedBytes;
     wait.chargedBytes = bytes;
   }

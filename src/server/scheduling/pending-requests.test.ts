@@ -80,6 +80,9 @@ test('departed clients that name too many keys still keep their writes in order'
       close(client);
     }
     say(server, 'SET count10 second');
+    const bystander = say(server, 'SET other 1');
+    server.iterate();
+    assert.equal(bystander.heard(), '+OK\r\n');
   });
   assert.equal(ask(server.connect(), 'GET count10'), '$6\r\nsecond\r\n');
 });
@@ -111,12 +114,38 @@ test('waiting clients that keep sending stay within the budget, and keep their o
       for (; !client.link.isPaused; bytes += request.length) client.send(request);
     assert(Math.abs(bytes - 8 * 2 ** 20) < request.length, `${bytes} bytes were read`);
     // The server would not notice if this client closed.
-    say(server, 'HSET hash m1 second', 'APPEND k a');
+    say(server, 'HSET hash m1 second', 'APPEND k a', `SET pad ${'x'.repeat(9000)}`);
     say(server, 'APPEND k b');
   });
   assert.equal(say(server, 'HGET hash m1', 'GET k').heard(), '$6\r\nsecond\r\n$2\r\nab\r\n');
   assert(server.server.engine.reads.forced === 0 && clients.every(({ link }) => !link.isPaused));
 });
+
+test('one large waiting command does not stop the reading of other clients', () => {
+  const server = slicingServer();
+  server.inOneTurn(() => {
+    say(server, 'HGETALL hash');
+    server.connect().say('HSET', 'hash', 'large', 'x'.repeat(9 * 2 ** 20));
+    assert.equal(say(server, 'HSET hash m1 2', 'SET k old').link.isPaused, false);
+  });
+});
+
+for (const [gate, limitMs] of Object.entries({ snapshot: 4000, moving: 500 })) {
+  test(`a shutdown waits ${limitMs} ms for a write that waits at the gate ${gate}`, () => {
+    const server = slicingServer();
+    const { engine, shutdown } = server.server;
+    engine.gates.set(gate as 'snapshot' | 'moving', true);
+    const names = new Set(gate === 'moving' ? ['count'] : []);
+    engine.moving.begin({ database: 0, names, slot: undefined, hasLinks: false });
+    say(server, 'INCR count');
+    const options = { save: false, nosave: true, now: false, force: false };
+    server.server.event(() => shutdown.run(options, () => {}));
+    server.advance(limitMs - 100);
+    assert.equal(engine.pause.isFrozen, false);
+    server.advance(300);
+    assert.equal(engine.pause.isFrozen, true);
+  });
+}
 
 test('a pause waits for a write behind a long read, while other clients are served', () => {
   const server = slicingServer();
