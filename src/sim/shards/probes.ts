@@ -33,7 +33,9 @@ export class Probes {
     const due = new Set([tag]);
     this.#pending.set(leader, due);
     this.excuse(leader, victimId);
-    this.#caller.send(leader.name, [['SET', `${tag}probe`, 'x']], (answer) => {
+    // All clients share one resolver, which their lookups of the victim's machines can occupy for
+    // many seconds. A probe uses the address, so that it measures only the shard.
+    this.#caller.send(leader.machine.address, [['SET', `${tag}probe`, 'x']], (answer) => {
       this.#pending.delete(leader);
       if (answer === 'OK' || String(answer).startsWith('-MOVED')) observer.count('probes');
       else if (due.size === 0) observer.mark('a write waited for the victim');
