@@ -33,6 +33,8 @@ export interface Deployment {
   nameOf(server: ServerMember): string;
   /** Returns why these servers are not in sync and at rest, or undefined if they are. */
   problem(servers: readonly ServerMember[]): string | undefined;
+  /** Does what the manual tells an operator to do about a known fault, if that has occurred. */
+  repair?(): void;
   /** Sends a request to a Sentinel. */
   askSentinel?(words: readonly string[]): void;
 }

@@ -54,3 +54,7 @@ test('a failover while a replica loads its payload does not disturb the next ful
 test('a primary sends no PING to its replicas while it saves its final snapshot', () => {
   assert.deepEqual(playPlainSeed(maintenance, 581_716_076, 'replication').violations, []);
 });
+
+test('Sentinel discovers a replica that joined during a failover once REPLICAOF has moved it', () => {
+  assert.deepEqual(playSeed(maintenance, 257_946_641, 'sentinels').violations, []);
+});

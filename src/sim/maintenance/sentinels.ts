@@ -1,6 +1,7 @@
 /** A primary with replicas, monitored by one Sentinel or by three. */
 import { worldOf } from '../harness/stage.ts';
-import { Group, primaryName, sentinelPort } from '../sentinel/group.ts';
+import { type DataMember, Group, primaryName, sentinelPort } from '../sentinel/group.ts';
+import { serverPort } from '../simulation.ts';
 import {
   commonOrders,
   type DeploymentKind,
@@ -26,6 +27,7 @@ export const sentinelDeployment: DeploymentKind = {
     });
     const { sentinels, servers, world } = group;
     const newcomer = servers[scenario.replicas];
+    let isIntroduced = false;
     return {
       world,
       servers,
@@ -37,6 +39,11 @@ export const sentinelDeployment: DeploymentKind = {
       join: () => newcomer.boot(),
       erase: eraseDataFiles,
       nameOf: ({ machine }) => machine.address,
+      repair() {
+        // A replica that Sentinel has known and then lost would be a new fault.
+        if (isIntroduced) return;
+        isIntroduced = isKnown(group, newcomer) || redirectIfStranded(group, newcomer);
+      },
       problem(joined) {
         for (const { machine, node } of sentinels) {
           const watched = node?.sentinel.state.primaries.get(primaryName);
@@ -49,3 +56,27 @@ export const sentinelDeployment: DeploymentKind = {
     };
   },
 };
+
+/** Returns true if any Sentinel has the server on record as a replica. */
+function isKnown({ sentinels }: Group, { machine }: DataMember): boolean {
+  return sentinels.some(({ node }) => {
+    const replicas = node?.sentinel.state.primaries.get(primaryName)?.replicas;
+    return replicas?.has(`${machine.address}:${serverPort}`);
+  });
+}
+
+/**
+ * Sentinel discovers only the replicas of the current primary, as in Redis, so it never finds one
+ * that joined just before a failover. The manual tells the operator to run REPLICAOF on that
+ * replica. Returns true if the command was sent.
+ */
+function redirectIfStranded(group: Group, replica: DataMember): boolean {
+  const primary = group.shards[0].primary?.machine.address;
+  if (primary === undefined || replica.server === undefined) return false;
+  const isSwitched = group.sentinels.every((sentinel) => sentinel.reportedPrimary() === primary);
+  // A server that is loading refuses the command, but a connected replica has finished loading.
+  const isConnected = replica.server.replication.link?.state === 'connected';
+  if (!isSwitched || !isConnected || replica.follows === primary) return false;
+  group.order(replica.machine, serverPort, ['REPLICAOF', primary, String(serverPort)]);
+  return true;
+}

@@ -186,6 +186,7 @@ class MaintenanceStage extends Stage<MaintenanceScenario> {
     let troubledUs = world.nowUs;
     const problem = (): string | undefined => {
       for (const server of this.#servers) server.boot();
+      this.#deployment.repair?.();
       const found = this.#deployment.problem(this.#servers);
       if (found !== undefined) troubledUs = world.nowUs;
       return world.nowUs - troubledUs > restUs ? undefined : (found ?? 'it does not stay healthy');
