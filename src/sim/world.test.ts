@@ -235,6 +235,27 @@ test('on some disks, zeros or later writes may follow that prefix', () => {
   assert.ok(found.zeros > 5 && found.later > 5, JSON.stringify(found));
 });
 
+test('truncating at a hole leaves all synced data and a prefix of the rest', () => {
+  let holes = 0;
+  for (let seed = 0; seed < 30; seed++) {
+    const machine = new World(seed).addMachine('a');
+    machine.disk.remains = ['later'];
+    const { disk } = machine.boot();
+    const file = append(disk, '/data');
+    add(file, 'synced ');
+    file.syncNow();
+    disk.syncDirectoryNow('/');
+    for (const text of ['one', 'two', 'three']) add(file, text);
+    machine.crash();
+    const before = contentOf(machine, '/data') ?? '';
+    if (before.includes('\0')) holes++;
+    machine.disk.truncateAtHoles('/data');
+    assert.equal(contentOf(machine, '/data'), before.split('\0')[0]);
+    assert.ok(before.startsWith('synced '));
+  }
+  assert.ok(holes > 5);
+});
+
 test('an fsync in progress covers only the writes before it', () => {
   const world = new World(5);
   const machine = world.addMachine('a');

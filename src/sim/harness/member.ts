@@ -59,6 +59,9 @@ export class ServerMember implements Member {
 
   boot(): void {
     if (this.machine.isRunning) return;
+    // A server refuses an AOF with a hole, as Redis does, so the operator repairs the file first.
+    // Damage of any other origin stays, and still prevents the start.
+    this.machine.disk.truncateAtHoles('.incr.aof');
     this.latest = undefined;
     this.run = `${this.name} ${++this.#runs}`;
     this.#firstLine = this.machine.lines.length;

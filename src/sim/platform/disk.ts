@@ -232,6 +232,13 @@ export class SimDisk {
     }
   }
 
+  /** Truncates each file whose path has this ending at the hole that a power failure has left. */
+  truncateAtHoles(ending: string): void {
+    for (const [path, entry] of this.#names) {
+      if (entry instanceof Inode && path.endsWith(ending)) entry.truncateAtHole();
+    }
+  }
+
   #change(change: NameChange): void {
     change.apply(this.#names);
     this.#changes.push(change);

@@ -32,6 +32,8 @@ export class Inode {
   #durableSize = 0;
   /** A copy of the durable bytes, made when they stop being a prefix of the current contents. */
   #durable: Uint8Array | undefined;
+  /** Where a power failure lost unsynced data although it kept later data. */
+  #holeAt: number | undefined;
 
   constructor(nowMs: number) {
     this.createdMs = nowMs;
@@ -106,22 +108,37 @@ export class Inode {
     }
     if (remains === 'zeros') kept.push(...zerosOf(rest, random));
     else if (remains === 'later') kept.push(...rest.filter(() => random.chance(0.5)));
-    this.#replay(kept);
+    const holeAt = this.#replay(kept);
+    if (remains === 'later') this.#holeAt ??= holeAt;
     this.#changesForgotten += this.#changes.length;
     this.#changes = [];
     this.#durable = undefined;
     this.#durableSize = this.#size;
   }
 
-  /** Rebuilds the current contents from the durable bytes and these changes. */
-  #replay(changes: readonly Change[]): void {
+  /** Durably truncates the file at the first hole that a power failure has left, if any. */
+  truncateAtHole(): void {
+    if (this.#holeAt === undefined) return;
+    this.truncate(Math.min(this.#holeAt, this.#size));
+    this.synced(this.changesMade);
+    this.#holeAt = undefined;
+  }
+
+  /**
+   * Rebuilds the current contents from the durable bytes and these changes. Returns the offset of
+   * the first gap between the writes, if any.
+   */
+  #replay(changes: readonly Change[]): number | undefined {
+    let holeAt: number | undefined;
     const durable = this.#durable ?? this.#bytes.slice(0, this.#durableSize);
     this.#bytes = durable.slice();
     this.#size = this.#durableSize;
     for (const change of changes) {
+      if (change.is === 'write' && change.at > this.#size) holeAt ??= this.#size;
       if (change.is === 'write') this.#put(change.at, change.bytes);
       else this.#resize(change.size);
     }
+    return holeAt;
   }
 
   #keepDurable(): void {
