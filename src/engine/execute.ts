@@ -15,7 +15,7 @@ import type { QueuedCommand } from './command-queue.ts';
 import type { Engine } from './engine.ts';
 import { kept } from './gates/gate.ts';
 import { stopAt } from './gates/gates.ts';
-import { argumentIs, type Request } from './registry/key-specs.ts';
+import { takes } from './registry/arity.ts';
 import { ReplyError, wrongArity } from './reply-error.ts';
 import type { Session } from './session.ts';
 import { logUnexpectedError } from './unexpected-error.ts';
@@ -46,18 +46,6 @@ export function execute(engine: Engine, session: Session, known: Command | undef
   if (session.replyMode !== 'on') engine.muteNext(session);
   // Blocked clients are not served during a busy script.
   if (engine.blocking.hasReady && engine.gates.busy === undefined) engine.blocking.serve();
-}
-
-/** Checks the argument count, including the command name, against the arity. */
-export function takes(command: Command, request: Request): boolean {
-  const { arity } = command;
-  if (arity < 0) return request.count >= -arity;
-  return request.count === arity || hasExtraKeyword(command, request);
-}
-
-function hasExtraKeyword({ arity, row }: Command, request: Request): boolean {
-  const words = request.count > arity ? row.extraKeywords : undefined;
-  return words?.some((word) => argumentIs(request, arity, word)) === true;
 }
 
 function examine(engine: Engine, session: Session, command: Command): void {

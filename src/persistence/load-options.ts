@@ -9,8 +9,9 @@
 import { latin1 } from '../base/bytes.ts';
 import { untilNul } from '../engine/config/c-text.ts';
 import type { Engine } from '../engine/engine.ts';
-import { replay, takes } from '../engine/execute.ts';
+import { replay } from '../engine/execute.ts';
 import type { InnerRequest } from '../engine/frame.ts';
+import { takes } from '../engine/registry/arity.ts';
 import type { Session } from '../engine/session.ts';
 import { fakeSession } from './aof/fake-session.ts';
 import type { Loading } from './loading.ts';

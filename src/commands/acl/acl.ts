@@ -14,8 +14,8 @@ import {
 } from '../../engine/command.ts';
 import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
-import { takes } from '../../engine/execute.ts';
 import { requireFreeHeap } from '../../engine/large-requests/heap-guard.ts';
+import { takes } from '../../engine/registry/arity.ts';
 import { fail } from '../../engine/reply-error.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { replyHelp } from '../help.ts';

@@ -18,8 +18,8 @@ import {
 } from '../../engine/command.ts';
 import type { CommandDoc } from '../../engine/command-doc.ts';
 import type { Context } from '../../engine/context.ts';
-import { takes } from '../../engine/execute.ts';
 import { moduleCommands } from '../../engine/modules.ts';
+import { takes } from '../../engine/registry/arity.ts';
 import {
   findKeys,
   KeyPositions,

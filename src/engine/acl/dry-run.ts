@@ -2,7 +2,7 @@
 import { Args, type KeptRequest } from '../args.ts';
 import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
-import { takes } from '../execute.ts';
+import { takes } from '../registry/arity.ts';
 import type { Denied } from './acl.ts';
 import { keyRightsOf } from './key-rights.ts';
 import type { User } from './user.ts';

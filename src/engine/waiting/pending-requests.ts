@@ -4,7 +4,7 @@
  * not be called while a request of the client runs.
  */
 import type { Command } from '../command.ts';
-import { takes } from '../execute.ts';
+import { takes } from '../registry/arity.ts';
 import type { Request } from '../registry/key-specs.ts';
 import type { Session } from '../session.ts';
 import { waitOf } from './wait.ts';

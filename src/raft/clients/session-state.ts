@@ -11,8 +11,8 @@ import { readOnlyRefusal } from '../../engine/acl/read-only-token.ts';
 import { Args, joinRequest } from '../../engine/args.ts';
 import type { QueuedCommand } from '../../engine/command-queue.ts';
 import type { Engine } from '../../engine/engine.ts';
-import { takes } from '../../engine/execute.ts';
 import type { SubscriptionKind } from '../../engine/pubsub.ts';
+import { takes } from '../../engine/registry/arity.ts';
 import type { Session } from '../../engine/session.ts';
 import { Transaction } from '../../engine/transaction.ts';
 import {

@@ -15,17 +15,13 @@
  *     that command. `propagation-error-behavior` can make the replica skip the command instead,
  *     unless `StreamOwner.needsAll` is set.
  */
+
 import { latin1 } from '../../base/bytes.ts';
 import { type Command, commandFlags } from '../../engine/command.ts';
 import type { Config } from '../../engine/config/config.ts';
 import type { Engine } from '../../engine/engine.ts';
-import {
-  call,
-  countError,
-  takes,
-  unknownCommand,
-  unknownSubcommand,
-} from '../../engine/execute.ts';
+import { call, countError, unknownCommand, unknownSubcommand } from '../../engine/execute.ts';
+import { takes } from '../../engine/registry/arity.ts';
 import { replyErrors, wrongArity } from '../../engine/reply-error.ts';
 import type { RequestBatch } from '../../engine/request-batch.ts';
 import type { Session } from '../../engine/session.ts';
