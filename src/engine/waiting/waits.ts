@@ -78,6 +78,15 @@ export class Waits {
     return count;
   }
 
+  /** Returns the number of this server's own clients that have left and still have a wait. */
+  countDeparted(): number {
+    let count = 0;
+    for (const { waits } of this.#queues.values()) {
+      for (const { session } of waits) if (session.leftBy && !session.isForwarded) count++;
+    }
+    return count;
+  }
+
   /** Returns the size of the commands that wait for this reason. */
   commandBytes(reason: WaitReason): number {
     return this.#queues.get(reason)?.commandBytes ?? 0;

@@ -20,7 +20,7 @@ import type { Session } from '../../engine/session.ts';
 import { queuedHeapBytes, Transaction } from '../../engine/transaction.ts';
 import type { Address, Connection, ConnectionHandler } from '../../platform/network.ts';
 import { replyLargeBufferBytes } from '../../resp/limits.ts';
-import { ClientFiles } from '../open-files.ts';
+import { ClientFiles, clientsMax } from '../open-files.ts';
 import type { Runtime } from '../runtime.ts';
 import { isLocalAddress } from './addresses.ts';
 import { adoptUser } from './certificate-users.ts';
@@ -59,6 +59,9 @@ const clientsPerTickMin = 5;
 const throttledMsMax = 500;
 /** How long a client may read nothing while unsent values threaten to exhaust the memory. */
 const stalledMsMax = 5000;
+
+/** Further clients that have left while their writes wait count toward `maxclients`. */
+const departedMax = 10_000;
 
 export class Clients {
   /** client-query-buffer-limit, in bytes. */
@@ -109,7 +112,7 @@ export class Clients {
     const { engine, log } = this.#server;
     const { stats } = engine;
     if (log.writes('verbose')) log.write('verbose', `Accepted ${acceptedText(link.remote)}`);
-    const isFull = this.#counted >= Math.min(this.#clientsMax, this.#files.acceptedMax);
+    const isFull = this.#isFull();
     if (isFull && (kind !== 'shard' || this.#reserved.size >= this.#server.linkFiles)) {
       stats.connectionsRejected++;
       refuse(link, tooManyClients);
@@ -309,6 +312,20 @@ export class Clients {
   /** The number of descriptors that are neither used by clients nor reserved. */
   get freeFiles(): number {
     return this.#files.keptMax - this.#counted;
+  }
+
+  /**
+   * Redis would have freed the clients that have left while their writes wait, so they do not use
+   * up `maxclients`. They may still have a descriptor.
+   */
+  #isFull(): boolean {
+    const { config, engine, platform } = this.#server;
+    const counted = this.#counted;
+    if (counted >= this.#files.acceptedMax) return true;
+    if (counted < this.#clientsMax) return false;
+    const departed = Math.min(engine.waits.countDeparted(), departedMax);
+    if (counted - departed >= this.#clientsMax) return true;
+    return counted >= (clientsMax(config, platform.host) ?? Number.POSITIVE_INFINITY);
   }
 
   /** The number of connections that count toward `maxclients`. */

@@ -7,17 +7,24 @@
  * (3) A command that blocks until another client acts is abandoned, with the requests behind it.
  * (4) The requests keep their place in the queues, so no other client waits longer for them, except
  *     one that writes the same keys (engine/waiting/claims.ts).
+ * (5) Building an index can take minutes, for which such a client must not wait. After a close, a
+ *     query that keeps waiting for an index therefore fails if a write is behind it.
  */
 import { finishBlocked } from '../../engine/blocked-commands.ts';
 import { detach } from '../../engine/clients/detach.ts';
 import type { QueryBuffer } from '../../engine/clients/query-buffer.ts';
 import { commandFlags } from '../../engine/command.ts';
+import { replyError } from '../../engine/execute.ts';
 import { isOwnWait } from '../../engine/waiting/reasons.ts';
 import { waitOf } from '../../engine/waiting/wait.ts';
 import type { Runtime } from '../runtime.ts';
 import { bufferedRequests, isRead } from './buffered-requests.ts';
 import type { ClientConnection } from './connection.ts';
 import type { RequestRunner } from './request-runner.ts';
+
+/** See (5). */
+const indexMsMax = 500;
+const indexError = 'ERR The index is still being built, and the client has closed its connection';
 
 /** The private parts of a connection that a departure needs. */
 export interface ConnectionParts {
@@ -38,6 +45,8 @@ export class Departure {
   readonly #server: Runtime;
   readonly #connection: ClientConnection;
   readonly #parts: ConnectionParts;
+  /** When the client's queries stop waiting for an index; see (5). */
+  #indexUntilUs: number | undefined;
 
   constructor(server: Runtime, connection: ClientConnection, parts: ConnectionParts) {
     this.#server = server;
@@ -57,11 +66,40 @@ export class Departure {
   #closeIfDone(): void {
     const connection = this.#connection;
     const { session } = connection;
+    if (session.blocked?.reason === 'index') this.#limitIndexWait();
     const willResume = !session.isClosing && !this.#isAbandoned();
     if (session.isClosed || (!connection.mayRun() && willResume)) return;
     this.#server.clients.lost(connection, '');
     detach(this.#server.engine, session);
     connection.close(connection.outflow === undefined ? 'afterReplies' : 'now');
+  }
+
+  #limitIndexWait(): void {
+    const server = this.#server;
+    const { engine, platform } = server;
+    const { session } = this.#connection;
+    const wait = waitOf(session);
+    if (wait === undefined || wait.command.command.isWrite) return;
+    this.#indexUntilUs ??= engine.monotonicUs() + 1000 * indexMsMax;
+    const delayMs = Math.max(0, Math.ceil((this.#indexUntilUs - engine.monotonicUs()) / 1000));
+    platform.clock.after(delayMs, () => server.event(() => this.#failQuery()));
+  }
+
+  #failQuery(): void {
+    const { engine } = this.#server;
+    const { session } = this.#connection;
+    const wait = waitOf(session);
+    if (wait?.reason !== 'index' || wait.command.command.isWrite || !this.#hasWrite()) return;
+    engine.waits.end(session);
+    replyError(engine, session, indexError);
+    this.#connection.wake();
+  }
+
+  #hasWrite(): boolean {
+    for (const request of bufferedRequests(this.#server, this.#parts.query)) {
+      if (!isRead(request)) return true;
+    }
+    return false;
   }
 
   /** The server gives the client up, which is treated like a reset. */
