@@ -376,8 +376,3 @@ export class Session implements HeapUser {
     return this.reply.resp;
   }
 }
-
-/** Recognizes a Sentinel's connection, by the client name that every Sentinel sets. */
-export function isSentinel({ name }: Session): boolean {
-  return name.startsWith('sentinel-');
-}

@@ -3,9 +3,10 @@
  */
 
 import type { Args } from '../engine/args.ts';
+import { isSentinel } from '../engine/clients/sentinel-client.ts';
 import type { Command } from '../engine/command.ts';
 import type { RaftHooks } from '../engine/gates/raft.ts';
-import { isSentinel, type Session } from '../engine/session.ts';
+import type { Session } from '../engine/session.ts';
 import { groupReplicaOfRefusal } from '../replication/group-source.ts';
 import type { StatusHost } from './admin/status.ts';
 import { pageRefusal } from './clients/paging.ts';

@@ -1,13 +1,13 @@
 /** Connection commands: authentication, protocol negotiation, database selection and PING. */
 
 import { authenticate } from '../../engine/auth.ts';
+import { isSentinel } from '../../engine/clients/sentinel-client.ts';
 import { type CommandDefinition, family } from '../../engine/command.ts';
 import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
 import { isOnReplica } from '../../engine/info/reported-role.ts';
 import { replyModules } from '../../engine/modules.ts';
 import { fail, replyErrors, wrongArity } from '../../engine/reply-error.ts';
-import { isSentinel } from '../../engine/session.ts';
 import { takeProduced } from '../../keyspace/produced.ts';
 import { producedMark } from '../../values/stream/produced-text.ts';
 import { int32Argument } from '../int32-argument.ts';

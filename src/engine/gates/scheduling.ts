@@ -1,10 +1,11 @@
 /** Gates (checks that run before a command) that make a command wait for the server's own time. */
 
+import { isSentinel } from '../clients/sentinel-client.ts';
 import { type Command, commandFlags } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import { dependsOnArrival, mayDefer, mayTakeLong, mayWait } from '../scheduling/deferrable.ts';
 import { findsNoData, mayWriteKeys } from '../scheduling/written-keys.ts';
-import { isSentinel, type Session } from '../session.ts';
+import type { Session } from '../session.ts';
 import { EarlierWrites, shutdownMsMax } from '../waiting/earlier-writes.ts';
 import type { Wait } from '../waiting/wait.ts';
 import { type Gate, isExec, kept } from './gate.ts';

@@ -1,10 +1,11 @@
 /** The replication commands. They parse their arguments and call `ReplicationMachine`. */
 import { parseInt64 } from '../../base/number.ts';
 import type { Args } from '../../engine/args.ts';
+import { isSentinel } from '../../engine/clients/sentinel-client.ts';
 import { type CommandDefinition, family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
-import { isSentinel, type Session } from '../../engine/session.ts';
+import type { Session } from '../../engine/session.ts';
 import { type GroupSource, groupReplicaOfRefusal } from '../group-source.ts';
 import { idLength } from '../history.ts';
 import type { FailoverPlan, FailoverTarget } from '../primary/failover.ts';

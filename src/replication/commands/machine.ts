@@ -1,6 +1,7 @@
 /** The server operations behind the replication commands, such as REPLICAOF, PSYNC and WAIT. */
 import { asciiLower } from '../../base/ascii.ts';
-import { isSentinel, type Session } from '../../engine/session.ts';
+import { isSentinel } from '../../engine/clients/sentinel-client.ts';
+import type { Session } from '../../engine/session.ts';
 import type { GroupSource } from '../group-source.ts';
 import { isSameId } from '../history.ts';
 import type { ReplicationHost } from '../host.ts';

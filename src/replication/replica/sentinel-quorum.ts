@@ -5,8 +5,9 @@
  * (`sentinel/reports.ts`), which needs no further ACL permission. Without such an answer, a
  * majority of the Sentinels that usually monitor the server must be connected.
  */
+
+import { isSentinel } from '../../engine/clients/sentinel-client.ts';
 import type { Engine } from '../../engine/engine.ts';
-import { isSentinel } from '../../engine/session.ts';
 
 const helloChannel = '__sentinel__:hello';
 /** A Sentinel sends a PING every second. */
