@@ -48,29 +48,35 @@ for (const leave of [close, reset]) {
 
 test('clients that have left do not use up maxclients', () => {
   const server = slicingServer({ ...tinySlices, maxclients: '4' });
+  const reader = server.connect();
   Object.assign(server.server.platform.host, { openFilesMax: () => 1024 });
   server.inOneTurn(() => {
-    say(server, 'HGETALL hash');
+    reader.say('HGETALL', 'hash');
     for (let i = 0; i < 20; i++) (i % 2 === 0 ? close : reset)(say(server, 'HINCRBY hash m1 1'));
     assert.deepEqual(
       [1, 2, 3].map(() => server.connect().isOpen),
       [true, true, false],
     );
   });
-  assert.equal(ask(server.connect(), 'HGET hash m1'), '$2\r\n21\r\n');
+  reader.heard();
+  assert.equal(ask(reader, 'HGET hash m1'), '$2\r\n21\r\n');
 });
 
 test("a departed client's query does not hold its writes until an index is built", () => {
   const server = slicingServer();
   ask(server.connect(), `MSET ${numbers(2400, (i) => `m${i} 1`)}`);
+  server.readingUs = 500;
   server.inOneTurn(() => {
     const index = 'FT.CREATE index PREFIX 1 m SCHEMA f TAG';
     const departed = say(server, index, 'FT.SEARCH index *', 'INCR count');
     close(departed);
     const later = say(server, 'INCR count');
-    // No slice runs, so the index stays incomplete.
+    const session = server.server.engine.sessions.get(departed.id);
+    while (session?.blocked?.reason === 'time') server.iterate();
+    assert.equal(session?.blocked?.reason, 'index');
+    // No further slice runs, so the index stays incomplete.
     server.server.engine.scheduler.run = () => {};
-    server.advance(600);
+    server.advance(1000);
     server.iterate();
     assert.match(departed.heard(), /^\+OK\r\n-ERR The index is still being built.*\r\n:1\r\n$/);
     assert.equal(later.heard(), ':2\r\n');
