@@ -24,6 +24,10 @@ test('any bytes survive the conversion to a string, and valid UTF-8 is the usual
 test('a long value survives, and only escapes become single bytes', () => {
   const long = Buffer.from('ff41c3a9f09f9380'.repeat(5000), 'hex');
   assert.equal(hex(read(long)), long.toString('hex'));
+  const text = `a${'é📀'.repeat(5000)}`;
+  assert.equal(read(Buffer.from(text)), text);
+  assert.equal(read(Buffer.concat([Buffer.from(text), Buffer.of(0xff)])), `${text}\udcff`);
+  assert.equal(readEscaped(Buffer.from('41ffc3a9', 'hex'), 1, 3), '\udcff\udcc3');
   assert.equal(read(Buffer.from('81a26964', 'hex')), '\udc81\udca2id');
   assert.equal(hex('\udcff\udc7f\ud83d'), 'ffefbfbdefbfbd');
 });

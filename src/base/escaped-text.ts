@@ -12,37 +12,58 @@ const escapeBase = 0xdc00;
 const escaped = /[\udc80-\udcff]/u;
 /** The number of characters that are passed as the arguments of one call. */
 const chunkLength = 2048;
+/** Binary data nearly always shows an invalid sequence within this many bytes. */
+const probeLength = 256;
 const leadBits = [0, 0, 0xc0, 0xe0, 0xf0];
 
 export function readEscaped(bytes: Uint8Array, start: number, end: number): string {
-  const native = readUtf8(bytes, start, end);
-  if (!native.includes('\ufffd')) return native;
+  // The native decoder is slow on binary data, so a long value's beginning is tried first. The last
+  // character of that sample may be cut off.
+  const isBinary =
+    end - start > 4 * probeLength &&
+    readUtf8(bytes, start, start + probeLength)
+      .slice(0, -1)
+      .includes('\ufffd');
+  if (!isBinary) {
+    const native = readUtf8(bytes, start, end);
+    if (!native.includes('\ufffd')) return native;
+  }
   const source = latin1(bytes, start, end);
+  const units: number[] = [];
   let text = '';
   for (let at = 0; at < source.length; ) {
-    const codes: number[] = [];
-    while (at < source.length && codes.length < chunkLength) {
-      const length = sequenceLength(source, at);
-      let code = source.charCodeAt(at++);
-      if (length < 0) code += escapeBase;
-      else if (length > 1) code &= 0x7f >> length;
-      for (let i = 1; i < length; i++) code = (code << 6) | (source.charCodeAt(at++) & 0x3f);
-      codes.push(code);
+    let count = 0;
+    while (at < source.length && count < chunkLength) {
+      let code = bytes[start + at];
+      at++;
+      // A byte with no continuation byte after it stands alone. Whether it is ASCII is computed
+      // rather than tested, because the processor cannot predict that in binary data.
+      const isAlone = at === source.length || (bytes[start + at] & 0xc0) !== 0x80;
+      const length = isAlone ? 1 : sequenceLength(source, at - 1);
+      if (length <= 1) code += escapeBase * (code >> 7);
+      else code &= 0x7f >> length;
+      for (let i = 1; i < length; i++) code = (code << 6) | (bytes[start + at++] & 0x3f);
+      if (length === 4) {
+        units[count++] = 0xd7c0 + (code >> 10);
+        code = 0xdc00 + (code & 0x3ff);
+      }
+      units[count++] = code;
     }
-    text += String.fromCodePoint(...codes);
+    units.length = count;
+    text += String.fromCharCode.apply(null, units);
   }
   return text;
 }
 
 /** Other lone surrogates become U+FFFD, as in the native encoder. */
 export function escapedBytes(text: string): Uint8Array {
-  const bytes = utf8Bytes(text);
-  if (bytes.length === text.length || !escaped.test(text)) return bytes;
-  // The native encoder has used three bytes for each escape, so its buffer is large enough.
+  if (!escaped.test(text)) return utf8Bytes(text);
+  const bytes = new Uint8Array(3 * text.length);
   let at = 0;
   for (let i = 0; i < text.length; i++) {
     let code = text.codePointAt(i) as number;
-    if (code < 0x80 || (code >= escapeBase + 0x80 && code <= escapeBase + 0xff)) {
+    // This is true for ASCII and for escapes. One test is much faster than two on binary data.
+    if (code >> 7 === ((code >> 7) & 1) * ((escapeBase + 0x80) >> 7)) {
       bytes[at++] = code & 0xff;
       continue;
     }
