@@ -71,10 +71,14 @@ interface NodeRedis {
   /** The client behind a view such as that of `withTypeMapping`. */
   readonly _self?: NodeRedis;
   readonly _keyPrefix?: Word;
+  readonly options?: { readonly legacyMode?: boolean };
+  /** In the legacy mode of version 4, only these methods take options and return promises. */
+  readonly v4: NodeRedis;
 }
 
 /** Version 4 reads the first option, and later versions the second, in which 36 is `$`. */
 function nodeRedisSender(client: NodeRedis): Send {
+  if (client.options?.legacyMode) return nodeRedisSender(client.v4);
   const isCluster = 'getSlotMaster' in client;
   const isSentinel = 'getMasterNode' in client || 'release' in client;
   return (request) => {
