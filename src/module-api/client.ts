@@ -1,6 +1,5 @@
 /** The typed client: one method for each command of a module, on top of a client library. */
-import type { ArgsOf, Declaration, KeysOf, Module, Result } from './definition.ts';
-import type { Bytes } from './replies.ts';
+import type { Declaration, KeysOf, Module, Result, Values, WithBytes } from './definition.ts';
 import { type Request, senderOf, type Word } from './senders.ts';
 import { resultOf, typedSuffix } from './typed-reply.ts';
 
@@ -17,7 +16,7 @@ export type Commands<Defined> =
   Defined extends Module<infer Declarations, infer Name, infer Handlers>
     ? {
         readonly [Each in keyof Declarations & string as MethodName<Each, Name>]: (
-          ...input: Input<Given<KeysOf<Declarations[Each]>>, Given<ArgsOf<Declarations[Each]>>>
+          ...input: Input<Given<KeysOf<Declarations[Each]>>, Given<SentArgs<Declarations[Each]>>>
         ) => Promise<ResultOf<Handlers, Each>>;
       }
     : never;
@@ -29,8 +28,20 @@ type MethodName<Command, Name extends string> = string extends Name
     : Command;
 
 /** A handler receives Buffers, but a caller may pass any `Uint8Array`. */
-type Given<List> = { readonly [I in keyof List]: Widened<List[I]> };
-type Widened<Value> = Value extends Bytes ? Uint8Array : Value;
+type Given<List> = Readonly<WithBytes<List, Uint8Array>>;
+
+/** Like `ArgsOf`, but no argument can follow one that is left out. */
+type SentArgs<Declared> = [
+  ...Values<Declared extends { args: infer Args } ? Args : []>,
+  ...WithoutGaps<
+    Values<Declared extends { optional: infer Optional } ? Optional : []>,
+    Declared extends { rest: infer Rest } ? Values<Rest[]> : []
+  >,
+];
+type WithoutGaps<Optional, Rest extends unknown[]> = Optional extends [infer First, ...infer Others]
+  ? [(First | undefined)?, ...Absent<Others>] | [First, ...WithoutGaps<Others, Rest>]
+  : [...Extract<Optional, unknown[]>, ...Rest];
+type Absent<List extends unknown[]> = { [I in keyof List]?: undefined };
 
 /** A list that may be empty can be left out from the end. */
 type Input<Keys, Args> = [] extends Args

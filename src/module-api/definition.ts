@@ -35,6 +35,8 @@ export interface Call<Text> {
     ...args: Args | Argument[]
   ): ReplyTo<Name, Args, Text>;
   <Value = Reply<Text>>(command: string, ...args: Argument[]): Value;
+  // A choice between `call` and `callBuffer` is callable only through a signature that both have.
+  <Value = Reply<Bytes>>(command: string, ...args: Argument[]): Value;
 }
 
 /** The types that an argument can have, and the values that the handler receives for them. */
@@ -94,27 +96,45 @@ export type ArgsOf<Declared> = [
   ...(Declared extends { rest: infer Rest } ? Values<Rest[]> : []),
 ];
 
-/** The handler of a command with this declaration. */
-export interface Handler<Declared> {
+/** A list of values, with `Binary` in the place of each Buffer. */
+export type WithBytes<List, Binary> = { [I in keyof List]: BytesAs<List[I], Binary> };
+type BytesAs<Value, Binary> = Value extends Bytes ? Binary : Value;
+
+/** The handler of a command with this declaration. `Binary` is the type of `'bytes'`. */
+export interface Handler<Declared, Binary = Bytes> {
   /** It runs atomically, and must not be asynchronous. */
-  // biome-ignore lint/suspicious/noConfusingVoidType: a handler need not have a `return`
-  run(redis: Redis, keys: KeysOf<Declared>, args: ArgsOf<Declared>): Result | void;
+  run(
+    redis: Redis,
+    keys: WithBytes<KeysOf<Declared>, Binary>,
+    args: WithBytes<ArgsOf<Declared>, Binary>,
+    // biome-ignore lint/suspicious/noConfusingVoidType: a handler need not have a `return`
+  ): Result | void;
 }
 
 /** The mapped type lets the compiler infer each declaration before it checks the handler. */
-export type ModuleCommand<Declared> = { [Field in keyof Declared]: Declared[Field] } & Declaration &
-  Handler<Declared>;
+export type ModuleCommand<Declared, Binary = Bytes> = {
+  [Field in keyof Declared]: Declared[Field];
+} & Declaration &
+  Handler<Declared, Binary>;
 
 /**
  * `Declarations` is inferred before the handlers are checked, so it lacks their results. `Handlers`
- * is inferred from the same object afterwards.
+ * is inferred from the same object afterwards. `Binary` is what `run` accepts for `'bytes'`: the
+ * server passes Buffers, but a unit test may pass any `Uint8Array`.
  */
-export interface Module<Declarations, Name extends string = string, Handlers = unknown> {
+export interface Module<
+  Declarations,
+  Name extends string = string,
+  Handlers = unknown,
+  Binary = Uint8Array,
+> {
   /** The name in MODULE LIST. */
   readonly name: Name;
   /** A positive integer for MODULE LIST. The default is 1. */
   readonly version?: number;
-  readonly commands: { [Each in keyof Declarations]: ModuleCommand<Declarations[Each]> } & Handlers;
+  readonly commands: {
+    [Each in keyof Declarations]: ModuleCommand<Declarations[Each], Binary>;
+  } & Handlers;
 }
 
 /**
@@ -122,9 +142,9 @@ export interface Module<Declarations, Name extends string = string, Handlers = u
  * default export of the file that `loadmodule` names, or pass it in the `modules` option.
  */
 export function defineModule<const Declarations, Name extends string = string, Handlers = unknown>(
-  module: Module<Declarations, Name, Handlers>,
+  module: Module<Declarations, Name, Handlers, Bytes>,
 ): Module<Declarations, Name, Handlers> {
-  return module;
+  return module as Module<Declarations, Name, Handlers>;
 }
 
 /**

@@ -27,27 +27,32 @@ type Words<List> = List extends `${infer First} ${infer Others}` ? First | Words
 
 /** Only a counter beyond 2^53 makes one of these return a bigint. */
 type IntegerCommand = Words<
-  | 'COPY DBSIZE DEL EXISTS RENAMENX UNLINK PUBLISH SPUBLISH'
-  | 'EXPIRE EXPIREAT EXPIRETIME PERSIST PEXPIRE PEXPIREAT PEXPIRETIME PTTL TTL'
-  | 'APPEND DECR DECRBY INCR INCRBY MSETNX SETNX SETRANGE STRLEN'
-  | 'BITCOUNT BITPOS GETBIT SETBIT PFADD PFCOUNT'
-  | 'HDEL HEXISTS HINCRBY HLEN HSET HSETNX HSTRLEN'
-  | 'LINSERT LLEN LPUSH LPUSHX LREM RPUSH RPUSHX'
-  | 'SADD SCARD SISMEMBER SMOVE SREM XACK XDEL XLEN XTRIM'
-  | 'ZCARD ZCOUNT ZLEXCOUNT ZREM ZREMRANGEBYLEX ZREMRANGEBYRANK ZREMRANGEBYSCORE'
+  | 'DBSIZE PUBLISH SPUBLISH EXPIRETIME PEXPIRETIME PTTL TTL'
+  | 'APPEND DECR DECRBY INCR INCRBY SETRANGE STRLEN BITCOUNT BITPOS PFCOUNT'
+  | 'HINCRBY HLEN HSTRLEN LINSERT LLEN LPUSH LPUSHX LREM RPUSH RPUSHX SCARD XLEN XTRIM'
+  | 'ZCARD ZCOUNT ZLEXCOUNT ZREMRANGEBYLEX ZREMRANGEBYRANK ZREMRANGEBYSCORE'
 >;
-type StatusCommand = Words<'HMSET LSET LTRIM MSET PSETEX RENAME SETEX TYPE'>;
+type YesNoCommand = Words<
+  | 'COPY RENAMENX EXPIRE EXPIREAT PERSIST PEXPIRE PEXPIREAT'
+  | 'MSETNX SETNX GETBIT SETBIT PFADD HEXISTS HSETNX SISMEMBER SMOVE'
+>;
+type OkCommand = Words<'HMSET LSET LTRIM MSET PSETEX RENAME SETEX'>;
 type TextCommand = Words<'GETRANGE HINCRBYFLOAT INCRBYFLOAT ZINCRBY'>;
 type NullableCommand = Words<'GET GETDEL GETEX GETSET HGET LINDEX LMOVE RPOPLPUSH ZSCORE'>;
 type ListCommand = Words<
-  | 'HGETALL HKEYS HVALS KEYS LRANGE SDIFF SINTER SMEMBERS SUNION ZPOPMAX ZPOPMIN'
+  | 'HGETALL HKEYS HVALS KEYS LRANGE SDIFF SINTER SMEMBERS SUNION'
   | 'ZRANGE ZRANGEBYLEX ZRANGEBYSCORE ZREVRANGE ZREVRANGEBYLEX ZREVRANGEBYSCORE'
 >;
-type ExpiryOption = Words<'EX PX EXAT PXAT KEEPTTL'>;
+type ExpiryOption = EitherCase<Words<'EX PX EXAT PXAT'>>;
+type EitherCase<Word extends string> = Word | Lowercase<Word>;
 
 interface Replies<Args extends readonly unknown[], Text>
   extends Record<IntegerCommand, number>,
-    Record<StatusCommand, string>,
+    Record<YesNoCommand, 0 | 1>,
+    Record<'DEL' | 'EXISTS' | 'UNLINK', ByCount<Args, 1, 0 | 1, number>>,
+    Record<Words<'HDEL SADD SREM XDEL ZREM'>, ByCount<Args, 2, 0 | 1, number>>,
+    Record<'HSET' | 'XACK', ByCount<Args, 3, 0 | 1, number>>,
+    Record<OkCommand, 'OK'>,
     Record<TextCommand, Text>,
     Record<NullableCommand, Text | null>,
     Record<ListCommand, Text[]>,
@@ -56,15 +61,17 @@ interface Replies<Args extends readonly unknown[], Text>
     Record<'HMGET' | 'ZMSCORE', Each<Tail<Args>, Text | null>>,
     Record<'LPOP' | 'RPOP', ByCount<Args, 1, Text | null, Text[] | null>>,
     Record<'SPOP' | 'SRANDMEMBER', ByCount<Args, 1, Text | null, Text[]>>,
+    Record<'ZPOPMAX' | 'ZPOPMIN', ByCount<Args, 1, [member: Text, score: Text] | [], Text[]>>,
     Record<'ZRANK' | 'ZREVRANK', ByCount<Args, 2, number, [rank: number, score: Text]> | null> {
   MGET: Each<Args, Text | null>;
-  SET: Tail<Tail<Args>>[number] extends number | bigint | ExpiryOption | Lowercase<ExpiryOption>
-    ? string
-    : Text | string | null;
-  SMISMEMBER: Each<Tail<Args>, number>;
+  SET: SetReply<Tail<Tail<Args>>, Text>;
+  SMISMEMBER: Each<Tail<Args>, 0 | 1>;
   TIME: [seconds: Text, microseconds: Text];
+  TYPE: string;
   XADD: ByOption<Args, 'NOMKSTREAM', Text | null, Text>;
-  ZADD: ByOption<Args, 'INCR', Text | null, number>;
+  ZADD: Args['length'] extends 3
+    ? 0 | 1
+    : ByOption<Args, 'INCR', Text | null, ByCount<Args, 4, 0 | 1, number>>;
 }
 
 type Tail<Args extends readonly unknown[]> = Args extends readonly [unknown, ...infer Others]
@@ -79,9 +86,35 @@ type ByCount<Args extends readonly unknown[], Count, Exact, More> = Args['length
   ? Exact
   : More | (Count extends Args['length'] ? Exact : never);
 
-/** `With` if an argument is the literal `Option`. */
-type ByOption<Args, Option, With, Without> = Args extends readonly [infer First, ...infer Others]
-  ? First extends Option | Lowercase<Option & string>
-    ? With
-    : ByOption<Others, Option, With, Without>
-  : Without;
+/**
+ * `With` if an argument is the literal `Option`. The arguments are searched from both ends, because
+ * a spread may be among them. A spread whose elements are literals may or may not contain it.
+ */
+type ByOption<
+  Args extends readonly unknown[],
+  Option extends string,
+  With,
+  Without,
+> = Args extends readonly [infer First, ...infer Others]
+  ? IfOption<First, Option, With, ByOption<Others, Option, With, Without>>
+  : Args extends readonly [...infer Others, infer Last]
+    ? IfOption<Last, Option, With, ByOption<Others, Option, With, Without>>
+    : Without | IfOption<Args[number], Option, With, never>;
+
+type IfOption<Word, Option extends string, Then, Else> =
+  Word extends EitherCase<Option> ? Then : Else;
+
+/** SET replies with the old value if it has the option GET. An expiry time is not an option. */
+type SetReply<Options extends readonly unknown[], Text, Usual = 'OK'> = Options extends readonly [
+  infer First,
+  ...infer Others,
+]
+  ? First extends ExpiryOption
+    ? SetReply<Tail<Others>, Text, Usual>
+    : IfOption<First, 'GET', Text | null, SetReply<Others, Text, Usual | AddedBy<First, Text>>>
+  : Usual | AddedBy<Options[number], Text>;
+
+/** The replies that an argument of SET makes possible. An unknown one could be GET. */
+type AddedBy<Word, Text> = Word extends number | bigint | ExpiryOption | EitherCase<'KEEPTTL'>
+  ? never
+  : IfOption<Word, 'NX' | 'XX', null, Text | null>;

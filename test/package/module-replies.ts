@@ -18,6 +18,8 @@ const samples = [
   'EXPIRE|EXPIREAT|PEXPIRE|PEXPIREAT|DECRBY|INCRBY|INCRBYFLOAT|BITPOS|GETBIT s 1',
   'GETRANGE|SETRANGE|SETBIT|SETEX|PSETEX s 1 1',
   ...['NX', 'XX', 'GET', 'KEEPTTL', 'EX 5', 'px 5 nx'].map((options) => `SET s v ${options}`),
+  ...['SET s v NX GET', 'SET s v GET EX 5', 'DEL|EXISTS|UNLINK s h', 'SADD set b c'],
+  ...['HSET h a 1 b 2', 'ZADD z 1 b 2 c', 'ZPOPMAX|ZPOPMIN z 2'],
   'PFADD|PFCOUNT p',
   'HGETALL|HKEYS|HLEN|HVALS h',
   'HDEL|HEXISTS|HGET|HMGET|HSTRLEN h f',

@@ -52,12 +52,21 @@ declare const redis: Redis;
 declare const words: string[];
 is<string | null>()(redis.call('get', 'k'));
 is<Buffer | null>()(redis.callBuffer('GET', 'k'));
-is<string>()(redis.call('SET', 'k', words[0], 'EX', words.length));
+is<'OK'>()(redis.call('SET', 'k', words[0], 'EX', words.length));
 is<string | null>()(redis.call('SET', 'k', 'v', ...words));
 is<[string | null, string | null]>()(redis.call('HMGET', 'k', 'a', words[0]));
 is<(string | null)[]>()(redis.call('HMGET', 'k', ...words));
 is<string | string[] | null>()(redis.call('LPOP', 'k', ...words));
-is<number>()(redis.call('ZADD', 'k', 1, words[0]));
+is<number>()(redis.call('ZADD', 'k', 1, words[0], 2, words[1]));
+is<number>()(redis.call('ZADD', 'k', ...words));
+is<string | null>()(redis.call('ZADD', 'k', ...words, 'INCR', 1, 'm'));
+is<string | null>()(redis.call('XADD', 'k', ...words, 'NOMKSTREAM', '*', 'f', 'v'));
+declare const perhaps: 'INCR'[];
+is<string | number | null>()(redis.call('ZADD', 'k', ...perhaps, 1, 'm'));
+is<number>()(redis.call('EXISTS', 'a', 'b'));
+is<number>()(redis.call('EXISTS', ...words));
+is<string[]>()(redis.call('ZPOPMIN', 'k', 2));
+is<Buffer | 'OK' | null>()(redis.callBuffer('SET', 'k', 'v', words[0]));
 const unknownReply = redis.call(words[0]);
 is<Reply>()(unknownReply);
 // @ts-expect-error
@@ -76,6 +85,19 @@ export const sorted = new Set<string>(redis.call('SORT', 'k'));
 export const echoed: Uint8Array = redis.callBuffer('ECHO', 'k');
 export const wide: Reply<Uint8Array> = redis.callBuffer('GET', 'k');
 redis.call('SET', 'k', redis.call('ECHO', redis.call('INCR', 'k')));
+is<'OK' | null>()(redis.call('SET', 'k', 'v', 'NX', 'PX', words[0]));
+is<Buffer | null>()(redis.callBuffer('SET', 'k', 'v', 'NX', 'GET'));
+is<'OK'>()(redis.call('MSET', ...words));
+is<0 | 1>()(redis.call('EXISTS', 'k'));
+is<0 | 1>()(redis.call('SADD', 'k', words[0]));
+is<0 | 1>()(redis.call('PEXPIRE', 'k', 1));
+export const popped: [string, string] | [] = redis.call('ZPOPMIN', 'k');
+declare const method: 'call' | 'callBuffer';
+export const either: string | Uint8Array | null = redis[method]('GET', 'k');
+is<number>()(redis[method]<number>(words[0], ...words));
+types.commands.rest.run(redis, [new Uint8Array(1)], ['s', 1]);
+types.commands['types.all'].run(redis, ['a', 'b'], [1, new Uint8Array(1), 's']);
+export const reused = defineModule({ name: 'b', commands: { ...types.commands } });
 export const annotated: Module<{ a: { access: 'read'; keys: 1 } }> = defineModule({
   name: 'a',
   commands: { a: { access: 'read', keys: 1, run: (_, [key]) => key } },
@@ -97,6 +119,10 @@ is<number>()(await client.constant());
 (await commandsOf(annotated, db.connection()).a(['k'])) satisfies Result;
 await client.many(['a'], [undefined]);
 await client.many(['a'], [1, bytes]);
+await client.many(['a'], [words.at(0)?.length]);
+await client.many(['a'], [1, words[0] ? bytes : undefined]);
+// @ts-expect-error
+await client.many(['a'], [undefined, bytes]);
 // @ts-expect-error
 await client.all(['a'], [1, bytes, 's']);
 // @ts-expect-error
