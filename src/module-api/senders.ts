@@ -35,6 +35,10 @@ export function senderOf(client: object): Send {
   if (has('execAsPipeline') || Reflect.get(Object(client), 'isPipeline') === true) {
     throw new TypeError('commandsOf: pipelines and transactions are not supported');
   }
+  // This wrapper would send the options as an argument, and it hides the client behind it.
+  if (Object(client).constructor?.name === 'RedisLegacyClient') {
+    throw new TypeError('commandsOf: pass the client itself instead of the result of legacy()');
+  }
   if (has('addBuiltinCommand')) return ioredisSender(client as Ioredis);
   if (has('sendCommand')) return nodeRedisSender(client as NodeRedis);
   if (has('callBuffer')) {

@@ -102,6 +102,13 @@ for (const [name, options] of [
       await (client === sharded ? exerciseCluster : exercise)(client, options?.keyPrefix);
     }
     assert.throws(() => commandsOf(lockModule, single.multi()), TypeError);
+    if (single.legacy) assert.throws(() => commandsOf(lockModule, single.legacy()), /legacy\(\)/);
+    else {
+      const legacy = createClient({ ...server.nodeRedis, legacyMode: true });
+      await legacy.connect();
+      t.after(() => legacy.disconnect());
+      await exercise(legacy);
+    }
   });
 }
 
