@@ -188,3 +188,32 @@ test('Vitest in watch mode runs an edited module', async (t) => {
   });
   await watch(t, directory, [join(libraries, 'vitest/vitest.mjs'), '--watch']);
 });
+
+test("the drop-in clients take a module again when Vitest's files share a process", () => {
+  // Each evaluation of the module has its own number, so a server with an old copy is noticed.
+  const testFile = `import { Redis } from 'starling/ioredis';
+    import { commandsOf } from 'starling/module';
+    import { expect, test } from 'vitest';
+    import module, { copy } from './copy.js';
+    test('the server has the current copy', async () => {
+      expect(await commandsOf(module, new Redis()).get()).toBe(copy);
+    });`;
+  const directory = project('shared', {
+    'package.json': '{ "type": "module" }',
+    'copy.js': `export const copy = (globalThis.copies = (globalThis.copies ?? 0) + 1);
+      const commands = { 'copy.get': { access: 'read', run: () => copy } };
+      export default { name: 'copy', commands };`,
+    'setup.js': `import { loadModules } from 'starling/ioredis';
+      import module from './copy.js';
+      loadModules(module);`,
+    'a.test.js': testFile,
+    'b.test.js': testFile,
+    'vitest.config.mjs': `export default { test: {
+      setupFiles: ['./setup.js'],
+      poolOptions: { forks: { singleFork: true } },
+      testTimeout: 60_000,
+    } };`,
+  });
+  const output = run(directory, process.execPath, join(libraries, 'vitest/vitest.mjs'), 'run');
+  assert.match(stripVTControlCharacters(output), /Tests +2 passed/);
+});

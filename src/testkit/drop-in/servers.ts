@@ -60,7 +60,8 @@ export class Servers {
   readonly #refusing = new Set<Rule>();
   readonly #onRealTime = new Set<Rule>();
   #file: unknown;
-  readonly #modules = new Set<string | ModuleObject>();
+  /** The key is a file's path or an object's name. */
+  readonly #modules = new Map<unknown, string | ModuleObject>();
 
   constructor(scope: TimerScope) {
     this.#scope = scope;
@@ -110,7 +111,11 @@ export class Servers {
     };
   }
 
-  /** A server gets its commands when it starts, so a new module must precede the first server. */
+  /**
+   * A server gets its commands when it starts, so a new module must precede the first server. The
+   * exception is Vitest, which can evaluate a set-up file and its modules again while the servers
+   * of an earlier file or run are open. Those are closed, and their clients reconnect to new ones.
+   */
   loadModules(modules: readonly unknown[]): void {
     for (const given of modules) {
       const isFile = typeof given === 'string' && isModuleFile(given);
@@ -120,11 +125,17 @@ export class Servers {
         );
       }
       const module = isFile ? resolve(given) : (given as ModuleObject);
-      if (this.#modules.has(module)) continue;
-      if ([...this.#servers.values()].some(({ server }) => !server.isClosed)) {
+      const key = typeof module === 'string' ? module : (module.name ?? module);
+      if (this.#modules.get(key) === module) continue;
+      const open = [...this.#servers.values()].filter(({ server }) => !server.isClosed);
+      const file = vitestFileOf(this.#scope);
+      const isSetUpAgain = file !== undefined && (file !== this.#file || this.#modules.has(key));
+      if (open.length > 0 && !isSetUpAgain) {
         throw new Error('loadModules: a server has already started. Call it in a set-up file');
       }
-      this.#modules.add(module);
+      for (const { server } of open) void server.close();
+      this.#servers.clear();
+      this.#modules.set(key, module);
     }
   }
 
@@ -178,8 +189,9 @@ export class Servers {
     const transport = new MemoryTransport(this.#scopeOf(keyOf(address)), remoteHostOf(address));
     const world = new World(false, transport);
     world.date.scope = this.#scope;
-    const loadmodule = [...this.#modules].filter((module) => typeof module === 'string');
-    const modules = [...this.#modules].filter((module) => typeof module !== 'string');
+    const given = [...this.#modules.values()];
+    const loadmodule = given.filter((module) => typeof module === 'string');
+    const modules = given.filter((module) => typeof module !== 'string');
     const directives = loadmodule.length === 0 ? {} : { loadmodule };
     const plan = { ...planOf({ listen: false, directives, modules }), prepare: acceptAnyLogin };
     const isValid = Number.isInteger(port) && port > 0 && port < 2 ** 16;
