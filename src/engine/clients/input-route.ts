@@ -34,4 +34,6 @@ export interface RoutedConnection extends Carrier {
   resumeSoon(): void;
   /** Closes the connection once the requests that it has received have run. */
   closeWhenDone(): void;
+  /** The client has closed its side on another member, which will close this connection. */
+  leftElsewhere(): void;
 }

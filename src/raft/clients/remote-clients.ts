@@ -273,9 +273,7 @@ export class RemoteClient implements Connection {
 
   /** The client sends no more, so its waiting writes must stay ahead of its next connection's. */
   finished(): void {
-    const { session } = this.#connection as RoutedConnection;
-    session.leftBy ??= 'close';
-    this.#owner.host.engine.waits.inputChanged(session);
+    this.#connection?.leftElsewhere();
   }
 
   /** The session stays until its received writes have run, or this member stops leading. */

@@ -164,6 +164,10 @@ export class ClientConnection
     this.#depart().close();
   }
 
+  leftElsewhere(): void {
+    this.#depart().closeElsewhere();
+  }
+
   closed(reason: string): void {
     this.#server.beginEvent();
     if (!this.session.isClosed) this.#server.clients.lost(this, reason);

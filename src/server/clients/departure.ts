@@ -15,6 +15,7 @@ import { detach } from '../../engine/clients/detach.ts';
 import type { QueryBuffer } from '../../engine/clients/query-buffer.ts';
 import { commandFlags } from '../../engine/command.ts';
 import { replyError } from '../../engine/execute.ts';
+import { mayChangeData } from '../../engine/scheduling/written-keys.ts';
 import { isOwnWait } from '../../engine/waiting/reasons.ts';
 import { waitOf } from '../../engine/waiting/wait.ts';
 import type { Runtime } from '../runtime.ts';
@@ -56,17 +57,28 @@ export class Departure {
 
   /** The client sends no more; see (1). */
   close(): void {
+    this.#leave(() => {
+      this.#limitIndexWait();
+      this.#closeIfDone();
+    });
+  }
+
+  /** Like `close`, for a client of another Raft member. That member ends the session. */
+  closeElsewhere(): void {
+    if (this.#connection.session.leftBy === undefined) this.#leave(() => this.#limitIndexWait());
+  }
+
+  #leave(afterRun: () => void): void {
     const { session } = this.#connection;
     session.leftBy ??= 'close';
-    this.#parts.runner.afterRun = () => this.#closeIfDone();
-    this.#closeIfDone();
+    this.#parts.runner.afterRun = afterRun;
+    afterRun();
     this.#server.engine.waits.inputChanged(session);
   }
 
   #closeIfDone(): void {
     const connection = this.#connection;
     const { session } = connection;
-    if (session.blocked?.reason === 'index') this.#limitIndexWait();
     const willResume = !session.isClosing && !this.#isAbandoned();
     if (session.isClosed || (!connection.mayRun() && willResume)) return;
     this.#server.clients.lost(connection, '');
@@ -79,7 +91,7 @@ export class Departure {
     const { engine, platform } = server;
     const { session } = this.#connection;
     const wait = waitOf(session);
-    if (wait === undefined || wait.command.command.isWrite) return;
+    if (wait?.reason !== 'index' || wait.command.command.isWrite) return;
     this.#indexUntilUs ??= engine.monotonicUs() + 1000 * indexMsMax;
     const delayMs = Math.max(0, Math.ceil((this.#indexUntilUs - engine.monotonicUs()) / 1000));
     platform.clock.after(delayMs, () => server.event(() => this.#failQuery()));
@@ -96,8 +108,8 @@ export class Departure {
   }
 
   #hasWrite(): boolean {
-    for (const request of bufferedRequests(this.#server, this.#parts.query)) {
-      if (!isRead(request)) return true;
+    for (const { command } of bufferedRequests(this.#server, this.#parts.query)) {
+      if (command !== undefined && mayChangeData(command)) return true;
     }
     return false;
   }
