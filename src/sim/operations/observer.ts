@@ -126,8 +126,10 @@ export class RuleObserver extends Observer<ServerMember> {
     const kept = run.unlinked;
     if (link === undefined) run.unlinked = undefined;
     else if (link.state !== 'connected') {
-      // Only a replica that was in sync is certain to tell its primary how far it had come.
-      if (kept === undefined && member.syncState === 'synced') run.unlinked = dataOf(replica);
+      // Only a replica that was in sync is certain to tell its primary how far it had come. At
+      // offset 0 it looks like a new one, which is a known fault (docs/maturity.md).
+      const tells = member.syncState === 'synced' && replica.replication.history.offset > 0;
+      if (kept === undefined && tells) run.unlinked = dataOf(replica);
     } else if (kept !== undefined) {
       run.unlinked = undefined;
       const primary = this.#primaryOf(replica);
