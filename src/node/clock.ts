@@ -1,6 +1,6 @@
 /** Implements `Clock` with Node's timers and the system's wall and monotonic clocks. */
 import { type Clock, delayMsMax } from '../platform/clock.ts';
-import { clearTimeout, dateNow, monotonicMs, SystemDate, setTimeout } from './timers.ts';
+import { clearTimeout, dateNow, monotonicUs, SystemDate, setTimeout } from './timers.ts';
 import { Turn } from './turn.ts';
 
 /**
@@ -11,7 +11,7 @@ import { Turn } from './turn.ts';
 export function nodeClock(turn = new Turn(), keepsProcess = true): Clock {
   return {
     nowMs: dateNow,
-    monotonicUs: () => Math.floor(monotonicMs() * 1000),
+    monotonicUs,
     utcOffsetMs: (atMs) => -new SystemDate(atMs).getTimezoneOffset() * 60_000,
     after(delayMs, run) {
       // Node's timers can fire up to 1 ms early, and fire at once if the delay exceeds

@@ -46,6 +46,18 @@ export function monotonicMs(): number {
   return now.call(performance);
 }
 
+const hrtime = original(process.hrtime, '_hrtime');
+const [originSeconds] = hrtime();
+
+/**
+ * Returns the monotonic time in whole microseconds, from another origin than `monotonicMs`. It is
+ * read for every command, and on Node.js 20 `hrtime` is faster than `performance.now`.
+ */
+export function monotonicUs(): number {
+  const time = hrtime();
+  return (time[0] - originSeconds) * 1_000_000 + ((time[1] / 1000) | 0);
+}
+
 /** Returns true if a `now` function is built into the engine. */
 export function isNative(f: () => number): boolean {
   // A bound function has the same source text.
