@@ -22,15 +22,19 @@ const log2High = 0.30102999566361177;
 const log2Low = 3.694239077158931e-13;
 
 /** The steps between two powers of two. */
-const steps = 64;
+const stepBits = 6;
+const steps = 1 << stepBits;
 /** 2^(i / steps) in two parts. */
 const highs = new Float64Array(steps);
 const lows = new Float64Array(steps);
 /** 2^(i - scaleBias). */
 const scaleBias = 1022;
 const scales = Float64Array.from({ length: 2046 }, (_, i) => scaled(1, i - scaleBias));
-/** The low part of the last result of `logarithm`, and the two parts of that of `excess`. */
-const parts = new Float64Array(3);
+/**
+ * The low part of the last result of `logarithm`, the two parts of that of `excess`, and the two
+ * parts of its argument. V8 would allocate each fraction that is passed to a function this large.
+ */
+const parts = new Float64Array(5);
 
 // Multiply by the 64th root of 2 repeatedly. The root comes from taking square roots, each
 // corrected by one step of Newton's method.
@@ -96,36 +100,51 @@ function integerPower(base: number, exponent: number): number {
 
 /** Returns e^(high + low). */
 function exponential(high: number, low: number): number {
-  const count = stepCount(high);
-  excess(high, low, count);
+  parts[3] = high;
+  parts[4] = low;
+  const count = excess();
   const power = highs[count & (steps - 1)];
   const rounded = power + parts[1] + (sumError(power, parts[1]) + parts[2]);
-  return rounded * scales[scaleBias + Math.floor(count / steps)];
+  return rounded * scales[scaleBias + (count >> stepBits)];
 }
 
 /** Returns ln x, and leaves its low part in `parts`. It corrects an estimate by Newton's method. */
 function logarithm(x: number): number {
-  const estimate = roughLog(x);
-  const count = stepCount(estimate);
-  excess(estimate, 0, count);
-  const power = highs[count & (steps - 1)];
-  const twos = Math.floor(count / steps);
-  const mantissa = Math.abs(twos) < scaleBias ? x * scales[scaleBias - twos] : scaled(x, -twos);
-  const correction = (mantissa - power - parts[1] - parts[2]) / mantissa;
+  const estimate = estimatedLog(x);
+  parts[3] = estimate;
+  parts[4] = 0;
+  const count = excess();
+  const mantissa = reduced(x, count >> stepBits);
+  const error = (mantissa - highs[count & (steps - 1)] - parts[1] - parts[2]) / mantissa;
+  const correction = error + (error * error) / 2;
   parts[0] = sumError(estimate, correction);
   return estimate + correction;
 }
 
-/** Returns the number of steps for which 2^(count / steps) is nearest to e^x. */
-function stepCount(x: number): number {
-  return Math.round(x * (steps / Math.LN2)) | 0;
+/** Returns ln x to about 34 bits, from the series of the inverse hyperbolic tangent. */
+function estimatedLog(x: number): number {
+  const twos = exponentOf(x * Math.SQRT2);
+  const mantissa = reduced(x, twos);
+  const s = (mantissa - 1) / (mantissa + 1);
+  const z = s * s;
+  const series = 2 + z * (2 / 3 + z * (2 / 5 + z * (2 / 7 + z * (2 / 9 + z * (2 / 11)))));
+  return twos * Math.LN2 + s * series;
+}
+
+/** Returns x / 2^twos. */
+function reduced(x: number, twos: number): number {
+  return Math.abs(twos) < scaleBias ? x * scales[scaleBias - twos] : scaled(x, -twos);
 }
 
 /**
- * Leaves in `parts` by how much e^(high + low) exceeds the high part of 2^(count / steps), after
- * both have been divided by the whole powers of two.
+ * Returns the count for which 2^(count / steps) is nearest to e^x, where x is in `parts`. Leaves in
+ * `parts` by how much e^x exceeds the high part of that power, after both have been divided by the
+ * whole powers of two.
  */
-function excess(high: number, low: number, count: number): void {
+function excess(): number {
+  const high = parts[3];
+  const low = parts[4];
+  const count = Math.floor(high * (steps / Math.LN2) + 0.5) | 0;
   const coarse = high - count * (ln2High / steps);
   const fine = low - count * (ln2Low / steps);
   const r = coarse + fine;
@@ -141,6 +160,7 @@ function excess(high: number, low: number, count: number): void {
     productError(highs[step], seriesHigh) +
     highs[step] * seriesLow +
     lows[step] * (1 + seriesHigh + seriesLow);
+  return count;
 }
 
 /** Returns exactly what rounding drops from `a + b` (Knuth). */
