@@ -3,8 +3,10 @@
  * script's text, and clients may cache any number of scripts that they hardly ever run. A script
  * without code is compiled again when it is next run.
  *
- * The scripts that were compiled last keep their code. After that, only those that have run often
- * enough to repay a compilation keep it, up to a share of the heap.
+ * The scripts that were compiled last keep their code. After that, only those that have run more
+ * than once keep it, up to a share of the heap. When that share is used up, a script can only
+ * replace one that is idle. Otherwise, scripts that are called in rotation would all lose their
+ * code just before they need it.
  *
  * (1) A script has code if and only if it is in one of the two queues.
  */
@@ -12,9 +14,7 @@ import type { LuaFunction } from '../lua/value.ts';
 
 /** An application with no more scripts than this never has one compiled twice. */
 const recentScriptsMax = 100;
-const frequentRunsMin = 4;
-/** The share of the heap limit that the code of the frequent scripts may take. */
-const frequentHeapShare = 1 / 8;
+const frequentRunsMin = 2;
 /** Estimates for a script's own code, and for a script that shares the code of a template. */
 const codeBytes = { base: 4000, perCharacter: 20, shared: 500 };
 
@@ -22,7 +22,7 @@ export interface Compilable {
   /** The source code without the shebang. */
   readonly body: string;
   main: LuaFunction | undefined;
-  /** The number of runs since the script was cached, or since it left the frequent scripts. */
+  /** The number of runs since the script was cached, or since it last competed for room. */
   runs: number;
 }
 
@@ -32,13 +32,13 @@ export class CompiledScripts {
   readonly #frequent = new Set<Compilable>();
   #frequentBytes = 0;
 
-  /** Gives a script its code. Other scripts may lose theirs. */
-  add(script: Compilable, main: LuaFunction, heapLimitBytes: number): void {
+  /** Gives a script its code. Others may lose theirs, to keep the frequent ones in `bytesMax`. */
+  add(script: Compilable, main: LuaFunction, bytesMax: number): void {
     script.main = main;
     this.#recent.add(script);
     if (this.#recent.size <= recentScriptsMax) return;
     const [oldest] = this.#recent;
-    if (oldest.runs >= frequentRunsMin) this.#promote(oldest, heapLimitBytes * frequentHeapShare);
+    if (oldest.runs >= frequentRunsMin) this.#promote(oldest, bytesMax);
     else this.remove(oldest);
   }
 
@@ -50,13 +50,20 @@ export class CompiledScripts {
 
   #promote(script: Compilable, bytesMax: number): void {
     this.#recent.delete(script);
-    this.#frequentBytes += bytesOf(script);
-    for (const oldest of this.#frequent) {
-      if (this.#frequentBytes <= bytesMax) break;
-      this.remove(oldest);
-      oldest.runs = 0;
-    }
     this.#frequent.add(script);
+    this.#frequentBytes += bytesOf(script);
+    while (this.#frequentBytes > bytesMax) {
+      const [oldest] = this.#frequent;
+      if (oldest.runs === 0) {
+        this.remove(oldest);
+        continue;
+      }
+      // The oldest script is in use, so it moves to the back and the new one has to go.
+      oldest.runs = script.runs = 0;
+      this.#frequent.delete(oldest);
+      this.#frequent.add(oldest);
+      this.remove(script);
+    }
   }
 }
 

@@ -86,7 +86,7 @@ export class Scripts {
   }
 
   #keepCode(script: Script, main: LuaFunction): void {
-    this.cache.compiled.add(script, main, this.#engine.heapUse.limitBytes);
+    this.cache.compiled.add(script, main, this.#engine.heapUse.bytesMax);
   }
 
   flush(): void {

@@ -160,18 +160,26 @@ test('of many scripts, only the recent and the frequent ones keep their code', (
   const { cache } = test.server.scripting.scripts;
   const load = (i: number): string =>
     client.ask('SCRIPT', 'LOAD', `local v${i} = ${i} return v${i}`).slice(5, -2);
-  const shas = Array.from({ length: 150 }, (_, i) => load(i));
-  const compiled = (): number => shas.filter((sha) => cache.find(sha)?.main).length;
-  assert.equal(compiled(), 100);
-  assert.equal(cache.find(shas[149])?.main?.isReady, false);
-  for (let round = 0; round < 4; round++) {
-    for (const [i, sha] of shas.entries())
-      assert.equal(client.ask('EVALSHA', sha, '0'), `:${i}\r\n`);
-    if (round === 0) assert.equal(compiled(), 100);
-  }
-  for (let i = 150; i < 300; i++) load(i);
+  const shas = Array.from({ length: 600 }, (_, i) => load(i));
+  const compiled = (): string[] => shas.filter((sha) => cache.find(sha)?.main);
+  const run = (count: number): void => {
+    for (let i = 0; i < count; i++) assert.equal(client.ask('EVALSHA', shas[i], '0'), `:${i}\r\n`);
+  };
+  assert.equal(compiled().length, 100);
+  assert.equal(cache.find(shas[599])?.main?.isReady, false);
+  run(400);
+  assert.equal(compiled().length, 100);
   // The test server's heap has room for the code of only some of the frequent scripts.
-  assert.ok(compiled() > 100 && compiled() < 150, `${compiled()}`);
+  run(400);
+  const kept = compiled().length;
+  assert.ok(kept > 300 && kept < 400, `${kept}`);
+  const first = cache.find(shas[0])?.main;
+  for (let round = 0; round < 3; round++) run(400);
+  assert.ok(first !== undefined && cache.find(shas[0])?.main === first, 'a busy script stays');
+  for (let round = 0; round < 6; round++) {
+    for (const sha of shas.slice(400)) client.ask('EVALSHA', sha, '0');
+  }
+  assert.deepEqual(compiled().slice(-200), shas.slice(400), 'idle scripts make room');
 });
 
 test('functions of a library share variables, which are deleted with it', () => {
