@@ -33,6 +33,12 @@ const sameMax = 16;
 /** A row ends when unsent replies exceed this size, so that output limits can be checked. */
 const sameReplyBytesMax = 8192;
 
+/**
+ * The commands of a row that take less than this are added to the statistics together. A whole row
+ * of them stays far below any slow log threshold that allows rows.
+ */
+const quickUsMax = 4;
+
 const unfit = commandFlags.blocking | commandFlags.pubsub;
 
 /**
@@ -102,6 +108,8 @@ export function executeSame(
   let i = first;
   let mark = 0;
   let startUs = stopwatch.read();
+  let quickUs = 0;
+  let quickCount = 0;
   do {
     mark = session.reply.length;
     batch.open(engine, i);
@@ -109,7 +117,11 @@ export function executeSame(
     if (engine.feed === undefined) runOne(engine, session, command);
     else runAndPropagate(engine, session, command);
     const endUs = stopwatch.read();
-    engine.observeRow(session, command, endUs - startUs, 1);
+    if (endUs - startUs >= quickUsMax) engine.observeRow(session, command, endUs - startUs, 1);
+    else {
+      quickUs += endUs - startUs;
+      quickCount++;
+    }
     startUs = endUs;
     i++;
   } while (
@@ -122,6 +134,7 @@ export function executeSame(
   engine.running = undefined;
   const count = i - first;
   if (count === 0) return 0;
+  if (quickCount > 0) engine.observeRow(session, command, quickUs, quickCount);
   // A long reply ends the row, so only the last reply can be large.
   const replyBytes = session.reply.length - mark;
   if (replyBytes >= engine.logs.replyBytes) engine.logs.replied(session, command, replyBytes);
