@@ -240,9 +240,24 @@ export type DryRun = Pick<Context, 'args' | 'command' | 'db' | 'keyRights' | 'ke
 /** Returns the key or pattern for which the handler's own ACL checks would refuse the request. */
 export type KeyCheck = (request: DryRun) => string | undefined;
 
-// Tests run without a type check, so these messages repeat what the compiler would say.
-const rowsFile = 'the rows.ts of the directory that calls family() in this stack trace';
-const handlersFile = 'the file that calls family() in this stack trace';
+/**
+ * Returns the source file that has called `family`, for an error message. Tests run without a type
+ * check, so those messages repeat what the compiler would say. A bundle has no source paths.
+ */
+function familyFile(): string | undefined {
+  const frames = (new Bug().stack ?? '').replaceAll('\\', '/').matchAll(/.*\/(src\/.+)\.[jt]s:/g);
+  return [...frames]
+    .map(([, path]) => `${path}.ts`)
+    .find((path) => path !== 'src/engine/command.ts');
+}
+
+function missingRow(name: string): Bug {
+  const file = familyFile();
+  const where = file
+    ? `${file.replace(/[^/]+$/, 'rows.ts')}, or wherever ${file} gets its rows`
+    : 'the rows of its family';
+  return new Bug(`${name} has a handler but no row: add one to ${where}`);
+}
 
 /** Pairs each row of a command family with its handler. */
 export function family<const Rows extends CommandRows>(
@@ -252,7 +267,7 @@ export function family<const Rows extends CommandRows>(
 ): CommandDefinition[] {
   const named: Readonly<Record<string, unknown>> = handlers;
   for (const name in named) {
-    if (!(name in rows)) throw new Bug(`${name} has a handler but no row: add one to ${rowsFile}`);
+    if (!(name in rows)) throw missingRow(name);
   }
   return Object.entries(rows).map(([name, row]) => ({
     ...define(name, row, named[name]),
@@ -281,7 +296,7 @@ function define(name: string, row: CommandRow, handlers: unknown): CommandDefini
 
 function handlerOf(name: string, value: unknown): Handler {
   if (typeof value === 'function') return value as Handler;
-  throw new Bug(`${name} has a row but no handler: add one to ${handlersFile}`);
+  throw new Bug(`${name} has a row but no handler: add one to ${familyFile() ?? 'its family'}`);
 }
 
 /** The compiled command. */

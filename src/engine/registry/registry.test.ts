@@ -90,13 +90,13 @@ test('a name that two families declare is a bug', () => {
 
 test('rows without a handler and handlers without a row do not compile', () => {
   // @ts-expect-error no handler for get
-  assert.throws(() => family({ get: row }, {}), /get has a row but no handler/);
+  assert.throws(() => family({ get: row }, {}), /no handler: add one to src\/.*registry.test.ts$/);
   // @ts-expect-error no handler for config|set
   assert.throws(() => family({ config: rows.config }, { config: { get: nothing } }));
   // @ts-expect-error no handler for command itself
   assert.throws(() => family({ command: rows.command }, { command: { count: nothing } }));
   // @ts-expect-error no row for put
-  assert.throws(() => family({ get: row }, { get: nothing, put: nothing }), /put .* rows\.ts/);
+  assert.throws(() => family({ get: row }, { get: nothing, put: nothing }), /put .*\/rows\.ts/);
 });
 
 function compiled(extra: Partial<CommandRow>): Command {
