@@ -3,6 +3,8 @@
  * current primaries. A client could not do that during a partition.
  *
  * (1) While there is no primary, the check is inconclusive, because the data may return with one.
+ * (2) Sentinels are needed only to choose between several primaries. If none of them is running,
+ *     the servers are checked like a primary with replicas.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import type { SentinelNode } from '../../server/sentinel/node.ts';
@@ -48,7 +50,10 @@ function primariesOf({ kind, members, servers }: Audited): readonly SimServer[] 
     case 'sentinel': {
       const sentinels = members.slice(servers.length) as Member<SentinelNode>[];
       const named = namedPrimary(servers, sentinels, serviceName);
-      return named?.isPrimary && isNamed(named, sentinels, serviceName) ? [named] : [];
+      if (named?.isPrimary && isNamed(named, sentinels, serviceName)) return [named];
+      // See (2).
+      const primaries = servers.filter(isPrimary);
+      return named === undefined || primaries.length === 1 ? primaries : [];
     }
     case 'cluster':
       return areSlotsServed(servers) ? connectedMajority(servers).filter(isPrimary) : [];

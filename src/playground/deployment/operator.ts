@@ -9,6 +9,7 @@ import type { Platform } from '../../platform/platform.ts';
 import type { Reply } from '../../replies/reply.ts';
 import { replyJson } from '../../services/console/json.ts';
 import type { SimNode } from '../../testkit/lab/nodes.ts';
+import { helpFor } from '../model/help.ts';
 import type { Exchange } from '../model/messages.ts';
 
 const exchangesMax = 50;
@@ -35,7 +36,9 @@ export class Operator {
       this.exchanges = this.exchanges.map((one) => (one === sent ? { ...sent, reply } : one));
     };
     const words = splitWords(byteText(line)) ?? [];
+    const help = helpFor(words);
     if (words.length === 0) replied({ error: 'Invalid command line' });
+    else if (help !== undefined) replied(help);
     else {
       const silence = { error: `No reply from ${sent.prompt}` };
       this.#linkTo(node).send(words, (reply) =>

@@ -206,14 +206,17 @@ function* partitionUnderSentinel(run: Deployment): Steps<string> {
       receives those writes. Compare the numbers of keys.`,
     button: 'Heal the partition',
   };
-  const healedMs = run.nowMs;
+  const [healedMs, earlier] = [run.nowMs, new Set(run.writer.acknowledged)];
   for (const name of ['node-1', clientName]) run.inject('heal', name);
   yield () => isInSync(run.servers[0]);
   const delay = seconds(run.nowMs - healedMs);
   const lost = yield* recovered(run);
+  const late = grouped(run.lost.filter((number) => !earlier.has(number)).length);
   return `After another ${delay}, the Sentinels made node-1 a replica, and it replaced its data with
     that of ${promoted}. The partition lost ${writes(lost)}, although the client saw OK for each.
-    The manual shows how to limit this loss, and how to replay the lost writes.`;
+    Of these, ${late} came after the network healed: until the Sentinels told it otherwise, node-1
+    still acted as a primary, and the client had no reason to leave it. The manual shows how to
+    limit this loss, and how to replay the lost writes.`;
 }
 
 function* partitionUnderRaft(run: Deployment): Steps<string> {

@@ -15,7 +15,7 @@ const conclusions: Readonly<Record<ScenarioName, RegExp>> = {
   'power-rdb': /lost 4\d acknowledged/,
   'power-aof': /lost 0 acknowledged/,
   failover: /replica of node-[23]/,
-  'partition-sentinel': /lost [1-9]\d+ acknowledged/,
+  'partition-sentinel': /lost [1-9]\d+ acknowledged.* [1-9]\d* came after the network healed/,
   'partition-raft': /lost 0 acknowledged/,
   'slot-move': /0 of the client's writes failed, and the move lost 0 /,
 };
@@ -59,6 +59,20 @@ for (const name of Object.keys(deployments) as RunName[]) {
     const other = await Session.start(name, { ...recording, actions: [], endMs: stepMs });
     other.step();
     assert.equal(other.replay, 'different');
+  });
+}
+
+for (const fault of ['kill', 'cut'] as const) {
+  slowTest(`lost writes are counted after a ${fault} of all Sentinels`, async () => {
+    const session = await Session.start('sentinel');
+    const sentinels = session.frame.nodes.filter(({ role }) => role === 'sentinel');
+    for (const { name } of sentinels) session.act([fault, name]);
+    pass(session, 1050);
+    const { acknowledged } = session.frame.client;
+    session.act(['command', 'node-1', 'FLUSHALL']);
+    pass(session, 500);
+    assert.ok(acknowledged > 0);
+    assert.equal(session.frame.client.lost, acknowledged);
   });
 }
 

@@ -28,6 +28,8 @@ export interface Opened {
   readonly keys: number;
   /** The keys of the file that had expired, and were skipped. */
   readonly expiredKeys: number;
+  /** The number of the first database that has keys, or 0 if none has. */
+  readonly firstDatabase: number;
 }
 
 export interface Results {

@@ -67,10 +67,11 @@ export function useDatabase(): DatabaseState {
     links.next = link;
     link.ask({ is: 'open', file }).then(
       (opened) => adopt(link, opened, file),
-      (error: unknown) => {
+      async (error: unknown) => {
+        const failure = file ? await failureOf(file, textOf(error)) : textOf(error);
         if (link !== links.next) return;
         cancel();
-        setProblem(file ? failureOf(file, textOf(error)) : textOf(error));
+        setProblem(failure);
       },
     );
   };
@@ -84,10 +85,27 @@ function refusalOf(file: File | undefined): string {
   return `${file.name} is too large: it has ${sizes}. Load it into a server instead.`;
 }
 
-function failureOf({ name }: File, message: string): string {
+async function isGzip(file: File): Promise<boolean> {
+  const start = await file
+    .slice(0, 2)
+    .arrayBuffer()
+    .catch(() => new ArrayBuffer(0));
+  const [first, second] = new Uint8Array(start);
+  return first === 0x1f && second === 0x8b;
+}
+
+async function failureOf(file: File, message: string): Promise<string> {
+  const { name } = file;
+  if (await isGzip(file)) return `${name} is compressed with gzip. Unpack it first, with gunzip.`;
   const [, cause] = /^The database could not be opened: (.*)/s.exec(message) ?? [];
   if (cause === undefined) return `${name} could not be opened. ${message}`;
   if (cause.includes('Wrong signature')) return `${name} is not an RDB file.`;
+  // The server's own advice names a directive, which a visitor cannot set.
+  const [, version] = /Can't handle RDB format version (\d+)/.exec(cause) ?? [];
+  if (version !== undefined) {
+    const advice = 'If a newer Redis or Valkey wrote it, try a newer version of Starling.';
+    return `${name} has RDB version ${version}, which the playground cannot read. ${advice}`;
+  }
   // The server's log, which follows that of Redis, has the specific reason at its end.
   const reason = cause.replace(/^.*-> /s, '');
   return `${name} is damaged, incomplete or in an unsupported format: ${reason}`;

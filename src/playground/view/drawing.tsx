@@ -8,6 +8,7 @@ import type { TopologyNode } from '../../console/model/topology.ts';
 import { SlotStrip } from '../../console/view/topology.tsx';
 import { arrowBetween, type Box, layoutOf } from '../model/layout.ts';
 import type { Frame, NodePicture } from '../model/messages.ts';
+import { Named } from './named.tsx';
 
 export interface DrawingProps {
   readonly frame: Frame;
@@ -83,7 +84,7 @@ function NodeText({ node }: { node: NodePicture }): VNode {
       {source && <span class="hidden">of {source.name} </span>}
       {(isDown ? [] : facts).map((fact, i) => (
         <span class="quiet" key={i}>
-          {fact}{' '}
+          <Named text={fact} />{' '}
         </span>
       ))}
       <strong>{problems.filter(Boolean).join(', ')}</strong>

@@ -1,6 +1,6 @@
 /** Opens an RDB file, and shows the database in the console's key browser. */
 import type { VNode } from 'preact';
-import { useRef } from 'preact/hooks';
+import { useMemo, useRef } from 'preact/hooks';
 import type { Session } from '../../console/view/api.ts';
 import { Keys } from '../../console/view/keys.tsx';
 import { MayContext } from '../../console/view/may.ts';
@@ -39,7 +39,11 @@ export function FileView({
   };
   // A new database starts at the top of its keys, not at the selection in the previous one.
   const first = useRef(current?.number ?? 1).current;
-  const selection = current?.number === first ? query : noSelection;
+  const selection = useMemo(() => {
+    const shown = new URLSearchParams(current?.number === first ? query : undefined);
+    if (!shown.has('db')) shown.set('db', String(current?.firstDatabase ?? 0));
+    return shown;
+  }, [current, query]);
   return (
     <section
       class="file"
@@ -84,8 +88,6 @@ export function FileView({
     </section>
   );
 }
-
-const noSelection = new URLSearchParams();
 
 function summaryOf({ expiredKeys, file, keys }: OpenDatabase): string {
   if (file === undefined) return 'Until then, this is the sample data of the prompt.';

@@ -3,6 +3,7 @@ import type { VNode } from 'preact';
 import { linkTo } from '../../console/view/hooks.ts';
 import { type ScenarioName, scenarios } from '../model/catalog.ts';
 import type { Frame } from '../model/messages.ts';
+import { Named } from './named.tsx';
 
 /** The playground is a directory of the documentation site. */
 export function manualLink(page: string): string {
@@ -24,7 +25,9 @@ export function GuidePanel({ frame: { guide, replay }, name, next }: GuideProps)
   return (
     <section class="card guide" aria-label="Guide" data-state={state}>
       <h2>{state === 'finished' ? 'Outcome' : `Step ${texts.length}`}</h2>
-      <p aria-live="polite">{texts.at(-1)}</p>
+      <p aria-live="polite">
+        <Named text={texts.at(-1) ?? ''} />
+      </p>
       <div class="bar">
         {(state === 'waiting' || state === 'running') && (
           // A disabled button would lose the focus.
@@ -49,7 +52,9 @@ export function GuidePanel({ frame: { guide, replay }, name, next }: GuideProps)
           <summary>Earlier steps</summary>
           <ol>
             {texts.slice(0, -1).map((text) => (
-              <li key={text}>{text}</li>
+              <li key={text}>
+                <Named text={text} />
+              </li>
             ))}
           </ol>
         </details>

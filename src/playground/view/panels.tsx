@@ -6,6 +6,7 @@ import { Bytes, Tabs } from '../../console/view/parts.tsx';
 import { CommandLine } from '../../console/view/prompt.tsx';
 import type { Exchange, Frame } from '../model/messages.ts';
 import { clockText } from './controls.tsx';
+import { Named } from './named.tsx';
 import { Transcript } from './transcript.tsx';
 
 export function EventPanel({ frame }: { frame: Frame }): VNode {
@@ -31,7 +32,8 @@ export function EventPanel({ frame }: { frame: Frame }): VNode {
           <li key={number} class={line === '' ? 'fault' : undefined}>
             <time>{clockText(atMs)}</time>
             <p>
-              <b>{node}</b> {tab === 'events' || line === '' ? meaning : <Bytes of={line} />}
+              <b>{node}</b>{' '}
+              {tab === 'events' || line === '' ? <Named text={meaning} /> : <Bytes of={line} />}
             </p>
           </li>
         ))}

@@ -7,6 +7,7 @@ import { linkTo, textOf } from '../../console/view/hooks.ts';
 import { Failure } from '../../console/view/parts.tsx';
 import { CommandLine } from '../../console/view/prompt.tsx';
 import { counted } from '../../replies/units.ts';
+import { helpFor } from '../model/help.ts';
 import type { Exchange } from '../model/messages.ts';
 import { examples } from '../model/samples.ts';
 import type { DatabaseState, OpenDatabase } from './database.ts';
@@ -32,14 +33,26 @@ export function usePrompt(database: OpenDatabase | undefined): Prompt {
     if (words.length === 0) return;
     const sent = { number: ++count.current, prompt: '', line, reply: undefined };
     setExchanges((old) => [...old, sent].slice(-exchangesMax));
-    void database.link
-      .ask({ is: 'run', caller: 'prompt', commands: [words] })
+    const help = helpFor(words);
+    const replies = help
+      ? Promise.resolve([help])
+      : database.link.ask({ is: 'run', caller: 'prompt', commands: [words] });
+    void replies
       .catch((error: unknown) => [{ error: byteText(textOf(error)) }])
       .then(([reply]) => {
         setExchanges((old) => old.map((one) => (one === sent ? { ...sent, reply } : one)));
       });
   };
   return { exchanges, send };
+}
+
+function greetingOf({ file, firstDatabase, keys, version }: OpenDatabase): string {
+  const data = `${counted(keys, 'key')} ${file ? `from ${file.name}` : 'of sample data'}`;
+  const advice =
+    firstDatabase === 0
+      ? 'Type a command.'
+      : `Database 0 is empty, so begin with SELECT ${firstDatabase}.`;
+  return `Starling ${version} is ready, with ${data}. ${advice}`;
 }
 
 export function PromptView({
@@ -65,10 +78,7 @@ export function PromptView({
       <div class="workbench">
         <section class="card terminal" aria-label="Prompt">
           <Transcript exchanges={prompt.exchanges}>
-            {current === undefined
-              ? 'Starting the server…'
-              : `Starling ${current.version} is ready, with ${counted(current.keys, 'key')} ` +
-                `${current.file ? `from ${current.file.name}` : 'of sample data'}. Type a command.`}
+            {current === undefined ? 'Starting the server…' : greetingOf(current)}
           </Transcript>
           <CommandLine docs={docs} database={0} send={prompt.send} />
         </section>

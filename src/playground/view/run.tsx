@@ -13,6 +13,13 @@ import { GuidePanel, manualLink } from './guide.tsx';
 import { CommandPanel, EventPanel } from './panels.tsx';
 import { WorkerLink } from './worker-link.ts';
 
+/** A worker that is busy with a script cannot say so, so the page infers it from the silence. */
+const silenceMsMax = 5000;
+const stuckText =
+  'The clock stands still because a command has not finished, such as a script with an endless ' +
+  'loop. All nodes share one thread here, so SCRIPT KILL cannot reach it. ' +
+  'Wait, or choose Start over.';
+
 export interface RunProps {
   readonly name: RunName;
   /** The recording in the page's address, if there is one. */
@@ -93,6 +100,8 @@ function useRun(name: RunName, link: string | null, attempt: number): Run {
   const [exchanges, setExchanges] = useState<readonly Exchange[]>([]);
   const [problem, setProblem] = useState('');
   const [worker, setWorker] = useState<WorkerLink>();
+  const [unanswered, setUnanswered] = useState(0);
+  const isStuck = useSilence(frame, frame?.isPlaying === true || unanswered > 0, attempt);
   useEffect(() => {
     const replay = link === null ? undefined : readRecording(link);
     const isDamaged = link !== null && replay === undefined;
@@ -114,10 +123,27 @@ function useRun(name: RunName, link: string | null, attempt: number): Run {
     };
   }, [name, link, attempt]);
   const request = (sent: DeploymentRequest): void => {
-    worker?.ask(sent).then(
-      () => setProblem(''),
-      (error: unknown) => setProblem(textOf(error)),
-    );
+    if (worker === undefined) return;
+    setUnanswered((count) => count + 1);
+    void worker
+      .ask(sent)
+      .then(
+        () => setProblem(''),
+        (error: unknown) => setProblem(textOf(error)),
+      )
+      .then(() => setUnanswered((count) => count - 1));
   };
-  return { frame, exchanges, problem, request };
+  return { frame, exchanges, problem: problem || (isStuck ? stuckText : ''), request };
+}
+
+/** Returns true while a frame is due and the worker of this attempt has long sent none. */
+function useSilence(frame: Frame | undefined, isDue: boolean, attempt: number): boolean {
+  const [isSilent, setSilent] = useState(false);
+  useEffect(() => {
+    setSilent(false);
+    if (!isDue) return undefined;
+    const timer = setTimeout(() => setSilent(true), silenceMsMax);
+    return () => clearTimeout(timer);
+  }, [frame, isDue, attempt]);
+  return isSilent;
 }

@@ -36,7 +36,9 @@ export class Database {
     local.onEnd = ({ message }) => this.#notify({ is: 'failed', why: `${message}.` });
     const { engine, loading } = local.server;
     const keys = engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0);
-    return { version: starlingVersion, keys, expiredKeys: loading.keysExpired };
+    const firstUsed = engine.keyspace.databases.findIndex(({ size }) => size > 0);
+    const firstDatabase = Math.max(firstUsed, 0);
+    return { version: starlingVersion, keys, expiredKeys: loading.keysExpired, firstDatabase };
   }
 
   run(caller: Caller, commands: readonly string[][]): Promise<readonly Reply[]> {
