@@ -104,6 +104,8 @@ for (let seed = 1; seed <= repetitions(3); seed++) {
     const restore = alterMessages(t, random, () => group.members[0].raft?.consensus.term ?? 0);
     for (let round = 0; round < 150; round++) {
       const client = group.connect(random.pick(group.members));
+      // The leader's replies are among the altered messages, so they need not be valid RESP.
+      client.received = () => {};
       for (const line of random.pick(workloads)) {
         client.send(line.split(' '));
         group.advance(random.below(30));
