@@ -168,10 +168,9 @@ test('requests that wait for their turn stop the reading of more, and evict no k
   const { keyspace, waits } = server.server.engine;
   const clients = Array.from({ length: 200 }, () => server.connect());
   ask(clients[0], 'SETRANGE kept 2000000 v');
-  const before = waits.postponed;
   server.inOneTurn(() => {
     for (const client of clients) client.send(`SORT k\r\nEXISTS ${'k'.repeat(60_000)}\r\n`);
-    assert(waits.postponed - before === 199 && clients.at(-1)?.link.isPaused);
+    assert(waits.count('waiting') === 199 && clients.at(-1)?.link.isPaused);
   });
   assert(clients.every((client) => client.heard() === '*0\r\n:0\r\n'));
   assert.equal(keyspace.eviction.evictedKeys, 0);
