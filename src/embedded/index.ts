@@ -32,7 +32,7 @@ export interface OpenOptions {
     Record<string, string | number | boolean | readonly (string | number)[]>
   >;
   /** A TCP port to listen on as well, at 127.0.0.1 unless the `bind` directive is set. */
-  readonly port?: number;
+  readonly port?: number | string | undefined;
   /**
    * Where to store hourly snapshots and, every 5 seconds, the changes: `s3://BUCKET/PREFIX` or an
    * existing directory. Each database needs its own destination or `backup-name` directive.
@@ -59,7 +59,7 @@ export interface OpenOptions {
    * How long to wait for another process that owns the data to load it and reply. The default is
    * 60000.
    */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | string | undefined;
   /**
    * Accepts a directory on NFS, SMB, FUSE or a similar file system. You must then ensure that only
    * one machine uses the directory, because two would corrupt it.

@@ -52,6 +52,7 @@ const table: OptionTable<OpenOptions> = {
     port: {
       takes: 'an integer from 1 to 65535',
       accepts: (value) => Number.isInteger(value) && Number(value) > 0 && Number(value) < 65_536,
+      isNumeric: true,
     },
     backupTo: aText,
     restoreFrom: aText,
@@ -61,6 +62,7 @@ const table: OptionTable<OpenOptions> = {
     timeoutMs: {
       takes: 'a positive number',
       accepts: (value) => typeof value === 'number' && value > 0,
+      isNumeric: true,
     },
     allowNetworkFileSystem: aBoolean,
   },
@@ -70,8 +72,8 @@ const table: OptionTable<OpenOptions> = {
 /** Directives that `open` sets itself, or that would break the handover between processes. */
 const reserved = new Set(['dir', 'unixsocket', 'unixsocketperm', 'appendonly', 'cluster-enabled']);
 
-export function settingsOf(options: OpenOptions, isMemory: boolean): Settings {
-  checkOptions(table, options);
+export function settingsOf(unchecked: OpenOptions, isMemory: boolean): Settings {
+  const options = checkOptions(table, unchecked);
   const modules = [...(options.modules ?? [])];
   if (modules.length > 0 && options.inline !== true) {
     throw new TypeError(
@@ -125,7 +127,7 @@ export function settingsOf(options: OpenOptions, isMemory: boolean): Settings {
     isTool,
     password: String(given.get('requirepass') ?? ''),
     keepsProcess: options.keepsProcess ?? typeof port === 'number',
-    timeoutMs: Math.min(options.timeoutMs ?? 60_000, delayMsMax),
+    timeoutMs: Math.min(Number(options.timeoutMs ?? 60_000), delayMsMax),
     allowNetworkFileSystem: options.allowNetworkFileSystem === true,
   };
 }

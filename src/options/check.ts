@@ -12,6 +12,8 @@ interface OptionRow {
   /** The expected type, for the error message. */
   readonly takes: string;
   readonly accepts: (value: unknown) => boolean;
+  /** If true, a string of digits, as from an environment variable, is converted to a number. */
+  readonly isNumeric?: true;
 }
 
 export type OptionRows<Options> = { readonly [Name in keyof Required<Options>]: OptionRow };
@@ -32,6 +34,7 @@ export interface OptionTable<Options> {
 export const aNumber: OptionRow = {
   takes: 'a number',
   accepts: (value) => typeof value === 'number',
+  isNumeric: true,
 };
 export const aText: OptionRow = {
   takes: 'a string',
@@ -40,6 +43,7 @@ export const aText: OptionRow = {
 export const aDuration: OptionRow = {
   takes: "a number of milliseconds or a string such as '30 s'",
   accepts: (value) => typeof value === 'number' || typeof value === 'string',
+  isNumeric: true,
 };
 export const aBoolean: OptionRow = {
   takes: 'true or false',
@@ -60,13 +64,17 @@ export const moduleObjects: OptionRow = {
   accepts: (value) => Array.isArray(value) && value.every(isPlain),
 };
 
-/** Throws a TypeError for an unknown or invalid option. Ignores undefined and null values. */
-export function checkOptions<Options>(table: OptionTable<Options>, given: unknown): void {
+/**
+ * Returns the options, with numeric strings converted. Throws a TypeError for an unknown or invalid
+ * option. Ignores undefined and null values.
+ */
+export function checkOptions<Options>(table: OptionTable<Options>, given: unknown): Options {
   const { example, name: caller } = table;
   if (!isPlain(given)) {
     throw new TypeError(`${caller} expects an object, as in ${example}, got ${shown(given)}`);
   }
   const rows: Readonly<Record<string, OptionRow>> = table.rows;
+  let checked = given;
   for (const [name, value] of Object.entries(given)) {
     if (value === undefined || value === null) continue;
     if (!Object.hasOwn(rows, name)) {
@@ -75,9 +83,15 @@ export function checkOptions<Options>(table: OptionTable<Options>, given: unknow
         `${caller} has no option '${name}'${meant === undefined ? '' : `. Use ${meant}`}`,
       );
     }
-    const { accepts, takes } = rows[name];
-    if (!accepts(value)) throw new TypeError(`${name} must be ${takes}, got ${shown(value)}`);
+    const { accepts, isNumeric, takes } = rows[name];
+    if (isNumeric && typeof value === 'string' && /^\d+$/.test(value.trim())) {
+      checked = { ...checked, [name]: Number(value) };
+    }
+    if (!accepts(checked[name])) {
+      throw new TypeError(`${name} must be ${takes}, got ${shown(value)}`);
+    }
   }
+  return checked as Options;
 }
 
 /** Suggests a replacement for an unknown option, or returns undefined. */

@@ -34,6 +34,16 @@ import {
 
 export type DirectiveValue = string | number | boolean;
 
+/**
+ * Lets each numeric option be a string of digits, as in `{ port: process.env.REDIS_PORT }`. An
+ * option that is undefined has its default.
+ */
+export type WithNumericStrings<Options> = {
+  [Name in keyof Options]: number extends Options[Name]
+    ? Options[Name] | string | (undefined extends Options[Name] ? undefined : never)
+    : Options[Name];
+};
+
 export interface StartServerOptions {
   /**
    * Configuration directives, named as in redis.conf. Use an array for a directive with several
@@ -219,7 +229,7 @@ export interface RunningServer extends RunningNode {
    * options as `startServer`. The defaults for `directives`, `modules` and `log` come from this
    * server.
    */
-  fork(options?: StartServerOptions): Promise<RunningServer>;
+  fork(options?: WithNumericStrings<StartServerOptions>): Promise<RunningServer>;
   /** Captures the data, functions, scripts, users and settings for `restore`. */
   snapshot(): Promise<Snapshot>;
   /** Restores a snapshot. Clients stay connected, and the snapshot can be restored again. */
@@ -242,8 +252,8 @@ export interface RunningServer extends RunningNode {
    *
    * If the source is invalid, nothing is changed.
    */
-  load(source: LoadSource, options?: LoadOptions): Promise<void>;
-  load<Source extends DataOf<Source>>(source: Source, options?: LoadOptions): Promise<void>;
+  load(source: LoadSource, options?: WithNumericStrings<LoadOptions>): Promise<void>;
+  load<Source extends DataOf<Source>>(source: Source, options?: WithNumericStrings<LoadOptions>): Promise<void>;
   /**
    * Stops the server, closes all connections and listeners, and discards the data in memory. If the
    * server has persistent files and `save` is configured, it first saves as SHUTDOWN does. If the
@@ -292,14 +302,14 @@ export interface IoredisOptions {
  * Rejects with a TypeError if an option is unknown or invalid, and with an Error if the server
  * cannot start, for example because a directive is unknown or the port is in use.
  */
-export function startServer(options: StartThreadOptions): Promise<ThreadedServer>;
+export function startServer(options: WithNumericStrings<StartThreadOptions>): Promise<ThreadedServer>;
 export function startServer(
-  options?: StartServerOptions & { readonly thread?: false },
+  options?: WithNumericStrings<StartServerOptions> & { readonly thread?: false },
 ): Promise<RunningServer>;
 export async function startServer(
-  options: StartServerOptions & { readonly thread?: boolean } = {},
+  given: WithNumericStrings<StartServerOptions> & { readonly thread?: boolean } = {},
 ): Promise<RunningServer | ThreadedServer> {
-  checkOptions(serverOptions, options);
+  const options = checkOptions(serverOptions, given);
   const port = options.port ?? 0;
   if (!Number.isInteger(port) || port < 0 || port > 65535) {
     throw new TypeError(`port must be an integer from 0 to 65535, got ${port}`);
@@ -311,7 +321,7 @@ export async function startServer(
 export interface StartReplicasOptions {
   /** The number of replicas. Default: 1. */
   readonly replicas?: number;
-  /** Directives for every server, as for `startServer`. Persistent files are not supported. */
+  /** Directives for every server, as for `startServer`. Files are temporary, unless `replicas` is 0 and `dir`, `dbfilename` or `appenddirname` is set. */
   readonly directives?: StartServerOptions['directives'];
   /** Modules for every server, as for `startServer`. */
   readonly modules?: StartServerOptions['modules'];
@@ -367,8 +377,8 @@ export interface RunningGroup {
   /**
    * Loads data like `RunningServer.load`. In a cluster, each primary gets the keys of its slots.
    */
-  load(source: LoadSource, options?: LoadOptions): Promise<void>;
-  load<Source extends DataOf<Source>>(source: Source, options?: LoadOptions): Promise<void>;
+  load(source: LoadSource, options?: WithNumericStrings<LoadOptions>): Promise<void>;
+  load<Source extends DataOf<Source>>(source: Source, options?: WithNumericStrings<LoadOptions>): Promise<void>;
   /** Waits until all running replicas are in sync with their primaries. */
   waitForReplicas(options?: WaitOptions): Promise<void>;
   /** Describes the state of each node, one per line. */
@@ -396,9 +406,8 @@ export interface RunningReplicas extends RunningGroup {
  * Starts a primary and its replicas, and resolves when they are in sync. Rejects as `startServer`
  * does.
  */
-export async function startReplicas(options: StartReplicasOptions = {}): Promise<RunningReplicas> {
-  checkOptions(replicasOptions, options);
-  return startLiveGroup(replicaGroup, options);
+export async function startReplicas(options: WithNumericStrings<StartReplicasOptions> = {}): Promise<RunningReplicas> {
+  return startLiveGroup(replicaGroup, checkOptions(replicasOptions, options));
 }
 
 export interface StartSentinelOptions extends StartReplicasOptions {
@@ -440,10 +449,9 @@ export type RunningSentinel = RunningNode;
  * discovered each other. Rejects as `startServer` does.
  */
 export async function startSentinel(
-  options: StartSentinelOptions = {},
+  options: WithNumericStrings<StartSentinelOptions> = {},
 ): Promise<RunningSentinelGroup> {
-  checkOptions(sentinelOptions, options);
-  return startLiveGroup(sentinelGroup, options);
+  return startLiveGroup(sentinelGroup, checkOptions(sentinelOptions, options));
 }
 
 export interface StartRaftOptions extends Omit<StartReplicasOptions, 'replicas' | 'port'> {
@@ -490,14 +498,13 @@ export interface RunningRaftCluster extends RunningCluster {
 }
 
 /** Starts a cluster of Raft groups, and resolves when it is balanced. Experimental. */
-export function startRaft(options: StartRaftClusterOptions): Promise<RunningRaftCluster>;
+export function startRaft(options: WithNumericStrings<StartRaftClusterOptions>): Promise<RunningRaftCluster>;
 /** Starts a Raft group, and resolves when all members are voters. Rejects as `startServer` does. */
-export function startRaft(options?: StartRaftOptions): Promise<RunningRaftGroup>;
+export function startRaft(options?: WithNumericStrings<StartRaftOptions>): Promise<RunningRaftGroup>;
 export async function startRaft(
-  options: StartRaftOptions = {},
+  options: WithNumericStrings<StartRaftOptions> = {},
 ): Promise<RunningRaftGroup | RunningRaftCluster> {
-  checkOptions(raftOptions, options);
-  return startLiveGroup(raftTopology, options);
+  return startLiveGroup(raftTopology, checkOptions(raftOptions, options));
 }
 
 export interface StartClusterOptions {
@@ -505,7 +512,7 @@ export interface StartClusterOptions {
   readonly primaries?: number;
   /** The number of replicas per primary. Default: 1. */
   readonly replicas?: number;
-  /** Directives for every node, as for `startServer`. Persistent files are not supported. */
+  /** Directives for every node, as for `startServer`. Files are temporary. */
   readonly directives?: StartServerOptions['directives'];
   /** Modules for every server, as for `startServer`. */
   readonly modules?: StartServerOptions['modules'];
@@ -549,7 +556,6 @@ export interface RunningCluster extends RunningGroup {
  * Starts an in-process cluster, and resolves when all slots are served and all replicas are in
  * sync. Rejects as `startServer` does.
  */
-export async function startCluster(options: StartClusterOptions = {}): Promise<RunningCluster> {
-  checkOptions(clusterOptions, options);
-  return startLiveGroup(clusterGroup, options);
+export async function startCluster(options: WithNumericStrings<StartClusterOptions> = {}): Promise<RunningCluster> {
+  return startLiveGroup(clusterGroup, checkOptions(clusterOptions, options));
 }

@@ -23,7 +23,6 @@ import type {
   StartReplicasOptions,
   StartSentinelOptions,
   StartServerOptions,
-  StartThreadOptions,
   WaitOptions,
 } from './index.ts';
 
@@ -42,7 +41,7 @@ const server: OptionRows<StartServerOptions> = { ...member, listen: aBoolean };
 
 const replicas: OptionRows<StartReplicasOptions> = { ...member, replicas: aNumber };
 
-export const serverOptions: OptionTable<StartThreadOptions> = {
+export const serverOptions: OptionTable<StartServerOptions & { readonly thread?: boolean }> = {
   name: 'startServer',
   example: 'startServer({ port: 7000 })',
   rows: { ...server, thread: aBoolean },

@@ -20,6 +20,7 @@ import type {
   RunningServer,
   Snapshot,
   StartServerOptions,
+  WithNumericStrings,
 } from './index.ts';
 import { forkOptions, loadOptions } from './option-tables.ts';
 import { Recorder } from './recorder.ts';
@@ -140,8 +141,8 @@ export function withServerMethods<Base extends NodeClass>(base: Base) {
 
     // Data.
 
-    async fork(options: StartServerOptions = {}): Promise<RunningServer> {
-      checkOptions(forkOptions, options);
+    async fork(given: WithNumericStrings<StartServerOptions> = {}): Promise<RunningServer> {
+      const options = checkOptions(forkOptions, given);
       if (this.server.engine.isClusterMode) {
         throw new Error('fork: a cluster node cannot be forked');
       }
@@ -189,9 +190,8 @@ export function withServerMethods<Base extends NodeClass>(base: Base) {
       this.removeDump();
     }
 
-    async load(source: LoadSource, options: LoadOptions = {}): Promise<void> {
-      checkOptions(loadOptions, options);
-      await this.waitFor(loadInto(this, source, options));
+    async load(source: LoadSource, options: WithNumericStrings<LoadOptions> = {}): Promise<void> {
+      await this.waitFor(loadInto(this, source, checkOptions(loadOptions, options)));
     }
   }
   return TestServer;

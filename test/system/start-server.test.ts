@@ -164,7 +164,8 @@ test('unknown options are refused with a suggestion', async () => {
     [{ prot: 7000 }, "startServer has no option 'prot'. Use port"],
     [{ Port: 7000 }, "startServer has no option 'Port'. Use port"],
     [{ xyz: 1 }, "startServer has no option 'xyz'"],
-    [{ port: '7000' }, "port must be a number, got '7000'"],
+    [{ port: '70x' }, "port must be a number, got '70x'"],
+    [{ port: '' }, "port must be a number, got ''"],
     [7000, 'startServer expects an object, as in startServer({ port: 7000 }), got 7000'],
   ];
   for (const [options, message] of wrong) {
@@ -176,6 +177,25 @@ test('unknown options are refused with a suggestion', async () => {
     startServer({ log: true }),
     /^TypeError: log must be 'silent' or a function/,
   );
+});
+
+test('numeric options can be strings, as in environment variables', async (t) => {
+  const port = await freePort();
+  const server = await startServer({ port: String(port) });
+  t.after(() => server.close());
+  assert.equal(server.port, port);
+  await server.load({ key: 'value' }, { database: '1' });
+  await new Plain(t, server).expect('SELECT 1\r\nEXISTS key', '+OK\r\n:1\r\n');
+  const env: NodeJS.ProcessEnv = { REPLICAS: '2', SENTINELS: '1' };
+  const group = await startSentinel({
+    port: env.PORT,
+    replicas: env.REPLICAS,
+    sentinels: env.SENTINELS,
+    downAfter: '500',
+  });
+  t.after(() => group.close());
+  await group.waitForPrimary({ timeout: '5000' });
+  assert.deepEqual([group.replicas.length, group.sentinels.length], [2, 1]);
 });
 
 test('a misspelt directive is named, with a suggestion', async () => {

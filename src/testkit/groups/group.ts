@@ -10,6 +10,7 @@ import type {
   Side,
   TestClock,
   WaitOptions,
+  WithNumericStrings,
 } from '../index.ts';
 import { addMethodHints } from '../method-hints.ts';
 import { waitOptions } from '../option-tables.ts';
@@ -94,7 +95,7 @@ export abstract class Group implements RunningGroup {
     host.clearJournal();
   }
 
-  async load(source: LoadSource, options?: LoadOptions): Promise<void> {
+  async load(source: LoadSource, options?: WithNumericStrings<LoadOptions>): Promise<void> {
     await Promise.all(this.writers.map((primary) => primary.load(source, options)));
   }
 
@@ -135,9 +136,8 @@ export abstract class Group implements RunningGroup {
     what: string,
     options: WaitOptions = {},
   ): Promise<void> {
-    checkOptions(waitOptions, options);
     const host = this.#host;
-    const timeout = options.timeout ?? undefined;
+    const timeout = checkOptions(waitOptions, options).timeout ?? undefined;
     const ms = timeout === undefined ? host.waitMsDefault : milliseconds('timeout', timeout);
     const details = (): string => {
       const happened = this.journal();

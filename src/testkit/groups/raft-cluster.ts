@@ -5,7 +5,7 @@ import { checkNumber } from '../../options/check.ts';
 import { OwnRequests } from '../../server/own-requests.ts';
 import { inEvent } from '../data/change.ts';
 import type {
-  LoadOptions,
+  LoadOptions, WithNumericStrings,
   LoadSource,
   RunningRaftCluster,
   RunningShard,
@@ -191,7 +191,7 @@ class RaftCluster extends SeededGroup implements RunningRaftCluster {
     return members && leaderAmong(members);
   }
 
-  override async load(source: LoadSource, options?: LoadOptions): Promise<void> {
+  override async load(source: LoadSource, options?: WithNumericStrings<LoadOptions>): Promise<void> {
     // Each leader takes the keys of the slots that it owns, so none may be on its way.
     const maps = this.#groups.flatMap((members) => stateOf(members)?.map ?? []);
     if (!maps.every(isCarriedOut)) await this.waitForBalance();

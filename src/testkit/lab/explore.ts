@@ -7,6 +7,7 @@
  */
 
 import { aNumber, checkNumber, checkOptions, type OptionTable } from '../../options/check.ts';
+import type { WithNumericStrings } from '../index.ts';
 import { type Faults, faultKinds, type Workload } from './faults.ts';
 import { replaceGlobals } from './globals.ts';
 import type { ExploreOptions, ExploreSummary, FaultKind, LabTest } from './index.ts';
@@ -65,11 +66,10 @@ export class Explorer {
   readonly #options: ExploreOptions;
   readonly #kinds: readonly FaultKind[];
 
-  constructor(test: LabTest, options: ExploreOptions) {
+  constructor(test: LabTest, options: WithNumericStrings<ExploreOptions>) {
     // A misspelt option or fault kind would let the test pass without proving anything.
-    checkOptions(exploreOptions, options);
     this.#test = test;
-    this.#options = options;
+    this.#options = checkOptions(exploreOptions, options);
     this.#kinds = options.faults === false ? [] : (options.faults ?? faultKinds);
   }
 

@@ -24,6 +24,7 @@ import type {
   StartReplicasOptions,
   StartSentinelOptions,
   StartServerOptions,
+  WithNumericStrings,
 } from '../index.ts';
 import { alone, Explorer } from './explore.ts';
 import { runReal } from './real.ts';
@@ -34,12 +35,12 @@ import { runReal } from './real.ts';
  * and simulated servers.
  */
 export interface Lab {
-  startServer(options?: LabServerOptions): Promise<RunningServer>;
-  startReplicas(options?: StartReplicasOptions): Promise<RunningReplicas>;
-  startSentinel(options?: StartSentinelOptions): Promise<RunningSentinelGroup>;
-  startRaft(options: StartRaftClusterOptions): Promise<RunningRaftCluster>;
-  startRaft(options?: StartRaftOptions): Promise<RunningRaftGroup>;
-  startCluster(options?: StartClusterOptions): Promise<RunningCluster>;
+  startServer(options?: WithNumericStrings<LabServerOptions>): Promise<RunningServer>;
+  startReplicas(options?: WithNumericStrings<StartReplicasOptions>): Promise<RunningReplicas>;
+  startSentinel(options?: WithNumericStrings<StartSentinelOptions>): Promise<RunningSentinelGroup>;
+  startRaft(options: WithNumericStrings<StartRaftClusterOptions>): Promise<RunningRaftCluster>;
+  startRaft(options?: WithNumericStrings<StartRaftOptions>): Promise<RunningRaftGroup>;
+  startCluster(options?: WithNumericStrings<StartClusterOptions>): Promise<RunningCluster>;
   /**
    * Runs part of the application as a separate program on its own simulated machine. Faults can
    * pause or partition that program while the other programs continue.
@@ -125,11 +126,11 @@ export const lab = {
    * that fails. The error contains the event log and the string to pass to `replay`. If
    * `STARLING_SEED` is set, only that seed runs.
    */
-  explore: (test: LabTest, options: ExploreOptions = {}): Promise<ExploreResult> =>
+  explore: (test: LabTest, options: WithNumericStrings<ExploreOptions> = {}): Promise<ExploreResult> =>
     alone(() => new Explorer(test, options).explore()) as Promise<ExploreResult>,
 
   /** Runs one seed and prints its event log. Rejects with the test's error. */
-  replay: (test: LabTest, seed: number | string, options: ExploreOptions = {}): Promise<void> =>
+  replay: (test: LabTest, seed: number | string, options: WithNumericStrings<ExploreOptions> = {}): Promise<void> =>
     alone(async () => {
       await new Explorer(test, options).replay(String(seed));
     }),

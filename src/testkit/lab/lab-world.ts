@@ -13,6 +13,7 @@ import type {
   StartRaftOptions,
   StartReplicasOptions,
   StartServerOptions,
+  WithNumericStrings,
 } from '../index.ts';
 import {
   clusterOptions,
@@ -39,30 +40,26 @@ export class LabWorld implements Lab {
     this.random = randomOf(run.world.forkRandom());
   }
 
-  readonly startServer = async (options: StartServerOptions = {}): Promise<SimServer> => {
-    check(serverOptions, options);
+  readonly startServer = async (given: WithNumericStrings<StartServerOptions> = {}): Promise<SimServer> => {
+    const options = check(serverOptions, given);
     const { nodes } = await this.#start(replicaGroup, { ...options, replicas: 0 });
     return nodes[0] as SimServer;
   };
 
   readonly startReplicas: Lab['startReplicas'] = async (options = {}) => {
-    check(replicasOptions, options);
-    return this.#start(replicaGroup, options);
+    return this.#start(replicaGroup, check(replicasOptions, options));
   };
 
   readonly startSentinel: Lab['startSentinel'] = async (options = {}) => {
-    check(sentinelOptions, options);
-    return this.#start(sentinelGroup, options);
+    return this.#start(sentinelGroup, check(sentinelOptions, options));
   };
 
   readonly startRaft = (async (options: StartRaftOptions = {}): Promise<RunningGroup> => {
-    check(raftOptions, options);
-    return this.#start(raftTopology, options);
+    return this.#start(raftTopology, check(raftOptions, options));
   }) as Lab['startRaft'];
 
   readonly startCluster: Lab['startCluster'] = async (options = {}) => {
-    check(clusterOptions, options);
-    return this.#start(clusterGroup, options);
+    return this.#start(clusterGroup, check(clusterOptions, options));
   };
 
   async #start<Options extends StartReplicasOptions, Started extends Group>(
@@ -89,10 +86,11 @@ export class LabWorld implements Lab {
 /** Options that cannot be enabled in a simulation. */
 const realOptions = ['thread', 'console', 'rest'];
 
-function check<Options>(table: OptionTable<Options>, options: object): void {
-  checkOptions(table, options);
+function check<Options>(table: OptionTable<Options>, options: object): Options {
+  const checked = checkOptions(table, options);
   const wrong = realOptions.find((name) => Reflect.get(options, name) === true);
   if (wrong !== undefined) throw new TypeError(`${wrong} is not supported in a simulation`);
+  return checked;
 }
 
 export function randomOf(prng: Prng): LabRandom {

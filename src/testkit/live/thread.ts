@@ -14,10 +14,10 @@ import { isUint8Array } from 'node:util/types';
 import { parentPort, Worker, workerData } from 'node:worker_threads';
 import { held } from '../../node/held.ts';
 import { dateNow } from '../../node/timers.ts';
+import { checkOptions } from '../../options/check.ts';
 import { rdbOf } from '../data/values.ts';
 import type {
   Data,
-  LoadOptions,
   LoadSource,
   RunningServer,
   Snapshot,
@@ -25,6 +25,7 @@ import type {
   ThreadedServer,
 } from '../index.ts';
 import { LinkedDate } from '../linked-date.ts';
+import { loadOptions } from '../option-tables.ts';
 import { milliseconds } from '../test-clock.ts';
 import { throwRestDisabled } from './rest-endpoint.ts';
 import { startLive } from './server.ts';
@@ -154,7 +155,7 @@ class Remote {
         travel: (duration) => this.#travel(duration),
       },
       commands: () => this.#call('commands') as Promise<string[][]>,
-      load: (source: LoadSource, options?: LoadOptions) => this.#load(source, options),
+      load: (source: LoadSource, options: unknown = {}) => this.#load(source, options),
       snapshot: () => this.#call('snapshot') as Promise<Snapshot>,
       restore: (snapshot) => this.#call('restore', snapshot) as Promise<void>,
       close,
@@ -181,7 +182,8 @@ class Remote {
    * An object of values is converted to RDB on the caller's thread. Cloning it for the worker would
    * drop the symbols with which helpers such as `sortedSet` and `json` tag their results.
    */
-  async #load(source: LoadSource, options: LoadOptions = {}): Promise<void> {
+  async #load(source: LoadSource, given: unknown): Promise<void> {
+    const options = checkOptions(loadOptions, given);
     if (typeof source === 'string' || source instanceof URL) {
       await this.#call('load', String(source), options);
     } else if (isUint8Array(source)) await this.#call('load', source, options);
