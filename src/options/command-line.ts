@@ -38,6 +38,8 @@ export function optionsOf<Name extends string>(
     } else if (values.size > 0) [...values.values()].at(-1)?.push(word);
     else throw new TypeError(`not an option: ${word}`);
   }
+  // As in redis-server, this means no save points.
+  if (values.get('save')?.length === 0) values.set('save', ['']);
   const flags = new Set(known.flags.filter((name) => values.delete(name)));
   const numbers: Partial<Record<Name, number>> = {};
   for (const name of known.numbers) {

@@ -5,7 +5,7 @@ import { byteText } from '../base/byte-text.ts';
 import { quote } from '../engine/config/split-args.ts';
 import { isModuleFile } from '../platform/module-loader.ts';
 
-/** Directives that work only if the server has a process of its own. */
+/** Directives that can be turned on only if the server has a process of its own. */
 const processDirectives = new Set(['daemonize', 'supervised']);
 
 /** Formats a directive as a command-line argument of the server. */
@@ -14,7 +14,7 @@ export function directiveArgument(name: string, value: unknown): string {
   if (!/^[a-z][a-z0-9_-]*$/.test(lower)) throw new TypeError(`directives: invalid name '${name}'`);
   if (lower === 'port')
     throw new TypeError('directives: use the port option instead of the port directive');
-  if (processDirectives.has(lower)) {
+  if (processDirectives.has(lower) && !/^(?:no|false)$/i.test(String(value))) {
     throw new TypeError(`directives: ${lower} is not supported by an embedded server`);
   }
   const values = Array.isArray(value) ? value : [value];

@@ -1,13 +1,14 @@
 /** `starling-lab run`, and the control port that it opens. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
+import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { shippedProgram } from '../../scripts/bundle.ts';
@@ -63,6 +64,29 @@ test('the exit status is that of the command, whose options are its own', async 
   assert.match(missing.stderr, /no-such-program: command not found/);
   assert.match((await run(['--cluster'])).stderr, /run needs a command after --/);
   assert.match((await run(['--cluster', '--sentinel', '--', 'x'])).stderr, /cannot be combined/);
+  assert.match((await run(['--shards=2', '--', 'x'])).stderr, /--shards needs --raft/);
+});
+
+test('run takes the options of a usual redis-server, and keeps files only in --dir', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'lab-run-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const cli = join(dirname(program), 'starling-cli.cjs');
+  const reply = async (options: string, ...command: readonly string[]): Promise<string> => {
+    const port = `${await freePort()}`;
+    const own = ['--port', port, ...options.split(' ')];
+    const words = [program, 'run', ...own, '--', process.execPath, cli, '-p', port, ...command];
+    return (await promisify(execFile)(process.execPath, words, { cwd: directory })).stdout;
+  };
+  writeFileSync(join(directory, 'users.acl'), 'user ada on nopass +@all\n');
+  writeFileSync(join(directory, 'redis.conf'), 'aclfile ""\n');
+  const usual = '--include redis.conf --aclfile users.acl --daemonize no --save --appendonly no';
+  assert.equal(await reply(usual, 'ACL', 'USERS'), 'ada\ndefault\n');
+  assert.equal(await reply('--appendonly yes', 'INCR', 'runs'), '1\n');
+  assert.deepEqual(readdirSync(directory).sort(), ['redis.conf', 'users.acl']);
+  assert.equal(await reply('--appendonly yes --dir .', 'INCR', 'runs'), '1\n');
+  assert.equal(await reply('--appendonly yes --dir .', 'INCR', 'runs'), '2\n');
+  assert.equal(readFileSync(join(directory, 'redis.conf'), 'utf8'), 'aclfile ""\n');
+  await assert.rejects(startLab('replicas', ['--dir', directory], {}), /need a single server/);
 });
 
 test('signals reach the command', async () => {
@@ -136,6 +160,26 @@ test('LAB commands inject faults and move the clock', async (t) => {
   await send('RESET');
   assert.equal(await redis.incr('count'), 1);
   await assert.rejects(redis.call('LAB', 'RESET'), /unknown command/, 'a server has no LAB');
+});
+
+test('with appendonly, the nodes of each topology recover from their AOF until a reset', async (t) => {
+  for (const name of ['replicas', 'sentinel', 'cluster'] as const) {
+    const words = ['--appendonly', 'yes', '--appendfsync', 'always'];
+    const { clientOf, send } = await controlled(t, name, ...words);
+    const address = String(await send('ADDRESS', 'key:count'));
+    const redis = clientOf(address);
+    const afterCrash = async (): Promise<unknown> => {
+      await send('KILL', address);
+      await send('RESTART', address);
+      await send('WAITPRIMARY');
+      return redis.get('count');
+    };
+    await redis.incr('count');
+    await send('WAITREPLICAS');
+    assert.equal(await afterCrash(), '1', name);
+    await send('RESET');
+    assert.equal(await afterCrash(), null, name);
+  }
 });
 
 test('a cluster fails over through the control port, with node-redis', async (t) => {

@@ -17,7 +17,7 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { RunningServer, StartServerOptions } from 'starling';
-import { startServer } from 'starling';
+import { startSentinel, startServer } from 'starling';
 import { bundleIfOld } from '../../scripts/bundle.ts';
 import { freePort } from './ports.ts';
 import { scratchDirectory } from './program.ts';

@@ -12,6 +12,7 @@ import {
   type ServerSpec,
 } from '../groups/group-host.ts';
 import { areShardsInSync, isSyncPending } from '../groups/members.ts';
+import { replicaGroup } from '../groups/replicas.ts';
 import { addressOf } from '../groups/state-text.ts';
 import type { RunningGroup, StartReplicasOptions } from '../index.ts';
 import type { WorldClock } from '../test-clock.ts';
@@ -25,6 +26,8 @@ import { World } from './world.ts';
 
 const host = '127.0.0.1';
 const idBytes = 20;
+/** With `appendonly` alone, each node has its AOF in its own temporary directory. */
+const pathDirectives: ReadonlySet<string> = new Set(['dir', 'dbfilename', 'appenddirname']);
 
 /**
  * A test runner's preset stores a callback under this global key. The callback is called with each
@@ -39,7 +42,10 @@ export function startLiveGroup<Options extends StartReplicasOptions, Started ext
   options: Options,
 ): Promise<Started> {
   const start = async (): Promise<Started> => {
-    const live = new LiveGroupHost(options);
+    const live = new LiveGroupHost(
+      options,
+      Object.is(topology, replicaGroup) && options.replicas === 0,
+    );
     try {
       const group = await topology(live, options);
       await group.becomeReady();
@@ -58,13 +64,15 @@ class LiveGroupHost implements GroupHost {
   readonly waitMsDefault = 60_000;
   members: LiveNode[] = [];
   readonly #options: StartReplicasOptions;
+  readonly #isOneServer: boolean;
   readonly #keepsProcess: boolean;
   readonly #world: World;
   /** The next of consecutive ports, or 0 if free ports are used. */
   #nextPort: number;
   #closeLoadBalancer: (() => void) | undefined;
 
-  constructor(options: StartReplicasOptions) {
+  constructor(options: StartReplicasOptions, isOneServer: boolean) {
+    this.#isOneServer = isOneServer;
     this.#options = options;
     this.#nextPort = options.port ?? 0;
     this.#keepsProcess = options.keepsProcess ?? this.#nextPort !== 0;
@@ -109,18 +117,22 @@ class LiveGroupHost implements GroupHost {
   }
 
   #planOf({ at, cluster, directives, historyId }: ServerSpec): Plan {
-    const plan = planOf({
-      directives: cluster ? { ...directives, 'cluster-port': cluster.busPort } : directives,
-      modules: this.#options.modules,
-      keepsProcess: this.#keepsProcess,
-      log: this.#logOf(at),
-    });
-    if (plan.keepsFiles) {
+    const plan = planOf(
+      {
+        directives: cluster ? { ...directives, 'cluster-port': cluster.busPort } : directives,
+        modules: this.#options.modules,
+        keepsProcess: this.#keepsProcess,
+        log: this.#logOf(at),
+      },
+      pathDirectives,
+    );
+    if (plan.keepsFiles && !this.#isOneServer) {
       throw new TypeError(
-        'directives: dir, dbfilename, appendonly and appenddirname need a single server',
+        'directives: dir, dbfilename and appenddirname need a single server, without replicas, Sentinel, Raft or a cluster',
       );
     }
-    if (historyId === undefined) return plan;
+    // The configuration file must not replace one in the user's directory.
+    if (historyId === undefined || plan.keepsFiles) return plan;
     // A failover changes the server's role, which has to survive a restart.
     const role = cluster
       ? { files: { 'nodes.conf': cluster.nodesText } }

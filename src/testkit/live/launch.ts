@@ -3,6 +3,7 @@
  */
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
+import { resolve } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import { unicodeText } from '../../base/byte-text.ts';
 import type { RunQueue } from '../../in-process/run-queue.ts';
@@ -40,21 +41,34 @@ export const fileDirectives: ReadonlySet<string> = new Set([
   'appenddirname',
 ]);
 
-/** Validates the options and turns them into a start-up plan. */
-export function planOf(options: StartServerOptions): Plan {
+/** Directives that name files which must exist when the server starts. */
+const inputDirective = /^(?:aclfile|include|tls-.*-(?:file|dir))$/i;
+
+/**
+ * Validates the options and turns them into a start-up plan. `keeping` are the directives that make
+ * the server keep its files.
+ */
+export function planOf(options: StartServerOptions, keeping = fileDirectives): Plan {
   const directives = options.directives ?? {};
   const names = new Set(Object.keys(directives).map((name) => name.toLowerCase()));
   const usual = Object.entries(usualDirectives).filter(([name]) => !names.has(name));
+  const keepsFiles = [...names].some((name) => keeping.has(name));
   return {
     options,
     args: [...usual, ...Object.entries(directives)].map(([name, value]) =>
-      directiveArgument(name, value),
+      directiveArgument(name, !keepsFiles && inputDirective.test(name) ? absolute(value) : value),
     ),
-    keepsFiles: [...names].some((name) => fileDirectives.has(name)),
-    hasOwnPersistence: [...names].some((name) => fileDirectives.has(name) || name === 'save'),
+    keepsFiles,
+    hasOwnPersistence: keepsFiles || names.has('appendonly') || names.has('save'),
     keepsProcess: options.listen !== false && (options.keepsProcess ?? (options.port ?? 0) !== 0),
     log: typeof options.log === 'function' ? options.log : () => {},
   };
+}
+
+/** A relative path would start at the server's temporary directory, which is empty. */
+function absolute(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(absolute);
+  return typeof value === 'string' && value !== '' ? resolve(value) : value;
 }
 
 export type ModuleObject = NonNullable<StartServerOptions['modules']>[number];
@@ -140,6 +154,8 @@ export function attemptNow(plan: Plan, environment: NodeEnvironment, queue: RunQ
 function beginServer(plan: Plan, port: number, isAgain: boolean): Begin<Server> {
   const { configFile, files, historyId, keepsFiles } = plan;
   const args = [`--port ${port}`, ...plan.args];
+  // A server opens its AOF only when it loads its files.
+  const hasAof = args.some((arg) => /^--appendonly "?yes/i.test(arg));
   return (guest, options, started) => {
     const { disk } = guest.platform;
     if (!isAgain) {
@@ -149,7 +165,7 @@ function beginServer(plan: Plan, port: number, isAgain: boolean): Begin<Server> 
     start({
       ...options,
       args: configFile === undefined ? args : [configFile],
-      beginsEmpty: !keepsFiles && !isAgain,
+      beginsEmpty: !keepsFiles && !hasAof && !isAgain,
       arena: spareArenas.take(),
       modules: plan.options.modules,
       historyId: isAgain ? undefined : historyId,

@@ -1,6 +1,6 @@
 /**
- * `starling-lab`: runs a local group of nodes, shows their state in the terminal, and injects
- * faults on key presses.
+ * `starling-lab`: runs a command with temporary servers, or runs a local group of nodes, shows
+ * their state in the terminal, and injects faults on key presses.
  */
 
 import { splitOption } from '../../engine/config/split-args.ts';
@@ -18,15 +18,16 @@ const journalLines = 12;
 
 const usage = `starling-lab ${buildName}
 
-Usage: starling-lab cluster  [--port 7000] [--primaries 3] [--replicas 1] [--directive value]...
+Runs a test suite or any other command with a temporary Redis server or topology:
+
+  starling-lab run -- npm test               the server's address is in REDIS_URL
+  starling-lab run --port 6379 -- npm test   for a suite that has a fixed port
+
+Usage: starling-lab run [--cluster | --sentinel | --raft | --replicas N] [option]... -- command...
+       starling-lab cluster  [--port 7000] [--primaries 3] [--replicas 1] [--directive value]...
        starling-lab sentinel [--port 7000] [--replicas 1] [--sentinels 3] [--quorum 2] ...
        starling-lab raft     [--port 7000] [--members 3] [--shards N] ...
        starling-lab replicas [--port 7000] [--replicas 1] ...
-       starling-lab run [--cluster | --sentinel | --raft | --replicas N] [option]... -- command...
-
-cluster, sentinel, raft and replicas start nodes on 127.0.0.1, on consecutive ports, and show their
-state. Use the keyboard to select a node and inject faults into it. The port after the members of
-a Raft group is a load balancer. With --shards, raft starts a cluster of Raft groups instead.
 
 run starts a topology (by default one server, on a free port), runs the command and exits with its
 status. It accepts the options of that topology, and sets these variables for the command:
@@ -39,13 +40,17 @@ status. It accepts the options of that topology, and sets these variables for th
   REDIS_SENTINELS, REDIS_SENTINEL_NAME   with --sentinel
   STARLING_CONTROL_URL, STARLING_CONTROL_PORT
 
+cluster, sentinel, raft and replicas start nodes on 127.0.0.1, on consecutive ports, and show their
+state. Use the keyboard to select a node and inject faults into it. The port after the members of
+a Raft group is a load balancer. With --shards, raft starts a cluster of Raft groups instead.
+
 Options:
   --port N           the port of the first node
   --control-port N   accept LAB commands (faults and time) from any Redis client on this port;
                      send LAB HELP for a list. run always opens one, by default on a free port
   --directive value  any directive of redis.conf, for all servers
 
-All data is discarded on exit.
+All data is discarded on exit, unless a single server has --dir, --dbfilename or --appenddirname.
 `;
 
 /** Resolves to the exit code. */

@@ -9,6 +9,7 @@
  */
 import type { ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
+import { splitOption } from '../../engine/config/split-args.ts';
 import { builtin } from '../../node/builtin.ts';
 import { restVariables } from '../live/rest-endpoint.ts';
 import { type ControlPort, openControlPort } from './lab-control.ts';
@@ -19,6 +20,7 @@ import {
   replicasOf,
   startLab,
   type TopologyName,
+  topologies,
 } from './lab-topology.ts';
 
 const forwardedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
@@ -46,7 +48,9 @@ export async function runCommand(words: readonly string[]): Promise<number> {
     keepsProcess: false,
     ...(name === 'replicas' ? { replicas: 0 } : {}),
     // A cluster gets no REST API, because Upstash's clients do not follow redirections.
-    ...(name === 'cluster' || options.includes('--shards') ? {} : { rest: true }),
+    ...(name === 'cluster' || options.flatMap(splitOption).includes('--shards')
+      ? {}
+      : { rest: true }),
   };
   const lab = await startLab(name, options, defaults);
   let control: ControlPort | undefined;
@@ -67,6 +71,13 @@ function topologyOf(words: readonly string[]): { name: TopologyName; options: re
   );
   if (names.length > 1) throw new TypeError(`--${names.join(' and --')} cannot be combined`);
   const name = names.at(0) ?? 'replicas';
+  const given = words.map((word) => splitOption(word)[0]);
+  const own: readonly string[] = topologies[name].counts;
+  for (const [other, { counts }] of Object.entries(topologies)) {
+    const wrong = counts.find((count) => given.includes(`--${count}`) && !own.includes(count));
+    if (wrong === 'replicas') throw new TypeError('--raft takes --members instead of --replicas');
+    if (wrong !== undefined) throw new TypeError(`--${wrong} needs --${other}`);
+  }
   return { name, options: words.filter((word) => word !== `--${names.at(0)}`) };
 }
 
