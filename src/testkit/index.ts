@@ -253,7 +253,10 @@ export interface RunningServer extends RunningNode {
    * If the source is invalid, nothing is changed.
    */
   load(source: LoadSource, options?: WithNumericStrings<LoadOptions>): Promise<void>;
-  load<Source extends DataOf<Source>>(source: Source, options?: WithNumericStrings<LoadOptions>): Promise<void>;
+  load<Source extends DataOf<Source>>(
+    source: Source,
+    options?: WithNumericStrings<LoadOptions>,
+  ): Promise<void>;
   /**
    * Stops the server, closes all connections and listeners, and discards the data in memory. If the
    * server has persistent files and `save` is configured, it first saves as SHUTDOWN does. If the
@@ -302,7 +305,9 @@ export interface IoredisOptions {
  * Rejects with a TypeError if an option is unknown or invalid, and with an Error if the server
  * cannot start, for example because a directive is unknown or the port is in use.
  */
-export function startServer(options: WithNumericStrings<StartThreadOptions>): Promise<ThreadedServer>;
+export function startServer(
+  options: WithNumericStrings<StartThreadOptions>,
+): Promise<ThreadedServer>;
 export function startServer(
   options?: WithNumericStrings<StartServerOptions> & { readonly thread?: false },
 ): Promise<RunningServer>;
@@ -321,7 +326,10 @@ export async function startServer(
 export interface StartReplicasOptions {
   /** The number of replicas. Default: 1. */
   readonly replicas?: number;
-  /** Directives for every server, as for `startServer`. Files are temporary, unless `replicas` is 0 and `dir`, `dbfilename` or `appenddirname` is set. */
+  /**
+   * Directives for every server, as for `startServer`. Files are temporary, unless `replicas` is 0
+   * and `dir`, `dbfilename` or `appenddirname` is set.
+   */
   readonly directives?: StartServerOptions['directives'];
   /** Modules for every server, as for `startServer`. */
   readonly modules?: StartServerOptions['modules'];
@@ -378,7 +386,10 @@ export interface RunningGroup {
    * Loads data like `RunningServer.load`. In a cluster, each primary gets the keys of its slots.
    */
   load(source: LoadSource, options?: WithNumericStrings<LoadOptions>): Promise<void>;
-  load<Source extends DataOf<Source>>(source: Source, options?: WithNumericStrings<LoadOptions>): Promise<void>;
+  load<Source extends DataOf<Source>>(
+    source: Source,
+    options?: WithNumericStrings<LoadOptions>,
+  ): Promise<void>;
   /** Waits until all running replicas are in sync with their primaries. */
   waitForReplicas(options?: WaitOptions): Promise<void>;
   /** Describes the state of each node, one per line. */
@@ -406,7 +417,9 @@ export interface RunningReplicas extends RunningGroup {
  * Starts a primary and its replicas, and resolves when they are in sync. Rejects as `startServer`
  * does.
  */
-export async function startReplicas(options: WithNumericStrings<StartReplicasOptions> = {}): Promise<RunningReplicas> {
+export async function startReplicas(
+  options: WithNumericStrings<StartReplicasOptions> = {},
+): Promise<RunningReplicas> {
   return startLiveGroup(replicaGroup, checkOptions(replicasOptions, options));
 }
 
@@ -498,9 +511,13 @@ export interface RunningRaftCluster extends RunningCluster {
 }
 
 /** Starts a cluster of Raft groups, and resolves when it is balanced. Experimental. */
-export function startRaft(options: WithNumericStrings<StartRaftClusterOptions>): Promise<RunningRaftCluster>;
+export function startRaft(
+  options: WithNumericStrings<StartRaftClusterOptions>,
+): Promise<RunningRaftCluster>;
 /** Starts a Raft group, and resolves when all members are voters. Rejects as `startServer` does. */
-export function startRaft(options?: WithNumericStrings<StartRaftOptions>): Promise<RunningRaftGroup>;
+export function startRaft(
+  options?: WithNumericStrings<StartRaftOptions>,
+): Promise<RunningRaftGroup>;
 export async function startRaft(
   options: WithNumericStrings<StartRaftOptions> = {},
 ): Promise<RunningRaftGroup | RunningRaftCluster> {
@@ -556,6 +573,8 @@ export interface RunningCluster extends RunningGroup {
  * Starts an in-process cluster, and resolves when all slots are served and all replicas are in
  * sync. Rejects as `startServer` does.
  */
-export async function startCluster(options: WithNumericStrings<StartClusterOptions> = {}): Promise<RunningCluster> {
+export async function startCluster(
+  options: WithNumericStrings<StartClusterOptions> = {},
+): Promise<RunningCluster> {
   return startLiveGroup(clusterGroup, checkOptions(clusterOptions, options));
 }

@@ -5,12 +5,13 @@ import { checkNumber } from '../../options/check.ts';
 import { OwnRequests } from '../../server/own-requests.ts';
 import { inEvent } from '../data/change.ts';
 import type {
-  LoadOptions, WithNumericStrings,
+  LoadOptions,
   LoadSource,
   RunningRaftCluster,
   RunningShard,
   StartRaftOptions,
   WaitOptions,
+  WithNumericStrings,
 } from '../index.ts';
 import { nodesMax, SeededGroup } from './cluster.ts';
 import { type Endpoint, type GroupHost, type GroupServer, portMax } from './group-host.ts';
@@ -191,7 +192,10 @@ class RaftCluster extends SeededGroup implements RunningRaftCluster {
     return members && leaderAmong(members);
   }
 
-  override async load(source: LoadSource, options?: WithNumericStrings<LoadOptions>): Promise<void> {
+  override async load(
+    source: LoadSource,
+    options?: WithNumericStrings<LoadOptions>,
+  ): Promise<void> {
     // Each leader takes the keys of the slots that it owns, so none may be on its way.
     const maps = this.#groups.flatMap((members) => stateOf(members)?.map ?? []);
     if (!maps.every(isCarriedOut)) await this.waitForBalance();

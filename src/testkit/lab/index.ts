@@ -126,11 +126,18 @@ export const lab = {
    * that fails. The error contains the event log and the string to pass to `replay`. If
    * `STARLING_SEED` is set, only that seed runs.
    */
-  explore: (test: LabTest, options: WithNumericStrings<ExploreOptions> = {}): Promise<ExploreResult> =>
+  explore: (
+    test: LabTest,
+    options: WithNumericStrings<ExploreOptions> = {},
+  ): Promise<ExploreResult> =>
     alone(() => new Explorer(test, options).explore()) as Promise<ExploreResult>,
 
   /** Runs one seed and prints its event log. Rejects with the test's error. */
-  replay: (test: LabTest, seed: number | string, options: WithNumericStrings<ExploreOptions> = {}): Promise<void> =>
+  replay: (
+    test: LabTest,
+    seed: number | string,
+    options: WithNumericStrings<ExploreOptions> = {},
+  ): Promise<void> =>
     alone(async () => {
       await new Explorer(test, options).replay(String(seed));
     }),

@@ -40,7 +40,9 @@ export class LabWorld implements Lab {
     this.random = randomOf(run.world.forkRandom());
   }
 
-  readonly startServer = async (given: WithNumericStrings<StartServerOptions> = {}): Promise<SimServer> => {
+  readonly startServer = async (
+    given: WithNumericStrings<StartServerOptions> = {},
+  ): Promise<SimServer> => {
     const options = check(serverOptions, given);
     const { nodes } = await this.#start(replicaGroup, { ...options, replicas: 0 });
     return nodes[0] as SimServer;
