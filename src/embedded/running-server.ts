@@ -1,11 +1,11 @@
 /** Starts, observes and stops the server, on its own thread or on the application's. */
 import type { WorkerOptions } from 'node:worker_threads';
 import { InProcessNetwork } from '../in-process/network.ts';
-import { RunQueue } from '../in-process/run-queue.ts';
 import { oldGenerationBytesMax } from '../node/heap-statistics.ts';
 import { held } from '../node/held.ts';
 import { withoutNodeOptions } from '../node/permissions.ts';
-import { backgroundTimer, setImmediate } from '../node/timers.ts';
+import { hasFakeTimers, slicedQueue } from '../node/sliced-queue.ts';
+import { backgroundTimer } from '../node/timers.ts';
 import { InlineSocket } from './connector.ts';
 import {
   type FromServer,
@@ -68,7 +68,7 @@ export async function runOnThread(start: ServerStart, receive: Receive): Promise
 
 export async function runInline(start: ServerStart, receive: Receive): Promise<RunningServer> {
   const { program, saveCache } = await loadProgram();
-  const queue = new RunQueue(setImmediate);
+  const queue = slicedQueue(() => hasFakeTimers(globalThis));
   let isExiting = false;
   // A client that lost its connection during the exit would throw, and change the exit code.
   const soon = (run: () => void): void => {

@@ -115,6 +115,30 @@ test('a loop that awaits the queue does not starve the event loop', async () => 
   assert.ok(calls > 1000);
 });
 
+test('when its time is up, the queue waits for the next iteration or for `resume`', async () => {
+  const iterations: (() => void)[] = [];
+  let workLeft = 0;
+  const queue = new RunQueue(
+    (run) => iterations.push(run),
+    () => workLeft <= 0,
+  );
+  let calls = 0;
+  const work = (): void => {
+    calls++;
+    workLeft--;
+    queue.soon(work);
+  };
+  queue.soon(work);
+  await new Promise((resolve) => setImmediate(resolve));
+  assert.equal(calls, 0);
+  workLeft = 8;
+  queue.resume();
+  assert.equal(calls, 8);
+  workLeft = 4;
+  iterations[0]();
+  assert.equal(calls, 12);
+});
+
 test('a callback may drain the queue, and the order is kept', () => {
   const queue = new RunQueue(setImmediate);
   const order: number[] = [];

@@ -3,18 +3,22 @@
  * job, which fake timers do not replace, so a request and its reply take one microtask.
  *
  * (1) Callbacks run once, in order, and never inside `soon`. If one throws, the others still run.
- * (2) The event loop is never starved. After `roundsMax` rounds in one iteration, the queue waits
- *     for the next iteration, so a loop that awaits replies can be ended by a timer or by I/O.
+ * (2) The event loop is never starved. After `roundsMax` rounds in one iteration, or when its time
+ *     is up, the queue waits for the next iteration, so a loop that awaits replies can be ended by
+ *     a timer or by I/O.
  */
 
 type Call = () => void;
 
 /** A round runs the callbacks that were queued when it began. A command takes three rounds. */
 const roundsMax = 4096;
+/** The clock is read before a command's first round, and not between its rounds. */
+const roundsPerCheck = 4;
 const resolved = Promise.resolve();
 
 export class RunQueue {
   readonly #nextIteration: (run: Call) => void;
+  readonly #isTimeUp: () => boolean;
   /** The callbacks in [head, end) are waiting. The array is reused, because truncating is slow. */
   readonly #calls: (Call | undefined)[] = [];
   #head = 0;
@@ -25,8 +29,9 @@ export class RunQueue {
   #isWaitingForLoop = false;
 
   /** `nextIteration` is the real `setImmediate`. */
-  constructor(nextIteration: (run: Call) => void) {
+  constructor(nextIteration: (run: Call) => void, isTimeUp = (): boolean => false) {
     this.#nextIteration = nextIteration;
+    this.#isTimeUp = isTimeUp;
   }
 
   readonly soon = (run: Call): void => {
@@ -42,6 +47,13 @@ export class RunQueue {
     for (let rounds = 0; this.#head < this.#end && rounds < roundsMax; rounds++) this.#runRound();
   }
 
+  /** Continues before the next iteration, if the queue has waited because its time was up. */
+  resume(): void {
+    if (!this.#isWaitingForLoop) return;
+    this.#isWaitingForLoop = false;
+    this.#drainDue();
+  }
+
   #drainSoon(): void {
     this.#isDue = true;
     void resolved.then(this.#drainDue);
@@ -51,19 +63,21 @@ export class RunQueue {
     if (this.#rounds === 0) this.#nextIteration(this.#iterationEnded);
     this.#rounds++;
     try {
-      for (; this.#head < this.#end && this.#rounds < roundsMax; this.#rounds++) this.#runRound();
+      for (let i = 0; this.#head < this.#end; i++, this.#rounds++) {
+        this.#isWaitingForLoop =
+          this.#rounds >= roundsMax || (i % roundsPerCheck === 0 && this.#isTimeUp());
+        if (this.#isWaitingForLoop) break;
+        this.#runRound();
+      }
     } finally {
       if (this.#head === this.#end) this.#isDue = false;
-      else if (this.#rounds < roundsMax) this.#drainSoon();
-      else this.#isWaitingForLoop = true;
+      else if (!this.#isWaitingForLoop) this.#drainSoon();
     }
   };
 
   readonly #iterationEnded = (): void => {
     this.#rounds = 0;
-    if (!this.#isWaitingForLoop) return;
-    this.#isWaitingForLoop = false;
-    this.#drainDue();
+    this.resume();
   };
 
   #runRound(): void {

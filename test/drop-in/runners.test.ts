@@ -85,7 +85,13 @@ test('Jest: every client version, every way to replace a module, and libraries',
 
 test('Vitest: vi.mock, an alias, a library that is not inlined, and deadlines', () => {
   const packages = { ioredis: 'ioredis', redis: 'redis', bullmq: 'bullmq', vitest: 'vitest' };
-  const files = ['vitest.config.mjs', 'mock.test.mjs', 'alias.test.mjs', 'time.test.mjs'];
+  const files = [
+    'vitest.config.mjs',
+    'mock.test.mjs',
+    'alias.test.mjs',
+    'time.test.mjs',
+    'busy.test.mjs',
+  ];
   const directory = project(
     'vitest',
     packages,
@@ -95,7 +101,7 @@ test('Vitest: vi.mock, an alias, a library that is not inlined, and deadlines', 
   const vitest = join(libraries, 'vitest', 'vitest.mjs');
   assert.match(
     run(directory, process.execPath, vitest, 'run', timeout),
-    /Test Files {2}3 passed \(3\)/,
+    /Test Files {2}4 passed \(4\)/,
   );
 });
 

@@ -6,7 +6,7 @@
  * (2) The real class is unchanged, unless the test calls `interceptClients`.
  */
 import { connectorFor } from '../../node/network/client-options.ts';
-import type { CallOrder } from './call-order.ts';
+import type { CallOrder } from '../live/call-order.ts';
 import { type Interceptor, ownerOf } from './interception.ts';
 import { applyMockOptions, type MockOptions } from './mock-options.ts';
 import { addedExports, realmOf, type TestScope } from './realm.ts';
@@ -155,7 +155,7 @@ function methodsInMemory(prototype: Client, servers: Servers): Partial<Client> &
     setStatus(status, value) {
       this.status = status;
       if (status === 'connecting') {
-        const { order } = servers.at(this.options);
+        const { order } = servers.at(this.options).transport;
         Object.defineProperty(this, callOrder, { value: order, configurable: true });
         order.connecting(this);
       }

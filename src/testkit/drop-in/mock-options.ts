@@ -16,7 +16,7 @@ export interface MockOptions {
 
 /** Invalid data throws at once. The data is stored after the commands that were called earlier. */
 export function applyMockOptions(target: DropInServer, options: MockOptions): void {
-  const { order, server, transport } = target;
+  const { server, transport } = target;
   const { data, db, keyPrefix, notifyKeyspaceEvents: events } = options;
   if (events) {
     const requests = (): OwnRequests => new OwnRequests(server.server);
@@ -28,7 +28,7 @@ export function applyMockOptions(target: DropInServer, options: MockOptions): vo
     ([key, value]) => [`${keyPrefix ?? ''}${key}`, convert(value)] as const,
   );
   const load = prepareLoad(server, new Map(values), db ?? 0);
-  order.run(() => {
+  transport.order.run(() => {
     transport.network.deliverWrites();
     load();
   });

@@ -24,7 +24,6 @@ import { nodesInMemory } from '../live/node.ts';
 import { systemScope, type TimerScope } from '../live/scope-clock.ts';
 import { LiveServer, portInMemory } from '../live/server.ts';
 import { World } from '../live/world.ts';
-import { CallOrder } from './call-order.ts';
 import { replaceMethods } from './replace-methods.ts';
 
 /** The address in a client's options. */
@@ -43,11 +42,9 @@ export interface Address {
 export interface DropInServer {
   readonly server: LiveServer;
   readonly transport: MemoryTransport;
-  readonly order: CallOrder;
 }
 
 const loopbackNames: ReadonlySet<string> = new Set(['', 'localhost', '127.0.0.1', '::1']);
-const entries = new WeakMap<LiveServer, DropInServer>();
 
 /** Applies to the address with this key, or to all addresses. */
 interface Rule {
@@ -189,6 +186,7 @@ export class Servers {
     const transport = new MemoryTransport(this.#scopeOf(keyOf(address)), remoteHostOf(address));
     const world = new World(false, transport);
     world.date.scope = this.#scope;
+    transport.testScope = this.#scope;
     const given = [...this.#modules.values()];
     const loadmodule = given.filter((module) => typeof module === 'string');
     const modules = given.filter((module) => typeof module !== 'string');
@@ -196,7 +194,7 @@ export class Servers {
     const plan = { ...planOf({ listen: false, directives, modules }), prepare: acceptAnyLogin };
     const isValid = Number.isInteger(port) && port > 0 && port < 2 ** 16;
     const run = attemptNow(plan, { world, port: isValid ? port : portInMemory }, transport.queue);
-    return entryOf(new LiveServer(world, plan, run), transport);
+    return { server: new LiveServer(world, plan, run), transport };
   }
 }
 
@@ -204,13 +202,7 @@ export class Servers {
 export function selectedBy(address: Address): DropInServer | undefined {
   const server = nodesInMemory.get(address.Connector ?? address[socketOpener] ?? address);
   if (!(server instanceof LiveServer) || server.world.memory === undefined) return undefined;
-  return entryOf(server, server.world.memory);
-}
-
-function entryOf(server: LiveServer, transport: MemoryTransport): DropInServer {
-  const entry = entries.get(server) ?? { server, transport, order: new CallOrder() };
-  entries.set(server, entry);
-  return entry;
+  return { server, transport: server.world.memory };
 }
 
 function acceptAnyLogin({ engine }: Server): void {

@@ -8,17 +8,22 @@
  *     fake timers to expire a key does not close it.
  */
 import { InProcessNetwork } from '../../in-process/network.ts';
-import { RunQueue } from '../../in-process/run-queue.ts';
 import { InProcessSocket } from '../../in-process/socket.ts';
-import { backgroundTimer, setImmediate } from '../../node/timers.ts';
+import { hasFakeTimers, slicedQueue } from '../../node/sliced-queue.ts';
+import { backgroundTimer } from '../../node/timers.ts';
 import type { Timer } from '../../platform/clock.ts';
 import { failure } from '../../platform/failure.ts';
 import type { Network } from '../../platform/network.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { CallOrder } from './call-order.ts';
 import { ScopeClock, type TimerScope } from './scope-clock.ts';
 
 export class MemoryTransport {
-  readonly queue = new RunQueue(setImmediate);
+  /** The test's global object, whether or not the server follows its clock. */
+  testScope: object = globalThis;
+  readonly order = new CallOrder();
+  /** A handshake has to end in the iteration in which it began, or calls lose their order. */
+  readonly queue = slicedQueue(() => this.order.isHolding || hasFakeTimers(this.testScope));
   readonly network = new InProcessNetwork(this.queue.soon);
   readonly clock: ScopeClock;
   /** The host name that the server reports in place of the loopback address. */

@@ -1,0 +1,77 @@
+/** An application that computes between its commands. */
+import { Redis as RealRedis } from 'ioredis';
+import { startServer } from 'starling';
+import { open } from 'starling/embedded';
+import Redis from 'starling/ioredis';
+import { createClient } from 'starling/redis';
+import { afterEach, expect, test, vi } from 'vitest';
+
+afterEach(() => vi.useRealTimers());
+
+/** Blocks the thread for longer than the transport's slice. */
+function compute() {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 55);
+}
+
+test.each([
+  ['ioredis', async () => new Redis()],
+  ['node-redis', () => createClient().connect()],
+  ['listen: false', async () => new RealRedis((await startServer({ listen: false })).ioredis)],
+  [
+    'an inline database',
+    async () => {
+      const db = await open(':memory:', { inline: true });
+      return { ping: () => db.call('PING'), quit: () => db.close() };
+    },
+  ],
+])('a timer ends a busy loop with %s', async (_, connect) => {
+  const client = await connect();
+  await client.ping();
+  let hasFired = false;
+  setTimeout(() => (hasFired = true), 10);
+  let jobs = 0;
+  for (; !hasFired && jobs < 10; jobs++) {
+    compute();
+    await client.ping();
+  }
+  await client.quit();
+  expect(jobs).toBeLessThanOrEqual(3);
+});
+
+test.each([
+  ['setImmediate', (run) => setImmediate(run)],
+  ['setTimeout', (run) => setTimeout(run, 0)],
+])('commands that follow slow work have finished before %s fires', async (_, later) => {
+  const redis = new Redis();
+  await redis.ping();
+  await new Promise(setImmediate);
+  await redis.ping();
+  compute();
+  const replied = vi.fn();
+  redis.ping(() => redis.ping(replied));
+  const fired = new Promise(later);
+  compute();
+  await fired;
+  expect(replied).toHaveBeenCalled();
+});
+
+test("slow work does not let a command overtake a new client's", async () => {
+  const redis = new Redis(1);
+  new Redis(1).on('connect', compute).set('order', 'first');
+  expect(await redis.get('order')).toBe('first');
+});
+
+test('under fake timers, slow work does not delay the replies', async () => {
+  vi.useFakeTimers();
+  const redis = new Redis();
+  await redis.ping();
+  let jobs = 0;
+  setTimeout(async () => {
+    for (; jobs < 4; jobs++) {
+      compute();
+      await redis.ping();
+    }
+  }, 10);
+  await vi.advanceTimersByTimeAsync(10);
+  expect(jobs).toBe(4);
+});
