@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { compareRuns } from './agreement.ts';
 import { callTitle } from './call-titles.ts';
 import { type Measurement, pooled } from './measurement.ts';
-import { performancePage, withFigures } from './pages.ts';
-import type { Run } from './results.ts';
+import { performancePage, withFigures, withReadmeFigures } from './pages.ts';
+import { type Run, readRun } from './results.ts';
 import { sections } from './sections.ts';
 import { publishedRows } from './slowest.ts';
 import { ratiosOf, summaryOf } from './summary.ts';
@@ -57,14 +59,29 @@ test('the page has the measured sections, and says if one was measured at anothe
   assert.deepEqual(page.match(/(?<=commit `)\w+/g), ['abc', 'def']);
 });
 
-test('the commands are reduced to their medians and the ten slowest that take over 50 µs', () => {
+test('the README has the stored figures, and each of them is on the performance page', () => {
+  const root = new URL('../../../', import.meta.url);
+  const run = readRun(fileURLToPath(new URL('bench/results', root)));
+  const readme = readFileSync(new URL('README.md', root), 'utf8');
+  assert.equal(withReadmeFigures(readme, run), readme, 'run `npm run figures -- --render`');
+  const figure = /\d[\d.,]*(?:×|%| (?:[mµ]?s|[MG]B|bytes|times)\b)(?! of JSON)/g;
+  const onPage = new Set<string>(performancePage(run).match(figure));
+  const figures = readme.match(figure) ?? [];
+  assert.notEqual(figures.length, 0);
+  assert.deepEqual(
+    figures.filter((one) => !onPage.has(one)),
+    [],
+  );
+});
+
+test('the commands are reduced to their medians, the worst, and the ten slowest over 50 µs', () => {
   const slow = Array.from({ length: 11 }, (_, i) => ({
     ...timed([100], [1100 - 100 * i]),
     name: `${i}`,
   }));
   const all = [...slow, timed([10], [1]), { ...timed([10], [5]), name: 'GET, small' }];
   const ratios = publishedRows('commands', all).map((row) => ratiosOf(row).get('Redis')?.median);
-  assert.deepEqual(ratios, [0.5, 5.5, 6, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+  assert.deepEqual(ratios, [0.5, 5.5, 6, 0.1, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
 });
 
 test('a call is described in words', () => {

@@ -7,15 +7,7 @@ import type { Measurement } from './measurement.ts';
 import type { Result, Run, Setting } from './results.ts';
 import { type Section, sections } from './sections.ts';
 import { publishedRows } from './slowest.ts';
-import {
-  amountText,
-  ownText,
-  ratiosOf,
-  ratioText,
-  summaryOf,
-  summaryText,
-  withUnit,
-} from './summary.ts';
+import { ownText, ratiosOf, summaryText } from './summary.ts';
 
 export function performancePage(run: Run): string {
   const { setting } = resultOf(run, sections[0].id);
@@ -25,9 +17,12 @@ export function performancePage(run: Run): string {
 
 ${settingText(setting)}
 
-The Starling column gives Starling's own result. Every other column is a ratio to that server, and
-**a ratio above 1 means that Starling is better**. The servers take turns in short rounds. Unless it
-says otherwise, a section was measured ${passesText(sections[0], setting)}.
+A figure is either a result in its own unit, or a ratio such as 0.50×. **A ratio is Starling's speed
+relative to the peer of that column, so above 1 means that Starling is faster.** If a section
+measures CPU time, 0.50× means that Starling takes twice as much.
+
+The servers take turns in short rounds. Unless it says
+otherwise, a section was measured ${passesText(sections[0], setting)}.
 A cell gives the median of all rounds and, in
 parentheses, their spread: the 10th to 90th percentile, or the whole range if there are fewer than
 10 rounds. The machine is shared, so trust ratios more than absolute values. The spread does not
@@ -55,9 +50,15 @@ function resultOf(run: Run, id: string): Result {
   return result;
 }
 
-function settingText({ commit, date, isTiny, machine, software }: Setting): string {
+/** Leaves out the software and the machine if they are the usual ones. */
+function settingText(
+  { commit, date, isTiny, machine, software }: Setting,
+  usual?: Setting,
+): string {
   const warning = isTiny ? ' **The sizes were tiny, so the results mean nothing.**' : '';
-  return `Measured on ${date} at commit \`${commit}\`, with ${software},\non ${machine}.${warning}`;
+  const using = software === usual?.software ? '' : `, with ${software}`;
+  const where = machine === usual?.machine ? '' : `, on ${machine}`;
+  return `Measured on ${date} at commit \`${commit}\`${using}${where}.${warning}`;
 }
 
 function passesText({ runsOnce }: Section, { isOnePass }: Setting): string {
@@ -73,7 +74,8 @@ function sectionText(section: Section, { measurements, setting }: Result, usual:
     const cells = section.isAbsolute ? absoluteCells(one, peers) : ratioCells(one, peers);
     return [section.titles?.[one.name] ?? callTitle(one.name), ...cells];
   });
-  const note = settingText(setting) === settingText(usual) ? '' : `\n${settingText(setting)}`;
+  const note =
+    settingText(setting) === settingText(usual) ? '' : `\n${settingText(setting, usual)}`;
   const passes = passesText(section, setting);
   const unusual =
     passes === passesText(sections[0], usual) ? '' : `\nThis section was measured ${passes}.`;
@@ -89,7 +91,7 @@ function ratioCells(one: Measurement, peers: readonly string[]): string[] {
 
 function absoluteCells(one: Measurement, peers: readonly string[]): string[] {
   const columns = [one.own, ...peers.map((peer) => one.peers?.[peer])];
-  return columns.map((samples) => (samples ? summaryText(summaryOf(samples), ratioText, '') : ''));
+  return columns.map((own) => (own ? ownText({ ...one, own }) : ''));
 }
 
 function table(heads: readonly string[], rows: readonly (readonly string[])[]): string {
@@ -97,24 +99,85 @@ function table(heads: readonly string[], rows: readonly (readonly string[])[]): 
   return lines.map((cells) => `| ${cells.join(' | ')} |`.replace(/ {2}/g, ' ')).join('\n');
 }
 
-/** The rows of the README's table. Each is one measurement, in which lower is better. */
-const headlines: readonly (readonly [title: string, section: string, name: RegExp])[] = [
-  ['CPU time per request at full load', 'traffic', /^Web mix$/],
+type Headline = readonly [title: string, section: string, name: RegExp];
+
+/** The rows of the README's first table that follow those of the libraries. */
+const speedHeadlines: readonly Headline[] = [
+  ['Mixed requests at full load', 'traffic', /^Web mix$/],
+  ['150 requests a second', 'light', /^150 .* warm server$/],
+  ['The first 2,000 requests of a new server', 'light', /^Short job: .* requests$/],
+  ['The first 200 BullMQ jobs of a new server', 'light', /^Short job: .* jobs$/],
+  ['The command that compares worst', 'commands', /^Worst/],
+  ['Full sync of 500 MB of JSON strings', 'operations', /^Full sync, JSON/],
+];
+
+/** The rows of the README's second table. Their sections must be `isAbsolute`. */
+const absoluteHeadlines: readonly Headline[] = [
   ['p99 latency at 10,000 requests/s', 'latency', /^Warm server$/],
+  ['p99 latency of BullMQ just after a failover', 'latency', /^BullMQ, promoted replica$/],
   ['Longest wait while another client runs KEYS', 'slow-commands', /^KEYS with/],
   ['Memory of an empty server', 'memory', /^Empty/],
   ['Memory per key, for 64-byte strings', 'memory', /^String of 64/],
   ['Peak memory during BGSAVE, at 30,000 writes/s', 'peak-memory', /^BGSAVE, 30,000.*strings/],
-  ['Full sync of 500 MB of JSON strings', 'operations', /^Full sync, JSON/],
 ];
 
-/** Returns the README with the figures of this run. */
+/** Returns the README with the figures of this run. Each is also on the performance page. */
 export function withReadmeFigures(readme: string, run: Run): string {
-  const withTable = withFigures(readme, 'figures', `\n\n${readmeFigures(run)}\n\n`);
-  const [kill, partition] = [/^kill$/, /^partition$/].map((name) => ownIn(run, 'raft', name));
-  const failover = unwrapped(`Writes resume ${kill} after the leader's process is killed, and
-${partition} after its machine fails or is partitioned.`);
-  return withFigures(withTable, 'failover', failover);
+  return withFigures(readme, 'figures', `\n\n${readmeFigures(run)}\n\n`);
+}
+
+function readmeFigures(run: Run): string {
+  const speeds = headlineRows(run, speedHeadlines, (one) =>
+    ['Redis', 'Valkey'].map((peer) => ratiosOf(one).get(peer)).map((r) => r && summaryText(r)),
+  );
+  const absolutes = headlineRows(run, absoluteHeadlines, (one) =>
+    [one.own, one.peers?.Redis, one.peers?.Valkey].map((own) => own && ownText({ ...one, own })),
+  );
+  const own = (id: string, name: RegExp): string => medianIn(ownText(findIn(run, id, name)[0]));
+  const { machine, software } = resultOf(run, sections[0].id).setting;
+  const speedHeads = ['Speed: above 1, Starling is faster', 'Against Redis', 'Against Valkey'];
+  return unwrapped(`${table(speedHeads, [...libraryRows(run), ...speeds])}
+
+${table(['Lower is better', 'Starling', 'Redis', 'Valkey'], absolutes)}
+
+In a warm test process, \`startServer()\` takes ${own('test-kit', /^`startServer/)}, and a Sentinel
+failover ${own('test-kit', /^Sentinel failover/)}${otherMachine(run, 'test-kit')}. Importing the
+package and calling \`open()\` takes ${own('embedded', /^open$/)}${otherMachine(run, 'embedded')}.
+A Raft group accepts writes again ${own('raft', /^kill$/)} after its leader's process is killed, and
+${own('raft', /^partition$/)} after the leader is partitioned${otherMachine(run, 'raft')}.
+
+The speeds compare CPU time, or elapsed time for the full sync. The figures are medians or single
+runs, with ${software}, on ${machine}. Starling compares less well on a slower processor.
+[Performance](docs/reference/performance.md) has the spread, commit and method of each.`);
+}
+
+/** The first rows of the README: the geometric mean of the libraries, and their range. */
+function libraryRows(run: Run): string[][] {
+  if (!run.has('applications')) return [];
+  const ratio = (one: Measurement): number => ratiosOf(one).get('Redis')?.median ?? Number.NaN;
+  return [
+    ['at first', 'first round'],
+    ['later', 'later rounds'],
+  ].map(([when, rounds]) => {
+    const [mean] = findIn(run, 'applications', new RegExp(`^Geometric mean, ${rounds}$`));
+    const all = findIn(run, 'applications', new RegExp(`, per [^,]+, ${rounds}$`)).map(ratio);
+    const summary = { median: ratio(mean), low: Math.min(...all), high: Math.max(...all) };
+    const title = `${all.length} real libraries, ${when}: geometric mean (range)`;
+    return [title + otherMachine(run, 'applications'), summaryText(summary), 'not measured'];
+  });
+}
+
+function headlineRows(
+  run: Run,
+  headlines: readonly Headline[],
+  cellsOf: (one: Measurement) => (string | undefined)[],
+): string[][] {
+  return headlines
+    .filter(([, id]) => run.has(id))
+    .map(([title, id, name]) => [
+      title + otherMachine(run, id),
+      ...cellsOf(findIn(run, id, name)[0]).map((cell) => medianIn(cell ?? 'not measured')),
+    ]);
 }
 
 function findIn(run: Run, id: string, names: RegExp): Measurement[] {
@@ -125,53 +188,15 @@ function findIn(run: Run, id: string, names: RegExp): Measurement[] {
   return found;
 }
 
-function ownIn(run: Run, id: string, names: RegExp): string {
-  const [{ own, unit }] = findIn(run, id, names);
-  return `${Number(summaryOf(own).median.toPrecision(2))} ${unit}`;
+/** Removes the spread from a cell of the performance page. */
+function medianIn(cell: string): string {
+  return cell.replace(/ \(.*\)$/, '');
 }
 
-/** The first rows of the README's table: multiples of Redis's CPU time, over all libraries. */
-function libraryRows(run: Run): string[][] {
-  if (!run.has('applications')) return [];
-  const multiple = (one: Measurement): number =>
-    1 / (ratiosOf(one).get('Redis')?.median ?? Number.NaN);
-  return [
-    ['at first', 'first round'],
-    ['later', 'later rounds'],
-  ].map(([when, rounds]) => {
-    const [mean] = findIn(run, 'applications', new RegExp(`^Geometric mean, ${rounds}$`));
-    const all = findIn(run, 'applications', new RegExp(`, per [^,]+, ${rounds}$`)).map(multiple);
-    const range = `${Math.min(...all).toFixed(1)}–${Math.max(...all).toFixed(1)}×`;
-    const title = `CPU time with ${all.length} real libraries, ${when}: geometric mean (range)`;
-    return [title, `${multiple(mean).toFixed(1)}× (${range})`, '1×', 'not measured'];
-  });
-}
-
-function readmeFigures(run: Run): string {
-  const own = (id: string, names: RegExp): string => ownIn(run, id, names);
-  const rows = headlines
-    .filter(([, id]) => run.has(id))
-    .map(([title, id, name]) => {
-      const [{ own, peers, unit }] = findIn(run, id, name);
-      const cell = (samples: readonly number[] | undefined): string =>
-        samples ? withUnit(amountText(summaryOf(samples).median), unit) : 'not measured';
-      return [title, ...[own, peers?.Redis, peers?.Valkey].map(cell)];
-    });
-  const software = resultOf(run, sections[0].id).setting.software.replace(
-    /(?<=js \d+)\.[\d.]+/,
-    '',
-  );
-  const machines = new Set(headlines.flatMap(([, id]) => run.get(id)?.setting.machine ?? []));
-  const machine = [...machines].join(' or ');
-  const heads = ['Lower is better', 'Starling', 'Redis', 'Valkey'];
-  return unwrapped(`${table(heads, [...libraryRows(run), ...rows])}
-
-These are medians or single runs, measured with ${software}, on ${machine}.
-Starling compares less well on a slower processor.
-
-In a warm test process, \`startServer()\` takes ${own('test-kit', /^`startServer/)}, and a Sentinel
-failover ${own('test-kit', /^Sentinel failover/)}. Importing the package and calling \`open()\`
-takes ${own('embedded', /^open$/)}.`);
+/** Names the machine of a section, unless it is that of the first one. */
+function otherMachine(run: Run, id: string): string {
+  const [own, usual] = [id, sections[0].id].map((one) => resultOf(run, one).setting.machine);
+  return own === usual ? '' : `, measured on ${own}`;
 }
 
 /** Replaces the text between `<!-- NAME:begin -->` and `<!-- NAME:end -->`. */

@@ -55,7 +55,7 @@ is a server that only answers \`+OK\`. The
     runsOnce: true,
     text: `CPU time per pipelined call on a warm server, for the commands that Redis also has,
 except those of modules, clusters and replication. Small values have 10 elements or arguments, and
-large ones 10,000. A few very large ones have 50,000. The medians are followed by the ten calls that
+large ones 10,000. A few very large ones have 50,000. The last rows are the ten calls that
 compare worst with Redis, among those that take over 50 µs at the large size. "Many" means 10,000.
 \`bench/results/commands.json\` has the result of every call.`,
     titles: {
@@ -91,8 +91,8 @@ because a load can take twice as long if the hypervisor has reclaimed free pages
     title: 'Latency after a start or a failover',
     program: ['latency'],
     isAbsolute: true,
-    text: `The p99 latency over 3 seconds, in milliseconds. **Every column gives that server's own
-result, so lower is better.** A client written in C sends the [web mix](#traffic) at a fixed 10,000
+    text: `The p99 latency over 3 seconds.
+A client written in C sends the [web mix](#traffic) at a fixed 10,000
 requests per second on 20 connections, or BullMQ's recorded scripts for 500 jobs per second on one.
 Server and client share two cores, unless the row confines the server to one. A replica has applied
 the mix's writes for 10 seconds. Only servers that were idle or replicas have had their
@@ -114,9 +114,11 @@ starts a thread.`,
     program: ['slow-commands'],
     runsOnce: true,
     isAbsolute: true,
-    text: `The longest wait of a client that reads and writes its own key, in milliseconds, while
-others run [slow commands](../operations/slow-commands.md). **Every column gives that server's own
-result, so lower is better.** There are 3 million keys, a collection of a million elements, or 5,000
+    text: `![A client's wait over time while another runs KEYS](../images/slow-command.svg)
+
+The longest wait of a client that reads and writes its own key, while others run
+[slow commands](../operations/slow-commands.md). The chart shows one round.
+There are 3 million keys, a collection of a million elements, or 5,000
 vectors. The server and the clients share two cores.`,
   },
   {
@@ -126,9 +128,9 @@ vectors. The server and the clients share two cores.`,
     runsOnce: true,
     isAbsolute: true,
     text: `The longest wait of the clients that are
-[made to wait](../operations/slow-commands.md#how-long-a-client-can-wait), in milliseconds, while
-another client keeps the server busy. **Every column gives that server's own result, so lower is
-better.** The scripts run for a fixed time. The server and the clients share two cores.`,
+[made to wait](../operations/slow-commands.md#how-long-a-client-can-wait), while another client
+keeps the server busy. The scripts run for a fixed time. The server and the clients share two
+cores.`,
   },
   {
     id: 'large',
@@ -184,6 +186,7 @@ own INCR.`,
     id: 'memory',
     title: 'Memory',
     program: ['memory'],
+    isAbsolute: true,
     text: `Resident memory of the whole process. From the third row on, the result is the growth per
 key, with 16-byte key names. It is sampled directly after loading about 150 MB, and includes the
 growth of the JavaScript heap. Hash tables grow in steps, so each row is measured with three sizes
@@ -195,8 +198,8 @@ of the data set.`,
     program: ['peak-memory'],
     runsOnce: true,
     isAbsolute: true,
-    text: `Peak anonymous memory of a full cache, including a forked child, divided by its
-\`maxmemory\` of 1,000 MB. **Every column gives that server's own result, so lower is better.** The
+    text: `Peak anonymous memory of a full cache, including a forked child, with a
+\`maxmemory\` of 1,000 MB. The
 policy is \`allkeys-lru\`, and writes go to random keys or elements. The data consists of strings of
 100 to 500 bytes, small hashes, queues, or collections of a million elements. Where values grow, new
 ones have 1 KB and later 3 KB, while one old key in 20 stays in use. The machine has memory to

@@ -14,13 +14,18 @@ export function publishedRows(id: string, all: readonly Measurement[]): readonly
   const small = all.filter(({ name }) => name.endsWith(smallSuffix));
   const large = all.filter((one) => !small.includes(one));
   const slow = large.filter(({ own }) => median(own) > slowUs);
-  slow.sort((a, b) => median(ratiosToRedis(a)) - median(ratiosToRedis(b)));
+  slow.sort(worstFirst);
   return [
     ...medianRow('Median, small', small),
     ...medianRow('Median, large', large),
     ...medianRow(`Median, large, of the calls over ${slowUs} µs`, slow),
+    { ...[...all].sort(worstFirst)[0], name: 'Worst of all calls, on small or large values' },
     ...slow.slice(0, slowestCount),
   ];
+}
+
+function worstFirst(a: Measurement, b: Measurement): number {
+  return median(ratiosToRedis(a)) - median(ratiosToRedis(b));
 }
 
 function ratiosToRedis({ own, peers = {} }: Measurement): number[] {

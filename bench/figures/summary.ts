@@ -25,7 +25,7 @@ export function ratiosOf({ better, own, peers = {} }: Measurement): Map<string, 
 }
 
 export function ratioText(value: number): string {
-  return value.toFixed(2);
+  return value.toFixed(value < 0.01 ? 4 : 2);
 }
 
 /** Rounds to three significant digits, and to two below 10. */
@@ -33,7 +33,7 @@ export function amountText(value: number): string {
   return value.toLocaleString('en-US', { maximumSignificantDigits: Math.abs(value) < 10 ? 2 : 3 });
 }
 
-export function withUnit(text: string, unit: string): string {
+function withUnit(text: string, unit: string): string {
   return /^[a-zµ]/i.test(unit) ? `${text} ${unit}` : text + unit;
 }
 
@@ -43,8 +43,10 @@ export function summaryText(summary: Summary, text = ratioText, unit = '×'): st
   return withUnit(text(summary.median), unit) + (low === high ? '' : ` (${low}–${high})`);
 }
 
+/** Gives a multiple, such as "× maxmemory", in percent, so that it is not taken for a ratio. */
 export function ownText({ own, unit }: Measurement): string {
-  return summaryText(summaryOf(own), amountText, unit);
+  const samples = unit.startsWith('× ') ? own.map((multiple) => 100 * multiple) : own;
+  return summaryText(summaryOf(samples), amountText, unit.replace(/^× /, '% of '));
 }
 
 /** Records a measurement and prints it. */

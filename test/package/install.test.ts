@@ -1,6 +1,6 @@
 /**
  * Installs the package into an empty project, from a tarball and from a git URL, and runs the
- * README's first example as an ES module, as CommonJS and as TypeScript.
+ * README's examples as ES modules, as CommonJS and as TypeScript.
  */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -16,15 +16,17 @@ async function repository(): Promise<string> {
   return `git+${pathToFileURL(directory).href}`;
 }
 
-/** Writes the README's first example in three forms. */
-function writeExamples(directory: string): void {
+/** Writes the README's examples in three forms, and returns the files to run after compiling. */
+function writeExamples(directory: string): string[] {
   const readme = readFileSync(join(root, 'README.md'), 'utf8');
-  const example = /```(?:js|ts)\n(import [\s\S]*?)```/.exec(readme)?.[1];
-  assert(example !== undefined, 'the README has an example');
-  const script = example.replace(/^import (.*) from (.*);$/gm, 'const $1 = require($2);');
-  writeFileSync(join(directory, 'module.mjs'), example);
-  writeFileSync(join(directory, 'script.cjs'), `(async () => {\n${script}\n})();\n`);
-  writeFileSync(join(directory, 'typed.mts'), example);
+  const examples = readme.match(/(?<=^```(?:js|ts)\n)[\s\S]*?(?=^```)/gm);
+  assert(examples !== null, 'the README has examples');
+  for (const [i, example] of examples.entries()) {
+    const script = example.replace(/^import (.*) from (.*);$/gm, 'const $1 = require($2);');
+    writeFileSync(join(directory, `module-${i}.mjs`), example);
+    writeFileSync(join(directory, `script-${i}.cjs`), `(async () => {\n${script}\n})();\n`);
+    writeFileSync(join(directory, `typed-${i}.mts`), example);
+  }
   const compilerOptions = {
     module: 'nodenext',
     target: 'es2023',
@@ -33,8 +35,9 @@ function writeExamples(directory: string): void {
     types: ['node'],
     typeRoots: [join(root, 'node_modules', '@types')],
   };
-  const config = { compilerOptions, files: ['typed.mts'] };
+  const config = { compilerOptions, include: ['typed-*.mts'] };
   writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify(config));
+  return examples.flatMap((_, i) => [`module-${i}.mjs`, `script-${i}.cjs`, `typed-${i}.mjs`]);
 }
 
 const sources = { packed: await packed(), git: await repository() };
@@ -47,11 +50,11 @@ const [programs, ...projects] = await Promise.all([
 for (const directory of projects) {
   const name = directory.slice(scratch.length + 1);
 
-  test(`${name}: the example of the README runs`, async () => {
-    writeExamples(directory);
+  test(`${name}: the examples of the README run`, async () => {
+    const files = writeExamples(directory);
     await run(directory, process.execPath, join(root, 'node_modules/typescript/bin/tsc'));
     for (const node of programs) {
-      for (const file of ['module.mjs', 'script.cjs', 'typed.mjs']) {
+      for (const file of files) {
         assert.equal(await run(directory, node, file), 'hello\n', `${file} on ${node}`);
       }
     }

@@ -1,22 +1,14 @@
 /**
  * Runs each command in the README, on a free port. The commands that the README runs in a clone of
- * the repository share one clone. Each of the other commands gets an empty project.
+ * the repository share one clone. The others share a project beside it.
  * `install.test.ts` covers installation from a git URL.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  copyFileSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -36,19 +28,12 @@ test('each command of the README works', { skip: process.platform === 'win32' },
   const npmSettings = { npm_config_audit: 'false', npm_config_prefer_offline: 'true' };
   const env = { ...process.env, ...npmSettings, PATH: `${scratch}:${process.env.PATH}` };
 
-  const clone = join(scratch, 'clone');
+  const [clone, project] = [join(scratch, 'starling'), join(scratch, 'project')];
   await run('git', ['clone', '--quiet', root, clone]);
-  /** The path of the tarball that `npm pack` creates. */
-  let packed = '';
-  const placeFor = async (note: string, name: string): Promise<string> => {
-    if (note.startsWith('in a clone')) return clone;
-    const project = join(scratch, name, 'project');
-    const packedIn = join(scratch, name, 'starling');
-    for (const directory of [packedIn, project]) mkdirSync(directory, { recursive: true });
-    copyFileSync(packed, join(packedIn, basename(packed)));
-    writeFileSync(join(project, 'package.json'), '{ "private": true }\n');
-    return project;
-  };
+  mkdirSync(project);
+  // The project's tests fail unless `starling-lab run` has given them a server.
+  const scripts = { test: 'starling-cli -u "$REDIS_URL" PING | grep PONG' };
+  writeFileSync(join(project, 'package.json'), JSON.stringify({ private: true, scripts }));
 
   let server: ChildProcess | undefined;
   const stop = async (): Promise<void> => {
@@ -63,19 +48,18 @@ test('each command of the README works', { skip: process.platform === 'win32' },
   const blocks = [...readme.matchAll(/^```(\w*)\n([\s\S]*?)^```$/gm)];
   const commands = blocks.filter(([, language]) => language === '');
   const lines = commands.flatMap(([, , block]) => block.trim().split('\n'));
-  for (const [i, line] of lines.entries()) {
+  for (const line of lines) {
     // The unit tests are a step of their own in CI.
-    if (line.includes('git+ssh:') || line.startsWith('npm test ')) continue;
+    if (line.startsWith('npm test ')) continue;
     const [written, note = ''] = line.split(/ +# /);
-    // The first command has installed the clone's dependencies.
-    const needed = i === 0 ? written : written.replace(/^npm ci && /, '');
-    const command = needed.replaceAll('7001', String(port)).replace('npx ', 'npx --yes ');
+    // A program that the package lacks must not be fetched from the registry.
+    const command = written.replaceAll('7001', String(port)).replace('npx ', 'npx --no -- ');
     if (command.startsWith('redis-cli')) {
       assert.equal((await run('sh', ['-c', command], { env })).stdout, 'OK\n', line);
       continue;
     }
     await stop();
-    const cwd = await placeFor(note, `line-${i}`);
+    const cwd = note.startsWith('in a clone') ? clone : project;
     const child = spawn('sh', ['-c', command], { cwd, env, detached: true });
     const isServer = command.includes('--port');
     let output = '';
@@ -83,14 +67,12 @@ test('each command of the README works', { skip: process.platform === 'win32' },
       for (const stream of [child.stdout, child.stderr]) {
         stream.on('data', (bytes) => {
           output += String(bytes);
-          if (isServer && /Ready to accept connections|cluster is ready/.test(output)) done();
+          if (isServer && output.includes('Ready to accept connections')) done();
         });
       }
       child.once('close', () => done());
     });
     assert.equal(child.exitCode, isServer ? null : 0, `${line}\n${output}`);
     if (isServer) server = child;
-    const made = readdirSync(cwd).find((name) => name.endsWith('.tgz'));
-    if (packed === '' && made !== undefined) packed = join(cwd, made);
   }
 });
