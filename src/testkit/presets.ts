@@ -13,6 +13,7 @@ import { groupObserver, type ObservedGroup } from './live/group-host.ts';
 import type { ModuleObject } from './live/launch.ts';
 import { restVariables } from './live/rest-endpoint.ts';
 import { type LiveServer, startLive } from './live/server.ts';
+import { watchConnections } from './stray-connections.ts';
 
 /** The global object of the tests. */
 type TestScope = DateScope & { readonly process: Pick<NodeJS.Process, 'env'> };
@@ -113,6 +114,7 @@ export async function setUpVitest(
   const known = Reflect.get(globalThis, presetKey) as Preset | undefined;
   const preset = known ?? (await Preset.start(globalThis));
   preset.exportTo(globalThis);
+  watchConnections();
   beforeEach(async ({ onTestFinished, task }) => {
     onTestFinished(async () => {
       const report = task.result?.state === 'fail' ? preset.report : '';
@@ -142,6 +144,7 @@ type JestEnvironmentClass = new (...args: unknown[]) => JestEnvironment;
 export function jestEnvironment(NodeEnvironment: JestEnvironmentClass): JestEnvironmentClass {
   return class extends NodeEnvironment {
     #preset: Preset | undefined;
+    #endWatch: (() => void) | undefined;
     /**
      * The tests for which Jest has sent `test_started`. The `test_start` event cannot be used,
      * because Jest also sends it for a skipped test, which never gets a `test_done`.
@@ -150,6 +153,7 @@ export function jestEnvironment(NodeEnvironment: JestEnvironmentClass): JestEnvi
 
     override async setup(): Promise<void> {
       await super.setup();
+      this.#endWatch = watchConnections();
       this.#preset = await Preset.start(this.global);
       this.#preset.exportTo(this.global);
     }
@@ -168,6 +172,7 @@ export function jestEnvironment(NodeEnvironment: JestEnvironmentClass): JestEnvi
     }
 
     override async teardown(): Promise<void> {
+      this.#endWatch?.();
       await this.#preset?.server.close();
       await super.teardown();
     }

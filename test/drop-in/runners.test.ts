@@ -1,8 +1,9 @@
 /**
- * Runs the samples with the real test runners and client libraries. In every run but one, Node's
+ * Runs the samples with the real test runners and client libraries. In most runs, Node's
  * sockets and DNS are made to fail (`no-network.cjs`), and the runner must exit by itself.
  */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -113,6 +114,39 @@ test('Vitest: files share no data without isolation', () => {
   const flags = ['--no-isolate', '--no-file-parallelism', `--testTimeout=${testTimeout}`];
   const vitest = join(libraries, 'vitest', 'vitest.mjs');
   assert.match(run(directory, process.execPath, vitest, 'run', ...flags), /file 3/);
+});
+
+/** A new network namespace, in which nothing but the test can be at port 6379. */
+const apart = [
+  '-rn',
+  'sh',
+  '-ec',
+  'ip link set lo up; ip addr add 192.0.2.1 dev lo; exec "$@"',
+  'sh',
+];
+const skip = spawnSync('unshare', [...apart, 'true']).status !== 0 && 'needs namespaces';
+
+test("the presets warn of a hard-coded address, but not of a test's own server", { skip }, () => {
+  const packages = { ...latest, iovalkey: 'iovalkey', redis4: 'redis4', vitest: 'vitest' };
+  const directory = project('presets', packages, []);
+  cpSync(join(samples, 'presets'), directory, { recursive: true });
+  const warned = (...args: readonly string[]): string[] => {
+    const output = run(directory, 'unshare', ...apart, process.execPath, ...args);
+    const warnings = output.matchAll(/STARLING_REAL_CONNECTION.* at (\S+) .*REDIS_URL/g);
+    return [...warnings].map(([, address]) => address);
+  };
+  const jest = [join(libraries, 'jest', 'bin', 'jest.js'), '--env=starling/jest', '--no-cache'];
+  const vitest = [join(libraries, 'vitest', 'vitest.mjs'), 'run'];
+  const timeout = `--testTimeout=${testTimeout}`;
+  const hard = ['localhost', '127.0.0.2', '127.0.0.3', '127.0.0.4', '127.0.0.5'];
+  for (const runner of [jest, vitest]) {
+    assert.deepEqual(warned('stand-ins.mjs', ...runner, timeout, 'stray'), [
+      ...hard.map((host) => `${host}:6379`),
+      '192.0.2.1:6380',
+    ]);
+  }
+  assert.deepEqual(warned(...jest, timeout, 'own-server'), []);
+  assert.deepEqual(warned(...vitest, timeout, 'own-thread'), []);
 });
 
 test('esbuild bundles the modules, with or without the clients', async () => {

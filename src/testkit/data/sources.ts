@@ -14,6 +14,7 @@ import { logIn } from '../../tools/client/login.ts';
 import { errorOf } from '../../tools/client/node-client.ts';
 import { defaultTlsOptions } from '../../tools/client/tls-options.ts';
 import type { LoadOptions } from '../index.ts';
+import { noteIntendedConnection } from '../stray-connections.ts';
 
 const filePieceBytes = 2 * 1024 * 1024;
 
@@ -57,7 +58,9 @@ export function* fileBytes(path: string | URL): Iterable<Uint8Array> {
  * any replica, and its data is not modified.
  */
 export async function* serverBytes({ address, login }: Endpoint): AsyncIterable<Uint8Array> {
-  const connection = await Connection.open(targetOf(address, login.tls));
+  const target = targetOf(address, login.tls);
+  noteIntendedConnection(target.host, target.port);
+  const connection = await Connection.open(target);
   const attempt = async (words: readonly string[]): Promise<string | undefined> => {
     connection.send(words);
     return errorOf(await connection.next());

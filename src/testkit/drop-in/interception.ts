@@ -98,8 +98,7 @@ export class Interception {
   static #route(address: Address): Servers['openSocket'] | RealRoute | undefined {
     const realm = realms.get(rootOf(address));
     if (realm === undefined) return undefined;
-    const callers = callersOf(Interception.#route);
-    const [library] = connectingFiles.find(([, file]) => file.test(callers)) ?? [];
+    const library = libraryIn(callersOf(Interception.#route));
     if (library === undefined) return undefined;
     const name = address.path ?? `${address.host ?? 'localhost'}:${address.port}`;
     if (realm.#realServers.has(name)) return undefined;
@@ -156,7 +155,13 @@ function rootOf(value: object): object {
   return prototype === null ? value : rootOf(prototype);
 }
 
-function callersOf(called: (address: Address) => unknown): string {
+/** Returns the client library whose connecting file is among these stack frames. */
+export function libraryIn(callers: string): Library | undefined {
+  return connectingFiles.find(([, file]) => file.test(callers))?.[0];
+}
+
+/** Returns the nearest stack frames that have led to the running function `called`. */
+export function callersOf(called: (...args: never[]) => unknown): string {
   const { stackTraceLimit } = Error;
   const trace = new Error();
   Error.stackTraceLimit = framesMax;

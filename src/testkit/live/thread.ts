@@ -26,6 +26,7 @@ import type {
 } from '../index.ts';
 import { LinkedDate } from '../linked-date.ts';
 import { loadOptions } from '../option-tables.ts';
+import { noteOwnPort } from '../stray-connections.ts';
 import { milliseconds } from '../test-clock.ts';
 import { throwRestDisabled } from './rest-endpoint.ts';
 import { startLive } from './server.ts';
@@ -79,6 +80,7 @@ export function startThreaded(options: StartServerOptions): Promise<ThreadedServ
   const worker = new Worker(join(directory, 'thread.cjs'), {
     workerData: { options: others, isLogged: typeof log === 'function' } satisfies ThreadStart,
   });
+  noteOwnPort(others.port ?? 0);
   const remote = new Remote(worker, typeof log === 'function' ? log : () => {});
   if (others.keepsProcess !== true && (others.port ?? 0) === 0) worker.unref();
   return held(remote.started);
