@@ -62,7 +62,7 @@ const pagesLarge = 1 << 22;
 
 const slabPagesOf = Uint8Array.from(classBytes, slabPagesFor);
 const slabBlocksOf = classBytes.map((bytes, c) => Math.floor((slabPagesOf[c] * pageBytes) / bytes));
-/** The number of chunks that `#slabOf` covers initially. The last of them is a fine chunk. */
+/** `#slabOf` grows chunk by chunk to cover this many. The last of them is a fine chunk. */
 const chunksFirst = 4;
 
 /** The number of lists of slabs that have a free block; see `#open`. */
@@ -405,10 +405,10 @@ export class Allocator {
     const start = chunk << chunkPageShift;
     const needed = start + chunkPages;
     const { length } = this.#slabOf;
-    if (length === 0) {
-      this.#slabOf = new Int32Array(Math.max(needed, chunksFirst * chunkPages));
-    } else if (length < needed) {
-      this.#slabOf = grown(this.#slabOf, Math.max(needed, 2 * length, pagesLarge));
+    if (length < needed) {
+      const isSmall = length === 0 || chunk < chunksFirst;
+      const pages = isSmall ? needed : Math.max(needed, 2 * length, pagesLarge);
+      this.#slabOf = grown(this.#slabOf, pages);
     }
     this.#slabOf.fill(none, start, needed);
   }

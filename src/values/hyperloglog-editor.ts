@@ -45,10 +45,11 @@ export type Raised = 'kept' | 'raised' | 'corrupt';
 export class HllEditor {
   /** `hll-sparse-max-bytes` */
   sparseBytesMax = 3000;
-  bytes = new Uint8Array(sparseBytesLimit);
+  /** Empty until `create` or `load`, because most servers have no HyperLogLog. */
+  bytes = new Uint8Array(0);
   length = 0;
   /** Receives the dense representation while the sparse one is read. */
-  #other = new Uint8Array(sparseBytesLimit);
+  #other = this.bytes;
   /**
    * The run at which the next search for a register starts: its byte offset and the index of its
    * first register.
@@ -62,6 +63,7 @@ export class HllEditor {
 
   /** Initializes an empty HyperLogLog: a single run of zeros. */
   create(): void {
+    this.#allocate();
     this.bytes.fill(0, 0, headBytes);
     this.bytes.set([0x48, 0x59, 0x4c, 0x4c, hllEncodings.sparse]);
     this.length = this.#writeRun(headBytes, registerCount, 0);
@@ -70,9 +72,16 @@ export class HllEditor {
   /** Loads a value. Returns false if it is too long to be valid. */
   load(bytes: Uint8Array, start: number, end: number): boolean {
     if (end - start > sparseBytesLimit) return false;
+    this.#allocate();
     this.bytes.set(bytes.subarray(start, end));
     this.length = end - start;
     return true;
+  }
+
+  #allocate(): void {
+    if (this.bytes.length > 0) return;
+    this.bytes = new Uint8Array(sparseBytesLimit);
+    this.#other = new Uint8Array(sparseBytesLimit);
   }
 
   /** Sets a register to `value` if that is greater than its current value. */

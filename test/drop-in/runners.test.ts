@@ -92,6 +92,7 @@ test('Vitest: vi.mock, an alias, a library that is not inlined, and deadlines', 
     'alias.test.mjs',
     'time.test.mjs',
     'busy.test.mjs',
+    'memory.test.mjs',
   ];
   const directory = project(
     'vitest',
@@ -102,7 +103,7 @@ test('Vitest: vi.mock, an alias, a library that is not inlined, and deadlines', 
   const vitest = join(libraries, 'vitest', 'vitest.mjs');
   assert.match(
     run(directory, process.execPath, vitest, 'run', timeout),
-    /Test Files {2}4 passed \(4\)/,
+    /Test Files {2}5 passed \(5\)/,
   );
 });
 

@@ -13,6 +13,7 @@ import {
   registerCount,
   registerIndexOf,
   registerValueOf,
+  sparseBytesLimit,
 } from '../../values/hyperloglog.ts';
 import { HllEditor, setDense } from '../../values/hyperloglog-editor.ts';
 
@@ -30,7 +31,7 @@ export function pfselftest(ctx: Context): void {
 }
 
 function testRegisters(random: Prng): void {
-  const { bytes } = new HllEditor();
+  const bytes = new Uint8Array(sparseBytesLimit);
   const expected = new Uint8Array(registerCount);
   for (let cycle = 0; cycle < cycles; cycle++) {
     for (let i = 0; i < registerCount; i++) {

@@ -73,6 +73,8 @@ export class Servers {
     const key = keyOf(address);
     const known = this.#servers.get(key);
     if (known !== undefined && !known.server.isClosed) return known;
+    // The address of a closed server may never be used again.
+    for (const [old, { server }] of this.#servers) if (server.isClosed) this.#servers.delete(old);
     const started = this.#start(address);
     this.#servers.set(key, started);
     this.#noticeNewFileIn(started.server, ['load', 'restore', 'snapshot', 'fork']);

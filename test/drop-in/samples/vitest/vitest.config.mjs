@@ -9,7 +9,7 @@ export default {
     fileParallelism: false,
     projects: [
       { test: { name: 'mock', include: ['mock.test.mjs'], setupFiles: intercepting } },
-      { test: { name: 'time', include: ['time.test.mjs'], setupFiles } },
+      { test: { name: 'time', include: ['time.test.mjs', 'memory.test.mjs'], setupFiles } },
       { test: { name: 'busy', include: ['busy.test.mjs'] } },
       { test: { name: 'alias', include: ['alias.test.mjs'], setupFiles, alias } },
     ],
