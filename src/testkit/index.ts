@@ -89,7 +89,10 @@ export interface RestOptions {
 }
 
 export interface StartThreadOptions extends StartServerOptions {
-  /** Runs the server on its own thread, so that a busy test does not block it. */
+  /**
+   * Runs the server on its own thread, so that a busy test does not block it. Without this, a
+   * client that the test runs with `execSync` or `spawnSync` never gets a reply.
+   */
   readonly thread: true;
 }
 
@@ -300,7 +303,9 @@ export interface IoredisOptions {
 }
 
 /**
- * Starts a server and resolves when it accepts connections.
+ * Starts a server and resolves when it accepts connections. The server shares the caller's thread.
+ * Set `thread: true` if the caller runs a client with `execSync` or `spawnSync`, which would
+ * otherwise hang.
  *
  * Rejects with a TypeError if an option is unknown or invalid, and with an Error if the server
  * cannot start, for example because a directive is unknown or the port is in use.

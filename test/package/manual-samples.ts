@@ -1,5 +1,6 @@
 /**
- * The code samples of docs/testing. The first line of a JavaScript or Python sample names its file.
+ * The code samples of docs/testing. The first line of a sample names its file, except for shell
+ * commands.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -21,7 +22,8 @@ export function manualSamples(): Sample[] {
       // test/compat/manual runs the shell sessions.
       if (language === 'console' || (language === 'text' && !/^\$ /m.test(text))) return [];
       const name = /^(?:\/\/|#) ([\w.-]+)\n/.exec(text)?.[1] ?? '';
-      const isRun = language === 'sh' || (['js', 'python'].includes(language) && name !== '');
+      const isRun =
+        language === 'sh' || (['js', 'python', 'yaml'].includes(language) && name !== '');
       assert.ok(isRun, `no test runs this sample of ${page}:\n${text}`);
       return [{ language, name, text }];
     });

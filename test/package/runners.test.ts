@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
+import { parse } from 'yaml';
 import { blocksFor } from '../compat/manual/blocks.ts';
 import { freePort } from '../system/ports.ts';
 import { manualSamples } from './manual-samples.ts';
@@ -214,8 +215,42 @@ test('the samples of the manual run as they are printed', async () => {
   sh(directory, `jest --testTimeout 60000 ${jest.join(' ')}`);
   sh(directory, `node --test ${node.join(' ')}`);
   const commands = samples.filter(({ language }) => language === 'sh');
-  for (const line of commands.flatMap(({ text }) => text.trim().split('\n'))) {
+  const [workflow] = samples.filter(({ language }) => language === 'yaml');
+  const lastStep: string = parse(workflow.text).jobs.test.steps.at(-1).run;
+  for (const line of [...commands.flatMap(({ text }) => text.trim().split('\n')), lastStep]) {
     const command = line.replace('--port 6379', `--port ${await freePort()}`);
     assert.match(sh(directory, command), /^redis:\/\/127\.0\.0\.1:\d+$/m);
   }
+});
+
+test("the manual's set-up files give a server to Mocha, and to globalSetup of Vitest and Jest", () => {
+  const count = `it('counts', async () => {
+    const redis = new (require('ioredis'))(process.env.REDIS_URL ?? '/no-server');
+    console.log('count', await redis.incr('count'), 'so far');
+    await redis.quit();
+  });`;
+  const directory = directoryWith('set-up', {
+    ...Object.fromEntries(
+      manualSamples()
+        .filter(({ language, name }) => language === 'js' && !/\.(?:test|config)\./.test(name))
+        .map(({ name, text }) => [name, text]),
+    ),
+    'package.json': '{ "type": "module" }',
+    'a.test.cjs': count,
+    'b.test.cjs': count,
+    'vitest.config.js': "export default { test: { globalSetup: './global-setup.js' } };",
+    'jest.config.json': JSON.stringify({
+      globalSetup: './start-redis.cjs',
+      globalTeardown: './stop-redis.cjs',
+    }),
+  });
+  const counts = (command: string): string[] | undefined =>
+    sh(directory, command)
+      .match(/(?<=count )\d(?= so far)/g)
+      ?.sort();
+  const mocha = 'mocha --timeout 60000 --require ./redis-hooks.js a.test.cjs b.test.cjs';
+  assert.deepEqual(counts(mocha), ['1', '1']);
+  assert.deepEqual(counts(`${mocha} --parallel --jobs 2`), ['1', '1']);
+  assert.deepEqual(counts('vitest run --globals --testTimeout 60000'), ['1', '2']);
+  assert.deepEqual(counts('jest --testTimeout 60000 --maxWorkers 2'), ['1', '2']);
 });
