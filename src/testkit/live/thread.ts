@@ -9,7 +9,7 @@
  * (1) Only cloneable values cross threads. Log functions stay with the caller, and snapshots stay
  *     in the worker.
  */
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { isUint8Array } from 'node:util/types';
 import { parentPort, Worker, workerData } from 'node:worker_threads';
 import { held } from '../../node/held.ts';
@@ -75,7 +75,7 @@ export function startThreaded(options: StartServerOptions): Promise<ThreadedServ
       "modules cannot be used with thread: true. Name the file in directives: { loadmodule: '…' }",
     );
   }
-  const directory = typeof starlingDirectory === 'string' ? starlingDirectory : '';
+  const directory = (typeof starlingDirectory === 'string' && starlingDirectory) || ownDirectory();
   if (directory === '') throw new Error('thread: true is not supported in a bundled application');
   const worker = new Worker(join(directory, 'thread.cjs'), {
     workerData: { options: others, isLogged: typeof log === 'function' } satisfies ThreadStart,
@@ -84,6 +84,18 @@ export function startThreaded(options: StartServerOptions): Promise<ThreadedServ
   const remote = new Remote(worker, typeof log === 'function' ? log : () => {});
   if (others.keepsProcess !== true && (others.port ?? 0) === 0) worker.unref();
   return held(remote.started);
+}
+
+/**
+ * Returns the directory of the main script, or '' if it is part of a bundle. Vitest's `globalSetup`
+ * gets the entry point for bundlers, which does not know the directory, and runs it unbundled.
+ */
+function ownDirectory(): string {
+  const { prepareStackTrace } = Error;
+  Error.prepareStackTrace = (_, [site]) => site?.getFileName();
+  const file = String(new Error().stack);
+  Error.prepareStackTrace = prepareStackTrace;
+  return /[\\/]package[\\/]main-\w+\.cjs$/.test(file) ? dirname(file) : '';
 }
 
 class Remote {
