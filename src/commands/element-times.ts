@@ -76,6 +76,7 @@ function persist(ctx: Context, kind: TimedKind): void {
   const times = keyspace.values.timesOf(kind.type);
   const changed: number[] = [];
   reply.array(args.count - first);
+  times.beginBatch(ref, args.count - first);
   for (let i = first; i < args.count; i++) {
     const start = args.start(i);
     const end = args.end(i);
@@ -86,6 +87,7 @@ function persist(ctx: Context, kind: TimedKind): void {
       reply.integer(ref === 0 ? noField : times.timeOf(ref, args.bytes, start, end));
     }
   }
+  times.endBatch(ref);
   if (changed.length === 0) return;
   db.fieldsChanged(ref);
   ctx.changed(1, kind.eventClass, kind.events.persisted);
@@ -141,6 +143,7 @@ function setTimes(ctx: Context, kind: TimedKind, baseMs: number, unitMs: number)
   const { bytes } = args;
   const done: number[] = [];
   reply.array(fields.end - fields.first);
+  times.beginBatch(ref, fields.end - fields.first);
   for (let i = fields.first; i < fields.end; i++) {
     const start = args.start(i);
     const end = args.end(i);
@@ -156,6 +159,7 @@ function setTimes(ctx: Context, kind: TimedKind, baseMs: number, unitMs: number)
     if (isDone) done.push(i);
     reply.integer(isDone ? success : (refusal ?? noField));
   }
+  times.endBatch(ref);
   if (done.length === 0) return;
   if (isDeletion) {
     fieldsDeleted(ctx, kind, ref, done);

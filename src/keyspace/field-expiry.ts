@@ -63,6 +63,7 @@ export class FieldExpiry {
     const times = this.#timesOf(ref);
     const { bounds, bytes, end, first, step } = named;
     const names = new ByteList();
+    times.beginBatch(ref, (end - first) / step);
     for (let i = first; i < end; i += step) {
       const start = bounds[2 * i];
       const to = bounds[2 * i + 1];
@@ -71,6 +72,7 @@ export class FieldExpiry {
       this.#host.readers?.changing(ref);
       if (times.delete(ref, bytes, start, to)) names.push(bytes, start, to);
     }
+    times.endBatch(ref);
     return this.#deleted(db, ref, names);
   }
 

@@ -325,7 +325,8 @@ export class Hashes {
       this.convert(ref);
     } else if (encodingOf(this.#arena, ref) === encodings.timedListpack) {
       if (this.#fits(ref, end - start, to - from)) {
-        const isNew = this.#timedSmall.set(ref, bytes, start, end, value, from, to, keepsTime);
+        const atMs = keepsTime ? undefined : 0;
+        const isNew = this.#timedSmall.set(ref, bytes, start, end, value, from, to, atMs);
         if (this.count(ref) > this.maxListpackEntries) this.convert(ref);
         return isNew;
       }
@@ -357,9 +358,9 @@ export class Hashes {
     const hash = this.#hasher.hash(bytes, start, end);
     const record = this.#tables.find(table, hash, bytes, start, end);
     if (record === 0) return false;
-    if (hasTimes(arena, ref)) this.#timed.clearTime(ref, record);
     this.#tables.remove(table, hash, record);
-    this.#fields.free(record);
+    if (hasTimes(arena, ref)) this.#timed.free(ref, record);
+    else this.#fields.free(record);
     return true;
   }
 
@@ -374,7 +375,13 @@ export class Hashes {
     to: number,
     atMs: number,
   ): boolean {
-    if (encodingOf(this.#arena, ref) === encodings.timedTable) {
+    const encoding = encodingOf(this.#arena, ref);
+    if (encoding === encodings.timedListpack && this.#fits(ref, end - start, to - from)) {
+      const isNew = this.#timedSmall.set(ref, bytes, start, end, value, from, to, atMs);
+      if (this.count(ref) > this.maxListpackEntries) this.convert(ref);
+      return isNew;
+    }
+    if (encoding === encodings.timedTable) {
       const table = fieldsOf(this.#arena, ref);
       const hash = this.#hasher.hash(bytes, start, end);
       if (this.#tables.find(table, hash, bytes, start, end) === 0) {
@@ -411,6 +418,15 @@ export class Hashes {
     if (this.timeOf(ref, bytes, start, end) < 0) return false;
     this.#timedSmall.setTime(ref, this.#timedSmall.find(ref, bytes, start, end), 0);
     return true;
+  }
+
+  /** Call these before and after deleting up to `fields` fields or changing their TTLs. */
+  beginBatch(ref: number, fields: number): void {
+    this.#timed.beginBatch(ref, fields);
+  }
+
+  endBatch(ref: number): void {
+    this.#timed.endBatch(ref);
   }
 
   /** Converts a hash whose last TTL is gone back to its plain encoding. */

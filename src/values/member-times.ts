@@ -17,7 +17,16 @@ import type { ValueHost } from './value-host.ts';
 /** The operations on a collection whose elements can expire. `Hashes` documents them. */
 export type ElementTimes = Pick<
   Hashes,
-  'clearTime' | 'count' | 'delete' | 'deleteOldest' | 'has' | 'makePlain' | 'setTime' | 'timeOf'
+  | 'beginBatch'
+  | 'clearTime'
+  | 'count'
+  | 'delete'
+  | 'deleteOldest'
+  | 'endBatch'
+  | 'has'
+  | 'makePlain'
+  | 'setTime'
+  | 'timeOf'
 >;
 
 export class MemberTimes implements ElementTimes {
@@ -62,6 +71,14 @@ export class MemberTimes implements ElementTimes {
     const sets = this.#sets;
     const record = hasTimes(this.#arena, ref) ? sets.recordOf(ref, bytes, start, end) : 0;
     return record !== 0 && !sets.timed.isHidden(record) && sets.timed.clearTime(ref, record);
+  }
+
+  beginBatch(ref: number, members: number): void {
+    this.#sets.timed.beginBatch(ref, members);
+  }
+
+  endBatch(ref: number): void {
+    this.#sets.timed.endBatch(ref);
   }
 
   makePlain(ref: number): void {

@@ -321,9 +321,9 @@ export class Sets {
     const table = encoding === encodings.table ? root : fieldsOf(arena, ref);
     const record = this.#tables.find(table, hash, bytes, start, end);
     if (record === 0) return false;
-    if (encoding === encodings.timedTable) this.timed.clearTime(ref, record);
     this.#tables.remove(table, hash, record);
-    arena.free(record);
+    if (encoding === encodings.timedTable) this.timed.free(ref, record);
+    else arena.free(record);
     return true;
   }
 

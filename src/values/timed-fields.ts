@@ -8,21 +8,38 @@
  * (2) A field that expires before `ValueHost.hidesBefore`, normally the current time, is hidden
  *     from readers. The field is still counted until it is deleted or overwritten.
  * (3) The tree is allowed to become empty. `makePlain` frees an empty tree.
+ * (4) A command that names many of the fields changes them in a *batch*. The tree is left alone
+ *     until the batch ends, and is then rebuilt in one pass. During a batch, (1) does not hold, so
+ *     the tree must not be read. Each field may change only once, and its value not at all.
  */
 import type { Arena } from '../memory/arena.ts';
 import type { View } from '../memory/view.ts';
 import type { ByteList } from '../structures/byte-list.ts';
 import { Element } from '../structures/element.ts';
-import { lowestScore, rankOfScore, TreeCursor } from '../structures/ordered-tree.ts';
+import {
+  lowestScore,
+  rankOfScore,
+  TreeCursor,
+  count as treeCount,
+} from '../structures/ordered-tree.ts';
 import { OrderedTrees } from '../structures/ordered-tree-editor.ts';
 import { readKey } from '../structures/record.ts';
 import type { Tables } from '../structures/table.ts';
 import { recordCount } from '../structures/table-layout.ts';
 import { type Fields, fieldTime } from './fields.ts';
 import { countSmall, nextSmall } from './timed-listpack.ts';
-import { createRoot, fieldsOf, isListpack, leaveRoot, timesOf } from './timed-root.ts';
-import { encodings, rootOf, setEncoding, setRoot } from './value.ts';
+import { createRoot, fieldsOf, isListpack, leaveRoot, setTimes, timesOf } from './timed-root.ts';
+import { TreeMerger } from './tree-merger.ts';
+import { encodingOf, encodings, rootOf, setEncoding, setRoot } from './value.ts';
 import type { ValueHost } from './value-host.ts';
+
+interface Batch {
+  hasRemovals: boolean;
+  /** The records that got an expiry time. */
+  readonly timed: number[];
+  /** The records of deleted fields, which the old tree may still refer to. */
+  readonly deleted: number[];
+}
 
 /** Returns the earliest expiry time in a timed hash, or Infinity if no field has a TTL. */
 export function nextTime(view: View, ref: number): number {
@@ -40,6 +57,8 @@ export class TimedFields {
   readonly #tables: Tables;
   readonly #fields: Fields;
   readonly #trees: OrderedTrees;
+  readonly #merger: TreeMerger;
+  #batch: Batch | undefined;
   readonly #records: number[] = [];
   readonly #name = new Element();
 
@@ -49,6 +68,7 @@ export class TimedFields {
     this.#tables = host.tables;
     this.#fields = fields;
     this.#trees = new OrderedTrees(host.arena);
+    this.#merger = new TreeMerger(host.arena, this.#trees);
   }
 
   /** Converts a plain table to the timed encoding. */
@@ -110,24 +130,66 @@ export class TimedFields {
 
   /** Sets the expiry time of a field record. `hash` is the hash code of the field name. */
   setTime(ref: number, hash: number, record: number, atMs: number): void {
-    const times = timesOf(this.#arena, ref);
     const had = fieldTime(this.#arena, record);
     if (had === atMs) return;
-    if (had >= 0) this.#trees.remove(times, had, record);
+    if (had >= 0) this.#leaveTree(ref, had, record);
     const moved = this.#fields.setTime(record, atMs);
     if (moved !== record) {
       this.#tables.replace(fieldsOf(this.#arena, ref), hash, record, moved);
     }
-    this.#trees.insert(times, atMs, moved);
+    if (this.#batch === undefined) this.#trees.insert(timesOf(this.#arena, ref), atMs, moved);
+    else this.#batch.timed.push(moved);
   }
 
   /** Removes the field's TTL. Returns true if it had one. */
   clearTime(ref: number, record: number): boolean {
     const atMs = fieldTime(this.#arena, record);
     if (atMs < 0) return false;
-    this.#trees.remove(timesOf(this.#arena, ref), atMs, record);
+    this.#leaveTree(ref, atMs, record);
     this.#fields.clearTime(record);
     return true;
+  }
+
+  /** Frees the record of a field that has been removed from the table. */
+  free(ref: number, record: number): void {
+    if (this.clearTime(ref, record) && this.#batch !== undefined) this.#batch.deleted.push(record);
+    else this.#fields.free(record);
+  }
+
+  #leaveTree(ref: number, atMs: number, record: number): void {
+    if (this.#batch === undefined) this.#trees.remove(timesOf(this.#arena, ref), atMs, record);
+    else this.#batch.hasRemovals = true;
+  }
+
+  /**
+   * Begins a batch (4) if changing this many fields one by one would be slower. The collection can
+   * have any encoding, and `ref` may be 0. The caller must call `endBatch` after the changes.
+   */
+  beginBatch(ref: number, fields: number): void {
+    if (ref === 0) return;
+    const arena = this.#arena;
+    const hasTree = encodingOf(arena, ref) === encodings.timedTable;
+    const entries = hasTree ? treeCount(arena, timesOf(arena, ref)) : 0;
+    if (!this.#merger.pays(entries, fields)) return;
+    this.#batch = { hasRemovals: false, timed: [], deleted: [] };
+  }
+
+  endBatch(ref: number): void {
+    const batch = this.#batch;
+    if (batch === undefined) return;
+    this.#batch = undefined;
+    if (batch.hasRemovals || batch.timed.length > 0) this.#rebuild(ref, batch);
+  }
+
+  #rebuild(ref: number, { deleted, timed }: Batch): void {
+    const arena = this.#arena;
+    const records = new Int32Array(timed);
+    const scores = new Float64Array(records.length);
+    for (let i = 0; i < records.length; i++) scores[i] = fieldTime(arena, records[i]);
+    const keeps = (atMs: number, record: number): boolean => fieldTime(arena, record) === atMs;
+    const changes = { keeps, added: { records, scores } };
+    setTimes(arena, ref, this.#merger.merge(timesOf(arena, ref), changes));
+    for (const record of deleted) this.#fields.free(record);
   }
 
   /** Appends the names of up to `most` fields that expire before `beforeMs`, oldest first. */

@@ -5,7 +5,6 @@
  *
  * (1) An expiry time is an integer in Unix milliseconds, or 0 for a field without a TTL.
  */
-import { latin1Bytes } from '../base/bytes.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { View } from '../memory/view.ts';
 import type { ByteList } from '../structures/byte-list.ts';
@@ -27,7 +26,6 @@ import type { ValueHost } from './value-host.ts';
 
 const entriesPerField = 3;
 const never = 0;
-const neverText = latin1Bytes('0');
 /** Encoded size of the time entry of a field without a TTL. */
 const neverBytes = 2;
 
@@ -71,7 +69,7 @@ export class TimedListpacks {
     for (let at = firstAt(arena, pairs); at !== 0; ) {
       at = this.#readPair(pairs, at);
       listpack = this.#appendPair(listpack);
-      listpack = this.#listpacks.append(listpack, neverText, 0, neverText.length);
+      listpack = this.#listpacks.appendInteger(listpack, never);
     }
     arena.free(pairs);
     setRoot(arena, ref, createRoot(arena, listpack, 0));
@@ -114,8 +112,9 @@ export class TimedListpacks {
   }
 
   /**
-   * Sets the field bytes[start, end) to value[from, to). Removes its TTL unless `keepsTime` is set.
-   * Returns true if the field is new.
+   * Sets the field bytes[start, end) to value[from, to), with the expiry time `atMs`, or without a
+   * TTL if that is 0. If it is undefined, the field keeps its TTL. Returns true if the field is
+   * new.
    */
   set(
     ref: number,
@@ -125,7 +124,7 @@ export class TimedListpacks {
     value: Uint8Array,
     from: number,
     to: number,
-    keepsTime: boolean,
+    atMs: number | undefined,
   ): boolean {
     const arena = this.#arena;
     const listpacks = this.#listpacks;
@@ -134,11 +133,11 @@ export class TimedListpacks {
     if (at === 0) {
       listpack = listpacks.append(listpack, bytes, start, end);
       listpack = listpacks.append(listpack, value, from, to);
-      listpack = listpacks.append(listpack, neverText, 0, neverText.length);
+      listpack = listpacks.appendInteger(listpack, atMs ?? never);
     } else {
       listpack = listpacks.replace(listpack, nextAt(arena, listpack, at), value, from, to);
-      if (!keepsTime) {
-        listpack = listpacks.replaceInteger(listpack, this.#timeAt(listpack, at), never);
+      if (atMs !== undefined) {
+        listpack = listpacks.replaceInteger(listpack, this.#timeAt(listpack, at), atMs);
       }
     }
     setFields(arena, ref, listpack);

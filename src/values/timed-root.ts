@@ -68,6 +68,10 @@ export function timesOf(view: View, ref: number): number {
   return view.i32(rootOf(view, ref), timesWord);
 }
 
+export function setTimes(arena: Arena, ref: number, times: number): void {
+  arena.setI32(rootOf(arena, ref), timesWord, times);
+}
+
 /** Returns the time under which the keyspace indexes the hash. */
 export function indexedAt(view: View, ref: number): number {
   return view.f64(rootOf(view, ref), indexedDouble);

@@ -37,11 +37,13 @@ export function hgetdel(ctx: Context): void {
   const { hashes } = keyspace.values;
   const deleted: number[] = [];
   reply.array(args.count - first);
+  hashes.beginBatch(ref, args.count - first);
   for (let i = first; i < args.count; i++) {
     if (!replyValue(ctx, ref, i)) continue;
     hashes.delete(ref, args.bytes, args.start(i), args.end(i));
     deleted.push(i);
   }
+  hashes.endBatch(ref);
   if (deleted.length === 0) return;
   const isEmpty = hashes.count(ref) === 0;
   if (isEmpty) db.delete(ref);
@@ -62,11 +64,14 @@ export function hgetex(ctx: Context): void {
   const had = ctx.writeType(1, types.hash);
   const { atMs, end, first, keepsOrClears: isPersist } = readOptions(ctx, 'persist');
   const ref = liveFields(ctx, had, first, end);
+  const { hashes } = ctx.keyspace.values;
   const found: number[] = [];
   reply.array(end - first);
+  hashes.beginBatch(ref, end - first);
   for (let i = first; i < end; i++) {
     if (replyValue(ctx, ref, i) && changeTime(ctx, ref, i, atMs, isPersist)) found.push(i);
   }
+  hashes.endBatch(ref);
   if (found.length === 0) return;
   if (atMs !== noTime && isPast(ctx, atMs)) {
     fieldsDeleted(ctx, hashKind, ref, found);

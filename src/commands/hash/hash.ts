@@ -63,12 +63,14 @@ function hdel(ctx: Context): void {
   const notified: number[] = [];
   let deleted = 0;
   let left = ref === 0 ? 0 : hashes.count(ref);
+  hashes.beginBatch(ref, args.count - 2);
   for (let i = 2; i < args.count && left > 0; i++) {
     if (!hashes.delete(ref, args.bytes, args.start(i), args.end(i))) continue;
     deleted++;
     left--;
     if (ctx.engine.notifiesFieldEvents) notified.push(i);
   }
+  hashes.endBatch(ref);
   if (deleted > 0) {
     if (left === 0) db.delete(ref);
     else db.fieldsChanged(ref);

@@ -56,11 +56,13 @@ function srem(ctx: Context): void {
   const ref = liveFields(ctx, ctx.writeType(1, types.set), 2, args.count);
   let removed = 0;
   let left = ref === 0 ? 0 : sets.count(ref);
+  sets.timed.beginBatch(ref, args.count - 2);
   for (let i = 2; i < args.count && left > 0; i++) {
     if (!sets.remove(ref, args.bytes, args.start(i), args.end(i))) continue;
     removed++;
     left--;
   }
+  sets.timed.endBatch(ref);
   if (removed > 0) {
     if (left === 0) db.delete(ref);
     else db.fieldsChanged(ref);

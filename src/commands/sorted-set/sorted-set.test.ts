@@ -280,3 +280,24 @@ test('ZRANGESTORE starts with the small encoding if the result size is unknown',
   assert.equal(run('ZSCORE', 'ranked', 'b'), '-0');
   assert.equal(run('ZSCORE', 'scored', 'b'), '0');
 });
+
+test('ZREM of many members leaves the others in order, and frees their memory', () => {
+  const { keyspace, run } = testEngine([sortedSetCommands, genericCommands]);
+  const names = Array.from({ length: 600 }, (_, i) => `m${1000 + i}`);
+  const add = () => run('ZADD', 'k', ...names.flatMap((name, i) => [i >> 4, name]));
+  add();
+  run('DEL', 'k');
+  const { usedBytes } = keyspace.arena;
+  add();
+  const removed = names.filter((_, i) => i % 3 !== 1);
+  assert.equal(run('ZREM', 'k', ...removed.map((name) => `no ${name}`)), 0);
+  assert.equal(run('ZREM', 'k', 'none', ...removed, ...removed), 400);
+  assert.deepEqual(
+    run('ZRANGE', 'k', 0, -1),
+    names.filter((_, i) => i % 3 === 1),
+  );
+  assert.deepEqual([run('ZRANK', 'k', 'm1301'), run('ZSCORE', 'k', 'm1300')], [100, null]);
+  assert.equal(run('ZREM', 'k', ...names), 200);
+  assert.equal(run('EXISTS', 'k'), 0);
+  assert.equal(keyspace.arena.usedBytes, usedBytes);
+});

@@ -240,12 +240,7 @@ function zrem(ctx: Context): void {
   const { args, keyspace, reply } = ctx;
   const { zsets } = keyspace.values;
   const ref = ctx.writeType(1, types.zset);
-  let removed = 0;
-  if (ref !== 0) {
-    for (let i = 2; i < args.count && zsets.length(ref) > 0; i++) {
-      if (zsets.remove(ref, args.bytes, args.start(i), args.end(i))) removed++;
-    }
-  }
+  const removed = ref === 0 ? 0 : zsets.removeEach(ref, args.bytes, args.bounds, 2, args.count);
   if (removed > 0) removedSome(ctx, ref, 'zrem', removed);
   reply.integer(removed);
 }

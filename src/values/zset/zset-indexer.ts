@@ -5,12 +5,12 @@
 import type { Arena } from '../../memory/arena.ts';
 import { Element } from '../../structures/element.ts';
 import type { Hasher } from '../../structures/hasher.ts';
-import { bytesKey, sortBytesPerItem, sortedByKeys } from '../../structures/index-sort.ts';
 import { TreeCursor, count as treeCount } from '../../structures/ordered-tree.ts';
 import type { OrderedTrees } from '../../structures/ordered-tree-editor.ts';
-import { compareKeys, duplicateRecord, readKey } from '../../structures/record.ts';
+import { duplicateRecord, readKey } from '../../structures/record.ts';
 import type { Tables } from '../../structures/table.ts';
 import { TableWalk } from '../../structures/table-walk.ts';
+import { bulkBytesPerEntry, type TreeMerger } from '../tree-merger.ts';
 import type { ValueHost } from '../value-host.ts';
 import { zsetRootWords } from './zset-cursor.ts';
 import { memberScore } from './zset-member.ts';
@@ -19,14 +19,13 @@ import { memberScore } from './zset-member.ts';
 const runMax = 84;
 /** Fewer members are faster to insert one by one than to sort. */
 const sortedMembersMin = 64;
-/** A member's record and score while it is sorted, and its entry in the tree. */
-const bytesPerMember = 12 + sortBytesPerItem + 13;
 
 export class ZsetIndexer {
   readonly #arena: Arena;
   readonly #tables: Tables;
   readonly #hasher: Hasher;
   readonly #trees: OrderedTrees;
+  readonly #merger: TreeMerger;
   readonly #walk: TableWalk;
   readonly #entries: TreeCursor;
   readonly #member = new Element();
@@ -35,11 +34,12 @@ export class ZsetIndexer {
   readonly #runHashes = new Int32Array(runMax);
   readonly #runHomes = new Int32Array(runMax);
 
-  constructor({ arena, hasher, tables }: ValueHost, trees: OrderedTrees) {
+  constructor({ arena, hasher, tables }: ValueHost, trees: OrderedTrees, merger: TreeMerger) {
     this.#arena = arena;
     this.#tables = tables;
     this.#hasher = hasher;
     this.#trees = trees;
+    this.#merger = merger;
     this.#walk = new TableWalk(arena);
     this.#entries = new TreeCursor(arena);
   }
@@ -50,7 +50,7 @@ export class ZsetIndexer {
     const walk = this.#walk;
     const count = this.#tables.count(table);
     walk.begin(table);
-    if (count < sortedMembersMin || !arena.headroom.has(bytesPerMember * count)) {
+    if (count < sortedMembersMin || !arena.headroom.has(bulkBytesPerEntry * count)) {
       for (let record = walk.next(); record !== 0; record = walk.next()) {
         this.#trees.insert(tree, memberScore(arena, record), record);
       }
@@ -62,15 +62,7 @@ export class ZsetIndexer {
       records[i] = walk.next();
       scores[i] = memberScore(arena, records[i]);
     }
-    const order = this.#orderOf(records, scores);
-    for (let first = 0; first < count; first += runMax) {
-      const length = Math.min(runMax, count - first);
-      for (let i = 0; i < length; i++) {
-        this.#runRecords[i] = records[order[first + i]];
-        this.#runScores[i] = scores[order[first + i]];
-      }
-      this.#trees.appendRun(tree, this.#runScores, this.#runRecords, length);
-    }
+    this.#merger.fill(tree, { records, scores });
   }
 
   /**
@@ -118,21 +110,5 @@ export class ZsetIndexer {
     }
     this.#arena.loadAll(this.#runHomes, count);
     for (let i = 0; i < count; i++) this.#tables.insert(table, hashes[i], records[i]);
-  }
-
-  #orderOf(records: Int32Array, scores: Float64Array): Uint32Array {
-    const arena = this.#arena;
-    const member = this.#member;
-    return sortedByKeys(records.length, {
-      compare(a, b) {
-        if (scores[a] === scores[b]) return compareKeys(arena, records[a], records[b]);
-        return scores[a] < scores[b] ? -1 : 1;
-      },
-      keyOf(index, level) {
-        if (level === 0) return scores[index];
-        readKey(arena, records[index], member);
-        return bytesKey(member.bytes, member.start, member.end, level - 1);
-      },
-    });
   }
 }

@@ -30,6 +30,7 @@ import { OrderedTrees } from '../../structures/ordered-tree-editor.ts';
 import { keyAt, keyLength } from '../../structures/record.ts';
 import type { Tables } from '../../structures/table.ts';
 import { TableWalk } from '../../structures/table-walk.ts';
+import { TreeMerger } from '../tree-merger.ts';
 import { type Encoding, encodingOf, encodings, rootOf, setEncoding, setRoot } from '../value.ts';
 import type { ValueHost } from '../value-host.ts';
 import { ZsetCursor, zsetRootWords } from './zset-cursor.ts';
@@ -76,6 +77,7 @@ export class Zsets {
   readonly #hasher: Hasher;
   readonly #listpacks: ZsetListpacks;
   readonly #trees: OrderedTrees;
+  readonly #merger: TreeMerger;
   readonly #indexer: ZsetIndexer;
   /** Cursor for internal use, because a caller may be iterating with `cursor`. */
   readonly #inner: ZsetCursor;
@@ -90,7 +92,8 @@ export class Zsets {
     this.#hasher = host.hasher;
     this.#listpacks = new ZsetListpacks(host.arena);
     this.#trees = new OrderedTrees(host.arena);
-    this.#indexer = new ZsetIndexer(host, this.#trees);
+    this.#merger = new TreeMerger(host.arena, this.#trees);
+    this.#indexer = new ZsetIndexer(host, this.#trees, this.#merger);
     this.tableWalk = new TableWalk(host.arena);
     this.cursor = new ZsetCursor(host.arena);
     this.#inner = new ZsetCursor(host.arena);
@@ -381,6 +384,46 @@ export class Zsets {
       setRoot(this.#arena, ref, this.#listpacks.removeFound(root));
     }
     return true;
+  }
+
+  /**
+   * Removes the strings numbered [first, last), and returns how many of them were members. String i
+   * is bytes[bounds[2 * i], bounds[2 * i + 1]).
+   */
+  removeEach(
+    ref: number,
+    bytes: Uint8Array,
+    bounds: Int32Array,
+    first: number,
+    last: number,
+  ): number {
+    if (this.#isLarge(ref) && this.#merger.pays(this.length(ref), last - first)) {
+      return this.#removeMany(ref, bytes, bounds.subarray(2 * first, 2 * last));
+    }
+    let removed = 0;
+    for (let i = first; i < last; i++) {
+      if (this.remove(ref, bytes, bounds[2 * i], bounds[2 * i + 1])) removed++;
+    }
+    return removed;
+  }
+
+  /** Marks the members with a score of NaN, and then rebuilds the tree without them. */
+  #removeMany(ref: number, bytes: Uint8Array, bounds: Int32Array): number {
+    const arena = this.#arena;
+    const root = rootOf(arena, ref);
+    const records = new Int32Array(bounds.length >>> 1);
+    let removed = 0;
+    for (let i = 0; i < bounds.length; i += 2) {
+      if (!this.find(ref, bytes, bounds[i], bounds[i + 1])) continue;
+      this.#tables.remove(this.#tableOf(root), this.#hash, this.#record);
+      setMemberScore(arena, this.#record, Number.NaN);
+      records[removed++] = this.#record;
+    }
+    if (removed === 0) return 0;
+    const keeps = (_: number, record: number) => !Number.isNaN(memberScore(arena, record));
+    arena.setI32(root, zsetRootWords.tree, this.#merger.merge(this.#treeOf(root), { keeps }));
+    for (let i = 0; i < removed; i++) arena.free(records[i]);
+    return removed;
   }
 
   /** Removes `members` members, starting at `rank`. The whole range must exist. */
