@@ -227,3 +227,19 @@ slowTest('the order of pending entries is kept through any changes', () => {
     assert.deepEqual(claimed, expected, `step ${i}`);
   }
 });
+
+test('released entries keep their order with and without the delivery index', () => {
+  for (const pending of [10, 200]) {
+    const { run } = testEngine([streamCommands]);
+    for (let i = 1; i <= pending; i++) run('XADD', 's', `${i}-0`, 'f', 'v');
+    run('XGROUP', 'CREATE', 's', 'g', '0');
+    run('XREADGROUP', 'GROUP', 'g', 'old', 'STREAMS', 's', '>');
+    run('XNACK', 's', 'g', 'FAIL', 'IDS', 3, '7-0', '2-0', '9-0');
+    run('XNACK', 's', 'g', 'FAIL', 'IDS', 3, '4-0', '7-0', '4-0');
+    const [[, entries]] = run(...claim(1000)) as [[string, [string][]]];
+    assert.deepEqual(
+      entries.map(([id]) => id),
+      ['2-0', '9-0', '7-0', '4-0'],
+    );
+  }
+});

@@ -47,11 +47,16 @@ export function xnack(ctx: Context): void {
       if (isDeleted(id)) requireCurrentReplicas(ctx, 'XNACK of a deleted entry');
   }
   let released = 0;
+  let keeper = 0;
+  let position = 0;
   for (const id of release.ids) {
     const isPending = groups.findPending(group, id) !== 0;
     if (!isPending && (!release.isForced || !streams.has(ref, id))) continue;
     const deliveries = deliveriesOf(release, isPending ? groups.deliveries : 0);
-    groups.release(group, id, deliveries);
+    keeper ||= groups.keeper(group);
+    position = released === 0 ? groups.nextPosition(group, release.ids.length) : position + 1;
+    if (isPending) groups.assignFound(group, keeper, id, position, deliveries);
+    else groups.assign(group, keeper, id, position, deliveries);
     if (ctx.isFed) propagateRelease(ctx, ref, group, id);
     released++;
   }
@@ -104,7 +109,8 @@ function readRelease({ args }: Context): Release {
       const from = i + 2;
       if (count > args.count - from) fail("ERR number of IDs doesn't match numids");
       ids = new IdList();
-      for (let at = from; at < from + count; at++) ids.push(idArgument(args, at, new Id()));
+      const id = new Id();
+      for (let at = from; at < from + count; at++) ids.push(idArgument(args, at, id));
       i = from + count - 1;
     } else if (args.is(i, 'force')) {
       isForced = true;

@@ -51,6 +51,8 @@ const pendingWordCount = 5;
 export const releasedMax = 2 ** 40;
 /** The delivery count saturates at this value. */
 export const deliveriesMax = 2 ** 63;
+/** Reading this many pending entries takes about as long as one update of the delivery index. */
+const scannedPerRelease = 32;
 const noName = new Uint8Array(0);
 
 /** Returns the number of pending entries of a group or consumer. */
@@ -273,19 +275,47 @@ export class StreamGroups {
     this.#enterOrder(group, id, atMs);
   }
 
+  /**
+   * Returns the next position in the queue of released entries, for a caller that is about to
+   * release up to `releases` entries.
+   */
+  nextPosition(group: number, releases: number): number {
+    const arena = this.#arena;
+    const hasOrder = arena.i32(group, groupWords.order) !== 0;
+    if (hasOrder || pendingCount(arena, group) > releases * scannedPerRelease) {
+      return this.#order.latestBefore(this.orderOf(group), releasedMax) + 1;
+    }
+    const all = this.#cursor;
+    const { time } = pendingWords;
+    let latest = 0;
+    let isMore = all.first(arena.i32(group, groupWords.pending));
+    for (; isMore; isMore = all.next()) {
+      const atMs = joinInt64(all.word(time), all.word(time + 1));
+      if (atMs > latest && atMs < releasedMax) latest = atMs;
+    }
+    return latest + 1;
+  }
+
   /** Releases the entry from its owner and appends it to the queue of released entries. */
   release(group: number, id: Id, deliveries: number): void {
-    const place = this.#order.latestBefore(this.orderOf(group), releasedMax) + 1;
-    this.assign(group, this.keeper(group), id, place, deliveries);
+    this.assign(group, this.keeper(group), id, this.nextPosition(group, 1), deliveries);
   }
 
   /** Makes the ID pending for `consumer` and removes it from any previous owner. */
   assign(group: number, consumer: number, id: Id, atMs: number, deliveries: number): void {
+    const trees = this.#trees;
+    if (trees.insert(this.#arena.i32(group, groupWords.pending), id)) {
+      trees.setWord(pendingWords.consumer, 0);
+    }
+    this.assignFound(group, consumer, id, atMs, deliveries);
+  }
+
+  /** Like `assign`, for the entry that `findPending` selected. */
+  assignFound(group: number, consumer: number, id: Id, atMs: number, deliveries: number): void {
     const arena = this.#arena;
     const trees = this.#trees;
-    const isNew = trees.insert(arena.i32(group, groupWords.pending), id);
-    const former = isNew ? 0 : trees.word(pendingWords.consumer);
-    if (!isNew) this.#leaveOrder(group, id);
+    const former = trees.word(pendingWords.consumer);
+    if (former !== 0) this.#leaveOrder(group, id);
     trees.setWord(pendingWords.consumer, consumer);
     this.#setDelivery(atMs, deliveries);
     this.#enterOrder(group, id, atMs);
