@@ -5,7 +5,7 @@
  * (1) Arithmetic uses `long double`, as in Redis. Plain decimals such as 12.5, which are the common
  *     case, are summed exactly, and only their total is rounded.
  */
-import { bytesEqual, latin1Bytes } from '../../base/bytes.ts';
+import { bytesEqual, latin1, latin1Bytes } from '../../base/bytes.ts';
 import {
   addLongDouble,
   compareLongDouble,
@@ -16,22 +16,30 @@ import {
   zeroLongDouble,
 } from '../../base/long-double.ts';
 import { bigintOf, hiOf, hiOfBigint, loOf, loOfBigint } from '../../base/number.ts';
+import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, wrongArity } from '../../engine/reply-error.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { Element } from '../../structures/element.ts';
 import { indexAt, readArray } from './command-support.ts';
 import { ArrayCursor } from './cursor.ts';
-import { type Decimal, readDecimal } from './layout.ts';
+import { DecimalRun } from './decimal-run.ts';
+import { writeDecimal } from './layout.ts';
 
-interface Operation {
+/** An operation on numbers. `take` gets the elements that are not plain decimals. */
+interface Reduction {
+  takeDecimals(run: DecimalRun): void;
   take(element: Element): void;
   reply(reply: ReplyWriter): void;
 }
 
+/** Reads the range at the cursor, and replies. */
+type Operation = (cursor: ArrayCursor, reply: ReplyWriter) => void;
+
 const fractionMax = 15;
 const element = new Element();
-const decimal: Decimal = { digits: 0, fraction: 0 };
+const run = new DecimalRun();
+const decimalText = new Uint8Array(32);
 const powers = Array.from({ length: fractionMax + 1 }, (_, power) => 10 ** power);
 
 /** AROP key start end (SUM | MIN | MAX | AND | OR | XOR | MATCH value | USED) */
@@ -41,81 +49,101 @@ export function arop(ctx: Context): void {
   const to = indexAt(args, 3);
   const operation = operationAt(ctx);
   const root = readArray(ctx);
-  if (root !== 0) {
-    const cursor = new ArrayCursor(keyspace.arena);
-    cursor.begin(root, from, to);
-    while (cursor.next()) {
-      cursor.read(element);
-      operation.take(element);
-    }
-  }
-  operation.reply(reply);
+  const cursor = new ArrayCursor(keyspace.arena);
+  if (root !== 0) cursor.begin(root, from, to);
+  operation(cursor, reply);
 }
 
-const operations: Readonly<Record<string, () => Operation>> = {
-  sum: () => new Sum(),
-  min: () => new Extreme(-1),
-  max: () => new Extreme(1),
-  and: () => new Bits((one, other) => one & other),
-  or: () => new Bits((one, other) => one | other),
-  xor: () => new Bits((one, other) => one ^ other),
-  used: () => new Count(() => true),
+const operations: Readonly<Record<string, Operation>> = {
+  sum: reducing(() => new Sum()),
+  min: reducing(() => new Extreme(-1)),
+  max: reducing(() => new Extreme(1)),
+  and: reducing(() => new Bits((one, other) => one & other)),
+  or: reducing(() => new Bits((one, other) => one | other)),
+  xor: reducing(() => new Bits((one, other) => one ^ other)),
+  used: (cursor, reply) => reply.integer(cursor.countRest()),
 };
 
 function operationAt({ args }: Context): Operation {
   if (args.is(4, 'match')) {
     if (args.count !== 6) fail('ERR MATCH requires a value argument');
-    return new Count(({ bytes, end, start }) =>
-      bytesEqual(bytes, start, end, args.bytes, args.start(5), args.end(5)),
-    );
+    return (cursor, reply) => reply.integer(countMatches(cursor, args));
   }
   const name = Object.keys(operations).find((word) => args.is(4, word));
   if (name === undefined) return fail('ERR unknown operation');
-  return args.count === 5 ? operations[name]() : fail(wrongArity('arop'));
+  return args.count === 5 ? operations[name] : fail(wrongArity('arop'));
 }
 
-class Count implements Operation {
-  readonly #fits: (element: Element) => boolean;
-  #count = 0;
-
-  constructor(fits: (element: Element) => boolean) {
-    this.#fits = fits;
+function countMatches(cursor: ArrayCursor, args: Args): number {
+  let count = 0;
+  while (cursor.next()) {
+    cursor.read(element);
+    const { bytes, end, start } = element;
+    if (bytesEqual(bytes, start, end, args.bytes, args.start(5), args.end(5))) count++;
   }
-
-  take(taken: Element): void {
-    if (this.#fits(taken)) this.#count++;
-  }
-
-  reply(reply: ReplyWriter): void {
-    reply.integer(this.#count);
-  }
+  return count;
 }
 
-class Sum implements Operation {
+function reducing(create: () => Reduction): Operation {
+  return (cursor, reply) => {
+    const reduction = create();
+    while (cursor.next()) {
+      if (cursor.readDecimals(run)) {
+        reduction.takeDecimals(run);
+      } else {
+        cursor.read(element);
+        reduction.take(element);
+      }
+    }
+    reduction.reply(reply);
+  };
+}
+
+class Sum implements Reduction {
   /**
-   * The sums of the plain decimals, indexed by the number of fraction digits. Each decimal is added
-   * as an integer, with its decimal point removed. If an addition would take a sum beyond 2^53, the
-   * sum so far is first moved to `#carried`.
+   * The plain decimals add up to (`#carried` + `#digits`) × 10^-`#fraction`. `#digits` takes as
+   * much of the sum as a safe integer can.
    */
-  readonly #sums = new Float64Array(fractionMax + 1);
-  readonly #carried = new Array<bigint>(fractionMax + 1).fill(0n);
+  #digits = 0;
+  #carried = 0n;
+  #fraction = 0;
   /** The sum of the numbers that are not plain decimals. */
   #others: LongDouble | undefined = zeroLongDouble;
   #isAny = false;
 
-  take({ bytes, end, start }: Element): void {
-    if (readDecimal(bytes, start, end, decimal)) {
-      const { digits, fraction } = decimal;
-      const sum = this.#sums[fraction] + digits;
-      this.#isAny = true;
-      if (Number.isSafeInteger(sum)) {
-        this.#sums[fraction] = sum;
-        return;
-      }
-      this.#carried[fraction] += BigInt(this.#sums[fraction]);
-      this.#sums[fraction] = digits;
-      return;
+  takeDecimals({ count, digits, fractions }: DecimalRun): void {
+    this.#isAny = true;
+    for (let i = 0; i < count; ) {
+      const fraction = fractions[i];
+      // Each number is below 2^51, so this sum stays exact.
+      let sum = 0;
+      while (i < count && fractions[i] === fraction && Math.abs(sum) < 2 ** 52) sum += digits[i++];
+      if (fraction > this.#fraction) this.#refine(fraction);
+      this.#add(sum, powers[this.#fraction - fraction]);
     }
+  }
+
+  #add(digits: number, scale: number): void {
+    const scaled = digits * scale;
+    if (Math.abs(this.#digits) + Math.abs(scaled) < 2 ** 53) {
+      this.#digits += scaled;
+    } else {
+      this.#carried += BigInt(this.#digits) + BigInt(digits) * BigInt(scale);
+      this.#digits = 0;
+    }
+  }
+
+  /** Increases the number of fraction digits. */
+  #refine(fraction: number): void {
+    const digits = this.#digits;
+    const scale = powers[fraction - this.#fraction];
+    this.#fraction = fraction;
+    this.#carried *= BigInt(scale);
+    this.#digits = 0;
+    this.#add(digits, scale);
+  }
+
+  take({ bytes, end, start }: Element): void {
     const value = parseLongDouble(bytes, start, end);
     if (value === undefined) return;
     this.#isAny = true;
@@ -125,17 +153,31 @@ class Sum implements Operation {
   reply(reply: ReplyWriter): void {
     if (!this.#isAny) {
       reply.nullBulk();
-      return;
+    } else if (this.#carried === 0n && this.#others === zeroLongDouble) {
+      reply.bulkText(formatDecimal(this.#digits, this.#fraction));
+    } else {
+      const exact = longDoubleFrom(this.#carried + BigInt(this.#digits), this.#fraction);
+      const sum = this.#others && plus(this.#others, exact);
+      reply.bulkText(sum === undefined ? '-nan' : formatLongDoubleBriefly(sum));
     }
-    let digits = 0n;
-    this.#carried.forEach((carried, fraction) => {
-      digits += (carried + BigInt(this.#sums[fraction])) * BigInt(powers[fractionMax - fraction]);
-    });
-    const text = latin1Bytes(`${digits}e-${fractionMax}`);
-    const exact = parseLongDouble(text, 0, text.length) ?? zeroLongDouble;
-    const sum = this.#others && plus(this.#others, exact);
-    reply.bulkText(sum === undefined ? '-nan' : formatLongDoubleBriefly(sum));
   }
+}
+
+function longDoubleFrom(digits: number | bigint, fraction: number): LongDouble {
+  const text = latin1Bytes(`${digits}e-${fraction}`);
+  return parseLongDouble(text, 0, text.length) ?? zeroLongDouble;
+}
+
+/**
+ * Formats a decimal like its `long double`. A safe integer has at most 16 digits, so rounding to 17
+ * reproduces them. Only a small number, which gets an exponent, needs the conversion.
+ */
+function formatDecimal(digits: number, fraction: number): string {
+  if (fraction > 0 && digits % 10 === 0) return formatDecimal(digits / 10, fraction - 1);
+  if (fraction > 4 && Math.abs(digits) < powers[fraction - 4]) {
+    return formatLongDoubleBriefly(longDoubleFrom(digits, fraction));
+  }
+  return latin1(decimalText, 0, writeDecimal(digits, fraction, decimalText));
 }
 
 /** Adds two numbers. Overflow gives infinity, and opposite infinities give undefined. */
@@ -148,41 +190,55 @@ function plus(one: LongDouble, other: LongDouble): LongDouble | undefined {
 }
 
 /** Finds the minimum (sign -1) or maximum (sign 1). */
-class Extreme implements Operation {
+class Extreme implements Reduction {
   readonly #sign: 1 | -1;
-  #best: LongDouble | undefined;
-  /**
-   * `#best` as a double, or NaN if `#best` is not a plain decimal. A cheap comparison with this
-   * double rejects most candidates.
-   */
+  /** The best plain decimal, and its value as a double. */
+  #digits = 0;
+  #fraction = 0;
   #about = Number.NaN;
+  /** The best of the numbers that are not plain decimals. */
+  #other: LongDouble | undefined;
 
   constructor(sign: 1 | -1) {
     this.#sign = sign;
   }
 
+  takeDecimals({ count, digits, fractions }: DecimalRun): void {
+    for (let i = 0; i < count; i++) {
+      const about = digits[i] / powers[fractions[i]];
+      // The digits are below 2^51, so different decimals have different doubles.
+      if (this.#sign * about <= this.#sign * this.#about) continue;
+      this.#digits = digits[i];
+      this.#fraction = fractions[i];
+      this.#about = about;
+    }
+  }
+
   take({ bytes, end, start }: Element): void {
-    const isDecimal = readDecimal(bytes, start, end, decimal);
-    const about = isDecimal ? decimal.digits / powers[decimal.fraction] : Number.NaN;
-    if (this.#sign * about < this.#sign * this.#about) return;
-    // Every integer that `readDecimal` accepts is exact as a double. If the doubles are equal
-    // integers, the candidate therefore equals `#best`.
-    if (about === this.#about && Number.isInteger(about)) return;
     const value = parseLongDouble(bytes, start, end);
-    if (value === undefined) return;
-    if (this.#best && this.#sign * compareLongDouble(value, this.#best) <= 0) return;
-    this.#best = value;
-    this.#about = about;
+    if (value !== undefined) this.#other = this.#better(value, this.#other);
+  }
+
+  #better(value: LongDouble, best: LongDouble | undefined): LongDouble {
+    return best && this.#sign * compareLongDouble(value, best) <= 0 ? best : value;
   }
 
   reply(reply: ReplyWriter): void {
-    if (this.#best === undefined) reply.nullBulk();
-    else reply.bulkText(formatLongDoubleBriefly(this.#best));
+    const other = this.#other;
+    if (Number.isNaN(this.#about)) {
+      if (other === undefined) reply.nullBulk();
+      else reply.bulkText(formatLongDoubleBriefly(other));
+    } else if (other === undefined) {
+      reply.bulkText(formatDecimal(this.#digits, this.#fraction));
+    } else {
+      const best = this.#better(longDoubleFrom(this.#digits, this.#fraction), other);
+      reply.bulkText(formatLongDoubleBriefly(best));
+    }
   }
 }
 
 /** Bitwise operations. Fractional values are truncated. */
-class Bits implements Operation {
+class Bits implements Reduction {
   readonly #combine: (one: number, other: number) => number;
   #lo = 0;
   #hi = 0;
@@ -192,12 +248,14 @@ class Bits implements Operation {
     this.#combine = combine;
   }
 
-  take({ bytes, end, start }: Element): void {
-    if (readDecimal(bytes, start, end, decimal)) {
-      const whole = Math.trunc(decimal.digits / powers[decimal.fraction]);
+  takeDecimals({ count, digits, fractions }: DecimalRun): void {
+    for (let i = 0; i < count; i++) {
+      const whole = Math.trunc(digits[i] / powers[fractions[i]]);
       this.#add(loOf(whole), hiOf(whole));
-      return;
     }
+  }
+
+  take({ bytes, end, start }: Element): void {
     const value = parseLongDouble(bytes, start, end);
     if (value === undefined || value.infinite) return;
     const whole = truncateLongDouble(value);

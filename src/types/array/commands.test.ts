@@ -94,6 +94,49 @@ test('numbers are summed, compared and combined bitwise', () => {
   assert.deepEqual([ask('AROP a 2 2 SUM'), ask('AROP none 0 1 USED')], [null, 0]);
 });
 
+test('AROP reads a short element as a number only if it is one', () => {
+  const { run } = open();
+  for (let length = 1; length <= 9; length++) {
+    const digits = '918273645'.slice(0, length);
+    run('ARSET', 'a', 0, digits);
+    assert.equal(run('AROP', 'a', 0, 0, 'SUM'), digits);
+    for (let at = 0; at < length; at++) {
+      const spoiled = [...'/:\0\xf9\xff'].map(
+        (c) => digits.slice(0, at) + c + digits.slice(at + 1),
+      );
+      run('ARSET', 'a', 0, '', ...spoiled);
+      assert.equal(run('AROP', 'a', 0, spoiled.length, 'MAX'), null);
+      run('DEL', 'a');
+    }
+  }
+});
+
+test('AROP sums and compares decimals exactly', () => {
+  const { ask } = open();
+  const results = (values: string) => {
+    ask('DEL a');
+    ask(`ARSET a 0 ${values}`);
+    return ['SUM', 'MIN', 'MAX'].map((operation) => ask(`AROP a 0 99 ${operation}`)).join(' ');
+  };
+  assert.equal(results('007 1.50 -2.5'), '6 -2.5 7');
+  assert.equal(results('0.00001 0.00009'), '0.0001 1e-05 9e-05');
+  assert.equal(results('0.5 -0.5 0.000'), '0 -0.5 0.5');
+  assert.equal(results('1e1 9.5 0x20'), '51.5 9.5 32');
+  const large = '2251799813685247';
+  assert.equal(results(`${`${large} `.repeat(9)}0.25`), `20266198323167223 0.25 ${large}`);
+});
+
+test('AROP covers a range of dense and sparse slices in both directions', () => {
+  const { ask, run } = open();
+  run('ARSET', 'a', 3800, ...Array.from({ length: 600 }, (_, i) => (i === 400 ? 'text' : i)));
+  ask('ARDEL a 3810 4100');
+  ask('ARMSET a 9000 1000000 12000 2000000 20000 5');
+  const sum = (599 * 600) / 2 - 400 - 10 - 300 - 1 + 3_000_000;
+  for (const range of ['3802 19999', '19999 3802']) {
+    assert.deepEqual([ask(`AROP a ${range} SUM`), ask(`AROP a ${range} USED`)], [`${sum}`, 598]);
+  }
+});
+
 test('changes to an array publish events, and are propagated verbatim', () => {
   const tested = open();
   const { ask } = tested;

@@ -14,7 +14,16 @@ import type { View } from '../../memory/view.ts';
 import type { Element } from '../../structures/element.ts';
 import { Id } from '../../structures/id.ts';
 import { IdCursor } from '../../structures/id-tree.ts';
-import { arrayWords, CellReader, isUsed, Slice, sliceSize, soleNumberIndex } from './layout.ts';
+import type { DecimalRun } from './decimal-run.ts';
+import {
+  arrayWords,
+  CellReader,
+  isUsed,
+  Slice,
+  sliceSize,
+  soleNumberIndex,
+  usedCells,
+} from './layout.ts';
 
 /** The highest number of a slice whose indexes are all safe integers. */
 const safeNumberMax = 2 ** 41 - 1;
@@ -107,7 +116,8 @@ export class ArrayCursor {
   /** The current cell, and the last cell of the range in this slice. */
   #place = 0;
   #end = 0;
-  #isOver = false;
+  /** A cursor that has not begun is at the end. */
+  #isOver = true;
 
   constructor(view: View) {
     this.#view = view;
@@ -152,6 +162,29 @@ export class ArrayCursor {
 
   read(element: Element): void {
     this.#cells.read(this.#finder.slice.cells, this.#place, element);
+  }
+
+  /** Moves to the end, and returns the number of elements that `next` would have found. */
+  countRest(): number {
+    let count = 0;
+    while (this.next()) {
+      const { cells, isSparse } = this.#finder.slice;
+      const low = Math.min(this.#place, this.#end);
+      const high = Math.max(this.#place, this.#end);
+      count += isSparse ? high + 1 - low : usedCells(this.#view, cells, low, high + 1);
+      this.#place = this.#end;
+    }
+    return count;
+  }
+
+  /**
+   * Reads the current element and some of the following ones into `run`, and moves past all but the
+   * last cell. Returns false if the current element is not a plain decimal.
+   */
+  readDecimals(run: DecimalRun): boolean {
+    const passed = run.read(this.#view, this.#finder.slice.cells, this.#place, this.#end);
+    if (passed > 0) this.#place += this.#step * (passed - 1);
+    return passed > 0;
   }
 
   /**

@@ -111,6 +111,15 @@ export function isUsed(view: View, cells: number, place: number): boolean {
   return (view.i32(cells, 2 * place) & 0xff) !== 0;
 }
 
+/** Counts the cells in [from, to) that have an element. */
+export function usedCells(view: View, cells: number, from: number, to: number): number {
+  const bytes = view.bytes(cells);
+  const base = view.base(cells);
+  let count = 0;
+  for (let place = from; place < to; place++) if (bytes[base + cellBytes * place] !== 0) count++;
+  return count;
+}
+
 /** Reads cell values. Decimals are formatted into the reader's own buffer. */
 export class CellReader {
   readonly #view: View;
