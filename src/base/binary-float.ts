@@ -30,11 +30,22 @@ export const extendedFormat: FloatFormat = {
   exponentMax: 16320,
 };
 
+const double = new DataView(new ArrayBuffer(8));
+
 /** Returns the number of significant bits of a non-negative value, which is 0 for 0. */
 export function bitLength(value: bigint): number {
   if (value === 0n) return 0;
-  const hex = value.toString(16);
-  return hex.length * 4 - Math.clz32(Number.parseInt(hex[0], 16)) + 28;
+  const nearest = Number(value);
+  if (nearest === Number.POSITIVE_INFINITY) {
+    const hex = value.toString(16);
+    return hex.length * 4 - Math.clz32(Number.parseInt(hex[0], 16)) + 28;
+  }
+  double.setFloat64(0, nearest);
+  const high = double.getInt32(0);
+  const length = (high >>> 20) - 1022;
+  // The conversion may have rounded the value up to a power of two.
+  const isPower = ((high << 12) | double.getInt32(4)) === 0;
+  return isPower && value < nearest ? length - 1 : length;
 }
 
 /** value / 2^shift, rounded to the nearest, ties to even. */
@@ -57,7 +68,7 @@ export function roundToFormat(value: BinaryFloat, format: FloatFormat): BinaryFl
   if (exponent - value.exponent > length + 1) return { mantissa: 0n, exponent: 0 };
   const mantissa = shiftRounding(value.mantissa, exponent - value.exponent);
   // Rounding may have carried into an extra bit.
-  const carried = bitLength(mantissa) > format.precision;
+  const carried = exponent > value.exponent && bitLength(mantissa) > format.precision;
   if (carried && exponent === format.exponentMax) return undefined;
   return carried ? { mantissa: mantissa >> 1n, exponent: exponent + 1 } : { mantissa, exponent };
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { bitLength } from './binary-float.ts';
 import { latin1Bytes } from './bytes.ts';
 import { fc } from './fast-check.conformance.ts';
 import {
@@ -210,5 +211,12 @@ test('a timeout in seconds becomes milliseconds, rounded up', () => {
   ];
   for (const [text, expected] of rows) {
     assert.equal(ceilOfProduct(known(text), 1000), expected, text);
+  }
+});
+
+test('the bit length is exact around every power of two', () => {
+  for (let bits = 1; bits < 1100; bits++) {
+    const power = 1n << BigInt(bits);
+    assert.deepEqual([power - 1n, power, power + 1n].map(bitLength), [bits, bits + 1, bits + 1]);
   }
 });

@@ -1,7 +1,7 @@
 /**
  * Emulates C's `long double` on x86-64 (x87 extended precision, with a 64-bit mantissa) for
  * INCRBYFLOAT, HINCRBYFLOAT and blocking timeouts: parsing, addition, multiplication and
- * formatting. It uses BigInt, because these paths are rare and must be exact.
+ * formatting. It uses BigInt, because the results must be exact.
  *
  * (1) Every operation rounds the exact result once, to nearest with ties to even.
  * (2) The sign of zero is not preserved, because it is never printed.
@@ -43,6 +43,12 @@ export const zeroLongDouble: LongDouble = zero;
 /** The largest finite value. */
 export const longDoubleMax: LongDouble = { ...zero, mantissa: 2n ** 64n - 1n, exponent: 16_320 };
 
+const smallPowers = Array.from({ length: fractionDigits + 1 }, (_, i) => 10n ** BigInt(i));
+
+function powerOfTen(power: number): bigint {
+  return power < smallPowers.length ? smallPowers[power] : 10n ** BigInt(power);
+}
+
 function finite(negative: boolean, value: BinaryFloat): LongDouble | undefined {
   const rounded = roundToFormat(value, extendedFormat);
   return rounded && { negative, infinite: false, ...rounded };
@@ -57,20 +63,23 @@ interface Decimal {
 function parseDecimal(bytes: Uint8Array, start: number, end: number): Decimal | undefined {
   let at = start;
   let pointAt = -1;
+  let value = 0;
   for (; at < end; at++) {
     if (bytes[at] === 0x2e && pointAt < 0) pointAt = at;
     else if ((bytes[at] - 0x30) >>> 0 > 9) break;
+    else value = value * 10 + (bytes[at] - 0x30);
   }
-  const whole = latin1(bytes, start, pointAt < 0 ? at : pointAt);
-  const fraction = pointAt < 0 ? '' : latin1(bytes, pointAt + 1, at);
-  if (whole.length + fraction.length === 0) return undefined;
+  if (at - start === (pointAt < 0 ? 0 : 1)) return undefined;
   let power = 0;
   if (at < end) {
     if ((bytes[at] | 0x20) !== 0x65) return undefined;
     power = parseExponent(bytes, at + 1, end);
     if (Number.isNaN(power)) return undefined;
   }
-  return { digits: BigInt(whole + fraction), power: power - fraction.length };
+  const digits = Number.isSafeInteger(value)
+    ? BigInt(value)
+    : BigInt(latin1(bytes, start, at).replace('.', ''));
+  return { digits, power: pointAt < 0 ? power : power - (at - pointAt - 1) };
 }
 
 /**
@@ -79,8 +88,8 @@ function parseDecimal(bytes: Uint8Array, start: number, end: number): Decimal | 
  */
 function toBinary(decimal: Decimal): BinaryFloat {
   const { digits, power } = decimal;
-  if (power >= 0) return { mantissa: digits * 10n ** BigInt(power), exponent: 0 };
-  const divisor = 10n ** BigInt(-power);
+  if (power >= 0) return { mantissa: digits * powerOfTen(power), exponent: 0 };
+  const divisor = powerOfTen(-power);
   const shift = Math.max(0, bitLength(divisor) - bitLength(digits) + 70);
   const scaled = digits << BigInt(shift);
   const quotient = scaled / divisor;
@@ -209,7 +218,7 @@ export function formatLongDouble(value: LongDouble): string {
     const whole = (mantissa << BigInt(exponent)).toString();
     return whole === '0' ? whole : sign + whole;
   }
-  const scaled = shiftRounding(mantissa * 10n ** BigInt(fractionDigits), -exponent);
+  const scaled = shiftRounding(mantissa * powerOfTen(fractionDigits), -exponent);
   const digits = scaled.toString().padStart(fractionDigits + 1, '0');
   const point = digits.length - fractionDigits;
   let end = digits.length;
@@ -247,10 +256,8 @@ export function formatLongDoubleBriefly(value: LongDouble): string {
 
 /** mantissa × 2^exponent × 10^power, rounded to the nearest, ties to even. */
 function scaledDigits(mantissa: bigint, exponent: number, power: number): bigint {
-  const above =
-    (exponent > 0 ? 2n ** BigInt(exponent) : 1n) * (power > 0 ? 10n ** BigInt(power) : 1n);
-  const below =
-    (exponent < 0 ? 2n ** BigInt(-exponent) : 1n) * (power < 0 ? 10n ** BigInt(-power) : 1n);
+  const above = powerOfTen(Math.max(power, 0)) << BigInt(Math.max(exponent, 0));
+  const below = powerOfTen(Math.max(-power, 0)) << BigInt(Math.max(-exponent, 0));
   const product = mantissa * above;
   const quotient = product / below;
   const rest = 2n * (product - quotient * below);

@@ -1,16 +1,16 @@
 /** HINCRBY and HINCRBYFLOAT. HINCRBY uses BigInt only for numbers beyond 2^53. */
-import { latin1Bytes } from '../../base/bytes.ts';
+import { writeLatin1 } from '../../base/bytes.ts';
 import {
   addLongDouble,
   formatLongDouble,
   type LongDouble,
   longDoubleOf,
+  longDoubleTextMax,
   parseLongDouble,
 } from '../../base/long-double.ts';
 import {
   hiOf,
   hiOfBigint,
-  integerBytesMax,
   loOf,
   loOfBigint,
   parseInt64,
@@ -30,7 +30,7 @@ import { hashKind } from './hash-fields.ts';
 const int64Min = -(2n ** 63n);
 const int64Max = 2n ** 63n - 1n;
 
-const digits = new Uint8Array(integerBytesMax);
+const digits = new Uint8Array(longDoubleTextMax);
 
 /** HINCRBY key field increment */
 export function hincrby(ctx: Context): void {
@@ -67,7 +67,7 @@ export function hincrbyfloat(ctx: Context): void {
   const ref = liveFields(ctx, ctx.writeType(1, types.hash), 2, 3);
   const sum = addLongDouble(floatValue(ctx, ref), increment);
   const text = formatLongDouble(sum ?? fail(replyErrors.nanOrInfinity));
-  store(ctx, ref, latin1Bytes(text), text.length, 'hincrbyfloat');
+  store(ctx, ref, digits, writeLatin1(text, digits, 0), 'hincrbyfloat');
   reply.bulkText(text);
   // Propagate the sum instead of the increment, because a replica may round differently.
   if (!ctx.isFed) return;

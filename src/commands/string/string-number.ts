@@ -2,8 +2,13 @@
  * INCR and related commands. Integers are stored in binary, so an increment updates eight bytes in
  * place. Only sums beyond 2^53 use BigInt.
  */
-import { latin1Bytes } from '../../base/bytes.ts';
-import { addLongDouble, formatLongDouble, parseLongDouble } from '../../base/long-double.ts';
+import { latin1Bytes, writeLatin1 } from '../../base/bytes.ts';
+import {
+  addLongDouble,
+  formatLongDouble,
+  longDoubleTextMax,
+  parseLongDouble,
+} from '../../base/long-double.ts';
 import { hiOf, hiOfBigint, loOf, loOfBigint, parseInt64 } from '../../base/number.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
@@ -15,6 +20,7 @@ const int64Min = -(2n ** 63n);
 const int64Max = 2n ** 63n - 1n;
 
 const element = new Element();
+const sumBytes = new Uint8Array(longDoubleTextMax);
 
 /** INCR key */
 export function incr(ctx: Context): void {
@@ -102,7 +108,7 @@ export function incrbyfloat(ctx: Context): void {
   // difference.
   const { bytes } = args;
   const target = ref === 0 ? db.addString(bytes, args.start(1), args.end(1), bytes, 0, 0) : ref;
-  db.setText(target, latin1Bytes(text), 0, text.length);
+  db.setText(target, sumBytes, 0, writeLatin1(text, sumBytes, 0));
   ctx.changed(1, eventClasses.string, 'incrbyfloat');
   ctx.reply.bulkText(text);
   // Propagate the sum instead of the increment, because a replica may round differently.
