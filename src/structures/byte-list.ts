@@ -5,13 +5,14 @@
  * (1) A string lies within one block, and blocks never move.
  */
 import { compareBytes, copyBytes } from '../base/bytes.ts';
+import { temporaryArray } from '../memory/temporary-arrays.ts';
 
 /** Blocks grow up to this size. A longer string gets a block of its own. */
 const blockBytesMax = 1024 * 1024;
 
 export class ByteList {
   length = 0;
-  readonly #blocks = [new Uint8Array(64)];
+  readonly #blocks = [temporaryArray<Uint8Array>(Uint8Array, 64)];
   #usedBytes = 0;
   /** The block, start and end of each string. */
   #entries: Uint32Array;
@@ -20,7 +21,7 @@ export class ByteList {
   /** `beforeGrowth` is called before each allocation, and may throw to refuse it. */
   constructor(capacity = 4, beforeGrowth?: (bytes: number) => void) {
     beforeGrowth?.(12 * capacity);
-    this.#entries = new Uint32Array(3 * Math.max(1, capacity));
+    this.#entries = temporaryArray(Uint32Array, 3 * Math.max(1, capacity));
     this.#beforeGrowth = beforeGrowth;
   }
 
@@ -30,14 +31,14 @@ export class ByteList {
     if (this.#usedBytes + size > block.length) {
       const blockBytes = Math.max(size, Math.min(blockBytesMax, 8 * block.length));
       this.#beforeGrowth?.(blockBytes);
-      block = new Uint8Array(blockBytes);
+      block = temporaryArray(Uint8Array, blockBytes);
       this.#blocks.push(block);
       this.#usedBytes = 0;
     }
     const at = 3 * this.length;
     if (at === this.#entries.length) {
       this.#beforeGrowth?.(8 * at);
-      const grown = new Uint32Array(2 * at);
+      const grown = temporaryArray(Uint32Array, 2 * at);
       grown.set(this.#entries);
       this.#entries = grown;
     }

@@ -7,6 +7,7 @@
  * `sortedByKeys` gives the same result, but reads a number from each item and sorts the numbers. It
  * repeats this with further numbers for the items that tie.
  */
+import { temporaryArray } from '../memory/temporary-arrays.ts';
 
 export type Compare = (a: number, b: number) => number;
 
@@ -33,7 +34,7 @@ const bytesPerKey = 6;
 
 /** Returns the numbers from 0 to `count` - 1. */
 export function indexes(count: number): Uint32Array {
-  const all = new Uint32Array(count);
+  const all = temporaryArray(Uint32Array, count);
   for (let i = 0; i < count; i++) all[i] = i;
   return all;
 }
@@ -41,7 +42,7 @@ export function indexes(count: number): Uint32Array {
 /** Orders the indexes below `count`. Only the first `wanted` of the result are meaningful. */
 export function sortedIndexes(count: number, compare: Compare, wanted = count): Uint32Array {
   const items = indexes(count);
-  sortItems(items, new Uint32Array(Math.min(wanted, count >>> 1)), compare, wanted);
+  sortItems(items, temporaryArray(Uint32Array, Math.min(wanted, count >>> 1)), compare, wanted);
   return items;
 }
 
@@ -93,7 +94,7 @@ class KeySorter {
 
   constructor(count: number, order: KeyedOrder, wanted: number) {
     this.items = indexes(count + (count >>> 1));
-    this.#keys = new Float64Array(this.items.length);
+    this.#keys = temporaryArray(Float64Array, this.items.length);
     this.#spareAt = count;
     this.#order = order;
     this.#wanted = wanted;

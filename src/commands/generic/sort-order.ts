@@ -13,6 +13,7 @@
 import { unicodeText } from '../../base/byte-text.ts';
 import { compareBytes, indexOfByte, latin1 } from '../../base/bytes.ts';
 import { parseDouble, parseDoubleLoosely, parseSafeInteger } from '../../base/number.ts';
+import { temporaryArray } from '../../memory/temporary-arrays.ts';
 import type { Collation } from '../../platform/host.ts';
 import type { ByteList } from '../../structures/byte-list.ts';
 import type { Compare } from '../../structures/index-sort.ts';
@@ -71,7 +72,7 @@ export function sortElements({ scores, strings }: SortKeys, order: Order): Uint3
 
 /** Returns where each string ends if it is read as a C string. */
 function textEnds(strings: ByteList): Uint32Array {
-  const ends = new Uint32Array(strings.length);
+  const ends = temporaryArray(Uint32Array, strings.length);
   for (let i = 0; i < ends.length; i++) {
     const nul = indexOfByte(strings.bytes(i), 0, strings.start(i), strings.end(i));
     ends[i] = nul < 0 ? strings.end(i) : nul;

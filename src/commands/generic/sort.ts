@@ -17,6 +17,7 @@ import { requireRoom } from '../../engine/allocation-guard.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
+import { temporaryArray } from '../../memory/temporary-arrays.ts';
 import { ByteList } from '../../structures/byte-list.ts';
 import { Element } from '../../structures/element.ts';
 import { indexes, sortBytesPerItem } from '../../structures/index-sort.ts';
@@ -150,13 +151,13 @@ function run(ctx: Context, options: SortOptions): void {
   if (type !== types.list && type !== types.set && type !== types.zset) {
     fail(replyErrors.wrongType);
   }
-  let { by, isAlpha, keepsOrder } = options;
-  if (keepsOrder && type === types.set && (options.storeAt !== 0 || ctx.session.isScript)) {
+  if (options.keepsOrder && type === types.set && (options.storeAt !== 0 || ctx.session.isScript)) {
     // A set is unordered, but stored results and script results must be deterministic.
-    keepsOrder = false;
-    isAlpha = true;
-    by = undefined;
+    options.keepsOrder = false;
+    options.isAlpha = true;
+    options.by = undefined;
   }
+  const { by, isAlpha, keepsOrder } = options;
   // Like Redis, convert a small sorted set to the large encoding and leave it that way.
   if (type === types.zset) values.zsets.convertToLarge(ref);
   const count = ref === 0 ? 0 : countOf(ctx, ref);
@@ -169,7 +170,7 @@ function run(ctx: Context, options: SortOptions): void {
       type === types.set ? loadSet(ctx, ref) : loadRange(ctx, ref, { start: 0, end: count }, false);
     const order = keepsOrder
       ? indexes(strings.length).subarray(range.start, range.end)
-      : orderOf(ctx, strings, { ...options, ...range, by, isAlpha });
+      : orderOf(ctx, strings, options, range);
     elements = { strings, order };
   }
   if (options.storeAt === 0) {
@@ -259,10 +260,15 @@ function obtain(bytes: number): void {
 
 // Ordering.
 
-function orderOf(ctx: Context, elements: ByteList, options: SortOptions & Range): Uint32Array {
+function orderOf(
+  ctx: Context,
+  elements: ByteList,
+  options: SortOptions,
+  range: Range,
+): Uint32Array {
   const { by, isAlpha } = options;
   obtain(sortBytesPerElement * elements.length);
-  const scores = new Float64Array(elements.length);
+  const scores = temporaryArray(Float64Array, elements.length);
   const weights = isAlpha && by !== undefined ? new ByteList(elements.length, obtain) : undefined;
   const found = new Element();
   let isNumeric = true;
@@ -281,8 +287,8 @@ function orderOf(ctx: Context, elements: ByteList, options: SortOptions & Range)
     isAlpha,
     hasWeights: by !== undefined,
     isStored: options.storeAt !== 0,
-    start: options.start,
-    end: options.end,
+    start: range.start,
+    end: range.end,
   });
 }
 
