@@ -5,6 +5,7 @@
  *   at the end:        RDB version (2 bytes) | CRC64 of all preceding bytes (8 bytes)
  */
 import { joinBytes, latin1, latin1Bytes } from '../../base/bytes.ts';
+import { Crc64 } from '../../base/crc64.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { isPayload } from './payload.ts';
 import { RdbInput, RdbString } from './rdb-input.ts';
@@ -12,15 +13,22 @@ import { RdbOutput } from './rdb-output.ts';
 import { opcodes, rdbVersions } from './types.ts';
 
 const footBytes = 10;
+const checksumBytes = 8;
+
+let pieces: Uint8Array[] = [];
+const sink = {
+  write: (bytes: Uint8Array, start: number, end: number): void => {
+    pieces.push(bytes.slice(start, end));
+  },
+};
+/** Reused, because its buffers are far larger than most payloads. */
+let output: RdbOutput | undefined;
 
 export function encodeLibraries(codes: readonly string[]): Uint8Array {
-  const pieces: Uint8Array[] = [];
-  const sink = {
-    write: (bytes: Uint8Array, start: number, end: number): void => {
-      pieces.push(bytes.slice(start, end));
-    },
-  };
-  const output = new RdbOutput(sink, { compresses: true, sums: true });
+  output ??= new RdbOutput(sink, { compresses: true, sums: false });
+  // Discard what is left of a call that ran out of memory.
+  output.flush();
+  pieces = [];
   for (const code of codes) {
     const bytes = latin1Bytes(code);
     output.byte(opcodes.function);
@@ -28,8 +36,12 @@ export function encodeLibraries(codes: readonly string[]): Uint8Array {
   }
   output.byte(rdbVersions.redis72);
   output.byte(0);
-  output.checksum();
-  return joinBytes(pieces);
+  output.flush();
+  const payload = joinBytes([...pieces.splice(0), new Uint8Array(checksumBytes)]);
+  const crc = new Crc64();
+  crc.update(payload, 0, payload.length - checksumBytes);
+  crc.write(payload, payload.length - checksumBytes);
+  return payload;
 }
 
 /** Returns the source code of the libraries. Throws a reply error if the payload is invalid. */
