@@ -84,6 +84,17 @@ export const ownShapes: readonly ScriptShape[] = [
     args: ['value'],
   },
   {
+    name: 'Move 200 members to a list',
+    text: `local ids = redis.call('ZRANGE', KEYS[1], 0, 199)
+      redis.call('DEL', KEYS[2])
+      return redis.call('RPUSH', KEYS[2], unpack(ids))`,
+    keys: ['delayed', 'waiting'],
+    args: [],
+    setUp: [
+      ['ZADD', 'delayed', ...count(200, (i) => [`${i}`, `job:${i}:3f2a9c1e77b0d4aa`]).flat()],
+    ],
+  },
+  {
     name: 'Split, match and format strings',
     text: `local parts = {}
       for name, value in string.gmatch(ARGV[1], '(%w+)=(%w+)') do
