@@ -204,10 +204,11 @@ function mainScript(plugins: Plugin[]): Promise<Built> {
     // Each line costs a segment in the source map.
     lineLimit: 500,
     format: 'cjs',
+    // The parentheses make V8 compile the function at once, which halves a start without a cache.
     banner: {
-      js: '"use strict";module.exports=(require,starlingDirectory,starlingFiles)=>{const module={exports:{}};',
+      js: '"use strict";module.exports=(function(require,starlingDirectory,starlingFiles){const module={exports:{}};',
     },
-    footer: { js: 'return module.exports};' },
+    footer: { js: 'return module.exports});' },
     entryPoints: { main: mainEntry },
     entryNames: '[name]-[hash]',
     outExtension: { '.js': '.cjs' },
