@@ -5,7 +5,8 @@
  *   main-HASH.cjs                the main script: the code of the API, the server and most tools
  *   main-HASH.cjs.map            maps stack traces to lines of `src/`, which is not shipped
  *   main-HASH.cjs.*.cache        the V8 code cache of the main script (`bundle/cache.ts`)
- *   main.cjs                     loads the main script in Node and in bundlers that emit CommonJS
+ *   loader.cjs                   loads the main script in Node and in bundlers that emit CommonJS
+ *   main.cjs                     the main script's exports, for all entry points but the programs
  *   main.js, module.js           the main script and the API for bundlers that emit ES modules
  *   lab.js, lab.cjs              `starling/lab`: the simulator, which depends on main.cjs
  *   embedded*                    `starling/embedded` (`bundle/embedded.ts`)
@@ -144,6 +145,7 @@ async function bundle(): Promise<void> {
     ...[main, lab, ...programs].flatMap(outputsOf),
     textFile(pageScript, consoleScript),
     await loaderOf(script, parts),
+    textFile('main.cjs', "module.exports = require('./loader.cjs').load('api');\n"),
     textFile('main.js', moduleFor(script, parts)),
     textFile('module.js', `import main from './main.js';\nexport const { ${apiNames} } = main;\n`),
     textFile('index.js', `export { ${apiNames} } from './index.cjs';\n`),
@@ -245,9 +247,12 @@ function programsEndingIn(ending: string, plugins: Plugin[]): Promise<Built> {
 
 const callOfMainScript: Plugin = {
   name: 'call of the main script',
-  setup: ({ onResolve }) => {
-    const main = { path: '../main.cjs', external: true };
-    onResolve({ filter: /^\.\.\/programs\/main\.js$/ }, () => main);
+  setup: ({ onLoad, onResolve }) => {
+    const namespace = 'loader';
+    const contents = "module.exports = require('../loader.cjs').load('program');";
+    onResolve({ filter: /^\.\.\/programs\/main\.js$/ }, () => ({ path: 'main', namespace }));
+    onLoad({ filter: /./, namespace }, () => ({ contents }));
+    onResolve({ filter: /./, namespace }, ({ path }) => ({ path, external: true }));
   },
 };
 
@@ -279,7 +284,7 @@ function nodePartsOf({ metafile }: Built): readonly string[] {
 }
 
 /**
- * Builds `main.cjs`, which loads the main script. Each `require` in it has a literal argument, so
+ * Builds `loader.cjs`, which loads the main script. Each `require` in it has a literal argument, so
  * that an application's bundler can resolve it. An application that is bundled this way runs
  * without the code cache.
  */
@@ -290,17 +295,20 @@ async function loaderOf(script: string, parts: readonly string[]): Promise<Outpu
     format: 'cjs',
     stdin: {
       contents: `
-        const { cachedExports } = require('./code-cache.js');
+        const { cachedExports, scriptForApi } = require('./code-cache.js');
         const directory = typeof __dirname === 'string' ? __dirname : '';
         const parts = { ${rows} };
-        const make = cachedExports(directory, '${script}', require) ?? require('./${script}');
+        const part = (name) => parts[name]();
         const files = () => require('./${pageScript}');
-        module.exports = make((name) => parts[name](), directory, files);`,
+        const main = { directory, name: '${script}', require: part };
+        exports.scriptForApi = () => scriptForApi(main);
+        exports.load = (user) =>
+          (cachedExports(main, user) ?? require('./${script}'))(part, directory, files);`,
       resolveDir: join(compiled, 'programs'),
     },
     external: [`./${script}`, `./${pageScript}`],
   });
-  return { path: join(target, 'main.cjs'), contents: outputFiles[0].contents };
+  return { path: join(target, 'loader.cjs'), contents: outputFiles[0].contents };
 }
 
 /** Returns `main.js`, the loader for bundlers that emit ES modules, which have no `require`. */

@@ -30,14 +30,13 @@ async function main(scriptPath: string): Promise<void> {
   const script = scriptFrom(scriptPath);
   const require = createRequire(scriptPath);
   const make = exportsOf(script, scriptPath, require) as (require: NodeJS.Require) => unknown;
-  const { rehearse, startServer } = make(require) as typeof import('../../src/programs/main.ts');
+  const { startServer } = make(require) as typeof import('../../src/programs/main.ts');
   const server = await startServer();
   const client = connect(server.port, server.host);
   client.write('PING\r\nINFO\r\nSET key value\r\nGET key\r\n');
   await once(client, 'data');
   client.destroy();
   await server.close();
-  await rehearse();
   const path = cachePathOf(scriptPath);
   const beside = `${path}.${randomUUID()}`;
   writeFileSync(beside, script.createCachedData());

@@ -33,7 +33,6 @@ if (createRequire !== Module.createRequire) {
 }
 exports.load = load;
 exports.main = outside('./main.cjs');
-exports.main.completeCache?.();
 
 /** Jest does not know the file yet when a set-up file loads this module. */
 function currentTestFile() {

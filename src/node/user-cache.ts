@@ -1,6 +1,6 @@
 /**
- * Keeps V8 code caches for the Node.js versions for which the package has none. They are in the
- * user's cache directory, because the package may be read-only or shared.
+ * Keeps the V8 code caches that the package does not include. They are in the user's cache
+ * directory, because the package may be read-only or shared.
  *
  * (1) A code cache is executable, so the directory must be writable only by the current user.
  * (2) V8 aborts the process on a damaged cache. A file therefore ends in a CRC-32, and is replaced
@@ -19,6 +19,7 @@ const checksumBytes = 4;
 export class UserCache {
   /** Undefined on the first start. */
   readonly data: Buffer | undefined;
+  /** Set while the cache is missing and can be saved. */
   #directory: string | undefined;
   readonly #name: string;
   /** The tag covers V8's flags, with which a cache must agree too. */
@@ -28,22 +29,27 @@ export class UserCache {
   constructor(script: string) {
     const { arch, platform, version } = process;
     this.#name = `${script}.${version}-${platform}-${arch}-${this.#tag}.cache`;
-    const directory = candidates().find((one) => quietly(() => isAbsolute(one) && isPrivate(one)));
-    this.#directory = directory;
-    this.data = directory ? quietly(() => readIfIntact(join(directory, this.#name))) : undefined;
+    for (const directory of candidates()) {
+      if (!quietly(() => isAbsolute(directory) && isPrivate(directory))) continue;
+      this.data = quietly(() => readIfIntact(join(directory, this.#name)));
+      if (this.data !== undefined) return;
+      // A container's image may include the directory, on a read-only file system.
+      if (!quietly(() => isWritable(directory))) continue;
+      this.#directory = directory;
+      return;
+    }
   }
 
   /** True if `save` would write the cache. It must agree with the flags in its name. */
   get isMissing(): boolean {
-    const isWanted = this.#directory !== undefined && this.data === undefined;
-    return isWanted && this.#tag === cachedDataVersionTag();
+    return this.#directory !== undefined && this.#tag === cachedDataVersionTag();
   }
 
   /** Saves the cache once, unless it existed. */
   save(script: { createCachedData(): Buffer }): void {
     const directory = this.#directory;
     this.#directory = undefined;
-    if (directory === undefined || this.data !== undefined) return;
+    if (directory === undefined) return;
     const temporary = join(directory, `${process.pid}-${process.hrtime.bigint()}.cache`);
     quietly(() => {
       const data = script.createCachedData();
@@ -93,6 +99,11 @@ function isPrivate(directory: string): boolean {
   if (process.platform === 'win32') return true;
   const found = fs.lstatSync(directory);
   return found.isDirectory() && found.uid === process.geteuid?.() && (found.mode & 0o022) === 0;
+}
+
+function isWritable(directory: string): boolean {
+  fs.accessSync(directory, fs.constants.W_OK);
+  return true;
 }
 
 function removeOldest(directory: string): void {

@@ -1,21 +1,23 @@
 /**
- * Loads a script with the V8 code cache that was created when the package was built. This takes a
- * third of the time needed to compile the script.
+ * Loads the main script with a V8 code cache, which is several times faster than compiling it.
  *
  * (1) A cache is valid for one source text, Node version, platform and architecture. The cache's
  *     file name encodes all of these; the source text is represented by the hash in the script's
  *     name. The file name must encode them because V8 itself checks only the V8 version, the V8
  *     flags and the length of the source.
  * (2) If the process has different V8 flags, V8 rejects the cache and compiles the source.
- * (3) Other versions of Node make their own cache on their first start, before the program runs
- *     and sets V8 flags. It therefore lacks the code that starts a server. The drop-in clients set
- *     no flags, so they add a second cache that has this code, and which is then preferred.
+ * (3) A program prefers the cache that was built with the package. Other versions of Node make
+ *     their own on their first start, before the program runs and sets V8 flags. That one therefore
+ *     lacks the code that starts a server.
+ * (4) The API prefers a full cache, which also has the code of common commands and of Lua. It makes
+ *     one for each set of V8 flags.
  */
 import { closeSync, existsSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs';
 import { Module } from 'node:module';
 import { basename, dirname, join } from 'node:path';
-import { Script } from 'node:vm';
+import { type Context, Script } from 'node:vm';
 import { UserCache } from '../node/user-cache.ts';
+import { findSandbox, isInSandbox } from './sandbox.ts';
 
 type Require = (id: string) => unknown;
 type ModuleFunction = (
@@ -49,46 +51,84 @@ function nameMap(scriptPath: string): void {
   mapped.add(stub);
 }
 
-/** Returns the script's exports, or undefined if it has no cache or cannot use one. */
-export function cachedExports(directory: string, name: string, require: Require): unknown {
-  // In a sandbox such as Jest's, the cached script would run outside the sandbox.
-  if (!(readFileSync instanceof Function)) return undefined;
-  const scriptPath = join(directory, name);
-  let cache: Buffer;
-  try {
-    cache = readFileSync(cachePathOf(scriptPath));
-  } catch {
-    return withUserCache(scriptPath, require);
-  }
-  nameMap(scriptPath);
-  return exportsOf(scriptFrom(scriptPath, cache), scriptPath, require);
+/** The script exports a function, which evaluates its modules. */
+type Make = (require: Require) => { rehearse(): Promise<void> };
+
+interface MainScript {
+  readonly directory: string;
+  readonly name: string;
+  /** Loads Node's built-in modules. */
+  readonly require: Require;
 }
 
-/** See (3). The script exports a function, which evaluates its modules. */
-function withUserCache(scriptPath: string, require: Require): unknown {
+/** Returns the script's exports, or undefined if it must be loaded as an ordinary module. */
+export function cachedExports(main: MainScript, user: 'api' | 'program'): unknown {
+  if ('bun' in process.versions || 'deno' in process.versions) return undefined;
+  const path = join(main.directory, main.name);
+  if (isInSandbox()) return exportsInSandbox(path, main.require);
   // An application's bundle has the code, but not the file.
-  if (!existsSync(scriptPath) || 'bun' in process.versions || 'deno' in process.versions)
-    return undefined;
-  const full = new UserCache(`${basename(scriptPath)}.full`);
-  const cache = full.data === undefined ? new UserCache(basename(scriptPath)) : full;
-  nameMap(scriptPath);
-  const script = scriptFrom(scriptPath, cache.data);
-  const make = exportsOf(script, scriptPath, require) as (...args: unknown[]) => Rehearsing;
+  if (!existsSync(path)) return undefined;
+  nameMap(path);
+  if (user === 'program') return exportsForProgram(path, main.require);
+  return exportsOf(scriptForApi(main), path, main.require);
+}
+
+/**
+ * The script is compiled outside the sandbox, once per process. It is evaluated inside, so test
+ * files share no state, and the API's arrays, errors and promises are those of the test.
+ */
+function exportsInSandbox(path: string, require: Require): unknown {
+  const sandbox = findSandbox();
+  if (sandbox === undefined) return undefined;
+  const { context, requireOutside } = sandbox;
+  if (!requireOutside('node:fs').existsSync(path)) return undefined;
+  const script: Script = requireOutside(join(dirname(path), 'loader.cjs')).scriptForApi();
+  return exportsOf(script, path, require, context);
+}
+
+/** See (3). */
+function exportsForProgram(path: string, require: Require): unknown {
+  const cachedData = builtCacheOf(path) ?? fullCacheOf(path).data;
+  if (cachedData !== undefined) return exportsOf(scriptFrom(path, cachedData), path, require);
+  const cache = new UserCache(basename(path));
+  const script = scriptFrom(path, cache.data);
+  const make = exportsOf(script, path, require) as (...args: unknown[]) => unknown;
   return (...args: unknown[]): unknown => {
     const exports = make(...args);
     cache.save(script);
-    if (!full.isMissing) return exports;
-    const completeCache = (): void => {
-      if (!full.isMissing) return;
-      void exports.rehearse();
-      full.save(script);
-    };
-    return Object.assign(exports, { completeCache });
+    return exports;
   };
 }
 
-interface Rehearsing {
-  rehearse(): Promise<void>;
+let apiScript: Script | undefined;
+
+/** See (4). */
+export function scriptForApi({ directory, name, require }: MainScript): Script {
+  if (apiScript !== undefined) return apiScript;
+  const path = join(directory, name);
+  const full = fullCacheOf(path);
+  apiScript = scriptFrom(path, full.data ?? builtCacheOf(path) ?? new UserCache(name).data);
+  if (!full.isMissing) return apiScript;
+  try {
+    // The rehearsal has modules of its own, so that the first start behaves like every later one.
+    void (exportsOf(apiScript, path, require) as Make)(require).rehearse();
+    full.save(apiScript);
+  } catch {
+    // If no server can start, the caller's own attempt reports the reason.
+  }
+  return apiScript;
+}
+
+function builtCacheOf(path: string): Buffer | undefined {
+  try {
+    return readFileSync(cachePathOf(path));
+  } catch {
+    return undefined;
+  }
+}
+
+function fullCacheOf(path: string): UserCache {
+  return new UserCache(`${basename(path)}.full`);
 }
 
 const head = '(function (exports, require, module, __filename, __dirname) {\n';
@@ -129,9 +169,14 @@ function compiled(source: string, filename: string, cachedData: Buffer | undefin
   });
 }
 
-export function exportsOf(script: Script, scriptPath: string, require: Require): unknown {
+export function exportsOf(
+  script: Script,
+  scriptPath: string,
+  require: Require,
+  context?: Context,
+): unknown {
   const module = { exports: {} };
-  const run = script.runInThisContext() as ModuleFunction;
+  const run: ModuleFunction = context ? script.runInContext(context) : script.runInThisContext();
   run(module.exports, require, module, scriptPath, dirname(scriptPath));
   return module.exports;
 }

@@ -92,30 +92,44 @@ test('without its own cache, the package makes one for its second start', async 
   assert.deepEqual(readdirSync(directory), files);
 });
 
-test('a drop-in client completes that cache, and later starts use the result', async (t) => {
+test('with other V8 flags, the package makes a cache for them', async (t) => {
+  const caches = scratchDirectory(t);
+  const start = async () => (await linesOf(shipped, ['--no-opt'], caches))[0];
+  assert.deepEqual([await start(), await start()], ['rejected', 'accepted']);
+});
+
+test('a drop-in client makes a fuller cache than a program, and both then use it', async (t) => {
   const directory = copyOfPackage(t);
   rmSync(join(directory, String(cacheName)));
   const caches = scratchDirectory(t);
-  const dropIn = `
+  const hook = `
     const vm = require('node:vm');
     vm.Script = class extends vm.Script {
       constructor(text, options) {
         super(text, options);
         console.log(this.cachedDataRejected ? 'rejected' : options.cachedData?.length ?? 0);
       }
-    };
-    new (require(process.argv[1]))().dbsize().then((keys) => console.log(String(keys)));`;
-  const args = ['--eval', dropIn, join(directory, 'ioredis.cjs')];
+    };`;
   const env = { ...process.env, FORCE_COLOR: '0', NODE_OPTIONS: '', STARLING_CACHE_DIR: caches };
-  const start = async (): Promise<number[]> => {
+  const start = async (code: string, file: string): Promise<number[]> => {
+    const args = ['--eval', hook + code, join(directory, file)];
     const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: shipped, env });
     return stdout.trimEnd().split('\n').map(Number);
   };
-  assert.deepEqual(await start(), [0, 0]);
-  const [full, first] = readdirSync(caches)
-    .sort()
-    .map((name) => statSync(join(caches, name)).size);
-  assert.ok(full > first, `${full} and ${first} bytes`);
+  const program = () => start("require(process.argv[1]).load('program')", 'loader.cjs');
+  const dropIn = () =>
+    start('new (require(process.argv[1]))().dbsize().then(console.log)', 'ioredis.cjs');
   const checksumBytes = 4;
-  assert.deepEqual(await start(), [full - checksumBytes, 0]);
+  const sizes = (): number[] =>
+    readdirSync(caches)
+      .sort()
+      .map((name) => statSync(join(caches, name)).size - checksumBytes);
+  assert.deepEqual(await program(), [0]);
+  assert.deepEqual(await program(), sizes());
+  const [first] = sizes();
+  assert.deepEqual(await dropIn(), [first, 0]);
+  const [full] = sizes();
+  assert.ok(full > first, `${full} and ${first} bytes`);
+  assert.deepEqual(await dropIn(), [full, 0]);
+  assert.deepEqual(await program(), [full]);
 });
