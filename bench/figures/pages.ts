@@ -79,7 +79,7 @@ function sectionText(section: Section, { measurements, setting }: Result, usual:
   const passes = passesText(section, setting);
   const unusual =
     passes === passesText(sections[0], usual) ? '' : `\nThis section was measured ${passes}.`;
-  const heads = ['Measurement', 'Starling', ...peers];
+  const heads = [...(section.heads ?? ['Measurement', 'Starling']), ...peers];
   return `## ${section.title}\n\n${section.text}${unusual}${note}\n\n${table(heads, rows)}`;
 }
 

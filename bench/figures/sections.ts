@@ -10,6 +10,8 @@ export interface Section {
   readonly runsOnce?: boolean;
   /** True if the peers' columns give their own results instead of ratios. */
   readonly isAbsolute?: boolean;
+  /** The headings of the first two columns, if they are not "Measurement" and "Starling". */
+  readonly heads?: readonly [string, string];
   /** Describes the workload. It must not state a result. */
   readonly text: string;
   /** The titles of the measurements whose names are not fit for readers. */
@@ -219,6 +221,27 @@ spare, so Starling does not [slow the writes](../operations/persistence.md#near-
     program: ['test-kit'],
     text: `Elapsed time in a test process that has already loaded the package. A busy machine takes
 several times as long.`,
+  },
+  {
+    id: 'test-file',
+    title: 'A test file in a new process',
+    program: ['runners', 'queue'],
+    text: `Elapsed time of a \`node:test\` process with 20 BullMQ tests, each with its own queue,
+worker and job. Redis is already running and has the scripts. The published package makes its
+[code cache](../decisions/bundles.md#the-code-cache) in the first run.`,
+  },
+  {
+    id: 'runners',
+    title: 'Time per test file',
+    program: ['runners', 'files'],
+    runsOnce: true,
+    isAbsolute: true,
+    heads: ['Runner', '`startServer()`'],
+    text: `Elapsed time for each of the second to fourth files of a run with one worker, including
+the runner's own work. A file loads its client, connects, and sends SET and GET. The client is
+ioredis, except with \`starling/redis\`. The last two columns use a running Redis. The heap limit is
+\`NODE_OPTIONS=--max-old-space-size=4096\`. Mocha loads all files before it runs the first, and
+each module only once, so its rows omit that time.`,
   },
   {
     id: 'drop-in',
