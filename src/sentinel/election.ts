@@ -41,6 +41,7 @@ export function vote(state: State, primary: Primary, epoch: number, runId: strin
   // Delay our own attempt, to give the candidate time to finish.
   if (runId !== state.myId) {
     primary.failoverStartMs = state.nowMs + state.environment.below(desyncMsMax);
+    primary.unfitReplicas = undefined;
   }
 }
 

@@ -184,6 +184,7 @@ export function resetPrimary(state: State, primary: Primary, keepsPeers: boolean
   primary.failover = 'none';
   primary.failoverStateMs = 0;
   primary.failoverStartMs = 0;
+  primary.unfitReplicas = undefined;
   primary.promoted = undefined;
   primary.isForced = false;
   primary.handover = 'none';

@@ -166,7 +166,7 @@ export class Primary extends DataServer {
   failoverStartMs = 0;
   /**
    * If the last attempt was aborted because no replica was eligible, the number of candidate
-   * replicas at that time.
+   * replicas at that time. A vote for another Sentinel counts as a later attempt.
    */
   unfitReplicas: number | undefined;
   failoverStateMs = 0;

@@ -287,6 +287,30 @@ for (const [primaryState, lines, hangsMs] of [
   });
 }
 
+test('a Sentinel that once found no replica still waits for the one that it votes for', () => {
+  // The promotion cannot succeed, so the first attempt lasts until its timeout.
+  const lines = ['replica-priority 0', 'rename-command SLAVEOF ""', 'rename-command REPLICAOF ""'];
+  const group = new Group(1, { serverLines: () => lines });
+  const countOf = (event: string): number =>
+    group.sentinels.flatMap(({ machine }) => machine.lines).filter((line) => line.includes(event))
+      .length;
+  group.settle();
+  const [old, ...replicas] = group.servers;
+  old.machine.pause();
+  group.until(() => countOf('-failover-abort-no-good-slave') >= 3);
+  old.machine.resume();
+  group.advance(3000);
+  for (const { machine } of replicas) {
+    group.order(machine, serverPort, ['CONFIG', 'SET', 'replica-priority', '100']);
+  }
+  group.advance(15_000);
+  const before = countOf('+elected-leader');
+  old.machine.stop();
+  group.until(() => countOf('+elected-leader') > before);
+  group.advance(4000);
+  assert.equal(countOf('+elected-leader'), before + 1);
+});
+
 test('a planned failover waits for a full sync that ends in time', () => {
   const group = groupWithStaleReplica(3);
   group.until(() => group.servers[1].isPrimary && group.isAgreed());
