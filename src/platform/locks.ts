@@ -10,6 +10,8 @@
  * (5) If the lock or a directory above it is deleted or moved, (1) no longer holds. The holder must
  *     ask `isHeld` before it writes. A lock does follow the process's working directory if that is
  *     renamed, until something else takes the old name.
+ * (6) A holder may rely on an answer of `isHeld` for up to `answerAgeUsMax`. The next holder calls
+ *     `outlastEarlierAnswers` before it reads files that it will append to.
  */
 import type { Done, Failure } from './failure.ts';
 
@@ -27,13 +29,19 @@ export interface Locks {
 export interface Lock {
   /** The type of the file system, if other machines may use it and would not see the lock. */
   readonly sharedFileSystem: string | undefined;
-  /** False once the lock is released or its path no longer leads to it. One system call. */
-  isHeld(): boolean;
+  /**
+   * False once the lock is released or its path no longer leads to it. That takes one system call,
+   * unless the path was checked within the last `ageUsMax`, which is at most `answerAgeUsMax`.
+   */
+  isHeld(ageUsMax?: number): boolean;
+  /** Blocks until `answerAgeUsMax` has passed since the lock was taken; see (6). */
+  outlastEarlierAnswers(): void;
   /** Does nothing if the lock has already been released. */
   release(): void;
 }
 
 export const lockedCode = 'ELOCKED';
+export const answerAgeUsMax = 10_000;
 
 /** Returns the text that names the holder of a lock. */
 export function holderText(pid: number, hostname: string, detail: string): string {

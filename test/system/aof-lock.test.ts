@@ -96,6 +96,25 @@ test('a server whose directory is replaced leaves the new one alone', onUnix, as
   }
 });
 
+test('a server that takes over a deleted lock has every acknowledged write', onUnix, async (t) => {
+  const directory = scratchDirectory(t);
+  const old = await Client.connect(t, (await startServer(t, on, { directory })).port);
+  let acknowledged = await old.run('INCR', 'a');
+  rmSync(join(directory, '.appendonlydir-appendonly.aof.lock'), { recursive: true });
+  const successor = startServer(t, on, { directory });
+  try {
+    for (;;) {
+      const reply = await old.run('INCR', 'a');
+      if (reply.startsWith('-MISCONF')) break;
+      acknowledged = reply;
+    }
+  } catch {
+    // The server disconnects a client whose write it can no longer append.
+  }
+  const next = await Client.connect(t, (await successor).port);
+  assert.equal(await next.run('GET', 'a'), acknowledged);
+});
+
 test('a server whose directory is only renamed keeps its lock and its AOF', onUnix, async (t) => {
   const directory = join(scratchDirectory(t), 'data');
   const moved = `${directory}.moved`;

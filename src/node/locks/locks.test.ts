@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { Failure } from '../../platform/failure.ts';
 import { locksConformance } from '../../platform/locks.conformance.ts';
-import { type Lock, lockedCode } from '../../platform/locks.ts';
+import { answerAgeUsMax, type Lock, lockedCode } from '../../platform/locks.ts';
 import { codeOf, succeeded } from '../../platform/trial.conformance.ts';
 import { nodeTrial } from '../trial.conformance.ts';
 import { nodeLocks } from './locks.ts';
@@ -87,4 +87,17 @@ test('a paused holder keeps its lock, even when its backlog is full', onLinux, a
   const result = await new Promise<Lock | Failure>((done) => locks.take(path, '', done));
   assert(result instanceof Failure);
   assert.match(result.message, new RegExp(`^process ${holder.pid} on .* \\(child\\)$`));
+});
+
+test('a holder whose lock was deleted knows it once its successor has waited (6)', onUnix, (t) => {
+  const path = lockPath(t);
+  const first = succeeded(locks.takeNow(path, 'first'));
+  assert(first.isHeld(answerAgeUsMax));
+  rmSync(path, { recursive: true });
+  const second = succeeded(locks.takeNow(path, 'second'));
+  second.outlastEarlierAnswers();
+  assert.deepEqual([first.isHeld(answerAgeUsMax), second.isHeld(answerAgeUsMax)], [false, true]);
+  second.release();
+  assert(!second.isHeld(answerAgeUsMax));
+  first.release();
 });

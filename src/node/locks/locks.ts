@@ -7,11 +7,12 @@
 import { existsSync, statfsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, resolve } from 'node:path';
+import { assert } from '../../base/assert.ts';
 import { byteText } from '../../base/byte-text.ts';
 import { Failure } from '../../platform/failure.ts';
-import { holderText, type Lock, type Locks } from '../../platform/locks.ts';
+import { answerAgeUsMax, holderText, type Lock, type Locks } from '../../platform/locks.ts';
 import { attempt, failureOf } from '../failures.ts';
-import { setImmediate } from '../timers.ts';
+import { monotonicUs, setImmediate } from '../timers.ts';
 import { processDirectory, type WorkingDirectory } from '../working-directory.ts';
 import { hasFileLocks, takeFileLock } from './file-lock.ts';
 import { at, type Held } from './lock-directory.ts';
@@ -60,10 +61,21 @@ function* lockSteps(
   // If another directory has taken the old name, a restart would miss all further writes.
   const renamedPath = (): string =>
     existsSync(at(directory.path)) ? path : directory.at(path).toString('latin1');
+  const takenUs = monotonicUs();
+  let checkedUs = Number.NEGATIVE_INFINITY;
   const lock: Lock = {
     sharedFileSystem: sharedFileSystemOf(dirname(path)),
-    isHeld: () => taken.has(lock) && (isHeld(path) || isHeld(renamedPath())),
+    isHeld(ageUsMax = 0) {
+      assert(ageUsMax <= answerAgeUsMax, 'lock: the next holder outlasts every answer');
+      const nowUs = monotonicUs();
+      if (nowUs - checkedUs < ageUsMax) return true;
+      const isInPlace = taken.has(lock) && (isHeld(path) || isHeld(renamedPath()));
+      checkedUs = isInPlace ? nowUs : Number.NEGATIVE_INFINITY;
+      return isInPlace;
+    },
+    outlastEarlierAnswers: () => blockUntil(takenUs + answerAgeUsMax),
     release() {
+      checkedUs = Number.NEGATIVE_INFINITY;
       if (taken.delete(lock)) release(renamedPath());
     },
   };
@@ -72,6 +84,12 @@ function* lockSteps(
 }
 
 const taken = new Set<Lock>();
+
+function blockUntil(endUs: number): void {
+  for (let us = endUs - monotonicUs(); us > 0; us = endUs - monotonicUs()) {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, us / 1000);
+  }
+}
 
 /** Called just before a thread exits, so that a stopped server leaves only plain files. */
 export function releaseLocks(): void {

@@ -14,26 +14,30 @@ import { lastIncrement, loadedFiles, type Manifest, manifestName } from './manif
 
 export class FileWatch {
   readonly #disk: Disk;
-  /** Absolute, because CONFIG SET dir does not move the files. */
+  /** The value of `dir` that the paths are relative to. CONFIG SET dir does not move the files. */
+  readonly #home: string;
   readonly #paths: readonly string[];
   readonly #written: string;
 
   constructor(directory: AofDirectory, manifest: Manifest, workingDirectory: string) {
     const { disk, logName } = directory;
-    const pathOf = (name: string): string => pathIn(workingDirectory, directory.pathOf(name));
+    const pathOf = (name: string): string => directory.pathOf(name);
     const names = [manifestName(logName), ...loadedFiles(manifest).map(({ name }) => name)];
     this.#disk = disk;
+    this.#home = workingDirectory;
     this.#paths = names.map(pathOf).filter((path) => !isMissing(disk.statNow(path)));
     this.#written = pathOf(lastIncrement(manifest)?.name ?? '');
   }
 
   /** Describes the change, if any. The server has written `fileBytes` to the last file. */
-  change(fileBytes: number): string | undefined {
+  change(workingDirectory: string, fileBytes: number): string | undefined {
+    const home = this.#home;
     for (const path of this.#paths) {
-      const stat = this.#disk.statNow(path);
-      if (isMissing(stat)) return `${path} was deleted or moved`;
+      // An absolute path costs two more system calls, which find out whether `dir` was renamed.
+      const stat = this.#disk.statNow(workingDirectory === home ? path : pathIn(home, path));
+      if (isMissing(stat)) return `${pathIn(home, path)} was deleted or moved`;
       if (path === this.#written && !(stat instanceof Failure) && stat.sizeBytes !== fileBytes) {
-        return `${path} was changed by another program`;
+        return `${pathIn(home, path)} was changed by another program`;
       }
     }
     return undefined;

@@ -54,10 +54,18 @@ export class AofLock {
     return this.#directory !== undefined;
   }
 
-  /** Describes what has happened to the lock if it no longer excludes other servers. */
-  get loss(): string | undefined {
-    if (this.#lock?.isHeld() !== false) return undefined;
+  /**
+   * Describes what has happened to the lock if it no longer excludes other servers. The answer may
+   * be up to `ageUsMax` old.
+   */
+  loss(ageUsMax = 0): string | undefined {
+    if (this.#lock?.isHeld(ageUsMax) !== false) return undefined;
     return `the lock ${this.#path} in ${this.#directory} was deleted or moved`;
+  }
+
+  /** Returns once a server whose lock was deleted can no longer append. */
+  excludeEarlierHolder(): void {
+    this.#lock?.outlastEarlierAnswers();
   }
 
   release(): void {

@@ -19,7 +19,7 @@ import { Crc64 } from '../../base/crc64.ts';
 import type { ChangeFeed } from '../../engine/feed.ts';
 import { FeedStream } from '../../engine/feed.ts';
 import { alreadyLogged, type Done, explained, Failure } from '../../platform/failure.ts';
-import type { Locks } from '../../platform/locks.ts';
+import { answerAgeUsMax, type Locks } from '../../platform/locks.ts';
 import type { PublishFailure } from '../directory/publish.ts';
 import { AofDirectory } from './directory.ts';
 import { probeDisk } from './disk-probe.ts';
@@ -62,7 +62,10 @@ const tailBytesMax = 16 * 1024 * 1024;
 /** Interval between disk probes after a failed fsync. */
 const probeEveryUs = 1_000_000;
 
-/** No server can take over the files in less time than this. A check takes about 3 µs. */
+/**
+ * The age limit of a check of the lock where a reply promises that its write is in the files. No
+ * server can take them over in less time than this.
+ */
 export const lockCheckUs = 200;
 
 export type LogState = 'off' | 'starting' | 'on';
@@ -89,7 +92,6 @@ export class AppendOnlyLog {
   #isProbing = false;
   #probedUs = 0;
   #watch: FileWatch | undefined;
-  #lockCheckedUs = 0;
 
   constructor(host: AofHost) {
     const { config, disk, engine, log } = host;
@@ -99,7 +101,8 @@ export class AppendOnlyLog {
     this.stream = new FeedStream(engine.keyspace);
     this.stream.annotatesOffset = true;
     this.writer = new LogWriter(host, this.stream);
-    this.writer.isOurs = () => this.#isStillLocked();
+    this.writer.isOurs = (isPromised) =>
+      this.#survives(this.lock.loss(isPromised ? lockCheckUs : answerAgeUsMax));
     this.#resumePoints = new ResumePointWriter(this.stream);
     this.writer.written = (count) => this.#resumePoints.sum(count);
     config.watch(['aof-timestamp-enabled', 'backup-to', 'backup-changes-every'], () => {
@@ -131,6 +134,7 @@ export class AppendOnlyLog {
   /** Loads the files in the manifest. */
   load(done: Done<Loaded>): void {
     const { directory } = this;
+    if (!isEmpty(this.manifest)) this.lock.excludeEarlierHolder();
     const isUpgrade = this.#isUpgrade();
     const manifest = isUpgrade ? withOldLogAsBase(this.manifest, directory.logName) : this.manifest;
     const loader = new LogLoader(
@@ -311,14 +315,10 @@ export class AppendOnlyLog {
   /** Returns true unless the lock or a file has been taken from the server; see (3). */
   isOurs(): boolean {
     if (this.loss !== undefined) return false;
-    return this.#survives(this.lock.loss ?? this.#watch?.change(this.writer.fileBytes));
-  }
-
-  #isStillLocked(): boolean {
-    const nowUs = this.#host.monotonicUs();
-    if (nowUs - this.#lockCheckedUs < lockCheckUs) return true;
-    this.#lockCheckedUs = nowUs;
-    return this.#survives(this.lock.loss);
+    const directory = this.#host.config.directory();
+    return this.#survives(
+      this.lock.loss() ?? this.#watch?.change(directory, this.writer.fileBytes),
+    );
   }
 
   #survives(loss: string | undefined): boolean {

@@ -82,12 +82,18 @@ export class LogWriter {
   logBytes = 0;
   /** Number of background fsyncs in progress. */
   pendingSyncs = 0;
-  /** If false, a write does not wait for an `everysec` fsync of the same file. */
-  yieldsToSync = true;
+  /**
+   * True if replies wait for their writes under every policy. A write then does not wait for an
+   * `everysec` fsync of the same file.
+   */
+  isStrict = false;
   /** Why the last blocking fsync failed, if it did. */
   unsynced: Failure | undefined;
-  /** Asked before each write. It calls `abandon` before it returns false. */
-  isOurs: () => boolean = () => true;
+  /**
+   * Asked before each write. `isPromised` is true if replies guarantee that it is in the file. It
+   * calls `abandon` before it returns false.
+   */
+  isOurs: (isPromised: boolean) => boolean = () => true;
   /** Called when the first `count` buffered bytes are in the file. */
   written: (count: number) => void = () => {};
   readonly #host: WriterHost;
@@ -267,9 +273,10 @@ export class LogWriter {
       return;
     }
     const isSyncing = this.#endings > 0 || (this.#policy === 'everysec' && this.pendingSyncs > 0);
-    const mayWait = this.yieldsToSync ? isSyncing : this.#endings > 0;
+    const mayWait = this.isStrict ? this.#endings > 0 : isSyncing;
     if (mayWait && !isForced && this.#postpones()) return;
-    if (this.isOurs() && this.#write(file, isSyncing)) this.#sync(file);
+    if (!this.isOurs(this.isStrict || this.syncsAlways)) return;
+    if (this.#write(file, isSyncing)) this.#sync(file);
   }
 
   /** Runs a blocking fsync and logs any error. */

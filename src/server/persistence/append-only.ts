@@ -19,7 +19,6 @@ export class ServerAof {
   readonly rewrite: LogRewrite;
   readonly #server: Server;
   readonly #switched: SwitchedLog;
-  #isStrict = false;
   /** When to try again, after `restart` has failed. */
   #restartAtUs: number | undefined;
 
@@ -50,8 +49,7 @@ export class ServerAof {
    * is also sent if the write to the AOF was postponed or has failed.
    */
   acknowledgeOnlyWritten(): void {
-    this.#isStrict = true;
-    this.log.writer.yieldsToSync = false;
+    this.log.writer.isStrict = true;
     this.#server.fsyncPolicy.holdAlways();
   }
 
@@ -116,7 +114,7 @@ export class ServerAof {
     const { loss, state, writer } = this.log;
     const problem = state === 'off' ? undefined : writer.problem?.message;
     const isFirst = this.#server.engine.writeRefusal === undefined && problem !== undefined;
-    if (this.#isStrict && isFirst && this.log.stream.length > 0) dropReplies(this.#server);
+    if (writer.isStrict && isFirst && this.log.stream.length > 0) dropReplies(this.#server);
     this.#server.refusals.cannotAppend(loss ?? problem);
   }
 }

@@ -20,6 +20,7 @@ export function simLocks(simProcess: SimProcess, host: SimHost): Locks {
     return {
       sharedFileSystem: undefined,
       isHeld: () => isHeld && disk.kindOf(directory) === 'directory',
+      outlastEarlierAnswers() {},
       release() {
         if (isHeld) holders.delete(full);
         isHeld = false;

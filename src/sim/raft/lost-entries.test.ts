@@ -126,7 +126,7 @@ test('a power loss at any step of installing a snapshot leaves the member its vo
 test('a member warns if its lock is missing, or invisible to other machines', () => {
   const group = new Group(4, { starts: false });
   const results: (Lock | Failure)[] = [
-    { sharedFileSystem: 'NFS', isHeld: () => true, release() {} },
+    { sharedFileSystem: 'NFS', isHeld: () => true, outlastEarlierAnswers() {}, release() {} },
     new Failure('EACCES', 'Permission denied'),
   ];
   for (const [i, result] of results.entries()) {
