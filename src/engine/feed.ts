@@ -15,7 +15,7 @@
  */
 
 import { copyBytes, latin1Bytes, writeLatin1 } from '../base/bytes.ts';
-import { writeInteger } from '../base/number.ts';
+import { integerLength, writeInteger } from '../base/number.ts';
 import { encodeRequest } from '../resp/request-writer.ts';
 import type { Args } from './args.ts';
 
@@ -104,7 +104,7 @@ export class ChangeFeed implements Feed {
   }
 
   verbatim(database: number, args: Args): void {
-    const [first] = this.#streams;
+    const first = this.#streams[0];
     first.add(database, args);
     this.#share(database, first);
   }
@@ -114,7 +114,7 @@ export class ChangeFeed implements Feed {
   }
 
   command(database: number, parts: readonly FeedPart[]): void {
-    const [first] = this.#streams;
+    const first = this.#streams[0];
     first.addParts(database, parts);
     this.#share(database, first);
   }
@@ -273,18 +273,14 @@ export class FeedStream {
   }
 
   addParts(database: number, parts: readonly FeedPart[]): void {
-    const pieces = parts.map(bytesOf);
-    const size = pieces.reduce(
-      (sum, piece) => sum + piece.length + headerBytesMax + 2,
-      headerBytesMax,
-    );
+    let size = headerBytesMax;
+    for (let i = 0; i < parts.length; i++) size += lengthOf(parts[i]) + headerBytesMax + 2;
     this.#begin(database, size);
     const { bytes } = this;
-    let at = writeHeader(bytes, this.length, star, pieces.length);
-    for (const piece of pieces) {
-      at = writeHeader(bytes, at, dollar, piece.length);
-      bytes.set(piece, at);
-      at = writeLineEnd(bytes, at + piece.length);
+    let at = writeHeader(bytes, this.length, star, parts.length);
+    for (let i = 0; i < parts.length; i++) {
+      at = writeHeader(bytes, at, dollar, lengthOf(parts[i]));
+      at = writeLineEnd(bytes, writePart(parts[i], bytes, at));
     }
     this.length = at;
   }
@@ -387,11 +383,15 @@ export class FeedStream {
     this.#hasEnded = true;
   }
 
-  /** Writes an annotation whose bytes do not count when a reader derives a replication offset. */
-  uncountedNote(line: string): void {
-    this.#reserve(line.length);
-    this.length = writeLatin1(line, this.bytes, this.length);
-    this.#annotatedShift -= line.length;
+  /**
+   * Writes the annotation in line[0, end), whose bytes do not count when a reader derives a
+   * replication offset.
+   */
+  uncountedNote(line: Uint8Array, end: number): void {
+    this.#reserve(end);
+    for (let i = 0; i < end; i++) this.bytes[this.length + i] = line[i];
+    this.length += end;
+    this.#annotatedShift -= end;
   }
 
   /** Hands all buffered bytes over to the caller. Large buffers are not copied. */
@@ -492,6 +492,22 @@ function writeLineEnd(bytes: Uint8Array, at: number): number {
   return at + 2;
 }
 
-function bytesOf(part: FeedPart): Uint8Array {
-  return part instanceof Uint8Array ? part : latin1Bytes(String(part));
+function lengthOf(part: FeedPart): number {
+  if (typeof part !== 'number') return part.length;
+  return Number.isSafeInteger(part) ? integerLength(part) : String(part).length;
+}
+
+function writePart(part: FeedPart, bytes: Uint8Array, at: number): number {
+  if (typeof part === 'string') return writeLatin1(part, bytes, at);
+  if (typeof part === 'object') {
+    bytes.set(part, at);
+    return at + part.length;
+  }
+  if (Number.isSafeInteger(part)) return writeInteger(part, bytes, at);
+  return writeLatin1(String(part), bytes, at);
+}
+
+/** Converts a time for `Feed.command`. A number is cheaper to encode than its text. */
+export function timePart(atMs: number | bigint): FeedPart {
+  return typeof atMs === 'number' ? atMs : `${atMs}`;
 }

@@ -10,6 +10,7 @@
 import { hiOfBigint, loOfBigint } from '../../base/number.ts';
 import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
+import { timePart } from '../../engine/feed.ts';
 import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
@@ -110,7 +111,9 @@ function propagateDeadline(ctx: Context, atMs: number | bigint): void {
   const { args } = ctx;
   // Skip copying the arguments if there is no replica or AOF. PEXPIREAT is propagated unchanged.
   if (!ctx.isFed || ctx.command.name === 'pexpireat') return;
-  RequestBuilder.of('PEXPIREAT', args.slice(1), atMs.toString()).addRange(args, 3).propagate(ctx);
+  if (args.count === 3) ctx.propagateAs('PEXPIREAT', args.slice(1), timePart(atMs));
+  else
+    RequestBuilder.of('PEXPIREAT', args.slice(1), timePart(atMs)).addRange(args, 3).propagate(ctx);
 }
 
 function parseConditions(args: Args): number {

@@ -8,6 +8,7 @@
  */
 import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
+import { timePart } from '../../engine/feed.ts';
 import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors, wrongArity } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
@@ -136,7 +137,7 @@ function store(ctx: Context, flags: number, value: number, time: number, match =
   if (time !== 0) {
     setExpiry(ctx, ref, expiryMs);
     if (ctx.isFed && ((flags & optionFlags.pxAt) === 0 || match !== 0)) {
-      ctx.propagateAs('SET', ctx.args.slice(1), ctx.args.slice(value), 'PXAT', `${expiryMs}`);
+      ctx.propagateAs('SET', ctx.args.slice(1), ctx.args.slice(value), 'PXAT', timePart(expiryMs));
     }
     ctx.notify(1, eventClasses.generic, 'expire');
   } else if (match !== 0 && ctx.isFed) {
@@ -223,7 +224,7 @@ function getex(ctx: Context): void {
   } else if (timeIndex !== 0) {
     setExpiry(ctx, ref, expiryMs);
     ctx.changed(1, eventClasses.generic, 'expire');
-    if (ctx.isFed) ctx.propagateAs('PEXPIREAT', ctx.args.slice(1), `${expiryMs}`);
+    if (ctx.isFed) ctx.propagateAs('PEXPIREAT', ctx.args.slice(1), timePart(expiryMs));
   } else if ((flags & optionFlags.persist) !== 0 && expires(ctx.keyspace.arena, ref)) {
     ctx.db.clearExpiry(ref);
     ctx.changed(1, eventClasses.generic, 'persist');
@@ -292,7 +293,7 @@ function msetex(ctx: Context): void {
 function propagatePair(ctx: Context, key: number, expiryMs: number | bigint | undefined): void {
   const { args } = ctx;
   const isKept = (options.flags & optionFlags.keepTtl) !== 0;
-  const expiry = expiryMs === undefined ? [] : ['PXAT', `${expiryMs}`];
+  const expiry = expiryMs === undefined ? [] : ['PXAT', timePart(expiryMs)];
   ctx.propagateAs('SET', args.slice(key), args.slice(key + 1), ...(isKept ? ['KEEPTTL'] : expiry));
 }
 

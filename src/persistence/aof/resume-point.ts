@@ -14,7 +14,9 @@
  *
  * The replication ID is omitted if it is the same as in the file's previous resume point.
  */
+import { writeLatin1 } from '../../base/bytes.ts';
 import { Crc64 } from '../../base/crc64.ts';
+import { writeInteger } from '../../base/number.ts';
 import type { FeedStream } from '../../engine/feed.ts';
 
 export interface ResumePoint {
@@ -25,6 +27,9 @@ export interface ResumePoint {
 }
 
 export const resumePrefix = '#RESUME:';
+const colon = 58;
+const hexDigits = '0123456789abcdef';
+const lineBytesMax = 128;
 const pattern = /^#RESUME:(\d{1,15}):(\d{1,15}):(\d{1,10}):([0-9a-f]{1,8})(?::([0-9a-f]{40}))?\r$/;
 
 /** What a resume point says about the contents of the AOF before the file offset `at`. */
@@ -48,9 +53,12 @@ export class ResumePointWriter {
   #latest: ResumePoint | 'none' | undefined;
   /** The end of the latest line, counted like `FeedStream.takenBytes`. */
   #latestEndAt = -1;
+  /** A replica writes a line in every turn, so it is built without strings. */
+  readonly #line = new Uint8Array(lineBytesMax);
 
   constructor(stream: FeedStream) {
     this.#stream = stream;
+    writeLatin1(resumePrefix, this.#line, 0);
   }
 
   /** Called when the AOF continues in another file. */
@@ -85,14 +93,18 @@ export class ResumePointWriter {
     const { database, id, offset } = point;
     if (this.base === undefined || this.#crc === undefined) return;
     this.sum(this.#stream.length);
-    const checksum = contentsChecksum(this.base, this.#crc).toString(16);
-    const at = fileBytes + this.#stream.length;
-    this.#line(`${at}:${offset}:${database}:${checksum}${this.#hasId(id) ? '' : `:${id}`}`);
+    const line = this.#line;
+    let at = writeField(fileBytes + this.#stream.length, line, resumePrefix.length);
+    at = writeField(offset, line, at);
+    at = writeField(database, line, at);
+    at = writeHex(contentsChecksum(this.base, this.#crc) | 0, line, at);
+    this.#endLine(this.#hasId(id) ? at : writeLatin1(`:${id}`, line, at));
     this.#latest = point;
   }
 
   revoke(): void {
-    if (this.#latest !== 'none') this.#line('none');
+    if (this.#latest !== 'none')
+      this.#endLine(writeLatin1('none', this.#line, resumePrefix.length));
     this.#latest = 'none';
   }
 
@@ -100,11 +112,26 @@ export class ResumePointWriter {
     return typeof this.#latest === 'object' && this.#latest.id === id;
   }
 
-  #line(text: string): void {
+  #endLine(at: number): void {
     const stream = this.#stream;
-    stream.uncountedNote(`${resumePrefix}${text}\r\n`);
+    stream.uncountedNote(this.#line, writeLatin1('\r\n', this.#line, at));
     this.#latestEndAt = stream.takenBytes + stream.length;
   }
+}
+
+function writeField(value: number, line: Uint8Array, at: number): number {
+  const end = writeInteger(value, line, at);
+  line[end] = colon;
+  return end + 1;
+}
+
+/** Writes 32 bits without leading zeros. */
+function writeHex(value: number, line: Uint8Array, at: number): number {
+  let end = at;
+  for (let shift = (31 - Math.clz32(value | 1)) & ~3; shift >= 0; shift -= 4) {
+    line[end++] = hexDigits.charCodeAt((value >>> shift) & 15);
+  }
+  return end;
 }
 
 /** Follows the resume points of one file while it is loaded. */
