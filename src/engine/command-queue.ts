@@ -7,6 +7,7 @@
  *
  *   count  length  bytes  length  bytes …          numbers have 4 bytes, little-endian
  */
+import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';
 import type { KeptRequest } from './args.ts';
 import type { Command } from './command.ts';
@@ -20,7 +21,8 @@ const numberBytes = 4;
 const blockBytesMax = 1024 * 1024;
 
 // An allocation outside the heap costs as much as a short transaction, so each queue begins with a
-// part of a shared block. Parts are never reused.
+// part of a shared block. The last part can grow in place, and is reused after `release`. A replica
+// runs one transaction at a time, so it rarely allocates.
 const partBytes = 512;
 const sharedBytes = 32 * partBytes;
 let shared = new Uint8Array(0);
@@ -36,9 +38,14 @@ export class CommandQueue {
   #end: number;
   #limit: number;
   #blockBytes = partBytes;
+  /** The queue's part of a shared block is #partBlock[#partAt, #partEnd). */
+  readonly #partBlock: Uint8Array;
+  readonly #partAt: number;
+  #partEnd: number;
+  #isReleased = false;
 
   constructor() {
-    if (sharedEnd === shared.length) {
+    if (sharedEnd + partBytes > shared.length) {
       shared = new Uint8Array(sharedBytes);
       sharedEnd = 0;
     }
@@ -46,6 +53,19 @@ export class CommandQueue {
     this.#end = sharedEnd;
     sharedEnd += partBytes;
     this.#limit = sharedEnd;
+    this.#partBlock = shared;
+    this.#partAt = this.#end;
+    this.#partEnd = sharedEnd;
+  }
+
+  /** Gives up the commands' bytes. */
+  release(): void {
+    if (this.#hasLastPart) sharedEnd = this.#partAt;
+    this.#isReleased = true;
+  }
+
+  get #hasLastPart(): boolean {
+    return !this.#isReleased && this.#partBlock === shared && this.#partEnd === sharedEnd;
   }
 
   get length(): number {
@@ -73,21 +93,30 @@ export class CommandQueue {
   }
 
   #blockFor(size: number): Uint8Array {
-    if (this.#end + size > this.#limit) {
-      this.#blockBytes = Math.min(blockBytesMax, 4 * this.#blockBytes);
-      this.#block = new Uint8Array(Math.max(size, this.#blockBytes));
-      this.#end = 0;
-      this.#limit = this.#block.length;
+    const end = this.#end + size;
+    if (end <= this.#limit) return this.#block;
+    if (this.#block === shared && this.#hasLastPart) {
+      if (end <= shared.length) {
+        this.#limit = this.#partEnd = sharedEnd = end;
+        return shared;
+      }
+      // Later queues would find as little room here.
+      if (this.#partAt > 0) shared = new Uint8Array(0);
     }
+    this.#blockBytes = Math.min(blockBytesMax, 4 * this.#blockBytes);
+    this.#block = new Uint8Array(Math.max(size, this.#blockBytes));
+    this.#end = 0;
+    this.#limit = this.#block.length;
     return this.#block;
   }
 
-  /** The result's `bytes` also hold other commands. */
-  at(index: number): QueuedCommand {
+  /** The result's `bytes` also hold other commands. Its `bounds` are `room`, if that suffices. */
+  at(index: number, room?: Int32Array): QueuedCommand {
+    assert(!this.#isReleased, 'queue: released commands are not read');
     const bytes = this.#blocks[index];
     let at = this.#starts[index];
     const count = readNumber(bytes, at);
-    const bounds = new Int32Array(2 * count);
+    const bounds = room && room.length >= 2 * count ? room : new Int32Array(2 * count);
     at += numberBytes;
     for (let i = 0; i < count; i++) {
       bounds[2 * i] = at + numberBytes;

@@ -124,6 +124,8 @@ export class Engine implements KeyspaceListener {
   readonly reads: LongReads;
   readonly pause = new Pause();
   readonly propagation: Propagation = new Propagation(this);
+  /** The argument bounds of the transaction's command that is running. */
+  readonly queuedBounds = new Int32Array(128);
   readonly monitors = new Monitors();
   readonly logs: CommandLogs;
   readonly commandTiming: CommandTiming;
@@ -271,9 +273,13 @@ export class Engine implements KeyspaceListener {
     if (!session.isClosing && (session.replyMode === 'on' || !session.isMuted)) {
       return session.reply;
     }
-    if (this.running === undefined) this.#silence.reset();
-    this.#silence.resp = session.reply.resp;
-    return this.#silence;
+    const silence = this.#silence;
+    if (this.running === undefined) {
+      if (silence.isOverflown) silence.reset();
+      else silence.startOver();
+    }
+    silence.resp = session.reply.resp;
+    return silence;
   }
 
   /** Advances the CLIENT REPLY SKIP state after a command. */

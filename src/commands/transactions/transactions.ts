@@ -58,9 +58,11 @@ function exec(ctx: Context): void {
   const { queue } = transaction;
   reply.array(queue.length);
   frame(engine, session, () => {
-    for (let i = 0; i < queue.length; i++) runQueued(engine, session, queue.at(i));
+    for (let i = 0; i < queue.length; i++)
+      runQueued(engine, session, queue.at(i, engine.queuedBounds));
   });
   session.transaction = undefined;
+  queue.release();
 }
 
 const noLongerAllowed = {

@@ -211,9 +211,10 @@ export class Replay {
     } else if (command.name === 'exec') {
       this.#transaction = undefined;
       for (let i = 0; i < transaction.queue.length && this.error === undefined; i++) {
-        const queued = transaction.queue.at(i);
+        const queued = transaction.queue.at(i, this.#engine.queuedBounds);
         args.during(queued, () => this.#execute(queued.command));
       }
+      transaction.queue.release();
     } else {
       transaction.add(command, args, command.flags);
     }
