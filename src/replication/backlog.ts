@@ -100,6 +100,12 @@ export class Backlog {
     return blocks[low];
   }
 
+  /** False if `trim` would drop nothing, whatever the replicas need. */
+  get hasExcess(): boolean {
+    const blocks = this.#blocks;
+    return blocks.length > 1 && this.#end - blocks[1].start >= this.bytesWanted;
+  }
+
   /**
    * Drops old blocks that are not needed to hold `bytesWanted` bytes. Bytes at or after offset
    * `neededFrom` are never dropped, because they are still needed. Returns the total size of the

@@ -427,7 +427,7 @@ export class Replication {
     producer.appendGetAck();
     this.#sentOffset = this.history.offset;
     this.replicas.sendStream(end);
-    this.trimBacklog();
+    if (this.history.backlog?.hasExcess === true) this.trimBacklog();
   }
 
   /** Trims the backlog to its configured size, keeping what replicas and the owner still need. */
