@@ -16,7 +16,7 @@
 import { shortReadBytesMax } from '../../platform/network.ts';
 import type { Pipes } from '../io-threads/handle-pipe.ts';
 import type { Handle, Parts, SocketInternals, WriteRequest } from '../network/socket-internals.ts';
-import { monotonicMs } from '../timers.ts';
+import { monotonicMs, monotonicUs } from '../timers.ts';
 import type { Turn } from '../turn.ts';
 import { type Batch, operationsMax } from './batch.ts';
 import { DirectHandle } from './direct-handle.ts';
@@ -64,9 +64,9 @@ export class DirectSockets {
     this.#request = new internals.parts.WriteRequest();
     this.poller = new Poller(system, pipes, () => this.#serve());
     this.#batch = batch;
-    this.#lead = Lead.of(system, this.poller, (waitMs, nowMs) => {
+    this.#lead = Lead.of(system, this.poller, (waitMs, nowUs) => {
       const count = this.poller.poll(this.#ready, waitMs);
-      if (waitMs !== 0) addWaitTime(monotonicMs() - nowMs);
+      if (waitMs !== 0) addWaitTime((monotonicUs() - nowUs) / 1000);
       return this.#serveReady(count);
     });
   }

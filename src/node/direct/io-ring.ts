@@ -1,6 +1,6 @@
 /** Implements `Batch` (many socket operations in one system call) with io_uring. */
 import { Batch, operationsMax } from './batch.ts';
-import { type Pinned, type System, wouldBlock } from './system.ts';
+import { countOf, type Pinned, type System, wouldBlock } from './system.ts';
 
 const setUpNumber = 425n;
 const enterNumber = 426n;
@@ -101,8 +101,8 @@ class IoRing extends Batch {
   }
 
   #enter(submitted: number, awaited: number): void {
-    const fd = BigInt(this.#parts.fd);
-    this.#system.call(enterNumber, fd, BigInt(submitted), BigInt(awaited), awaitsCompletions);
+    const fd = countOf(this.#parts.fd);
+    this.#system.call(enterNumber, fd, countOf(submitted), countOf(awaited), awaitsCompletions);
   }
 
   /** Stores the available completions in `results`, and returns their number. */

@@ -17,22 +17,23 @@
  * (4) The set never leads in a process that also runs other code (own-process.ts).
  */
 import { isMainThread } from 'node:worker_threads';
-import { monotonicMs, setImmediate } from '../timers.ts';
+import { monotonicUs, setImmediate } from '../timers.ts';
 import { runsOnlyOurCode } from './own-process.ts';
 import type { Poller, Watched } from './poller.ts';
 import type { EventLoop, System } from './system.ts';
 
 /** See (2). A poll earns 1. */
 const returnCost = 2;
-const creditMax = 128;
+/** With its maximum, the set keeps leading through an idle minute. */
+const credit = { first: 128, max: 2048 };
 /** See (3). */
 const followedPolls = { min: 256, perSocket: 16 };
 
 /**
- * Polls, waiting for at most `waitMs` unless that is -1. `nowMs` is the monotonic time. Returns
+ * Polls, waiting for at most `waitMs` unless that is -1. `nowUs` is the monotonic time. Returns
  * false if libuv must run next.
  */
-type Serve = (waitMs: number, nowMs: number) => boolean;
+type Serve = (waitMs: number, nowUs: number) => boolean;
 
 export class Lead {
   readonly #loop: EventLoop;
@@ -72,7 +73,7 @@ export class Lead {
     this.#followed = 0;
     this.#mayLead ??= runsOnlyOurCode();
     if (!this.#mayLead || poller.isLeading || !poller.lead(this.#loop.fd)) return;
-    this.#credit = creditMax;
+    this.#credit = credit.first;
     setImmediate(this.#run);
   }
 
@@ -92,12 +93,13 @@ export class Lead {
   #serveUntilLoopIsDue(): void {
     const loop = this.#loop;
     loop.readClock();
-    const startMs = monotonicMs();
-    for (let nowMs = startMs; ; nowMs = monotonicMs()) {
+    const startUs = monotonicUs();
+    for (let nowUs = startUs; ; nowUs = monotonicUs()) {
       const timeoutMs = loop.timeoutMs();
-      const waitMs = timeoutMs < 0 ? -1 : Math.max(0, timeoutMs - Math.floor(nowMs - startMs));
-      if (!this.#serve(waitMs, nowMs) || waitMs === 0) return;
-      if (this.#credit < creditMax) this.#credit++;
+      const passedMs = Math.floor((nowUs - startUs) / 1000);
+      const waitMs = timeoutMs < 0 ? -1 : Math.max(0, timeoutMs - passedMs);
+      if (!this.#serve(waitMs, nowUs) || waitMs === 0) return;
+      if (this.#credit < credit.max) this.#credit++;
       this.#runTicks();
     }
   }

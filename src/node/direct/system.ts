@@ -28,21 +28,22 @@ interface Libc {
   close: Call<[number]>;
   epoll_create1: Call<[number]>;
   epoll_ctl: Call<[number, number, number, Pointer]>;
-  epoll_wait: Call<[number, Pointer, number, number]>;
+  epoll_wait: Call<[number, bigint, number, number]>;
   fcntl: Call<[number, number, bigint]>;
   getsockname: Call<[number, Pointer, Pointer]>;
   inet_ntop: Call<[number, Pointer, Pointer, number], bigint>;
   mmap: Call<[bigint, bigint, number, number, number, bigint], bigint>;
-  read: Call<[number, Pointer, bigint]>;
+  read: Call<[number, bigint, bigint]>;
   setsockopt: Call<[number, number, number, Pointer, number]>;
   socketpair: Call<[number, number, number, Pointer]>;
   syscall: Call<[bigint, bigint, bigint, bigint, bigint, bigint]>;
-  write: Call<[number, Pointer, bigint]>;
+  write: Call<[number, bigint, bigint]>;
 }
 
 /**
  * Each signature lists the result type, then the argument types. `read` and `write` can be declared
- * as returning int32, because their results never exceed 31 bits.
+ * as returning int32, because their results never exceed 31 bits. The calls of every request take
+ * their addresses as uint64, which Node validates in fewer steps than a pointer.
  */
 const signatures: Readonly<Record<keyof Libc, string>> = {
   __errno_location: 'pointer',
@@ -50,16 +51,16 @@ const signatures: Readonly<Record<keyof Libc, string>> = {
   close: 'int32 int32',
   epoll_create1: 'int32 int32',
   epoll_ctl: 'int32 int32 int32 int32 pointer',
-  epoll_wait: 'int32 int32 pointer int32 int32',
+  epoll_wait: 'int32 int32 uint64 int32 int32',
   fcntl: 'int32 int32 int32 int64',
   getsockname: 'int32 int32 pointer pointer',
   inet_ntop: 'pointer int32 pointer pointer uint32',
   mmap: 'int64 pointer uint64 int32 int32 int32 int64',
-  read: 'int32 int32 pointer uint64',
+  read: 'int32 int32 uint64 uint64',
   setsockopt: 'int32 int32 int32 int32 pointer uint32',
   socketpair: 'int32 int32 int32 int32 pointer',
   syscall: 'int32 int64 uint64 uint64 uint64 uint64 uint64',
-  write: 'int32 int32 pointer uint64',
+  write: 'int32 int32 uint64 uint64',
 };
 
 export const wouldBlock = -constants.errno.EAGAIN;
@@ -78,6 +79,7 @@ const eventDataWord = eventWords - 2;
 const addressBytes = 128;
 /** Copying this much to a known address is cheaper than having Node look up an array's address. */
 const copiedBytesMax = 4096;
+const transferBytesMax = 0x7fff_f000;
 
 /** Returns undefined if this runtime or system has no usable FFI, or does not permit its use. */
 export function findSystem(): System | undefined {
@@ -161,7 +163,7 @@ function findMainLoop(ffi: Ffi): EventLoop {
   const { functions } = ffi.dlopen<Functions>(null, {
     uv_default_loop: { return: 'pointer', arguments: [] },
     uv_backend_fd: { return: 'int32', arguments: ['pointer'] },
-    uv_backend_timeout: { return: 'int32', arguments: ['pointer'] },
+    uv_backend_timeout: { return: 'int32', arguments: ['uint64'] },
     uv_update_time: { return: 'void', arguments: ['pointer'] },
   });
   const loop = functions.uv_default_loop();
@@ -252,7 +254,7 @@ export class System {
   read(fd: number, into: Pinned, start: number, end: number): number {
     assert(start >= 0 && start < end && end <= into.bytes.length, 'system: a read fits its array');
     const address = start === 0 ? into.address : into.address + BigInt(start);
-    const length = BigInt(end - start);
+    const length = countOf(end - start);
     const result = this.#checked(this.#libc.read(fd, address, length));
     if (result >= 0 || result === wouldBlock) return result;
     return confirmed(result, this.#checked(this.#libc.read(fd, address, length)));
@@ -260,10 +262,10 @@ export class System {
 
   /** Returns the number of bytes written. Node ignores SIGPIPE, so EPIPE is a plain error. */
   write(fd: number, bytes: Uint8Array): number {
-    const length = BigInt(bytes.length);
+    const length = countOf(bytes.length);
     const isShort = bytes.length <= copiedBytesMax;
     if (isShort) this.#output.bytes.set(bytes);
-    const from = isShort ? this.#output.address : bytes;
+    const from = isShort ? this.#output.address : this.#ffi.getRawPointer(bytes);
     const result = this.#checked(this.#libc.write(fd, from, length));
     if (result >= 0 || result === wouldBlock) return result;
     return confirmed(result, this.#checked(this.#libc.write(fd, from, length)));
@@ -367,6 +369,14 @@ export class System {
     if (address === -1n) return undefined;
     return new Int32Array(this.#ffi.toArrayBuffer(address, length, false));
   }
+}
+
+/**
+ * Converts a count for a call, up to the most that one call transfers. V8 converts a 32-bit integer
+ * without calling its runtime.
+ */
+export function countOf(count: number): bigint {
+  return BigInt(Math.min(count, transferBytesMax) | 0);
 }
 
 /**
