@@ -2,47 +2,43 @@
  * Measures the server's CPU time under real libraries and at fixed request rates. Such a server is
  * far from saturated, and most of its requests arrive alone.
  *
- *   node dist/bench/applications/main.js [ROW...] [--against 'NAME=COMMAND']...
+ *   node dist/bench/applications/main.js [ROW...] [--only SETUP] [--against 'NAME=COMMAND']...
  *
- * A row is a key of `libraries`, `durable` (BullMQ with the AOF and a replica) or `rates`.
+ * A row is a key of `libraries`, `rates` or `added` (what the AOF and a replica add at a fixed
+ * rate). Each library runs in the setups `plain` and `durable`, which has the AOF and a replica.
  * `--against` adds a server, such as another build, other directives or another Node.js.
  *
  * (1) Each library gets new servers, which have finished their warm-up. The library has already
  *     run against a spare server, so that the server that goes first does not get a slower client.
  * (2) The CPU time of a round includes what the server does until its next round, such as
  *     compiling.
+ * (3) All servers get the same operations while they age, because their data affects the work.
  */
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { installLibraries } from '../../scripts/libraries.ts';
 import { sized } from '../figures/measurement.ts';
 import { report } from '../figures/summary.ts';
-import { encode } from '../harness/commands.ts';
-import { cpuMeasurement, inRounds, type Rounds, startAll, stopAll } from '../harness/cpu-time.ts';
-import { startGroup } from '../harness/deployments.ts';
-import { commandsOf, mixes } from '../harness/mixes.ts';
-import { PacedClient } from '../harness/paced-client.ts';
+import { cpuMeasurement, inRounds, type Rounds, stopAll } from '../harness/cpu-time.ts';
 import { type Peers, usualPeers } from '../harness/peers.ts';
-import { cpuSeconds, cpuStopwatch } from '../harness/process-stats.ts';
-import { exitOnSignals, moveToClientCore, Server, starlingProgram } from '../harness/server.ts';
+import { cpuSeconds } from '../harness/process-stats.ts';
+import { exitOnSignals, moveToClientCore, Server } from '../harness/server.ts';
 import { median } from '../harness/statistics.ts';
+import { type Setup, setups, startGroups, untilIdle } from './groups.ts';
 import type { Library } from './libraries.ts';
+import { measureAdded, measureRates } from './rates.ts';
 
-const rounds = sized(9, 3);
-/** The rounds at the end that count as later rounds. */
-const laterRounds = sized(3, 1);
-/** Longer than the time after which an idle Starling begins its warm-up. */
-const idleMs = sized(2500, 0);
-const idleShareMax = 0.02;
-const rates = [10_000, 2000, 200];
-const rateConnections = 4;
-const rateRoundSeconds = sized(1, 0.1);
-const rateWarmUpSeconds = sized(8, 0.1);
+/** The time for which the servers take turns before they count as long-running. */
+const agingMs = sized(45_000, 0);
+const longRounds = sized(5, 1);
+
+interface Phases {
+  readonly first: Rounds;
+  readonly long: Rounds;
+}
 
 const { positionals, values } = parseArgs({
-  options: { against: { type: 'string', multiple: true } },
+  options: { against: { type: 'string', multiple: true }, only: { type: 'string' } },
   allowPositionals: true,
 });
 const peers: Peers = new Map([
@@ -53,8 +49,8 @@ const peers: Peers = new Map([
   }),
 ]);
 
-/** Returns the results of all rounds. Each group's first server is the one that clients use. */
-async function measure(library: Library, groups: readonly Server[][]): Promise<Rounds> {
+/** Each group's first server is the one that clients use. */
+async function measure(library: Library, groups: readonly Server[][]): Promise<Phases> {
   const operations = sized(library.operations, 10);
   const spare = await Server.start('redis', { program: peers.get('Redis') ?? [] });
   const trial = await library.open(spare.port);
@@ -67,99 +63,56 @@ async function measure(library: Library, groups: readonly Server[][]): Promise<R
     groups[servers.findIndex((server) => server.pid === pid)]
       .map((server) => cpuSeconds(server.pid))
       .reduce((sum, seconds) => sum + seconds);
-  const result = await inRounds(servers, clients, { operations, rounds, secondsOf });
+  const run = (rounds: number) => inRounds(servers, clients, { operations, rounds, secondsOf });
+  const agedMs = performance.now() + agingMs;
+  const first = (await run(2)).map((rounds) => rounds.slice(0, 1));
+  while (performance.now() < agedMs) await run(1);
+  const long = await run(longRounds);
   await Promise.all(clients.map((opened) => opened.close()));
-  await stopAll(groups.flat());
-  return result;
+  await stopAll(groups.flat().reverse());
+  return { first, long };
 }
 
-async function untilIdle(servers: readonly Server[]): Promise<void> {
-  if (idleMs === 0 || servers.length === 0) return;
-  await sleep(idleMs);
-  for (let isIdle = false; !isIdle; ) {
-    const watches = servers.map(({ pid }) => cpuStopwatch([pid]));
-    await sleep(1000);
-    isIdle = watches.every((seconds) => seconds() < idleShareMax);
-  }
+/** Returns one sample for each server. A library's rounds count as their median. */
+function geometricMean(results: readonly Rounds[]): Rounds {
+  const productOf = (server: number): number =>
+    results.reduce((product, rounds) => product * median(rounds[server]), 1);
+  return results[0].map((_, server) => [productOf(server) ** (1 / results.length)]);
 }
 
-function reportRounds(title: string, result: Rounds): void {
-  const first = result.map((all) => all.slice(0, 1));
-  const later = result.map((all) => all.slice(-laterRounds));
-  report(cpuMeasurement(`${title}, first round`, first, peers));
-  report(cpuMeasurement(`${title}, later rounds`, later, peers));
-}
-
-/** Returns one sample for each server. A library's later rounds count as their median. */
-function geometricMean(results: readonly Rounds[]): [first: Rounds, later: Rounds] {
-  const meanOf = (pick: (all: readonly number[]) => number): Rounds =>
-    results[0].map((_, server) => [
-      results.reduce((product, result) => product * pick(result[server]), 1) **
-        (1 / results.length),
-    ]);
-  return [meanOf((all) => all[0]), meanOf((all) => median(all.slice(-laterRounds)))];
-}
-
-async function measureLibraries(wanted: readonly Library[]): Promise<void> {
-  const results: Rounds[] = [];
-  const servers: Server[][] = [];
-  while (servers.length < wanted.length) servers.push(await startAll(peers));
-  await untilIdle(servers.flat());
+async function measureLibraries(wanted: readonly Library[], setup: Setup): Promise<void> {
+  const reportPhases = (title: string, { first, long }: Phases): void => {
+    if (setup === setups.plain) report(cpuMeasurement(`${title}, new server`, first, peers));
+    const suffix = setup === setups.plain ? '' : ', with the AOF and a replica';
+    report(cpuMeasurement(`${title}, long-running${suffix}`, long, peers));
+  };
+  const groups: Server[][][] = [];
+  while (groups.length < wanted.length) groups.push(await startGroups(peers, setup));
+  await untilIdle(groups.flat(2));
+  const results: Phases[] = [];
   for (const [i, library] of wanted.entries()) {
-    const groups = servers[i].map((server) => [server]);
-    const result = await measure(library, groups);
-    reportRounds(library.title, result);
-    results.push(result);
+    results.push(await measure(library, groups[i]));
+    reportPhases(library.title, results[i]);
   }
   if (results.length < 2) return;
-  const [first, later] = geometricMean(results);
-  report(cpuMeasurement('Geometric mean, first round', first, peers));
-  report(cpuMeasurement('Geometric mean, later rounds', later, peers));
-}
-
-async function measureDurable(library: Library): Promise<void> {
-  const programs = [starlingProgram, ...peers.values()];
-  const groups = await Promise.all(
-    programs.map((program) => startGroup(program, 1, ['--appendonly', 'yes'])),
-  );
-  await untilIdle(groups.flat());
-  reportRounds(`${library.title}, with the AOF and a replica`, await measure(library, groups));
-}
-
-/** Sends the session mix, whose commands are plain, to servers that have already run it. */
-async function measureRates(): Promise<void> {
-  const stub = fileURLToPath(new URL('../harness/node-stub.js', import.meta.url));
-  const all: Peers = new Map([...peers, ['Node.js alone', [process.execPath, stub]]]);
-  const next = commandsOf(mixes[2]);
-  const requests = Buffer.from(Array.from({ length: 20_000 }, () => encode(next())).join(''));
-  const servers = await startAll(all);
-  // A server is idle between its turns, so an unfinished warm-up would run into the measurement.
-  await untilIdle(servers);
-  const warmUp = new PacedClient(requests, rateConnections, rates[0]);
-  await Promise.all(servers.map(({ port }) => warmUp.run(port, rateWarmUpSeconds, true)));
-  for (const rate of rates) {
-    const client = new PacedClient(requests, rateConnections, rate);
-    const samples = servers.map((): number[] => []);
-    for (let round = 0; round < laterRounds; round++) {
-      for (const [i, { pid, port }] of servers.entries()) {
-        const seconds = cpuStopwatch([pid]);
-        const { length } = await client.run(port, rateRoundSeconds, true);
-        samples[i].push((1e6 * seconds()) / length);
-      }
-    }
-    report(cpuMeasurement(`${rate.toLocaleString('en-US')} requests a second`, samples, all));
-  }
-  await stopAll(servers);
+  reportPhases('Geometric mean', {
+    first: geometricMean(results.map(({ first }) => first)),
+    long: geometricMean(results.map(({ long }) => long)),
+  });
 }
 
 installLibraries('bench/applications');
 const { libraries } = await import('./libraries.ts');
-const known = [...Object.keys(libraries), 'durable', 'rates'];
+const known = [...Object.keys(libraries), 'rates', 'added'];
 const rows = positionals.length > 0 ? positionals : known;
 for (const row of rows) assert(known.includes(row), `the rows are ${known.join(', ')}`);
+const { only } = values;
+assert([undefined, 'plain', 'durable'].includes(only), 'the setups are plain and durable');
 exitOnSignals();
 moveToClientCore();
-await measureLibraries(rows.flatMap((row) => libraries[row] ?? []));
-if (rows.includes('durable')) await measureDurable(libraries.bullmq);
-if (rows.includes('rates')) await measureRates();
+const wanted = rows.flatMap((row) => libraries[row] ?? []);
+if (only !== 'durable') await measureLibraries(wanted, setups.plain);
+if (only !== 'plain') await measureLibraries(wanted, setups.durable);
+if (rows.includes('rates')) await measureRates(peers);
+if (rows.includes('added')) await measureAdded(peers);
 process.exit();
