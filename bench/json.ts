@@ -1,6 +1,7 @@
 /**
- * Measures the speed and memory usage of JSON documents. The baseline for speed is GET and SET in
- * the same run.
+ * Measures the speed and memory usage of JSON documents. The baseline for speed is Redis without a
+ * module, which stores the same documents as strings, and reads or changes a part in a script.
+ * Paths in a large document are compared with those in a small one.
  *
  *   node dist/bench/json.js [FILE.json ...]
  *
@@ -10,14 +11,18 @@
  */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
+import { sized } from './figures/measurement.ts';
+import { report } from './figures/summary.ts';
 import { LoopClients } from './harness/closed-loop.ts';
 import { type Command, encode, randomSequence } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';
+import { startAll, stopAll } from './harness/cpu-time.ts';
+import { usualPeers } from './harness/peers.ts';
 import { cpuSeconds } from './harness/process-stats.ts';
-import { moveToClientCore, Server } from './harness/server.ts';
-import { median } from './harness/statistics.ts';
+import { moveToClientCore, type Server } from './harness/server.ts';
 
-type Workload = (i: number) => Command;
+/** A server, and a function that builds a request from a random number. */
+type Workload = readonly [server: Server, request: (i: number) => Command];
 
 interface Shape {
   readonly name: string;
@@ -32,8 +37,9 @@ interface Shape {
 }
 
 const pipeline = 16;
-const recordCount = 10_000;
-const rounds = 5;
+const recordCount = sized(10_000, 100);
+const rounds = sized(9, 2);
+const warmUpRounds = sized(6, 0);
 /** Each connection cycles through this many prepared batches. */
 const batchCount = 64;
 const connections = 8;
@@ -85,7 +91,9 @@ function record(i: number): string {
 }
 
 moveToClientCore();
-const server = await Server.start('starling');
+const [server, redis] = await startAll(
+  new Map([...usualPeers].filter(([name]) => name === 'Redis')),
+);
 const control = await Connection.open(server.port);
 const random = randomSequence();
 
@@ -100,21 +108,18 @@ async function store(name: string, key: string, texts: readonly string[]): Promi
   await control.send(requests.map((request) => Buffer.from(request, 'latin1')));
   const textBytes = texts.reduce((sum, text) => sum + text.length, 0);
   const ratio = ((await datasetBytes()) - before) / textBytes;
-  const size = Math.round(textBytes / texts.length);
-  if (name !== '') console.log(`memory, ${name} (${size} bytes): ${ratio.toFixed(3)} of the text`);
+  if (name === '') return;
+  report({ name: `Memory: ${name}`, unit: '× the text', better: 'lower', own: [ratio] });
 }
 
-/**
- * Returns the CPU microseconds per request of each workload. A workload builds each request from a
- * random number.
- */
+/** Returns the CPU microseconds per request of each workload, in each round. */
 async function measure(
   requests: number,
   workloads: Workload[],
   reset: Command = ['PING'],
-): Promise<number[]> {
-  const runs: { clients: LoopClients; samples: number[] }[] = [];
-  for (const workload of workloads) {
+): Promise<number[][]> {
+  const runs: { clients: LoopClients; pid: number; samples: number[] }[] = [];
+  for (const [{ pid, port }, workload] of workloads) {
     const request = () => encode(workload(random()));
     const batch = () => Buffer.from(Array.from({ length: pipeline }, request).join(''), 'latin1');
     const batches = () => {
@@ -123,54 +128,86 @@ async function measure(
       return () => prepared[next++ % batchCount];
     };
     const loop = {
-      port: server.port,
+      port,
       connections,
       pipeline,
       batches,
       reply: { replies: pipeline },
     };
-    runs.push({ clients: await LoopClients.open(loop), samples: [] });
+    runs.push({ clients: await LoopClients.open(loop), pid, samples: [] });
   }
-  // The first two rounds are a warm-up.
-  for (let round = -2; round < rounds; round++) {
+  for (let round = -warmUpRounds; round < rounds; round++) {
     await control.run(reset);
-    for (const { clients, samples } of runs) {
-      const before = cpuSeconds(server.pid);
+    for (const { clients, pid, samples } of runs) {
+      const before = cpuSeconds(pid);
       await clients.run(requests);
-      if (round >= 0) samples.push(((cpuSeconds(server.pid) - before) * 1e6) / requests);
+      if (round >= 0) samples.push(((cpuSeconds(pid) - before) * 1e6) / requests);
     }
   }
   for (const { clients } of runs) clients.close();
-  return runs.map(({ samples }) => median(samples));
-}
-
-function report(name: string, [a, b]: readonly number[], meaning: string): void {
-  console.log(`${name}: ${a.toFixed(2)} and ${b.toFixed(2)} µs, ${(a / b).toFixed(2)} ${meaning}`);
+  return runs.map(({ samples }) => samples);
 }
 
 const records = Array.from({ length: recordCount }, (_, i) => record(i));
-await store('records', 'json:', records);
-await control.send(records.map((text, i) => Buffer.from(encode(['SET', `text:${i}`, text]))));
-const setText: Workload = (i) => ['SET', `text:${i % recordCount}`, records[i % recordCount]];
-const setJson: Workload = (i) => [
-  'JSON.SET',
-  `json:${i % recordCount}`,
-  '$',
-  records[i % recordCount],
-];
-const getText: Workload = (i) => ['GET', `text:${i % recordCount}`];
-const getJson: Workload = (i) => ['JSON.GET', `json:${i % recordCount}`, '$'];
-report('GET and JSON.GET $', await measure(32_000, [getText, getJson]), 'of the rate');
-report('SET and JSON.SET $', await measure(32_000, [setText, setJson]), 'of the rate');
+const keyOf = (i: number) => `order:${i % recordCount}`;
+await store('orders of 1 KB', 'order:', records);
+const loader = await Connection.open(redis.port);
+await loader.send(records.map((text, i) => Buffer.from(encode(['SET', keyOf(i), text]))));
+
+async function scriptCall(body: string): Promise<(i: number) => Command> {
+  const text = `local order = cjson.decode(redis.call('GET', KEYS[1])) ${body}`;
+  const sha = (await loader.ask(['SCRIPT', 'LOAD', text])).split('\r\n')[1];
+  return (i) => ['EVALSHA', sha, '1', keyOf(i)];
+}
+
+async function compare(
+  name: string,
+  requests: number,
+  [command, baseline]: Workload[1][],
+): Promise<void> {
+  const [own, peer] = await measure(sized(requests, 128), [
+    [server, command],
+    [redis, baseline],
+  ]);
+  report({ name, unit: 'µs', better: 'lower', own, peers: { Redis: peer } });
+}
+
+await compare('`JSON.GET` of an order, against `GET`', 16_000, [
+  (i) => ['JSON.GET', keyOf(i), '$'],
+  (i) => ['GET', keyOf(i)],
+]);
+await compare('`JSON.SET` of an order, against `SET`', 16_000, [
+  (i) => ['JSON.SET', keyOf(i), '$', records[i % recordCount]],
+  (i) => ['SET', keyOf(i), records[i % recordCount]],
+]);
+await compare('`JSON.GET` of one member, against a script', 6400, [
+  (i) => ['JSON.GET', keyOf(i), '$.customer.email'],
+  await scriptCall('return order.customer.email'),
+]);
+await compare('`JSON.GET` with a filter, against a script', 6400, [
+  (i) => ['JSON.GET', keyOf(i), '$.items[?(@.quantity>4)].sku'],
+  await scriptCall(`local found = {}
+    for _, item in ipairs(order.items) do
+      if item.quantity > 4 then found[#found + 1] = item.sku end
+    end
+    return cjson.encode(found)`),
+]);
+await compare('`JSON.NUMINCRBY`, against a script', 6400, [
+  (i) => ['JSON.NUMINCRBY', keyOf(i), '$.customer.visits', '1'],
+  await scriptCall(`order.customer.visits = order.customer.visits + 1
+    redis.call('SET', KEYS[1], cjson.encode(order))
+    return order.customer.visits`),
+]);
+loader.close();
 
 for (const { array, entry, name, number, wrap } of shapes) {
   const documents: { key: string; count: number; text: string }[] = [];
-  for (const bytes of [10_000_000, 10_000]) {
+  for (const bytes of [sized(10_000_000, 20_000), 10_000]) {
     const entries: string[] = [];
     for (let size = 0; size < bytes; size += entries.at(-1)!.length + 1)
       entries.push(entry(entries.length));
     const text = wrap(entries.join());
-    await store(bytes > 10_000 ? name : '', `${name}:${bytes}:`, [text]);
+    await store(bytes > 10_000 ? `${name} of 10 MB` : '', `${name}:${bytes}:`, [text]);
     documents.push({ key: `${name}:${bytes}:0`, count: entries.length, text });
   }
   // Restore the small document before each round, or appending would make it large.
@@ -181,14 +218,17 @@ for (const { array, entry, name, number, wrap } of shapes) {
     ['JSON.ARRAPPEND', array, '7'],
   ] as const) {
     const workloads = documents.map(
-      ({ count, key }): Workload =>
-        (i) => [command, key, path(i % count), ...rest],
+      ({ count, key }): Workload => [server, (i) => [command, key, path(i % count), ...rest]],
     );
-    report(
-      `${command}, ${name}, 10 MB and 10 KB`,
-      await measure(6400, workloads, reset),
-      'times the cost',
-    );
+    const [own, small] = await measure(sized(6400, 128), workloads, reset);
+    const peers = { '10 KB document': small };
+    report({
+      name: `\`${command}\` in an ${name} of 10 MB`,
+      unit: 'µs',
+      better: 'lower',
+      own,
+      peers,
+    });
   }
 }
 
@@ -197,4 +237,4 @@ for (const path of process.argv.slice(2)) {
   await store(basename(path), `${path}:`, [minified.toString('latin1')]);
 }
 control.close();
-await server.stop();
+await stopAll([server, redis]);
