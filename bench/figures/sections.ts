@@ -185,27 +185,29 @@ index. The server is warm unless the row says otherwise. Valkey has no vector se
 vectors with 100 dimensions, with \`M\` 16 and \`EF_CONSTRUCTION\` 200. A query finds the 10 nearest
 vectors, and each index searches just widely enough for a recall of 0.95. The baseline is the C++
 library hnswlib, called through hnswlib-node 3.0.0 without a server. The first two rows call
-Starling's index in the same way. The last is the CPU time of a warm server, including the protocol.`,
+Starling's index in the same way. The last is the CPU time of a warm server, including the
+protocol.`,
   },
   {
     id: 'search',
     title: 'Full-text search',
     program: ['search'],
-    text: `CPU time per [\`FT.SEARCH\`](../data-types/search.md) on a warm server, for the keys of the
-10 best of 100,000 dictionary definitions. The queries consist of words from the documents, without
-the 50 most frequent ones. RediSearch is Debian's version 1.2.2 in Redis 7.0, which is far older than
-the search in Redis 8. Orama 3.1.18 and MiniSearch 7.3.0 are JavaScript libraries that run without a
-server, and have no phrase queries. Each engine uses its default ranking, and no stemming.`,
+    text: `CPU time per [\`FT.SEARCH\`](../data-types/search.md) on a warm server, for the keys of
+the 10 best of 100,000 dictionary definitions. The queries consist of words from the documents,
+without the 50 most frequent ones. RediSearch is Debian's version 1.2.2 in Redis 7.0, which is far
+older than the search in Redis 8. Orama 3.1.18 and MiniSearch 7.3.0 are JavaScript libraries that
+run without a server, and have no phrase queries. Each engine uses its default ranking, and no
+stemming.`,
   },
   {
     id: 'json',
     title: 'JSON',
     program: ['json'],
-    text: `CPU time per [JSON command](../data-types/json.md) on a warm server, with a pipeline of 16.
-RedisJSON has not been measured. Instead, Redis stores the same 10,000 orders of 1 KB as strings, and
-reads or changes a part of one with a script that calls \`cjson\`. The rows for large documents
-access a random entry, and the baseline is Starling with a document of 10 KB. Memory is relative to
-the minified text.`,
+    text: `CPU time per [JSON command](../data-types/json.md) on a warm server, with a pipeline of
+16. RedisJSON has not been measured. Instead, Redis stores the same 10,000 orders of 1 KB as
+strings, and reads or changes a part of one with a script that calls \`cjson\`. The rows for large
+documents access a random entry, and the baseline is Starling with a document of 10 KB. Memory is
+relative to the minified text.`,
   },
   {
     id: 'time-series',
