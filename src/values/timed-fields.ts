@@ -196,12 +196,11 @@ export class TimedFields {
   collect(ref: number, beforeMs: number, most: number, names: ByteList): void {
     const arena = this.#arena;
     const wanted = Math.min(most, this.countBefore(ref, beforeMs));
-    const records = new Int32Array(wanted);
-    const found =
-      wanted === 0 ? 0 : this.#trees.peekEnd(timesOf(arena, ref), false, wanted, records);
+    const entry = new TreeCursor(arena);
     const name = this.#name;
-    for (const record of records.subarray(0, found)) {
-      readKey(arena, record, name);
+    entry.seek(timesOf(arena, ref), 0);
+    for (let i = 0; i < wanted; i++, entry.next()) {
+      readKey(arena, entry.record(), name);
       names.push(name.bytes, name.start, name.end);
     }
   }

@@ -181,6 +181,30 @@ test('a union or intersection keeps the earliest TTL, and a difference that of t
   }
 });
 
+for (const request of [
+  'SUNIONSTORE to s',
+  'SUNIONSTORE to s s',
+  'SINTERSTORE to s',
+  'SDIFFSTORE to s',
+  'ZUNIONSTORE to 1 s',
+  'SORT s ALPHA STORE to',
+  'SPOP s 5',
+  'COPY s to',
+]) {
+  test(`${request} gives a replica the same result if thousands of members have expired`, () => {
+    const [primary, replica] = [engine(), engine()];
+    replica.keyspace.settings.expiry = 'off';
+    const members = Array.from({ length: 3000 }, (_, i) => `m${i}`);
+    primary.run('SADD', 's', 'kept', ...members);
+    primary.run('SPEXPIRE', 's', 20, 'MEMBERS', members.length, ...members);
+    primary.nowMs += 21;
+    primary.run(...request.split(' '));
+    for (const line of primary.feed()) replica.run(...line.split(' '));
+    const [own, copy] = [primary, replica].map(({ keyspace }) => new Digester(keyspace).dataSet());
+    assert.equal(copy, own);
+  });
+}
+
 test('subkey notifications list the members, if set events are enabled', () => {
   const tested = testEngine([setCommands, pubsubCommands]);
   const listener = tested.session();

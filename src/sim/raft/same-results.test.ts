@@ -124,7 +124,9 @@ test('an index finds the same documents before and after a member has rebuilt it
 });
 
 test('what a command has hidden as expired stays expired under a leader whose clock is behind', () => {
+  const many = Array.from({ length: 1000 }, (_, i) => `m${i}`).join(' ');
   for (const [write, expire, read, hidden] of [
+    [`SADD key kept ${many}`, `SPEXPIREAT key TIME MEMBERS 1000 ${many}`, 'SMEMBERS key', ['kept']],
     ['SET key v', 'PEXPIREAT key TIME', 'KEYS *', []],
     ['HSET key f v g v', 'HPEXPIREAT key TIME FIELDS 1 f', 'HKEYS key', ['g']],
     ['HSET key t word', 'PEXPIREAT key TIME', 'FT.SEARCH idx word', [0]],
