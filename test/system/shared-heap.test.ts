@@ -6,6 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { Client, Server } from '../sweep/server.ts';
 import { encode } from '../sweep/template.ts';
+import { until } from '../until.ts';
 
 const program = await shippedProgram('starling-server');
 const closed = '-closed';
@@ -56,7 +57,8 @@ test('all consumers fill the heap together, and the server keeps serving', async
   assert.equal(await ask('TS.QUERYINDEX n=7'), found);
   assert.match(await connect()('WATCH k & MULTI & INCR k & EXEC'), /:1\r\n$/);
   await ask('FUNCTION FLUSH');
-  assert.equal(await ask('FT.DICTADD last ( # )', 50_000), ':50000\r\n');
+  // After the refusals, the server waits a moment before it collects garbage again.
+  await until(async () => (await ask('FT.DICTADD last ( # )', 50_000)) === ':50000\r\n');
 });
 
 test('a query with very many terms runs or is refused', async (t) => {
