@@ -4,7 +4,7 @@ import { InProcessNetwork } from '../in-process/network.ts';
 import { oldGenerationBytesMax } from '../node/heap-statistics.ts';
 import { held } from '../node/held.ts';
 import { withoutNodeOptions } from '../node/permissions.ts';
-import { hasFakeTimers, slicedQueue } from '../node/sliced-queue.ts';
+import { slicedQueue } from '../node/sliced-queue.ts';
 import { backgroundTimer } from '../node/timers.ts';
 import { InlineSocket } from './connector.ts';
 import {
@@ -68,7 +68,7 @@ export async function runOnThread(start: ServerStart, receive: Receive): Promise
 
 export async function runInline(start: ServerStart, receive: Receive): Promise<RunningServer> {
   const { program, saveCache } = await loadProgram();
-  const queue = slicedQueue(() => hasFakeTimers(globalThis));
+  const queue = slicedQueue(() => globalThis);
   let isExiting = false;
   // A client that lost its connection during the exit would throw, and change the exit code.
   const soon = (run: () => void): void => {

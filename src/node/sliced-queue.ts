@@ -1,39 +1,82 @@
 /**
- * Connects the queue of the in-process transport to Node's event loop. An application that works
+ * Connects the queue of the in-process transport to Node's event loop. A worker that computes
  * between its commands must not starve its own timers, so the queue runs for a slice of time and
  * then waits for the event loop.
  *
- * (1) A test may start commands, wait for `setImmediate` or `setTimeout(0)`, and expect them to
- *     have finished. The queue therefore gets a new slice before either of these fires.
- * (2) Under fake timers there is no slice. They cannot starve, and the replies that a test sees
+ * (1) A test may start a command, wait for `process.nextTick` or a few promise jobs, and expect the
+ *     reply. Runners also run many tests in one iteration of the loop. Only a loop of slow steps
+ *     may therefore use up a slice: quick steps do not count, one slow step cannot fill it, and
+ *     each test gets a new one.
+ * (2) A test may also wait for `setImmediate` or `setTimeout(0)`. The queue gets a new slice before
+ *     either of these fires.
+ * (3) Under fake timers there is no slice. They cannot starve, and the replies that a test sees
  *     after it has advanced them must not depend on the machine's speed.
  */
 import { RunQueue } from '../in-process/run-queue.ts';
-import { clearTimeout, monotonicMs, setImmediate, setTimeout } from './timers.ts';
+import { clearTimeout, isNative, monotonicMs, setImmediate, setTimeout } from './timers.ts';
 
-/** Long enough for the commands of (1), even while their code is cold. */
-const sliceMs = 50;
+const sliceMs = 45;
+/** A step is the time from one command to the next. This much of it does not count; see (1). */
+const freeStepMs = 1;
+/** The most that one step counts, unless the previous slice was used up. */
+const stepMsMax = sliceMs / 3;
 
-/** The slice does not end while `mustContinue` returns true. */
-export function slicedQueue(mustContinue: () => boolean): RunQueue {
-  let endMs = 0;
+/** `scope` returns the test's global object. No slice ends while `mustContinue` returns true. */
+export function slicedQueue(scope: () => object, mustContinue = (): boolean => false): RunQueue {
+  let usedMs = 0;
+  let checkedMs = 0;
+  let wasUsedUp = false;
+  let test: unknown;
+  const beginSlice = (): void => {
+    wasUsedUp = usedMs >= sliceMs;
+    usedMs = 0;
+    checkedMs = monotonicMs();
+  };
+  const count = (stepMs: number): void => {
+    const current = currentTest(scope());
+    if (current !== test || hasFakeTimers(scope())) {
+      test = current;
+      usedMs = 0;
+      wasUsedUp = false;
+    } else usedMs += wasUsedUp ? stepMs : Math.min(stepMs, stepMsMax);
+  };
+  const isTimeUp = (): boolean => {
+    const nowMs = monotonicMs();
+    if (nowMs - checkedMs > freeStepMs) count(nowMs - checkedMs - freeStepMs);
+    checkedMs = nowMs;
+    return usedMs >= sliceMs && !mustContinue();
+  };
   const renew = (): void => {
-    endMs = monotonicMs() + sliceMs;
+    beginSlice();
     queue.resume();
   };
   const nextIteration = (run: () => void): void => {
-    endMs = monotonicMs() + sliceMs;
+    beginSlice();
     const timer = setTimeout(renew, 1);
     setImmediate(() => {
       clearTimeout(timer);
       run();
     });
   };
-  const queue = new RunQueue(nextIteration, () => monotonicMs() >= endMs && !mustContinue());
+  const queue = new RunQueue(nextIteration, isTimeUp);
   return queue;
 }
 
-/** See (2). Recognizes Sinon's fake timers, which Jest and Vitest use. */
-export function hasFakeTimers(scope: object): boolean {
-  return Reflect.get(scope, 'setTimeout')?.clock !== undefined;
+/** Returns the name of the running test under Jest or Vitest. */
+function currentTest(scope: object): unknown {
+  try {
+    const expect = Reflect.get(scope, 'expect') ?? Reflect.get(scope, Symbol.for('expect-global'));
+    return expect?.getState?.().currentTestName;
+  } catch {
+    // A client can outlive its test file.
+    return undefined;
+  }
+}
+
+/** Recognizes a fake `Date`, and the fake `setTimeout` of Sinon, Jest and Vitest. */
+function hasFakeTimers(scope: object): boolean {
+  const timer = Reflect.get(scope, 'setTimeout');
+  const now: unknown = Reflect.get(scope, 'Date')?.now;
+  const isDateFake = typeof now === 'function' && !isNative(now as () => number);
+  return isDateFake || timer?.clock !== undefined || timer?.mock !== undefined;
 }

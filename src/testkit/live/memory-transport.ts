@@ -9,7 +9,7 @@
  */
 import { InProcessNetwork } from '../../in-process/network.ts';
 import { InProcessSocket } from '../../in-process/socket.ts';
-import { hasFakeTimers, slicedQueue } from '../../node/sliced-queue.ts';
+import { slicedQueue } from '../../node/sliced-queue.ts';
 import { backgroundTimer } from '../../node/timers.ts';
 import type { Timer } from '../../platform/clock.ts';
 import { failure } from '../../platform/failure.ts';
@@ -23,7 +23,10 @@ export class MemoryTransport {
   testScope: object = globalThis;
   readonly order = new CallOrder();
   /** A handshake has to end in the iteration in which it began, or calls lose their order. */
-  readonly queue = slicedQueue(() => this.order.isHolding || hasFakeTimers(this.testScope));
+  readonly queue = slicedQueue(
+    () => this.testScope,
+    () => this.order.isHolding,
+  );
   readonly network = new InProcessNetwork(this.queue.soon);
   readonly clock: ScopeClock;
   /** The host name that the server reports in place of the loopback address. */

@@ -4,13 +4,22 @@ import { startServer } from 'starling';
 import { open } from 'starling/embedded';
 import Redis from 'starling/ioredis';
 import { createClient } from 'starling/redis';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 afterEach(() => vi.useRealTimers());
 
 /** Blocks the thread for longer than the transport's slice. */
 function compute() {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 55);
+}
+
+/** One more slow step then ends the slice. */
+async function nearlyUseUpSlice(redis) {
+  await redis.ping();
+  for (let i = 0; i < 3; i++) {
+    compute();
+    await redis.ping();
+  }
 }
 
 test.each([
@@ -30,12 +39,12 @@ test.each([
   let hasFired = false;
   setTimeout(() => (hasFired = true), 10);
   let jobs = 0;
-  for (; !hasFired && jobs < 10; jobs++) {
+  for (; !hasFired && jobs < 20; jobs++) {
     compute();
     await client.ping();
   }
   await client.quit();
-  expect(jobs).toBeLessThanOrEqual(3);
+  expect(jobs).toBeLessThanOrEqual(6);
 });
 
 test.each([
@@ -45,7 +54,7 @@ test.each([
   const redis = new Redis();
   await redis.ping();
   await new Promise(setImmediate);
-  await redis.ping();
+  await nearlyUseUpSlice(redis);
   compute();
   const replied = vi.fn();
   redis.ping(() => redis.ping(replied));
@@ -55,7 +64,35 @@ test.each([
   expect(replied).toHaveBeenCalled();
 });
 
+describe('a command that is not awaited has its reply by the next tick', () => {
+  const redis = new Redis(2);
+  beforeEach(() => redis.flushall());
+  test.each([1, 2, 3, 4, 5])('after slow work in test %i', async () => {
+    compute();
+    await redis.ping();
+    compute();
+    const replied = vi.fn();
+    redis.incr('n').then(replied);
+    await new Promise(process.nextTick);
+    expect(replied).toHaveBeenCalledWith(1);
+  });
+});
+
+test('under a fake Date, a loop of slow steps does not delay the replies', async () => {
+  vi.useFakeTimers({ toFake: ['Date'] });
+  const redis = new Redis();
+  await redis.ping();
+  for (let i = 0; i < 6; i++) {
+    compute();
+    const replied = vi.fn();
+    redis.ping(replied);
+    await new Promise(process.nextTick);
+    expect(replied).toHaveBeenCalled();
+  }
+});
+
 test("slow work does not let a command overtake a new client's", async () => {
+  await nearlyUseUpSlice(new Redis(1));
   const redis = new Redis(1);
   new Redis(1).on('connect', compute).set('order', 'first');
   expect(await redis.get('order')).toBe('first');
