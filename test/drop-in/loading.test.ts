@@ -61,6 +61,13 @@ test('Jest loads the server once for all files and entry points, from the cache'
   assert.equal(compilations('jest', head, ...jest, cache), 'cached\n');
 });
 
+test('a closed server does not keep its Jest sandbox alive', () => {
+  const head = "const { startServer } = require('starling'); const Redis = require('ioredis');";
+  const jest = [join(libraries, 'jest', 'bin', 'jest.js'), '--runInBand', '--detectLeaks'];
+  const cache = `--cacheDirectory=${join(top, 'jest-cache')}`;
+  assert.equal(compilations('leaks', head, ...jest, cache), 'cached\n');
+});
+
 test("Vitest's vmForks pool does the same", () => {
   const head = `import { startServer } from 'starling';
     import Redis from 'ioredis';

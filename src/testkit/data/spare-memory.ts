@@ -5,6 +5,7 @@
  */
 import { Arena } from '../../memory/arena.ts';
 import { SpareChunks } from '../../memory/spare-chunks.ts';
+import { isInSandbox } from '../../node/sandbox.ts';
 import { clearTimeout, setTimeout } from '../../node/timers.ts';
 
 const bytesMax = 64 * 1024 * 1024;
@@ -30,6 +31,8 @@ export const newArenas: ArenaSource = { take: () => new Arena(), giveBack: () =>
 
 function giveBack(arena: Arena): void {
   arena.end();
+  // The memory is freed with the test file's sandbox, which a timer would keep alive.
+  if (isInSandbox()) return;
   if (expiry !== undefined) clearTimeout(expiry);
   expiry = setTimeout(() => spareMemory.clear(), keptMs);
   expiry.unref();
