@@ -39,10 +39,14 @@ export function watchConnections(): () => void {
   };
 }
 
-/** For a server of the test that listens on another thread. */
-export function noteOwnPort(port: number): void {
+/** For a server on another thread. A client can reach it before `started` has settled. */
+export function noteOwnPort(port: number, started: Promise<unknown>): void {
   const watch = installed();
-  if (watch !== undefined && port === redisPort) watch.ownsPort = true;
+  if (watch === undefined || watch.ownsPort || port !== redisPort) return;
+  watch.ownsPort = true;
+  started.catch(() => {
+    watch.ownsPort = false;
+  });
 }
 
 /** Exempts the next connection to this address, as for `server.load('redis://localhost:6379')`. */

@@ -80,9 +80,9 @@ export function startThreaded(options: StartServerOptions): Promise<ThreadedServ
   const worker = new Worker(join(directory, 'thread.cjs'), {
     workerData: { options: others, isLogged: typeof log === 'function' } satisfies ThreadStart,
   });
-  noteOwnPort(others.port ?? 0);
   const remote = new Remote(worker, typeof log === 'function' ? log : () => {});
   if (others.keepsProcess !== true && (others.port ?? 0) === 0) worker.unref();
+  noteOwnPort(others.port ?? 0, remote.started);
   return held(remote.started);
 }
 

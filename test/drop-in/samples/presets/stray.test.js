@@ -11,6 +11,7 @@ async function ping(client) {
 }
 
 test('clients with hard-coded addresses', async () => {
+  await expect(startServer({ port: 6379, thread: true })).rejects.toThrow(/in use/);
   await ping(new Redis());
   await ping(new Redis());
   await ping(new Valkey('redis://127.0.0.2'));
