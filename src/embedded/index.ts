@@ -32,7 +32,7 @@ export interface OpenOptions {
     Record<string, string | number | boolean | readonly (string | number)[]>
   >;
   /** A TCP port to listen on as well, at 127.0.0.1 unless the `bind` directive is set. */
-  readonly port?: number | string | undefined;
+  readonly port?: number;
   /**
    * Where to store hourly snapshots and, every 5 seconds, the changes: `s3://BUCKET/PREFIX` or an
    * existing directory. Each database needs its own destination or `backup-name` directive.
@@ -59,12 +59,18 @@ export interface OpenOptions {
    * How long to wait for another process that owns the data to load it and reply. The default is
    * 60000.
    */
-  readonly timeoutMs?: number | string | undefined;
+  readonly timeoutMs?: number;
   /**
    * Accepts a directory on NFS, SMB, FUSE or a similar file system. You must then ensure that only
    * one machine uses the directory, because two would corrupt it.
    */
   readonly allowNetworkFileSystem?: boolean;
+}
+
+/** `open` also accepts these options as strings of digits, as in `{ port: process.env.PORT }`. */
+export interface NumericOptions {
+  readonly port?: number | string | undefined;
+  readonly timeoutMs?: number | string | undefined;
 }
 
 export interface DatabaseEvents {
@@ -182,6 +188,9 @@ export interface Database extends Emitter {
  * is already open in this process returns the same object. `':memory:'` opens a new, private
  * database that keeps nothing.
  */
-export function open(directory: string | URL, options: OpenOptions = {}): Promise<Database> {
+export function open(
+  directory: string | URL,
+  options: Omit<OpenOptions, keyof NumericOptions> & NumericOptions = {},
+): Promise<Database> {
   return openDatabase(directory, options);
 }

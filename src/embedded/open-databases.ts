@@ -10,7 +10,7 @@ import { held } from '../node/held.ts';
 import { warnIfDirectoriesUnsynced } from '../node/permissions.ts';
 import { pathOf, prepareDirectory, temporaryDirectory } from './data-directory.ts';
 import { OpenDatabase } from './database.ts';
-import type { Database, OpenOptions } from './index.ts';
+import type { Database } from './index.ts';
 import { type Settings, settingsOf } from './settings.ts';
 
 interface Entry {
@@ -27,7 +27,7 @@ function table(): Map<string, Entry> {
   return Reflect.get(Worker, tableKey);
 }
 
-export async function openDatabase(path: string | URL, options: OpenOptions): Promise<Database> {
+export async function openDatabase(path: string | URL, options: object): Promise<Database> {
   const isMemory = path === ':memory:';
   const given = pathOf(path, 'open');
   const settings = settingsOf(options, isMemory);

@@ -72,7 +72,7 @@ const table: OptionTable<OpenOptions> = {
 /** Directives that `open` sets itself, or that would break the handover between processes. */
 const reserved = new Set(['dir', 'unixsocket', 'unixsocketperm', 'appendonly', 'cluster-enabled']);
 
-export function settingsOf(unchecked: OpenOptions, isMemory: boolean): Settings {
+export function settingsOf(unchecked: unknown, isMemory: boolean): Settings {
   const options = checkOptions(table, unchecked);
   const modules = [...(options.modules ?? [])];
   if (modules.length > 0 && options.inline !== true) {
@@ -127,7 +127,7 @@ export function settingsOf(unchecked: OpenOptions, isMemory: boolean): Settings 
     isTool,
     password: String(given.get('requirepass') ?? ''),
     keepsProcess: options.keepsProcess ?? typeof port === 'number',
-    timeoutMs: Math.min(Number(options.timeoutMs ?? 60_000), delayMsMax),
+    timeoutMs: Math.min(options.timeoutMs ?? 60_000, delayMsMax),
     allowNetworkFileSystem: options.allowNetworkFileSystem === true,
   };
 }
