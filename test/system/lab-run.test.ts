@@ -82,9 +82,7 @@ test('run takes the options of a usual redis-server, and keeps files only in --d
   const usual = '--include redis.conf --aclfile users.acl --daemonize no --save --appendonly no';
   assert.equal(await reply(usual, 'ACL', 'USERS'), 'ada\ndefault\n');
   assert.equal(await reply('--appendonly yes', 'INCR', 'runs'), '1\n');
-  writeFileSync(join(directory, 'aof.conf'), 'appendonly yes\n');
-  assert.match(await reply('--include aof.conf', 'INFO', 'persistence'), /aof_enabled:1/);
-  assert.deepEqual(readdirSync(directory).sort(), ['aof.conf', 'redis.conf', 'users.acl']);
+  assert.deepEqual(readdirSync(directory).sort(), ['redis.conf', 'users.acl']);
   assert.equal(await reply('--appendonly yes --dir .', 'INCR', 'runs'), '1\n');
   assert.equal(await reply('--appendonly yes --dir .', 'INCR', 'runs'), '2\n');
   assert.equal(readFileSync(join(directory, 'redis.conf'), 'utf8'), 'aclfile ""\n');

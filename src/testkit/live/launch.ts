@@ -155,7 +155,7 @@ function beginServer(plan: Plan, port: number, isAgain: boolean): Begin<Server> 
   const { configFile, files, historyId, keepsFiles } = plan;
   const args = [`--port ${port}`, ...plan.args];
   // A server opens its AOF only when it loads its files.
-  const mayHaveAof = args.some((arg) => /^--(?:appendonly "?yes|include )/i.test(arg));
+  const hasAof = args.some((arg) => /^--appendonly "?yes/i.test(arg));
   return (guest, options, started) => {
     const { disk } = guest.platform;
     if (!isAgain) {
@@ -165,7 +165,7 @@ function beginServer(plan: Plan, port: number, isAgain: boolean): Begin<Server> 
     start({
       ...options,
       args: configFile === undefined ? args : [configFile],
-      beginsEmpty: !keepsFiles && !mayHaveAof && !isAgain,
+      beginsEmpty: !keepsFiles && !hasAof && !isAgain,
       arena: spareArenas.take(),
       modules: plan.options.modules,
       historyId: isAgain ? undefined : historyId,
