@@ -68,7 +68,10 @@ export async function runOnThread(start: ServerStart, receive: Receive): Promise
 
 export async function runInline(start: ServerStart, receive: Receive): Promise<RunningServer> {
   const { program, saveCache } = await loadProgram();
-  const queue = slicedQueue(() => globalThis);
+  const queue = slicedQueue(
+    () => globalThis,
+    (): boolean => network.jobRequests.take(),
+  );
   let isExiting = false;
   // A client that lost its connection during the exit would throw, and change the exit code.
   const soon = (run: () => void): void => {

@@ -21,6 +21,7 @@ import type {
   Network,
 } from '../platform/network.ts';
 import { InProcessConnection, type Soon } from './connection.ts';
+import { JobRequests } from './job-requests.ts';
 
 const loopback = '127.0.0.1';
 const ephemeralPortMin = 32_768;
@@ -30,6 +31,7 @@ type Accept = (connection: Connection) => void;
 
 export class InProcessNetwork implements Network {
   readonly soon: Soon;
+  readonly jobRequests = new JobRequests();
   /** Keyed by port or by path. */
   readonly #listeners = new Map<number | string, Accept>();
   #lastPort = portMax;

@@ -105,6 +105,7 @@ export class InProcessSocket extends EventEmitter {
       return true;
     }
     this.#network.deliverWrites(this.#connection);
+    this.#network.jobRequests.note(data);
     this.#send(this.#connection, data);
     if (this.#timeoutMs > 0) this.#restartTimer(true);
     return true;

@@ -4,9 +4,9 @@
  * then waits for the event loop.
  *
  * (1) A test may start a command, wait for `process.nextTick` or a few promise jobs, and expect the
- *     reply. Runners also run many tests in one iteration of the loop. Only a loop of slow steps
- *     may therefore use up a slice: quick steps do not count, one slow step cannot fill it, and
- *     each test gets a new one.
+ *     reply. Runners also run many tests in one iteration of the loop, so elapsed time says little.
+ *     A slice therefore ends only before a request for a job, and only in a loop of them: one slow
+ *     job cannot fill it, and each test gets a new one.
  * (2) A test may also wait for `setImmediate` or `setTimeout(0)`. The queue gets a new slice before
  *     either of these fires.
  * (3) Under fake timers there is no slice. They cannot starve, and the replies that a test sees
@@ -16,13 +16,13 @@ import { RunQueue } from '../in-process/run-queue.ts';
 import { clearTimeout, isNative, monotonicMs, setImmediate, setTimeout } from './timers.ts';
 
 const sliceMs = 45;
-/** A step is the time from one command to the next. This much of it does not count; see (1). */
+/** A step is the time from one request for a job to the next. This much of it does not count. */
 const freeStepMs = 1;
 /** The most that one step counts, unless the previous slice was used up. */
 const stepMsMax = sliceMs / 3;
 
-/** `scope` returns the test's global object. No slice ends while `mustContinue` returns true. */
-export function slicedQueue(scope: () => object, mustContinue = (): boolean => false): RunQueue {
+/** `scope` returns the test's global object. `isBetweenJobs` is asked before each request. */
+export function slicedQueue(scope: () => object, isBetweenJobs: () => boolean): RunQueue {
   let usedMs = 0;
   let checkedMs = 0;
   let wasUsedUp = false;
@@ -41,10 +41,11 @@ export function slicedQueue(scope: () => object, mustContinue = (): boolean => f
     } else usedMs += wasUsedUp ? stepMs : Math.min(stepMs, stepMsMax);
   };
   const isTimeUp = (): boolean => {
+    if (!isBetweenJobs()) return false;
     const nowMs = monotonicMs();
     if (nowMs - checkedMs > freeStepMs) count(nowMs - checkedMs - freeStepMs);
     checkedMs = nowMs;
-    return usedMs >= sliceMs && !mustContinue();
+    return usedMs >= sliceMs;
   };
   const renew = (): void => {
     beginSlice();
@@ -64,13 +65,10 @@ export function slicedQueue(scope: () => object, mustContinue = (): boolean => f
 
 /** Returns the name of the running test under Jest or Vitest. */
 function currentTest(scope: object): unknown {
-  try {
-    const expect = Reflect.get(scope, 'expect') ?? Reflect.get(scope, Symbol.for('expect-global'));
-    return expect?.getState?.().currentTestName;
-  } catch {
-    // A client can outlive its test file.
-    return undefined;
-  }
+  const expect = Reflect.get(scope, 'expect') ?? Reflect.get(scope, Symbol.for('expect-global'));
+  // A client can outlive its test file. Jest has then replaced the method by a getter that warns.
+  const getState = Object.getOwnPropertyDescriptor(expect ?? {}, 'getState')?.value;
+  return getState?.()?.currentTestName;
 }
 
 /** Recognizes a fake `Date`, and the fake `setTimeout` of Sinon, Jest and Vitest. */

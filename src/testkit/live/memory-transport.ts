@@ -25,7 +25,7 @@ export class MemoryTransport {
   /** A handshake has to end in the iteration in which it began, or calls lose their order. */
   readonly queue = slicedQueue(
     () => this.testScope,
-    () => this.order.isHolding,
+    (): boolean => this.network.jobRequests.take() && !this.order.isHolding,
   );
   readonly network = new InProcessNetwork(this.queue.soon);
   readonly clock: ScopeClock;

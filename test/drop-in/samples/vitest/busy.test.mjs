@@ -15,10 +15,10 @@ function compute() {
 
 /** One more slow step then ends the slice. */
 async function nearlyUseUpSlice(redis) {
-  await redis.ping();
+  await redis.lpop('jobs');
   for (let i = 0; i < 3; i++) {
     compute();
-    await redis.ping();
+    await redis.lpop('jobs');
   }
 }
 
@@ -30,18 +30,19 @@ test.each([
     'an inline database',
     async () => {
       const db = await open(':memory:', { inline: true });
-      return { ping: () => db.call('PING'), quit: () => db.close() };
+      return { lpop: (key) => db.call('LPOP', key), quit: () => db.close() };
     },
   ],
 ])('a timer ends a busy loop with %s', async (_, connect) => {
   const client = await connect();
-  await client.ping();
+  const takeJob = () => (client.lPop ?? client.lpop).call(client, 'jobs');
+  await takeJob();
   let hasFired = false;
   setTimeout(() => (hasFired = true), 10);
   let jobs = 0;
   for (; !hasFired && jobs < 20; jobs++) {
     compute();
-    await client.ping();
+    await takeJob();
   }
   await client.quit();
   expect(jobs).toBeLessThanOrEqual(6);
@@ -57,7 +58,7 @@ test.each([
   await nearlyUseUpSlice(redis);
   compute();
   const replied = vi.fn();
-  redis.ping(() => redis.ping(replied));
+  redis.lpop('jobs', () => redis.ping(replied));
   const fired = new Promise(later);
   compute();
   await fired;
@@ -69,13 +70,25 @@ describe('a command that is not awaited has its reply by the next tick', () => {
   beforeEach(() => redis.flushall());
   test.each([1, 2, 3, 4, 5])('after slow work in test %i', async () => {
     compute();
-    await redis.ping();
+    await redis.eval('return 1', 0);
     compute();
     const replied = vi.fn();
-    redis.incr('n').then(replied);
+    redis.eval('return 1', 0).then(replied);
     await new Promise(process.nextTick);
     expect(replied).toHaveBeenCalledWith(1);
   });
+});
+
+test('a set-up with many slow steps does not delay a write that is not awaited', async () => {
+  const redis = new Redis(3);
+  for (let i = 0; i < 6; i++) {
+    await redis.set(`user:${i}`, 'hash');
+    compute();
+    const replied = vi.fn();
+    redis.incr('users').then(replied);
+    await new Promise(process.nextTick);
+    expect(replied).toHaveBeenCalled();
+  }
 });
 
 test('under a fake Date, a loop of slow steps does not delay the replies', async () => {
@@ -85,7 +98,7 @@ test('under a fake Date, a loop of slow steps does not delay the replies', async
   for (let i = 0; i < 6; i++) {
     compute();
     const replied = vi.fn();
-    redis.ping(replied);
+    redis.lpop('jobs', replied);
     await new Promise(process.nextTick);
     expect(replied).toHaveBeenCalled();
   }
@@ -94,7 +107,7 @@ test('under a fake Date, a loop of slow steps does not delay the replies', async
 test("slow work does not let a command overtake a new client's", async () => {
   await nearlyUseUpSlice(new Redis(1));
   const redis = new Redis(1);
-  new Redis(1).on('connect', compute).set('order', 'first');
+  new Redis(1).on('connect', compute).eval("redis.call('SET', 'order', 'first')", 0);
   expect(await redis.get('order')).toBe('first');
 });
 
@@ -104,11 +117,11 @@ test('under fake timers, slow work does not delay the replies', async () => {
   await redis.ping();
   let jobs = 0;
   setTimeout(async () => {
-    for (; jobs < 4; jobs++) {
+    for (; jobs < 6; jobs++) {
       compute();
-      await redis.ping();
+      await redis.lpop('jobs');
     }
   }, 10);
   await vi.advanceTimersByTimeAsync(10);
-  expect(jobs).toBe(4);
+  expect(jobs).toBe(6);
 });
