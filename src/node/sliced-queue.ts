@@ -5,8 +5,8 @@
  *
  * (1) A test may start a command, wait for `process.nextTick` or a few promise jobs, and expect the
  *     reply. Runners also run many tests in one iteration of the loop, so elapsed time says little.
- *     A slice therefore ends only before a request for a job, and only in a loop of them: one slow
- *     job cannot fill it, and each test gets a new one.
+ *     A slice therefore ends only before a request for a job, in a loop of them, and while a timer
+ *     is pending. Jest and Vitest have timers of their own, so each test there gets a new slice.
  * (2) A test may also wait for `setImmediate` or `setTimeout(0)`. The queue gets a new slice before
  *     either of these fires.
  * (3) Under fake timers there is no slice. They cannot starve, and the replies that a test sees
@@ -45,6 +45,7 @@ export function slicedQueue(scope: () => object, isBetweenJobs: () => boolean): 
     const nowMs = monotonicMs();
     if (nowMs - checkedMs > freeStepMs) count(nowMs - checkedMs - freeStepMs);
     checkedMs = nowMs;
+    if (usedMs >= sliceMs && !process.getActiveResourcesInfo?.().includes('Timeout')) usedMs = 0;
     return usedMs >= sliceMs;
   };
   const renew = (): void => {
@@ -53,7 +54,7 @@ export function slicedQueue(scope: () => object, isBetweenJobs: () => boolean): 
   };
   const nextIteration = (run: () => void): void => {
     beginSlice();
-    const timer = setTimeout(renew, 1);
+    const timer = setTimeout(renew, 1).unref();
     setImmediate(() => {
       clearTimeout(timer);
       run();

@@ -188,6 +188,11 @@ test('node:test: ES modules, mock timers, and startServer without a socket', () 
   assert.match(node(directory, '--test-reporter=tap', 'clients.test.mjs'), /# pass 13\n# fail 0/);
 });
 
+test('node:test: the transport yields to a busy worker, but not between tests', () => {
+  const directory = project('node-busy', latest, ['node/busy.test.mjs']);
+  assert.match(node(directory, '--test-reporter=tap', 'busy.test.mjs'), /# pass 9\n# fail 0/);
+});
+
 test("clients of a test's own real server keep using it beside the drop-in", () => {
   const directory = project('real', latest, ['node/real-server.mjs']);
   const output = run(directory, process.execPath, 'real-server.mjs');
