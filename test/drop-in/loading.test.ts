@@ -27,7 +27,10 @@ writeFileSync(
 process.env.NODE_OPTIONS = `--max-old-space-size=1024 --require ${JSON.stringify(hook)}`;
 process.env.STARLING_CACHE_DIR = join(top, 'caches');
 // The first process with these flags makes the cache.
-run(top, process.execPath, '--eval', "require('starling')");
+const first = "require('starling'); process.getActiveResourcesInfo().join()";
+const leftByFirst = run(top, process.execPath, '--print', first);
+
+test('making the cache leaves no timer', () => assert.doesNotMatch(leftByFirst, /Timeout/));
 
 const body = `test('has its own instance of the package', async () => {
   expect(startServer.isUsed).toBeUndefined();

@@ -39,7 +39,7 @@ const script = `--[[ comment ]]
   if call('EXISTS', key) > 0 then redis.call('GET', key:match('%a+')) end
   return { call('HGETALL', key), call('TYPE', key)['ok'], (function() return t[1] end)() }`;
 
-/** The server has stopped serving when the function returns. */
+/** Leaves no timer behind, because one would change when the first tests get their replies. */
 export function rehearse(): Promise<void> {
   let nowMs = dateNow();
   const date = { now: () => nowMs } as DateConstructor;
@@ -62,12 +62,12 @@ export function rehearse(): Promise<void> {
   for (const command of commands.split(/,\s+/)) send(...command.split(' '));
   send('EVAL', script, '1', 'a', '2');
   send('EVALSHA', send('SCRIPT', 'LOAD', script).split('\r\n')[1], '1', 'a', '2');
-  sendOther('BZPOPMIN', 'z', '5');
+  sendOther('BZPOPMIN', 'z', '0');
   send('ZADD', 'z', '0', 'a');
   // The next request runs the tick.
   nowMs += 1000;
   send('GET', 'a');
   send('FLUSHALL');
   sendOther('QUIT');
-  return server.close();
+  return server.closeInBackground();
 }

@@ -275,7 +275,12 @@ export abstract class LiveNode<Node extends Runtime = Runtime>
   }
 
   #close(): Promise<void> {
-    return this.#next(async () => {
+    return held(this.closeInBackground());
+  }
+
+  /** Like `close`, but does not keep the process alive. Not part of the public API. */
+  closeInBackground(): Promise<void> {
+    return this.#enqueue(async () => {
       this.place.resume();
       const wasRunning = this.isRunning;
       if (wasRunning) await this.leave(this.#nodeRun, 'close');
@@ -316,9 +321,13 @@ export abstract class LiveNode<Node extends Runtime = Runtime>
   }
 
   #next(change: () => Promise<void>): Promise<void> {
+    return held(this.#enqueue(change));
+  }
+
+  #enqueue(change: () => Promise<void>): Promise<void> {
     const next = this.#change.then(change);
     this.#change = next.catch(() => {});
-    return held(next);
+    return next;
   }
 
   // Faults.
