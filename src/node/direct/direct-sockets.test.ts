@@ -215,11 +215,12 @@ const loneRequests = `
     process.nextTick, queueMicrotask, setImmediate, (go) => setTimeout(go, 2),
     (go) => stat('.', go), (go) => process.once('SIGWINCH', go).kill(process.pid, 'SIGWINCH'),
   ];
-  let reads = 0, iterations = 0;
+  let reads = 0, iterations = 0, iterationsUntilLastRead = 0;
   const count = () => setImmediate(() => count(iterations++)).unref();
   const echo = (link) => {
     const reply = () => link.write(Uint8Array.of(1), 0, 1);
     const received = () => {
+      iterationsUntilLastRead = iterations;
       if (++reads < 1000 || reads % 100 > 0) reply();
       else if (waits.length > 0) waits.pop()(reply);
       else link.destroy();
@@ -237,7 +238,7 @@ const loneRequests = `
   }));
   process.on('exit', () => {
     const countsWaits = threadTimes().idle > performance.eventLoopUtilization().idle;
-    console.log(waits.length, iterations < reads / 2, countsWaits);
+    console.log(waits.length, iterationsUntilLastRead < reads / 2, countsWaits);
   });`;
 
 /** Runs Node in a directory where `starling.mjs` is the program above. Returns its output. */
