@@ -16,12 +16,13 @@ import { sentinelDocs } from '../sentinel/docs.ts';
 import { backupDocs } from '../services/backup/docs.ts';
 import { journalDocs } from '../services/journal/docs.ts';
 import { shardDocs } from '../shards/admin/docs.ts';
-import { typeDocs } from '../types/registry.ts';
+import { registeredTypes } from '../types/registry.ts';
 
 export function docsOfDataServer(): Readonly<Record<string, CommandDoc>> {
   return {
     ...docs,
-    ...typeDocs(),
+    // The minifier of webpack 5.114.1 inlines a call of `typeDocs` here as a syntax error.
+    ...Object.fromEntries(registeredTypes.flatMap((type) => Object.entries(type.docs()))),
     ...clusterDocs,
     ...dumpDocs,
     ...migrateDocs,

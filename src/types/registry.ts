@@ -61,8 +61,7 @@ export function registerType(type: TypeDescriptor): void {
 
 /** The documentation of the commands of all registered types, by command name. */
 export function typeDocs(): Readonly<Record<string, CommandDoc>> {
-  // webpack's minifier turns a spread `Object.assign({}, ...list)` into a syntax error.
-  return Object.fromEntries(all.flatMap((type) => Object.entries(type.docs())));
+  return Object.assign({}, ...all.map((type) => type.docs()));
 }
 
 /**
