@@ -117,6 +117,8 @@ function isRunByCi(tree: string, file: string): boolean {
 function passes(tree: string, file: string): Promise<boolean> {
   const compiled = join(tree, 'dist', file.replace(/\.ts$/, '.js'));
   const args = ['--no-concurrent-recompilation', '--test', '--test-reporter=tap', compiled];
+  // A test that fails can leave a server running.
+  if (file in expectedFailures) args.unshift('--test-force-exit');
   const options = { cwd: tree, timeout: timeoutMs, maxBuffer: outputBytesMax };
   return new Promise((done) => {
     execFile(process.execPath, args, options, (_error, output, errors) => {
