@@ -155,12 +155,9 @@ runs, with ${software}, on ${machine}. Starling compares less well on a slower p
 function libraryRows(run: Run): string[][] {
   if (!run.has('applications')) return [];
   const ratio = (one: Measurement): number => ratiosOf(one).get('Redis')?.median ?? Number.NaN;
-  return [
-    ['at first', 'first round'],
-    ['later', 'later rounds'],
-  ].map(([when, rounds]) => {
-    const [mean] = findIn(run, 'applications', new RegExp(`^Geometric mean, ${rounds}$`));
-    const all = findIn(run, 'applications', new RegExp(`, per [^,]+, ${rounds}$`)).map(ratio);
+  return ['new server', 'long-running', 'long-running, with the AOF and a replica'].map((when) => {
+    const [mean] = findIn(run, 'applications', new RegExp(`^Geometric mean, ${when}$`));
+    const all = findIn(run, 'applications', new RegExp(`, per [^,]+, ${when}$`)).map(ratio);
     const summary = { median: ratio(mean), low: Math.min(...all), high: Math.max(...all) };
     const title = `${all.length} real libraries, ${when}: geometric mean (range)`;
     return [title + otherMachine(run, 'applications'), summaryText(summary), 'not measured'];

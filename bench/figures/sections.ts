@@ -35,14 +35,17 @@ versions of Node.js and outside Linux.`,
     id: 'applications',
     title: 'Real libraries',
     program: ['applications/main'],
+    runsOnce: true,
     text: `CPU time per operation with unmodified libraries, which leave the server far from
 saturated. Each library gets a new server that has finished its
-[warm-up](../operations/running.md#warm-up), and runs nine rounds of 300 to 10,000 operations. The
-later rounds are the last three. Queues have 10 jobs in flight, and the other libraries one to four
-operations. The row with a replica gives the sum of both servers, which share the core. The fixed
-rates send the [session mix](#traffic) on four connections, after 80,000 requests. "Node.js alone"
-is a server that only answers \`+OK\`. The
-[decision record](../decisions/application-cost.md) explains where the time goes.`,
+[warm-up](../operations/running.md#warm-up), and runs rounds of 300 to 10,000 operations. The row
+for a new server is the first round. The long-running rows are five rounds after Starling and Redis
+have taken turns for 45 seconds. Queues have 10 jobs in flight, and the other libraries one to four
+operations. The rows with the AOF and a replica give the sum of both servers, which share the core.
+The fixed rates send the [session mix](#traffic) on four connections, after at least 80,000
+requests. There, the rows with a replica give the primary's time alone. "Node.js alone" is a server
+that only answers \`+OK\`. The [decision record](../decisions/application-cost.md) explains where
+the time goes.`,
   },
   {
     id: 'aof',
