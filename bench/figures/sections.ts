@@ -178,7 +178,8 @@ and no clients. Its result is the sum of all its processes, from 80 seconds afte
     program: ['cpu', 'vectors'],
     text: `CPU time per command, with 768 dimensions and the default options. Clustered vectors
 resemble text embeddings. Uniform vectors have no structure, which is the worst case for an HNSW
-index. The server is warm unless the row says otherwise. Valkey has no vector sets.`,
+index. The server is warm unless the row says otherwise. In the rows for recall, the ratio
+compares recall, not speed. Valkey has no vector sets.`,
   },
   {
     id: 'knn',
