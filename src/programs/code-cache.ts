@@ -16,7 +16,7 @@ import { closeSync, existsSync, fstatSync, openSync, readFileSync, readSync } fr
 import { Module } from 'node:module';
 import { basename, dirname, join } from 'node:path';
 import { type Context, Script } from 'node:vm';
-import { findSandbox, isInSandbox } from '../node/sandbox.ts';
+import { findSandbox, isInSandbox } from '../node/guest/sandbox.ts';
 import { UserCache } from '../node/user-cache.ts';
 
 type Require = (id: string) => unknown;

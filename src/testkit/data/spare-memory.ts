@@ -5,7 +5,7 @@
  */
 import { Arena } from '../../memory/arena.ts';
 import { SpareChunks } from '../../memory/spare-chunks.ts';
-import { isInSandbox } from '../../node/sandbox.ts';
+import { isInSandbox } from '../../node/guest/sandbox.ts';
 import { clearTimeout, setTimeout } from '../../node/timers.ts';
 
 const bytesMax = 64 * 1024 * 1024;
