@@ -323,15 +323,17 @@ export class Shutdown {
   }
 
   #exit(end: RunEnd): void {
-    const { dataFiles, log, platform, replication } = this.#server;
+    const { aof, dataFiles, log, platform, replication } = this.#server;
     const { replicas } = replication;
-    replication.restart.ownFiles.exiting(end);
+    // After any other end than a crash, an AOF that lacks writes would count as restored.
+    const mayLackWrites = aof.log.state === 'on' && aof.log.writer.problem !== undefined;
+    replication.restart.ownFiles.exiting(mayLackWrites && end !== 'nosave' ? 'crash' : end);
     if (replicas.hasReport) this.#server.sendBeforeExit((last) => replicas.sendStream(last));
     dataFiles.markAof();
     replication.ledger.exiting();
     this.#removePidFile();
     this.#closeListeners();
-    this.#server.aof.log.lock.release();
+    aof.log.lock.release();
     log.write('warning', 'Redis is now ready to exit, bye bye...');
     platform.host.exit(0);
   }

@@ -440,6 +440,12 @@ export class AppendOnlyLog {
     this.#host.log('notice', 'Calling fsync() on the AOF file.');
     this.writer.flush(true);
     this.writer.syncNow();
+    const { length } = this.stream;
+    if (length === 0) return;
+    this.#host.log(
+      'warning',
+      `The AOF lacks the last ${length} bytes, which could not be written.`,
+    );
   }
 
   /** Reloads all files into a data set that the caller has emptied. An incomplete AOF fails. */

@@ -147,7 +147,11 @@ export class DataFiles {
   /** The relation of a snapshot that is taken now. */
   get relation(): AofRelation {
     const aof = this.#descendsFromAof ? this.#aof?.extent : undefined;
-    return aof && { aof, newer: this.#server.aof.log.state === 'on' ? 'same' : 'rdb' };
+    const { state, stream } = this.#server.aof.log;
+    if (aof === undefined || state !== 'on') return aof && { aof, newer: 'rdb' };
+    // The snapshot also has the buffered changes, which never reach the AOF if the disk stays full.
+    const [base, increment, bytes] = aof;
+    return { aof: [base, increment, bytes + stream.length], newer: 'same' };
   }
 
   /** Says how to publish a complete snapshot as the RDB file `to`. */

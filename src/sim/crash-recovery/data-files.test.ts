@@ -204,6 +204,50 @@ test('a snapshot that began before the last write to the AOF does not win', () =
   assert.equal(node.restart('yes'), 11);
 });
 
+/** Acknowledges one more key, which does not fit in the AOF but does in a compressed snapshot. */
+function overfillAof(node: Node): void {
+  const { disk } = node.machine;
+  disk.quotaBytes = disk.usedBytes + 20_000;
+  assert.equal(node.ask('SET', 'large', 'x'.repeat(30_000)), 'OK');
+  assert.match(String(node.ask('INFO', 'persistence')), /aof_last_write_status:err/);
+}
+
+for (const command of ['SHUTDOWN', 'SAVE', 'BGSAVE']) {
+  test(`a snapshot is kept if it has writes that the AOF could not take (${command})`, () => {
+    const node = nodeWith(10, 'yes');
+    overfillAof(node);
+    node.ask(command);
+    node.advance(2000);
+    assert.equal(/The AOF lacks the last 30\d{3} bytes/.test(node.log), command === 'SHUTDOWN');
+    node.machine.disk.quotaBytes = Number.POSITIVE_INFINITY;
+    assert.equal(node.restart('yes'), 10);
+    assert.match(node.log, /Not loading \/dump\.rdb/);
+    node.ask('SAVE');
+    assert.deepEqual(node.keptKeys(), [11]);
+  });
+}
+
+test('such a snapshot is not kept once the AOF has caught up', () => {
+  const node = nodeWith(10, 'yes');
+  overfillAof(node);
+  assert.equal(node.ask('SAVE'), 'OK');
+  node.machine.disk.quotaBytes = Number.POSITIVE_INFINITY;
+  node.advance(2000);
+  assert.equal(node.restart('yes'), 11);
+  assert.doesNotMatch(node.log, /Not loading/);
+  node.ask('SAVE');
+  assert.deepEqual(node.names(), []);
+});
+
+test('such a snapshot wins over an AOF that only CONFIG SET enabled', () => {
+  const node = nodeWith(10, 'no');
+  node.setAof('yes');
+  overfillAof(node);
+  node.ask('SHUTDOWN');
+  node.machine.disk.quotaBytes = Number.POSITIVE_INFINITY;
+  assert.equal(node.restart('no'), 11);
+});
+
 test('an AOF that only CONFIG SET enabled is loaded once, since it misses later writes', () => {
   const node = nodeWith(10, 'no');
   node.setAof('yes');

@@ -540,6 +540,20 @@ test('SHUTDOWN NOSAVE goes back to the last snapshot, but a later crash does not
   assert.deepEqual(keysOf(group), [2, 2, 2]);
 });
 
+test('a failover follows a shutdown that could not complete the AOF', () => {
+  const group = groupOf(9, 'empty', 'appendonly yes', 'save ""');
+  const old = group.primary;
+  const { disk } = old.machine;
+  disk.quotaBytes = disk.usedBytes + 1000;
+  send(group, old, 'SET', 'large', 'x'.repeat(2000));
+  send(group, old, 'SHUTDOWN');
+  group.until(() => !old.machine.isRunning);
+  disk.quotaBytes = Number.POSITIVE_INFINITY;
+  restart(group, old);
+  awaitSuccessor(group, old, 10_000);
+  assert.deepEqual(keysOf(group), [3, 3, 3]);
+});
+
 for (const line of ['repl-sync-replicas 1', 'replica-on-rollback refuse']) {
   test(`with ${line}, a failover follows SHUTDOWN NOSAVE`, () => {
     const group = groupOf(9, 'older', line);
