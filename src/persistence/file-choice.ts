@@ -93,6 +93,13 @@ export function inferAppendOnly(found: FoundFiles, isConfigured: boolean): boole
   return isRecorded || aof.modifiedMs > rdb.modifiedMs;
 }
 
+/**
+ * True if the AOF is shorter than recorded, so that it lacks writes which the RDB file may have.
+ */
+export function isAofCutShort({ aof, record }: FoundFiles): boolean {
+  return aof !== undefined && record !== undefined && compare(aof.extent, record.aof) < 0;
+}
+
 function validRecord({ rdb, record }: FoundFiles): FilesRecord | undefined {
   return record?.rdb === (rdb?.fingerprint ?? '') ? record : undefined;
 }

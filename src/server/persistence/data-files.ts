@@ -20,6 +20,7 @@ import {
   type FoundRdb,
   formatRecord,
   inferAppendOnly,
+  isAofCutShort,
   parseRecord,
 } from '../../persistence/file-choice.ts';
 import { readPart, surveyAof, surveyRdb } from '../../persistence/file-survey.ts';
@@ -109,7 +110,11 @@ export class DataFiles {
 
   /** Called before the first write, which a disabled AOF would miss. */
   loaded(): void {
-    if (!this.#isAofTaken) this.forgetSwitch();
+    if (this.#isAofTaken) return;
+    // Other writes will bring this AOF to the recorded size, and it would then seem complete.
+    if (this.#hasLoadedAof && isAofCutShort(this.#found)) {
+      this.#server.platform.disk.unlinkNow(this.#recordPath);
+    } else this.forgetSwitch();
   }
 
   #explain({ because, loads }: FileChoice): string {

@@ -227,6 +227,21 @@ for (const command of ['SHUTDOWN', 'SAVE', 'BGSAVE']) {
   });
 }
 
+for (const command of [['SET', 'k0', 'x'.repeat(40_000)], ['BGREWRITEAOF']]) {
+  test(`such a snapshot is still kept after a restart, ${command[0]} and a crash`, () => {
+    const node = nodeWith(10, 'yes');
+    overfillAof(node);
+    node.ask('SHUTDOWN');
+    node.machine.disk.quotaBytes = Number.POSITIVE_INFINITY;
+    node.restart('yes');
+    node.ask(...command);
+    node.advance(2000);
+    assert.equal(node.restart('yes'), 10);
+    node.ask('SAVE');
+    assert.deepEqual(node.keptKeys(), [11]);
+  });
+}
+
 test('such a snapshot is not kept once the AOF has caught up', () => {
   const node = nodeWith(10, 'yes');
   overfillAof(node);
