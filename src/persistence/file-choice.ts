@@ -94,10 +94,15 @@ export function inferAppendOnly(found: FoundFiles, isConfigured: boolean): boole
 }
 
 /**
- * True if the AOF is shorter than recorded, so that it lacks writes which the RDB file may have.
+ * Returns a new record if the AOF is shorter than recorded. Other writes would bring it to that
+ * size, and it would then seem to contain the RDB file. An extent that every AOF exceeds says that
+ * each file may have data of its own.
  */
-export function isAofCutShort({ aof, record }: FoundFiles): boolean {
-  return aof !== undefined && record !== undefined && compare(aof.extent, record.aof) < 0;
+export function recordOfShortAof({ aof, record }: FoundFiles): FilesRecord | undefined {
+  if (aof === undefined || record === undefined || compare(aof.extent, record.aof) >= 0) {
+    return undefined;
+  }
+  return { ...record, aof: [0, 0, 0], newer: 'rdb', isSwitchedOn: false };
 }
 
 function validRecord({ rdb, record }: FoundFiles): FilesRecord | undefined {

@@ -20,8 +20,8 @@ import {
   type FoundRdb,
   formatRecord,
   inferAppendOnly,
-  isAofCutShort,
   parseRecord,
+  recordOfShortAof,
 } from '../../persistence/file-choice.ts';
 import { readPart, surveyAof, surveyRdb } from '../../persistence/file-survey.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -111,10 +111,17 @@ export class DataFiles {
   /** Called before the first write, which a disabled AOF would miss. */
   loaded(): void {
     if (this.#isAofTaken) return;
-    // Other writes will bring this AOF to the recorded size, and it would then seem complete.
-    if (this.#hasLoadedAof && isAofCutShort(this.#found)) {
-      this.#server.platform.disk.unlinkNow(this.#recordPath);
-    } else this.forgetSwitch();
+    const record = this.#hasLoadedAof ? recordOfShortAof(this.#found) : undefined;
+    if (record === undefined) {
+      this.forgetSwitch();
+      return;
+    }
+    // Loading may have removed a damaged end, which `choose` took for writes.
+    const choice = this.preview();
+    if (choice.isOtherUnique && this.#own.delete(this.rdbPath)) {
+      this.#server.log.write('warning', this.#explain(choice));
+    }
+    this.#writeRecord(record, true);
   }
 
   #explain({ because, loads }: FileChoice): string {

@@ -263,6 +263,32 @@ test('such a snapshot wins over an AOF that only CONFIG SET enabled', () => {
   assert.equal(node.restart('no'), 11);
 });
 
+const increment = '/appendonlydir/appendonly.aof.1.incr.aof';
+
+test('an AOF that was cut to nothing is loaded at every start, even after a chown', () => {
+  const node = nodeWith(10, 'yes');
+  node.ask('SHUTDOWN');
+  const dump = node.content('/dump.rdb');
+  const cut = (platform: Platform) => putFile(platform, increment, new Uint8Array(0));
+  assert.equal(node.restart('yes', cut), 0);
+  node.advance(100);
+  // Writing the same bytes changes the file's status change time, as chown does.
+  assert.equal(node.restart('yes', copyIn(dump)), 0);
+});
+
+test('a snapshot is kept if the end of the AOF has turned into NUL bytes', () => {
+  const node = nodeWith(10, 'yes');
+  const { length } = node.content(increment);
+  node.fill(20);
+  node.ask('SHUTDOWN');
+  const damaged = node.content(increment).slice().fill(0, length);
+  const damage = (platform: Platform) => putFile(platform, increment, damaged);
+  assert.equal(node.restart('yes', damage), 10);
+  assert.equal(node.log.match(/Not loading \/dump\.rdb/g)?.length, 1);
+  node.ask('SAVE');
+  assert.deepEqual(node.keptKeys(), [20]);
+});
+
 test('an AOF that only CONFIG SET enabled is loaded once, since it misses later writes', () => {
   const node = nodeWith(10, 'no');
   node.setAof('yes');
