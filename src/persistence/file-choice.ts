@@ -102,7 +102,7 @@ export function recordOfShortAof({ aof, record }: FoundFiles): FilesRecord | und
   if (aof === undefined || record === undefined || compare(aof.extent, record.aof) >= 0) {
     return undefined;
   }
-  return { ...record, aof: [0, 0, 0], newer: 'rdb', isSwitchedOn: false };
+  return { ...record, aof: [0, 0, 0], newer: 'rdb' };
 }
 
 function validRecord({ rdb, record }: FoundFiles): FilesRecord | undefined {

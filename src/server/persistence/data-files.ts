@@ -111,17 +111,15 @@ export class DataFiles {
   /** Called before the first write, which a disabled AOF would miss. */
   loaded(): void {
     if (this.#isAofTaken) return;
+    this.forgetSwitch();
     const record = this.#hasLoadedAof ? recordOfShortAof(this.#found) : undefined;
-    if (record === undefined) {
-      this.forgetSwitch();
-      return;
-    }
+    if (record === undefined) return;
     // Loading may have removed a damaged end, which `choose` took for writes.
     const choice = this.preview();
     if (choice.isOtherUnique && this.#own.delete(this.rdbPath)) {
       this.#server.log.write('warning', this.#explain(choice));
     }
-    this.#writeRecord(record, true);
+    this.#writeRecord(record, false);
   }
 
   #explain({ because, loads }: FileChoice): string {

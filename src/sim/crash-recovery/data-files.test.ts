@@ -265,16 +265,23 @@ test('such a snapshot wins over an AOF that only CONFIG SET enabled', () => {
 
 const increment = '/appendonlydir/appendonly.aof.1.incr.aof';
 
-test('an AOF that was cut to nothing is loaded at every start, even after a chown', () => {
-  const node = nodeWith(10, 'yes');
-  node.ask('SHUTDOWN');
-  const dump = node.content('/dump.rdb');
-  const cut = (platform: Platform) => putFile(platform, increment, new Uint8Array(0));
-  assert.equal(node.restart('yes', cut), 0);
-  node.advance(100);
-  // Writing the same bytes changes the file's status change time, as chown does.
-  assert.equal(node.restart('yes', copyIn(dump)), 0);
-});
+for (const isFull of [false, true]) {
+  test(`an AOF that was cut to nothing is loaded at every start (full disk: ${isFull})`, () => {
+    const node = nodeWith(10, 'yes');
+    const { disk } = node.machine;
+    node.ask('SHUTDOWN');
+    const dump = node.content('/dump.rdb');
+    const cut = (platform: Platform): undefined => {
+      putFile(platform, increment, new Uint8Array(0));
+      if (isFull) disk.quotaBytes = disk.usedBytes;
+    };
+    assert.equal(node.restart('yes', cut), 0);
+    node.advance(100);
+    disk.quotaBytes = Number.POSITIVE_INFINITY;
+    // Writing the same bytes changes the file's status change time, as chown does.
+    assert.equal(node.restart('yes', copyIn(dump)), 0);
+  });
+}
 
 test('a snapshot is kept if the end of the AOF has turned into NUL bytes', () => {
   const node = nodeWith(10, 'yes');
