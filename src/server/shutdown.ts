@@ -294,7 +294,6 @@ export class Shutdown {
     const { aof, config, dataFiles, engine, log, replication, saving } = this.#server;
     replication.restart.writeFinalResumePoint();
     if (aof.log.state !== 'off') aof.log.flushNow();
-    const withoutSnapshot = aof.log.state === 'on' ? 'saved' : 'unsaved';
     const wants = save || (!nosave && replication.hasData && config.savePoints().length > 0);
     if (!wants || engine.isLoading || this.#server.raft?.applier.isReadable === false) {
       // The `nosave` of a signal comes from the configuration, and says nothing about this stop.
@@ -304,7 +303,7 @@ export class Shutdown {
       const keepsWrites =
         config.integer('repl-sync-replicas') > 0 ||
         config.enumeration('replica-on-rollback') === 'refuse';
-      this.#exit(choosesFiles && !keepsWrites ? 'nosave' : withoutSnapshot);
+      this.#exit(choosesFiles && !keepsWrites ? 'nosave' : 'unsaved');
       return;
     }
     log.write('notice', 'Saving the final RDB snapshot before exiting.');
@@ -317,7 +316,7 @@ export class Shutdown {
         replication.restart.tailFile.save();
       }
       if (failed === undefined) this.#exit('saved');
-      else if (force) this.#exit(withoutSnapshot);
+      else if (force) this.#exit('unsaved');
       else this.#stay();
     });
   }

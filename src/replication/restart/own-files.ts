@@ -32,7 +32,7 @@ import { type FoundFiles, formatFilesVersion, provesRestore } from './files-vers
 
 type FileOrigin = 'none' | 'own' | 'other';
 
-/** `saved` and `unsaved` are shutdowns with and without a complete file. */
+/** `saved` and `unsaved` are shutdowns with and without a final snapshot. */
 export type RunEnd = 'crash' | 'saved' | 'unsaved' | 'nosave';
 
 /** Release 0.4.0 wrote only the first three lines. */

@@ -540,6 +540,27 @@ test('SHUTDOWN NOSAVE goes back to the last snapshot, but a later crash does not
   assert.deepEqual(keysOf(group), [2, 2, 2]);
 });
 
+test('the first writes wait if a shutdown has left the latest data only in an unused AOF', () => {
+  const group = groupOf(9, 'older', 'save ""');
+  const [old, ...replicas] = group.servers;
+  send(group, old, 'CONFIG', 'SET', 'appendonly', 'yes');
+  group.advance(2000);
+  const manifest = dumpPath(old).replace('dump.rdb', 'appendonlydir/appendonly.aof.manifest');
+  const state = dumpPath(old).replace('dump.rdb', '.dump.rdb.state');
+  assert.ok(old.machine.disk.contentOf(manifest) !== undefined);
+  send(group, old, 'SHUTDOWN');
+  group.until(() => !old.machine.isRunning);
+  // Without this record, `appendonly no` selects the older snapshot.
+  put(old, state, new Uint8Array(0));
+  for (const { machine } of replicas) machine.pause();
+  restart(group, old);
+  send(group, old, 'DEL', 'saved');
+  assert.equal(keysOf(group)[0], 1);
+  for (const { machine } of replicas) machine.resume();
+  awaitSuccessor(group, old, 10_000);
+  assert.deepEqual(keysOf(group), [2, 2, 2]);
+});
+
 test('a failover follows a shutdown that could not complete the AOF', () => {
   const group = groupOf(9, 'empty', 'appendonly yes', 'save ""');
   const old = group.primary;
