@@ -545,9 +545,8 @@ test('the first writes wait if a shutdown has left the latest data only in an un
   const [old, ...replicas] = group.servers;
   send(group, old, 'CONFIG', 'SET', 'appendonly', 'yes');
   group.advance(2000);
-  const manifest = dumpPath(old).replace('dump.rdb', 'appendonlydir/appendonly.aof.manifest');
+  assert.equal(old.server?.aof.log.state, 'on');
   const state = dumpPath(old).replace('dump.rdb', '.dump.rdb.state');
-  assert.ok(old.machine.disk.contentOf(manifest) !== undefined);
   send(group, old, 'SHUTDOWN');
   group.until(() => !old.machine.isRunning);
   // Without this record, `appendonly no` selects the older snapshot.
