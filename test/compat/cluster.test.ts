@@ -58,6 +58,14 @@ async function found(t: TestContext): Promise<readonly ClusterNode[]> {
     });
   }
   for (const node of nodes.slice(3)) await linked(node);
+  // Redis 7.0 announces its new role only with a later heartbeat. Until then, its primary ignores
+  // its CLUSTER FAILOVER and the other primaries deny it their votes.
+  for (const { peer } of nodes) {
+    await until('the replicas are known', async () => {
+      const table = await peer.text('CLUSTER', 'NODES');
+      return nodes.slice(0, 3).every(({ id }) => table.includes(`slave ${id}`));
+    });
+  }
   return nodes;
 }
 
