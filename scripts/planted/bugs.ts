@@ -98,7 +98,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'a replica that was restarted has forgotten the database of the stream',
     about: 'redis 2eca8aed1',
     file: replication,
-    text: 'Math.max(0, this.restart.origin.database)',
+    text: 'Math.max(0, this.savedPosition.origin.database)',
     by: '0',
   },
   {

@@ -1,10 +1,10 @@
 /** The planted bugs of the rule for a primary that restarts; see bugs.ts. */
 import type { PlantedBug } from './bugs.ts';
 
-const rule = { about: 'docs/decisions/rollback.md', file: 'replication/rollback.ts' };
+const rule = { about: 'docs/decisions/rollback.md', file: 'replication/restart/rollback.ts' };
 const underSentinel = { ...rule, test: 'sim/sentinel/rollback.test.ts' };
 const withoutFailover = { ...rule, test: 'sim/replication/rollback.test.ts' };
-const inTheRule = { ...rule, test: 'replication/rollback.test.ts' };
+const inTheRule = { ...rule, test: 'replication/restart/rollback.test.ts' };
 
 export const plantedRollbackBugs: readonly PlantedBug[] = [
   {
@@ -60,7 +60,7 @@ export const plantedRollbackBugs: readonly PlantedBug[] = [
   {
     ...underSentinel,
     name: 'rollback: writes are refused without a quorum',
-    file: 'replication/replica/rollback-guard.ts',
+    file: 'replication/restart/rollback-guard.ts',
     text: "facts.failover !== 'possible'",
     by: "facts.failover === 'impossible'",
   },
@@ -81,14 +81,14 @@ export const plantedRollbackBugs: readonly PlantedBug[] = [
   {
     ...underSentinel,
     name: 'rollback: a displaced primary overwrites its file',
-    file: 'replication/primary/startup-data.ts',
+    file: 'replication/restart/startup-data.ts',
     text: 'mayBeRestored || this.wasRolledBack',
     by: 'mayBeRestored && !this.wasRolledBack',
   },
   {
     ...underSentinel,
     name: 'rollback: the first writes do not wait',
-    file: 'replication/primary/first-writes.ts',
+    file: 'replication/restart/first-writes.ts',
     text: 'if (sentinels === 0) return;',
     by: 'if (sentinels >= 0) return;',
   },
@@ -102,14 +102,14 @@ export const plantedRollbackBugs: readonly PlantedBug[] = [
   {
     ...withoutFailover,
     name: 'rollback: a deletion that finds nothing is in no ledger',
-    file: 'replication/primary/first-writes.ts',
+    file: 'replication/restart/first-writes.ts',
     text: 'else this.early.add(db.index, args);',
     by: '',
   },
   {
     ...withoutFailover,
     name: 'rollback: a restart further up a chain is ignored',
-    file: 'replication/rollback.ts',
+    file: 'replication/restart/rollback.ts',
     text: 'return !isRepointed;',
     by: 'return false;',
   },

@@ -32,7 +32,7 @@ function fieldsInSource(root: string): Set<string> {
   const source = [
     ...files,
     'src/services/backup/info.ts',
-    'src/replication/startup-report.ts',
+    'src/replication/restart/startup-report.ts',
     'src/raft/admin/status.ts',
     'src/shards/admin/status.ts',
   ]

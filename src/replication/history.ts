@@ -16,7 +16,7 @@
 import { asciiLower } from '../base/ascii.ts';
 import { assert } from '../base/assert.ts';
 import { Backlog } from './backlog.ts';
-import type { LastWrite } from './restart/data-position.ts';
+import type { LastWrite } from './position/data-position.ts';
 
 export const idLength = 40;
 export const noId = '0'.repeat(idLength);

@@ -11,7 +11,7 @@
 import { asciiLower } from '../base/ascii.ts';
 import { type History, noId } from './history.ts';
 import { readAncestors } from './lost-writes/ancestors.ts';
-import { type StartupReport, startupOf } from './startup-report.ts';
+import { type StartupReport, startupOf } from './restart/startup-report.ts';
 
 /** A server's current and former replication IDs, with their offsets. */
 export interface Lineage {

@@ -23,17 +23,18 @@ import type { Lineage } from './lineage.ts';
 import { DivergenceState } from './lost-writes/divergence-state.ts';
 import { Ledger } from './lost-writes/ledger.ts';
 import type { StreamPosition } from './lost-writes/lost-writes.ts';
-import { FirstWrites } from './primary/first-writes.ts';
+import { SavedPosition } from './position/saved-position.ts';
 import { Handover } from './primary/handover.ts';
 import { StreamProducer } from './primary/producer.ts';
 import { Replicas } from './primary/replicas.ts';
-import { StartupData } from './primary/startup-data.ts';
 import { SyncWrites } from './primary/sync-writes.ts';
 import { Waits } from './primary/waits.ts';
 import { type LinkOptions, PrimaryLink } from './replica/primary-link.ts';
-import { RollbackGuard } from './replica/rollback-guard.ts';
 import type { PrimaryStream } from './replica/stream.ts';
-import { Restart } from './restart/restart.ts';
+import { FirstWrites } from './restart/first-writes.ts';
+import { OwnFiles } from './restart/own-files.ts';
+import { RollbackGuard } from './restart/rollback-guard.ts';
+import { StartupData } from './restart/startup-data.ts';
 import {
   becomeFollower,
   becomeLeader,
@@ -66,7 +67,8 @@ export class Replication {
   readonly syncWrites: SyncWrites;
   readonly ledger: Ledger;
   readonly divergence: DivergenceState;
-  readonly restart: Restart;
+  readonly savedPosition: SavedPosition;
+  readonly ownFiles: OwnFiles;
   readonly startupData: StartupData;
   readonly firstWrites: FirstWrites;
   readonly rollback: RollbackGuard;
@@ -95,7 +97,8 @@ export class Replication {
     this.syncWrites = new SyncWrites(server, this);
     this.ledger = new Ledger(server, this);
     this.divergence = new DivergenceState(engine.keyspace.observers);
-    this.restart = new Restart(server, this);
+    this.savedPosition = new SavedPosition(server, this);
+    this.ownFiles = new OwnFiles(server);
     this.startupData = new StartupData(server, this);
     this.rollback = new RollbackGuard(server);
     engine.fed = (author) => {
@@ -143,18 +146,18 @@ export class Replication {
   start(): void {
     if (this.isRaftMember) return;
     const primary = this.#server.config.replicaOf();
-    const { source } = this.restart;
+    const { source } = this.savedPosition;
     const resumed = { canResume: source !== undefined, startsWithFile: source === 'rdb' };
     this.rollback.loaded();
     this.startupData.loaded();
     if (primary === undefined) {
-      this.restart.startedAsPrimary();
+      this.savedPosition.startedAsPrimary();
       this.firstWrites.begin(this.startupData.source);
     } else this.#connectTo({ ...primary, ...resumed });
     // Semi-synchronous writes need the stream anyway. This way it includes the first write.
     if (this.syncWrites.state !== 'off') this.producer.ensureBacklog();
     // The loaded AOF may not be on disk yet. With this write pending, no ACK claims that it is.
-    this.restart.updateResumePoint();
+    this.savedPosition.updateResumePoint();
   }
 
   /**
@@ -175,7 +178,7 @@ export class Replication {
   }
 
   #connectTo(options: LinkOptions): void {
-    const database = this.link?.session.database ?? Math.max(0, this.restart.origin.database);
+    const database = this.link?.session.database ?? Math.max(0, this.savedPosition.origin.database);
     const link = new PrimaryLink(this.#server, options);
     link.session.database = database;
     this.#change(becomeReplica(this.#role, link));
@@ -420,9 +423,9 @@ export class Replication {
   endTurn(end: TurnEnd): void {
     this.logSynced();
     if (!this.hasOutput) return;
-    const { producer, restart } = this;
+    const { producer, savedPosition } = this;
     producer.flush();
-    restart.tailFile.streamChanged();
+    savedPosition.tailFile.streamChanged();
     this.syncWrites.endTurn();
     producer.appendGetAck();
     this.#sentOffset = this.history.offset;
@@ -474,7 +477,7 @@ export class Replication {
     this.handover.advance();
     this.logSynced();
     this.link?.poll();
-    this.restart.updateResumePoint();
+    this.savedPosition.updateResumePoint();
     this.checkFollowed();
     this.firstWrites.tick(this.startupData.isSettled);
     const nowUs = this.#server.engine.monotonicUs();

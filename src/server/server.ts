@@ -22,10 +22,11 @@ import { GroupCommit } from '../persistence/group-commit.ts';
 import { Loading } from '../persistence/loading.ts';
 import type { RdbReceiver, RdbWriterOptions } from '../persistence/rdb/rdb-writer.ts';
 import { WriteRefusals } from '../persistence/refusals.ts';
+import { DataFiles } from '../persistence/restart/data-files.ts';
 import { snapshotThreads } from '../persistence/sliced-threads.ts';
 import { SnapshotJobs } from '../persistence/snapshot-jobs.ts';
+import { positionMark } from '../replication/position/data-position.ts';
 import { Replication } from '../replication/replication.ts';
-import { positionMark } from '../replication/restart/data-position.ts';
 import { Backups } from '../services/backup/backups.ts';
 import { cutMark } from '../services/backup/names.ts';
 import { StallMonitor } from '../services/journal/stall-monitor.ts';
@@ -44,7 +45,6 @@ import { MemoryReturn } from './memory-return.ts';
 import { OomScore } from './oom-score.ts';
 import { filesPerNode } from './open-files.ts';
 import { ServerAof } from './persistence/append-only.ts';
-import { DataFiles } from './persistence/data-files.ts';
 import { PreviousData } from './persistence/previous-data.ts';
 import { rdbFormat } from './persistence/rdb-format.ts';
 import { Saving } from './persistence/saving.ts';
@@ -168,7 +168,7 @@ export class Server extends Runtime {
 
   #writeLog(waiting: number): void {
     const startUs = this.engine.monotonicUs();
-    this.replication.restart.updateResumePoint();
+    this.replication.savedPosition.updateResumePoint();
     this.aof.log.writer.flush(false);
     const us = this.engine.monotonicUs() - startUs;
     this.metrics.logUs += us;

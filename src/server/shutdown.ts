@@ -292,7 +292,7 @@ export class Shutdown {
    */
   #save({ force, nosave, save }: ShutdownOptions): void {
     const { aof, config, dataFiles, engine, log, replication, saving } = this.#server;
-    replication.restart.writeFinalResumePoint();
+    replication.savedPosition.writeFinalResumePoint();
     if (aof.log.state !== 'off') aof.log.flushNow();
     const wants = save || (!nosave && replication.hasData && config.savePoints().length > 0);
     if (!wants || engine.isLoading || this.#server.raft?.applier.isReadable === false) {
@@ -313,7 +313,7 @@ export class Shutdown {
         log.write('warning', `Error trying to save the DB${outcome}`);
         this.#lost = failed.code === 'ECANCELED' ? undefined : failed.message;
       } else {
-        replication.restart.tailFile.save();
+        replication.savedPosition.tailFile.save();
       }
       if (failed === undefined) this.#exit('saved');
       else if (force) this.#exit('unsaved');
@@ -326,7 +326,7 @@ export class Shutdown {
     const { replicas } = replication;
     // After any other end than a crash, an AOF that lacks writes would count as restored.
     const mayLackWrites = aof.log.state === 'on' && aof.log.writer.problem !== undefined;
-    replication.restart.ownFiles.exiting(mayLackWrites && end !== 'nosave' ? 'crash' : end);
+    replication.ownFiles.exiting(mayLackWrites && end !== 'nosave' ? 'crash' : end);
     if (replicas.hasReport) this.#server.sendBeforeExit((last) => replicas.sendStream(last));
     dataFiles.markAof();
     replication.ledger.exiting();

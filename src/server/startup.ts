@@ -214,7 +214,7 @@ class ServerLaunch extends Launch<Server> {
     this.log.write('notice', `The data directory is ${this.config.directory()}`);
     removeLeftovers(server.platform, server.engine.log);
     server.dataFiles.ownRdb();
-    server.replication.restart.ownFiles.survey();
+    server.replication.ownFiles.survey();
   }
 
   /** A Raft member goes on at once, because it needs the other members to get its data. */
@@ -241,7 +241,7 @@ class ServerLaunch extends Launch<Server> {
     if (this.#options.beginsEmpty !== true) server.saving.warnIfUnwritable();
     server.oomScore.apply();
     const { historyId } = this.#options;
-    if (historyId !== undefined) server.replication.restart.initReplicationId(historyId);
+    if (historyId !== undefined) server.replication.savedPosition.initReplicationId(historyId);
     server.replication.start();
     server.cluster?.start(this.#options.beginsEmpty === true);
     this.#options.started?.(server);

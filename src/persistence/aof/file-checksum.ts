@@ -7,7 +7,7 @@
 import { latin1Bytes } from '../../base/bytes.ts';
 import { Crc64 } from '../../base/crc64.ts';
 import { Failure } from '../../platform/failure.ts';
-import { noChecksum, readPart, trailerBytes } from '../file-survey.ts';
+import { noChecksum, readPart, trailerBytes } from '../restart/file-survey.ts';
 import type { LoaderHost } from './file-loader.ts';
 
 const pieceBytes = 1024 * 1024;

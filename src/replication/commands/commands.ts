@@ -11,7 +11,7 @@ import { idLength } from '../history.ts';
 import type { FailoverPlan, FailoverTarget } from '../primary/failover.ts';
 import { type Preferences, readPreferences } from '../primary/preferences.ts';
 import { filesCapability, versionLineBytesMax } from '../restart/files-version.ts';
-import { type RollbackState, semiSyncMark } from '../rollback.ts';
+import { type RollbackState, semiSyncMark } from '../restart/rollback.ts';
 import { replicationRows } from './rows.ts';
 
 export interface RoleReplyReplica {

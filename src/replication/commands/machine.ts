@@ -8,7 +8,7 @@ import type { ReplicationHost } from '../host.ts';
 import type { FailoverPlan } from '../primary/failover.ts';
 import type { Preferences } from '../primary/preferences.ts';
 import type { Replication } from '../replication.ts';
-import type { RollbackState } from '../rollback.ts';
+import type { RollbackState } from '../restart/rollback.ts';
 import type { DiskRequirement, ReplicationMachine, RoleReply } from './commands.ts';
 
 export class ServerReplication implements ReplicationMachine {

@@ -6,7 +6,7 @@
  *   changes ──▶ `stream` ──▶ at the end of the turn: backlog ──▶ replicas
  *
  * (1) A primary without a backlog does not encode its writes, so replication costs nothing until
- *     the first replica connects. `first-writes.ts` is the exception.
+ *     the first replica connects. `restart/first-writes.ts` is the exception.
  * (2) The backlog receives only whole units, in the order in which they were produced.
  * (3) A replica or a follower never adds its own commands to the stream.
  */
@@ -15,8 +15,8 @@ import { FeedStream } from '../../engine/feed.ts';
 import { encodeRequest } from '../../resp/request-writer.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';
+import { semiSyncMark } from '../restart/rollback.ts';
 import { producesStream } from '../role.ts';
-import { semiSyncMark } from '../rollback.ts';
 
 const ping = encodeRequest(['PING']);
 const getAck = encodeRequest(['REPLCONF', 'GETACK', '*']);

@@ -27,7 +27,7 @@ import { idLength } from '../history.ts';
 import { type Lineage, LineageReader, type PrimaryReport } from '../lineage.ts';
 import { backupCapability, rdbCapabilities } from '../primary/preferences.ts';
 import { filesCapability } from '../restart/files-version.ts';
-import type { RollbackState } from '../rollback.ts';
+import type { RollbackState } from '../restart/rollback.ts';
 import { syncBufferCapability } from '../sync-frames.ts';
 
 export interface HandshakePlan {

@@ -130,7 +130,7 @@ export class PayloadReceiver {
     assert(!replication.hasData, 'full sync: the old history ended before the data was replaced');
     const database = Math.max(0, this.#reception.database);
     replication.adopt(id === '' ? this.#server.randomId() : id, Math.max(0, offset), database);
-    replication.restart.payloadLoaded(this.#reception.memos);
+    replication.savedPosition.payloadLoaded(this.#reception.memos);
     engine.stats.dirty++;
     this.#note('Finished with success', 'sync');
     this.#owner.loaded(database);

@@ -15,14 +15,14 @@ import { noId } from '../history.ts';
 import type { ReplicationHost } from '../host.ts';
 import { explain, type Resync, reasonOf } from '../journal.ts';
 import type { Lineage, PrimaryReport } from '../lineage.ts';
-import type { RollbackState } from '../rollback.ts';
+import type { RollbackState } from '../restart/rollback.ts';
+import type { RollbackGuard } from '../restart/rollback-guard.ts';
 import { FrameReader } from '../sync-frames.ts';
 import { Fence } from './fence.ts';
 import { Handshake, type HandshakeOutcome } from './handshake.ts';
 import { identityOf } from './identity.ts';
 import { LinkCarrier } from './link-carrier.ts';
 import { loadsFromSocket, PayloadReceiver, type SyncPoint } from './payload-receiver.ts';
-import type { RollbackGuard } from './rollback-guard.ts';
 import { PrimaryStream } from './stream.ts';
 import { SyncBuffer } from './sync-buffer.ts';
 import { SyncWaits } from './sync-waits.ts';
@@ -102,7 +102,7 @@ export class PrimaryLink extends UpstreamLink {
         if (hasWrite) server.replication.history.wrote();
       },
       filesReported: (version) => {
-        server.replication.restart.ownFiles.primaryVersion = version;
+        server.replication.ownFiles.primaryVersion = version;
       },
       reportError: (line) => server.log.write('warning', line),
     });
@@ -168,7 +168,7 @@ export class PrimaryLink extends UpstreamLink {
 
   protected newHandshake(connection: Connection): Handshake {
     this.#carrier.connection = connection;
-    const { handover, history, ledger, restart } = this.#server.replication;
+    const { handover, history, ledger, ownFiles } = this.#server.replication;
     const handsOver = handover.failover.isHandingOver;
     const identity = identityOf(this.#server);
     // A user may lack the permission for INFO, and must then ask again before PSYNC.
@@ -181,7 +181,7 @@ export class PrimaryLink extends UpstreamLink {
       declines: (report) => this.#declines(report),
       loadsFromSocket: loadsFromSocket(this.#server),
       syncBufferBytes: this.syncBuffer.renewLimit(),
-      filesVersion: restart.ownFiles.primaryVersion,
+      filesVersion: ownFiles.primaryVersion,
       makesBackups: this.#server.backups.isOn,
       isPipelined: this.downSinceMs > 0 && this.canResume && mayPipeline,
     });
@@ -397,7 +397,7 @@ export class PrimaryLink extends UpstreamLink {
     this.machine.online();
     this.rollback.inSync();
     replication.startupData.superseded();
-    replication.restart.ownFiles.primaryVersion = '';
+    replication.ownFiles.primaryVersion = '';
     this.#waits.lesserData = undefined;
     this.hasOwnData = true;
     // The sync succeeded, so this server has no writes that the primary lacks.

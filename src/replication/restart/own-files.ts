@@ -23,11 +23,11 @@ import {
   manifestName,
   parseManifest,
 } from '../../persistence/aof/manifest.ts';
-import { readPart, surveyRdb } from '../../persistence/file-survey.ts';
+import { readPart, surveyRdb } from '../../persistence/restart/file-survey.ts';
 import type { FileStat } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ReplicationHost } from '../host.ts';
-import { formatDataPosition } from './data-position.ts';
+import { formatDataPosition } from '../position/data-position.ts';
 import { type FoundFiles, formatFilesVersion, provesRestore } from './files-version.ts';
 
 type FileOrigin = 'none' | 'own' | 'other';
@@ -226,11 +226,12 @@ export class OwnFiles {
   /** See (5). */
   #adoptRdb(): void {
     const { dataFiles, replication } = this.#server;
-    const { id, isReplica, restart, startupData } = replication;
-    if (!restart.hasLoadedRdb || this.#stampOf(dataFiles.rdbPath) !== this.#atStart.rdb) return;
+    const { id, isReplica, savedPosition, startupData } = replication;
+    if (!savedPosition.hasLoadedRdb || this.#stampOf(dataFiles.rdbPath) !== this.#atStart.rdb)
+      return;
     const isRestored = this.found.rdb === 'other' || this.restoredPosition !== '';
     if (isRestored && !isReplica && startupData.report !== undefined) {
-      const offset = restart.origin.isKnown ? restart.origin.offset : 0;
+      const offset = savedPosition.origin.isKnown ? savedPosition.origin.offset : 0;
       const lastWrite = { offset, isExact: false };
       this.restoredPosition = formatDataPosition({ id, offset, lastWrite });
     }

@@ -2,7 +2,7 @@
 import type { InfoField, InfoSection } from '../../engine/info/info.ts';
 import { reasonNames } from '../../replication/journal.ts';
 import type { PrimaryLink } from '../../replication/replica/primary-link.ts';
-import { startupInfo } from '../../replication/startup-report.ts';
+import { startupInfo } from '../../replication/restart/startup-report.ts';
 import type { Server } from '../server.ts';
 
 const secondMs = 1000;

@@ -77,7 +77,7 @@ export class SnapshotBases implements BaseWriter {
       libraries: this.#server.scripting.functions.codes,
       auxiliaryCommands: this.#server.engine.keyspace.auxiliary.commands(),
       usesRedis88: config.enumeration('rdb-version') !== '10',
-      pings: replication.restart.basePings(),
+      pings: replication.savedPosition.basePings(),
       slotImports: this.#server.cluster?.slotImportWords ?? [],
     };
   }

@@ -45,11 +45,12 @@ function openRdb(
     replaces,
     library: (code: string) => loading.library(code, replaces),
     aux: (aux: string, value: string) => {
-      server.replication.restart.origin.take(aux, value);
+      server.replication.savedPosition.origin.take(aux, value);
       common.aux?.(aux, value);
     },
     dropped: (database: number, key: Uint8Array, start: number, end: number) => {
-      if (starts) server.replication.restart.expiredKeySkipped(database, key.slice(start, end));
+      if (starts)
+        server.replication.savedPosition.expiredKeySkipped(database, key.slice(start, end));
     },
   };
   const { disk, rdbPath } = directory;
@@ -153,7 +154,7 @@ function loadLog(server: Server, done: Done<undefined>): void {
     }
     logSource(server, found.outcome === 'none' ? undefined : server.dataFiles.aofPath);
     if (isEnabled) {
-      server.replication.restart.aofLoaded(found.resumePoint);
+      server.replication.savedPosition.aofLoaded(found.resumePoint);
       server.backups.recall();
     }
     done(undefined);
@@ -175,7 +176,7 @@ function loadSnapshot(server: Server, done: Done<undefined>, arriving?: Arriving
         done(failureOf(server, load));
         return;
       }
-      server.replication.restart.rdbLoaded();
+      server.replication.savedPosition.rdbLoaded();
       server.log.write('notice', `DB loaded from disk: ${secondsPassed()} seconds`, 'life');
       logSource(server, arriving?.path ?? server.directory.rdbPath);
       done(undefined);

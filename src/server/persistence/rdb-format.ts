@@ -50,7 +50,7 @@ export function rdbFormat(
     ['ctime', String(Math.floor(nowMs / 1000))],
     ['used-mem', String(memory.usedBytes)],
     ...(use === 'base' || use === 'flushed' ? [] : historyFields(server)),
-    ...server.replication.restart.auxFields(),
+    ...server.replication.savedPosition.auxFields(),
     ['aof-base', use === 'base' ? '1' : '0'],
     ...(server.cluster?.slotImports ?? []).map((text): [string, string] => [slotImportField, text]),
   ];

@@ -25,10 +25,10 @@ import {
   type RdbFilePlan,
   temporaryPath,
 } from '../../persistence/rdb-file.ts';
+import type { AofRelation } from '../../persistence/restart/data-files.ts';
 import { lackOfMemory, rootsOf } from '../../persistence/snapshot-jobs.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
-import type { AofRelation } from './data-files.ts';
 import { type FileUse, rdbFormat } from './rdb-format.ts';
 import { cancelled, writeSnapshot, writeSnapshotNow } from './snapshot-files.ts';
 
@@ -348,7 +348,7 @@ export class Saving {
     this.#savedAtSeconds = this.#monotonicSeconds;
     this.failuresInARow = 0;
     this.#refuseWrites();
-    this.#server.replication.restart.ownFiles.saved();
+    this.#server.replication.ownFiles.saved();
   }
 
   /** Applies `stop-writes-on-bgsave-error`. */

@@ -112,7 +112,7 @@ for (const [flush, source] of [
     assert.equal(ask(primary, ...flush), 'OK');
     restart();
     assert.deepEqual(state(), { ...untroubled, keys: 0 });
-    assert.equal(shard.server(primary).replication.restart.source, source);
+    assert.equal(shard.server(primary).replication.savedPosition.source, source);
   });
 }
 

@@ -21,7 +21,7 @@ test('a save can end in the turn in which a waiting replica gets output', () => 
   const group = settledGroup();
   const { server } = group.primary;
   assert.ok(server !== undefined);
-  const { replicas, restart } = server.replication;
+  const { ownFiles, replicas } = server.replication;
   group.world.turnUs = 20_000;
   const [, replica] = group.servers;
   replica.machine.stop();
@@ -30,7 +30,7 @@ test('a save can end in the turn in which a waiting replica gets output', () => 
   const hasOutput = (): boolean =>
     [...replicas.all()].some(({ connection }) => connection.session.reply.length > 0);
   group.until(hasOutput);
-  server.event(() => restart.ownFiles.saved());
+  server.event(() => ownFiles.saved());
   group.advance(30);
   assert.equal(hasOutput(), false);
 });

@@ -20,7 +20,6 @@ import {
   positionMark,
 } from './data-position.ts';
 import { Origin } from './origin.ts';
-import { OwnFiles } from './own-files.ts';
 import { TailFile } from './tail-file.ts';
 
 /**
@@ -29,11 +28,10 @@ import { TailFile } from './tail-file.ts';
  */
 const flushedBytes = 64 * 1024;
 
-export class Restart {
+export class SavedPosition {
   /** The replication position recorded in the last loaded file. */
   readonly origin = new Origin();
   readonly tailFile: TailFile;
-  readonly ownFiles: OwnFiles;
   /** True if start-up has loaded an RDB file, with or without a position. */
   hasLoadedRdb = false;
   /** Where the restored position came from, or undefined if none was restored. */
@@ -45,7 +43,6 @@ export class Restart {
     this.#server = server;
     this.#replication = replication;
     this.tailFile = new TailFile(server);
-    this.ownFiles = new OwnFiles(server);
     server.loading.memo = (name, text) => {
       if (name === positionField) server.loading.position = text;
       else replication.divergence.take([name, text]);

@@ -10,7 +10,7 @@
  *     if it was created or written after the record, or lacks the time that a shutdown gave it.
  *     Its owner, mode and links do not matter.
  */
-import { assert } from '../base/assert.ts';
+import { assert } from '../../base/assert.ts';
 
 const unrecordedMs = -1;
 

@@ -1,7 +1,7 @@
 /**
  * The primary's side of a rollback. A primary cannot tell that it has started with less than it
  * had. It reports what it loaded (`startup-report.ts`), and a replica that has more
- * sends REPLCONF ROLLBACK once a second (`replica/rollback-guard.ts`).
+ * sends REPLCONF ROLLBACK once a second (`rollback-guard.ts`).
  *
  * (1) The primary then keeps its writes in the backlog, so that they reach the ledger if it is
  *     replaced.
@@ -14,14 +14,14 @@
 
 import type { RoleGuard } from '../../engine/engine.ts';
 import type { Session } from '../../engine/session.ts';
-import { surveyAof } from '../../persistence/file-survey.ts';
+import { surveyAof } from '../../persistence/restart/file-survey.ts';
 import type { Continuation } from '../history.ts';
 import type { ReplicationHost } from '../host.ts';
+import { parseDataPosition } from '../position/data-position.ts';
 import type { Replication } from '../replication.ts';
-import { parseDataPosition } from '../restart/data-position.ts';
-import { failoverWindowSeconds, type RollbackState } from '../rollback.ts';
-import type { StartupReport } from '../startup-report.ts';
 import { olderDataLine, restoredLine } from './older-data.ts';
+import { failoverWindowSeconds, type RollbackState } from './rollback.ts';
+import type { StartupReport } from './startup-report.ts';
 
 const secondUs = 1_000_000;
 /** How long a replica's report is valid. */
@@ -63,7 +63,8 @@ export class StartupData {
   loaded(): void {
     this.#sinceUs = this.#nowUs;
     this.#wasEmpty = this.#replication.isEmpty;
-    const { hasLoadedRdb, origin, ownFiles } = this.#replication.restart;
+    const { ownFiles, savedPosition } = this.#replication;
+    const { hasLoadedRdb, origin } = savedPosition;
     const fromRedis = origin.isKnown ? `${origin.id}:${origin.offset}` : '';
     const restored = hasLoadedRdb ? ownFiles.restoredPosition : '';
     const position = parseDataPosition(restored || this.#server.loading.position || fromRedis);
@@ -74,15 +75,15 @@ export class StartupData {
 
   #sourceOf(hasPosition: boolean): StartupReport['source'] {
     const { aof, config } = this.#server;
-    const { isEmpty, restart } = this.#replication;
-    const { found } = restart.ownFiles;
+    const { isEmpty, ownFiles, savedPosition } = this.#replication;
+    const { found } = ownFiles;
     if (found.rdb === 'none' && found.aof === 'none') {
       const isAutomatic = config.bool('restore-if-empty') && config.text('restore-to') === '';
       if (config.text('restore-from') !== '' && !isAutomatic) return 'other';
       if (isEmpty && !hasPosition) return 'none';
       return isAutomatic ? 'own' : 'other';
     }
-    if (restart.hasLoadedRdb) return found.rdb === 'own' ? 'own' : 'other';
+    if (savedPosition.hasLoadedRdb) return found.rdb === 'own' ? 'own' : 'other';
     if (hasPosition) return found.aof === 'own' ? 'own' : 'other';
     // A restored snapshot without keys is not loaded in place of the AOF.
     if (!isEmpty || found.rdb === 'other') return 'other';
@@ -115,7 +116,7 @@ export class StartupData {
 
   /** Called with the version of this server's files that a replica remembers. */
   filesRecalled(version: string): void {
-    const { ownFiles } = this.#replication.restart;
+    const { ownFiles } = this.#replication;
     if (this.source !== 'own' || !ownFiles.recalled(version)) return;
     this.#loaded = { ...this.#loaded, source: 'other' };
     this.#hasExplained = true;
@@ -140,11 +141,11 @@ export class StartupData {
 
   /** Called before a full sync. Some restores look like a crash, and must not lose their file. */
   keepLoadedFile(): void {
-    const { hasLoadedRdb, ownFiles } = this.#replication.restart;
+    const { ownFiles, savedPosition } = this.#replication;
     const { source } = this.#loaded;
     if (this.#sinceUs === undefined || source === 'none') return;
     const isFinalSnapshot = source === 'own' && ownFiles.lastEnd === 'saved';
-    const mayBeRestored = this.wasReplaced && hasLoadedRdb && !isFinalSnapshot;
+    const mayBeRestored = this.wasReplaced && savedPosition.hasLoadedRdb && !isFinalSnapshot;
     if (mayBeRestored || this.wasRolledBack) this.#server.dataFiles.keepLoaded();
   }
 

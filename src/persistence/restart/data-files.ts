@@ -1,16 +1,22 @@
 /**
  * Tracks which of the server's files the data in memory descends from. It chooses the file to load
- * (`persistence/file-choice.ts`), and writes the record for the next start.
+ * (`file-choice.ts`), and writes the record for the next start.
  *
  * The server destroys only files that it has loaded or written, or that those files contain. Any
- * other file is moved aside (`previous-data.ts`).
+ * other file is moved aside (`server/persistence/previous-data.ts`).
  *
  * A file is moved only when it is about to be replaced. Until then, correcting `appendonly` is
  * enough to load it, and another server may be using it.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
-import { loadedFiles, type Manifest } from '../../persistence/aof/manifest.ts';
-import type { Move } from '../../persistence/directory/publish.ts';
+import type { Config } from '../../engine/config/config.ts';
+import type { EngineLog } from '../../engine/engine.ts';
+import { Failure } from '../../platform/failure.ts';
+import type { Platform } from '../../platform/platform.ts';
+import type { AppendOnlyLog } from '../aof/log.ts';
+import { loadedFiles, type Manifest } from '../aof/manifest.ts';
+import type { DataDirectory } from '../directory/data-directory.ts';
+import type { Move } from '../directory/publish.ts';
 import {
   chooseFile,
   type FileChoice,
@@ -22,10 +28,23 @@ import {
   inferAppendOnly,
   parseRecord,
   recordOfShortAof,
-} from '../../persistence/file-choice.ts';
-import { readPart, surveyAof, surveyRdb } from '../../persistence/file-survey.ts';
-import { Failure } from '../../platform/failure.ts';
-import type { Server } from '../server.ts';
+} from './file-choice.ts';
+import { readPart, surveyAof, surveyRdb } from './file-survey.ts';
+
+export interface DataFilesHost {
+  readonly platform: Platform;
+  readonly config: Config;
+  readonly log: { readonly write: EngineLog };
+  readonly directory: DataDirectory;
+  readonly aof: { readonly log: AppendOnlyLog };
+  readonly previousData: {
+    replaceFile(temporary: string, path: string): Failure | undefined;
+    keepAof(manifest: Manifest): void;
+  };
+  readonly replication: { readonly ownFiles: { rdbWritten(): void } };
+  /** Set in Raft mode. */
+  readonly raft: object | undefined;
+}
 
 /** How a snapshot relates to the AOF. Undefined if there is none, or if they are unrelated. */
 export type AofRelation = Pick<FilesRecord, 'aof' | 'newer'> | undefined;
@@ -41,7 +60,7 @@ export class DataFiles {
   keepsAof = false;
   /** The fingerprint of an RDB file that the program around the server knows to be in the AOF. */
   loggedRdb: string | undefined;
-  readonly #server: Server;
+  readonly #server: DataFilesHost;
   /** The fingerprints of the RDB files that may be overwritten, by path. */
   readonly #own = new Map<string, string>();
   /** The fingerprint of the RDB file at start-up, or empty if there was none. */
@@ -52,7 +71,7 @@ export class DataFiles {
   /** True if another server is writing the AOF and the record. */
   #isAofTaken = false;
 
-  constructor(server: Server) {
+  constructor(server: DataFilesHost) {
     this.#server = server;
   }
 
@@ -178,7 +197,7 @@ export class DataFiles {
       : platform.disk.renameNow(temporary, path);
     if (failed !== undefined) return failed;
     this.ownRdb(path);
-    if (path === this.rdbPath) this.#server.replication.restart.ownFiles.rdbWritten();
+    if (path === this.rdbPath) this.#server.replication.ownFiles.rdbWritten();
     if (relation !== undefined && path === this.rdbPath) this.#record(relation);
     return undefined;
   }

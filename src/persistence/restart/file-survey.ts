@@ -1,10 +1,10 @@
 /** Identifies an RDB file or an AOF without loading it. */
-import { latin1 } from '../base/bytes.ts';
-import { Checksum } from '../base/checksum.ts';
-import type { Disk, FileStat } from '../platform/disk.ts';
-import { Failure } from '../platform/failure.ts';
-import { type AofDirectory, isMissing } from './aof/directory.ts';
-import { isEmpty, lastIncrement, loadedFiles, type Manifest } from './aof/manifest.ts';
+import { latin1 } from '../../base/bytes.ts';
+import { Checksum } from '../../base/checksum.ts';
+import type { Disk, FileStat } from '../../platform/disk.ts';
+import { Failure } from '../../platform/failure.ts';
+import { type AofDirectory, isMissing } from '../aof/directory.ts';
+import { isEmpty, lastIncrement, loadedFiles, type Manifest } from '../aof/manifest.ts';
 import type { FoundAof, FoundRdb } from './file-choice.ts';
 
 export const trailerBytes = 8;

@@ -10,7 +10,7 @@
 import type { Command } from '../../engine/command.ts';
 import type { ReplicationHost } from '../host.ts';
 import { EarlyWrites } from '../lost-writes/early-writes.ts';
-import type { StartupReport } from '../startup-report.ts';
+import type { StartupReport } from './startup-report.ts';
 
 const holdMs = 3000;
 /** Every replica knows these commands, and their effect does not depend on the time. */
@@ -34,7 +34,7 @@ export class FirstWrites {
   /** Called when the server starts as a primary. */
   begin(source: StartupReport['source']): void {
     const { engine, ownPort, replication } = this.#server;
-    const { isSurveyed, lastEnd, replicas, sentinels } = replication.restart.ownFiles;
+    const { isSurveyed, lastEnd, replicas, sentinels } = replication.ownFiles;
     if (!isSurveyed || ownPort === 0 || (source === 'other' && lastEnd === undefined)) return;
     if (replication.history.backlog === undefined) this.early.begin();
     this.#hasOwnFile = source === 'own';

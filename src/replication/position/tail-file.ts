@@ -1,7 +1,7 @@
 /**
  * Stores the last bytes of the replication stream in a file next to the RDB file. With these bytes,
  * lagging replicas can resync partially after this server restarts, and this server can still find
- * any writes that a new primary lacks. The file format is in `replication/restart/stream-tail.ts`.
+ * any writes that a new primary lacks. The file format is in `stream-tail.ts`.
  *
  *   at shutdown, after the RDB file is saved ──▶ the tail file is written
  *   at start-up                              ──▶ it is read, and kept until the stream grows

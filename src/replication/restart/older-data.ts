@@ -1,10 +1,10 @@
 /**
  * Words the log line that says why a replica may give up newer data for what this primary loaded at
- * start-up. It decides nothing: the replica does that, by the rule in `../rollback.ts`.
+ * start-up. It decides nothing: the replica does that, by the rule in `rollback.ts`.
  */
 import type { ReplicationHost } from '../host.ts';
-import { failoverWindowSeconds } from '../rollback.ts';
-import type { StartupReport } from '../startup-report.ts';
+import { failoverWindowSeconds } from './rollback.ts';
+import type { StartupReport } from './startup-report.ts';
 
 export const restoredLine = (reason: string): string =>
   `The data files count as restored: ${reason}.`;
@@ -21,7 +21,8 @@ export function olderDataLine(
 }
 
 function whyNotOwn({ config, replication }: ReplicationHost): string {
-  const { hasLoadedRdb, ownFiles } = replication.restart;
+  const { ownFiles } = replication;
+  const { hasLoadedRdb } = replication.savedPosition;
   const { found } = ownFiles;
   if (found.rdb === 'none' && found.aof === 'none' && config.text('restore-from') !== '') {
     return restoredLine('restore-from has taken them from a backup');
@@ -33,7 +34,7 @@ function whyNotOwn({ config, replication }: ReplicationHost): string {
 
 function whyNoFailover(server: ReplicationHost, { hasNewWrites, seconds }: StartupReport): string {
   const { cluster, replication } = server;
-  if (cluster === undefined && replication.restart.ownFiles.sentinels === 0) {
+  if (cluster === undefined && replication.ownFiles.sentinels === 0) {
     return 'no Sentinel is known that could run a failover';
   }
   if (seconds >= failoverWindowSeconds) {

@@ -2,14 +2,14 @@
  * What a primary loaded at start-up, as it reports that in INFO. For Redis, Valkey and earlier
  * releases, as much as is certain is inferred from other fields.
  */
-import type { InfoField } from '../engine/info/info.ts';
-import { noId } from './history.ts';
-import type { Lineage } from './lineage.ts';
+import type { InfoField } from '../../engine/info/info.ts';
+import { noId } from '../history.ts';
+import type { Lineage } from '../lineage.ts';
 import {
   type DataPosition,
   formatDataPosition,
   parseDataPosition,
-} from './restart/data-position.ts';
+} from '../position/data-position.ts';
 
 export interface StartupReport {
   /** The time since the data was loaded. */

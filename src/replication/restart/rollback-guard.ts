@@ -1,10 +1,11 @@
 /**
- * The replica's side of a rollback: collects the facts for the rule in `../rollback.ts`, and
+ * The replica's side of a rollback: collects the facts for the rule in `rollback.ts`, and
  * reports its verdict. The guard outlives the link, because a failover changes the primary but not
  * the deployment.
  */
 import type { ReplicationHost } from '../host.ts';
 import { type Lineage, lineageOf, type PrimaryReport } from '../lineage.ts';
+import { countSentinels, hasSentinelQuorum } from '../replica/sentinel-quorum.ts';
 import {
   failoverWindowSeconds,
   judgeRestart,
@@ -13,8 +14,7 @@ import {
   type RollbackState,
   shortfallOf,
   type Verdict,
-} from '../rollback.ts';
-import { countSentinels, hasSentinelQuorum } from './sentinel-quorum.ts';
+} from './rollback.ts';
 
 const secondUs = 1_000_000;
 /** Sentinels that stay away for this long while replication works have been retired. */
@@ -70,15 +70,15 @@ export class RollbackGuard {
   loaded(): void {
     const { config, loading, replication } = this.#server;
     const persists = config.bool('appendonly') || config.savePoints().length > 0;
-    if (replication.restart.source !== undefined) this.#claim = persists ? 'persisted' : 'leftover';
+    if (replication.savedPosition.source !== undefined)
+      this.#claim = persists ? 'persisted' : 'leftover';
     else if (config.bool('appendonly') && loading.position !== '') this.#claim = 'unplaced';
     this.#monitoredUs = this.#nowUs;
   }
 
   /** Called regularly while this server is in sync with its primary, or with a replica. */
   inSync(): void {
-    const { isReplica, restart } = this.#server.replication;
-    const { ownFiles } = restart;
+    const { isReplica, ownFiles } = this.#server.replication;
     this.#claim = 'live';
     this.#ruling = undefined;
     if (isReplica) this.#linkedUs = this.#nowUs;
@@ -94,7 +94,7 @@ export class RollbackGuard {
   primaryChanged(cause: 'operator' | 'failover'): void {
     this.#ruling = undefined;
     this.#linkedUs = Number.NEGATIVE_INFINITY;
-    this.#server.replication.restart.ownFiles.primaryVersion = '';
+    this.#server.replication.ownFiles.primaryVersion = '';
     // REPLICAOF on a server that has just restarted only repeats its configuration.
     this.isRepointed ||= cause === 'failover' || this.#claim === 'live';
     if (cause === 'failover') {
@@ -175,7 +175,7 @@ export class RollbackGuard {
 
   get #failover(): RollbackCase['failover'] {
     const { cluster, engine, replication } = this.#server;
-    const { sentinels } = replication.restart.ownFiles;
+    const { sentinels } = replication.ownFiles;
     const hasQuorum =
       hasSentinelQuorum(engine, sentinels) ||
       this.#secondsSince(this.#reconfiguredUs) < resubscribeSeconds;

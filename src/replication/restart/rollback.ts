@@ -11,8 +11,8 @@
  *     lacks semi-synchronous writes.
  * (4) In every other case the replica syncs, as in Redis.
  */
-import { endOf, type Lineage, type PrimaryReport, sharedOffset } from './lineage.ts';
-import type { LastWrite } from './restart/data-position.ts';
+import { endOf, type Lineage, type PrimaryReport, sharedOffset } from '../lineage.ts';
+import type { LastWrite } from '../position/data-position.ts';
 
 /** Why a replica keeps its data: it is waiting for a failover, or for an operator. */
 export type RollbackState = 'failover' | 'refused';

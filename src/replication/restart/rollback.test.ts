@@ -1,8 +1,8 @@
 /** The rule's verdict for each kind of evidence, with reports as they arrive in INFO. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { noId } from './history.ts';
-import { LineageReader } from './lineage.ts';
+import { noId } from '../history.ts';
+import { LineageReader } from '../lineage.ts';
 import { judgeRestart, type RollbackCase } from './rollback.ts';
 
 type Fields = Readonly<Record<string, string | number>>;
