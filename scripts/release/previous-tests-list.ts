@@ -36,12 +36,4 @@ export const extendedReports: readonly RegExp[] = [];
  * an internal name, each with the reason. If a test fails on anything that users can call, fix the
  * build instead. Empty this after a release.
  */
-export const expectedFailures: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  'src/engine/registry/registry.test.ts': {
-    'rows without a handler and handlers without a row do not compile':
-      'the internal function `family` now throws for a handler without a row',
-  },
-  'test/system/start-server.test.ts': {
-    'unknown options are refused with a suggestion': 'a port can now be a string of digits',
-  },
-};
+export const expectedFailures: Readonly<Record<string, Readonly<Record<string, string>>>> = {};

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { inSync, installGroup } from '../system/raft/installation.ts';
 import { current, testClusterFrom, testFrom, testGroupFrom } from './raft-releases.ts';
 
-for (const version of ['0.4.0', '0.3.0'] as const) testGroupFrom(version);
-for (const version of ['0.4.0', '0.3.0', '0.2.0'] as const) testClusterFrom(version);
+for (const version of ['0.5.0', '0.4.0', '0.3.0'] as const) testGroupFrom(version);
+for (const version of ['0.5.0', '0.4.0', '0.3.0', '0.2.0'] as const) testClusterFrom(version);
 
 // Release 0.2.0 rounds powers differently, and logs the command instead of its result.
 testFrom('0.2.0', 'each release stores the powers that the other computed', async (t, released) => {

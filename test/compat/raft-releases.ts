@@ -21,7 +21,8 @@ export const current = undefined;
 const writePauseMs = 30;
 
 const releases = {
-  '0.6.0': 'STARLING_RELEASED',
+  '0.7.0': 'STARLING_RELEASED',
+  '0.6.0': 'STARLING_RELEASED_0_6',
   '0.5.0': 'STARLING_RELEASED_0_5',
   '0.4.0': 'STARLING_RELEASED_0_4',
   '0.3.0': 'STARLING_RELEASED_0_3',

@@ -316,6 +316,7 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     '0.3.0': process.env.STARLING_RELEASED_0_3,
     '0.4.0': process.env.STARLING_RELEASED_0_4,
     '0.5.0': process.env.STARLING_RELEASED_0_5,
+    '0.6.0': process.env.STARLING_RELEASED_0_6,
     'the last release': process.env.STARLING_RELEASED,
   })) {
     test(`an AOF that CONFIG SET enabled in ${release} is loaded`, { skip: !kind }, async (t) => {

@@ -12,7 +12,7 @@ import { Prng } from '../../base/prng.ts';
 
 export const layouts = ['single', 'replicas', 'chain', 'sentinel', 'cluster'] as const;
 export type Layout = (typeof layouts)[number];
-export type Release = '0.2' | '0.3' | '0.4' | '0.5' | '0.6' | 'current';
+export type Release = '0.2' | '0.3' | '0.4' | '0.5' | '0.6' | '0.7' | 'current';
 /** The ways in which one server can be configured differently from the others. */
 type Drift = 'no-masterauth' | 'no-user' | 'limit' | 'backlog' | 'no-persistence';
 

@@ -22,6 +22,7 @@ export function whyImpossible(): string | false {
   const variables = [
     'STARLING_REDIS_LATEST',
     'STARLING_RELEASED',
+    'STARLING_RELEASED_0_6',
     'STARLING_RELEASED_0_5',
     'STARLING_RELEASED_0_4',
     'STARLING_RELEASED_0_3',
@@ -48,7 +49,8 @@ export async function runSeed(
     '0.3': process.env.STARLING_RELEASED_0_3 ?? '',
     '0.4': process.env.STARLING_RELEASED_0_4 ?? '',
     '0.5': process.env.STARLING_RELEASED_0_5 ?? '',
-    '0.6': process.env.STARLING_RELEASED ?? '',
+    '0.6': process.env.STARLING_RELEASED_0_6 ?? '',
+    '0.7': process.env.STARLING_RELEASED ?? '',
   };
   const node = [process.execPath, '--no-concurrent-recompilation'];
   const words = [...isolated, ...node, worker, `${seed}`, JSON.stringify(paths)];

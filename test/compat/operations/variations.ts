@@ -37,8 +37,11 @@ export interface Plan {
 export const variedSeedMin = 100_000;
 /** Lower seeds keep the meaning that they had when they found the faults of 0.4.0. */
 const directorySeedMin = 200_000;
-/** Lower seeds keep the meaning that they had when they found the faults of 0.5.0. */
-const previousReleaseSeedMin = 300_000;
+/** The first seed that can start from each later release. Lower seeds keep their meaning. */
+const releaseSeedMins = [
+  ['0.6', 300_000],
+  ['0.7', 400_000],
+] as const;
 const dnsStates = ['healthy', 'slow', 'failing'] as const;
 
 export function drawPlan(seed: number): Plan {
@@ -63,14 +66,17 @@ export function drawPlan(seed: number): Plan {
   const steps = actions.flatMap((action) => vary(action, settings, random));
   const plan = { settings, steps, hasTraffic: random.chance(0.5) };
   if (seed < directorySeedMin) return plan;
-  const restoring = withDirectoryRestore(plan, random);
-  return seed < previousReleaseSeedMin ? restoring : withPreviousRelease(restoring, random);
+  let varied = withDirectoryRestore(plan, random);
+  for (const [later, seedMin] of releaseSeedMins) {
+    if (seed >= seedMin) varied = withRelease(varied, later, random);
+  }
+  return varied;
 }
 
-/** Makes half of the upgrades start from 0.6.0. */
-function withPreviousRelease(plan: Plan, random: Prng): Plan {
+/** Makes half of the upgrades start from `release`. */
+function withRelease(plan: Plan, release: Settings['release'], random: Prng): Plan {
   if (plan.settings.release === 'current' || random.chance(0.5)) return plan;
-  return { ...plan, settings: { ...plan.settings, release: '0.6' } };
+  return { ...plan, settings: { ...plan.settings, release } };
 }
 
 /** Also draws the file system, and upgrades from 0.5.0. */
