@@ -24,6 +24,7 @@ import type {
 } from '../platform/host.ts';
 import { builtin } from './builtin.ts';
 import { collation } from './collation.ts';
+import { daemonizer, reportToLauncher, takeDaemonMark } from './daemon.ts';
 import { trimCHeap } from './direct/system.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { collectGarbage, suggestCollection } from './garbage-collector.ts';
@@ -32,6 +33,7 @@ import { currentTextOf, textOf } from './limits/kernel-text.ts';
 import { MemoryGauge } from './limits/memory-gauge.ts';
 import { quota } from './limits/quota.ts';
 import { releaseLocks } from './locks/locks.ts';
+import { nameProcess } from './process-name.ts';
 import { isStandaloneExecutable } from './standalone-executable.ts';
 import { monotonicMs, setImmediate, setTimeout } from './timers.ts';
 import {
@@ -47,9 +49,6 @@ const settingPaths: Record<KernelSetting, string> = {
   somaxconn: '/proc/sys/net/core/somaxconn',
   clocksource: '/sys/devices/system/clocksource/clocksource0/current_clocksource',
 };
-
-/** Set in the environment of the daemonized process. */
-const daemonVariable = 'STARLING_DAEMON';
 
 /** USER_HZ. On every machine, the kernel reports CPU time in hundredths of a second. */
 const ticksPerSecond = 100;
@@ -94,6 +93,7 @@ export function nodeHost(directory: WorkingDirectory = processDirectory): Host {
     },
     runProgram,
     daemonize: daemonizer(currentDirectory()),
+    reportToLauncher,
     suspend: () => process.kill(process.pid, 'SIGSTOP'),
     exit: (code) => {
       releaseLocks();
@@ -105,16 +105,6 @@ export function nodeHost(directory: WorkingDirectory = processDirectory): Host {
 function setTitle(title: string): void {
   process.title = unicodeText(title);
   nameProcess();
-}
-
-/**
- * On Linux, Node.js names the process after itself, or after the first 15 bytes of the title.
- * `pidof`, `pgrep` and `killall` expect the name under which the program was started.
- */
-export function nameProcess(): void {
-  if (process.platform !== 'linux') return;
-  const name = (process.argv[1] ?? process.execPath).replace(/^.*\/|\.[cm]?js$/g, '');
-  attemptVoid(() => writeFileSync('/proc/self/comm', name));
 }
 
 /**
@@ -136,7 +126,7 @@ const identity = once(() => {
     systemMemoryBytes: totalmem(),
     processors: Math.min(availableParallelism(), quota(textOf)),
     isTerminal: process.stdout.isTTY === true,
-    isDaemon: process.env[daemonVariable] === '1',
+    isDaemon: takeDaemonMark(),
     endsAfterHangup: onWindows,
   };
 });
@@ -203,27 +193,6 @@ function runProgram(words: readonly string[], ended: (end: ProgramEnd) => void):
     ended({ code: code ?? 0, signal: name === null ? 0 : constants.signals[name] });
   });
   return { pid: child.pid ?? 0, kill: () => child.kill('SIGKILL') };
-}
-
-function daemonizer(directory: string): Host['daemonize'] {
-  return (input, done) => {
-    const [, name, ...args] = process.argv;
-    // The standalone executable contains several programs, and argv[0] selects which one runs.
-    const [words, asName] = isStandaloneExecutable()
-      ? [args, { argv0: name }]
-      : [[...process.execArgv, name, ...args], {}];
-    const child = builtin('node:child_process').spawn(process.execPath, words, {
-      ...asName,
-      cwd: directory,
-      detached: true,
-      env: { ...process.env, [daemonVariable]: '1' },
-      stdio: ['pipe', 'ignore', 'ignore'],
-    });
-    child.once('error', (error) => done(failureOf(error)));
-    child.once('spawn', () => child.stdin.end(input, 'latin1', () => done(undefined)));
-    child.stdin.on('error', () => {});
-    child.unref();
-  };
 }
 
 function releaseMemory(trims = false): void {

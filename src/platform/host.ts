@@ -130,9 +130,12 @@ export interface Host {
   stall(us: number): void;
   /**
    * Starts this program again in the background, without a terminal, with the same arguments and
-   * initial directory. `input` becomes its standard input.
+   * initial directory. `input` becomes its standard input. `done` is called when the daemon has
+   * reported that it listens, or has exited.
    */
   daemonize(input: string, done: (failure: Failure | undefined) => void): void;
+  /** In a daemon, reports that it listens, or why it is about to exit. */
+  reportToLauncher(failure: Failure | undefined): void;
   /**
    * Runs another program, given its path and arguments, with no input or output attached. `ended`
    * is called once, even if the program could not be started.

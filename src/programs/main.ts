@@ -9,7 +9,7 @@ import { tuneCompilers } from '../node/compiler.ts';
 import { disableInspectorSignal } from '../node/debugger.ts';
 import { adviseHugePages, canAdvise, discardPages, trimCHeap } from '../node/direct/system.ts';
 import { exposeGarbageCollector } from '../node/garbage-collector.ts';
-import { memoryProbe, nameProcess, programArguments } from '../node/host.ts';
+import { memoryProbe, programArguments } from '../node/host.ts';
 import { fitLowLimits } from '../node/limits/low-limits.ts';
 import { allowsAnyLoopbackPort } from '../node/permissions.ts';
 import { nodePlatform } from '../node/platform.ts';
@@ -68,15 +68,9 @@ export {
 /** Longer than the 60 seconds between the saves of a busy server with the default save points. */
 const idleThreadMs = 120_000;
 
-function prepareServerProcess(): void {
-  disableInspectorSignal();
-  nameProcess();
-  fitLowLimits(memoryProbe.freeBytes());
-}
-
 /** Runs a server on the real platform (Node.js), as opposed to the simulated one. */
 export function runServer(): void {
-  prepareServerProcess();
+  fitLowLimits(memoryProbe.freeBytes());
   tuneCompilers();
   exposeGarbageCollector();
   trimCHeap();
@@ -99,7 +93,7 @@ export function runServer(): void {
 
 /** Runs a Sentinel on the real platform. */
 export function runSentinel(): void {
-  prepareServerProcess();
+  fitLowLimits(memoryProbe.freeBytes());
   const platform = nodePlatform();
   const options: LaunchOptions = {
     platform,

@@ -118,8 +118,9 @@ export abstract class Launch<Node extends Runtime> {
   }
 
   /** The only exit of a start-up that has failed. */
-  protected abort({ message }: Failure): void {
-    if (message !== '') this.log.write('warning', message);
+  protected abort(failure: Failure): void {
+    if (failure.message !== '') this.log.write('warning', failure.message);
+    this.releaseLauncher(failure);
     this.options.platform.host.exit(1);
   }
 
@@ -213,8 +214,17 @@ export abstract class Launch<Node extends Runtime> {
     }
     host.daemonize(this.#input, (failure) => {
       if (failure === undefined) host.exit(0);
-      else done(fatal(`Can't daemonize: ${failure.message}`));
+      else {
+        this.options.reportError(`Can't daemonize: ${failure.message}\n`);
+        done(alreadyLogged);
+      }
     });
+  }
+
+  /** Lets the command that has started this daemon return. */
+  protected releaseLauncher(failure?: Failure): void {
+    const { host } = this.options.platform;
+    if (host.isDaemon) host.reportToLauncher(failure);
   }
 
   protected createNode(): Failure | undefined {

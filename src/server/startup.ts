@@ -79,15 +79,16 @@ class ServerLaunch extends Launch<Server> {
       (done) => done(this.createNode()),
       // A server that is refused must not replace the other's PID file or Unix socket.
       (done) => this.#lockFiles(this.node, done),
-      always(() => this.createPidFile()),
       (done) => done(this.#prepare(this.node)),
       // From here on, clients can connect, but get no data.
       (done) => this.listenTcp(done),
       (done) => this.listenUnix(done),
+      always(() => this.createPidFile()),
       (done) => done(this.announce()),
       (done) => this.listenHttp(done),
       (done) => this.#joinBus(this.node, done),
       always(() => this.#initialize(this.node)),
+      always(() => this.releaseLauncher()),
       always(() => this.#surveyDirectory(this.node)),
       (done) => this.#obtainData(this.node, done),
       always(() => this.#serveClients(this.node)),
@@ -203,6 +204,7 @@ class ServerLaunch extends Launch<Server> {
     this.log.write('notice', 'Server initialized');
     this.#warnOfLosses();
     startTicking(server);
+    server.clients.early.startTimeout();
   }
 
   get #usesFiles(): boolean {

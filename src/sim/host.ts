@@ -172,6 +172,8 @@ export class SimHost implements Host {
     done(undefined);
   }
 
+  reportToLauncher(): void {}
+
   /** Simulates a child process. Nothing is executed; it exits with code 0 after one second. */
   runProgram(args: readonly string[], ended: (end: ProgramEnd) => void): RunningProgram {
     const { machine } = this.#simProcess;

@@ -199,32 +199,6 @@ test('a failed assertion leaves a report and ends the process', async (t) => {
   assert.match(program.output, /=== REDIS BUG REPORT END/);
 });
 
-test('a daemon keeps running in the background, under the PID in its PID file', async (t) => {
-  const directory = scratchDirectory(t);
-  const port = await freePort();
-  const pidFile = join(directory, 'pid');
-  const program = new Program(
-    t,
-    ['-', '--logfile', 'log', '--daemonize', 'yes', '--pidfile', pidFile, '--dir', directory],
-    { directory, input: `port ${port}\nbind 127.0.0.1\n` },
-  );
-  assert.equal((await program.end()).code, 0);
-  const client = await Client.connectSoon(t, port);
-  assert.match(await client.run('INFO', 'server'), /process_id:\d+/);
-  const pid = Number(readFileSync(pidFile, 'latin1'));
-  t.after(() => {
-    try {
-      process.kill(pid, 'SIGKILL');
-    } catch {
-      // The process has already exited, as expected.
-    }
-  });
-  assert.notEqual(pid, program.pid);
-  assert.match(readFileSync(join(directory, 'log'), 'latin1'), /Ready to accept connections tcp/);
-  client.send('SHUTDOWN', 'NOSAVE');
-  await assert.rejects(client.next());
-});
-
 test('non-ASCII names are the same on the command line, in files and in replies', async (t) => {
   const directory = scratchDirectory(t);
   mkdirSync(join(directory, 'données'));

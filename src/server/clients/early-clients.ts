@@ -19,9 +19,13 @@ export class EarlyClients {
     this.#server = server;
   }
 
-  /** Called when loading starts. */
+  /** Called before the server listens. */
   begin(): void {
     this.#waiting = [];
+  }
+
+  /** Called when loading starts. On a busy host, opening the listeners can outlast the timeout. */
+  startTimeout(): void {
     this.#server.platform.clock.after(timeoutMs, () => this.#release());
   }
 

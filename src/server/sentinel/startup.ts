@@ -54,13 +54,14 @@ class SentinelLaunch extends Launch<SentinelNode> {
       (done) => done(this.configure()),
       (done) => this.daemonize(done),
       (done) => done(this.createNode()),
-      always(() => this.createPidFile()),
       always(() => this.#prepare(this.node)),
       (done) => this.listenTcp(done),
       (done) => this.listenUnix(done),
+      always(() => this.createPidFile()),
       (done) => done(this.announce()),
       (done) => this.listenHttp(done),
       always(() => this.#begin(this.node)),
+      always(() => this.releaseLauncher()),
       always(() => this.reportReady()),
     ];
   }
