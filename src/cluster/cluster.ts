@@ -33,6 +33,7 @@ import { type BusLink, ClusterNode, nodeFlags } from './node.ts';
 import { writeNodes } from './nodes-file.ts';
 import { OpenSlots } from './open-slots.ts';
 import { Operator } from './operator.ts';
+import { Publisher } from './publisher.ts';
 import { Reception } from './reception.ts';
 import { ReplicaMigration } from './replica-migration.ts';
 import { Roles } from './roles.ts';
@@ -80,12 +81,13 @@ export class Cluster {
   readonly voter: Voter;
   readonly manual: ManualFailover;
   readonly reception: Reception;
+  readonly publisher: Publisher;
   readonly migration: ReplicaMigration;
   readonly openSlots: OpenSlots;
   readonly slotMigrations: SlotMigrations;
   readonly operator: Operator;
   readonly ticks: Ticks;
-  readonly #allocatePacket: PacketAllocator | undefined;
+  readonly allocatePacket: PacketAllocator | undefined;
   #effects: Effect[] = [];
   #isUnsaved = false;
   #isUnsynced = false;
@@ -97,7 +99,7 @@ export class Cluster {
   }
 
   constructor({ dataState, nowMs, allocatePacket, random, settings }: ClusterOptions) {
-    this.#allocatePacket = allocatePacket;
+    this.allocatePacket = allocatePacket;
     this.settings = settings;
     this.dataState = dataState;
     this.random = random;
@@ -114,6 +116,7 @@ export class Cluster {
     this.voter = new Voter(this);
     this.manual = new ManualFailover(this);
     this.reception = new Reception(this);
+    this.publisher = new Publisher(this);
     this.migration = new ReplicaMigration(this);
     this.openSlots = new OpenSlots(this);
     this.slotMigrations = new SlotMigrations(this);
@@ -245,7 +248,7 @@ export class Cluster {
 
   send(link: BusLink | undefined, body: Body, mark = 0): void {
     if (link?.isOpen !== true) return;
-    this.sendBytes(link, body.is, this.#encode(body, mark));
+    this.sendBytes(link, body.is, this.encode(body, mark));
   }
 
   /** Sends to all connected nodes. */
@@ -258,17 +261,9 @@ export class Cluster {
     for (const node of nodes) {
       const { link } = node;
       if (link?.isOpen !== true || node === this.myself || node.isInHandshake) continue;
-      bytes ??= this.#encode(body, mark);
+      bytes ??= this.encode(body, mark);
       this.sendBytes(link, body.is, bytes);
     }
-  }
-
-  /** Forwards a Pub/Sub message to all nodes or, if sharded, to the nodes of this shard. */
-  publish(isSharded: boolean, channel: Uint8Array, message: Uint8Array): void {
-    const { all } = this.members;
-    const { shardId } = this.myself;
-    const nodes = isSharded ? all.filter((node) => node.shardId === shardId) : all;
-    this.sendTo(nodes, { is: isSharded ? 'publishshard' : 'publish', channel, message });
   }
 
   sendBytes(link: BusLink, type: PacketType, bytes: Uint8Array): void {
@@ -276,8 +271,8 @@ export class Cluster {
     this.effect({ do: 'send', link, bytes });
   }
 
-  #encode(body: Body, mark: number): Uint8Array {
-    return encodePacket({ header: this.#header(mark), body }, this.#allocatePacket);
+  encode(body: Body, mark = 0): Uint8Array {
+    return encodePacket({ header: this.#header(mark), body }, this.allocatePacket);
   }
 
   /** Builds the packet header. A replica advertises the slots and config epoch of its primary. */
@@ -297,7 +292,7 @@ export class Cluster {
       primary: myself.primary?.id ?? '',
       host: settings.announcedHost,
       dialect,
-      flags: myself.flags | nodeFlags.extensions,
+      flags: myself.flags | nodeFlags.extensions | nodeFlags.lightHeader,
       state: this.health.isOk ? 0 : 1,
       marks: mark | (isPaused ? marks.paused : 0) | marks.extended,
     };

@@ -7,6 +7,7 @@
  *     nodes.conf before any other node learns of it. Otherwise a crash could undo what we
  *     announced.
  */
+import type { Publication } from './bus/packet.ts';
 import type { BusLink } from './node.ts';
 import type { MigrationStep } from './slot-migration/step.ts';
 import type { SlotSet } from './slot-set.ts';
@@ -54,12 +55,7 @@ export type Effect =
    * statistics.
    */
   | { readonly do: 'releaseSlots'; readonly slots: SlotSet }
-  | {
-      readonly do: 'publish';
-      readonly isSharded: boolean;
-      readonly channel: Uint8Array;
-      readonly message: Uint8Array;
-    }
+  | { readonly do: 'publish'; readonly publication: Publication }
   | { readonly do: 'migrate'; readonly step: MigrationStep }
   /** Appends a line to the journal file. */
   | { readonly do: 'record'; readonly line: string }

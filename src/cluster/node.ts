@@ -33,6 +33,8 @@ export const nodeFlags = {
   noFailover: 512,
   /** The node supports ping extensions. */
   extensions: 1024,
+  /** The node reads the light header. Starling and Valkey 8 set this in headers; Redis does not. */
+  lightHeader: 2048,
 } as const;
 
 /** The flag names, in the order in which CLUSTER NODES prints them. */
@@ -73,6 +75,12 @@ export class BusLink {
   /** Addresses of the two ends, or empty if unknown. */
   remoteHost = '';
   localHost = '';
+  /** The sender's ID in the latest header that arrived while `node` was undefined. */
+  senderId = '';
+  /** Whether the latest header that arrived on this link had the flag `lightHeader`. */
+  takesLightHeader = false;
+  /** When we last sent a Pub/Sub message with the full header. */
+  introducedMs = 0;
 
   constructor(node: ClusterNode | undefined, createdMs: number) {
     this.isInbound = node === undefined;

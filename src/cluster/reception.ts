@@ -18,6 +18,7 @@ import {
   type Heartbeat,
   type HeartbeatType,
   isHeartbeat,
+  type LightPacket,
   marks,
   type Packet,
   type Update,
@@ -27,12 +28,6 @@ import { isSameAddress } from './gossip.ts';
 import { type BusLink, type ClusterNode, type NodeAddress, noAddress, nodeFlags } from './node.ts';
 import { hasSlot } from './slot-set.ts';
 import { type AddressView, parseViews } from './views.ts';
-
-/**
- * The header flag that announces support for light (shortened) message headers. Valkey 8 and later
- * set it, and Redis does not.
- */
-const valkeyFlag = 2048;
 
 export class Reception {
   readonly #cluster: Cluster;
@@ -44,11 +39,19 @@ export class Reception {
     this.#cluster = cluster;
   }
 
-  receive(link: BusLink, { body, header }: Packet): void {
+  receive(link: BusLink, { body, header }: Packet | LightPacket): void {
     const cluster = this.#cluster;
     cluster.received.set(body.is, (cluster.received.get(body.is) ?? 0) + 1);
+    if (header === undefined) {
+      const sender = this.#senderOf(link, link.senderId);
+      if (sender === undefined) return;
+      sender.dataReceivedMs = cluster.nowMs;
+      cluster.effect({ do: 'publish', publication: body });
+      return;
+    }
     if (this.#dropIfMisdirected(link, header)) return;
-    const sender = this.#senderOf(link, header);
+    link.takesLightHeader = (header.flags & nodeFlags.lightHeader) !== 0;
+    const sender = this.#senderOf(link, header.sender);
     if (sender !== undefined) this.#learn(sender, header);
     if (isHeartbeat(body)) {
       this.#handleHeartbeat(link, header, body, sender);
@@ -79,11 +82,12 @@ export class Reception {
   }
 
   /** Returns the sender, or undefined if it is unknown. */
-  #senderOf(link: BusLink, header: Header): ClusterNode | undefined {
+  #senderOf(link: BusLink, id: string): ClusterNode | undefined {
     const { node } = link;
     if (node !== undefined && !node.isInHandshake) return node;
     const { members, myself } = this.#cluster;
-    const sender = members.get(header.sender);
+    link.senderId = id;
+    const sender = members.get(id);
     if (sender === undefined || sender === myself) return undefined;
     if (link.isInbound) members.bindInbound(link, sender);
     return sender;
@@ -127,7 +131,7 @@ export class Reception {
   #detectImplementation(sender: ClusterNode, header: Header): void {
     const wasKnown = sender.isStarling && sender.is(nodeFlags.extensions);
     sender.isStarling = header.dialect === dialect;
-    sender.isRedis = !sender.isStarling && (header.flags & valkeyFlag) === 0;
+    sender.isRedis = !sender.isStarling && (header.flags & nodeFlags.lightHeader) === 0;
     if ((header.flags & nodeFlags.extensions) !== 0) sender.set(nodeFlags.extensions, true);
     if (!wasKnown && sender.isStarling && sender.is(nodeFlags.extensions))
       this.#sendAddressViews(sender);
@@ -374,12 +378,9 @@ export class Reception {
         this.#hasFailed(body.id, sender);
         return;
       case 'publish':
-      case 'publishshard': {
-        const { channel, message } = body;
-        const isSharded = body.is === 'publishshard';
-        cluster.effect({ do: 'publish', isSharded, channel, message });
+      case 'publishshard':
+        cluster.effect({ do: 'publish', publication: body });
         return;
-      }
       case 'auth-req':
         cluster.election.noteOffset(sender, header.offset);
         cluster.voter.asked(sender, header);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { latin1 } from '../../base/bytes.ts';
-import { decodePacket, encodePacket, packetLength } from './codec.ts';
+import { decodePacket, encodeLightPacket, encodePacket, packetLength } from './codec.ts';
 import { slotBytes, writeNumber } from './fields.ts';
 import { type Body, type Gossip, type Header, isHeartbeat } from './packet.ts';
 
@@ -67,6 +67,33 @@ describe('a packet has the length that Redis expects, and round-trips', () => {
       assert.deepEqual(decodePacket(bytes), { header, body });
     });
   }
+});
+
+describe('the light header', () => {
+  const body = {
+    is: 'publishshard',
+    channel: Uint8Array.of(7),
+    message: Uint8Array.of(8),
+  } as const;
+
+  test('has the layout that Valkey uses, and round-trips', () => {
+    const bytes = encodeLightPacket(body);
+    const frame = [0, 0, 0, 26, 0, 1, 0, 0, 0x80, 10, 0, 0];
+    assert.deepEqual([...bytes.subarray(4)], [...frame, 0, 0, 0, 1, 0, 0, 0, 1, 7, 8]);
+    assert.equal(packetLength(bytes, 0), 26);
+    assert.deepEqual(decodePacket(bytes), { header: undefined, body });
+  });
+
+  test('is rejected if it is truncated, or if its type needs the full header', () => {
+    const bytes = encodeLightPacket(body);
+    for (let end = 16; end < bytes.length; end++) {
+      assert.equal(decodePacket(bytes.subarray(0, end)), 'broken');
+    }
+    bytes[13] = 0;
+    assert.equal(decodePacket(bytes), 'foreign');
+    bytes[12] = 0;
+    assert.equal(decodePacket(bytes), 'broken');
+  });
 });
 
 test('any human-readable node name is accepted, without characters special in nodes.conf', () => {

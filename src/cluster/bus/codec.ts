@@ -2,6 +2,7 @@
  * Encodes and decodes cluster bus packets.
  *
  *   packet:                      header (2256 bytes) | body
+ *   light packet:                header (16 bytes) | body of PUBLISH or PUBLISHSHARD
  *   body of PING, PONG or MEET:  gossip entries | extensions
  *   each extension:              length | type | data | padding
  *
@@ -29,9 +30,13 @@ import {
   isHeartbeatType,
   isHostText,
   isNodeId,
+  type LightPacket,
+  lightHeaderBytes,
   marks,
   nameText,
   type Packet,
+  type Publication,
+  type PublishType,
   packetTypes,
   updateBytes,
   updateFields,
@@ -40,6 +45,8 @@ import { TextCache } from './text-cache.ts';
 
 const signature = 'RCmb';
 const version = 1;
+/** Added to the type of a packet that has the light header. */
+const lightType = 0x8000;
 /** Size of the prefix that holds the signature and the packet length. */
 export const prefixBytes = 8;
 
@@ -70,14 +77,20 @@ export function packetLength(bytes: Uint8Array, at: number): number {
     if (bytes[at + i] !== signature.charCodeAt(i)) return 0;
   }
   const length = readNumber(bytes, at + frameFields.length.at, 4);
-  return length < headerBytes ? 0 : length;
+  return length < lightHeaderBytes ? 0 : length;
 }
 
 /** `bytes` must hold exactly one packet. */
-export function decodePacket(bytes: Uint8Array): Packet | Unread {
+export function decodePacket(bytes: Uint8Array): Packet | LightPacket | Unread {
   if (numberIn(bytes, frameFields.version) !== version) return 'foreign';
-  const type = packetTypes[numberIn(bytes, frameFields.type)];
+  const typeNumber = numberIn(bytes, frameFields.type);
+  const type = packetTypes[typeNumber & ~lightType];
   if (type === undefined) return 'foreign';
+  if (typeNumber >= lightType) {
+    if (type !== 'publish' && type !== 'publishshard') return 'foreign';
+    const body = readPublication(type, bytes, lightHeaderBytes);
+    return body === undefined ? 'broken' : { header: undefined, body };
+  }
   const header = readHeader(bytes);
   if (header === undefined) return 'broken';
   // A sender may support extensions but include none in this packet. Such a packet must not clear
@@ -96,6 +109,7 @@ export function decodePacket(bytes: Uint8Array): Packet | Unread {
  * a large cluster reads a thousand headers per second.
  */
 export function readHeader(bytes: Uint8Array): Header | undefined {
+  if (bytes.length < headerBytes) return undefined;
   const fields = headerFields;
   const sender = nodeIds.read(bytes, fields.sender.at);
   const primary = bytes[fields.primary.at] === 0 ? '' : nodeIds.read(bytes, fields.primary.at);
@@ -135,14 +149,8 @@ function bodyOf(type: Exclude<Body['is'], HeartbeatType>, bytes: Uint8Array): Bo
       return isNodeId(id) ? { is: type, id } : undefined;
     }
     case 'publish':
-    case 'publishshard': {
-      if (length < 8) return undefined;
-      const channelAt = headerBytes + 8;
-      const messageAt = channelAt + readNumber(bytes, headerBytes, 4);
-      if (messageAt + readNumber(bytes, headerBytes + 4, 4) !== bytes.length) return undefined;
-      const channel = bytes.subarray(channelAt, messageAt);
-      return { is: type, channel, message: bytes.subarray(messageAt) };
-    }
+    case 'publishshard':
+      return readPublication(type, bytes, headerBytes);
     case 'update': {
       if (length !== updateBytes) return undefined;
       const update = readFields(updateFields, bytes, headerBytes);
@@ -153,6 +161,14 @@ function bodyOf(type: Exclude<Body['is'], HeartbeatType>, bytes: Uint8Array): Bo
     default:
       return length === 0 ? { is: type } : undefined;
   }
+}
+
+function readPublication(is: PublishType, bytes: Uint8Array, at: number): Publication | undefined {
+  const channelAt = at + 8;
+  if (bytes.length < channelAt) return undefined;
+  const messageAt = channelAt + readNumber(bytes, at, 4);
+  if (messageAt + readNumber(bytes, at + 4, 4) !== bytes.length) return undefined;
+  return { is, channel: bytes.subarray(channelAt, messageAt), message: bytes.subarray(messageAt) };
 }
 
 /** Decodes PING, PONG or MEET. One invalid node ID invalidates the whole packet. */
@@ -251,10 +267,7 @@ export function encodePacket(
   const begin = (length: number): Uint8Array => {
     const bytes = room(headerBytes + length);
     writeFields(headerFields, header, bytes, 0);
-    writeLatin1(signature, bytes, 0);
-    writeNumber(bytes, frameFields.length.at, 4, bytes.length);
-    writeNumber(bytes, frameFields.version.at, 2, version);
-    writeNumber(bytes, frameFields.type.at, 2, packetTypes.indexOf(body.is));
+    writeFrame(bytes, packetTypes.indexOf(body.is));
     return bytes;
   };
   switch (body.is) {
@@ -268,15 +281,8 @@ export function encodePacket(
       return bytes;
     }
     case 'publish':
-    case 'publishshard': {
-      const { channel, message } = body;
-      const bytes = begin(8 + channel.length + message.length);
-      writeNumber(bytes, headerBytes, 4, channel.length);
-      writeNumber(bytes, headerBytes + 4, 4, message.length);
-      bytes.set(channel, headerBytes + 8);
-      bytes.set(message, headerBytes + 8 + channel.length);
-      return bytes;
-    }
+    case 'publishshard':
+      return writePublication(body, begin(publicationBytes(body)), headerBytes);
     case 'update': {
       const bytes = begin(updateBytes);
       writeFields(updateFields, body.update, bytes, headerBytes);
@@ -285,6 +291,35 @@ export function encodePacket(
     default:
       return begin(0);
   }
+}
+
+export function encodeLightPacket(
+  body: Publication,
+  room: PacketAllocator = packetBytes,
+): Uint8Array {
+  const bytes = room(lightHeaderBytes + publicationBytes(body));
+  writeFrame(bytes, lightType | packetTypes.indexOf(body.is));
+  return writePublication(body, bytes, lightHeaderBytes);
+}
+
+function writeFrame(bytes: Uint8Array, type: number): void {
+  writeLatin1(signature, bytes, 0);
+  writeNumber(bytes, frameFields.length.at, 4, bytes.length);
+  writeNumber(bytes, frameFields.version.at, 2, version);
+  writeNumber(bytes, frameFields.type.at, 2, type);
+}
+
+function publicationBytes({ channel, message }: Publication): number {
+  return 8 + channel.length + message.length;
+}
+
+function writePublication(body: Publication, bytes: Uint8Array, at: number): Uint8Array {
+  const { channel, message } = body;
+  writeNumber(bytes, at, 4, channel.length);
+  writeNumber(bytes, at + 4, 4, message.length);
+  bytes.set(channel, at + 8);
+  bytes.set(message, at + 8 + channel.length);
+  return bytes;
 }
 
 function encodeHeartbeat({ extensions, gossip }: Heartbeat, begin: PacketAllocator): Uint8Array {

@@ -27,6 +27,8 @@ export const idLength = 40;
 export const hostBytes = 46;
 
 export const headerBytes = 2256;
+/** Valkey's light header for Pub/Sub messages ends after the packet type and two unused bytes. */
+export const lightHeaderBytes = 16;
 
 /** Fields that the codec fills in itself. */
 export const frameFields = {
@@ -128,16 +130,28 @@ export interface Heartbeat {
   readonly extensions: Extensions | undefined;
 }
 
+export interface Publication {
+  readonly is: PublishType;
+  readonly channel: Uint8Array;
+  readonly message: Uint8Array;
+}
+
 export type Body =
   | Heartbeat
   | { readonly is: 'fail'; readonly id: string }
-  | { readonly is: PublishType; readonly channel: Uint8Array; readonly message: Uint8Array }
+  | Publication
   | { readonly is: 'auth-req' | 'auth-ack' | 'mfstart' | 'module' }
   | { readonly is: 'update'; readonly update: Update };
 
 export interface Packet {
   readonly header: Header;
   readonly body: Body;
+}
+
+/** A packet with the light header. Its sender is the node that opened the link. */
+export interface LightPacket {
+  readonly header: undefined;
+  readonly body: Publication;
 }
 
 export function isHeartbeat(body: Body): body is Heartbeat {

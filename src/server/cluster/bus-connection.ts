@@ -7,14 +7,14 @@
  */
 import { joinBytes } from '../../base/bytes.ts';
 import { decodePacket, packetLength, prefixBytes } from '../../cluster/bus/codec.ts';
-import type { Packet } from '../../cluster/bus/packet.ts';
+import type { LightPacket, Packet } from '../../cluster/bus/packet.ts';
 import type { BusLink } from '../../cluster/node.ts';
 import type { Connecting, Connection, ConnectionHandler } from '../../platform/network.ts';
 
 export interface BusOwner {
   /** Runs `work` as an event of the server. */
   event(work: () => void): void;
-  packet(link: BusLink, packet: Packet): void;
+  packet(link: BusLink, packet: Packet | LightPacket): void;
   /** Called when a packet is dropped. */
   unread(link: BusLink, why: string): void;
   lost(link: BusLink, reason: string): void;

@@ -6,7 +6,12 @@
  * (2) A peer is disconnected if the data waiting to be sent to it exceeds
  *     `cluster-link-sendbuf-limit`.
  */
-import { headerBytes, type Packet, type PacketType } from '../../cluster/bus/packet.ts';
+import {
+  headerBytes,
+  type LightPacket,
+  type Packet,
+  type PacketType,
+} from '../../cluster/bus/packet.ts';
 import { BusLink } from '../../cluster/node.ts';
 import { busPort } from '../../cluster/settings.ts';
 import { EarlierWrites } from '../../engine/waiting/earlier-writes.ts';
@@ -181,13 +186,13 @@ export class Bus implements BusOwner {
     this.#server.event(work);
   }
 
-  packet(link: BusLink, packet: Packet): void {
+  packet(link: BusLink, packet: Packet | LightPacket): void {
     if (packet.body.is === this.unheard) return;
     if (packet.body.is === 'mfstart') this.#requestFailover(link, packet);
     else this.#receive(link, packet);
   }
 
-  #receive(link: BusLink, packet: Packet): void {
+  #receive(link: BusLink, packet: Packet | LightPacket): void {
     this.#mode.run(() => this.#mode.cluster.reception.receive(link, packet));
   }
 
@@ -195,7 +200,7 @@ export class Bus implements BusOwner {
    * The reply gives the offset at which writes were paused, so the request waits for the earlier
    * writes. The replica keeps half of its timeout to catch up and win the election.
    */
-  #requestFailover(link: BusLink, packet: Packet): void {
+  #requestFailover(link: BusLink, packet: Packet | LightPacket): void {
     const { engine } = this.#server;
     const msMax = this.#mode.cluster.settings.manualFailoverMs / 2;
     const writes = new EarlierWrites(engine, { msMax });

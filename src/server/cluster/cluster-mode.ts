@@ -10,6 +10,7 @@
  */
 
 import { trimEnds } from '../../base/ascii.ts';
+import type { Publication } from '../../cluster/bus/packet.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterService } from '../../cluster/commands.ts';
 import type { Effect } from '../../cluster/effect.ts';
@@ -137,7 +138,8 @@ export class ClusterMode implements ClusterService {
       shards: () => this.fanOut.shards,
       flushed: () => this.run(() => this.cluster.slotMigrations.flushed()),
       spread: (isSharded, channel, message) => {
-        this.run(() => this.cluster.publish(isSharded, channel, message));
+        const is = isSharded ? 'publishshard' : 'publish';
+        this.run(() => this.cluster.publisher.publish({ is, channel, message }));
       },
     };
   }
@@ -298,7 +300,7 @@ export class ClusterMode implements ClusterService {
         releaseSlots(engine, effect.slots);
         return;
       case 'publish':
-        this.#publish(effect);
+        this.#publish(effect.publication);
         return;
       case 'migrate':
         this.ends.perform(effect.step);
@@ -312,11 +314,11 @@ export class ClusterMode implements ClusterService {
     }
   }
 
-  #publish({ channel, isSharded, message }: Extract<Effect, { readonly do: 'publish' }>): void {
+  #publish({ channel, is, message }: Publication): void {
     const { pubsub } = this.#server.engine;
     const channelEnd = channel.length;
-    if (isSharded) pubsub.publishToShard(channel, 0, channelEnd, message, 0, message.length);
-    else pubsub.publish(channel, 0, channelEnd, message, 0, message.length);
+    if (is === 'publish') pubsub.publish(channel, 0, channelEnd, message, 0, message.length);
+    else pubsub.publishToShard(channel, 0, channelEnd, message, 0, message.length);
   }
 
   #save(text: string, isSynced: boolean): void {

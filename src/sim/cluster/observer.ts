@@ -110,15 +110,16 @@ export class ClusterObserver extends Observer<ClusterMember> {
   }
 
   #told(to: string, bytes: Uint8Array, atUs: number): void {
-    const start = readHeader(bytes);
+    // A packet with the light header has an unknown type here, and carries only a message.
+    const type = packetTypes[readNumber(bytes, frameFields.type.at, 2)];
+    const start = type === undefined ? undefined : readHeader(bytes);
     if (start === undefined) return;
     this.#checkEpoch(start, atUs);
     if (mayVote(start)) this.#votersUs.set(start.sender, atUs);
     // Most packets are pings or pongs without failure reports, and need no further decoding.
-    const isHeartbeat = isHeartbeatType(packetTypes[readNumber(bytes, frameFields.type.at, 2)]);
-    if (isHeartbeat && !reportsFailure(bytes)) return;
+    if (isHeartbeatType(type) && !reportsFailure(bytes)) return;
     const packet = decodePacket(bytes);
-    if (typeof packet === 'object') this.#checkPacket(to, packet, atUs);
+    if (typeof packet === 'object' && packet.header) this.#checkPacket(to, packet, atUs);
   }
 
   #checkEpoch({ currentEpoch, sender }: Header, atUs: number): void {
