@@ -79,6 +79,7 @@ export class Membership {
   relocate(node: ClusterNode, address: NodeAddress): void {
     const cluster = this.#cluster;
     node.address = address;
+    node.retryMs = 0;
     node.set(nodeFlags.noAddress, false);
     this.drop(node.link);
     const shown = `${address.host}:${cluster.settings.hasTls ? address.tlsPort : address.port}`;

@@ -135,6 +135,8 @@ export class ClusterNode {
   metMs = 0;
   /** When we last received any packet from it. */
   dataReceivedMs = 0;
+  /** When it is this node's turn for another connection attempt (ticks.ts). */
+  retryMs = 0;
   failedMs = 0;
   /** When we saw it change from replica to primary. */
   promotedMs = Number.NEGATIVE_INFINITY;
@@ -198,7 +200,9 @@ export class ClusterNode {
   }
 
   get workingReplicas(): number {
-    return this.replicas.filter((replica) => !replica.hasFailed).length;
+    let count = 0;
+    for (const replica of this.replicas) if (!replica.hasFailed) count++;
+    return count;
   }
 
   /** Sets its primary, and updates the replica lists of the old and the new primary. */

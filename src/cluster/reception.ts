@@ -98,6 +98,7 @@ export class Reception {
     const cluster = this.#cluster;
     const { nowMs } = cluster;
     sender.dataReceivedMs = nowMs;
+    sender.retryMs = 0;
     if (sender.isInHandshake) return;
     if (header.currentEpoch > cluster.currentEpoch) {
       cluster.currentEpoch = header.currentEpoch;

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { decodePacket } from './bus/codec.ts';
+import { BusLink, nodeFlags } from './node.ts';
 import { Lab } from './testing.ts';
 
 test('a late tick does not flag a node that it has only just pinged', () => {
@@ -54,4 +56,57 @@ test('a lost ping is sent again even if the other node keeps sending packets', (
   const healedMs = lab.nowMs;
   lab.run(2 * a.cluster.settings.nodeTimeoutMs);
   assert.ok(other.pongReceivedMs > healedMs);
+});
+
+/**
+ * Returns node b, and a function that runs a tick of node a, whose peers all refuse connections.
+ */
+function amongRefusingNodes(count: number) {
+  const lab = new Lab();
+  const [{ cluster }, b] = ['a', 'b'].map((name) => lab.add(name, { nodeTimeoutMs: 15_000 }));
+  const input = (work: () => void) => cluster.input(lab.nowMs, lab.nowMs, work);
+  const address = { host: '127.0.0.1', port: 1, tlsPort: 0, busPort: 1 };
+  input(() => {
+    for (let i = 1; i < count; i++) cluster.members.create(`${i}`, nodeFlags.replica, address);
+    cluster.members.create(b.cluster.myself.id, nodeFlags.primary, address);
+  });
+  const tick = (): string[] => {
+    lab.nowMs += 100;
+    const links = input(() => cluster.ticks.tick()).flatMap((effect) =>
+      effect.do === 'connect' ? [effect.link] : [],
+    );
+    const tried = links.map(({ node }) => node?.id ?? '');
+    input(() => {
+      for (const link of links) cluster.ticks.lost(link);
+    });
+    return tried;
+  };
+  return { b, cluster, input, tick };
+}
+
+test('a few nodes that refuse connections are tried in every tick', () => {
+  const { tick } = amongRefusingNodes(25);
+  for (let i = 0; i < 30; i++) assert.equal(tick().length, 25);
+});
+
+test('many nodes that refuse connections are tried in turn, ten times per node timeout', () => {
+  const { tick } = amongRefusingNodes(1000);
+  assert.equal(tick().length, 1000);
+  tick();
+  for (let round = 0; round < 3; round++) {
+    const ticks = Array.from({ length: 15 }, tick);
+    assert.equal(new Set(ticks.flat()).size, 1000);
+    for (const tried of ticks) assert.ok(tried.length < 80, `${tried.length}`);
+  }
+});
+
+test('a node that returns is tried in the next tick, however many others are down', () => {
+  const { b, cluster, input, tick } = amongRefusingNodes(1000);
+  const { id } = b.cluster.myself;
+  tick();
+  assert.ok(!tick().includes(id));
+  const packet = decodePacket(b.cluster.encode({ is: 'pong', gossip: [], extensions: undefined }));
+  assert.ok(typeof packet === 'object');
+  input(() => cluster.reception.receive(new BusLink(undefined, cluster.nowMs), packet));
+  assert.ok(tick().includes(id));
 });

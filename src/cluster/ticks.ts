@@ -9,6 +9,9 @@
  *     timer is restarted only if the stall was long enough for other nodes to replace us.
  * (3) A replica notifies the other nodes immediately when it gains or loses its data, because
  *     CLUSTER SLOTS lists only replicas that have data.
+ * (4) Nodes that refuse connections are tried again in turn, `retryGapMsMax` apart. Up to 25 are
+ *     thus tried in every tick, and any number at least ten times per node timeout. A node that
+ *     returns sends us a packet, after which it is tried in the next tick.
  */
 import type { Cluster } from './cluster.ts';
 import { BusLink, type ClusterNode, nodeFlags } from './node.ts';
@@ -20,6 +23,8 @@ const tickMs = 1000 / ticksPerSecond;
 const sleepMsMin = 500;
 /** Once a second, we pick this many nodes at random and ping the one whose last pong is oldest. */
 const drawsPerSecond = 5;
+const retryGapMsMax = 4;
+const retriesPerTimeoutMin = 10;
 
 /**
  * Nodes with any of these flags are not monitored. `noAddress` is not among the flags, so that a
@@ -36,6 +41,8 @@ export class Ticks {
   #hadData = false;
   /** When we first noticed that our primary is itself a replica, or 0 if it is not. */
   #chainedMs = 0;
+  /** The latest `retryMs` of any node. */
+  #retryMs = 0;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -63,9 +70,11 @@ export class Ticks {
     this.introduce();
     for (const node of members.all) if (node !== myself) this.#connect(node);
     if (this.#count % ticksPerSecond === 0) this.#pingRandomNode();
+    const { nodeTimeoutMs } = cluster.settings;
+    const intervalMs = this.#intervalMs;
     for (const node of members.all) {
       if (wasSuspended) this.#excuse(node);
-      if (!node.is(unasked)) this.#watch(node);
+      if (!node.is(unasked)) this.#watch(node, nodeTimeoutMs, intervalMs);
     }
     if (wasSuspended) health.resumed();
     cluster.wantsFailover();
@@ -130,7 +139,7 @@ export class Ticks {
       members.delete(node);
       return;
     }
-    if (node.link !== undefined) return;
+    if (node.link !== undefined || node.retryMs > nowMs + tickMs) return;
     const { busPort, host } = node.address;
     const link = new BusLink(node, nowMs);
     node.link = link;
@@ -148,10 +157,16 @@ export class Ticks {
 
   /** Called when a connection fails or closes. On an outbound link, this starts the ping timer. */
   lost(link: BusLink): void {
-    const { members, nowMs } = this.#cluster;
+    const { members, nowMs, settings } = this.#cluster;
     const { isInbound, node } = link;
     members.lost(link);
-    if (!isInbound && node !== undefined && node.pingSentMs === 0) node.pingSentMs = nowMs;
+    if (isInbound || node === undefined) return;
+    if (node.pingSentMs === 0) node.pingSentMs = nowMs;
+    if (node.dataReceivedMs >= link.createdMs) return;
+    // See (4).
+    const gapMs = settings.nodeTimeoutMs / retriesPerTimeoutMin / members.size;
+    this.#retryMs = Math.max(this.#retryMs, nowMs) + Math.min(gapMs, retryGapMsMax);
+    node.retryMs = this.#retryMs;
   }
 
   #pingRandomNode(): void {
@@ -185,13 +200,12 @@ export class Ticks {
     if (node.pingSentMs !== 0) node.pingSentMs = this.#cluster.nowMs;
   }
 
-  #watch(node: ClusterNode): void {
+  #watch(node: ClusterNode, nodeTimeoutMs: number, intervalMs: number): void {
     const cluster = this.#cluster;
-    const { failures, gossip, manual, members, nowMs, settings } = cluster;
-    const { nodeTimeoutMs } = settings;
+    const { failures, gossip, manual, members, nowMs } = cluster;
     const { link } = node;
-    if (link !== undefined && this.#isStuck(node, link)) members.drop(link);
-    const isDue = node.pingSentMs === 0 && nowMs - node.pongReceivedMs > this.#intervalMs;
+    if (link !== undefined && this.#isStuck(node, link, nodeTimeoutMs)) members.drop(link);
+    const isDue = node.pingSentMs === 0 && nowMs - node.pongReceivedMs > intervalMs;
     if (isDue || (manual.successor === node && manual.isRunning)) {
       gossip.sendHeartbeat(node.link, 'ping');
       // Without a connection, the ping still counts as sent.
@@ -205,9 +219,12 @@ export class Ticks {
   }
 
   /** Returns true if the link looks broken and should be reopened. The node itself may be up. */
-  #isStuck({ dataReceivedMs, pingSentMs }: ClusterNode, { createdMs, isOpen }: BusLink): boolean {
-    const { nowMs, settings } = this.#cluster;
-    const { nodeTimeoutMs } = settings;
+  #isStuck(
+    { dataReceivedMs, pingSentMs }: ClusterNode,
+    { createdMs, isOpen }: BusLink,
+    nodeTimeoutMs: number,
+  ): boolean {
+    const { nowMs } = this.#cluster;
     if (nowMs - createdMs <= nodeTimeoutMs) return false;
     // Still connecting. The SYN was probably lost, and the kernel would be slow to retransmit it.
     if (!isOpen) return true;
