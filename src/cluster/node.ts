@@ -49,9 +49,17 @@ const flagWords = [
   [nodeFlags.noFailover, 'nofailover'],
 ] as const;
 
+/** The results of `flagText`. Each save of nodes.conf needs those of all nodes. */
+const flagTexts = new Map<number, string>();
+
 export function flagText(flags: number): string {
-  const words = flagWords.flatMap(([flag, word]) => ((flags & flag) === 0 ? [] : [word]));
-  return words.length === 0 ? 'noflags' : words.join(',');
+  let text = flagTexts.get(flags);
+  if (text === undefined) {
+    const words = flagWords.flatMap(([flag, word]) => ((flags & flag) === 0 ? [] : [word]));
+    text = words.length === 0 ? 'noflags' : words.join(',');
+    flagTexts.set(flags, text);
+  }
+  return text;
 }
 
 /** Parses a comma-separated list of flags. Returns undefined if any flag is unknown. */

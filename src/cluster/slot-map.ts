@@ -10,8 +10,15 @@ import { slotCount } from '../base/crc16.ts';
 import { type ClusterNode, nodeFlags } from './node.ts';
 import { hasSlot, SlotSet } from './slot-set.ts';
 
+export interface OwnedRange {
+  readonly first: number;
+  readonly last: number;
+  readonly owner: ClusterNode;
+}
+
 export class SlotMap {
-  readonly owners: (ClusterNode | undefined)[] = new Array(slotCount).fill(undefined);
+  readonly #owners: (ClusterNode | undefined)[] = new Array(slotCount).fill(undefined);
+  readonly owners: readonly (ClusterNode | undefined)[] = this.#owners;
   /** Slots in the MIGRATING or IMPORTING state, each with the other node of its migration. */
   readonly migratingTo = new Map<number, ClusterNode>();
   readonly importingFrom = new Map<number, ClusterNode>();
@@ -21,15 +28,31 @@ export class SlotMap {
   readonly unclaimed = new SlotSet();
   /** Slots that have lost an owner since the last `takeReleased`. */
   #released = new SlotSet();
+  /** The cached result of `ranges`. Every change of `#owners` clears it. */
+  #ranges: readonly OwnedRange[] | undefined;
+
+  /** The assigned slots in order, as the longest ranges that have one owner. */
+  get ranges(): readonly OwnedRange[] {
+    this.#ranges ??= rangesOf(this.owners);
+    return this.#ranges;
+  }
 
   assign(slot: number, node: ClusterNode): void {
     this.unassign(slot);
     const isFirst = node.slots.size === 0;
-    this.owners[slot] = node;
+    this.#owners[slot] = node;
+    this.#ranges = undefined;
     node.slots.add(slot);
     // A primary that gets its first slot becomes a possible target of replica migration, provided
     // that some slot owner has replicas.
     if (isFirst && this.#hasReplicas()) node.set(nodeFlags.migrationTarget, true);
+  }
+
+  /** Assigns slots that have no owner, without regard to replica migration. */
+  fill(first: number, last: number, node: ClusterNode): void {
+    this.#owners.fill(node, first, last + 1);
+    this.#ranges = undefined;
+    node.slots.addRange(first, last);
   }
 
   #hasReplicas(): boolean {
@@ -47,7 +70,8 @@ export class SlotMap {
     const owner = this.owners[slot];
     if (owner === undefined) return;
     owner.slots.delete(slot);
-    this.owners[slot] = undefined;
+    this.#owners[slot] = undefined;
+    this.#ranges = undefined;
     this.unclaimed.delete(slot);
     this.#released.add(slot);
   }
@@ -102,4 +126,17 @@ export class SlotMap {
     const owner = this.owners[slot];
     return owner === undefined || this.unclaimed.has(slot) || owner.configEpoch < epoch;
   }
+}
+
+function rangesOf(owners: SlotMap['owners']): OwnedRange[] {
+  const ranges: OwnedRange[] = [];
+  for (let first = 0; first < slotCount; first++) {
+    const owner = owners[first];
+    if (owner === undefined) continue;
+    let last = first;
+    while (last + 1 < slotCount && owners[last + 1] === owner) last++;
+    ranges.push({ first, last, owner });
+    first = last;
+  }
+  return ranges;
 }

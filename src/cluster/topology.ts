@@ -4,7 +4,6 @@
  * (1) A node can have different addresses for different clients. Each reply contains the addresses
  *     that the requesting client can reach, which `ClientView` provides.
  */
-import { slotCount } from '../base/crc16.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
 import { packetTypes } from './bus/packet.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -41,27 +40,8 @@ export function nodesText(
 
 // CLUSTER SLOTS
 
-interface Range {
-  readonly first: number;
-  readonly last: number;
-  readonly owner: ClusterNode;
-}
-
-function ownedRanges({ slots: { owners } }: ClusterView): Range[] {
-  const ranges: Range[] = [];
-  for (let first = 0; first < slotCount; first++) {
-    const owner = owners[first];
-    if (owner === undefined) continue;
-    let last = first;
-    while (last + 1 < slotCount && owners[last + 1] === owner) last++;
-    ranges.push({ first, last, owner });
-    first = last;
-  }
-  return ranges;
-}
-
 export function replySlots(cluster: ClusterView, reply: ReplyWriter, view: ClientView): void {
-  const ranges = ownedRanges(cluster);
+  const { ranges } = cluster.slots;
   reply.array(ranges.length);
   for (const { first, last, owner } of ranges) {
     const replicas = owner.replicas.filter(
@@ -190,13 +170,19 @@ export function infoFields(
   linksOverLimit: number,
 ): [string, string | number][] {
   const { currentEpoch, health, members, myself, received, sent, slots } = cluster;
-  const owners = slots.owners.filter((owner) => owner !== undefined);
-  const failed = owners.filter((owner) => owner.hasFailed).length;
-  const suspected = owners.filter((owner) => owner.isPfailOrFail).length - failed;
+  let assigned = 0;
+  let failed = 0;
+  let suspected = 0;
+  for (const { first, last, owner } of slots.ranges) {
+    const count = last + 1 - first;
+    assigned += count;
+    if (owner.hasFailed) failed += count;
+    else if (owner.isPfailOrFail) suspected += count;
+  }
   const fields: [string, string | number][] = [
     ['cluster_state', health.isOk ? 'ok' : 'fail'],
-    ['cluster_slots_assigned', owners.length],
-    ['cluster_slots_ok', owners.length - suspected - failed],
+    ['cluster_slots_assigned', assigned],
+    ['cluster_slots_ok', assigned - suspected - failed],
     ['cluster_slots_pfail', suspected],
     ['cluster_slots_fail', failed],
     ['cluster_known_nodes', members.size],

@@ -71,9 +71,7 @@ export class MapView implements ClusterView {
     for (const primary of primaries.values()) primary.configEpoch = this.currentEpoch;
     for (const [first, last, shard] of map?.claims ?? []) {
       const owner = primaries.get(shard);
-      if (owner === undefined) continue;
-      this.slots.owners.fill(owner, first, last + 1);
-      owner.slots.addRange(first, last);
+      if (owner !== undefined) this.slots.fill(first, last, owner);
     }
     const voters = [...primaries.values()].filter(({ isVoter }) => isVoter);
     const isOk = map !== undefined && isVerified && state?.isSuperseded !== true;
