@@ -1,8 +1,9 @@
-/** Slot migration and failover on shutdown between Starling, Redis 8.8 and Valkey 9 processes. */
+/** Slot migration, Pub/Sub and failover on shutdown between Starling, Redis 8.8 and Valkey 9. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
+import { Redis } from 'ioredis';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { freePort } from '../system/ports.ts';
 import { scratchDirectory } from '../system/program.ts';
@@ -12,6 +13,7 @@ import { Peer, starling } from './peer.ts';
 const cliPath = await shippedProgram('starling-cli');
 const redis = process.env.STARLING_REDIS_LATEST ?? '';
 const valkey = process.env.STARLING_VALKEY ?? '';
+const released = process.env.STARLING_RELEASED ?? '';
 const password = 'secret';
 /** A key in slot 0. */
 const key = '{06S}key';
@@ -140,4 +142,46 @@ test('Starling and Valkey hand over to each other on SIGTERM', { skip: !valkey }
     await serves(replica);
     assert.match(await replica.peer.text('INFO', 'replication'), /role:master/);
   }
+});
+
+test('every node gets every Pub/Sub message, and Valkey gets the light header', {
+  skip: [valkey, redis, released].includes('') && 'a peer or the previous release is not set',
+}, async (t) => {
+  const programs = [starling, valkey, starling, redis, released];
+  const nodes = await clusterOf(t, programs, '--masterauth', password);
+  for (const { peer } of nodes.slice(1)) await peer.text('CLUSTER', 'REPLICATE', nodes[0].id);
+  const heard: string[][] = [];
+  for (const { peer, port } of nodes) {
+    await until('the shard is connected', async () => {
+      const table = await peer.text('CLUSTER', 'NODES');
+      return table.match(/ slave .* connected|,slave /g)?.length === 4 && !/disconn/.test(table);
+    });
+    const subscriber = new Redis({ port, host: '127.0.0.1', password });
+    subscriber.on('error', () => {});
+    t.after(() => subscriber.disconnect());
+    const messages = heard[heard.push([]) - 1];
+    for (const event of ['message', 'smessage']) {
+      subscriber.on(event, (_channel: string, message: string) => messages.push(message));
+    }
+    await subscriber.subscribe('all');
+    await subscriber.ssubscribe('shard');
+  }
+  const sent: string[] = [];
+  const publish = async ({ peer }: Node): Promise<void> => {
+    await peer.text('PUBLISH', 'all', `${sent.push(`${sent.length}`) - 1}`);
+    await peer.text('SPUBLISH', 'shard', `${sent.push(`${sent.length}`) - 1}`);
+    await until('the messages arrive', () => heard.every(({ length }) => length >= sent.length));
+  };
+  const bytesAtValkey = async (): Promise<number> =>
+    Number(/pubsub_bytes_received:(\d+)/.exec(await nodes[1].peer.text('CLUSTER', 'INFO'))?.[1]);
+  await until('Valkey gets the light header', async () => {
+    for (const node of nodes) await publish(node);
+    const before = await bytesAtValkey();
+    await publish(nodes[0]);
+    return (await bytesAtValkey()) - before < 100;
+  });
+  for (const node of nodes) await publish(node);
+  for (const messages of heard) assert.deepEqual(messages, sent);
+  for (const { peer } of nodes)
+    assert.doesNotMatch(peer.log, /lightweight|Bad message|invalid packet/);
 });
