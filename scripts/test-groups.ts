@@ -174,7 +174,7 @@ export const groups: Readonly<Record<string, TestGroup>> = {
   },
   tools: {
     about: '`starling-cli --cluster` and `starling compare` on real clusters under traffic',
-    paths: below('test/compat', 'cluster-tool compare-traffic'),
+    paths: below('test/compat', 'cluster-spread cluster-tool compare-traffic'),
     repeats: true,
   },
   src: { about: 'Every test in src/', paths: ['src'], repeats: true, isParallel: true },

@@ -29,6 +29,8 @@ export interface ClusterOptions {
   copies: boolean;
   /** `id=weight` pairs. An ID may be abbreviated. */
   weights: readonly string[] | undefined;
+  /** `host=zone` and `host:port=zone` pairs. */
+  zones: readonly string[];
   /**
    * Rebalancing is skipped if no node's slot count differs from its intended share by more than
    * this percentage.
@@ -60,6 +62,7 @@ export function defaultClusterOptions(): ClusterOptions {
     replaces: false,
     copies: false,
     weights: undefined,
+    zones: [],
     threshold: 2,
     simulates: false,
     usesEmpty: false,

@@ -436,6 +436,14 @@ export const optionRows: readonly OptionRow[] = [
     takes: (word) => !word.startsWith('--') && word.includes('='),
     apply: (o, _value, _warn, weights) => applyWeights(o, weights),
   },
+  {
+    names: ['--cluster-zone'],
+    value: 'host=zone',
+    takes: (word) => !word.startsWith('-') && word.includes('='),
+    apply: ({ cluster }, first, _warn, others) => {
+      cluster.zones = [...cluster.zones, first, ...others];
+    },
+  },
   ...clusterRows.map(
     ({ name, value, apply }): OptionRow => ({
       names: [name],

@@ -13,10 +13,14 @@ import {
   openNode,
   primariesOf,
   replicaCountOf,
+  replicasOf,
+  shardsOf,
   succeeded,
 } from './members.ts';
+import { primaryForZone } from './replica-placement.ts';
 import { printLine, stop } from './screen.ts';
 import { addressOf, type ToolContext } from './tool-context.ts';
+import { canPlaceByZone, type LocatedMember, locate, warnIfConfined } from './zones.ts';
 
 export async function runAddNode(context: ToolContext): Promise<boolean> {
   const [first, ...rest] = context.options.words;
@@ -25,9 +29,9 @@ export async function runAddNode(context: ToolContext): Promise<boolean> {
   printLine('info', `>>> Adding node ${address(endpoint)} to cluster ${address(known)}`);
   const members = await findMembers(known, context.login);
   if (!(await checkCluster(context, members)).isSound) return false;
-  const primary = choosePrimary(context, members.all);
   const { node } = await openNode(endpoint, context.login);
   await requireEmpty(node);
+  const primary = await choosePrimary(context, members.all, node);
   if (primary === undefined && !(await copyFunctions(members.all[0], node))) return false;
   const way = `to node ${address(node)} to make it join the cluster.`;
   printLine('info', `>>> Send CLUSTER MEET ${way}`);
@@ -45,21 +49,29 @@ export async function runAddNode(context: ToolContext): Promise<boolean> {
  * Returns the primary that the new node will replicate, or undefined if the node is being added as
  * a primary.
  */
-function choosePrimary({ options }: ToolContext, members: readonly Member[]): Member | undefined {
-  const { asReplica, primaryId } = options;
+async function choosePrimary(
+  { options }: ToolContext,
+  members: readonly Member[],
+  added: Member,
+): Promise<Member | undefined> {
+  const { asReplica, primaryId, zones } = options;
   if (!asReplica) return undefined;
-  if (primaryId !== undefined) {
-    const primary = members.find(({ id }) => id === primaryId.toLowerCase());
-    if (primary === undefined) throw stop(`[ERR] No such master ID ${primaryId}`);
-    return primary;
-  }
-  const primary = leastReplicated(members, primariesOf(members));
-  printLine('plain', `Automatically selected master ${address(primary)}`);
+  const [node, ...others] = await locate([added, ...members], zones);
+  const usesZones = canPlaceByZone([node, ...others]);
+  let primary: LocatedMember | undefined;
+  if (primaryId === undefined) {
+    primary = usesZones
+      ? primaryForZone(shardsOf(others), node)
+      : leastReplicated(others, primariesOf(others));
+    printLine('plain', `Automatically selected master ${address(primary)}`);
+  } else primary = others.find(({ id }) => id === primaryId.toLowerCase());
+  if (primary === undefined) throw stop(`[ERR] No such master ID ${primaryId}`);
+  if (usesZones) warnIfConfined(primary, [node, ...replicasOf(others, primary)]);
   return primary;
 }
 
 /** Returns the primary with the fewest replicas. On a tie, the first in the list wins. */
-function leastReplicated(members: readonly Member[], primaries: readonly Member[]): Member {
+function leastReplicated<M extends Member>(members: readonly M[], primaries: readonly M[]): M {
   const count = (node: Member): number => replicaCountOf(members, node);
   return primaries.reduce((best, node) => (count(node) < count(best) ? node : best));
 }

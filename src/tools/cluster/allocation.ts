@@ -10,11 +10,19 @@
  *     random in both tools. Slot ranges are computed in single precision, as in redis-cli, because
  *     the rounding determines where each range ends.
  * (2) The result includes swaps only if they improve the layout.
+ * (3) Either all nodes have a zone or none has. Zones are treated like hosts, and take precedence.
+ *     The replicas of a zone's primaries are also divided among the other zones, so that these
+ *     share the load if it fails.
  */
 
 import { slotCount } from '../../base/crc16.ts';
 import type { Prng } from '../../base/prng.ts';
 import type { NodeAddress } from '../client/address.ts';
+
+export interface ZonedAddress extends NodeAddress {
+  /** See (3). */
+  readonly zone?: string;
+}
 
 export interface Share<N> {
   readonly node: N;
@@ -41,18 +49,22 @@ export function primaryCount(nodes: number, replicas: number): number {
 }
 
 /** `replicas` is the number of replicas per primary. */
-export function allocate<N extends NodeAddress>(
+export function allocate<N extends ZonedAddress>(
   nodes: readonly N[],
   replicas: number,
 ): Allocation<N> {
   const count = primaryCount(nodes.length, replicas);
-  const ordered = fromHostsInTurn(nodes);
+  const zones = groupsOf(nodes, ({ zone }) => zone);
+  const ordered = inTurn(zones.map((zone) => inTurn(groupsOf(zone, ({ host }) => host))));
   const primaries = ordered.slice(0, count);
   const [first, ...others] = ordered.slice(count);
   const free = first === undefined ? [] : [...others, first];
   const assignments: Assignment<N>[] = [];
   const assign = (primary: N): void => {
-    const elsewhere = free.findIndex((node) => node.host !== primary.host);
+    const elsewhere =
+      primary.zone === undefined
+        ? free.findIndex((node) => node.host !== primary.host)
+        : bestByZone(free, primary, assignments);
     const [replica] = free.splice(Math.max(elsewhere, 0), 1);
     if (replica !== undefined) assignments.push({ replica, primary });
   };
@@ -62,18 +74,38 @@ export function allocate<N extends NodeAddress>(
   return { shares: shareSlots(primaries), assignments, extraCount };
 }
 
-function fromHostsInTurn<N extends NodeAddress>(nodes: readonly N[]): N[] {
-  const hosts = new Map<string, N[]>();
+function groupsOf<N>(nodes: readonly N[], keyOf: (node: N) => unknown): N[][] {
+  const groups = new Map<unknown, N[]>();
   for (const node of nodes) {
-    const neighbours = hosts.get(node.host);
-    if (neighbours === undefined) hosts.set(node.host, [node]);
+    const neighbours = groups.get(keyOf(node));
+    if (neighbours === undefined) groups.set(keyOf(node), [node]);
     else neighbours.push(node);
   }
-  const ordered: N[] = [];
-  for (let i = 0; ordered.length < nodes.length; i++) {
-    for (const neighbours of hosts.values()) if (i < neighbours.length) ordered.push(neighbours[i]);
-  }
-  return ordered;
+  return [...groups.values()];
+}
+
+/** Returns the first node of each group, then the second of each, and so on. */
+function inTurn<N>(groups: readonly (readonly N[])[]): N[] {
+  const length = Math.max(...groups.map((group) => group.length));
+  return Array.from({ length }, (_, i) => groups.flatMap((group) => group.slice(i, i + 1))).flat();
+}
+
+/** Returns the index of the free node that suits `primary` best; see (3). */
+function bestByZone<N extends ZonedAddress>(
+  free: readonly N[],
+  primary: N,
+  assignments: readonly Assignment<N>[],
+): number {
+  const ofZone = assignments.filter((one) => one.primary.zone === primary.zone);
+  const siblings = ofZone.filter((one) => one.primary === primary).map(({ replica }) => replica);
+  const uses = new Map<string | undefined, number>();
+  for (const { replica } of ofZone) uses.set(replica.zone, (uses.get(replica.zone) ?? 0) + 1);
+  // The second term is below 1, so it only breaks ties.
+  const costs = free.map(
+    (node) =>
+      conflictsOf(primary, [...siblings, node]) + (uses.get(node.zone) ?? 0) / (ofZone.length + 1),
+  );
+  return costs.indexOf(Math.min(...costs));
 }
 
 /** Divides the slots among the primaries as redis-cli does; see (1). */
@@ -97,13 +129,16 @@ function shareSlots<N>(primaries: readonly N[]): Share<N>[] {
  * share a host only with each other, each gets a penalty of 1.
  */
 const sharedWithPrimary = 10_000;
+/** The penalties for a shard that is in one zone, and for each further node in one of its zones. */
+const confinedToZone = 100_000_000;
+const sharedZone = 100;
 const swapsPerNode = 500;
 
 /**
- * Returns the total penalty. It is 0 if no replica shares a host with its primary or with another
- * replica of that primary.
+ * Returns the total penalty. It is 0 if no replica shares a host or a zone with its primary or
+ * with another replica of that primary.
  */
-export function hostConflicts<N extends NodeAddress>(
+export function hostConflicts<N extends ZonedAddress>(
   assignments: readonly Assignment<N>[],
 ): number {
   const groups = new Map<N, N[]>();
@@ -115,17 +150,19 @@ export function hostConflicts<N extends NodeAddress>(
   return sum;
 }
 
-function conflictsOf<N extends NodeAddress>(primary: N, replicas: readonly N[]): number {
+function conflictsOf<N extends ZonedAddress>(primary: N, replicas: readonly N[]): number {
   let sum = 0;
   for (const { host } of replicas) {
     if (host === primary.host) sum += sharedWithPrimary;
     else if (replicas.filter((other) => other.host === host).length > 1) sum++;
   }
-  return sum;
+  if (primary.zone === undefined) return sum;
+  const zones = new Set([primary, ...replicas].map(({ zone }) => zone)).size;
+  return sum + (zones === 1 ? confinedToZone : 0) + (replicas.length + 1 - zones) * sharedZone;
 }
 
 /** Swaps replicas at random and returns the best layout found; see (2). */
-export function separateHosts<N extends NodeAddress>(
+export function separateHosts<N extends ZonedAddress>(
   assignments: readonly Assignment<N>[],
   random: Prng,
 ): readonly Assignment<N>[] {
@@ -143,7 +180,7 @@ export function separateHosts<N extends NodeAddress>(
 }
 
 /** A mutable layout. A swap recounts the conflicts of only the two affected primaries. */
-class Layout<N extends NodeAddress> {
+class Layout<N extends ZonedAddress> {
   conflicts = 0;
   readonly #primaries: readonly N[];
   readonly #replicas: N[];

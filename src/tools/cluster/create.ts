@@ -4,6 +4,7 @@
  */
 import { Prng } from '../../base/prng.ts';
 import { SlotSet } from '../../cluster/slot-set.ts';
+import { counted } from '../../replies/units.ts';
 import { readAddress } from '../client/cluster-node.ts';
 import { errorOf } from '../client/node-client.ts';
 import {
@@ -22,18 +23,29 @@ import { meet, replicateFrom, waitForAgreement, waitForService } from './joining
 import { findMembers, type Member, openNode, succeeded } from './members.ts';
 import { printLine, stop } from './screen.ts';
 import type { ToolContext } from './tool-context.ts';
+import {
+  canPlaceByZone,
+  type LocatedMember,
+  locate,
+  shownZone,
+  warnIfConfined,
+  zonesOf,
+} from './zones.ts';
 
 const seeds = 2 ** 32;
 
 export async function runCreate(context: ToolContext): Promise<boolean> {
   const nodes = await openEmptyNodes(context);
-  const { replicas } = context.options;
+  const { replicas, zones } = context.options;
   checkSize(nodes.length, replicas);
   printLine('info', `>>> Performing hash slots allocation on ${nodes.length} nodes...`);
-  const allocation = allocate(nodes, replicas);
+  const located = await locate(nodes, zones);
+  const usesZones = canPlaceByZone(located);
+  const allocation = allocate<Member>(usesZones ? located : nodes, replicas);
   showAllocation(allocation, replicas);
   const assignments = improve(allocation.assignments);
   showPlan(nodes, allocation, assignments);
+  if (usesZones) showZones(located, allocation, assignments);
   if (!(await context.confirm('Can I set the above configuration?'))) return true;
   if (!(await shareSlots(allocation))) return false;
   await setEpochs(nodes);
@@ -90,8 +102,40 @@ function improve(assignments: readonly Assignment<Member>[]): readonly Assignmen
   if (hasNone) printLine('success', '[OK] Perfect anti-affinity obtained!');
   else if (sharesHost) {
     printLine('warning', '[WARNING] Some slaves are in the same host as their master');
-  } else printLine('warning', '[WARNING] Some slaves of the same master are in the same host');
+  } else if (best.some(sharesHostWithSibling)) {
+    printLine('warning', '[WARNING] Some slaves of the same master are in the same host');
+  }
   return best;
+}
+
+function sharesHostWithSibling(
+  { primary, replica }: Assignment<Member>,
+  index: number,
+  all: readonly Assignment<Member>[],
+): boolean {
+  return all.some(
+    (other, i) => i !== index && other.primary === primary && other.replica.host === replica.host,
+  );
+}
+
+function showZones(
+  nodes: readonly LocatedMember[],
+  { shares }: Allocation<Member>,
+  assignments: readonly Assignment<Member>[],
+): void {
+  const primaries = nodes.filter((node) => shares.some((share) => share.node === node));
+  for (const zone of zonesOf(nodes)) {
+    const [all, own] = [nodes, primaries].map((some) => some.filter((n) => n.zone === zone).length);
+    const roles = `${counted(own, 'primary', 'primaries')}, ${counted(all - own, 'replica')}`;
+    printLine('plain', `Zone ${shownZone(zone)}: ${roles}`);
+  }
+  for (const primary of primaries) {
+    const own = assignments.filter((one) => one.primary === primary);
+    warnIfConfined(
+      primary,
+      nodes.filter((node) => own.some(({ replica }) => replica === node)),
+    );
+  }
 }
 
 function showPlan(
@@ -100,8 +144,8 @@ function showPlan(
   assignments: readonly Assignment<Member>[],
 ): void {
   for (const node of nodes) {
-    const share = shares.find((entry) => entry.node === node);
-    const primary = assignments.find(({ replica }) => replica === node)?.primary;
+    const share = shares.find((entry) => entry.node.id === node.id);
+    const primary = assignments.find(({ replica }) => replica.id === node.id)?.primary;
     if (share !== undefined) {
       const slots = new SlotSet();
       for (let slot = share.first; slot <= share.last; slot++) slots.add(slot);

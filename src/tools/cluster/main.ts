@@ -14,6 +14,7 @@ import { runCreate } from './create.ts';
 import { runBackup, runImport } from './data.ts';
 import { runJournal } from './journal.ts';
 import { runRebalance, runReshard } from './reshard.ts';
+import { runSpread } from './spread/spread.ts';
 import { ToolContext } from './tool-context.ts';
 
 interface CommandRow {
@@ -26,13 +27,14 @@ interface CommandRow {
 }
 
 const anyNode = '<host:port> or <host> <port> - separated by either colon or space';
+const zoneOption = 'zone <host1=zone1...hostN:portN=zoneN>';
 
 const rows: readonly CommandRow[] = [
   {
     name: 'create',
     words: -2,
     usage: 'host1:port1 ... hostN:portN',
-    options: ['replicas <arg>'],
+    options: ['replicas <arg>', zoneOption],
     run: runCreate,
   },
   {
@@ -81,10 +83,17 @@ const rows: readonly CommandRow[] = [
     run: runRebalance,
   },
   {
+    name: 'spread',
+    words: -1,
+    usage: anyNode,
+    options: [zoneOption, 'simulate', 'timeout <arg>', 'yes'],
+    run: runSpread,
+  },
+  {
     name: 'add-node',
     words: 2,
     usage: 'new_host:new_port existing_host:existing_port',
-    options: ['slave', 'master-id <arg>'],
+    options: ['slave', 'master-id <arg>', zoneOption],
     run: runAddNode,
   },
   { name: 'del-node', words: 2, usage: 'host:port node_id', options: [], run: runDeleteNode },

@@ -27,12 +27,19 @@ import { printLine, stop } from './screen.ts';
 
 export interface Member extends ClusterNode {
   readonly link: NodeClient;
+  /** The host in the node's own CLUSTER NODES entry. It is empty until the node has met another. */
+  readonly announcedHost: string;
 }
 
 export interface Members {
   /** The list starts with the node that was contacted first. */
   readonly all: Member[];
   readonly unreachablePrimaries: number;
+}
+
+export interface ShardNodes<N> {
+  readonly primary: N;
+  readonly replicas: readonly N[];
 }
 
 const unusable = ['noaddr', 'disconnected', 'fail'];
@@ -139,7 +146,7 @@ function memberOf(
 ): Member {
   const own = table.find(({ flags }) => flags.includes('myself'));
   if (own === undefined) throw stop('Error: invalid CLUSTER NODES reply');
-  return { ...own, host, port, link };
+  return { ...own, host, port, link, announcedHost: own.host };
 }
 
 /** Prints the error, if any. Returns true if there was none. */
@@ -152,12 +159,23 @@ function replied(endpoint: NodeAddress, error: string): string {
   return `Node ${address(endpoint)} replied with error:\n${error}`;
 }
 
-export function primariesOf(members: readonly Member[]): Member[] {
+export function primariesOf<M extends Member>(members: readonly M[]): M[] {
   return members.filter(isPrimary);
 }
 
+export function replicasOf<M extends Member>(members: readonly M[], primary: ClusterNode): M[] {
+  return members.filter((node) => isReplica(node) && node.primaryId === primary.id);
+}
+
 export function replicaCountOf(members: readonly Member[], primary: ClusterNode): number {
-  return members.filter((node) => isReplica(node) && node.primaryId === primary.id).length;
+  return replicasOf(members, primary).length;
+}
+
+export function shardsOf<M extends Member>(members: readonly M[]): ShardNodes<M>[] {
+  return primariesOf(members).map((primary) => ({
+    primary,
+    replicas: replicasOf(members, primary),
+  }));
 }
 
 /** Returns true if all nodes have the same view of slot ownership. */

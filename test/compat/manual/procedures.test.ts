@@ -86,6 +86,26 @@ const scenarios: Record<string, (site: Machines) => Promise<void>> = {
     await checkOrders(site);
   },
 
+  async 'a cluster recovers from the loss of a zone, even of one with most primaries'(site) {
+    await site.add(6);
+    await site.follow('deployment/cluster.md', 'Files');
+    for (const [i, zone] of [...'abc'].entries()) {
+      await site.run([i + 1, i + 4], `echo availability-zone ${zone} >> ${config}`);
+    }
+    await site.follow('deployment/cluster.md', 'Start');
+    await writeOrders(site);
+    await site.run([1, 4], crash);
+    await site.follow('runbooks/lost-zone.md', ...usualCase);
+    await checkOrders(site);
+    await site.run([5], 'starling-cli -e CLUSTER FAILOVER TAKEOVER');
+    await site.until([1], 'starling-cli INFO | grep master_link_status:up');
+    await site.until([3], 'starling-cli --cluster check 10.0.0.3:6379');
+    await site.run([2, 5], crash);
+    await site.until([3], 'starling-cli CLUSTER INFO | grep cluster_state:fail');
+    await site.follow('runbooks/lost-zone.md', 'If the cluster stays down');
+    await checkOrders(site);
+  },
+
   async 'a Raft group fails over, and recovers from a deletion, a lack of space and divergence'(
     site,
   ) {
