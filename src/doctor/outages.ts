@@ -212,16 +212,24 @@ function sentinelQuorum({ watchers }: Shard): Risk {
 function clusterQuorum(shards: readonly Shard[], lost: Domain): Risk | undefined {
   const voters = shards.map(({ primary }) => primary);
   const needed = majorityOf(voters.length);
-  if (survivors(voters, lost).filter(({ state }) => state !== 'silent').length >= needed)
-    return undefined;
+  const remains = (node: Node): boolean => !lost.nodes.includes(node) && node.state !== 'silent';
+  if (voters.filter(remains).length >= needed) return undefined;
+  const movable = shards.filter(({ candidates, primary }) =>
+    [primary, ...candidates].some(remains),
+  );
+  const lostVoters = voters.filter((node) => lost.nodes.includes(node));
+  const canSpread = voters.length > 2 && lostVoters.length > 1 && movable.length >= needed;
+  const rule = 'at least 3 primaries, with fewer than half of them on any machine or in any zone.';
   return {
     rule: 'quorum',
     level: 'bad',
-    nodes: voters.filter((node) => lost.nodes.includes(node)).map(({ address }) => address),
+    nodes: lostVoters.map(({ address }) => address),
     text:
       `A failover needs the votes of ${needed} of ` +
       `${counted(voters.length, 'primary', 'primaries')}. One failure can leave fewer.`,
-    fix: 'Run at least 3 primaries, with fewer than half of them on any machine or in any zone.',
+    fix: canSpread
+      ? `Run starling-cli --cluster spread HOST:PORT. A cluster needs ${rule}`
+      : `Run ${rule}`,
   };
 }
 

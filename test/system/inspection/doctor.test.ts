@@ -351,6 +351,11 @@ test('a sound cluster has no findings, and fails over', async () => {
   assert.equal(site.ask(4, 'SET b v'), 'OK');
 });
 
+test('a zone with most primaries of a cluster is to be relieved with the cluster tool', async () => {
+  const site = cluster(3, (n) => `availability-zone ${'aacbbb'[n - 1]}`);
+  assertFinds(await site.doctor(1), { quorum: /2 of 3 primaries.*starling-cli --cluster spread/ });
+});
+
 test('a cluster does not fail over with two primaries, or with an excluded replica', async () => {
   const small = cluster(2);
   assertFinds(await small.doctor(1), { quorum: /2 of 2 primaries/ });
