@@ -1,6 +1,6 @@
 /**
  * Measures how long a cluster of server processes takes to recover from the loss of one of its
- * three zones, with default timeouts. Each run starts a new cluster of 48 nodes.
+ * three zones, with default timeouts. A cluster has 48 nodes.
  *
  *   node scripts/run.js bench/zone-loss.ts [--systems starling,redis,valkey,raft]
  *       [--signals SIGSTOP,SIGKILL] [--runs N] [--nodes N] [--logs DIRECTORY]
@@ -13,6 +13,8 @@
  *
  * (1) The slots are _served_ when each shard has a surviving node that accepts a write.
  * (2) The new primaries are _known_ when no survivor's CLUSTER SLOTS has a lost node as a primary.
+ * (3) Each run starts a new ordinary cluster, whose voters would remember the previous run. Raft
+ *     groups take a minute to form a cluster, so their lost zone is brought back instead.
  */
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -20,10 +22,13 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { ask, starling } from '../test/system/raft/group.ts';
+import { until } from '../test/until.ts';
 import { usualPeers } from './harness/peers.ts';
 import { table } from './harness/report.ts';
 import { exitOnSignals } from './harness/server.ts';
 import {
+  makeLeader,
+  revive,
   type Shards,
   startOrdinaryCluster,
   startRaftCluster,
@@ -50,6 +55,8 @@ const recoveryMsMax = 200_000;
 type SlotRange = [first: number, last: number, primary: [ip: string, port: number]];
 
 exitOnSignals();
+/** The Raft cluster of the previous run; see (3). */
+let kept: Shards | undefined;
 const results = new Map<string, string[]>();
 const signals = options.signals.split(',') as NodeJS.Signals[];
 const systems = options.systems.split(',');
@@ -61,6 +68,7 @@ for (let run = 1; run <= Number(options.runs); run++) {
     }
   }
 }
+await stopKept();
 const rows = systems.map((system) => [
   system,
   ...signals.map((signal) => results.get(`${system} ${signal}`)?.join(', ') ?? ''),
@@ -94,18 +102,42 @@ async function measure(system: string, signal: NodeJS.Signals, run: number): Pro
     `${system}, ${signal}, ${lostPrimaries.size} of ${shards.length} primaries: served after ` +
       `${served} s, known after ${known} s (set-up ${((lostMs - startMs) / 1000).toFixed(0)} s)`,
   );
-  await Promise.all(nodes.map(({ process }) => process.stop()));
   saveLogs(nodes, `${system.replace(/\W+/g, '-')}-${signal}-${run}`);
+  if (system === 'raft') kept = shards;
+  else await stop(shards);
   return served;
 }
 
-function start(system: string): Promise<Shards> {
+async function start(system: string): Promise<Shards> {
   const timeout = options['node-timeout'];
   const program = [...programOf(system), ...(timeout ? ['--cluster-node-timeout', timeout] : [])];
   const shardCount = Math.floor(Number(options.nodes) / (system === 'raft' ? zoneCount : 2));
-  if (system !== 'raft') return startOrdinaryCluster({ program, shardCount });
-  const leaderZoneOf = options['all-leaders'] ? () => lostZone : undefined;
-  return startRaftCluster({ program, shardCount }, leaderZoneOf);
+  if (system !== 'raft') {
+    await stopKept();
+    return startOrdinaryCluster({ program, shardCount });
+  }
+  for (const node of kept?.flat() ?? []) revive(node);
+  const shards = kept ?? (await startRaftCluster({ program, shardCount }));
+  const leaders = shards.map(
+    (nodes, i) => nodes[options['all-leaders'] ? lostZone : i % zoneCount],
+  );
+  await Promise.all(leaders.map(makeLeader));
+  for (const node of shards.flat()) {
+    await until('the leaders are known', async () => {
+      const ranges = await slotsOf(node);
+      return ranges.every(([, , [, port]]) => leaders.some((leader) => leader.port === port));
+    });
+  }
+  return shards;
+}
+
+async function stop(shards: Shards): Promise<void> {
+  await Promise.all(shards.flat().map(({ process }) => process.stop()));
+}
+
+async function stopKept(): Promise<void> {
+  await stop(kept ?? []);
+  kept = undefined;
 }
 
 function programOf(system: string): readonly string[] {

@@ -1,10 +1,10 @@
 /**
- * Starts a cluster of server processes in three zones, with default timeouts. The primary of shard
- * `i` is in zone `i % 3`. No process is pinned to a core, because there are dozens.
+ * Starts a cluster of server processes in three zones, with default timeouts. No process is pinned
+ * to a core, because there are dozens.
  *
  * (1) The nodes of an ordinary cluster start from a nodes.conf that lists all nodes, which is
- *     quicker than joining them. The replicas of a zone's primaries alternate between the other
- *     two.
+ *     quicker than joining them. The primary of shard `i` is in zone `i % 3`, and the replicas of a
+ *     zone's primaries alternate between the other two.
  * (2) A Raft group has a member in each zone. The first group is the controller.
  */
 import assert from 'node:assert/strict';
@@ -25,7 +25,7 @@ const busPortDistance = 10_000;
 
 export interface ZonedNode extends Endpoint {
   readonly zone: number;
-  readonly process: ServerProcess;
+  process: ServerProcess;
 }
 
 /** The nodes of each shard. */
@@ -69,11 +69,8 @@ export async function startOrdinaryCluster({ program, shardCount }: ClusterSpec)
   return shardIds.map((_, shard) => nodes.slice(2 * shard, 2 * shard + 2));
 }
 
-/** Starts a cluster of Raft groups; see (2). `leaderZoneOf` can override the leaders' zones. */
-export async function startRaftCluster(
-  { program, shardCount }: ClusterSpec,
-  leaderZoneOf = (shard: number): number => shard % zoneCount,
-): Promise<Shards> {
+/** Starts a cluster of Raft groups, whose leaders are in any zone; see (2). */
+export async function startRaftCluster({ program, shardCount }: ClusterSpec): Promise<Shards> {
   const shards: ZonedNode[][] = [];
   while (shards.length < shardCount) {
     const ports = await freePorts(zoneCount);
@@ -87,16 +84,26 @@ export async function startRaftCluster(
   await until('all shards have joined', async () => (await shardsOf(first)).length === shardCount);
   await untilReply(first, 'SHARD RESUME', (text) => text === 'OK');
   await balanced(shards.flat(), shardCount);
-  await Promise.all(shards.map((members, i) => makeLeader(members[leaderZoneOf(i)])));
   return shards;
 }
 
-async function makeLeader(member: ZonedNode): Promise<void> {
+/** Waits until the member leads its group, and all members are up. */
+export async function makeLeader(member: ZonedNode): Promise<void> {
   await until(`port ${member.port} leads`, async () => {
-    const { raft_role: role, raft_voters: voters } = await infoOf(member);
-    if (role !== 'leader') await ask(member, 'RAFT', 'TRANSFER', `127.0.0.1:${member.port}`);
-    return role === 'leader' && voters === `${zoneCount}`;
+    const info = await infoOf(member);
+    if (info.raft_role === 'leader') {
+      return Object.values(info).filter((row) => row.includes('state=up')).length === zoneCount;
+    }
+    await ask(member, 'RAFT', 'TRANSFER', `127.0.0.1:${member.port}`);
+    return false;
   });
+}
+
+/** Resumes a node that was stopped, or restarts one that was killed. */
+export function revive(node: ZonedNode): void {
+  const { child, directory, isRunning } = node.process;
+  if (isRunning) node.process.signal('SIGCONT');
+  else node.process = new ServerProcess(child.spawnargs, { directory, ownsDirectory: true });
 }
 
 function startNode(
