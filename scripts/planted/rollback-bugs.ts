@@ -67,16 +67,16 @@ export const plantedRollbackBugs: readonly PlantedBug[] = [
   {
     ...underSentinel,
     name: 'rollback: SHUTDOWN NOSAVE counts as a crash',
-    file: 'replication/restart/own-files.ts',
-    text: " && this.#end !== 'nosave'",
-    by: '',
+    file: 'replication/restart/verdict.ts',
+    text: "replaced('RDB file') : whyRdbIsChosen(end)",
+    by: "replaced('RDB file') : undefined",
   },
   {
     ...underSentinel,
     name: 'rollback: a restored directory vouches for itself',
     file: 'replication/restart/own-files.ts',
-    text: 'provesRestore(version, this.#filesAtStart)',
-    by: "provesRestore('', this.#filesAtStart)",
+    text: 'provesRestore(version, survey)',
+    by: "provesRestore('', survey)",
   },
   {
     ...underSentinel,

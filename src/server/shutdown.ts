@@ -19,7 +19,7 @@
 import type { ShutdownOptions } from '../commands/server/shutdown.ts';
 import { EarlierWrites, shutdownMsMax } from '../engine/waiting/earlier-writes.ts';
 import type { SignalName } from '../platform/host.ts';
-import type { RunEnd } from '../replication/restart/own-files.ts';
+import type { ShutdownKind } from '../replication/restart/own-record.ts';
 import { requestFailover } from './cluster/shutdown-failover.ts';
 import { onOtherSignals } from './other-signals.ts';
 import type { Server } from './server.ts';
@@ -321,12 +321,11 @@ export class Shutdown {
     });
   }
 
-  #exit(end: RunEnd): void {
+  #exit(how: ShutdownKind): void {
     const { aof, dataFiles, log, platform, replication } = this.#server;
     const { replicas } = replication;
-    // After any other end than a crash, an AOF that lacks writes would count as restored.
-    const mayLackWrites = aof.log.state === 'on' && aof.log.writer.problem !== undefined;
-    replication.ownFiles.exiting(mayLackWrites && end !== 'nosave' ? 'crash' : end);
+    const hasAofFailed = aof.log.state === 'on' && aof.log.writer.problem !== undefined;
+    replication.ownFiles.exiting(hasAofFailed && how !== 'nosave' ? 'aof-failed' : how);
     if (replicas.hasReport) this.#server.sendBeforeExit((last) => replicas.sendStream(last));
     dataFiles.markAof();
     replication.ledger.exiting();

@@ -20,16 +20,20 @@ import type { Move } from '../directory/publish.ts';
 import {
   chooseFile,
   type FileChoice,
-  type FilesRecord,
   type FoundAof,
   type FoundFiles,
   type FoundRdb,
-  formatRecord,
   inferAppendOnly,
-  parseRecord,
   recordOfShortAof,
 } from './file-choice.ts';
 import { readPart, surveyAof, surveyRdb } from './file-survey.ts';
+import {
+  formatStateRecord,
+  parseStateRecord,
+  type Relation,
+  recordBytesMax,
+  type StateRecord,
+} from './state-record.ts';
 
 export interface DataFilesHost {
   readonly platform: Platform;
@@ -47,9 +51,19 @@ export interface DataFilesHost {
 }
 
 /** How a snapshot relates to the AOF. Undefined if there is none, or if they are unrelated. */
-export type AofRelation = Pick<FilesRecord, 'aof' | 'newer'> | undefined;
+export type AofRelation = Relation | undefined;
 
-const recordBytesMax = 256;
+/** What start-up has found and decided. */
+interface Start {
+  /** The fingerprint of the RDB file, or empty if there was none. */
+  readonly rdb: string;
+  readonly loads: FileChoice['loads'];
+  /** True if `appendonly` was `no`. */
+  readonly isAofDisabled: boolean;
+  /** True if another server is writing the AOF and the record. */
+  readonly isAofTaken: boolean;
+}
+
 /** CONFIG SET can change the path of the RDB file. This many paths are remembered. */
 const pathsMax = 64;
 /** The smallest difference between modification times that `rsync` notices. */
@@ -63,13 +77,8 @@ export class DataFiles {
   readonly #server: DataFilesHost;
   /** The fingerprints of the RDB files that may be overwritten, by path. */
   readonly #own = new Map<string, string>();
-  /** The fingerprint of the RDB file at start-up, or empty if there was none. */
-  #foundRdb = '';
-  #hasLoadedAof = false;
+  #start: Start = { rdb: '', loads: 'rdb', isAofDisabled: false, isAofTaken: false };
   #descendsFromAof = true;
-  #startedWithoutAof = false;
-  /** True if another server is writing the AOF and the record. */
-  #isAofTaken = false;
 
   constructor(server: DataFilesHost) {
     this.#server = server;
@@ -111,16 +120,14 @@ export class DataFiles {
   /** Decides which file to load, and warns about the other. */
   choose(): FileChoice['loads'] {
     const { aof, config, log } = this.#server;
-    this.#startedWithoutAof = !config.bool('appendonly');
-    let choice = this.preview();
-    if (choice.loads === 'aof' && this.#startedWithoutAof && aof.log.lock.takeNow() !== undefined) {
-      this.#isAofTaken = true;
-      choice = { loads: 'rdb', isOtherUnique: true };
-    }
+    const isAofDisabled = !config.bool('appendonly');
+    const wanted = this.preview();
+    const isAofTaken =
+      wanted.loads === 'aof' && isAofDisabled && aof.log.lock.takeNow() !== undefined;
+    const choice: FileChoice = isAofTaken ? { loads: 'rdb', isOtherUnique: true } : wanted;
     const { because, isOtherUnique, loads } = choice;
     if (loads === 'aof' && isOtherUnique) this.#own.clear();
-    this.#foundRdb = this.rdb?.fingerprint ?? '';
-    this.#hasLoadedAof = loads === 'aof';
+    this.#start = { rdb: this.rdb?.fingerprint ?? '', loads, isAofDisabled, isAofTaken };
     this.keepsAof = loads === 'rdb' && isOtherUnique;
     this.#descendsFromAof = !this.keepsAof || because !== undefined;
     if (because !== undefined || isOtherUnique) log.write('warning', this.#explain(choice));
@@ -129,9 +136,9 @@ export class DataFiles {
 
   /** Called before the first write, which a disabled AOF would miss. */
   loaded(): void {
-    if (this.#isAofTaken) return;
+    if (this.#start.isAofTaken) return;
     this.forgetSwitch();
-    const record = this.#hasLoadedAof ? recordOfShortAof(this.#found) : undefined;
+    const record = this.#start.loads === 'aof' ? recordOfShortAof(this.#found) : undefined;
     if (record === undefined) return;
     // Loading may have removed a damaged end, which `choose` took for writes.
     const choice = this.preview();
@@ -143,7 +150,7 @@ export class DataFiles {
 
   #explain({ because, loads }: FileChoice): string {
     const { aofPath, rdbPath } = this;
-    const setting = `appendonly is ${this.#startedWithoutAof ? 'no' : 'yes'}`;
+    const setting = `appendonly is ${this.#start.isAofDisabled ? 'no' : 'yes'}`;
     const aof = `the AOF in ${aofPath}`;
     if (because !== undefined) {
       return `Loading ${loads === 'aof' ? aof : rdbPath} although ${setting}, because ${because}.`;
@@ -169,18 +176,18 @@ export class DataFiles {
 
   /** Has the file that start-up loaded kept when it is replaced, unless that has happened. */
   keepLoaded(): void {
-    if (this.#hasLoadedAof) this.keepsAof = true;
-    else if (this.#own.get(this.rdbPath) === this.#foundRdb) this.#own.delete(this.rdbPath);
+    if (this.#start.loads === 'aof') this.keepsAof = true;
+    else if (this.#own.get(this.rdbPath) === this.#start.rdb) this.#own.delete(this.rdbPath);
   }
 
   /** The relation of a snapshot that is taken now. */
   get relation(): AofRelation {
     const aof = this.#descendsFromAof ? this.#aof?.extent : undefined;
     const { state, stream } = this.#server.aof.log;
-    if (aof === undefined || state !== 'on') return aof && { aof, newer: 'rdb' };
+    if (aof === undefined || state !== 'on') return aof && { is: 'rdb-newer', aof };
     // The snapshot also has the buffered changes, which never reach the AOF if the disk stays full.
     const [base, increment, bytes] = aof;
-    return { aof: [base, increment, bytes + stream.length], newer: 'same' };
+    return { is: 'same', aof: [base, increment, bytes + stream.length] };
   }
 
   /** Says how to publish a complete snapshot as the RDB file `to`. */
@@ -212,9 +219,9 @@ export class DataFiles {
     const rdb = this.rdb?.fingerprint ?? '';
     const aof = this.#aof?.extent;
     // Only an RDB file that someone has put there during this run may be newer.
-    const isOlder = rdb === '' || rdb === this.#foundRdb;
+    const isOlder = rdb === '' || rdb === this.#start.rdb;
     const matters = rdb === this.#own.get(this.rdbPath) || (this.#isSwitchedOn && isOlder);
-    if (aof !== undefined && matters) this.#record({ aof, newer: 'aof' });
+    if (aof !== undefined && matters) this.#record({ is: 'aof-newer', aof });
   }
 
   /** Called when `appendonly` is known to say what the operator wants. */
@@ -243,7 +250,7 @@ export class DataFiles {
   /** Called for every shutdown. Marks a disabled AOF, once, if the RDB file would overrule it. */
   markAof(): void {
     const { directory, manifest, state } = this.#server.aof.log;
-    if (state !== 'off' || this.#isAofTaken || this.#server.raft !== undefined) return;
+    if (state !== 'off' || this.#start.isAofTaken || this.#server.raft !== undefined) return;
     const found = this.#found;
     if (found.aof?.isUnused !== false || found.record?.markedMs !== undefined) return;
     const paths = loadedFiles(manifest).map(({ name }) => directory.pathOf(name));
@@ -254,9 +261,9 @@ export class DataFiles {
     const record = this.#readRecord();
     if (record === undefined) return;
     const toMs = (survey()?.modifiedMs ?? 0) + markMs;
-    const rdbChangedMs = Math.max(record.rdbChangedMs, toMs, this.rdb?.changedMs ?? 0);
+    const rdbChangedMs = Math.max(record.rdbChangedMs ?? 0, toMs, this.rdb?.changedMs ?? 0);
     const amend = (markedMs: number | undefined): Failure | undefined => {
-      const text = formatRecord({ ...record, rdbChangedMs, markedMs });
+      const text = formatStateRecord({ ...record, rdbChangedMs, markedMs });
       return this.#server.platform.disk.replaceTextNow(this.#recordPath, text);
     };
     // Wherever this is interrupted, the record must still select the newer file.
@@ -270,7 +277,7 @@ export class DataFiles {
   }
 
   get #isSwitchedOn(): boolean {
-    return this.#startedWithoutAof && this.#server.aof.log.state === 'on';
+    return this.#start.isAofDisabled && this.#server.aof.log.state === 'on';
   }
 
   get #aof(): FoundAof | undefined {
@@ -280,25 +287,27 @@ export class DataFiles {
 
   // The record.
 
-  #record(relation: NonNullable<AofRelation>): void {
+  #record(relation: Relation): void {
     const { changedMs = 0, fingerprint: rdb = '', placedMs = 0 } = this.rdb ?? {};
     // The clock may have been set back since the files were written.
-    const aofMs = relation.newer === 'rdb' ? (this.#aof?.placedMs ?? 0) : 0;
+    const aofMs = relation.is === 'rdb-newer' ? (this.#aof?.placedMs ?? 0) : 0;
     const rdbChangedMs = Math.max(changedMs, placedMs, aofMs);
     const isSwitchedOn = this.#isSwitchedOn;
-    const overrules = relation.newer === 'rdb' || isSwitchedOn;
-    this.#writeRecord({ ...relation, rdb, rdbChangedMs, isSwitchedOn }, overrules);
+    const overrules = relation.is === 'rdb-newer' || isSwitchedOn;
+    this.#writeRecord({ rdb, relation, rdbChangedMs, isSwitchedOn }, overrules);
   }
 
-  #readRecord(): FilesRecord | undefined {
-    return parseRecord(readPart(this.#server.platform.disk, this.#recordPath, [0, recordBytesMax]));
+  #readRecord(): StateRecord | undefined {
+    return parseStateRecord(
+      readPart(this.#server.platform.disk, this.#recordPath, [0, recordBytesMax]),
+    );
   }
 
   /** A record is synced only if it changes which file is loaded. Losing another costs one copy. */
-  #writeRecord(record: FilesRecord, isSynced: boolean): void {
+  #writeRecord(record: StateRecord, isSynced: boolean): void {
     const { platform, raft } = this.#server;
     if (raft !== undefined) return;
-    const text = formatRecord(record);
+    const text = formatStateRecord(record);
     if (isSynced) {
       const failed = platform.disk.replaceTextNow(this.#recordPath, text);
       if (failed === undefined) return;

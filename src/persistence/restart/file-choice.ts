@@ -1,7 +1,7 @@
 /**
  * Decides whether a server starts from its RDB file or its AOF. `appendonly` decides, unless the
  * other file is certain to be the right one. The evidence is a record that the server writes when
- * it has both; see docs/formats/aof.md.
+ * it has both (`state-record.ts`). All functions here are pure.
  *
  * (1) File times never decide against a file that has data, because copying a file changes them.
  * (2) A record applies only to the files that it identifies. If it is lost or stale, `appendonly`
@@ -11,25 +11,7 @@
  *     Its owner, mode and links do not matter.
  */
 import { assert } from '../../base/assert.ts';
-
-const unrecordedMs = -1;
-
-/** How far an AOF has come: the sequence numbers of its base and its last file, and its size. */
-export type AofExtent = readonly [base: number, increment: number, bytes: number];
-
-export interface FilesRecord {
-  /** The fingerprint of the RDB file, or empty if there was none. */
-  readonly rdb: string;
-  readonly aof: AofExtent;
-  /** Which of the two has all the writes of the other. */
-  readonly newer: 'rdb' | 'aof' | 'same';
-  /** True if CONFIG SET enabled the AOF in the last run, which had started without it. */
-  readonly isSwitchedOn: boolean;
-  /** A file time that tells the recorded files from later copies; see (3). */
-  readonly rdbChangedMs: number;
-  /** The modification time that a shutdown gave the older file. No earlier copy has it. */
-  readonly markedMs?: number | undefined;
-}
+import type { AofExtent, Relation, StateRecord } from './state-record.ts';
 
 export interface FoundRdb {
   readonly fingerprint: string;
@@ -51,7 +33,7 @@ export interface FoundAof {
 export interface FoundFiles {
   readonly rdb: FoundRdb | undefined;
   readonly aof: FoundAof | undefined;
-  readonly record: FilesRecord | undefined;
+  readonly record: StateRecord | undefined;
 }
 
 export interface FileChoice {
@@ -88,36 +70,47 @@ export function inferAppendOnly(found: FoundFiles, isConfigured: boolean): boole
   const { aof, rdb } = found;
   if (aof === undefined) return false;
   if (isConfigured || rdb === undefined) return true;
-  const record = validRecord(found);
-  const isRecorded = record !== undefined && compare(aof.extent, record.aof) >= 0;
-  return isRecorded || aof.modifiedMs > rdb.modifiedMs;
+  return relationOf(found, aof) !== 'unknown' || aof.modifiedMs > rdb.modifiedMs;
 }
 
 /**
  * Returns a new record if the AOF is shorter than recorded. Other writes would bring it to that
- * size, and it would then seem to contain the RDB file. An extent that every AOF exceeds says that
- * each file may have data of its own.
+ * size, and it would then seem to contain the RDB file.
  */
-export function recordOfShortAof({ aof, record }: FoundFiles): FilesRecord | undefined {
-  if (aof === undefined || record === undefined || compare(aof.extent, record.aof) >= 0) {
-    return undefined;
-  }
-  return { ...record, aof: [0, 0, 0], newer: 'rdb' };
+export function recordOfShortAof({ aof, record }: FoundFiles): StateRecord | undefined {
+  if (aof === undefined || record === undefined) return undefined;
+  const { relation } = record;
+  const isShort = relation.is !== 'unrelated' && compare(aof.extent, relation.aof) < 0;
+  return isShort ? { ...record, relation: { is: 'unrelated' } } : undefined;
 }
 
-function validRecord({ rdb, record }: FoundFiles): FilesRecord | undefined {
+function validRecord({ rdb, record }: FoundFiles): StateRecord | undefined {
   return record?.rdb === (rdb?.fingerprint ?? '') ? record : undefined;
 }
 
 /** See (3). A record without a time is followed, as by the release that wrote it. */
-function isPutBack(file: FoundRdb | FoundAof | undefined, { rdbChangedMs }: FilesRecord): boolean {
-  return file !== undefined && rdbChangedMs !== unrecordedMs && file.placedMs > rdbChangedMs;
+function isPutBack(file: FoundRdb | FoundAof | undefined, { rdbChangedMs }: StateRecord): boolean {
+  return file !== undefined && rdbChangedMs !== undefined && file.placedMs > rdbChangedMs;
 }
 
 /** Applies (3) to the older of the two files. */
-function isRestored(older: FoundRdb | FoundAof | undefined, record: FilesRecord): boolean {
+function isRestored(older: FoundRdb | FoundAof | undefined, record: StateRecord): boolean {
   const { markedMs = older?.modifiedMs } = record;
   return isPutBack(older, record) || older?.modifiedMs !== markedMs;
+}
+
+/** Returns how the files relate now: the recorded relation, and what the AOF has gained since. */
+function relationOf(found: FoundFiles, { extent }: FoundAof): Relation['is'] | 'unknown' {
+  const relation = validRecord(found)?.relation;
+  if (relation === undefined) return 'unknown';
+  if (relation.is === 'unrelated') {
+    // An empty file in the format before Redis 7 cannot have data of its own.
+    return extent.every((part) => part === 0) ? 'rdb-newer' : 'unrelated';
+  }
+  const growth = compare(extent, relation.aof);
+  if (growth < 0) return 'unknown';
+  if (growth === 0) return relation.is;
+  return relation.is === 'rdb-newer' ? 'unrelated' : 'aof-newer';
 }
 
 function withAofEnabled(found: FoundFiles): FileChoice {
@@ -130,16 +123,18 @@ function withAofEnabled(found: FoundFiles): FileChoice {
     if (rdb.isEmpty) return { loads: 'aof', isOtherUnique: false };
     return { loads: 'rdb', because: 'there is no AOF with data', isOtherUnique: false };
   }
-  const growth = record === undefined ? -1 : compare(aof.extent, record.aof);
-  // Release 0.3.0 also saved when it replayed a FLUSHALL from the AOF.
-  const mayBeReplayed = rdb.isEmpty && record?.rdbChangedMs === unrecordedMs;
-  // If both files are new, the whole directory has been copied.
-  const isChosen = record !== undefined && isRestored(aof, record) && !isPutBack(rdb, record);
-  if (record?.newer === 'rdb' && growth === 0 && !mayBeReplayed && !isChosen) {
-    const because = 'it was saved after the AOF had stopped';
-    return { loads: 'rdb', because, isOtherUnique: !aof.isUnused };
+  const relation = relationOf(found, aof);
+  if (record !== undefined && relation === 'rdb-newer') {
+    // Release 0.3.0 also saved when it replayed a FLUSHALL from the AOF.
+    const mayBeReplayed = rdb.isEmpty && record.rdbChangedMs === undefined;
+    // If both files are new, the whole directory has been copied.
+    const isAofChosen = isRestored(aof, record) && !isPutBack(rdb, record);
+    if (!mayBeReplayed && !isAofChosen) {
+      const because = 'it was saved after the AOF had stopped';
+      return { loads: 'rdb', because, isOtherUnique: !aof.isUnused };
+    }
   }
-  const isContained = record?.newer !== 'rdb' && growth >= 0;
+  const isContained = relation === 'same' || relation === 'aof-newer';
   return { loads: 'aof', isOtherUnique: !isContained && !rdb.isEmpty };
 }
 
@@ -147,9 +142,10 @@ function withAofDisabled(found: FoundFiles): FileChoice {
   const { aof, rdb } = found;
   const record = validRecord(found);
   if (aof === undefined || aof.isUnused) return { loads: 'rdb', isOtherUnique: false };
-  const growth = record === undefined ? -1 : compare(aof.extent, record.aof);
-  if (record?.newer !== 'aof' && growth === 0) return { loads: 'rdb', isOtherUnique: false };
-  if (record?.isSwitchedOn === true && !isRestored(rdb, record) && growth >= 0) {
+  const relation = relationOf(found, aof);
+  if (relation === 'same' || relation === 'rdb-newer')
+    return { loads: 'rdb', isOtherUnique: false };
+  if (record?.isSwitchedOn === true && !isRestored(rdb, record) && relation !== 'unknown') {
     const because = 'CONFIG SET had enabled it, and it is newer than the RDB file';
     return { loads: 'aof', because, isOtherUnique: true };
   }
@@ -159,31 +155,4 @@ function withAofDisabled(found: FoundFiles): FileChoice {
 
 function compare(one: AofExtent, other: AofExtent): number {
   return one[0] - other[0] || one[1] - other[1] || one[2] - other[2];
-}
-
-export function formatRecord(record: FilesRecord): string {
-  const { aof, isSwitchedOn, newer, rdb, rdbChangedMs, markedMs } = record;
-  return (
-    `rdb ${rdb}\naof ${aof.join(' ')}\nnewer ${newer}\nswitched-on ${Number(isSwitchedOn)}\n` +
-    (rdbChangedMs === unrecordedMs ? '' : `rdb-changed ${rdbChangedMs}\n`) +
-    (markedMs === undefined ? '' : `backdated ${markedMs}\n`)
-  );
-}
-
-const recordPattern =
-  /^rdb (.*)\naof (\d+) (\d+) (\d+)\nnewer (rdb|aof|same)\nswitched-on ([01])\n(?:rdb-changed (\d+)\n)?(?:backdated (\d+)\n)?/;
-
-/** Returns undefined if the text is invalid or incomplete. */
-export function parseRecord(text: string): FilesRecord | undefined {
-  const found = recordPattern.exec(text);
-  if (found === null) return undefined;
-  return {
-    rdb: found[1],
-    aof: [Number(found[2]), Number(found[3]), Number(found[4])],
-    newer: found[5] as FilesRecord['newer'],
-    isSwitchedOn: found[6] === '1',
-    // Release 0.3.0 wrote no such line.
-    rdbChangedMs: Number(found[7] ?? unrecordedMs),
-    markedMs: found[8] === undefined ? undefined : Number(found[8]),
-  };
 }

@@ -11,6 +11,7 @@
  * (2) A false proof loses replicated writes, whereas a missed one only undoes a restore.
  */
 import type { FileStat } from '../../platform/disk.ts';
+import type { Survey } from './survey.ts';
 
 export const filesCapability = 'files=';
 export const versionPrefix = '#';
@@ -21,19 +22,12 @@ const pattern = /^(\d{1,10})\.(\d{1,15})\.(\d{1,16})\.(\d{1,15})$/;
 export interface FilesVersion {
   /** A checksum of the record's path and its directory's creation time, or else its inode. */
   readonly place: number;
-  /** The modification time of the record in `own-files.ts`. It never goes back. */
+  /** The modification time of the record in `record-file.ts`. It never goes back. */
   readonly recordMs: number;
   /** The synced bytes of the AOF's last file. */
   readonly aofBytes: number;
   /** When the primary first reported that size. */
   readonly aofMs: number;
-}
-
-export interface FoundFiles {
-  readonly place: number;
-  readonly record?: FileStat | undefined;
-  /** The AOF's last file. */
-  readonly increment?: FileStat | undefined;
 }
 
 export function formatFilesVersion({ aofBytes, aofMs, place, recordMs }: FilesVersion): string {
@@ -45,10 +39,10 @@ export function isFilesVersion(text: string): boolean {
 }
 
 /** False if the version is invalid. */
-export function provesRestore(version: string, found: FoundFiles): boolean {
+export function provesRestore(version: string, survey: Survey): boolean {
   const [, place, recordMs, aofBytes, aofMs] = pattern.exec(version)?.map(Number) ?? [];
-  const { increment, record } = found;
-  if (place !== found.place || record === undefined) return false;
+  const { incrementStat: increment, recordStat: record } = survey;
+  if (place !== survey.place || record === undefined) return false;
   if (record.modifiedMs !== recordMs) return wasPutBack(record, recordMs);
   return increment !== undefined && increment.sizeBytes < aofBytes && wasPutBack(increment, aofMs);
 }

@@ -34,8 +34,11 @@ export class FirstWrites {
   /** Called when the server starts as a primary. */
   begin(source: StartupReport['source']): void {
     const { engine, ownPort, replication } = this.#server;
-    const { isSurveyed, lastEnd, replicas, sentinels } = replication.ownFiles;
-    if (!isSurveyed || ownPort === 0 || (source === 'other' && lastEnd === undefined)) return;
+    const { files, record, survey } = replication.ownFiles.run;
+    const { lastEnd } = files;
+    const { replicas, sentinels } = record;
+    if (survey === undefined || ownPort === 0 || (source === 'other' && lastEnd === undefined))
+      return;
     if (replication.history.backlog === undefined) this.early.begin();
     this.#hasOwnFile = source === 'own';
     if (source === 'other' || (source === 'own' && lastEnd === 'saved')) return;

@@ -5,36 +5,31 @@
 import type { ReplicationHost } from '../host.ts';
 import { failoverWindowSeconds } from './rollback.ts';
 import type { StartupReport } from './startup-report.ts';
+import type { SourceVerdict } from './verdict.ts';
 
 export const restoredLine = (reason: string): string =>
   `The data files count as restored: ${reason}.`;
 
+const unknownAgeLine =
+  'This server cannot tell how old the loaded data is, because it has no replication offset.';
+
 export function olderDataLine(
   server: ReplicationHost,
-  report: StartupReport,
+  report: StartupReport & SourceVerdict,
   replica: string,
 ): string {
+  const { because, source } = report;
   const loss = `Replica ${replica} gives up any writes that this server lacks`;
-  if (report.source === 'other') return `${whyNotOwn(server)} ${loss}.`;
-  const how = report.source === 'none' ? 'without data' : 'from its own data files';
-  return `This server has started ${how}. ${loss}, because ${whyNoFailover(server, report)}.`;
-}
-
-function whyNotOwn({ config, replication }: ReplicationHost): string {
-  const { ownFiles } = replication;
-  const { hasLoadedRdb } = replication.savedPosition;
-  const { found } = ownFiles;
-  if (found.rdb === 'none' && found.aof === 'none' && config.text('restore-from') !== '') {
-    return restoredLine('restore-from has taken them from a backup');
+  if (source === 'other') {
+    return `${because === undefined ? unknownAgeLine : restoredLine(because)} ${loss}.`;
   }
-  const file = hasLoadedRdb || found.aof === 'none' ? 'rdb' : 'aof';
-  if (found[file] === 'other') return restoredLine(ownFiles.whyRestored(file));
-  return 'This server cannot tell how old the loaded data is, because it has no replication offset.';
+  const how = source === 'none' ? 'without data' : 'from its own data files';
+  return `This server has started ${how}. ${loss}, because ${whyNoFailover(server, report)}.`;
 }
 
 function whyNoFailover(server: ReplicationHost, { hasNewWrites, seconds }: StartupReport): string {
   const { cluster, replication } = server;
-  if (cluster === undefined && replication.ownFiles.sentinels === 0) {
+  if (cluster === undefined && replication.ownFiles.run.record.sentinels === 0) {
     return 'no Sentinel is known that could run a failover';
   }
   if (seconds >= failoverWindowSeconds) {

@@ -83,11 +83,10 @@ export class RollbackGuard {
     this.#ruling = undefined;
     if (isReplica) this.#linkedUs = this.#nowUs;
     const sentinels = countSentinels(this.#server.engine);
-    if (sentinels >= ownFiles.sentinels || this.#secondsSince(this.#monitoredUs) > retiredSeconds) {
-      this.#monitoredUs = this.#nowUs;
-      ownFiles.sentinels = sentinels;
-    }
-    ownFiles.update();
+    const known = ownFiles.run.record.sentinels;
+    const isCurrent = sentinels >= known || this.#secondsSince(this.#monitoredUs) > retiredSeconds;
+    if (isCurrent) this.#monitoredUs = this.#nowUs;
+    ownFiles.inSync(isCurrent ? sentinels : known);
   }
 
   /** Called when a failover or an operator has given this server another primary. */
@@ -175,7 +174,7 @@ export class RollbackGuard {
 
   get #failover(): RollbackCase['failover'] {
     const { cluster, engine, replication } = this.#server;
-    const { sentinels } = replication.ownFiles;
+    const { sentinels } = replication.ownFiles.run.record;
     const hasQuorum =
       hasSentinelQuorum(engine, sentinels) ||
       this.#secondsSince(this.#reconfiguredUs) < resubscribeSeconds;

@@ -22,6 +22,7 @@ import type { Replication } from '../replication.ts';
 import { olderDataLine, restoredLine } from './older-data.ts';
 import { failoverWindowSeconds, type RollbackState } from './rollback.ts';
 import type { StartupReport } from './startup-report.ts';
+import { disprovedReason, judgeSource, type LoadFacts, type SourceVerdict } from './verdict.ts';
 
 const secondUs = 1_000_000;
 /** How long a replica's report is valid. */
@@ -44,7 +45,10 @@ export class StartupData {
   readonly #replication: Replication;
   /** Undefined once the server has synced with a primary or was promoted. */
   #sinceUs: number | undefined;
-  #loaded: Pick<StartupReport, 'position' | 'source'> = { source: 'other', position: undefined };
+  #loaded: SourceVerdict & Pick<StartupReport, 'position'> = {
+    source: 'other',
+    position: undefined,
+  };
   /** The counts of writes at start-up, or when the writes so far were given up for a failover. */
   #before = { changes: 0, acknowledged: 0 };
   #wasEmpty = false;
@@ -52,7 +56,6 @@ export class StartupData {
   /** When each replica last asked for a failover, unless it has withdrawn the request since. */
   readonly #requestsUs = new Map<string, number>();
   #wasReportedEarly = false;
-  #hadReplicas = false;
   #hasExplained = false;
 
   constructor(server: ReplicationHost, replication: Replication) {
@@ -65,30 +68,25 @@ export class StartupData {
     this.#wasEmpty = this.#replication.isEmpty;
     const { ownFiles, savedPosition } = this.#replication;
     const { hasLoadedRdb, origin } = savedPosition;
+    const { files, record } = ownFiles.run;
     const fromRedis = origin.isKnown ? `${origin.id}:${origin.offset}` : '';
-    const restored = hasLoadedRdb ? ownFiles.restoredPosition : '';
+    const restored = hasLoadedRdb ? record.restoredPosition : undefined;
     const position = parseDataPosition(restored || this.#server.loading.position || fromRedis);
-    this.#loaded = { position, source: this.#sourceOf(position !== undefined) };
+    this.#loaded = { position, ...judgeSource(files, this.#loadFacts(position !== undefined)) };
     this.#before = this.#writes;
-    this.#hadReplicas = ownFiles.replicas > 0;
   }
 
-  #sourceOf(hasPosition: boolean): StartupReport['source'] {
+  #loadFacts(hasPosition: boolean): LoadFacts {
     const { aof, config } = this.#server;
-    const { isEmpty, ownFiles, savedPosition } = this.#replication;
-    const { found } = ownFiles;
-    if (found.rdb === 'none' && found.aof === 'none') {
-      const isAutomatic = config.bool('restore-if-empty') && config.text('restore-to') === '';
-      if (config.text('restore-from') !== '' && !isAutomatic) return 'other';
-      if (isEmpty && !hasPosition) return 'none';
-      return isAutomatic ? 'own' : 'other';
-    }
-    if (savedPosition.hasLoadedRdb) return found.rdb === 'own' ? 'own' : 'other';
-    if (hasPosition) return found.aof === 'own' ? 'own' : 'other';
-    // A restored snapshot without keys is not loaded in place of the AOF.
-    if (!isEmpty || found.rdb === 'other') return 'other';
     const { directory, manifest, state } = aof.log;
-    return state === 'off' || surveyAof(directory, manifest)?.isUnused === true ? 'none' : 'other';
+    return {
+      hasLoadedRdb: this.#replication.savedPosition.hasLoadedRdb,
+      hasPosition,
+      isEmpty: this.#replication.isEmpty,
+      isAofUsed: state !== 'off' && surveyAof(directory, manifest)?.isUnused !== true,
+      hasRestoreFrom: config.text('restore-from') !== '',
+      restoresAutomatically: config.bool('restore-if-empty') && config.text('restore-to') === '',
+    };
   }
 
   get #writes(): { changes: number; acknowledged: number } {
@@ -107,7 +105,7 @@ export class StartupData {
   }
 
   /** Undefined if the data has been superseded. */
-  get report(): StartupReport | undefined {
+  get report(): (StartupReport & SourceVerdict) | undefined {
     if (this.#sinceUs === undefined) return undefined;
     const counted = this.#replication.syncWrites.state === 'off' ? 'changes' : 'acknowledged';
     const hasNewWrites = this.#writes[counted] !== this.#before[counted];
@@ -118,9 +116,9 @@ export class StartupData {
   filesRecalled(version: string): void {
     const { ownFiles } = this.#replication;
     if (this.source !== 'own' || !ownFiles.recalled(version)) return;
-    this.#loaded = { ...this.#loaded, source: 'other' };
+    this.#loaded = { ...this.#loaded, source: 'other', because: disprovedReason };
     this.#hasExplained = true;
-    this.#server.log.write('notice', restoredLine(ownFiles.whyRestored('rdb')));
+    this.#server.log.write('notice', restoredLine(disprovedReason));
   }
 
   /**
@@ -133,7 +131,8 @@ export class StartupData {
     if (this.#replication.isRaftMember) return;
     const isAhead = answer === 'behindSecondId' || (answer === 'unknownId' && offset > 1);
     // A replica that has restarted too may have lost its position, but not its data.
-    const mayBeAhead = this.#hadReplicas && report.seconds < failoverWindowSeconds;
+    const hadReplicas = this.#replication.ownFiles.run.files.inherited.replicas > 0;
+    const mayBeAhead = hadReplicas && report.seconds < failoverWindowSeconds;
     if (!isAhead && !(mayBeAhead && (answer === 'askedForAll' || answer === 'unknownId'))) return;
     this.#hasExplained = true;
     this.#server.log.write('notice', olderDataLine(this.#server, report, replica));
@@ -144,7 +143,7 @@ export class StartupData {
     const { ownFiles, savedPosition } = this.#replication;
     const { source } = this.#loaded;
     if (this.#sinceUs === undefined || source === 'none') return;
-    const isFinalSnapshot = source === 'own' && ownFiles.lastEnd === 'saved';
+    const isFinalSnapshot = source === 'own' && ownFiles.run.files.lastEnd === 'saved';
     const mayBeRestored = this.wasReplaced && savedPosition.hasLoadedRdb && !isFinalSnapshot;
     if (mayBeRestored || this.wasRolledBack) this.#server.dataFiles.keepLoaded();
   }
