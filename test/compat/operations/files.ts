@@ -32,6 +32,13 @@ export const touchTools = {
   link: 'find . -type f -exec ln {} {}.link ";" -exec rm {}.link ";"',
 };
 
+/** The step of the manual that follows each restore. */
+export const restoreMarks = {
+  rdb: 'touch dump.rdb',
+  aof: 'touch appendonlydir/*',
+  directory: 'touch -c appendonlydir/* dump.rdb',
+};
+
 export function shell(cwd: string, script: string, ...args: string[]): void {
   execFileSync('sh', ['-c', script, 'sh', ...args], { cwd });
 }

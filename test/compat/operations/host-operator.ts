@@ -14,6 +14,7 @@ import {
   type FileKind,
   fileNames,
   fingerprintOf,
+  restoreMarks,
   shell,
   touchTools,
 } from './files.ts';
@@ -59,11 +60,11 @@ export class HostOperator extends Operator {
       case 'copy-out':
         return yield* this.#copyOut(server);
       case 'copy-back':
-        return this.#copyBack(server, step.file, copyTools[step.tool]);
+        return this.#copyBack(server, step);
       case 'copy-directory-out':
         return yield* this.#copyDirectoryOut(server);
       case 'copy-directory-back':
-        return this.#copyDirectoryBack(server, directoryTools[step.tool]);
+        return this.#copyDirectoryBack(server, step);
       case 'move':
         return yield* this.#move(server, step.dns);
       case 'migrate':
@@ -98,14 +99,16 @@ export class HostOperator extends Operator {
     }
   }
 
-  #copyBack(server: Instance, wanted: FileKind, script: string): void {
-    const file = [wanted, 'rdb' as const].find((it) =>
+  #copyBack(server: Instance, step: Extract<Step, { is: 'copy-back' }>): void {
+    const script = copyTools[step.tool];
+    const file = [step.file, 'rdb' as const].find((it) =>
       existsSync(join(this.#copies, fileNames[it])),
     );
     if (server.isUp || file === undefined) return;
     const path = join(this.#dataOf(server), fileNames[file]);
     const before = fingerprintOf(path);
     shell(this.#dataOf(server), script, this.#copies, fileNames[file]);
+    if (step.isTouched) shell(this.#dataOf(server), restoreMarks[file]);
     server.hasAof = file === 'aof';
     const isSame = before === fingerprintOf(path);
     this.copied.set(server, { file, isSkipped: isSame && script === copyTools.rsync });
@@ -120,11 +123,12 @@ export class HostOperator extends Operator {
     this.#directoryCopy = { server, wasKilled: false };
   }
 
-  #copyDirectoryBack(server: Instance, script: string): void {
+  #copyDirectoryBack(server: Instance, step: Extract<Step, { is: 'copy-directory-back' }>): void {
     if (server.isUp || this.#directoryCopy?.server !== server) return;
     const snapshot = join(this.#dataOf(server), fileNames.rdb);
     const before = fingerprintOf(snapshot);
-    shell(this.#dataOf(server), script, join(this.#copies, 'directory'));
+    shell(this.#dataOf(server), directoryTools[step.tool], join(this.#copies, 'directory'));
+    if (step.isTouched) shell(this.#dataOf(server), restoreMarks.directory);
     this.copied.set(server, { file: 'rdb', isSkipped: false });
     // A crash before the next save can leave exactly the same directory.
     if (!this.#directoryCopy.wasKilled || before !== fingerprintOf(snapshot))

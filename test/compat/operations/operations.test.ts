@@ -17,7 +17,10 @@ const faults: readonly (readonly [seed: number, fault: string, problem: RegExp])
   [661, 'flushed keys that return from the AOF', /^Redis has \[\] on server0, but/],
   [28278, 'deleted keys that return from a snapshot', /^Redis has \[\] on server0, but/],
 ];
-/** The same for 0.4.0. Only a thorough run uses more than the first three. */
+/**
+ * The same for 0.4.0. These and the next seeds restore files without `touch`. Only a thorough run
+ * uses more than the first three.
+ */
 const laterFaults: typeof faults = [
   [100_044, "MIGRATE to a name's old address", /MIGRATE used an old address|IOERR/],
   [100_216, 'a chown that disables a failover', /no failover saved/],
@@ -37,6 +40,8 @@ const latestFaults: typeof faults = [
 ];
 /** A cluster on small volumes, and a planned failover without `masterauth`. */
 const furtherSeeds = [12, 629];
+/** Restores of an identical file without birth times, which only `touch` reveals. */
+const touchSeeds = [679_136_371, 524_397_142];
 const server = await shippedProgram('starling-server');
 
 describe('generated operations', { concurrency: 3, skip: whyImpossible() }, () => {
@@ -45,7 +50,7 @@ describe('generated operations', { concurrency: 3, skip: whyImpossible() }, () =
     ...extent(laterFaults.slice(0, 3), laterFaults),
     ...extent(latestFaults.slice(0, 2), latestFaults),
   ];
-  for (const seed of [...furtherSeeds, ...sample.map(([it]) => it)]) {
+  for (const seed of [...furtherSeeds, ...extent([], touchSeeds), ...sample.map(([it]) => it)]) {
     test(`seed ${seed} leaves a user no worse off than on Redis`, async () => {
       const { report, verdict } = await runSeed(seed, server);
       assert.equal(verdict, 'passed', report);

@@ -15,10 +15,16 @@ export type Step =
       | { is: 'touch'; rank: number; tool: keyof typeof touchTools }
       /** Copies the primary's files elsewhere, with their times. */
       | { is: 'copy-out' }
-      | { is: 'copy-back'; rank: number; file: FileKind; tool: keyof typeof copyTools }
+      | {
+          is: 'copy-back';
+          rank: number;
+          file: FileKind;
+          tool: keyof typeof copyTools;
+          isTouched?: true;
+        }
       /** The same for the primary's whole directory. */
       | { is: 'copy-directory-out' }
-      | { is: 'copy-directory-back'; tool: keyof typeof directoryTools }
+      | { is: 'copy-directory-back'; tool: keyof typeof directoryTools; isTouched?: true }
       /** A stopped server's name gets a new address, and an empty server gets the old one. */
       | { is: 'move'; rank: number; dns: DnsState }
       /** Sends a key to a name, before and after the name moves to another server. */
@@ -34,7 +40,7 @@ export interface Plan {
 }
 
 /** Lower seeds mean the same as in the simulator. */
-export const variedSeedMin = 100_000;
+const variedSeedMin = 100_000;
 /** Lower seeds keep the meaning that they had when they found the faults of 0.4.0. */
 const directorySeedMin = 200_000;
 /** The first seed that can start from each later release. Lower seeds keep their meaning. */
@@ -42,6 +48,8 @@ const releaseSeedMins = [
   ['0.6', 300_000],
   ['0.7', 400_000],
 ] as const;
+/** Lower seeds restore files without the `touch` that the manual asks for. */
+export const touchSeedMin = 400_000;
 const dnsStates = ['healthy', 'slow', 'failing'] as const;
 
 export function drawPlan(seed: number): Plan {
@@ -70,7 +78,15 @@ export function drawPlan(seed: number): Plan {
   for (const [later, seedMin] of releaseSeedMins) {
     if (seed >= seedMin) varied = withRelease(varied, later, random);
   }
-  return varied;
+  return seed < touchSeedMin ? varied : withTouch(varied);
+}
+
+function withTouch(plan: Plan): Plan {
+  const steps = plan.steps.map((step): Step => {
+    const isRestore = step.is === 'copy-back' || step.is === 'copy-directory-back';
+    return isRestore ? { ...step, isTouched: true } : step;
+  });
+  return { ...plan, steps };
 }
 
 /** Makes half of the upgrades start from `release`. */
