@@ -1,6 +1,8 @@
 /**
- * Numbers waiting requests in their order of arrival. The requests of one socket read share a
- * *ticket*. Nothing is recorded for a client until one of its requests waits.
+ * Numbers waiting requests in their order of arrival, so that they resume in the order in which
+ * Redis would have run them. That number is a request's *ticket*, and a lower ticket goes first.
+ * The requests of one socket read share a ticket. To keep the hot path free, nothing is recorded
+ * for a client until one of its requests waits.
  */
 import type { Session } from '../session.ts';
 

@@ -3,14 +3,12 @@
  * whose request has timed out goes on with a new connection, and what it writes there must not be
  * overwritten by the old one.
  *
- * (1) Each pending write (pending-requests.ts) *claims* the keys that it names, until it has run.
- * (2) A write waits for the claims on its keys that have an earlier ticket, so there is no cycle.
- *     It then claims its own keys, so that the writes that wait keep their order too.
- * (3) A key is identified by the hash of its name, in whichever database. A collision only costs
- *     time.
- * (4) A claim is much larger than the name of its key. Beyond a limit, the keys of one ticket
- *     therefore share a *bulk claim*, which is small but slower to search.
+ * A *claim* is a reservation of a key by a write that was received but has not run yet
+ * (pending-requests.ts). For example, a client sends a slow read and `SET k old`, and disconnects.
+ * That SET claims `k`, so `SET k new` from another connection waits until it has run. Writes are
+ * ordered by their ticket, which is their number in the order of arrival (arrivals.ts).
  */
+import { assert } from '../../base/assert.ts';
 import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import { KeyQueues } from '../scheduling/key-queues.ts';
@@ -25,7 +23,10 @@ import { hasPassed, pendingRequests, startOfInput } from './pending-requests.ts'
 import { isOwnWait } from './reasons.ts';
 import type { Wait } from './wait.ts';
 
-/** A claim takes about 400 bytes. */
+/**
+ * A claim takes about 400 bytes, much more than the name of its key. Beyond this many claims, the
+ * keys of one ticket therefore share a *bulk claim*, which is small but slower to search.
+ */
 const claimsMax = 50_000;
 /** A write that would need more searches than this waits for a bulk claim without searching. */
 const bulkSearchesMax = 100_000;
@@ -39,9 +40,11 @@ interface Claim {
   readonly ticket: number;
   /** The end of the last of these writes. */
   endBytes: number;
+  /** The later writes that wait for this claim. */
   followers: Set<Wait> | undefined;
 }
 
+/** A client that has claims. */
 interface Claimant {
   /** The next one to be released is the last. */
   claims: Claim[];
@@ -53,7 +56,7 @@ export class Claims {
   readonly #engine: Engine;
   readonly #claimants = new Map<Session, Claimant>();
   readonly #queues = new KeyQueues<'ticket', Claim>('ticket');
-  /** The sorted keys of each bulk claim; see (4). */
+  /** The sorted keys of each bulk claim. */
   readonly #bulk = new Map<Claim, Int32Array>();
   #count = 0;
 
@@ -61,6 +64,7 @@ export class Claims {
     this.#engine = engine;
   }
 
+  /** A key is identified by this hash, in whichever database. A collision only costs time. */
   readonly #hashOf: NumberOfKey = (bytes, start, end) =>
     this.#engine.keyspace.hasher.hash(bytes, start, end);
 
@@ -68,10 +72,13 @@ export class Claims {
   delays(session: Session, command: Command): boolean {
     const { context, waits } = this.#engine;
     const ticket = waits.arrivals.ticketOf(session);
+    // The client's earlier writes have run by now.
     this.#release(session, (own) => own.ticket < ticket);
     const keys = writtenKeys(session, command, context.args, this.#hashOf);
     const claim = this.#queues.before(ticket, keys) ?? this.#bulkBefore(ticket, keys);
     if (claim === undefined) return false;
+    // Two writes can never wait for each other, because each waits only for earlier tickets.
+    assert(claim.ticket < ticket, 'claims: a write waits only for an earlier one');
     const followers = claim.followers ?? new Set();
     const wait: Wait = waits.begin(session, command, 'claim', {
       left: () => followers.delete(wait),
@@ -99,6 +106,7 @@ export class Claims {
       return;
     }
     this.#release(session, ({ endBytes }) => hasPassed(session, endBytes));
+    // A write that waits for a claim claims its own keys, so that waiting writes keep their order.
     if (isWhole) this.#claim(session, session.bytesRead);
     else if (session.blocked?.reason === 'claim') this.#claim(session, startOfInput(session));
   }
@@ -107,6 +115,7 @@ export class Claims {
     if (!this.#claimants.has(session)) return;
     this.#release(session, () => true);
     this.#claimants.delete(session);
+    assert(this.#claimants.size > 0 || this.#count === 0, 'claims: none outlives its client');
   }
 
   #claim(session: Session, untilBytes: number): void {

@@ -2,18 +2,8 @@
  * The keys that MIGRATE is transferring. Redis blocks all clients during a transfer. Here only the
  * commands that may write these keys wait for it (docs/decisions/migrate.md).
  *
- * (1) A key is deleted after its transfer only if no write has really changed it meanwhile. The
- *     other rules merely keep that from happening, so a wrong prediction cannot lose a write.
- * (2) A command that writes only the keys that it names waits if it names a moving key. Databases
- *     are not compared, because COPY, MOVE and a transaction can write to another one.
- * (3) A script or a module command can write any key, and cannot wait once it has begun. It waits
- *     for every transfer, except one from another slot that is being migrated. If it then does
- *     write such a key, that call is refused, as it would be after the transfer.
- * (4) A key with links, such as the destination of a compaction rule, is changed by commands that
- *     name another key. Its transfer makes every write wait as in (3).
- * (5) Once a command has had to wait as in (3), the next MIGRATE waits for the writes that arrived
- *     before it (earlier-writes.ts). A series of transfers would otherwise delay the command again
- *     and again.
+ * Which commands wait is a prediction, and a wrong one cannot lose a write: the keyspace reports
+ * what is really written, and MIGRATE does not delete a key that has changed during its transfer.
  */
 import { latin1, textBytesMax } from '../../base/bytes.ts';
 import { keySlot } from '../../base/crc16.ts';
@@ -30,17 +20,23 @@ export interface TransferPlan {
   readonly names: ReadonlySet<string>;
   /** The slot of the keys, if that slot is being migrated in a cluster. */
   readonly slot: number | undefined;
-  /** See (4). */
+  /**
+   * True if commands that name another key can change one of these, as they do the destination of a
+   * compaction rule. Every write then waits for the transfer.
+   */
   readonly hasLinks: boolean;
 }
 
 export interface Transfer extends TransferPlan {
-  /** The keys that have been written since the transfer began; see (1). */
+  /** The keys that have been written since the transfer began. They must not be deleted. */
   readonly written: Set<string>;
 }
 
 export class MovingKeys implements KeyObserver {
-  /** See (5). */
+  /**
+   * Set once a command has had to wait for all transfers. The next MIGRATE then waits for the
+   * writes that arrived before it (earlier-writes.ts), or a series of transfers would starve them.
+   */
   delaysNextTransfer = false;
   readonly #engine: Engine;
   readonly #transfers = new Set<Transfer>();
@@ -89,6 +85,9 @@ export class MovingKeys implements KeyObserver {
     const { bounds, bytes } = request;
     const at = 2 * positions.indexes[0];
     const ownSlot = positions.count > 0 ? keySlot(bytes, bounds[at], bounds[at + 1]) : undefined;
+    // A script or a module command can write any key, and cannot wait once it has begun. It waits
+    // for every transfer, except one from another slot that is being migrated. If it then does
+    // write such a key, that call is refused, as it would be after the transfer.
     const isProgram = command.group === 'scripting' || command.group === 'module';
     for (const { hasLinks, slot } of this.#transfers) {
       const isElsewhere = slot !== undefined && ownSlot !== undefined && slot !== ownSlot;
@@ -99,7 +98,10 @@ export class MovingKeys implements KeyObserver {
     return this.isNamedBy(command, request);
   }
 
-  /** Returns true if the request names a moving key, in any database; see (2). */
+  /**
+   * Returns true if the request names a moving key. Databases are not compared, because COPY, MOVE
+   * and a transaction can write to another one.
+   */
   isNamedBy(command: Command, request: Request): boolean {
     const positions = this.#positions;
     findKeys(command, request, positions);
@@ -121,7 +123,7 @@ export class MovingKeys implements KeyObserver {
     return undefined;
   }
 
-  // The keyspace reports what really happens; see (1).
+  // The keyspace reports every real change, including those that `delays` did not predict.
 
   changed(database: number, key: Uint8Array, start: number, end: number): void {
     const { context, running } = this.#engine;

@@ -13,6 +13,7 @@ export interface PendingRequest {
   readonly command: Command;
   /** Valid until the next request is taken. */
   readonly request: Request;
+  /** Its number in the order of arrival (arrivals.ts), or Infinity if it has none yet. */
   readonly ticket: number;
   /** The waiting command starts and ends where the buffered input starts. */
   readonly startBytes: number;

@@ -19,6 +19,7 @@ export interface WaitOptions {
 export interface Wait extends BlockedState, Omit<WaitOptions, 'work'> {
   readonly session: Session;
   readonly reason: WaitReason;
+  /** The command's number in the order of arrival (arrivals.ts). */
   readonly ticket: number;
   job: Job | undefined;
   /** What the wait has added to the budget. */

@@ -4,14 +4,12 @@
  *
  *   gate or handler ──▶ `begin` ──▶ `retry` of its reason, or its job runs ──▶ gates ──▶ handler
  *
- * (1) A session has at most one wait, and runs no other request meanwhile.
- * (2) A waiting command has not been counted or shown. It passes the gates again when it resumes,
- *     so it may wait again, and in Raft mode it can be repeated on the next leader.
- * (3) No event makes a waiting command run early, because it would block the other clients. The
- *     event waits instead (earlier-writes.ts), and so do later writes (claims.ts).
- * (4) Memory is bounded by not reading. While the input behind the waiting commands exceeds its
- *     budget, no waiting client is read. The server would not notice if such a client closed, so
- *     its writes claim their keys as if it had.
+ * A session has at most one wait, and runs no other request meanwhile. A waiting command has not
+ * been counted or shown to MONITOR. It passes the gates again when it resumes, so it may wait
+ * again, and in Raft mode it can be repeated on the next leader.
+ *
+ * No event makes a waiting command run early, because it would block the other clients. The event
+ * waits instead (earlier-writes.ts), and so do later writes of the same keys (claims.ts).
  */
 import { assert } from '../../base/assert.ts';
 import type { Command } from '../command.ts';
@@ -53,12 +51,13 @@ export class Waits {
   resuming: Wait | undefined;
   /** True if the server must call `runDue` once no request is running. */
   hasDue = false;
-  /** True during `runBeforeLeading`, when no command may wait. */
+  /** True during `runBeforeLeading`, when no read may be deferred. */
   isAboutToLead = false;
   readonly #engine: Engine;
   readonly #queues = new Map<WaitReason, Queue>();
   readonly #due = new Set<Wait>();
   #isRunningDue = false;
+  /** The buffered input of all clients whose wait Redis does not have. */
   #chargedBytes = 0;
   #isOverBudget = false;
   readonly #events = new Set<WaitingEvent>();
@@ -117,6 +116,7 @@ export class Waits {
       replyBytes,
       returned,
     };
+    assert(Number.isFinite(wait.ticket), 'waits: a waiting command has a place in the order');
     if (work !== undefined) {
       const { blocker, run = () => this.resume(wait) } = work;
       wait.job = runQueue.add(session, wait.ticket, { blocker, run });
@@ -143,11 +143,16 @@ export class Waits {
       this.#charge(wait);
     }
     this.#checkBudget();
+    // The server would not notice the close of a client that it does not read. Over the budget, the
+    // writes of every waiting client therefore claim their keys as if it had left.
     this.claims.update(session, session.leftBy !== undefined || this.#isOverBudget);
     this.checkEvents();
   }
 
-  /** Returns true if the client's connection may be read; see (4). */
+  /**
+   * Returns true if the client's connection may be read. The requests behind a waiting command
+   * cannot run, so not reading is the only way to bound their memory.
+   */
   allowsInput({ blocked, carrier }: Session): boolean {
     return !isOwnWait(blocked) || (!this.#isOverBudget && carrier.queryBytes < inputBytesMax);
   }
@@ -172,9 +177,10 @@ export class Waits {
     const wait = waitOf(session);
     if (wait === undefined) return;
     const queue = this.#queues.get(wait.reason) as Queue;
-    queue.waits.delete(wait);
+    assert(queue.waits.delete(wait), 'waits: a wait stays in the queue of its reason');
     queue.commandBytes -= wait.command.bytes.length;
     this.#chargedBytes -= wait.chargedBytes;
+    assert(this.#chargedBytes >= 0, 'waits: a wait returns only what it was charged');
     session.blocked = undefined;
     wait.left?.();
     if (wait.job !== undefined) this.#engine.runQueue.remove(wait.job);
@@ -286,8 +292,9 @@ export class Waits {
   }
 
   /**
-   * Runs the waiting reads of a Raft follower that becomes the leader. This is the exception to
-   * (3): their replies do not wait for a commit, so they must not see the leader's writes.
+   * Runs the waiting reads of a Raft follower that becomes the leader. No other event makes a
+   * command run early. These replies do not wait for a commit, so they must not see the leader's
+   * writes.
    */
   runBeforeLeading(): void {
     this.isAboutToLead = true;

@@ -41,7 +41,7 @@ export interface ConnectionParts {
 }
 
 export class Departure {
-  /** True if the socket is gone, and the session is still open; see (2). */
+  /** True if the socket is gone, and the session stays open only for its waiting writes. */
   isOrphan = false;
   readonly #server: Runtime;
   readonly #connection: ClientConnection;
@@ -122,7 +122,7 @@ export class Departure {
     this.reset();
   }
 
-  /** The socket is gone; see (2). Must be called again whenever an orphan resumes. */
+  /** Runs only the writes, because the socket is gone. Call it again whenever they resume. */
   reset(): void {
     const connection = this.#connection;
     const { route, session, throttle } = connection;
