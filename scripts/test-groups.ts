@@ -69,7 +69,8 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     paths: [
       ...besideSources,
       ...below('test/clients', 'ioredis node-redis'),
-      ...below('test', 'matrix/coverage system/sweep-coverage types/registered'),
+      ...below('test', 'matrix/coverage matrix/propagation-coverage'),
+      ...below('test', 'system/sweep-coverage types/registered'),
       ...below('test/system', 'embedded/open simulator start-server startup topologies'),
     ],
     repeats: true,

@@ -40,7 +40,8 @@ function readTable(): Entry[] {
     });
 }
 
-const all = readTable();
+/** Including the commands that are exempt from the matrix. */
+export const all = readTable();
 const exempt = Object.values(exemptions).flatMap((names) => names.split(' '));
 const covers = (one: string, { name }: Entry): boolean => `${name}|`.startsWith(`${one}|`);
 
