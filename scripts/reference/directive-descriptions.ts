@@ -121,6 +121,8 @@ export const ownDirectives: Descriptions = {
     'With `yes`, the I/O threads set by `io-threads` are used only under load. With `no`, the threads serve all clients from start-up.',
   'network-backend':
     'Selects the mechanism that reads from and writes to sockets. `io_uring` and `aio` need Linux and Node.js 26. The server tries `io_uring`, `aio` and `libuv` in that order, starting with the backend that this directive names. `multiplexing_api` in INFO names the backend in use. Only `libuv` works without the experimental FFI module of Node.js.',
+  'snapshot-write-pacing':
+    'Whether the server slows writes while a snapshot runs [near the memory limit](../operations/persistence.md#near-the-memory-limit). With `no`, writes never wait, and the snapshot is cancelled if memory runs out. A replica never slows writes.',
   'rdb-listpack-backlen':
     'The encoding of stream fields and values of exactly 16,378, 2,097,146 or 268,435,450 bytes in RDB files and DUMP payloads. Set it to `short` if Redis 8.8, Redis 8.10 or Valkey 9.1 will read them; see [back-lengths](../formats/listpack.md#two-forms).',
   'previous-data-copies':

@@ -35,6 +35,8 @@ export interface Reading extends Progress {
   readonly swapBytes?: number;
   /** What the waiting writes will take when the job ends, before its copies are freed. */
   readonly waitingBytes?: number;
+  /** True if writers must not wait, so that the job can only be cancelled. */
+  readonly isUnpaced?: boolean;
 }
 
 const mebibyte = 1024 * 1024;
@@ -109,8 +111,9 @@ export class CopyBudget {
     const stops = this.#stops(now, leftBytes < (this.#caution * reserveBytes) / 4) && isAdvancing;
     this.#settle(now, roomBytes);
     this.admitsLightWriters = false;
-    if (stops) return 'wait';
-    if (this.isTight && this.#creditBytes < 0 && now.readBytes !== this.#stuckAtBytes) {
+    const mayWait = this.isTight && now.isUnpaced !== true;
+    if (mayWait && stops) return 'wait';
+    if (mayWait && this.#creditBytes < 0 && now.readBytes !== this.#stuckAtBytes) {
       this.#waitStart ??= { ...now, debtBytes: -this.#creditBytes };
       const mostBytes = Math.max(overdraft.bytesMin, overdraft.share * this.#waitStart.debtBytes);
       this.admitsLightWriters = spentBetween(this.#waitStart, now) < mostBytes;

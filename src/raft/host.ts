@@ -13,6 +13,8 @@ import type { SettingChange } from './storage/record.ts';
 
 export interface RaftHost extends ReplicationHost {
   readonly runId: string;
+  /** `holds` returns true if writes must wait for a snapshot, and then calls `resume` later. */
+  readonly writePace: { holds(resume: () => void): boolean };
   readonly requestLimits: RequestLimits;
   readonly clients: ReplicationHost['clients'] & HostClients;
   readonly previousData: ReplicationHost['previousData'] & {

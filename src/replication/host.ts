@@ -27,8 +27,6 @@ export interface ReplicationHost {
   readonly batch: RequestBatch;
   readonly loading: Loading;
   readonly snapshots: SnapshotJobs;
-  /** `holds` returns true if writes must wait for a snapshot, and then calls `resume` later. */
-  readonly writePace: { readonly isWaiting: boolean; holds(resume: () => void): boolean };
   readonly replication: Replication;
   readonly clients: HostClients;
   readonly aof: HostAof;

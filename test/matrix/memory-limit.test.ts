@@ -43,12 +43,6 @@ function follow(replica: Node, primary: Node): void {
 /** Each returns the server that saves, and the one that gets the writes. */
 const roles: Record<string, (stage: Stage) => Node[]> = {
   'a primary': (stage) => Array(2).fill(stage.add('primary').boot()),
-  'a replica': (stage) => {
-    const nodes = ['replica', 'primary'].map((name) => stage.add(name).boot());
-    follow(nodes[0], nodes[1]);
-    nodes[0].await('INFO replication', /master_link_status:up/);
-    return nodes;
-  },
   'a Raft leader': (stage) => raftGroup(stage, ['m1', 'm2']),
   'a Raft follower': (stage) => raftGroup(stage, ['m1', 'm2']).reverse(),
 };
@@ -78,22 +72,48 @@ for (const [role, form] of Object.entries(roles)) {
   });
 }
 
-test('a replica that waits for its save does not time out its primary', () => {
+test('a replica cancels its save instead of falling behind, and stays fit for a failover', () => {
   const stage = new Stage(1);
-  const [replica, primary] = roles['a replica'](stage);
+  const replica = stage.add('replica', '--save', '3600', '1').boot();
+  const primary = stage.add('primary').boot();
+  follow(replica, primary);
+  replica.await('INFO replication', /master_link_status:up/);
   finish(stage, overwriteAll(primary, 'a'));
-  primary.order('CONFIG SET repl-ping-replica-period 1');
   stage.world.advance(1500);
-  replica.order('CONFIG SET repl-timeout 3');
-  limitMemory(replica, 10_000);
+  limitMemory(replica, 6000);
   replica.order('BGSAVE');
-  primary.ask(`SETRANGE large ${4 * MB} x`);
-  for (let i = 0; i < 30; i++) {
-    stage.wallMs += 500;
-    stage.world.advance(500);
+  const { replication, snapshots, writePace } = replica.server;
+  for (const letter of 'bcd') {
+    stage.until('the save runs', () => snapshots.running === 'rdb' && snapshots.keysSeen > 0);
+    finish(stage, overwriteAll(primary, letter));
+    stage.until('it has caught up', () => replication.offset === primary.server.replication.offset);
+    assert.equal(writePace.waitedUs, 0);
   }
-  assert.ok(replica.server.writePace.waitedUs > 6e6, replica.machine.lines.join('\n'));
-  assert.ok(!replica.machine.lines.some((line) => line.includes('MASTER timeout')));
+  assert.equal(writePace.cancellations, 3);
+  replica.await('INFO persistence', /rdb_last_bgsave_status:err/);
+  assert.equal(replica.ask('PING'), 'PONG');
+  replica.order('REPLICAOF NO ONE');
+  assert.equal(replica.ask('SET a 1'), 'OK');
+  replica.await('INFO persistence', /rdb_last_bgsave_status:ok/);
+});
+
+test('the log reports slowed writes, and turning the pacing off releases them at once', () => {
+  const stage = new Stage(1);
+  const node = stage.add('primary', '--loglevel', 'warning').boot();
+  finish(stage, overwriteAll(node, 'a'));
+  limitMemory(node, 6000);
+  node.order('BGSAVE');
+  const { writePace } = node.server;
+  const writer = overwriteAll(node, 'b');
+  stage.until('writers have waited', () => writePace.waitedUs > 0 && writePace.isWaiting);
+  const log = (): string => node.machine.lines.join('\n');
+  assert.match(log(), /Slowing writes .* \d+ of 100 MB are in use.* snapshot-write-pacing/);
+  node.order('CONFIG SET snapshot-write-pacing no');
+  stage.world.advance(2);
+  const { waitedUs } = writePace;
+  finish(stage, writer);
+  assert.deepEqual([writePace.waitedUs, writePace.cancellations], [waitedUs, 1]);
+  assert.ok(log().includes(`They waited for ${Math.round(waitedUs / 1000)} ms`), log());
 });
 
 test('the unsent stream of a replica that is disconnected does not raise maxmemory', () => {

@@ -466,6 +466,7 @@ repl-sync-timeout-ms 10000
 replica-on-rollback auto
 reported-redis-version ${redisVersion}
 scheduler-slice-us 1000
+snapshot-write-pacing yes
 warm-up yes
 warm-up-ms 0
 `;

@@ -374,7 +374,7 @@ export class PrimaryLink extends UpstreamLink {
     }
     if (this.connection !== connection) return;
     if (syncBuffer.length === 0 && this.#lossReason !== undefined) super.lost(this.#lossReason);
-    if (this.#isDeferred || this.#server.writePace.holds(this.#continueStream)) return;
+    if (this.#isDeferred) return;
     if (!syncBuffer.isFull) this.connection?.resume();
     if (syncBuffer.length === 0 || this.#isSliceDue) return;
     this.#isSliceDue = true;
@@ -429,7 +429,6 @@ export class PrimaryLink extends UpstreamLink {
     }
     const isGood = replication.applyStream(this.stream, bytes, at, end);
     if (!isGood && replication.link === this) this.streamFailed(replication.history.offset);
-    else if (this.#server.writePace.holds(this.#continueStream)) this.connection?.pause();
   }
 
   readonly #continueStream = (): void =>
@@ -560,10 +559,6 @@ export class PrimaryLink extends UpstreamLink {
     if (this.#waits.isWaiting) {
       this.machine.lastIoMs = this.nowMs;
       this.keepAlive();
-    }
-    // The link is not read meanwhile, so its silence means nothing.
-    if (this.state === 'connected' && this.#server.writePace.isWaiting) {
-      this.machine.lastIoMs = this.nowMs;
     }
     if (this.#pauseSeconds > 0) this.#pauseSeconds--;
     else this.secondPassed();

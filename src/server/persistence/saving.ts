@@ -80,6 +80,11 @@ export class Saving {
   // The next three times use the monotonic clock, because the wall clock can be set back.
   #savedAtSeconds: number;
   #triedAtSeconds = Number.NEGATIVE_INFINITY;
+  /**
+   * True if saves have failed only because the primary's stream outran them. Refusing PING and
+   * writes would slow nobody down, and would rule this replica out for a failover.
+   */
+  #wasOutrun = false;
   #restUntilSeconds = 0;
   #running: BackgroundSave | undefined;
   #jobs = 0;
@@ -169,6 +174,7 @@ export class Saving {
     });
     if (failed !== undefined) {
       this.#log('warning', `Can't save in background: fork: ${failed.message}`, 'saveFailure');
+      this.#wasOutrun = false;
       this.failuresInARow++;
       this.#refuseWrites();
       return 'failed';
@@ -331,6 +337,8 @@ export class Saving {
     if (failed !== undefined) {
       this.#log('warning', failed.message);
       this.#log('warning', 'Background saving error', 'saveFailure');
+      const isReplica = this.#server.replication.link !== undefined;
+      this.#wasOutrun = lacksMemory && isReplica && (this.isOk || this.#wasOutrun);
       this.failuresInARow++;
     } else {
       this.latestCopiedBytes = this.#server.snapshots.copiedBytes;
@@ -347,6 +355,7 @@ export class Saving {
     this.lastSaveSeconds = this.#nowSeconds;
     this.#savedAtSeconds = this.#monotonicSeconds;
     this.failuresInARow = 0;
+    this.#wasOutrun = false;
     this.#refuseWrites();
     this.#server.replication.ownFiles.saved();
   }
@@ -355,7 +364,7 @@ export class Saving {
   #refuseWrites(): void {
     const { config, refusals } = this.#server;
     const isStrict = config.bool('stop-writes-on-bgsave-error') && config.savePoints().length > 0;
-    refusals.cannotSave(!this.isOk && isStrict);
+    refusals.cannotSave(!this.isOk && isStrict && !this.#wasOutrun);
   }
 
   #moveOf(plan: RdbFilePlan, relation: AofRelation): Move {

@@ -1,7 +1,7 @@
 /**
  * Carries out the verdicts of a snapshot's `CopyBudget`. While writers must wait, the `snapshot`
- * gate is on. It postpones the writes of clients. Active expiry, a replica's link and a Raft
- * follower's log also check it. Reads and heartbeats continue.
+ * gate is on. It postpones the writes of clients. Active expiry and a Raft follower's log also
+ * check it. Reads and heartbeats continue.
  *
  * (1) The gate is on only while a snapshot is active, and a timer then checks it again.
  * (2) A check reads files of the kernel, which delays clients. If a copy of all data would fit, or
@@ -9,6 +9,8 @@
  *     what the budget grants in any case.
  * (3) Growth is reported in steps, and each is charged to the client that completes it. On average,
  *     that is the client's true share. The stream grows after a command, so it is left out.
+ * (4) Nothing waits on a replica. It cannot slow its primary's clients, so it would fall behind,
+ *     and a failover would lose writes. If its memory runs out, it cancels the snapshot.
  */
 import { assert } from '../../base/assert.ts';
 import type { Session } from '../../engine/session.ts';
@@ -40,6 +42,7 @@ export class WritePace {
   #chargedBytes = 0;
   #lastStorageBytes = 0;
   #waitingSinceUs = 0;
+  #jobWaitedUs = 0;
   /** The periods of the timers that are pending. */
   readonly #timers = new Set<number>();
   readonly #waiters = new Set<() => void>();
@@ -75,6 +78,7 @@ export class WritePace {
     assert(!this.isWaiting, 'pace: writers wait only for an active snapshot');
     const { arena, auxiliary } = this.#server.engine.keyspace;
     this.#heldBytes = 0;
+    this.#jobWaitedUs = 0;
     this.#chargedBytesOf = new WeakMap();
     this.#chargedBytes = 0;
     this.#lastStorageBytes = this.#storageBytes;
@@ -87,8 +91,12 @@ export class WritePace {
   }
 
   end(): void {
+    const hasSlowed = this.#job?.progress.isHurried === true;
     this.#job = undefined;
     this.#setWaiting(false);
+    if (!hasSlowed) return;
+    const ms = Math.round(this.#jobWaitedUs / 1000);
+    this.#server.log.write('warning', `Writes are no longer slowed. They waited for ${ms} ms`);
   }
 
   resetStats(): void {
@@ -119,11 +127,27 @@ export class WritePace {
     }
     if (verdict === 'wait' && !progress.isHurried) {
       progress.hurry();
-      log.write('notice', 'Memory is near its limit. Slowing writes until the snapshot is written');
+      log.write('warning', this.#warning());
     }
     this.#setWaiting(verdict === 'wait');
     this.#dueBytes = this.#spentBytes + (budget.isTight ? 1 : budget.graceBytes);
     if (budget.isTight) this.#checkAfter(verdict === 'wait' ? waitingMs : tightMs);
+  }
+
+  /** The amounts show whether this process or another one has taken the memory. */
+  #warning(): string {
+    const { host } = this.#server.platform;
+    const { fileBytes = 0, rssBytes } = host.memory();
+    const [used, limit, own] = [
+      host.memoryChargedBytes(),
+      host.memoryLimitBytes(),
+      rssBytes - fileBytes,
+    ].map((bytes) => Math.round(bytes / 2 ** 20));
+    return (
+      'Memory is near its limit. Slowing writes until the snapshot is written. ' +
+      `${used} of ${limit} MB are in use, ${Math.min(own, used)} MB by this process. ` +
+      'Add memory, or set snapshot-write-pacing to no.'
+    );
   }
 
   #progressOf({ readBytes }: JobProgress): Progress {
@@ -147,12 +171,15 @@ export class WritePace {
   }
 
   #read(progress: JobProgress): Reading {
-    const { engine, platform, replication, snapshots } = this.#server;
+    const { config, engine, platform, replication, snapshots } = this.#server;
     const { bytes, limitBytes, swapBytes } = freeMemory(platform.host);
     const memory = { limitBytes, freeBytes: bytes + snapshots.reusableBytes, swapBytes };
     const waitingBytes =
       (replication.history.backlog ? 2 : 1) * engine.waits.commandBytes('snapshot');
-    return { nowUs: engine.monotonicUs(), ...memory, waitingBytes, ...this.#progressOf(progress) };
+    // See (4).
+    const isUnpaced = replication.link !== undefined || !config.bool('snapshot-write-pacing');
+    const nowUs = engine.monotonicUs();
+    return { nowUs, ...memory, waitingBytes, isUnpaced, ...this.#progressOf(progress) };
   }
 
   #setWaiting(isWaiting: boolean): void {
@@ -161,7 +188,9 @@ export class WritePace {
     gates.set('snapshot', isWaiting);
     if (isWaiting) this.#waitingSinceUs = monotonicUs();
     else {
-      this.waitedUs += monotonicUs() - this.#waitingSinceUs;
+      const us = monotonicUs() - this.#waitingSinceUs;
+      this.waitedUs += us;
+      this.#jobWaitedUs += us;
       waits.retry('snapshot');
     }
   }

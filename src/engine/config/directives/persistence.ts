@@ -31,6 +31,8 @@ export const persistenceDirectives = {
     choices: ['auto', 'long', 'short'],
     flags: ['hidden'],
   },
+  /** Starling only. */
+  'snapshot-write-pacing': { kind: 'bool', default: true },
   /** How far the data in an RDB file may expand beyond 88 times its stored size. */
   'rdb-expansion-limit': {
     kind: 'integer',
