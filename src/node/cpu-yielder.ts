@@ -1,9 +1,10 @@
 /**
  * Makes a background thread yield to command processing on machines with few CPUs.
  *
- * On Linux the background thread runs at a low priority. With two CPUs that is not enough: when a
- * local client wakes the server, the kernel moves the server to the client's CPU. The server and
- * the client then share one CPU, while the background thread has the second CPU to itself.
+ * The thread keeps its normal priority, because a lower one would starve it on a busy host. With
+ * two CPUs, when a local client wakes the server, Linux moves the server to the client's CPU. The
+ * server and the client then share one CPU, while the background thread has the second CPU to
+ * itself.
  *
  * When a CPU becomes idle, even briefly, the kernel gives it a task that is waiting for another
  * CPU. The background thread therefore sleeps briefly between steps while the rest of the process
@@ -15,14 +16,10 @@
  * next tick, which takes up to 4 ms. Less frequent sleeps limit that delay.
  */
 import { readFileSync } from 'node:fs';
-import { availableParallelism, getPriority, setPriority } from 'node:os';
+import { availableParallelism } from 'node:os';
 import { Failure } from '../platform/failure.ts';
 import { attempt } from './failures.ts';
-import { optionalCall } from './limits/call-filter.ts';
 
-/** Added to the niceness of the main thread, which a unit can set with `Nice=`. */
-const niceness = 10;
-const nicenessMax = 19;
 /** With more CPUs than this, the client, the server and the background thread each have a CPU. */
 const cpusMax = 2;
 /** The rest of the process is busy when it runs for more than this share of the time. */
@@ -74,13 +71,6 @@ export class CpuYielder {
     this.#sinceMs = nowMs;
     this.#since = times;
   }
-}
-
-/** Lowers the calling thread's priority, on systems with per-thread priorities. */
-export function lowerThreadPriority(): void {
-  // On other systems this would affect the whole process.
-  if (process.platform !== 'linux') return;
-  optionalCall(() => setPriority(0, Math.min(getPriority(process.pid) + niceness, nicenessMax)));
 }
 
 /**

@@ -74,7 +74,7 @@ export function nodeThreads({ idleMs, keepsProcess }: ThreadOptions): Threads {
 
   return {
     run({ isUrgent = false, module, name }, data, owner, done) {
-      // A thread cannot raise its priority again, as an urgent job would require.
+      // A job is often urgent because memory is short, so its thread is not kept.
       const reuses = idleMs !== undefined && !isUrgent && !systemMemory.isLimited;
       // Memory may be too short for a second thread.
       if (!reuses) takeIdle()?.stop();

@@ -2,7 +2,6 @@
  * The entry point of a worker thread. It imports each job's module and runs the job step by step.
  * Between steps it checks for messages from the job's owner (the code that started the job).
  */
-import { fstat } from 'node:fs';
 import {
   type MessagePort,
   parentPort,
@@ -19,7 +18,7 @@ import {
   type ThreadData,
 } from '../platform/threads.ts';
 import { nodeClock } from './clock.ts';
-import { type CpuYielder, cpuYielder, lowerThreadPriority } from './cpu-yielder.ts';
+import { type CpuYielder, cpuYielder } from './cpu-yielder.ts';
 import { nodeDisk } from './disk.ts';
 import { heldFiles, noHeldFiles } from './held-files.ts';
 import { importJob } from './job-code.ts';
@@ -68,8 +67,6 @@ async function work({
   // The main thread measures the memory. Here, it matters only that there is a limit.
   if (isMemoryLimited) systemMemory.use({ freeBytes: () => Number.MAX_VALUE, collect() {} });
   installNativeCopy();
-  // The first asynchronous call starts the process's thread pool, which inherits the priority.
-  fstat(0, () => {});
   for (let jobs = 0; ; jobs++) {
     while (Atomics.load(posted, 0) === jobs) {
       behindGate(gate, () => Atomics.wait(posted, 0, jobs, waitMs));
@@ -84,7 +81,6 @@ async function work({
 async function runNextJob(inbox: MessagePort, gate: Int32Array): Promise<SharedBuffers> {
   const { data, directory, isUrgent, module, name } = nextStart(inbox);
   const kind = (await importJob(module))[name] as JobKind<ThreadData>;
-  if (!isUrgent) lowerThreadPriority();
   const held = onWindows ? heldFiles(nodeClock(), heldMs) : noHeldFiles;
   const disk = nodeDisk(directoryKnownAs(directory), held);
   latestJob = behindGate(gate, () => kind.begin(data, { ...host, disk }));

@@ -84,8 +84,6 @@ export class SnapshotJobs {
   readonly #host: SnapshotHost;
   readonly #copies: PageCopies;
   #running: Running | undefined;
-  /** True if writers waited for the previous job. */
-  #wasHurried = false;
   readonly #cancellations = new Map<SnapshotPurpose, number>();
   readonly #whenIdle: (() => void)[] = [];
 
@@ -191,13 +189,11 @@ export class SnapshotJobs {
     const owner = {
       reported: (message: ThreadData) => void (running.isCancelled || take(message)),
     };
-    // A thread cannot raise its priority later, when writers wait for it.
-    const isUrgent = this.#wasHurried || this.#host.pace.isNearLimit;
+    const isUrgent = this.#host.pace.isNearLimit;
     const chosen = isUrgent ? { ...kind, isUrgent } : kind;
     const job = threads.run(chosen, data(snapshot), owner, (result) =>
       event(() => {
         this.#running = undefined;
-        this.#wasHurried = progress.isHurried;
         if (!running.isCancelled) this.#end();
         if (!running.isCancelled && result === undefined) this.#cancellations.delete(purpose);
         done(outcomeOf(running, result));

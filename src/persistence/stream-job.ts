@@ -157,9 +157,5 @@ export const streamJob: JobKind<StreamJobData> = {
   },
 };
 
-/**
- * The same job, used for cluster slot migration. It runs at normal instead of low thread priority,
- * because changes accumulate until it finishes, and low priority would double its duration on a
- * busy machine.
- */
+/** The same job, used for cluster slot migration. Changes accumulate until it finishes. */
 export const slotJob: JobKind<StreamJobData> = { ...streamJob, name: 'slotJob', isUrgent: true };

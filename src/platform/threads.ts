@@ -52,9 +52,7 @@ export interface JobKind<Data extends ThreadData> {
    * messages.
    */
   readonly isAwaited?: boolean;
-  /**
-   * True if other work is waiting for the job. The job then runs at the CPU priority of commands.
-   */
+  /** True if other work is waiting for the job, which then does not sleep either. */
   readonly isUrgent?: boolean;
   begin(data: Data, host: JobHost): Job;
 }

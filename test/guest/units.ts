@@ -24,10 +24,6 @@ export async function ownUnit(guest: Guest): Promise<void> {
     await '*backup_safe_time:[1-9]*' cli 6379 INFO everything
     expect '*Read-only*' nsenter -m -t "$(field 6379 process_id)" touch /var/lib/forbidden`);
   await exercise(guest, 'starling@server', 'starling@sentinel');
-  // Only this unit lets the thread of a snapshot lower its priority.
-  await guest.run(`
-    save_in_thread
-    await '*[1-9]*' ps -L -o nice= -p "$(field 6379 process_id)"`);
 }
 
 export async function takeover(guest: Guest): Promise<void> {

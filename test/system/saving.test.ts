@@ -11,6 +11,7 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs';
+import { getPriority } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { freePort } from './ports.ts';
@@ -75,6 +76,18 @@ test('SHUTDOWN and FLUSHALL abort a running save', async (t) => {
   client.send('SHUTDOWN', 'NOSAVE');
   assert.equal((await program.end()).code, 0);
   assert.deepEqual(readdirSync(directory), []);
+});
+
+const onLinux = { skip: process.platform !== 'linux' };
+
+test("a save's thread has the priority of the main thread", onLinux, async (t) => {
+  const { port, program } = await startServer(t, [...debug, '--rdb-key-save-delay', '100000']);
+  const client = await Client.connect(t, port);
+  await client.run('DEBUG', 'POPULATE', '10000');
+  await client.run('BGSAVE');
+  while ((await info(client, 'current_save_keys_processed')) === '0');
+  const threads = readdirSync(`/proc/${program.pid}/task`);
+  assert.equal(new Set(threads.map((id) => getPriority(Number(id)))).size, 1);
 });
 
 test('a second SIGINT stops a saving server, and leaves no partial file', async (t) => {

@@ -6,9 +6,6 @@
  *     its last entry is committed.
  * (2) The log is kept for a connected member that lags, but only up to twice that threshold. Disk
  *     use is therefore bounded while a member is slow or down.
- * (3) A snapshot's thread has a low priority, so on a busy host it hardly runs, and writes would
- *     wait for it. A thread cannot raise its priority, so a snapshot that the log is outrunning
- *     begins again at normal priority, before writes slow down.
  */
 
 import { formOf } from '../../persistence/rdb-file.ts';
@@ -27,8 +24,6 @@ const retryMs = 5000;
 const [restMsMin, restMsMax] = [500, 30_000];
 /** A snapshot is urgent once the log has used this share of its room beyond the threshold. */
 const urgentShare = 0.25;
-/** A snapshot that has got further than this does not begin again; see (3). */
-const repeatedProgressMax = 0.5;
 
 export class Snapshots {
   readonly backpressure: Backpressure;
@@ -42,8 +37,6 @@ export class Snapshots {
   readonly #store: SnapshotStore;
   /** True if the log has had no room since the latest snapshot began. */
   #wasLate = false;
-  /** True while a snapshot is being written at low priority. */
-  #isYielding = false;
   /** A member needs a snapshot that reaches this entry, even if the current one does. */
   #wantedIndex = 0;
   #retryAtMs = 0;
@@ -91,12 +84,6 @@ export class Snapshots {
     this.#compact();
     this.#wasLate ||=
       backpressure.own !== free || (!this.isTaking && this.#usedShare > urgentShare);
-    if (this.#isOutrun) {
-      this.#isYielding = false;
-      this.#wasLate = true;
-      host.log.write('notice', 'The Raft snapshot is late. Starting it again at normal priority');
-      host.snapshots.cancel();
-    }
     if (this.isTaking || consensus.nowMs < this.#retryAtMs || applier.state !== 'ready') return;
     if (host.snapshots.isOccupied || host.engine.gates.busy !== undefined) return;
     // A new snapshot would make the transfer of the current one start again.
@@ -115,13 +102,6 @@ export class Snapshots {
   get #usedShare(): number {
     const { backlogBytes, thresholdBytes } = this;
     return (backlogBytes - thresholdBytes) / (this.backpressure.limitBytes - thresholdBytes);
-  }
-
-  /** See (3). */
-  get #isOutrun(): boolean {
-    if (!this.#isYielding) return false;
-    const share = this.#usedShare;
-    return share > urgentShare && this.progress < Math.min(share, repeatedProgressMax);
   }
 
   #take(): void {
@@ -157,9 +137,7 @@ export class Snapshots {
       }
     };
     this.isTaking = true;
-    this.#isYielding = !this.#wasLate;
     this.write(info, (snapshot) => {
-      this.#isYielding = false;
       if (typeof snapshot !== 'object') {
         ended(snapshot);
         return;

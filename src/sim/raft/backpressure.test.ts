@@ -1,7 +1,6 @@
 /** The bound on a Raft member's disk use, and a group whose disks are full. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Threads } from '../../platform/threads.ts';
 import { Group } from './group.ts';
 import type { RaftMember } from './member.ts';
 
@@ -55,26 +54,6 @@ test('one member with late snapshots stays within the bound, and slows no write 
   assert.ok(longestMs < 100, `${longestMs} ms`);
   group.settle();
   assert.equal(group.ask(slow, 'DEBUG', 'DIGEST'), group.ask(group.leader, 'DEBUG', 'DIGEST'));
-});
-
-test('on a host that starves threads of low priority, snapshots do not delay writes', () => {
-  const group = new Group(8, { args, size: 1, starts: false });
-  const [member] = group.members;
-  member.equip = (platform) => {
-    const run: Threads['run'] = (kind, ...rest) => {
-      member.server?.snapshots.setKeyDelay(kind.isUrgent === true ? 0 : 500_000);
-      return platform.threads.run(kind, ...rest);
-    };
-    return { ...platform, threads: { run } };
-  };
-  member.boot();
-  const client = group.connect(group.leader);
-  for (let i = 0; i < 120; i++) {
-    assert.equal(group.ask(client, 'SET', i % keys, 'x'.repeat(16 * kilobyte)), 'OK');
-    group.advance(40);
-  }
-  assert.equal(group.info(member).raft_writes_paused_ms, '0');
-  assert.ok(Number(group.info(member).raft_snapshots_taken) >= 2);
 });
 
 /** Adds keys until the equal disks of all members are full. Returns how many were added. */

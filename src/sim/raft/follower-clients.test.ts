@@ -380,7 +380,7 @@ test('a member whose greeting is delayed is not taken for a client', () => {
   assert.equal(socket.send('PING\r\n').upTo('PONG'), '');
 });
 
-test('the snapshot that founds a group is written at normal priority', () => {
+test('the snapshot that founds a group is written without pauses', () => {
   const group = new Group(14, { starts: false });
   const urgencies: boolean[] = [];
   for (const member of group.members) member.boot();
