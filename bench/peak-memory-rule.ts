@@ -1,7 +1,8 @@
 /**
  * Tests the manual's sizing rule. Each workload gets a new server that sees a cgroup of the size
- * that the rule asks for. The exit status is 1 if a server's anonymous memory exceeds that size, or
- * if a command or a background job fails. Needs Linux, root and 6,000 file descriptors.
+ * that the rule asks for. The exit status is 1 if a server's anonymous memory leaves no room for
+ * the executable's pages, or if a command or a background job fails. Needs Linux, root and 6,000
+ * file descriptors.
  *
  *   node dist/bench/peak-memory-rule.js [NAME|SEED|FIRST-LAST]...   by default, the named workloads
  *     --megabytes 300                                               maxmemory, in MiB
@@ -14,6 +15,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { bundleIfOld } from '../scripts/bundle.ts';
+import { executableBytes } from '../src/memory/sizing-rule.ts';
 import { Connection } from './harness/connection.ts';
 import { exitOnSignals, Server, starlingProgram } from './harness/server.ts';
 import { fieldBytes, limited } from './peak-memory/cache.ts';
@@ -56,14 +58,14 @@ async function measure(name: string): Promise<void> {
   const startMs = performance.now();
   const [failure, info] = await Promise.race([
     runWorkload(workload, server.port, maxmemory),
-    excess(server, limitBytes),
+    excess(server, limitBytes - executableBytes),
   ]).then(
     (text) => [undefined, text],
     (error: Error) => [error.message, ''],
   );
   const peakBytes = peakOf(server);
   await server.stop();
-  let result = failure ?? (peakBytes > limitBytes ? 'OVER THE LIMIT' : 'ok');
+  let result = failure ?? (peakBytes > limitBytes - executableBytes ? 'OVER THE LIMIT' : 'ok');
   if (result !== 'ok') process.exitCode = 1;
   if (/^evicted_keys:0/m.test(info ?? '')) result += ', never full';
   if (/^snapshot_memory_cancellations:[1-9]/m.test(info ?? '')) result += ', a job was repeated';
@@ -78,7 +80,7 @@ function peakOf({ isRunning, pid }: Server): number {
   return fieldBytes(status, /VmHWM:\s+(\d+)/) - fieldBytes(status, /RssFile:\s+(\d+)/);
 }
 
-/** Rejects once the kernel would have killed the server, and says where the memory is. */
+/** Rejects once the kernel would have stalled the server, and says where the memory is. */
 async function excess(server: Server, limitBytes: number): Promise<never> {
   const connection = await Connection.open(server.port);
   while (server.isRunning && peakOf(server) <= limitBytes) await sleep(20);

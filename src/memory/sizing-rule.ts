@@ -19,6 +19,11 @@ export interface Load {
 
 const mebibyte = 1024 * 1024;
 const runtimeBytes = 112 * mebibyte;
+/**
+ * The pages of the executable that a save under writes touches. They count as page cache, but a
+ * server whose memory leaves no room for them keeps reading them from the disk.
+ */
+export const executableBytes = 24 * mebibyte;
 const indexBytes = 64 * mebibyte;
 const clientBytes = 16 * 1024;
 /** These grow with the data, up to the given size. */
@@ -31,6 +36,7 @@ export function requiredBytes(maxmemory: number, load: Load): number {
   const streamBytes = hasStream ? Math.min(maxmemory, streamBytesMax) : 0;
   const leftBytes =
     runtimeBytes +
+    executableBytes +
     Math.min(maxmemory / 2, snapshotBytesMax) +
     (copiesChunks ? Math.min(maxmemory, chunkCopyBytesMax) : 0) +
     (hasIndex ? indexBytes : 0) +

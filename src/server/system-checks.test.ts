@@ -31,9 +31,9 @@ test('in a small container, the warning follows the sizing rule and says what fi
       server.machine.lines.join(),
     )?.[1];
   };
-  assert.equal(adviceFor('--maxmemory', '60%'), '96mb');
-  assert.equal(adviceFor('--maxmemory', '96mb'), undefined);
-  assert.equal(adviceFor('--maxmemory', '96mb', '--appendonly', 'yes'), '57mb');
+  assert.equal(adviceFor('--maxmemory', '60%'), '80mb');
+  assert.equal(adviceFor('--maxmemory', '80mb'), undefined);
+  assert.equal(adviceFor('--maxmemory', '80mb', '--appendonly', 'yes'), '48mb');
   assert.equal(adviceFor('--maxmemory', '20mb', '--appendonly', 'yes'), undefined);
 });
 

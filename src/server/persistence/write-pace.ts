@@ -14,6 +14,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { Session } from '../../engine/session.ts';
+import { executableBytes } from '../../memory/sizing-rule.ts';
 import { CopyBudget, type Progress, type Reading } from '../../persistence/copy-budget.ts';
 import type { JobProgress } from '../../persistence/job-progress.ts';
 import { freeMemory } from '../../platform/free-memory.ts';
@@ -173,7 +174,8 @@ export class WritePace {
   #read(progress: JobProgress): Reading {
     const { config, engine, platform, replication, snapshots } = this.#server;
     const { bytes, limitBytes, swapBytes } = freeMemory(platform.host);
-    const memory = { limitBytes, freeBytes: bytes + snapshots.reusableBytes, swapBytes };
+    const freeBytes = bytes + snapshots.reusableBytes - executableBytes;
+    const memory = { limitBytes, freeBytes, swapBytes, executableBytes };
     const waitingBytes =
       (replication.history.backlog ? 2 : 1) * engine.waits.commandBytes('snapshot');
     // See (4).
