@@ -82,6 +82,8 @@ export class Replication {
   readonly #server: ReplicationHost;
   #role: Role<PrimaryLink> = { is: 'primary' };
   /** The end of the backlog when the replicas were last given its new data. */
+  #isApplying = false;
+  #afterStream: ((isGood: boolean) => void) | undefined;
   #sentOffset = 0;
   #nextSecondUs = 0;
 
@@ -386,9 +388,23 @@ export class Replication {
     // Commands must behave as they did on the primary, so no key expires while they run. The
     // primary sends a deletion for each expired key.
     engine.keyspace.settings.expiry = 'off';
+    this.#isApplying = true;
     const isGood = stream.take(bytes, at, end);
+    this.#isApplying = false;
     loading.expiryMode = this.expiryMode;
+    const run = this.#afterStream;
+    this.#afterStream = undefined;
+    run?.(isGood);
     return isGood;
+  }
+
+  /**
+   * Defers `run` until `applyStream` has passed whole units, so that the data matches the offset
+   * unless the stream has failed. Only the latest `run` is called. Returns false outside the stream.
+   */
+  afterStream(run: (isGood: boolean) => void): boolean {
+    if (this.#isApplying) this.#afterStream = run;
+    return this.#isApplying;
   }
 
   /** Appends the applied commands of another server to the backlog, in whole units. */

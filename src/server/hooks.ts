@@ -25,9 +25,11 @@ export function installHooks(server: Server): void {
       // A save in the middle of a replay would pass for newer than the AOF.
       if (engine.isLoading || server.raft !== undefined) return;
       if (config.savePoints().length === 0) return;
+      const save = (isInOffset: boolean): void => void saving.save(isInOffset ? 'file' : 'flushed');
+      const { replication } = server;
       // With an offset from before the command, replicas would take a restart for a rollback.
-      const isInOffset = !server.replication.isReplica && engine.propagation.endUnitEarly();
-      saving.save(isInOffset ? 'file' : 'flushed');
+      if (!replication.isReplica) save(engine.propagation.endUnitEarly());
+      else if (!replication.afterStream(save)) save(false);
     },
   };
   warnOfIgnoredSettings(config, log);

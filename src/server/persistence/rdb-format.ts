@@ -15,8 +15,9 @@ import type { Server } from '../server.ts';
 const sentCompressedBytesMin = 256;
 
 /**
- * `flushed` is the file that FLUSHALL saves on a replica, in a transaction or in a script. The
- * replication offset does not match the data then, so the file must not allow a partial resync.
+ * `flushed` is the file that FLUSHALL saves in a primary's transaction or script, or for a client
+ * of a writable replica. The replication offset does not match the data then, so the file must not
+ * allow a partial resync.
  */
 export type FileUse = 'file' | 'flushed';
 

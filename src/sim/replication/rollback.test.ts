@@ -116,6 +116,28 @@ for (const [flush, source] of [
   });
 }
 
+for (const lines of [['FLUSHALL'], ['MULTI', 'INCR n', 'FLUSHALL', 'SELECT 1', 'INCR n', 'EXEC']]) {
+  test(`a replica that crashes after ${lines.join(', ')} resyncs partially`, () => {
+    const { ask, primary, replica, shard } = pairOf('empty', ['save', '3600 1']);
+    const fullSyncs = () => /sync_full:\d+/.exec(String(ask(primary, 'INFO', 'stats')))?.[0];
+    const before = fullSyncs();
+    const client = shard.connect(primary);
+    for (const line of lines) asked(shard, client, ...line.split(' '));
+    shard.advance(100);
+    replica.stop();
+    asked(shard, client, 'INCR', 'n');
+    shard.boot(replica, [`replicaof ${primary.address}`, String(serverPort)]);
+    shard.until('the replica is linked', () => shard.isLinked(replica));
+    shard.advance(100);
+    assert.ok(before !== undefined && fullSyncs() === before, fullSyncs());
+    const [theirs, ours] = [primary, replica].map((to) => ask(to, 'INFO', 'keyspace'));
+    assert.equal(ours, theirs);
+    const reader = shard.connect(replica);
+    asked(shard, reader, 'SELECT', lines.length > 1 ? '1' : '0');
+    assert.equal(asked(shard, reader, 'GET', 'n'), asked(shard, client, 'GET', 'n'));
+  });
+}
+
 test('a promoted replica that restarts from its FLUSHALL file was not rolled back', () => {
   const { ask, primary, replica, shard } = pairOf('empty', refuse, ['save', '3600 1']);
   ask(primary, 'FLUSHALL');
