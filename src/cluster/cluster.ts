@@ -30,7 +30,6 @@ import { ClusterJournal, type JournalEvent, lineOf } from './journal.ts';
 import { ManualFailover } from './manual-failover.ts';
 import { Membership } from './membership.ts';
 import { type BusLink, ClusterNode, nodeFlags } from './node.ts';
-import { writeNodes } from './nodes-file.ts';
 import { OpenSlots } from './open-slots.ts';
 import { Operator } from './operator.ts';
 import { Publisher } from './publisher.ts';
@@ -153,8 +152,7 @@ export class Cluster {
     const released = this.slots.takeReleased();
     if (released !== undefined) this.effect({ do: 'releaseSlots', slots: released });
     if (this.#isUnsaved) {
-      const save = { do: 'save', text: writeNodes(this), isSynced: this.#isUnsynced } as const;
-      this.#effects.unshift(save);
+      this.#effects.unshift({ do: 'save', isSynced: this.#isUnsynced });
       this.#isUnsaved = false;
       this.#isUnsynced = false;
     }

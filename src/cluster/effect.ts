@@ -15,8 +15,8 @@ import type { SlotSet } from './slot-set.ts';
 export type LogLevel = 'debug' | 'verbose' | 'notice' | 'warning';
 
 export type Effect =
-  /** Writes nodes.conf. The process exits if that fails. */
-  | { readonly do: 'save'; readonly text: string; readonly isSynced: boolean }
+  /** Writes the current view to nodes.conf. The process exits if that fails. */
+  | { readonly do: 'save'; readonly isSynced: boolean }
   | { readonly do: 'connect'; readonly link: BusLink; readonly host: string; readonly port: number }
   | { readonly do: 'disconnect'; readonly link: BusLink }
   | { readonly do: 'send'; readonly link: BusLink; readonly bytes: Uint8Array }

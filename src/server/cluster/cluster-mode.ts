@@ -219,7 +219,7 @@ export class ClusterMode implements ClusterService {
   #tick(): void {
     this.dataState.check(this.nowMs);
     this.bus.tick();
-    if (this.#file.isBehind(this.nowMs)) this.#save(writeNodes(this.cluster), true);
+    if (this.#file.isBehind(this.nowMs)) this.#save(true);
     this.run(() => this.cluster.ticks.tick());
     this.ends.tick();
     this.#releaseWaiting();
@@ -256,7 +256,7 @@ export class ClusterMode implements ClusterService {
     const { engine, log, replication } = this.#server;
     switch (effect.do) {
       case 'save':
-        this.#save(effect.text, effect.isSynced);
+        this.#save(effect.isSynced);
         return;
       case 'connect':
         this.bus.connect(effect.link, effect.host, effect.port);
@@ -321,9 +321,9 @@ export class ClusterMode implements ClusterService {
     else pubsub.publishToShard(channel, 0, channelEnd, message, 0, message.length);
   }
 
-  #save(text: string, isSynced: boolean): void {
+  #save(isSynced: boolean): void {
     const { log, platform } = this.#server;
-    const failure = this.#file.save(text, isSynced);
+    const failure = this.#file.save(writeNodes(this.cluster), isSynced);
     if (failure === undefined) return;
     log.write('warning', `Could not write the cluster config file: ${failure.message}`);
     log.write('warning', "Fatal: can't update cluster config file.");
