@@ -12,6 +12,8 @@ import { type ClusterNode, nodeFlags } from './node.ts';
 
 const reportTimeouts = 2;
 const undoTimeouts = 2;
+/** When a zone fails, an entry for every report about every node would fill the journal. */
+const notedReportsMax = 5;
 
 export class Failures {
   readonly #cluster: Cluster;
@@ -45,16 +47,15 @@ export class Failures {
     const cluster = this.#cluster;
     const { myself, nowMs } = cluster;
     if (!by.isPrimary || node === myself || node === by) return;
-    const words = `Node ${by.shown} reported node ${node.shown}`;
     if (fails) {
       if (!node.reports.has(by)) {
-        cluster.log('verbose', `${words} as not reachable.`);
-        cluster.note('reported', node, `by=${by.id}`);
+        cluster.log('verbose', `Node ${by.shown} reported node ${node.shown} as not reachable.`);
+        if (node.reports.size < notedReportsMax) cluster.note('reported', node, `by=${by.id}`);
       }
       node.reports.set(by, nowMs);
       this.judge(node);
     } else if (node.reports.size > 0 && node.reports.delete(by)) {
-      cluster.log('verbose', `${words} is back online.`);
+      cluster.log('verbose', `Node ${by.shown} reported node ${node.shown} is back online.`);
     }
   }
 
@@ -62,6 +63,8 @@ export class Failures {
   judge(node: ClusterNode): void {
     const cluster = this.#cluster;
     if (!node.is(nodeFlags.suspected) || node.hasFailed) return;
+    // This runs for every report in every packet, and a large cluster has hundreds for each node.
+    if (node.reports.size + 1 < cluster.health.quorum) return;
     this.reportsOf(node);
     const votes = [cluster.myself, ...node.reports.keys()].filter(({ isVoter }) => isVoter).length;
     if (votes < cluster.health.quorum) return;
