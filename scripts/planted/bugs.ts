@@ -469,10 +469,36 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a candidate is not told why its epoch is refused',
     about: 'valkey #2178',
-    file: 'cluster/voter.ts',
+    file: 'cluster/election/voter.ts',
     text: 'reception.update(candidate, owner);',
     by: '',
     world: '--cluster',
+  },
+  {
+    name: 'shards that fail together request votes at once, and a loser waits four node timeouts',
+    about: 'valkey #1018 and #1009; Starling 0.7.0',
+    file: 'cluster/election/election.ts',
+    text: 'if (cluster.manual.mayStart) return Math.max(startMs, retryMs);',
+    by: `if (cluster.manual.mayStart) return Math.max(startMs, retryMs);
+      if (rounds >= 0) return latest ? latest.startMs + 2 * electionMs(cluster) : startMs;`,
+    world: '--cluster',
+    profile: 'zones',
+  },
+  {
+    name: 'a voter refuses the replica that it has just voted for',
+    about: 'valkey #1305 and #1356; Starling 0.7.0',
+    file: 'cluster/election/voter.ts',
+    text: 'vote.candidate === candidate ||',
+    by: '',
+    test: 'cluster/election/election.test.ts',
+  },
+  {
+    name: 'a voter grants the request of a sibling while the first candidate may have won',
+    about: 'valkey #2683',
+    file: 'cluster/election/voter.ts',
+    text: 'if (leftMs > 0) return',
+    by: 'if (leftMs < 0) return',
+    test: 'cluster/election/election.test.ts',
   },
   {
     name: 'a replica leaves its primary to one that has none of its data',

@@ -21,7 +21,8 @@ import { encodePacket, type PacketAllocator } from './bus/codec.ts';
 import { type Body, dialect, type Header, marks, type PacketType } from './bus/packet.ts';
 import type { Handovers } from './cluster-view.ts';
 import type { DataState, Effect, LogLevel, Settings } from './effect.ts';
-import { Election } from './election.ts';
+import { Election } from './election/election.ts';
+import { Voter } from './election/voter.ts';
 import { Failures } from './failures.ts';
 import { keepFence } from './fence.ts';
 import { Gossip } from './gossip.ts';
@@ -40,7 +41,6 @@ import { SlotMap } from './slot-map.ts';
 import { SlotMigrations } from './slot-migration/migrations.ts';
 import type { MigrationStep } from './slot-migration/step.ts';
 import { Ticks } from './ticks.ts';
-import { Voter } from './voter.ts';
 
 export interface ClusterOptions {
   readonly settings: Settings;
@@ -291,6 +291,7 @@ export class Cluster {
       host: settings.announcedHost,
       dialect,
       flags: myself.flags | nodeFlags.extensions | nodeFlags.lightHeader,
+      candidacy: this.election.candidacy,
       state: this.health.isOk ? 0 : 1,
       marks: mark | (isPaused ? marks.paused : 0) | marks.extended,
     };

@@ -108,6 +108,12 @@ export interface NodeAddress {
 
 export const noAddress: NodeAddress = { host: '', port: 0, tlsPort: 0, busPort: 0 };
 
+interface Vote {
+  readonly candidate: ClusterNode;
+  readonly epoch: number;
+  readonly atMs: number;
+}
+
 export class ClusterNode {
   id: string;
   shardId: string;
@@ -148,8 +154,10 @@ export class ClusterNode {
   failedMs = 0;
   /** When we saw it change from replica to primary. */
   promotedMs = Number.NEGATIVE_INFINITY;
-  /** When we voted for one of its replicas. */
-  votedMs = 0;
+  /** Our latest vote for one of its replicas, unless that replica has withdrawn. */
+  vote: Vote | undefined;
+  /** The value of `candidacies` that it last sent. */
+  candidacy = 0;
   /** When we first saw that this primary had no working replica, or 0 if it is not orphaned. */
   orphanedMs = 0;
   /** The replication offset that it last advertised. */

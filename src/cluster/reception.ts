@@ -12,6 +12,7 @@
 import { slotCount } from '../base/crc16.ts';
 import {
   type Body,
+  candidacies,
   dialect,
   type Extensions,
   type Header,
@@ -107,6 +108,7 @@ export class Reception {
     this.#learnEpoch(sender, header);
     sender.offset = header.offset;
     this.#detectImplementation(sender, header);
+    cluster.voter.heard(sender, header);
     const isPaused = (header.marks & marks.paused) !== 0;
     if (isPaused && cluster.myself.primary === sender) cluster.manual.primaryPaused(header.offset);
   }
@@ -133,6 +135,7 @@ export class Reception {
     const wasKnown = sender.isStarling && sender.is(nodeFlags.extensions);
     sender.isStarling = header.dialect === dialect;
     sender.isRedis = !sender.isStarling && (header.flags & nodeFlags.lightHeader) === 0;
+    sender.candidacy = sender.isStarling ? header.candidacy : candidacies.unknown;
     if ((header.flags & nodeFlags.extensions) !== 0) sender.set(nodeFlags.extensions, true);
     if (!wasKnown && sender.isStarling && sender.is(nodeFlags.extensions))
       this.#sendAddressViews(sender);
@@ -383,7 +386,7 @@ export class Reception {
         cluster.effect({ do: 'publish', publication: body });
         return;
       case 'auth-req':
-        cluster.election.noteOffset(sender, header.offset);
+        cluster.election.requested(sender, header.currentEpoch);
         cluster.voter.asked(sender, header);
         return;
       case 'auth-ack':

@@ -33,6 +33,7 @@ export class Roles {
     if (node.isPrimary) return;
     const cluster = this.#cluster;
     const hadPrimary = node.primary !== undefined;
+    if (node.primary !== undefined) cluster.election.queue.replaced(node.primary);
     node.setPrimary(undefined);
     node.set(nodeFlags.replica, false);
     node.set(nodeFlags.primary, true);

@@ -18,6 +18,7 @@ const header: Header = {
   primary: other,
   host: '127.0.0.1',
   dialect: 'starling',
+  candidacy: 1,
   otherPort: 0,
   busPort: 17_000,
   flags: 2,

@@ -129,6 +129,7 @@ export function readHeader(bytes: Uint8Array): Header | undefined {
     primary,
     host,
     dialect: dialects.read(bytes, fields.dialect.at) ?? '',
+    candidacy: numberIn(bytes, fields.candidacy),
     otherPort: numberIn(bytes, fields.otherPort),
     busPort: numberIn(bytes, fields.busPort),
     flags: numberIn(bytes, fields.flags),

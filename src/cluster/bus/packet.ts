@@ -55,6 +55,8 @@ export const headerFields = {
   host: text(2168, hostBytes),
   /** `starling` for Starling nodes. Redis writes zeros here and ignores the field. */
   dialect: text(2216, 8),
+  /** One of `candidacies`. Redis writes zero here too. */
+  candidacy: u8(2224),
   /** The sender's TLS port. If the bus uses TLS, this is the non-TLS port instead. */
   otherPort: u16(2246),
   busPort: u16(2248),
@@ -95,6 +97,18 @@ export const marks = {
   /** Requests a vote even though the primary has not failed. */
   forced: 2,
   extended: 4,
+} as const;
+
+/** The sender's part in elections: the values of the header field `candidacy`. */
+export const candidacies = {
+  /** Sent by Redis, Valkey and Starling 0.7 or earlier. */
+  unknown: 0,
+  /** The sender will not use any vote that it has requested. */
+  idle: 1,
+  /** The sender has requested votes, and may still win with them. */
+  standing: 2,
+  /** As `idle`. In addition, the sender's primary has failed, and the sender may not replace it. */
+  ineligible: 3,
 } as const;
 
 export interface ForgottenNode {

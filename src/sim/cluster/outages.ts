@@ -10,9 +10,9 @@
  *
  * (1) The time counts from the latest start or end of a fault, since either may restart the
  *     failover.
- * (2) The election may have to be repeated if the vote is split, or if a node has recently voted in
- *     another election to replace the failed primary. One repeat is allowed, which adds four node
- *     timeouts (at least four seconds).
+ * (2) Each further failed primary adds `turnMs`, and a split vote adds `splitVoteMs`. If an earlier
+ *     fault has interrupted an election, its votes may still be bound to its candidate, and that
+ *     adds up to four node timeouts (at least four seconds).
  * (3) One slot per shard is checked. If any shard has lost its data permanently, no slot is
  *     expected to be served, because of `cluster-require-full-coverage`.
  */
@@ -31,12 +31,16 @@ const secondMs = 1000;
  */
 const propagationMs = 2500;
 const electionMsMin = 4 * secondMs;
+const turnMs = 250;
+export const splitVoteMs = 3 * secondMs;
 
 interface Outage {
   readonly sinceMs: number;
   readonly hasVoted: boolean;
   /** Number of split votes before the outage began. */
   readonly splits: number;
+  /** The most primaries that have been marked as failed at once. */
+  failed: number;
 }
 
 export class SlotOutages {
@@ -64,9 +68,10 @@ export class SlotOutages {
       return cluster !== undefined && !machine.isPaused;
     });
     const group = largestClique(awake);
+    const ids = new Set(group.map(({ id }) => id));
     const isMajority = group.every(({ cluster }) => {
       const voters = cluster?.members.all.filter(({ isVoter }) => isVoter) ?? [];
-      const here = voters.filter(({ id }) => group.some((each) => each.cluster?.myself.id === id));
+      const here = voters.filter(({ id }) => ids.has(id));
       return here.length > voters.length / 2;
     });
     const isPromised = isMajority && this.#slots.every((slot) => this.#hasData(group, slot));
@@ -98,25 +103,31 @@ export class SlotOutages {
         return (each === slot || hasFailed) && this.#hasVoted(group, each);
       }),
       splits,
+      failed: 1,
     };
     this.#open.set(slot, outage);
+    const known = group[0].cluster?.members.all ?? [];
+    const failed = known.filter(({ hasFailed, isVoter }) => hasFailed && isVoter);
+    outage.failed = Math.max(outage.failed, failed.length);
     const waitedMs = nowMs - outage.sinceMs;
-    if (waitedMs <= this.#limitMs(outage.hasVoted || splits > outage.splits)) return;
+    if (waitedMs <= this.#limitMs(outage)) return;
     this.#observer.report('I55', `slot ${slot} has been unavailable for ${waitedMs.toFixed(0)} ms`);
   }
 
   #hasVoted(group: readonly ClusterMember[], slot: number): boolean {
     const { nodeTimeoutMs } = this.#scenario;
     return group.some(({ cluster }) => {
-      const votedMs = cluster?.slots.owners[slot]?.votedMs ?? 0;
+      const votedMs = cluster?.slots.owners[slot]?.vote?.atMs ?? 0;
       return cluster !== undefined && votedMs !== 0 && cluster.nowMs - votedMs < 4 * nodeTimeoutMs;
     });
   }
 
-  #limitMs(isRepeated: boolean): number {
+  #limitMs({ failed, hasVoted, splits }: Outage): number {
     const { nodeTimeoutMs, replicasEach } = this.#scenario;
-    const retryMs = isRepeated ? Math.max(4 * nodeTimeoutMs, electionMsMin) : 0;
-    return 2 * nodeTimeoutMs + (1 + replicasEach) * secondMs + propagationMs + retryMs;
+    const splitMs = this.#observer.splitEpochs.size > splits ? splitVoteMs : 0;
+    const retryMs = hasVoted ? Math.max(4 * nodeTimeoutMs, electionMsMin) : splitMs;
+    const electionsMs = (1 + replicasEach) * secondMs + (failed - 1) * turnMs + retryMs;
+    return 2 * nodeTimeoutMs + electionsMs + propagationMs;
   }
 }
 

@@ -17,11 +17,12 @@
  */
 import { samplePeriodUs, usPerMs } from '../harness/stage.ts';
 import type { ClusterMember } from './member.ts';
+import { splitVoteMs } from './outages.ts';
 import type { ClusterStage } from './stage.ts';
 
 /** Timeout of a manual failover. */
 const handoverUsMax = 5_000_000;
-/** A failed election is retried after four node timeouts, but never sooner than this. */
+/** The longest backoff of an election is four node timeouts, and at least this. */
 const electionMsMin = 4000;
 const voteUs = 1_000_000;
 const gossipUs = 300_000;
@@ -68,7 +69,6 @@ export class RecoveryChecks {
     const successors = leaders.map((leader) => this.#replicasOf(leader)[0]);
     const ids = leaders.map(({ id }) => id);
     if (successors.length === 0) return true;
-    this.#awaitBallot();
     const votes = observer.totals.get('votes');
     for (const successor of successors) {
       this.#stage.record(successor, 'receives a failover request');
@@ -88,17 +88,6 @@ export class RecoveryChecks {
     if (!isDone && this.#stage.isSound)
       observer.report('I17', `${successors[0].name} did not complete the requested failover`);
     return isDone && this.#isWhole(members, 2 * handoverUsMax);
-  }
-
-  /** Waits until every node can vote again: two node timeouts after that node's last vote. */
-  #awaitBallot(): void {
-    const { members, scenario } = this.#stage;
-    const pauseMs = 2 * scenario.nodeTimeoutMs;
-    const mayVote = ({ cluster }: ClusterMember): boolean => {
-      const votedMs = cluster?.members.all.map((node) => node.votedMs) ?? [];
-      return cluster === undefined || cluster.nowMs > Math.max(...votedMs) + pauseMs;
-    };
-    this.#run(() => members.every(mayVote), 2 * pauseMs * usPerMs);
   }
 
   #give(): boolean {
@@ -191,8 +180,8 @@ export class RecoveryChecks {
     if (this.#run(() => observer.convergenceProblem(left) === undefined, usualUs)) return;
     // Allow time for a second election if the vote was split. Also allow it after `struck`, because
     // the restarted node may have noticed the failure late.
-    const isRepeated = handover === 'struck' || observer.splitEpochs.size > splits;
-    this.#isWhole(left, isRepeated ? retryUs : 0);
+    const splitUs = observer.splitEpochs.size > splits ? splitVoteMs * usPerMs : 0;
+    this.#isWhole(left, handover === 'struck' ? retryUs : splitUs);
   }
 
   /** Bumps the victim's epoch while it is partitioned from its replicas. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Lab, type LabNode } from './testing.ts';
+import { Lab, type LabNode } from '../testing.ts';
 
 const nodeTimeoutMs = 5000;
 const slotsEach = 5461;
@@ -45,11 +45,18 @@ function awaitLeader(lab: Lab, replicas: readonly LabNode[]): number {
   return lab.nowMs - sinceMs;
 }
 
-test('a replica that got a vote but lost asks again once its voter may vote', () => {
+/** Runs until a voter has refused node e because of its vote for node d. */
+function awaitRefusal(lab: Lab): void {
+  const isRefused = (line: string): boolean => line.includes("denied to e: can't vote");
+  for (let ms = 0; ms < 2 * nodeTimeoutMs && !lab.lines.some(isRefused); ms += 100) lab.run(100);
+  assert.ok(lab.lines.some(isRefused));
+}
+
+test('a replica that got a vote but lost gets that vote again within seconds', () => {
   const { lab, nodes } = found('d');
   wasteVote(lab);
   const waitedMs = awaitLeader(lab, nodes.slice(3));
-  assert.ok(waitedMs >= 2 * nodeTimeoutMs && waitedMs < 2.5 * nodeTimeoutMs, `${waitedMs} ms`);
+  assert.ok(waitedMs < 2500, `${waitedMs} ms`);
 });
 
 test('a sibling that is unaware of that vote gets a vote after the vote pause', () => {
@@ -68,8 +75,11 @@ test('a lagging sibling gets no vote, and the one with more data takes over', ()
   a.offset = 100;
   lab.run(100);
   wasteVote(lab);
+  // Node d keeps its one vote, and gets no more until e has been refused.
+  lab.cuts.add('dc');
+  awaitRefusal(lab);
+  lab.cuts.clear();
   awaitLeader(lab, [d, e]);
-  assert.ok(lab.lines.some((line) => line.includes("denied to e: can't vote about this master")));
   assert.deepEqual([d.cluster.myself.isPrimary, e.cluster.myself.isPrimary], [true, false]);
 });
 
@@ -77,9 +87,9 @@ test('a request received during the vote pause is denied once the first candidat
   const { lab, nodes } = found('d', 'e');
   const [, , , d, e] = nodes;
   wasteVote(lab);
-  const isRefused = (line: string): boolean => line.includes("denied to e: can't vote");
-  while (!lab.lines.some(isRefused) && lab.nowMs < e.heardMs + 2 * nodeTimeoutMs) lab.run(100);
-  assert.ok(lab.lines.some(isRefused));
+  lab.cuts.add('db').add('dc').add('de');
+  awaitRefusal(lab);
+  lab.cuts.clear();
   lab.cuts.add('de');
   lab.input(d, () => d.cluster.operator.failOver('takeover'));
   lab.run(2 * nodeTimeoutMs);
@@ -103,4 +113,41 @@ test('a replica refused for an old epoch retries before its sibling starts', () 
   const waitedMs = awaitLeader(lab, [d, e]);
   assert.ok(waitedMs < 1000, `${waitedMs} ms`);
   assert.equal(count('Starting a failover election'), 2);
+});
+
+test('manual failovers in one shard can follow each other without a pause', () => {
+  const { lab, nodes } = found('d', 'e');
+  const [a, , , d, e] = nodes;
+  for (const node of [d, a, e, a, d, e, d]) {
+    lab.input(node, () => node.cluster.operator.failOver('plain'));
+    assert.ok(awaitLeader(lab, [node]) <= 200, node.name);
+    lab.run(200);
+  }
+});
+
+test('a manual failover that has timed out does not keep the votes from a sibling', () => {
+  const { lab, nodes } = found('d', 'e');
+  const [, , , d, e] = nodes;
+  Object.assign(d.cluster.settings, { manualFailoverMs: 300 });
+  // All voters grant the request, but node d receives none of the votes.
+  lab.cuts.add('ad').add('bd').add('cd');
+  lab.input(d, () => d.cluster.operator.failOver('force'));
+  lab.run(500);
+  lab.cuts.clear();
+  lab.input(e, () => e.cluster.operator.failOver('plain'));
+  assert.ok(awaitLeader(lab, [e]) <= 200);
+  assert.ok(d.cluster.myself.isReplica);
+});
+
+test('a sibling gets no vote while the first candidate may have won unnoticed', () => {
+  const { lab, nodes } = found('d', 'e');
+  const [, , , d, e] = nodes;
+  lab.input(d, () => d.cluster.operator.failOver('force'));
+  // The requests are on their way, but nothing that node d sends after its win arrives.
+  for (const other of 'abce') lab.cuts.add(`d${other}`);
+  lab.deliver();
+  assert.ok(d.cluster.myself.isPrimary);
+  lab.input(e, () => e.cluster.operator.failOver('force'));
+  lab.run(nodeTimeoutMs);
+  assert.ok(e.cluster.myself.isReplica);
 });

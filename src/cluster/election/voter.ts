@@ -3,18 +3,21 @@
  * replicas of the same primary.
  *
  * (1) A voter grants one vote per epoch, and fsyncs its state before it sends the vote.
- * (2) After voting for a replica, the voter pauses: it refuses all replicas of the same primary for
- *     two node timeouts.
+ * (2) After voting for a replica, the voter pauses: it refuses that replica's siblings for two node
+ *     timeouts. The replica may have won without our knowledge, and a sibling that won next would
+ *     discard the writes that it has accepted.
+ * (3) The pause does not apply to the same replica, which may retry after a split vote. It ends
+ *     early if the replica withdraws, and if the primary has been elected again since.
  *
  * A request that arrives during the pause is saved and reconsidered when the pause ends. If it
  * were discarded, two siblings could keep requesting votes in turn without either winning a
  * majority. Each would be refused by the nodes that had just voted for the other.
  */
-import { slotCount } from '../base/crc16.ts';
-import { type Header, marks } from './bus/packet.ts';
-import type { Cluster } from './cluster.ts';
-import { type ClusterNode, nodeFlags } from './node.ts';
-import { hasSlot } from './slot-set.ts';
+import { slotCount } from '../../base/crc16.ts';
+import { candidacies, type Header, marks } from '../bus/packet.ts';
+import type { Cluster } from '../cluster.ts';
+import { type ClusterNode, nodeFlags } from '../node.ts';
+import { hasSlot } from '../slot-set.ts';
 
 const electionMsMin = 2000;
 
@@ -59,6 +62,14 @@ export class Voter {
     this.#grant(candidate, request);
   }
 
+  /** Called for every packet. Ends the pause if the replica that we voted for has withdrawn. */
+  heard(sender: ClusterNode, { currentEpoch, primary: primaryId }: Header): void {
+    const { primary } = sender;
+    if (primary?.vote?.candidate !== sender || !hasWithdrawn(sender)) return;
+    // A packet with an earlier epoch was sent before the request, and a primary's after the win.
+    if (currentEpoch >= primary.vote.epoch && primaryId !== '') primary.vote = undefined;
+  }
+
   /**
    * Defers a request that arrives during the pause. A request for a manual failover is not
    * deferred, because it would time out before the pause ends.
@@ -67,7 +78,7 @@ export class Voter {
     const { currentEpoch, nowMs } = this.#cluster;
     const { primary } = candidate;
     if (request.currentEpoch < currentEpoch || (request.marks & marks.forced) !== 0) return;
-    if (primary === undefined || this.#pauseLeftMs(primary) === 0) return;
+    if (primary === undefined || this.#pauseLeftMs(candidate, request) === 0) return;
     // `slots` is a view of the receive buffer, which the next packet overwrites.
     const kept = { ...request, slots: Uint8Array.from(request.slots) };
     this.#early = { candidate, primary, request: kept, atMs: nowMs };
@@ -75,12 +86,13 @@ export class Voter {
 
   /** Re-evaluates the deferred request when the pause ends, unless its election has expired. */
   tick(): void {
-    if (this.#early === undefined || this.#pauseLeftMs(this.#early.primary) > 0) return;
+    if (this.#early === undefined) return;
     const { atMs, candidate, primary, request } = this.#early;
+    if (this.#pauseLeftMs(candidate, request) > 0) return;
     const { myself, nowMs } = this.#cluster;
     this.#early = undefined;
     const isOpen = candidate.primary === primary && nowMs - atMs < electionMs(this.#cluster);
-    if (!isOpen || candidate.isPfailOrFail || !myself.isVoter) return;
+    if (!isOpen || hasWithdrawn(candidate) || candidate.isPfailOrFail || !myself.isVoter) return;
     // Do not vote if a sibling has a higher replication offset than the candidate. That sibling
     // will also request votes, and its additional writes would be lost if the candidate won.
     const isAhead = (sibling: ClusterNode): boolean =>
@@ -91,16 +103,19 @@ export class Voter {
     if (this.#refusalOf(candidate, request) === undefined) this.#grant(candidate, request);
   }
 
-  #pauseLeftMs({ votedMs }: ClusterNode): number {
+  #pauseLeftMs(candidate: ClusterNode, { configEpoch }: Header): number {
     const cluster = this.#cluster;
-    return votedMs === 0 ? 0 : Math.max(0, votedMs + votePauseMs(cluster) - cluster.nowMs);
+    const vote = candidate.primary?.vote;
+    if (vote === undefined || vote.candidate === candidate || configEpoch > vote.epoch) return 0;
+    return Math.max(0, vote.atMs + votePauseMs(cluster) - cluster.nowMs);
   }
 
   #grant(candidate: ClusterNode, request: Header): void {
     const cluster = this.#cluster;
     const { currentEpoch, nowMs } = cluster;
     cluster.lastVoteEpoch = currentEpoch;
-    if (candidate.primary !== undefined) candidate.primary.votedMs = nowMs;
+    const { primary } = candidate;
+    if (primary !== undefined) primary.vote = { candidate, epoch: currentEpoch, atMs: nowMs };
     cluster.changedDurably();
     cluster.log('notice', `Failover auth granted to ${candidate.shown} for epoch ${currentEpoch}`);
     cluster.note('vote-granted', candidate, `offset=${request.offset}`);
@@ -120,7 +135,7 @@ export class Voter {
     if (candidate.isPrimary) return 'it is a master node';
     if (primary === undefined) return "I don't know its master";
     if (!primary.hasFailed && (request.marks & marks.forced) === 0) return 'its master is up';
-    const leftMs = this.#pauseLeftMs(primary);
+    const leftMs = this.#pauseLeftMs(candidate, request);
     if (leftMs > 0) return `can't vote about this master before ${leftMs} milliseconds`;
     return this.#staleClaim(candidate, request);
   }
@@ -140,4 +155,8 @@ export class Voter {
     }
     return undefined;
   }
+}
+
+function hasWithdrawn({ candidacy }: ClusterNode): boolean {
+  return candidacy === candidacies.idle || candidacy === candidacies.ineligible;
 }
