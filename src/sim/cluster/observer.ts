@@ -16,6 +16,7 @@
  *   I42  a primary that fails permanently is replaced
  *   I43  a replica stands for election only after a complete sync with its primary, and never
  *        synchronizes with a node other than its primary
+ *   I56  an epoch has at most one winner
  */
 import { decodePacket, packetLength, prefixBytes, readHeader } from '../../cluster/bus/codec.ts';
 import { readNumber } from '../../cluster/bus/fields.ts';
@@ -67,6 +68,7 @@ export class ClusterObserver extends Observer<ClusterMember> {
   readonly #preferredCandidates = new Map<number, string>();
   /** The candidate that got each vote. The key is the voter's ID, a space and the epoch. */
   readonly #votes = new Map<string, string>();
+  readonly #winners = new Map<number, ClusterMember>();
   /** The highest epoch that each node has announced, and when it first announced that epoch. */
   readonly #epochs = new Map<string, { readonly epoch: number; readonly atUs: number }>();
   /** Each server's write counts as of the last check. */
@@ -148,6 +150,13 @@ export class ClusterObserver extends Observer<ClusterMember> {
     const preferred = this.#preferredCandidates.get(currentEpoch) ?? to;
     this.#preferredCandidates.set(currentEpoch, preferred);
     if (preferred !== to) this.splitEpochs.add(currentEpoch);
+  }
+
+  won(member: ClusterMember, epoch: number): void {
+    this.count('promotions');
+    const other = this.#winners.get(epoch) ?? member;
+    if (other !== member) this.report('I56', `${other.name} and ${member.name} won epoch ${epoch}`);
+    this.#winners.set(epoch, member);
   }
 
   /** Returns the running member with this node ID. */

@@ -6,6 +6,7 @@
 import { Prng } from '../../base/prng.ts';
 import type { JobState } from '../../cluster/slot-migration/job.ts';
 import type { Fault, Scenario, Step } from '../harness/scenario.ts';
+import { drawZones, type ZoneFault } from './zones.ts';
 
 export const clusterProfiles = ['all', 'moves', 'partitions', 'restarts', 'failovers'] as const;
 /**
@@ -17,8 +18,10 @@ export const clusterProfiles = ['all', 'moves', 'partitions', 'restarts', 'failo
  * - `confirmed`: writes are persisted and replicated semi-synchronously. In scenarios where only
  *   some replicas must acknowledge a write, only one node fails at a time.
  * - `rollbacks`: nodes restart quickly with less data, and no confirmed write may be lost.
- * - `addresses`: nodes restart at new or reused addresses. Unlike the others, this profile is also
- *   chosen for some seeds if no profile is requested.
+ * - `addresses`: nodes restart at new or reused addresses.
+ * - `zones`: a cluster of up to some dozens of shards loses an availability zone (zones.ts).
+ *
+ * The last two are also chosen for some seeds if no profile is requested.
  */
 export const namedProfiles = [
   'handovers',
@@ -27,10 +30,12 @@ export const namedProfiles = [
   'confirmed',
   'rollbacks',
   'addresses',
+  'zones',
 ] as const;
 export type ClusterProfile = (typeof clusterProfiles | typeof namedProfiles)[number];
 
 type OwnFault =
+  | ZoneFault
   /**
    * Partitions the primary of `member`'s shard from all other shards. The primary also loses
    * contact with some of its own replicas; `mates` is their number. The remaining replicas still
@@ -96,7 +101,7 @@ export interface ClusterScenario extends Scenario<OwnFault> {
   readonly loses: 'nobody' | 'one' | 'unheard' | 'joined';
 }
 
-type FaultKind = Exclude<ClusterStep['is'], 'apart' | 'blackout'>;
+type FaultKind = Exclude<ClusterStep['is'], 'apart' | 'blackout' | ZoneFault['is']>;
 
 const second = 1000;
 const strikeKinds = [
@@ -153,6 +158,7 @@ const faultsOf: Record<ClusterProfile, readonly FaultKind[]> = {
   confirmed: ['cut', 'split', 'snip', 'pause', 'kill', 'crash', 'failover', 'rush', 'move'],
   rollbacks: [],
   addresses: ['readdress', 'readdress', 'readdress', 'kill', 'pause', 'cut'],
+  zones: [],
 };
 
 export function allowsMoves(profile: ClusterProfile): boolean {
@@ -160,15 +166,18 @@ export function allowsMoves(profile: ClusterProfile): boolean {
 }
 
 /**
- * Every seed that is a multiple of this number uses the `addresses` profile. Adding that profile to
- * the randomly chosen ones would change the scenarios of the other seeds.
+ * Every seed that is a multiple of one of these numbers uses that profile. Adding a profile to the
+ * randomly chosen ones would change the scenarios of the other seeds.
  */
-const addressSeedPeriod = 7;
+const seedPeriods = [
+  ['addresses', 7],
+  ['zones', 23],
+] as const;
 
 export function drawCluster(seed: number, requested?: ClusterProfile): ClusterScenario {
   const random = new Prng(seed);
   const drawn = random.pick(clusterProfiles);
-  const profile = requested ?? (seed % addressSeedPeriod === 0 ? 'addresses' : drawn);
+  const profile = requested ?? seedPeriods.find(([, period]) => seed % period === 0)?.[0] ?? drawn;
   // Prefer small clusters. They are cheaper to simulate, since every node pings every other, and
   // their faults overlap more often.
   const nodesMax = random.chance(0.15) ? 12 : 9;
@@ -206,10 +215,13 @@ export function drawCluster(seed: number, requested?: ClusterProfile): ClusterSc
     givesSlot: late.chance(0.3),
     movesWhole: profile === 'handovers' || seed % 2 === 1,
   };
+  // The time limits of the recovery checks assume short timeouts.
+  const unchecked = { givesSlot: false, handover: 'none', loses: 'nobody' } as const;
+  if (profile === 'zones') return { ...scenario, ...unchecked, ...drawZones(late) };
   if (profile === 'rollbacks') return withRollbacks(late, scenario);
   if (!isConfirmed || replicasEach === 1) return scenario;
   if (late.chance(0.6)) return withFewer(late, scenario);
-  return late.chance(0.5) ? withApart(late, scenario) : scenario;
+  return late.chance(0.5) ? withApart(late, { ...scenario, ...unchecked }) : scenario;
 }
 
 /**
@@ -255,10 +267,6 @@ function withApart(random: Prng, scenario: ClusterScenario): ClusterScenario {
     syncReplicas: 1,
     steps: [step],
     troubleMs: step.atMs + step.forMs,
-    // The time limits of the recovery checks assume short timeouts.
-    givesSlot: false,
-    handover: 'none',
-    loses: 'nobody',
   };
 }
 

@@ -25,6 +25,7 @@ import {
   namedProfiles,
 } from './scenario.ts';
 import { textKey } from './written-values.ts';
+import { zoneOf } from './zones.ts';
 
 const foundUsMax = 60_000_000;
 type StepOf<Kind> = Extract<ClusterStep, { readonly is: Kind }>;
@@ -37,7 +38,8 @@ const convergenceUsMax = 90_000_000;
 const reshardPeriodUs = 1_000_000;
 const reshardSlots = 3;
 const fixPeriodUs = 500_000;
-const promotedLine = "I'm the new master.";
+const promotedLine = /configEpoch set to (\d+) after successful failover$/;
+const electionLine = 'Starting a failover election';
 
 export const cluster: Topology<ClusterScenario> = {
   profiles: [...clusterProfiles, ...namedProfiles],
@@ -68,6 +70,8 @@ export class ClusterStage extends Stage<ClusterScenario, ClusterMember> {
   #outages: SlotOutages | undefined;
   /** Pending faults. Each is injected when a slot migration reaches the state that it names. */
   readonly #strikes: StepOf<'strike'>[] = [];
+  /** A pending fault that is injected when the next election starts. */
+  #ambush: StepOf<'ambush'> | undefined;
 
   protected begin(): void {
     const { members, observer, scenario, world } = this;
@@ -99,8 +103,11 @@ export class ClusterStage extends Stage<ClusterScenario, ClusterMember> {
     if (this.#strikes.length > 0) this.#strike(member);
   }
 
-  protected override logged(_: ClusterMember, line: string): void {
-    if (line.endsWith(promotedLine)) this.observer.count('promotions');
+  protected override logged(member: ClusterMember, line: string): void {
+    const epoch = promotedLine.exec(line)?.[1];
+    if (epoch !== undefined) this.observer.won(member, Number(epoch));
+    if (this.#ambush !== undefined && line.includes(electionLine))
+      this.#spring(this.#ambush, member);
   }
 
   protected override sample(): void {
@@ -120,6 +127,8 @@ export class ClusterStage extends Stage<ClusterScenario, ClusterMember> {
     else if (step.is === 'move') this.#move(step.slots, members[step.to]);
     else if (step.is === 'assign') this.#assign(step.slots, members[step.to]);
     else if (step.is === 'readdress') this.#readdress(step);
+    else if (step.is === 'zone') this.#failZone(step);
+    else if (step.is === 'ambush') this.#ambush = step;
     else if (step.is === 'rush') this.#rush(step);
     else if (step.is !== 'failover') this.injectCommon(step);
     else members[step.member].order(({ operator }) => operator.failOver(step.form));
@@ -135,6 +144,24 @@ export class ClusterStage extends Stage<ClusterScenario, ClusterMember> {
     const [primary, ...replicas] = this.#shardOf(this.members[member]);
     const rest = this.members.filter((other) => !replicas.includes(other, mates));
     if (primary !== undefined) this.partition([primary], rest, forMs, isOneWay);
+  }
+
+  #failZone({ forMs, how, zone }: StepOf<'zone'>): void {
+    const inside = this.members.filter((_, i) => zoneOf(i, this.scenario.shards) === zone);
+    const outside = this.members.filter((member) => !inside.includes(member));
+    if (how === 'deaf') this.partition(outside, inside, forMs, true);
+    else if (how === 'mute' || how === 'isolated')
+      this.partition(inside, outside, forMs, how === 'mute');
+    else for (const member of inside) this.stop(member, how, forMs);
+  }
+
+  #spring({ afterUs, forMs, how, member }: StepOf<'ambush'>, candidate: ClusterMember): void {
+    this.#ambush = undefined;
+    const victim = member === undefined ? candidate : this.members[member];
+    this.later(afterUs, () => {
+      this.record(victim, `⚡ ${how} during an election`);
+      this.stop(victim, how, forMs);
+    });
   }
 
   #rush({ afterUs, forMs, hangAfterUs, member }: StepOf<'rush'>): void {
