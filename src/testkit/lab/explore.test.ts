@@ -257,3 +257,18 @@ function fail(): void {
     throw new Error('nobody catches it');
   }, 1);
 }
+
+test('a server that cannot start says why', async () => {
+  const misspelt = { directives: { maxmemroy: '1gb' } };
+  const starts: readonly (readonly [LabTest, RegExp])[] = [
+    [(world) => world.startServer(misspelt), /could not start: .*maxmemroy/s],
+    [(world) => world.startCluster(misspelt), /could not start: .*maxmemroy/s],
+    [(world) => world.startSentinel(misspelt), /could not start: .*maxmemroy/s],
+    [(world) => world.startRaft(misspelt), /could not start: .*maxmemroy/s],
+    [(world) => world.startServer({ directives: { include: '/no.conf' } }), /no\.conf/],
+    [(world) => world.startServer({ directives: { aclfile: '/no.acl' } }), /no\.acl/],
+  ];
+  for (const [start, error] of starts) {
+    await assert.rejects(lab.explore(start, { ...quiet, seeds: 1 }), error);
+  }
+});

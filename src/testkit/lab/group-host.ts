@@ -150,8 +150,14 @@ export class SimGroupHost implements GroupHost {
 
   // Time and events.
 
-  until(isTrue: () => boolean, msMax: number, describe?: () => string): Promise<boolean> {
-    return this.#run.until(isTrue, msMax, describe);
+  /** Rejects if a new node cannot start, because the group would wait for it forever. */
+  async until(isTrue: () => boolean, msMax: number, describe?: () => string): Promise<boolean> {
+    const failed = (): SimNode | undefined => this.members.find((node) => node.firstStartError);
+    const isMet = await this.#run.until(() => failed() !== undefined || isTrue(), msMax, describe);
+    const node = failed();
+    if (node === undefined) return isMet;
+    await this.discard([node]);
+    throw node.firstStartError;
   }
 
   resetTime(restore: () => Promise<void>): Promise<void> {

@@ -6,9 +6,10 @@
  *     therefore only those that client constructors read. Everything else is on the prototype.
  */
 
+import { unicodeText } from '../../base/byte-text.ts';
 import type { Session } from '../../engine/session.ts';
 import { checkOptions } from '../../options/check.ts';
-import type { Platform } from '../../platform/platform.ts';
+import type { LaunchOptions } from '../../server/launch.ts';
 import type { Runtime } from '../../server/runtime.ts';
 import type { SentinelNode } from '../../server/sentinel/node.ts';
 import { startSentinel } from '../../server/sentinel/startup.ts';
@@ -17,6 +18,7 @@ import { keepFile } from '../../sim/sentinel/group.ts';
 import type { ResettableNode } from '../groups/group-reset.ts';
 import type { Fault, Member } from '../groups/members.ts';
 import type { RestartOptions, RunningNode } from '../index.ts';
+import { startFailure } from '../live/launch.ts';
 import { addMethodHints } from '../method-hints.ts';
 import { restartOptions } from '../option-tables.ts';
 import { delayMs } from '../test-clock.ts';
@@ -36,6 +38,8 @@ export interface Home {
   readonly log: (line: string) => void;
 }
 
+export type SimLaunch = Pick<LaunchOptions, 'platform' | 'reportError'>;
+
 export abstract class SimNode<Node extends Runtime = Runtime>
   implements RunningNode, Member<Node>, Target, ResettableNode
 {
@@ -48,6 +52,7 @@ export abstract class SimNode<Node extends Runtime = Runtime>
   #node: Node | undefined;
   #isStarted = false;
   #isClosed = false;
+  #startError: Error | undefined;
 
   constructor(home: Home) {
     this.host = home.machine.address;
@@ -60,7 +65,7 @@ export abstract class SimNode<Node extends Runtime = Runtime>
   }
 
   /** Starts the server or Sentinel with the files that are on its machine's disk. */
-  protected abstract begin(platform: Platform, started: (node: Node) => void): void;
+  protected abstract begin(launch: SimLaunch, started: (node: Node) => void): void;
 
   /** True if this node's time of day changes when a test sets the group's clock. */
   protected abstract readonly hasSetDay: boolean;
@@ -122,24 +127,47 @@ export abstract class SimNode<Node extends Runtime = Runtime>
     if (this.#isClosed) return;
     const platform = this.machine.boot();
     const { clock, log } = this.#home;
+    const { host } = platform;
+    const lines: string[] = [];
+    let errorText = '';
     this.#isStarted = false;
-    this.begin(
-      {
+    this.#startError = undefined;
+    const exit = host.exit.bind(host);
+    host.exit = (code) => {
+      if (!this.#isStarted) this.#startError = startFailure(errorText, lines, code);
+      exit(code);
+    };
+    const write = (line: string): void => {
+      if (!this.#isStarted) lines.push(line);
+      platform.log.write(line);
+      log(line);
+    };
+    const launch: SimLaunch = {
+      platform: {
         ...platform,
         clock: clock.clockOf(platform.clock, this.hasSetDay),
-        log: {
-          toFile: (path) => platform.log.toFile(path),
-          write: (line) => {
-            platform.log.write(line);
-            log(line);
-          },
-        },
+        log: { toFile: (path) => platform.log.toFile(path), write },
       },
-      (node) => {
-        this.#node = node;
-        this.#isStarted = true;
+      reportError: (text, reason = text) => {
+        errorText += unicodeText(reason);
+        write(text);
       },
-    );
+    };
+    this.begin(launch, (node) => {
+      this.#node = node;
+      this.#isStarted = true;
+    });
+  }
+
+  /** Why the node has exited without ever having started, if it has. */
+  get firstStartError(): Error | undefined {
+    return this.#node === undefined ? this.#startError : undefined;
+  }
+
+  async #bootAgain(): Promise<void> {
+    this.boot();
+    await this.run.until(() => this.isStarted || this.#startError !== undefined);
+    if (this.#startError !== undefined) throw this.#startError;
   }
 
   async kill(): Promise<void> {
@@ -155,8 +183,7 @@ export abstract class SimNode<Node extends Runtime = Runtime>
     if (this.isStarted) await this.leave();
     if (this.isRunning) this.machine.stop();
     if (!disk) this.#loseFiles('/', this.configurationFiles);
-    this.boot();
-    await this.run.until(() => this.isStarted);
+    await this.#bootAgain();
     this.record(disk ? 'restarted' : 'restarted with an empty disk');
   }
 
@@ -169,8 +196,7 @@ export abstract class SimNode<Node extends Runtime = Runtime>
     // fault restarts its node when the fault ends.
     await this.powerOff();
     this.#loseFiles('/', []);
-    this.boot();
-    await this.run.until(() => this.isStarted);
+    await this.#bootAgain();
   }
 
   /** Shuts the node down cleanly as the first step of `restart`. Random faults do not call this. */
@@ -313,12 +339,11 @@ export class SimSentinel extends SimNode<SentinelNode> {
     return [];
   }
 
-  protected begin(platform: Platform, started: (node: SentinelNode) => void): void {
+  protected begin(launch: SimLaunch, started: (node: SentinelNode) => void): void {
     if (this.machine.disk.contentOf(sentinelFile) === undefined) {
-      keepFile(platform, sentinelFile, this.#config);
+      keepFile(launch.platform, sentinelFile, this.#config);
     }
-    const reportError = (text: string): void => platform.log.write(text);
-    startSentinel({ platform, args: [sentinelFile], reportError }, started);
+    startSentinel({ ...launch, args: [sentinelFile] }, started);
   }
 }
 

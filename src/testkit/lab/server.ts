@@ -1,7 +1,6 @@
 /** The simulated server object that a lab test receives. */
 
 import type { Session } from '../../engine/session.ts';
-import type { Platform } from '../../platform/platform.ts';
 import type { Server } from '../../server/server.ts';
 import { start } from '../../server/startup.ts';
 import { keepFile } from '../../sim/sentinel/group.ts';
@@ -14,7 +13,7 @@ import type { RunningServer, StartServerOptions } from '../index.ts';
 import { planOf, shutDown } from '../live/launch.ts';
 import { withServerMethods } from '../server-methods.ts';
 import type { ExecutedCommand, Target } from './faults.ts';
-import { type Home, SimNode } from './nodes.ts';
+import { type Home, type SimLaunch, SimNode } from './nodes.ts';
 
 const configFile = '/etc/redis.conf';
 const nodesFile = '/nodes.conf';
@@ -68,15 +67,14 @@ export class SimServer extends withServerMethods(SimNode<Server>) implements Run
     return passwordOf(this.#plan.directives);
   }
 
-  protected begin(platform: Platform, started: (node: Server) => void): void {
+  protected begin(launch: SimLaunch, started: (node: Server) => void): void {
     for (const [path, text] of this.#files) {
-      if (this.machine.disk.contentOf(path) === undefined) keepFile(platform, path, text);
+      if (this.machine.disk.contentOf(path) === undefined) keepFile(launch.platform, path, text);
     }
     start({
-      platform,
+      ...launch,
       args: [configFile],
       modules: this.#plan.modules,
-      reportError: (text) => platform.log.write(text),
       started: (server) => {
         started(server);
         this.attach(server);
