@@ -236,7 +236,9 @@ export class Shutdown {
   /** Returns false if no shutdown is pending. */
   abort(): boolean {
     const isWaiting = (this.#cancelWait ?? this.#waitForReplicas ?? this.#failover) !== undefined;
-    if (this.#asked === undefined && !isWaiting) return false;
+    // A SHUTDOWN command waits for the earlier writes at a gate, before it reaches `run`.
+    const commands = this.#server.engine.waits.fail('earlierWrites', 'shutdown', failedReply);
+    if (this.#asked === undefined && !isWaiting && commands === 0) return false;
     this.#asked = undefined;
     this.#awaitsAof = false;
     if (isWaiting) this.#giveUp();

@@ -12,10 +12,11 @@
  * waits instead (earlier-writes.ts), and so do later writes of the same keys (claims.ts).
  */
 import { assert } from '../../base/assert.ts';
+import { finishBlocked } from '../blocked-commands.ts';
 import type { Command } from '../command.ts';
 import { keepArgs } from '../command-queue.ts';
 import type { Engine } from '../engine.ts';
-import { executeAgain } from '../execute.ts';
+import { executeAgain, replyError } from '../execute.ts';
 import type { Session } from '../session.ts';
 import { Arrivals } from './arrivals.ts';
 import { Claims } from './claims.ts';
@@ -185,6 +186,20 @@ export class Waits {
     wait.left?.();
     if (wait.job !== undefined) this.#engine.runQueue.remove(wait.job);
     session.carrier.setSuspended(false);
+  }
+
+  /** Fails the commands with this name that wait for this reason. Returns their number. */
+  fail(reason: WaitReason, name: string, error: string): number {
+    const engine = this.#engine;
+    const all = [...(this.#queues.get(reason)?.waits ?? [])];
+    const waits = all.filter(({ command }) => command.command.name === name);
+    for (const { command, session } of waits) {
+      this.end(session);
+      replyError(engine, session, error);
+      engine.stats.commands.failed[command.command.id]++;
+      finishBlocked(engine, session, command);
+    }
+    return waits.length;
   }
 
   /** Discards the client's waiting command, and releases whatever waits for its requests. */

@@ -255,6 +255,24 @@ test('SHUTDOWN NOSAVE does not wait for an earlier script that never ends', () =
   });
 });
 
+test('SHUTDOWN ABORT fails every SHUTDOWN command that waits for earlier writes', () => {
+  const server = slicingServer();
+  const [first, second, aborter] = [server.connect(), server.connect(), server.connect()];
+  server.inOneTurn(() => {
+    say(server, 'HGETALL hash', 'INCR count');
+    first.send(requestOf('SHUTDOWN', 'NOSAVE') + requestOf('PING'));
+    second.say('SHUTDOWN', 'NOSAVE', 'NOW');
+    aborter.say('SHUTDOWN', 'ABORT');
+  });
+  const error = '-ERR Errors trying to SHUTDOWN. Check logs.\r\n';
+  assert.deepEqual(
+    [aborter.heard(), first.heard(), second.heard()],
+    ['+OK\r\n', `${error}+PONG\r\n`, error],
+  );
+  assert.equal(ask(aborter, 'GET count'), '$1\r\n1\r\n');
+  assert.match(ask(aborter, 'SHUTDOWN ABORT'), /No shutdown in progress/);
+});
+
 test('SHUTDOWN ABORT cancels a shutdown that waits for earlier writes', () => {
   const server = slicingServer();
   const { engine, shutdown } = server.server;
