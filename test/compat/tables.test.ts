@@ -12,9 +12,10 @@ type Table = Map<string, string>;
 type Exceptions = readonly (readonly [names: RegExp, reason: string])[];
 
 const commandExceptions: Exceptions = [
-  [/^v[a-z]+ (flags|categories|specs|tips)$/, 'a module in Redis, with generic key specs'],
+  [/^v[a-z]+ categories$/, 'a module in Redis, whose commands have no categories'],
+  [/^vrandmember tips$/, 'its output is not deterministic'],
+  [/^v(?!add|rem|setattr)[a-z]+ specs$/, 'Redis requires write access even to read a vector set'],
   [/^[ps]?subscribe flags$/, 'Starling, like Valkey, allows subscribing above maxmemory'],
-  [/^cluster\|\S+ flags$/, 'Redis 8.8 allows some of them while it is loading'],
   [/^cluster\|replicate arity$/, "Starling has Valkey's CLUSTER REPLICATE NO ONE"],
   [/^(cluster\|syncslots|hotkeys\|\S+) (tips|categories)$/, 'hints for proxies'],
   [/^sinterstore specs$/, 'RW as in Redis 7.2; the permissions required are the same'],
@@ -50,7 +51,7 @@ function commandTable(reply: Reply, table: Table = new Map()): Table {
   const columns = ['arity', 'flags', 'first', 'last', 'step', 'categories', 'tips', 'specs'];
   for (const [name, ...facts] of itemsOf(reply).map(itemsOf)) {
     for (const [i, column] of columns.entries()) {
-      const text = describedText(facts[i]).replaceAll('notes,…,', '');
+      const text = describedText(facts[i]).replaceAll('notes,…,', '').replace(',+module', '');
       table.set(`${describedText(name).toLowerCase()} ${column}`, text);
     }
     commandTable(facts[columns.length], table);

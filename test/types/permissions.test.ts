@@ -51,6 +51,7 @@ const reading = `
   ARCOUNT ar;ARGET ar 0;ARGETRANGE ar 0 1;ARGREP ar 0 1 EXACT v3;ARINFO ar;ARLASTITEMS ar 1
   ARLEN ar;ARMGET ar 0;ARNEXT ar;AROP ar 0 1 SUM;ARSCAN ar 0 1
   VEMB v e;VGETATTR v e;VLINKS v e;VRANDMEMBER v;VRANGE v - +;VSIM v ELE e
+  VADD v VALUES 2 1 1 x;VREM v e;VSETATTR v e {}
   FT.SUGGET sug s;FT.SUGADD sug s3 1;FT.SUGDEL sug s3;FT.GET idx h;FT.ADD idx new 1 FIELDS f v`;
 
 /** Valid calls that at most reveal sizes, or whether a given element exists, as SADD does. */
@@ -64,7 +65,6 @@ const blind = `
   CF.RESERVE new 9;CF.LOADCHUNK new 1 x;CMS.INITBYDIM new 2 2;CMS.INITBYPROB new 0.1 0.1
   TOPK.RESERVE new 1;TDIGEST.ADD td 1;TDIGEST.CREATE new;TDIGEST.RESET td
   ARDEL ar 0;ARDELRANGE ar 0 1;ARINSERT ar x;ARMSET ar 1 x;ARRING ar 2 x;ARSEEK ar 1;ARSET ar 1 x
-  VADD v VALUES 2 1 1 x;VREM v e;VSETATTR v e {}
   FT.SUGLEN sug;FT.DEL idx h;FT.SEARCH idx *;FT.TAGVALS idx f;FT.AGGREGATE idx * LOAD *`;
 
 const callsOf = (text: string): string[][] => text.trim().split(/[;\n]/).map(words);
