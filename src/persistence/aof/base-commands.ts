@@ -7,15 +7,15 @@
  *
  *   SELECT 0 ∙ SET a 1 ∙ PEXPIREAT a … ∙ RPUSH l … (64 elements) ∙ RPUSH l … ∙ SELECT 3 ∙ …
  *
- * A unit of work is one key, or 64 elements of a large value.
+ * A unit of work is one key, or up to 64 elements of a large value (element-batch.ts).
  */
-import { unreachable } from '../../base/assert.ts';
 import { type DatabaseRoots, KeyWalk } from '../../keyspace/key-walk.ts';
 import type { View } from '../../memory/view.ts';
 import { Element } from '../../structures/element.ts';
 import { startOf } from '../../structures/floating-listpack.ts';
 import { count as integerCount } from '../../structures/intset.ts';
 import { firstAt, count as listpackCount, readOne } from '../../structures/listpack.ts';
+import { isPlain } from '../../structures/quicklist.ts';
 import { QuicklistCursor } from '../../structures/quicklist-cursor.ts';
 import { readKey, tailOf } from '../../structures/record.ts';
 import { recordCount } from '../../structures/table-layout.ts';
@@ -49,16 +49,22 @@ import { ZsetCursor, zsetRootWords } from '../../values/zset/zset-cursor.ts';
 import type { ByteSink } from '../rdb/byte-sink.ts';
 import { PayloadWriter } from '../rdb/payload.ts';
 import { codecOfTag, type TypeRewriter } from '../type-codecs.ts';
+import { type BatchedCommand, ElementBatch, elementsPerCommand } from './element-batch.ts';
 import { RequestOutput } from './request-output.ts';
 import { hasGroupsWithin, StreamCommands } from './stream-commands.ts';
 
-const elementsPerCommand = 64;
 /** Maximum number of strings per MSET when `joinsStrings` is set. */
 const stringsPerCommand = 32;
 /** Maximum size of a key plus value in an MSET, so that a full batch fits in a RequestOutput. */
 const joinedBytesMax = 1900;
 /** The server that runs a RESTORE serves no client meanwhile. */
 const restoredBytesMax = 8 * 1024 * 1024;
+/** The encodings in which each element has a block of its own. */
+const elementEncodings: readonly number[] = [
+  encodings.table,
+  encodings.timedTable,
+  encodings.skiplist,
+];
 
 export interface BaseCommandsOptions {
   /**
@@ -98,6 +104,7 @@ export class BaseCommands {
   readonly #view: View;
   readonly #options: BaseCommandsOptions;
   readonly #output: RequestOutput;
+  readonly #batch: ElementBatch;
   readonly #walk: KeyWalk;
   readonly #key = new Element();
   readonly #element = new Element();
@@ -116,7 +123,8 @@ export class BaseCommands {
   /** The record (key and value) being written, and the number of its elements still to write. */
   #ref = 0;
   #left = 0;
-  /** Position of the next element, if the value is a list in listpack encoding. */
+  /** For a list in listpack encoding, the listpack and the position of the next element. */
+  #listpack = 0;
   #at = 0;
   #produced: Iterator<string> | undefined;
   /**
@@ -131,6 +139,7 @@ export class BaseCommands {
     this.#options = options;
     this.#output = new RequestOutput(sink);
     this.#pairs = options.joinsStrings === true ? new RequestOutput(sink) : undefined;
+    this.#batch = new ElementBatch(this.#output);
     this.#walk = new KeyWalk(view);
     this.#list = new QuicklistCursor(view);
     this.#hash = new HashCursor(view);
@@ -313,7 +322,8 @@ export class BaseCommands {
     const root = rootOf(view, ref);
     this.#work = 'list';
     this.#left = listLength(view, ref);
-    if (encodingOf(view, ref) === encodings.quicklist) this.#list.start(view, root, true);
+    this.#listpack = encodingOf(view, ref) === encodings.quicklist ? 0 : root;
+    if (this.#listpack === 0) this.#list.start(view, root, true);
     else this.#at = firstAt(view, root, startOf(view, root));
   }
 
@@ -409,28 +419,22 @@ export class BaseCommands {
       this.#registeredCommand();
       return;
     }
-    const count = Math.min(this.#left, elementsPerCommand);
-    this.#left -= count;
-    readKey(this.#view, this.#ref, this.#key);
-    switch (this.#work) {
-      case 'list':
-        this.#push(count);
-        break;
-      case 'hash':
-        this.#fields(count);
-        break;
-      case 'set':
-        this.#members(count);
-        break;
-      case 'zset':
-        this.#scored(count);
-        break;
-      case 'none':
-        break;
-      default:
-        unreachable(this.#work);
-    }
+    if (this.#work === 'none') return;
+    if (this.#work === 'hash' && hasTimes(this.#view, this.#ref)) this.#singly(this.#timedField);
+    else if (this.#work === 'set' && hasTimes(this.#view, this.#ref)) {
+      this.#singly(this.#timedMember);
+    } else this.#left -= this.#batch.write(this.#batched[this.#work], this.#left);
     if (this.#left === 0) this.#end();
+  }
+
+  /** Writes the next elements, each with commands of its own. */
+  #singly(write: (this: BaseCommands) => void): void {
+    for (let i = 0; i < elementsPerCommand && this.#left > 0; i++) {
+      write.call(this);
+      this.#recycle();
+      this.#left--;
+      if (this.#view.isSpent === true) return;
+    }
   }
 
   /** Finishes a collection by writing its expiry. */
@@ -445,34 +449,41 @@ export class BaseCommands {
     this.#output.element(this.#key);
   }
 
-  #push(count: number): void {
+  readonly #batched: Readonly<Record<'list' | 'hash' | 'set' | 'zset', BatchedCommand>> = {
+    list: { name: 'RPUSH', wordsPerElement: 1, key: this.#readKey, next: (to) => this.#item(to) },
+    hash: { name: 'HMSET', wordsPerElement: 2, key: this.#readKey, next: (to) => this.#field(to) },
+    set: { name: 'SADD', wordsPerElement: 1, key: this.#readKey, next: (to) => this.#member(to) },
+    zset: { name: 'ZADD', wordsPerElement: 2, key: this.#readKey, next: (to) => this.#scored(to) },
+  };
+
+  /** Called between elements. Those of a listpack share a block, which is still needed. */
+  #recycle(): void {
     const view = this.#view;
-    const ref = this.#ref;
-    this.#head('RPUSH', count);
-    const isQuicklist = encodingOf(view, ref) === encodings.quicklist;
-    const root = rootOf(view, ref);
-    for (let i = 0; i < count; i++) {
-      if (isQuicklist) {
-        this.#list.next();
-        this.#list.read(this.#element);
-      } else {
-        this.#at = readOne(view, root, this.#at, this.#element);
-      }
-      this.#output.element(this.#element);
-    }
+    if (view.isSpent !== true) return;
+    const encoding = encodingOf(view, this.#ref);
+    const hasOwnBlocks =
+      encoding === encodings.quicklist
+        ? isPlain(view, this.#list.nodeRef)
+        : elementEncodings.includes(encoding);
+    if (hasOwnBlocks) view.recycle?.();
   }
 
-  #fields(count: number): void {
-    if (hasTimes(this.#view, this.#ref)) {
-      for (let left = count; left > 0; left--) this.#timedField();
-      return;
+  #item(output: RequestOutput): void {
+    if (this.#listpack === 0) {
+      this.#list.next();
+      this.#list.read(this.#element);
+    } else {
+      this.#at = readOne(this.#view, this.#listpack, this.#at, this.#element);
     }
-    this.#head('HMSET', 2 * count);
-    for (let i = 0; i < count; i++) {
-      this.#hash.next();
-      this.#output.element(this.#hash.field);
-      this.#output.element(this.#hash.value);
-    }
+    output.element(this.#element);
+    this.#recycle();
+  }
+
+  #field(output: RequestOutput): void {
+    this.#hash.next();
+    output.element(this.#hash.field);
+    output.element(this.#hash.value);
+    this.#recycle();
   }
 
   /**
@@ -499,16 +510,10 @@ export class BaseCommands {
     output.bytes(name, 0, name.length);
   }
 
-  #members(count: number): void {
-    if (hasTimes(this.#view, this.#ref)) {
-      for (let left = count; left > 0; left--) this.#timedMember();
-      return;
-    }
-    this.#head('SADD', count);
-    for (let i = 0; i < count; i++) {
-      this.#set.next();
-      this.#output.element(this.#set.member);
-    }
+  #member(output: RequestOutput): void {
+    this.#set.next();
+    output.element(this.#set.member);
+    this.#recycle();
   }
 
   /** For a set that has member TTLs, writes one member with its expiry time if it has one. */
@@ -524,12 +529,10 @@ export class BaseCommands {
     this.#output.bytes(member, 0, member.length);
   }
 
-  #scored(count: number): void {
-    this.#head('ZADD', 2 * count);
-    for (let i = 0; i < count; i++) {
-      this.#output.score(this.#zset.score());
-      this.#output.element(this.#zset.member);
-      this.#zset.next();
-    }
+  #scored(output: RequestOutput): void {
+    output.score(this.#zset.score());
+    output.element(this.#zset.member);
+    this.#recycle();
+    this.#zset.next();
   }
 }

@@ -66,6 +66,16 @@ export class RequestOutput {
     this.#lineEnd();
   }
 
+  /** Writes arguments that are already encoded. */
+  encoded(source: Uint8Array, start: number, end: number): void {
+    this.#reserve(end - start + frameBytesMax);
+    if (end - start > bufferBytes - frameBytesMax) this.#sink.write(source, start, end);
+    else {
+      copyBytes(source, start, end, this.#buffer, this.#at);
+      this.#at += end - start;
+    }
+  }
+
   /** Writes a raw line, such as an annotation. */
   line(text: string): void {
     this.#reserve(text.length + 2);

@@ -1,16 +1,16 @@
 /** Rewrites an array as ARMSET commands, followed by ARSEEK if it has an insert position. */
 import { addIntegers, uint64Max } from '../../base/integer.ts';
 import type { View } from '../../memory/view.ts';
+import { ElementBatch } from '../../persistence/aof/element-batch.ts';
 import type { RequestOutput } from '../../persistence/aof/request-output.ts';
 import type { TypeRewriter } from '../../persistence/type-codecs.ts';
 import { Element } from '../../structures/element.ts';
 import { ArrayCursor, countOf, insertedAt } from './cursor.ts';
 
-const elementsPerCommand = 64;
-
 export class ArrayRewriter implements TypeRewriter {
   readonly #view: View;
   readonly #output: RequestOutput;
+  readonly #batch: ElementBatch;
   readonly #cursor: ArrayCursor;
   readonly #element = new Element();
   #root = 0;
@@ -19,6 +19,7 @@ export class ArrayRewriter implements TypeRewriter {
   constructor(view: View, output: RequestOutput) {
     this.#view = view;
     this.#output = output;
+    this.#batch = new ElementBatch(output);
     this.#cursor = new ArrayCursor(view);
   }
 
@@ -31,17 +32,13 @@ export class ArrayRewriter implements TypeRewriter {
   step(key: () => Element): boolean {
     const cursor = this.#cursor;
     const output = this.#output;
-    const count = Math.min(this.#left, elementsPerCommand);
-    this.#left -= count;
-    output.head(2 + 2 * count);
-    output.text('ARMSET');
-    output.element(key());
-    for (let i = 0; i < count; i++) {
+    const next = (to: RequestOutput): void => {
       cursor.next();
-      output.text(String(cursor.index));
+      to.text(String(cursor.index));
       cursor.read(this.#element);
-      output.element(this.#element);
-    }
+      to.element(this.#element);
+    };
+    this.#left -= this.#batch.write({ name: 'ARMSET', wordsPerElement: 2, key, next }, this.#left);
     if (this.#left > 0) return false;
     const inserted = insertedAt(this.#view, this.#root);
     if (inserted !== undefined) {
