@@ -15,6 +15,7 @@
  */
 import { lzfDecompress } from '../../base/lzf.ts';
 import { integerBytesMax, writeInteger } from '../../base/number.ts';
+import type { CompressionGauge } from './compression-gauge.ts';
 import { length32, length64, lengthForms, stringEncodings } from './types.ts';
 
 /** Results of a read: `missing` if the bytes have not arrived yet, `broken` if they are invalid. */
@@ -94,6 +95,8 @@ export class RdbInput {
   reason = '';
   /** True if `reason` describes valid data that this server cannot load. */
   isRefused = false;
+  /** If set, it is shown the strings that are not compressed. */
+  gauge: CompressionGauge | undefined;
   /** Offset of `bytes[0]` in the whole input. */
   #origin = 0;
   #mark = 0;
@@ -310,6 +313,7 @@ export class RdbInput {
     target.start = this.at;
     target.end = this.at + length;
     this.at = target.end;
+    this.gauge?.sample(this.bytes, target.start, target.end, this.position);
     return 0;
   }
 

@@ -16,9 +16,10 @@ import type { AuxiliaryStates } from '../../keyspace/auxiliary.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { KeyObservers } from '../../keyspace/observers.ts';
 import { Decompressor } from '../compression/decompressor.ts';
+import { CompressionGauge } from './compression-gauge.ts';
 import { Expansion, expansionBytesDefault } from './expansion.ts';
 import { type RdbError, report } from './rdb-error.ts';
-import type { RdbInput } from './rdb-input.ts';
+import { expansionMax, type RdbInput } from './rdb-input.ts';
 import { RdbParser } from './rdb-parser.ts';
 
 /** The destination: a keyspace, or staging databases that will later be swapped into a keyspace. */
@@ -62,6 +63,8 @@ export interface RdbReaderOptions {
   readonly dropped?: (database: number, key: Uint8Array, start: number, end: number) => void;
   /** Called when the file is complete. Its size is counted after decompression. */
   readonly loaded?: (size: SnapshotSize) => void;
+  /** True if the data has no compressed strings. `loaded` then gets the size with compression. */
+  readonly isPlain?: boolean;
   /** Logs a line at notice level. */
   readonly notice?: (line: string) => void;
   /** Logs a line at warning level. If absent, `notice` is used. */
@@ -85,6 +88,7 @@ export class RdbReader {
     this.#options = options;
     this.#expansion = new Expansion(options.expansionBytes ?? expansionBytesDefault, this);
     this.#parser = new RdbParser(options, this.#expansion);
+    if (options.isPlain === true) this.#parser.input.gauge = new CompressionGauge();
   }
 
   get keysLoaded(): number {
@@ -158,7 +162,10 @@ export class RdbReader {
     const progress = this.#step(bytes);
     this.#dataBytes += keyspace.arena.usedBytes - usedBytes;
     if (progress === 'done') {
-      loaded?.({ dataBytes: this.#dataBytes, fileBytes: this.#parser.input.position });
+      const { gauge, position } = this.#parser.input;
+      // The samples can overstate the saving by a stride.
+      const fileBytes = Math.max(position - (gauge?.savedBytes ?? 0), position / expansionMax);
+      loaded?.({ dataBytes: this.#dataBytes, fileBytes });
     }
     return progress;
   }

@@ -86,6 +86,8 @@ export class DirectReception implements Reception {
         ? (code) => functions.take(code, false, this.#functions)
         : loading.library,
       keyspace,
+      // The handshake has asked for that.
+      isPlain: true,
     });
   }
 

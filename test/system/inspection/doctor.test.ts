@@ -719,6 +719,24 @@ for (const [situation, prepare] of Object.entries(misleadingFiles)) {
   });
 }
 
+for (const mode of ['swapdb', 'flushdb']) {
+  test(`an uncompressed sync with ${mode} gives the size of a compressed file`, async () => {
+    const site = new Site('appendonly no', `appendonly no; repl-diskless-load ${mode}`);
+    fill(site, 50);
+    addNoise(site, 1);
+    site.ask(2, 'REPLICAOF 10.0.0.1 6379');
+    site.world.advance(10_000);
+    assert.equal(site.ask(2, 'DBSIZE'), '70');
+    const { disk } = site.machine(2);
+    const isFound = async (freeBytes: number): Promise<boolean> => {
+      disk.quotaBytes = disk.usedBytes + freeBytes;
+      return (await site.doctor(2)).findings.some(({ rule }) => rule === 'disk-space');
+    };
+    assert.equal(await isFound(2_000_000), false);
+    assert.equal(await isFound(800_000), true);
+  });
+}
+
 test('a disk that does not answer is reported as not checked', async () => {
   const site = new Site('');
   site.machine(1).disk.quotaBytes = 1e9;
