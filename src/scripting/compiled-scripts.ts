@@ -10,12 +10,13 @@
  *
  * (1) A script has code if and only if it is in one of the two queues.
  */
+import type { FunctionCode } from '../lua/function-code.ts';
 import type { LuaFunction } from '../lua/value.ts';
 
 /** An application with no more scripts than this never has one compiled twice. */
 const recentScriptsMax = 100;
 const frequentRunsMin = 2;
-/** Estimates for a script's own code, and for a script that shares the code of a template. */
+/** Estimates for a script's code, and for each script that shares the code of a template. */
 const codeBytes = { base: 4000, perCharacter: 20, shared: 500 };
 
 export interface Compilable {
@@ -31,6 +32,8 @@ export class CompiledScripts {
   readonly #recent = new Set<Compilable>();
   readonly #frequent = new Set<Compilable>();
   #frequentBytes = 0;
+  /** The templates whose code the frequent scripts keep alive. Each counts once. */
+  readonly #templates = new Map<FunctionCode, { readonly bytes: number; scripts: number }>();
 
   /** Gives a script its code. Others may lose theirs, to keep the frequent ones in `bytesMax`. */
   add(script: Compilable, main: LuaFunction, bytesMax: number): void {
@@ -43,7 +46,7 @@ export class CompiledScripts {
   }
 
   remove(script: Compilable): void {
-    if (this.#frequent.delete(script)) this.#frequentBytes -= bytesOf(script);
+    if (this.#frequent.delete(script)) this.#frequentBytes -= this.#count(script, -1);
     else this.#recent.delete(script);
     script.main = undefined;
   }
@@ -51,7 +54,7 @@ export class CompiledScripts {
   #promote(script: Compilable, bytesMax: number): void {
     this.#recent.delete(script);
     this.#frequent.add(script);
-    this.#frequentBytes += bytesOf(script);
+    this.#frequentBytes += this.#count(script, 1);
     while (this.#frequentBytes > bytesMax) {
       const [oldest] = this.#frequent;
       if (oldest.runs === 0) {
@@ -65,9 +68,19 @@ export class CompiledScripts {
       this.remove(script);
     }
   }
-}
 
-function bytesOf({ body, main }: Compilable): number {
-  if (main?.code?.chunk.isTemplate === true) return codeBytes.shared;
-  return codeBytes.base + codeBytes.perCharacter * body.length;
+  /** Counts a script in or out, and returns the memory that this takes or frees. */
+  #count({ body, main }: Compilable, change: 1 | -1): number {
+    const bytes = codeBytes.base + codeBytes.perCharacter * body.length;
+    const code = main?.code;
+    if (code?.chunk.isTemplate !== true) return bytes;
+    // Each script has its own literals, which can be as long as its text.
+    const ownBytes = codeBytes.shared + body.length;
+    const template = this.#templates.get(code) ?? { bytes, scripts: 0 };
+    const wasUnused = template.scripts === 0;
+    template.scripts += change;
+    if (template.scripts === 0) this.#templates.delete(code);
+    else this.#templates.set(code, template);
+    return wasUnused || template.scripts === 0 ? ownBytes + template.bytes : ownBytes;
+  }
 }

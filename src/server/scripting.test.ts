@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { SimServer } from '../sim/testing.ts';
 import { type TestClient, TestServer } from './testing.ts';
 
@@ -180,6 +181,23 @@ test('of many scripts, only the recent and the frequent ones keep their code', (
     for (const sha of shas.slice(400)) client.ask('EVALSHA', sha, '0');
   }
   assert.deepEqual(compiled().slice(-200), shas.slice(400), 'idle scripts make room');
+});
+
+slowTest('the code of a template counts once, however few scripts share it', () => {
+  const keptOf = (scriptsPerShape: number): number => {
+    const test = new TestServer();
+    const client = test.connect();
+    const shas = Array.from({ length: 1500 }, (_, i) => {
+      const name = `v${Math.floor(i / scriptsPerShape)}`;
+      const sha = client.ask('SCRIPT', 'LOAD', `local ${name} = ${i} return ${name}`).slice(5, -2);
+      for (let run = 0; run < 2; run++) client.ask('EVALSHA', sha, '0');
+      return sha;
+    });
+    return shas.filter((sha) => test.server.scripting.scripts.cache.find(sha)?.main).length;
+  };
+  const distinct = keptOf(1);
+  assert.ok(keptOf(2) <= distinct + 10, `${keptOf(2)} of pairs, ${distinct} of distinct scripts`);
+  assert.ok(keptOf(1500) > 2 * distinct);
 });
 
 test('functions of a library share variables, which are deleted with it', () => {
