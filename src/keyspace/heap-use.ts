@@ -27,6 +27,8 @@ const entryBytes = 512;
 const workShareMax = 0.75;
 /** Nothing is admitted beyond this share. */
 const fullShare = 0.85;
+/** An application can fill its own heap further. Its small scripts run up to this share. */
+const lastShare = 0.95;
 /** State that the server can discard must leave most of the heap to commands. */
 const discardableShareMax = 0.25;
 /** The heap is measured each time that client state has grown by this share. */
@@ -72,6 +74,16 @@ export class HeapUse {
   /** Returns true if a script or a query may take `bytes` more. Frees memory if necessary. */
   hasRoom(bytes: number): boolean {
     return this.#obtains(bytes, workShareMax);
+  }
+
+  /** Like `roomBytes`, for a small script in an application's heap. */
+  get lastRoomBytes(): number {
+    return Math.max(0, this.#bytesBelow(lastShare));
+  }
+
+  /** Frees memory if `lastRoomBytes` is less than `bytes`. */
+  makeLastRoom(bytes: number): void {
+    this.#obtains(bytes, lastShare);
   }
 
   /** Like `hasRoom`, for all other consumers. It is cheap enough to call for each small object. */

@@ -25,6 +25,8 @@ const spareShareMax = 1 / 4;
  * less, another collection would soon be needed, so the script fails instead.
  */
 const freedShareMin = 1 / 16;
+/** A script is small until it has been granted this share of the heap. */
+const smallShareMax = 1 / 64;
 
 export class Scripting {
   readonly runner: ScriptRunner;
@@ -34,9 +36,13 @@ export class Scripting {
 
   constructor(server: Server) {
     const { engine, platform } = server;
+    const small = platform.host.sharing === 'heap' ? new SmallScripts(engine.heapUse) : undefined;
     this.runner = new ScriptRunner(engine, {
       monotonicUs: engine.monotonicUs,
-      allowance: (wanted) => allowanceFrom(engine.heapUse, platform.host, wanted),
+      // No script is running while one is compiled.
+      allowance: (wanted) =>
+        small?.allowance(this.runner.run ?? engine.stats.commandsRun, wanted) ||
+        allowanceFrom(engine.heapUse, platform.host, wanted),
       scheduleSlice: (slice) => {
         platform.clock.after(0, () => {
           server.event(() => {
@@ -51,6 +57,35 @@ export class Scripting {
     this.functions = new FunctionRunner(engine, this.runner);
     this.debuggers = new Debuggers(engine, this.runner, this.scripts);
     engine.scriptGuard = new FlagGuard(engine, this.scripts, this.functions);
+  }
+}
+
+/**
+ * An application's own objects can take more of a shared heap than scripts may. A small script then
+ * still runs, and without a garbage collection, which would stop the whole application.
+ */
+class SmallScripts {
+  readonly #heap: HeapUse;
+  #script: unknown;
+  #leftBytes = 0;
+
+  constructor(heap: HeapUse) {
+    this.#heap = heap;
+  }
+
+  /** Returns 0 if the usual rules apply. `script` identifies one run or compilation. */
+  allowance(script: unknown, wanted: number): number {
+    const heap = this.#heap;
+    const smallBytes = heap.limitBytes * smallShareMax;
+    if (heap.roomBytes >= smallBytes) return 0;
+    if (script !== this.#script) this.#leftBytes = smallBytes;
+    this.#script = script;
+    if (2 * wanted > this.#leftBytes) return 0;
+    if (heap.lastRoomBytes < this.#leftBytes) heap.makeLastRoom(heap.limitBytes * freedShareMin);
+    const spareBytes = systemMemory.spareBytes() * spareShareMax;
+    const granted = allowanceOf(Math.min(this.#leftBytes, heap.lastRoomBytes, spareBytes), wanted);
+    this.#leftBytes -= granted;
+    return granted;
   }
 }
 

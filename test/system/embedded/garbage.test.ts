@@ -38,3 +38,27 @@ test("a collection leaves the application's --expose-gc as it was", async (t) =>
     }
   }
 });
+
+test('small scripts run in a heap that the application has nearly filled', async (t) => {
+  const code = `
+    const db = await open(directory, { inline: true });
+    const { getHeapStatistics, setFlagsFromString } = await import('node:v8');
+    setFlagsFromString('--expose-gc');
+    const collect = (await import('node:vm')).runInNewContext('gc');
+    globalThis.objects = [];
+    for (let missing = 1; missing > 0; ) {
+      collect();
+      missing = 0.86 * 128 * 2 ** 20 - getHeapStatistics().used_heap_size;
+      for (let i = 0; i < missing / 80_000; i++) objects.push(Array(10_000).fill(i));
+    }
+    const run = (script) => db.call('EVAL', script, '0').catch(({ message }) => message);
+    const replies = new Set();
+    for (let i = 0; i < 2000; i++) replies.add(await run("return #('x'):rep(9000) --" + (i % 300)));
+    console.log([...replies].join());
+    console.log(await run("local t = {} for i = 1, 1e8 do t[i] = 'x' .. i end"));
+    console.log(await run('return 1'));
+    await db.close();`;
+  const flags = ['--max-old-space-size=128'];
+  const lines = await new Application(t, scratchDirectory(t), code, flags).end();
+  assert.match(lines.join('\n'), /^0\n9000\nERR not enough memory.*\n1$/);
+});
