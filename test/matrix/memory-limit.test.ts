@@ -201,6 +201,21 @@ for (const [role, form] of Object.entries(indexers)) {
   });
 }
 
+test('a transaction that builds an index stops at the same limit', () => {
+  const stage = new Stage(1);
+  const node = stage.add('primary', '--maxmemory', '8mb').boot();
+  limitMemory(node, 0);
+  stage.world.advance(6000);
+  finish(stage, writeTexts(node, 400));
+  const query = ['FT.SEARCH', 'i', '*', 'LIMIT', '0', '0'];
+  const create = 'FT.CREATE i PREFIX 1 text: SCHEMA t TEXT NOSTEM'.split(' ');
+  const client = node.send([['MULTI'], create, query, ['EXEC']]);
+  stage.until('the query is answered', () => client.isDone, 100);
+  assert.match(JSON.stringify(client.replies), /OOM Index i cannot be built/);
+  node.order('CONFIG SET maxmemory 80mb');
+  node.await(query.join(' '), /1000/);
+});
+
 test('the build of an index finishes if memory is plentiful or keys can be evicted', () => {
   assert.match(buildLargeIndex(false, 'noeviction').query(), /1000/);
   assert.doesNotMatch(buildLargeIndex(true, 'allkeys-lru').query(), /error/);

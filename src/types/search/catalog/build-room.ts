@@ -1,5 +1,5 @@
 /**
- * Decides whether the background build of an index may continue. No client sends its input, so the
+ * Decides whether the build of an index may continue. No client sends its input, so the
  * gates that limit writes do not apply to it.
  *
  * Exceeding `maxmemory` alone does not stop a build: a full server must be able to rebuild its
@@ -14,14 +14,24 @@ const excessBytesMax = 16 * 1024 * 1024;
 /** `waits`: a snapshot or eviction must catch up first. `stopped`: only an operator can help. */
 type BuildRoom = 'fits' | 'waits' | 'stopped';
 
-export function buildRoom({ gates, memoryLimit }: Engine, entry: IndexEntry): BuildRoom {
-  const { content, scan } = entry;
-  if (content === undefined || scan === undefined) return 'fits';
-  const isTight = memoryLimit.limitBytes > 0 && memoryLimit.largeWrites.spareBytes < 0;
-  if (isTight && Math.min(memoryLimit.excessBytes, content.bytes) > excessBytesMax) {
-    return memoryLimit.canFree ? 'waits' : 'stopped';
-  }
-  return gates.isOn('snapshot') ? 'waits' : 'fits';
+export function buildRoom(engine: Engine, entry: IndexEntry): BuildRoom {
+  if (entry.content === undefined || entry.scan === undefined) return 'fits';
+  if (exceedsLimit(engine, entry)) return engine.memoryLimit.canFree ? 'waits' : 'stopped';
+  return engine.gates.isOn('snapshot') ? 'waits' : 'fits';
+}
+
+/**
+ * Returns true if the index is being built, and must not grow any further. The spare memory is not
+ * measured during a command, so `grownBytes` is what the running command has added to the index.
+ */
+export function exceedsLimit(
+  { memoryLimit }: Engine,
+  { content, scan }: IndexEntry,
+  grownBytes = 0,
+): boolean {
+  if (content === undefined || scan === undefined || memoryLimit.limitBytes === 0) return false;
+  if (Math.min(memoryLimit.excessBytes, content.bytes) <= excessBytesMax) return false;
+  return memoryLimit.largeWrites.spareBytes < grownBytes;
 }
 
 /** A query would otherwise wait forever. */

@@ -17,7 +17,7 @@ import type { KeyObserver } from '../../../keyspace/observers.ts';
 import { endId } from '../index/reader.ts';
 import { SearchIndex } from '../index/search-index.ts';
 import { searchSettings } from '../settings.ts';
-import { buildRoom } from './build-room.ts';
+import { buildRoom, exceedsLimit } from './build-room.ts';
 import { type Catalog, catalogOf, covers, discardContent, type IndexEntry } from './catalog.ts';
 import { keyRefused } from './permissions.ts';
 import { Purge, type PurgeOptions } from './purge.ts';
@@ -163,7 +163,8 @@ class Indexer implements KeyObserver {
 
   /**
    * Brings an index up to date. If the database has more than `keysMax` keys, the work stops after
-   * one slice. Returns the content if the index is current afterwards.
+   * one slice. It also stops at the memory limit. Returns the content if the index is current
+   * afterwards.
    */
   complete(entry: IndexEntry, keysMax: number): SearchIndex | undefined {
     const { keyspace } = this.#engine;
@@ -171,10 +172,16 @@ class Indexer implements KeyObserver {
     const content = this.start(entry);
     if (isCurrent(entry)) return content;
     if (entry.purge !== undefined) return undefined;
-    if (keyspace.databases[entry.database].size <= keysMax) this.#catchUp(entry, () => false);
-    // Only the first waiting client runs a slice. Otherwise each waiting client would add a slice
-    // to this iteration of the event loop.
-    else if (!this.#awaited.has(entry) && buildRoom(this.#engine, entry) === 'fits') {
+    if (keyspace.databases[entry.database].size <= keysMax) {
+      // A command that repeats a primary's must not fail, or the data would differ.
+      const mayStop = this.#engine.running?.repeats !== true;
+      const { bytes } = content;
+      const mustStop = (): boolean =>
+        mayStop && exceedsLimit(this.#engine, entry, content.bytes - bytes);
+      if (!mustStop()) this.#catchUp(entry, mustStop);
+    } else if (!this.#awaited.has(entry) && buildRoom(this.#engine, entry) === 'fits') {
+      // Only the first waiting client runs a slice. Otherwise each waiting client would add a slice
+      // to this iteration of the event loop.
       this.#catchUp(entry, this.#slice());
     }
     return isCurrent(entry) ? content : undefined;
