@@ -55,6 +55,8 @@ const arrayFacts = [
   ['VGETATTR', '{b}vectors', 'one'],
 ];
 
+const released = process.env.STARLING_RELEASED ?? '';
+
 interface Member extends Node {
   readonly id: string;
 }
@@ -125,9 +127,12 @@ for (const kinds of [
   [starling, starling],
   [starling, valkey],
   [valkey, starling],
+  [starling, released],
 ]) {
-  const isSkipped = kinds.includes(valkey) && skip;
-  const title = kinds.map((kind) => (kind === valkey ? 'valkey' : kind)).join(' → ');
+  const isUnset = kinds[1] === '' && 'its server is not set';
+  const isSkipped = (kinds.includes(valkey) && skip) || isUnset;
+  const names = { [valkey]: 'valkey', [released]: 'the previous release' };
+  const title = kinds.map((kind) => names[kind] ?? kind).join(' → ');
   test(`${title}: slots migrate out and back intact while clients write`, {
     skip: isSkipped,
   }, async (t) => {

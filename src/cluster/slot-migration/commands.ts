@@ -14,7 +14,7 @@ import type { ClusterService } from '../commands.ts';
 import type { ClusterNode } from '../node.ts';
 import { replyFields } from '../topology.ts';
 import type { ExportOrder } from './exports.ts';
-import type { SlotJob } from './job.ts';
+import { longGrant, type SlotJob } from './job.ts';
 import { isInRanges, type SlotRanges, slotRangesText, slotsOfRanges } from './slot-ranges.ts';
 
 const idLength = 40;
@@ -23,7 +23,7 @@ const noSlot = 'ERR Invalid or out of range slot';
 export interface ImportEnd {
   readonly job: SlotJob;
   /** Echoes a marker message back to the source, which uses the round trip to measure our lag. */
-  sendMarkBack(): void;
+  sendMarkBack(offersLongGrant: boolean): void;
 }
 
 /** Gives the commands access to the connections and sessions that the server has for migrations. */
@@ -180,7 +180,9 @@ export function syncSlots(ctx: Context, service: ClusterService): void {
   const word = args.word(2);
   const end = service.ends.endOf(session);
   if (end !== undefined) {
-    if (word === 'capa' && args.count > 3 && args.is(3, 'mark')) end.sendMarkBack();
+    if (word === 'capa' && args.count > 3 && args.is(3, 'mark')) {
+      end.sendMarkBack(args.count > 4 && args.is(4, longGrant));
+    }
     service.run(() => service.cluster.slotMigrations.heard(end.job, word));
   } else if (word === 'establish') establish(ctx, service);
   else if (word === 'finish') finish(ctx, service);

@@ -18,7 +18,8 @@
  *     node was suspended does not count as silence, because packets from the target may be waiting
  *     to be read.
  * (3) A grant expires: the target rejects it if it arrives more than `grantMsMax` after the target
- *     sent REQUEST-FAILOVER.
+ *     sent REQUEST-FAILOVER. The target raises that limit only when it echoes our offer to do so,
+ *     so we know its limit before we get its request.
  * (4) If our config epoch rises after the grant, we stop claiming the granted slots. Otherwise the
  *     target would give the slots up because of our newer epoch, while we give them up because of
  *     the grant, and they would have no owner.
@@ -30,7 +31,10 @@ import { type EndState, type ExportState, SlotJob } from './job.ts';
 import type { SlotRanges } from './slot-ranges.ts';
 import { syncSlots } from './step.ts';
 
-export const grantMsMax = 1000;
+/** A longer gap between two ticks means that this node was suspended. */
+const tickGapMsMax = 1000;
+/** Allows for clocks that run at different speeds. */
+const marginMs = 1000;
 /** How long writes may stay paused while we wait for the target. */
 const pauseMsMax = 5000;
 const hasNotAnswered = 'Timed out before streaming completed';
@@ -182,7 +186,7 @@ export class Exports {
     for (const slot of job.slots) slots.taken.delete(slot);
     job.decidedMs = nowMs;
     job.grantEpoch = cluster.myself.configEpoch;
-    job.deadlineMs = nowMs + this.#silenceMsMax;
+    job.deadlineMs = nowMs + this.#silenceMsMax(job);
     this.#become(job, 'failover-granted');
     this.#say(job, 'FAILOVER-GRANTED');
   }
@@ -211,17 +215,17 @@ export class Exports {
   }
 
   /** How long the target must be silent after the grant before we resume serving. See (2). */
-  get #silenceMsMax(): number {
+  #silenceMsMax({ grantMsMax }: SlotJob): number {
     return 2 * this.#cluster.settings.nodeTimeoutMs + grantMsMax;
   }
 
   tick(): void {
     const { nowMs, settings, wallMs } = this.#cluster;
-    const wasSuspended = nowMs - this.#tickedMs > grantMsMax;
+    const wasSuspended = nowMs - this.#tickedMs > tickGapMsMax;
     this.#tickedMs = nowMs;
     for (const job of this.running) {
       if (job.state === 'failover-granted') {
-        if (wasSuspended) job.deadlineMs = nowMs + this.#silenceMsMax;
+        if (wasSuspended) job.deadlineMs = nowMs + this.#silenceMsMax(job);
         this.#watchGrant(job);
       } else if (job.state === 'failover-paused' && nowMs > job.deadlineMs) {
         this.end(job, 'failed', hasNotAnswered);
@@ -258,7 +262,7 @@ export class Exports {
       return;
     }
     // The ping must be sent after the grant has expired, so wait until no older ping is pending.
-    const mayProbe = nowMs > job.decidedMs + 2 * grantMsMax && target?.pingSentMs === 0;
+    const mayProbe = nowMs > job.decidedMs + job.grantMsMax + marginMs && target?.pingSentMs === 0;
     if (job.probedMs > 0 || !mayProbe || target.link?.isOpen !== true) return;
     job.probedMs = nowMs;
     gossip.sendHeartbeat(target.link, 'ping');

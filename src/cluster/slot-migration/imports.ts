@@ -15,7 +15,6 @@
  * (3) A replica changes nothing on its own; it applies what its primary sends.
  */
 import type { Cluster } from '../cluster.ts';
-import { grantMsMax } from './exports.ts';
 import { type EndState, type ImportState, SlotJob } from './job.ts';
 import { rangesOfSlots, type SlotRanges } from './slot-ranges.ts';
 import { syncSlots } from './step.ts';
@@ -170,7 +169,7 @@ export class Imports {
     const cluster = this.#cluster;
     const { gossip, health, members, myself, nowMs, slots } = cluster;
     const source = members.get(job.sourceId);
-    if (source === undefined || nowMs - job.decidedMs > grantMsMax || !health.isOk) {
+    if (source === undefined || nowMs - job.decidedMs > job.grantMsMax || !health.isOk) {
       this.fail(job, health.isOk ? 'The source granted the failover too late' : clusterDown);
       return;
     }

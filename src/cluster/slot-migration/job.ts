@@ -25,6 +25,13 @@ export type ImportState =
 export type EndState = 'success' | 'cancelled' | 'failed';
 export type JobState = ExportState | ImportState | EndState;
 
+/**
+ * How long after the target's request a grant is valid (exports.ts). Release 0.7.0 and earlier rely
+ * on `short`, so `long` applies only if both nodes have announced `longGrant`.
+ */
+export const grantMs = { short: 1000, long: 5000 } as const;
+export const longGrant = 'long-grant';
+
 export interface JobPlan {
   readonly name: string;
   readonly operation: 'import' | 'export';
@@ -57,6 +64,7 @@ export class SlotJob {
    * this is the time at which it granted the handover.
    */
   decidedMs = 0;
+  grantMsMax: number = grantMs.short;
   /** The source's config epoch at the time when it granted the handover. */
   grantEpoch = 0;
   /** The time at which the target was pinged to check whether it took the slots, or 0. */

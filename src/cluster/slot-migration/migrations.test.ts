@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Lab, type LabNode } from '../testing.ts';
-import type { SlotJob } from './job.ts';
+import { grantMs, type SlotJob } from './job.ts';
 
 const slots = [3, 4, 5];
 
@@ -77,8 +77,9 @@ function hasRequestedPause({ steps }: LabNode): boolean {
  * Returns a migration in which the source has allowed the target to take over the slots, but the
  * target has not received that message yet.
  */
-function granted(): Pair {
+function granted(grantMsMax: number = grantMs.short): Pair {
   const ends = pair();
+  for (const job of [ends.sent, ends.taken]) job.grantMsMax = grantMsMax;
   const { lab, sent, source, target, deliver } = ends;
   lab.input(source, () => source.cluster.slotMigrations.exports.caughtUp(sent));
   deliver(target, 'paused');
@@ -172,6 +173,19 @@ test('a late grant is refused, and the source keeps its slots', () => {
   assert.equal(sent.state, 'failed');
   assert.deepEqual([ownerOf(source), ownerOf(target)], ['a', 'a']);
   assert.ok(source.cluster.myself.configEpoch > target.cluster.myself.configEpoch);
+});
+
+test('a source waits out a long grant, which a slow target can still use', () => {
+  for (const delayMs of [4900, 5100]) {
+    const { lab, sent, source, taken, target, deliver } = granted(grantMs.long);
+    lab.run(delayMs);
+    assert.equal(holdsOf(source), 'all');
+    deliver(target, 'failover-granted');
+    lab.run(2000);
+    const [state, owner] = delayMs < grantMs.long ? ['success', 'b'] : ['failed', 'a'];
+    assert.deepEqual([sent.state, ownerOf(source), ownerOf(target)], [state, owner, owner]);
+    assert.equal(taken.isRunning, false);
+  }
 });
 
 test('a source suspended after the grant first learns who owns its slots', () => {

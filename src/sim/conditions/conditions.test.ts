@@ -1,6 +1,7 @@
 /** Slow disks, long links and failing DNS, one at a time. `--conditions` combines them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { playSeed } from '../harness/topology.ts';
 import { type Conditions, goodConditions } from './conditions.ts';
 import { lastingConditions } from './topology.ts';
 
@@ -23,3 +24,7 @@ for (const [sentence, profile, bad] of cases) {
     assert.deepEqual(lastingConditions.stage(scenario).play().violations, []);
   });
 }
+
+test('a slot migration completes although its last exchange takes over a second', () => {
+  assert.deepEqual(playSeed(lastingConditions, 77_458_328, 'slot-migration').violations, []);
+});

@@ -8,10 +8,11 @@
  *     AUTH and ESTABLISH get a reply.
  * (3) The source sends probe messages, called *marks*, which a Starling target echoes. Their
  *     round-trip time measures the target's lag. Writes are paused only once the lag is short.
+ *     Each mark also offers a longer life for the grant, and the echo says if the target accepts.
  */
 import { asciiLower } from '../../../base/ascii.ts';
 import { latin1 } from '../../../base/bytes.ts';
-import type { SlotJob } from '../../../cluster/slot-migration/job.ts';
+import { grantMs, longGrant, type SlotJob } from '../../../cluster/slot-migration/job.ts';
 import { migrationLogin } from '../../../cluster/slot-migration/login.ts';
 import { SlotCopy } from '../../../cluster/slot-migration/slot-copy.ts';
 import { syncSlots } from '../../../cluster/slot-migration/step.ts';
@@ -63,7 +64,7 @@ export class ExportEnd {
   #waitsFor: 'auth' | 'establish' | 'nothing' = 'establish';
   #mayFailAuth = false;
   readonly #copy: SlotCopy;
-  readonly #slots: readonly number[];
+  readonly #job: SlotJob;
   readonly #linked = new LinkedSlots();
   /** True once the snapshot is complete and changes may be sent. */
   #streams = false;
@@ -82,7 +83,7 @@ export class ExportEnd {
   constructor(server: Server, job: SlotJob, listener: ExportListener) {
     this.#server = server;
     this.#listener = listener;
-    this.#slots = job.slots;
+    this.#job = job;
     this.#copy = new SlotCopy(server, job.slots, {
       ...listener,
       piece: (bytes) => this.#push(bytes, true),
@@ -171,8 +172,9 @@ export class ExportEnd {
       this.#listener.answered(error);
       if (!this.#isClosed) this.#mark();
     } else if (reply.is === 'array') {
-      const [, , word = '', kind] = reply.items.map(textOf);
+      const [, , word = '', kind, accepted] = reply.items.map(textOf);
       const lowered = asciiLower(word);
+      if (lowered === 'capa' && accepted === longGrant) this.#job.grantMsMax = grantMs.long;
       if (lowered === 'capa' && kind === 'mark') this.#marked();
       this.#listener.heard(lowered);
     } else {
@@ -186,7 +188,7 @@ export class ExportEnd {
   copy(): void {
     const { engine, platform } = this.#server;
     const linked = this.#linked.advance(engine.keyspace, 0);
-    const slot = linked && this.#slots.find((one) => linked.has(one));
+    const slot = linked && this.#job.slots.find((one) => linked.has(one));
     const later = (work: () => void) => platform.clock.after(1, () => this.#during(work));
     if (linked === undefined) later(() => this.copy());
     else if (slot === undefined) this.#copy.start();
@@ -260,7 +262,7 @@ export class ExportEnd {
 
   #mark(): void {
     this.#markedUs = this.#server.platform.clock.monotonicUs();
-    this.say(syncSlots('CAPA', 'mark'));
+    this.say(syncSlots('CAPA', 'mark', longGrant));
   }
 
   #marked(): void {

@@ -6,7 +6,7 @@
  *     migration protocol.
  * (2) While clients are paused, incoming data is buffered instead of applied.
  */
-import type { SlotJob } from '../../../cluster/slot-migration/job.ts';
+import { grantMs, longGrant, type SlotJob } from '../../../cluster/slot-migration/job.ts';
 import { syncSlots } from '../../../cluster/slot-migration/step.ts';
 import type { Inflow, Session } from '../../../engine/session.ts';
 import { LinkCarrier } from '../../../replication/replica/link-carrier.ts';
@@ -58,8 +58,10 @@ export class ImportEnd implements Inflow {
   }
 
   /** Echoes a probe message (a mark), which the source uses to measure this node's lag. */
-  sendMarkBack(): void {
-    this.say(syncSlots('CAPA', 'mark'));
+  sendMarkBack(offersLongGrant: boolean): void {
+    const accepts = offersLongGrant && this.job.state !== 'failover-requested';
+    if (accepts) this.job.grantMsMax = grantMs.long;
+    this.say(syncSlots('CAPA', 'mark', ...(accepts ? [longGrant] : [])));
   }
 
   /** Bytes from the source that have not been applied yet. */
