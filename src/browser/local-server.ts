@@ -151,7 +151,7 @@ export class LocalServer {
         platform: this.platform,
         args,
         modules: modules ?? [],
-        beginsEmpty: !rdb,
+        beginsEmpty: () => !rdb,
         reportError: (text: string, reason = text) => this.#warnings.push(unicodeText(reason)),
         prepared: report,
         started: (server: Server) => {

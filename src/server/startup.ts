@@ -3,6 +3,7 @@
 import { absolutePath } from '../base/paths.ts';
 import { infoFields } from '../cluster/topology.ts';
 import type { CommandDefinition } from '../engine/command.ts';
+import type { Config } from '../engine/config/config.ts';
 import type { LoadedLines, LoadFailure } from '../engine/config/config-file.ts';
 import { modeOf } from '../engine/config/mode.ts';
 import type { Registry } from '../engine/registry/registry.ts';
@@ -35,8 +36,8 @@ import { always, fatal, type Step } from './steps.ts';
 import { startTicking } from './tick.ts';
 
 export interface StartOptions extends LaunchOptions {
-  /** Start with no data, ignoring existing files. */
-  readonly beginsEmpty?: boolean;
+  /** Returns true if the server starts with no data, ignoring existing files. */
+  readonly beginsEmpty?: (config: Config) => boolean;
   /** The replication ID of a server that starts empty. Several servers can be given the same ID. */
   readonly historyId?: string | undefined;
   /** Called before the data is loaded. */
@@ -64,6 +65,8 @@ class ServerLaunch extends Launch<Server> {
   readonly #options: StartOptions;
   /** The working directory before `dir` changes it. */
   readonly #startDirectory: string;
+  /** Set once the configuration has been read. */
+  #beginsEmpty = false;
 
   constructor(options: StartOptions) {
     super(options, false);
@@ -109,6 +112,7 @@ class ServerLaunch extends Launch<Server> {
   }
 
   protected check(lines: LoadedLines): LoadFailure | undefined {
+    this.#beginsEmpty = this.#options.beginsEmpty?.(this.config) === true;
     const modules = registeredTypes.flatMap(({ module }) => module ?? []);
     for (const line of lines.modules.filter(([path]) => !isModuleFile(path))) {
       const log = loadModule(line, modules, this.config);
@@ -139,7 +143,7 @@ class ServerLaunch extends Launch<Server> {
   }
 
   #raftDataRefusal(): string | undefined {
-    const isRelevant = this.#options.beginsEmpty !== true && !modeOf(this.config).isRaft;
+    const isRelevant = !this.#beginsEmpty && !modeOf(this.config).isRaft;
     return isRelevant ? raftDataRefusal(this.options.platform) : undefined;
   }
 
@@ -208,7 +212,7 @@ class ServerLaunch extends Launch<Server> {
   }
 
   get #usesFiles(): boolean {
-    return this.#options.beginsEmpty !== true || this.config.text('restore-from') !== '';
+    return !this.#beginsEmpty || this.config.text('restore-from') !== '';
   }
 
   #surveyDirectory(server: Server): void {
@@ -240,12 +244,12 @@ class ServerLaunch extends Launch<Server> {
     for (const kind of listeners.kinds) {
       this.log.write('notice', `Ready to accept connections ${kind}`, 'life');
     }
-    if (this.#options.beginsEmpty !== true) server.saving.warnIfUnwritable();
+    if (!this.#beginsEmpty) server.saving.warnIfUnwritable();
     server.oomScore.apply();
     const { historyId } = this.#options;
     if (historyId !== undefined) server.replication.savedPosition.initReplicationId(historyId);
     server.replication.start();
-    server.cluster?.start(this.#options.beginsEmpty === true);
+    server.cluster?.start(this.#beginsEmpty);
     this.#options.started?.(server);
   }
 

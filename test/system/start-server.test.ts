@@ -269,6 +269,14 @@ test('a server with save points and a directory saves when it is closed', async 
   assert.equal(existsSync(dir), false);
 });
 
+test('an included file can enable the AOF', async (t) => {
+  const include = join(scratchDirectory(t), 'redis.conf');
+  writeFileSync(include, 'appendonly yes\n');
+  const client = new Plain(t, await started(t, { directives: { include } }));
+  client.socket.write('INFO persistence\r\n');
+  assert.match(await client.text(/aof_enabled:\d/), /aof_enabled:1/);
+});
+
 test('directives may be numbers and booleans', async (t) => {
   const directives = { databases: 4, 'lazyfree-lazy-user-del': true, save: [3600, 1] };
   const client = new Plain(t, await started(t, { directives }));

@@ -6,6 +6,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { resolve } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import { unicodeText } from '../../base/byte-text.ts';
+import type { Config } from '../../engine/config/config.ts';
 import type { RunQueue } from '../../in-process/run-queue.ts';
 import { abandon } from '../../node/guest/resources.ts';
 import { setImmediate } from '../../node/timers.ts';
@@ -155,7 +156,8 @@ function beginServer(plan: Plan, port: number, isAgain: boolean): Begin<Server> 
   const { configFile, files, historyId, keepsFiles } = plan;
   const args = [`--port ${port}`, ...plan.args];
   // A server opens its AOF only when it loads its files.
-  const hasAof = args.some((arg) => /^--appendonly "?yes/i.test(arg));
+  const beginsEmpty = (config: Config): boolean =>
+    !keepsFiles && !isAgain && !config.bool('appendonly');
   return (guest, options, started) => {
     const { disk } = guest.platform;
     if (!isAgain) {
@@ -165,7 +167,7 @@ function beginServer(plan: Plan, port: number, isAgain: boolean): Begin<Server> 
     start({
       ...options,
       args: configFile === undefined ? args : [configFile],
-      beginsEmpty: !keepsFiles && !hasAof && !isAgain,
+      beginsEmpty,
       arena: spareArenas.take(),
       modules: plan.options.modules,
       historyId: isAgain ? undefined : historyId,
@@ -230,7 +232,7 @@ function launch<Node extends Runtime>(
 }
 
 /** Builds the start-up error from the server's error output or its last warnings. */
-function startFailure(errorText: string, lines: readonly string[], code: number): Error {
+export function startFailure(errorText: string, lines: readonly string[], code: number): Error {
   const warnings = lines.filter((line) => line.includes(' # ')).slice(-2);
   const why = errorText.trim() || warnings.join('\n') || `it exited with code ${code}`;
   const text = `the server could not start: ${why}`;
