@@ -18,6 +18,7 @@ import { RaftJournal } from './admin/journal.ts';
 import { Orders } from './admin/orders.ts';
 import {
   type GroupStatus,
+  hasLoaded,
   infoFields,
   statusOf,
   whyUnavailable,
@@ -206,6 +207,10 @@ export class Raft implements LocalMember {
 
   get isOutOfSpace(): boolean {
     return this.snapshots.backpressure.isMajorityFull;
+  }
+
+  get hasLoaded(): boolean {
+    return hasLoaded(this);
   }
 
   get whyUnready(): string | undefined {

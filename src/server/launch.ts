@@ -34,6 +34,8 @@ import { fatal, runSteps, type Step } from './steps.ts';
 import { notifySystemd, type Supervisor, superviseBy } from './supervised.ts';
 import { warnOfBacklog, warnOfMaxmemory, warnOfSystem } from './system-checks.ts';
 
+const readinessCheckMs = 20;
+
 export interface LaunchOptions {
   readonly platform: Platform;
   /** The arguments after the program name. */
@@ -336,8 +338,12 @@ export abstract class Launch<Node extends Runtime> {
     node.http.service.listen(() => done(undefined));
   }
 
-  protected reportReady(): void {
-    if (this.#supervisor === 'systemd') notifySystemd(this.options.platform.host, this.log);
+  /** Tells systemd that the server is ready, as soon as `isLoaded` returns true. */
+  protected reportReady(isLoaded = (): boolean => true): void {
+    const { clock, host } = this.options.platform;
+    if (this.#supervisor !== 'systemd') return;
+    if (isLoaded()) notifySystemd(host, this.log);
+    else clock.after(readinessCheckMs, () => this.reportReady(isLoaded));
   }
 
   /** Logs the crash report and exits. */

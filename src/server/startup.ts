@@ -95,7 +95,7 @@ class ServerLaunch extends Launch<Server> {
       always(() => this.#surveyDirectory(this.node)),
       (done) => this.#obtainData(this.node, done),
       always(() => this.#serveClients(this.node)),
-      always(() => this.reportReady()),
+      always(() => this.reportReady(() => this.node.raft?.hasLoaded !== false)),
     ];
   }
 

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowTest } from '../base/slow-test.conformance.ts';
 import { Failure } from '../platform/failure.ts';
 import type { ProgramEnd } from '../platform/host.ts';
+import { Group } from '../sim/raft/group.ts';
+import type { RaftMember } from '../sim/raft/member.ts';
 import { SimServer } from '../sim/testing.ts';
 
 const success = { code: 0, signal: 0 };
@@ -50,5 +53,44 @@ test('a server that cannot notify systemd says so and keeps running', () => {
   const ends = [new Failure('EACCES', 'denied'), { code: 1, signal: 0 }, { code: 0, signal: 31 }];
   for (const end of ends) {
     assert.match(restart('systemd', '/run/notify', end).log, /Failed to report readiness/);
+  }
+});
+
+/** Starts a stopped member under systemd. Returns its number of keys at the notification. */
+function keysWhenReady(group: Group, member: RaftMember): number | undefined {
+  const counts: (number | undefined)[] = [];
+  member.args = ['--supervised', 'systemd', ...member.args];
+  member.equip = (platform) => {
+    platform.host.environment = (name) => (name === 'NOTIFY_SOCKET' ? '/run/notify' : undefined);
+    platform.host.runProgram = (_args, ended) => {
+      counts.push(member.server?.engine.keyspace.databases[0].size);
+      ended(success);
+      return { pid: 1, kill() {} };
+    };
+    return platform;
+  };
+  member.boot();
+  group.advance(5000);
+  assert.equal(counts.length, 1);
+  return counts[0];
+}
+
+slowTest('a Raft member notifies systemd when it has loaded what it can without the others', () => {
+  for (const size of [3, 1]) {
+    const args = ['--raft-log-size', '64kb', '--rdbcompression', 'no'];
+    const group = new Group(1, { size, args });
+    const { leader } = group;
+    for (let i = 0; i < 8; i++) group.ask(leader, 'SET', `k${i}`, `${i}`.repeat(100_000));
+    group.advance(3000);
+    group.ask(leader, 'SET', 'logged', 'v');
+    for (const { machine } of group.members) machine.stop();
+    assert.equal(keysWhenReady(group, leader), size === 1 ? 9 : 8);
+  }
+});
+
+test('a new Raft member notifies systemd without waiting for the others', () => {
+  for (const size of [1, 3]) {
+    const group = new Group(1, { size, starts: false });
+    assert.equal(keysWhenReady(group, group.members[0]), 0);
   }
 });

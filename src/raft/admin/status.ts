@@ -207,6 +207,21 @@ export function whyUnready(raft: StatusHost): string | undefined {
   return isInSync && isVoter(log.membership, state.id) ? undefined : 'this member is catching up';
 }
 
+/**
+ * Returns true if the member has loaded all the data that it can load without other members. It
+ * must not wait for them, because they may be started only after this one.
+ */
+export function hasLoaded(raft: StatusHost): boolean {
+  const { applier, consensus, host, leaderRole, log, state } = raft;
+  if (applier.state === 'broken') return true;
+  if (host.engine.isLoading) return false;
+  if (applier.state === 'empty') return !raft.members.formation.isFoundingSoon;
+  // A group's only member commits its whole log, unless that takes an operator's help.
+  const isAlone = log.membership.members.every(({ id }) => id === state.id);
+  const isAble = consensus.integrity === 'sound' && leaderRole.eligibility.diskProblem === '';
+  return applier.appliedIndex >= (isAlone && isAble ? log.lastIndex : consensus.commitIndex);
+}
+
 export function infoFields(raft: StatusHost): InfoField[] {
   const { applier, consensus, host, log, router, snapshots, state, storage } = raft;
   const { elections, eligibility } = raft.leaderRole;

@@ -28,10 +28,11 @@ const joinPeriodMs = 500;
 const lonelyMs = 1000;
 /** No group is founded for this long after one was seen. */
 const memoryMs = 10_000;
+const looking = 'this server is looking for the other members';
 
 export class Formation {
   /** What this server is waiting for before it belongs to a group. */
-  status = 'this server is looking for the other members';
+  status = looking;
   /** Set when the member starts. */
   initial: InitialData | undefined;
   readonly #raft: MembersHost;
@@ -52,6 +53,13 @@ export class Formation {
 
   get hasData(): boolean {
     return this.#raft.state.group === '' && this.initial?.exists === true;
+  }
+
+  /** True if this server is founding a group, or is about to found one of its own. */
+  get isFoundingSoon(): boolean {
+    const { host, state } = this.#raft;
+    const isAlone = state.group === '' && listedAddresses(host.config).length === 1;
+    return this.#isFounding || (isAlone && this.status === looking);
   }
 
   tick(): void {
