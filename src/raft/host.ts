@@ -5,7 +5,7 @@ import type { Command } from '../engine/command.ts';
 import type { Session } from '../engine/session.ts';
 import type { RdbWriterOptions } from '../persistence/rdb/rdb-writer.ts';
 import type { Connection } from '../platform/network.ts';
-import type { CopyPass, ReplicationHost } from '../replication/host.ts';
+import type { CopyPass, ReplicationHost, Successor } from '../replication/host.ts';
 import type { RequestLimits } from '../resp/request-parser.ts';
 import type { ScriptRunner } from '../scripting/runner.ts';
 import type { Scripts } from '../scripting/scripts.ts';
@@ -19,7 +19,7 @@ export interface RaftHost extends ReplicationHost {
   readonly clients: ReplicationHost['clients'] & HostClients;
   readonly previousData: ReplicationHost['previousData'] & {
     readonly isNeeded: boolean;
-    firstPass(successor: string): CopyPass;
+    firstPass(successor: Successor): CopyPass;
   };
   readonly backups: ReplicationHost['backups'] & { interrupt(reason: string): void };
   readonly scripting: ReplicationHost['scripting'] & {

@@ -102,11 +102,18 @@ interface HostSaving {
 /** Runs one snapshot job of a kept copy. `done` receives the next pass if another is needed. */
 export type CopyPass = (done: Done<CopyPass | undefined>) => void;
 
+/** The data that replaces a server's own. */
+export interface Successor {
+  readonly name: string;
+  /** True if the two cannot be compared only because this server has crashed. */
+  readonly followsCrash?: boolean;
+}
+
 interface HostPreviousData {
   /** The path of the copy that the last call of `keep` wrote, if it wrote one. */
   readonly latest: string | undefined;
   /** Begins to save the data that `successor` replaces, if needed. The result cancels that. */
-  keep(successor: string, isDiskless: boolean, done: () => void): (() => void) | undefined;
+  keep(successor: Successor, isDiskless: boolean, done: () => void): (() => void) | undefined;
 }
 
 interface HostCluster {

@@ -228,7 +228,8 @@ export class SourceLink extends UpstreamLink {
       return true;
     }
     if (snapshots.running !== undefined || !this.#mayWrite) return true;
-    const pass = this.#nextPass ?? previousData.firstPass(`the data of ${this.host}:${this.port}`);
+    const pass =
+      this.#nextPass ?? previousData.firstPass({ name: `the data of ${this.host}:${this.port}` });
     this.#nextPass = undefined;
     pass((result) => {
       if (typeof result === 'function') this.#nextPass = result;

@@ -286,8 +286,11 @@ export class PrimaryLink extends UpstreamLink {
     const { engine, replication } = this.#server;
     replication.startupData.keepLoadedFile();
     const shortfall = this.rollback.shortfallOf(this.lineage ?? lineageAt(point));
-    this.#waits.lesserData =
-      shortfall && `the ${shortfall} data of primary ${this.host}:${this.port}`;
+    const isUnknown = shortfall === 'unrelated' && this.rollback.hasLostPosition;
+    this.#waits.lesserData = shortfall && {
+      name: `the ${isUnknown ? '' : `${shortfall} `}data of primary ${this.host}:${this.port}`,
+      followsCrash: isUnknown,
+    };
     const isDiskless = loadsFromSocket(this.#server);
     const unsaved = this.hasOwnData
       ? replication.ledger.prepare(this.lineage, isDiskless)

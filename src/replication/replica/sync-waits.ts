@@ -7,12 +7,12 @@
  *     are checked again after each.
  * (2) Payload that arrives during a wait is held here, until the link takes it back.
  */
-import type { ReplicationHost } from '../host.ts';
+import type { ReplicationHost, Successor } from '../host.ts';
 import { loadsFromSocket } from './payload-receiver.ts';
 
 export class SyncWaits {
   /** Describes the data of the current full sync, while it calls for a copy of ours. */
-  lesserData: string | undefined;
+  lesserData: Successor | undefined;
   readonly #server: ReplicationHost;
   readonly #link: { readonly hasOwnData: boolean };
   /** Ends the wait that is in progress. */

@@ -40,6 +40,10 @@ export class RollbackGuard {
   confirmsWrites = false;
   /** True if an operator or a failover, here or further up a chain, chose this server's data. */
   isRepointed = false;
+  /**
+   * True if the data was loaded without its replication position, and has not been synced since.
+   */
+  hasLostPosition = false;
   readonly #server: ReplicationHost;
   #claim: RollbackCase['claim'] = 'none';
   #ruling: Ruling | undefined;
@@ -73,6 +77,7 @@ export class RollbackGuard {
     if (replication.savedPosition.source !== undefined)
       this.#claim = persists ? 'persisted' : 'leftover';
     else if (config.bool('appendonly') && loading.position !== '') this.#claim = 'unplaced';
+    this.hasLostPosition = this.#claim === 'unplaced';
     this.#monitoredUs = this.#nowUs;
   }
 
@@ -80,6 +85,7 @@ export class RollbackGuard {
   inSync(): void {
     const { isReplica, ownFiles } = this.#server.replication;
     this.#claim = 'live';
+    this.hasLostPosition = false;
     this.#ruling = undefined;
     if (isReplica) this.#linkedUs = this.#nowUs;
     const sentinels = countSentinels(this.#server.engine);

@@ -17,7 +17,7 @@ import { isEmpty, loadedFiles, type Manifest } from '../../persistence/aof/manif
 import { type RdbFilePlan, temporaryPath } from '../../persistence/rdb-file.ts';
 import { rootsOf } from '../../persistence/snapshot-jobs.ts';
 import { type Done, Failure, failure } from '../../platform/failure.ts';
-import type { CopyPass } from '../../replication/host.ts';
+import type { CopyPass, Successor } from '../../replication/host.ts';
 import type { Server } from '../server.ts';
 import { rdbFormat } from './rdb-format.ts';
 import { measureSnapshot, writeSnapshot, writeSnapshotNow } from './snapshot-files.ts';
@@ -46,7 +46,7 @@ export class PreviousData {
    * what replaces the data. Returns a function that cancels both, or undefined if there is nothing
    * to save; `done` is then not called.
    */
-  keep(successor: string, isDiskless: boolean, done: () => void): (() => void) | undefined {
+  keep(successor: Successor, isDiskless: boolean, done: () => void): (() => void) | undefined {
     const server = this.#server;
     const { config, directory, platform, saving, snapshots } = server;
     this.latest = undefined;
@@ -111,7 +111,7 @@ export class PreviousData {
   }
 
   /** A pass may begin only while no snapshot job is running. */
-  firstPass(successor: string): CopyPass {
+  firstPass(successor: Successor): CopyPass {
     const { directory } = this.#server;
     const path = directory.temporaryPath('copy');
     return (done) =>
@@ -122,14 +122,14 @@ export class PreviousData {
       });
   }
 
-  #measuringPass(successor: string, roomBytes: number): CopyPass {
+  #measuringPass(successor: Successor, roomBytes: number): CopyPass {
     return (done) =>
       measureSnapshot(this.#server, { purpose: 'previous', plan: this.#plan() }, (size) => {
         done(size instanceof Failure ? size : this.#lastPass(successor, size - roomBytes));
       });
   }
 
-  #lastPass(successor: string, missingBytes: number): CopyPass {
+  #lastPass(successor: Successor, missingBytes: number): CopyPass {
     const { directory } = this.#server;
     const path = directory.temporaryPath('copy');
     return (done) => {
@@ -140,12 +140,16 @@ export class PreviousData {
   }
 
   /** If the disk becomes full, `roomBytes` is how much of the copy it has taken. */
-  #write(successor: string, done: (failed: Failure | undefined, roomBytes?: number) => void): void {
+  #write(
+    successor: Successor,
+    done: (failed: Failure | undefined, roomBytes?: number) => void,
+  ): void {
     const server = this.#server;
     const holder = this.#holder;
     assert(holder.sizeBytes === 0, 'previous data: one copy is written at a time');
     const what = this.#describe(successor);
     const plan = this.#plan();
+    const publish = (): Failure | undefined => this.#publish(plan, what, successor);
     let roomBytes: number | undefined;
     const makeRoom = (): boolean => {
       if (server.directory.budget.makeRoom(temporaryPath(plan), holder)) return true;
@@ -157,12 +161,12 @@ export class PreviousData {
       const hasGivenWay = holder.sizeBytes === 0;
       holder.sizeBytes = 0;
       if (hasGivenWay) done(failure('ENOSPC'));
-      else done(failed ?? this.#publish(plan, what), roomBytes);
+      else done(failed ?? publish(), roomBytes);
     });
     if (unstarted === undefined) holder.sizeBytes = 1 + server.engine.keyspace.arena.usedBytes;
     // A Raft leader must keep sending heartbeats, so it cannot do without a thread.
     else if (server.raft !== undefined) done(unstarted);
-    else done(writeSnapshotNow(server, plan, { isOptional: true }) ?? this.#publish(plan, what));
+    else done(writeSnapshotNow(server, plan, { isOptional: true }) ?? publish());
   }
 
   /** The job still has the file open, so only truncating it frees the space at once. */
@@ -184,16 +188,17 @@ export class PreviousData {
     return this.#server.engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0);
   }
 
-  #describe(successor: string): string {
-    return `The data set (${this.#keys} keys) is replaced by ${successor}`;
+  #describe(successor: Successor): string {
+    return `The data set (${this.#keys} keys) is replaced by ${successor.name}`;
   }
 
-  #publish(plan: RdbFilePlan, what: string): Failure | undefined {
+  #publish(plan: RdbFilePlan, what: string, { followsCrash }: Successor): Failure | undefined {
     const { directory } = this.#server;
     const copy = directory.newCopyPath();
     const failed = directory.keep(temporaryPath(plan), copy);
     if (failed === undefined) {
-      this.#announce(copy, what);
+      if (followsCrash === true) this.#announceAfterCrash(copy, what);
+      else this.#announce(copy, what);
       this.latest = copy;
     } else directory.disk.unlinkNow(temporaryPath(plan));
     return failed;
@@ -239,6 +244,17 @@ export class PreviousData {
       // One long fsync at the end would look like a stalled disk.
       syncsOften: true,
     };
+  }
+
+  /** The copy is normally outdated, so starting a primary from it would lose the newer writes. */
+  #announceAfterCrash(copy: string, what: string): void {
+    this.#server.log.write(
+      'warning',
+      `${what}. The two cannot be compared, because this server lost its replication position in ` +
+        'a crash. After a failover, the new primary normally has the right data, and no action is ' +
+        `needed. The replaced data is kept in ${copy}. To look for writes that the primary lacks, ` +
+        'load that file in a separate server.',
+    );
   }
 
   #announce(copy: string, what: string): void {

@@ -407,3 +407,21 @@ test('a replica with only the permissions that Redis requires keeps confirmed wr
   restart();
   assert.deepEqual(state(), kept);
 });
+
+test('a crashed primary that follows its successor does not advise bringing its data back', () => {
+  const aof = ['appendonly', 'yes'] as const;
+  const { ask, primary, replica, shard } = pairOf('empty', aof);
+  shard.advance(2000);
+  primary.stop();
+  ask(replica, 'REPLICAOF', 'NO', 'ONE');
+  ask(replica, 'SET', 'newest', '1');
+  shard.boot(primary, aof);
+  shard.advance(1000);
+  ask(primary, 'REPLICAOF', replica.address, `${serverPort}`);
+  shard.advance(8000);
+  assert.equal(ask(primary, 'DBSIZE'), 3);
+  assert.match(copyOn(shard, primary), /later/);
+  const log = primary.lines.join('\n');
+  assert.doesNotMatch(log, /unrelated|bring it back/);
+  assert.match(log, /lost its replication position in a crash.*new primary normally/);
+});
