@@ -1,0 +1,67 @@
+/**
+ * Measures how a cluster scales to 100, 300 and 1,000 nodes: each node's bus traffic and memory,
+ * and the time from a primary's failure until all nodes know its successor. It runs the nodes'
+ * state machines in virtual time, with 1 ms links and 10 ms fsyncs.
+ *
+ *   node scripts/run.js bench/cluster-size.ts [--node-timeout MS] [--no-failover] [SIZE...]
+ *
+ * 1,000 nodes take over ten minutes, and need NODE_OPTIONS=--max-old-space-size=8000.
+ *
+ * (1) Half of the nodes are primaries, and the rest are their replicas.
+ * (2) A node pings each node that it has not heard of for half the node timeout. Traffic is
+ *     measured over two such periods, after one in which all nodes connect, without TCP and TLS.
+ * (3) The memory is that of the node table and the links. It excludes sockets and the idle server.
+ */
+import { parseArgs } from 'node:util';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { Crowd } from '../src/sim/cluster/crowd.conformance.ts';
+
+const { positionals, values: options } = parseArgs({
+  allowPositionals: true,
+  options: {
+    'node-timeout': { type: 'string', default: '15000' },
+    'no-failover': { type: 'boolean', default: false },
+  },
+});
+const nodeTimeoutMs = Number(options['node-timeout']);
+const sizes = positionals.length === 0 ? [100, 300, 1000] : positionals.map(Number);
+
+setFlagsFromString('--expose-gc');
+const collectGarbage = runInNewContext('gc') as () => void;
+
+for (const size of sizes) measure(size);
+
+function measure(size: number): void {
+  const bytesBefore = liveBytes();
+  const shards = Math.floor(size / 2);
+  const timing = { nodeTimeoutMs, linkMs: 1, fsyncMs: 10 };
+  const crowd = new Crowd({ seed: 1, shards, replicasEach: 1, ...timing });
+  const { length } = crowd.members;
+  const report = (text: string): void => console.log(`${length} nodes: ${text}`);
+
+  crowd.run(nodeTimeoutMs / 2);
+  report(`${((liveBytes() - bytesBefore) / length / 1e6).toFixed(2)} MB of memory for each`);
+
+  const before = { bytes: crowd.sentBytes, packets: crowd.packets };
+  crowd.run(nodeTimeoutMs);
+  const nodeSeconds = (length * nodeTimeoutMs) / 1000;
+  const kilobytes = ((crowd.sentBytes - before.bytes) / nodeSeconds / 1000).toFixed(0);
+  const packets = ((crowd.packets - before.packets) / nodeSeconds).toFixed(1);
+  report(`each sends ${kilobytes} kB/s in ${packets} packets/s`);
+  if (options['no-failover']) return;
+
+  const failedMs = crowd.nowMs;
+  crowd.stop([crowd.members[0]], 'killed');
+  const isWhole = crowd.run(10 * nodeTimeoutMs, () => crowd.isWhole);
+  const seconds = ((crowd.nowMs - failedMs) / 1000).toFixed(1);
+  report(`a killed primary is ${isWhole ? '' : 'not '}replaced after ${seconds} s`);
+}
+
+function liveBytes(): number {
+  collectGarbage();
+  // Buffers are released after the collection that finds them.
+  collectGarbage();
+  const { arrayBuffers, heapUsed } = process.memoryUsage();
+  return arrayBuffers + heapUsed;
+}
