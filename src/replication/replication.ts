@@ -400,7 +400,8 @@ export class Replication {
 
   /**
    * Defers `run` until `applyStream` has passed whole units, so that the data matches the offset
-   * unless the stream has failed. Only the latest `run` is called. Returns false outside the stream.
+   * unless the stream has failed. Only the latest `run` is called. Returns false outside the
+   * stream.
    */
   afterStream(run: (isGood: boolean) => void): boolean {
     if (this.#isApplying) this.#afterStream = run;
