@@ -34,6 +34,13 @@ export class SlotIndex {
     return root === 0 ? 0 : this.#tables.count(root);
   }
 
+  /** Returns the bytes that the tables take. It visits every slot. */
+  bytesUsed(): number {
+    let bytes = 0;
+    for (const root of this.#roots) if (root !== 0) bytes += this.#tables.bytesUsed(root);
+    return bytes;
+  }
+
   /** `hidden` has a 1 for each hidden slot. */
   hide(hidden: Uint8Array | undefined): void {
     this.#hidden = hidden;

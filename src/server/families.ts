@@ -56,6 +56,7 @@ import { ServerConfig } from './config-machine.ts';
 import { debugLoadLog } from './debug-load-log.ts';
 import { ServerDebug } from './debug-machine.ts';
 import { debugChangeId, debugReload, debugReplicate } from './debug-reload.ts';
+import { bufferMetrics } from './info/buffers.ts';
 import { infoSections } from './info/sections.ts';
 import type { Server } from './server.ts';
 import { ServerCommands } from './server-machine.ts';
@@ -126,10 +127,11 @@ export function adminFamilies(server: () => Server): (readonly CommandDefinition
     journalFamily((query) => {
       return eventsOf(server(), serverJournal(server()), query);
     }),
-    memoryFamily(
-      () => server().memory.figures(),
-      () => server().memoryReturn.purge(),
-    ),
+    memoryFamily({
+      figures: () => server().memory.figures(),
+      buffers: () => bufferMetrics(server()),
+      purge: () => server().memoryReturn.purge(),
+    }),
     migrateFamily(() => server().migration),
     replicationCommandFamily(() => server().replication),
     raftFamily(() => server().raft),

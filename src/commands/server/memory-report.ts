@@ -1,6 +1,6 @@
 /** MEMORY DOCTOR: detects memory problems and explains them. */
 import { humanBytes } from '../../engine/info/info.ts';
-import type { MemoryMetrics } from '../../engine/stats/memory-stats.ts';
+import type { BufferMetrics, MemoryMetrics } from '../../engine/stats/memory-stats.ts';
 
 const mebibyte = 1024 * 1024;
 /** With less memory in use than this, the ratios that the report checks are not meaningful. */
@@ -9,10 +9,41 @@ const peakShareMax = 1.5;
 const fragmentationMax = 1.1;
 const residentShareMax = 1.4;
 const wasteMin = 10 * mebibyte;
+/** The C heap and the threads of a healthy server take a good part of this. */
+const returnableMin = 64 * mebibyte;
 const clientBytesMax = 200 * 1024;
+const bufferBytesMax = 10 * mebibyte;
 
-export function memoryReport(figures: MemoryMetrics, clients: number): string {
-  return `${diagnosis(figures, clients)}\n${breakdown(figures)}`;
+/** The backlog is absent, because it is meant to be full. */
+const largeBuffers: readonly (readonly [keyof BufferMetrics, title: string, advice: string])[] = [
+  [
+    'replicas',
+    'Replica buffers',
+    'A replica is stalled, or reads more slowly than clients write. Use INFO replication to ' +
+      'find it. client-output-buffer-limit bounds this memory.',
+  ],
+  [
+    'fullSync',
+    'Full sync buffer',
+    'It holds the writes that arrive during a full sync, until this replica has applied them.',
+  ],
+  [
+    'clusterLinks',
+    'Cluster bus buffers',
+    'A node is stalled, or Pub/Sub messages exceed the bandwidth. Use CLUSTER LINKS to find the ' +
+      'link. cluster-link-sendbuf-limit bounds this memory.',
+  ],
+  ['aof', 'AOF buffer', 'The disk is not keeping up with the writes.'],
+  [
+    'scripts',
+    'Script cache',
+    'An application may be generating scripts instead of passing arguments. SCRIPT FLUSH empties ' +
+      'the cache.',
+  ],
+];
+
+export function memoryReport(figures: MemoryMetrics, buffers: BufferMetrics, clients: number): string {
+  return `${diagnosis(figures, buffers, clients)}\n${breakdown(figures)}`;
 }
 
 function breakdown({ active, arena, mapped, resident, unaccounted, used }: MemoryMetrics): string {
@@ -29,19 +60,20 @@ function breakdown({ active, arena, mapped, resident, unaccounted, used }: Memor
   return `The process has ${humanBytes(resident)} of resident memory:\n\n${lines.join('')}`;
 }
 
-function diagnosis(figures: MemoryMetrics, clients: number): string {
+function diagnosis(figures: MemoryMetrics, buffers: BufferMetrics, clients: number): string {
   const { used } = figures;
   if (used < usedMin) {
     return `Only ${humanBytes(used)} of memory is in use, which is too little to analyze.\n`;
   }
-  const findings = [...allocation(figures), ...buffers(figures, clients)];
+  const findings = [...otherBuffers(buffers), ...clientBuffers(figures, clients), ...allocation(figures)];
   if (findings.length === 0) return 'No memory issues were detected.\n';
   return `The following memory issues were detected:\n\n${findings
     .map((finding) => ` * ${finding}\n`)
     .join('\n')}`;
 }
 
-function allocation({ active, arena, peak, resident, used }: MemoryMetrics): string[] {
+function allocation(figures: MemoryMetrics): string[] {
+  const { active, arena, peak, resident, unaccounted, used } = figures;
   const findings: string[] = [];
   if (peak / used > peakShareMax) {
     findings.push(
@@ -55,7 +87,9 @@ function allocation({ active, arena, peak, resident, used }: MemoryMetrics): str
         'happens when values change size. The space is reused for new values of similar sizes.',
     );
   }
-  if (resident / used > residentShareMax && resident - used > wasteMin) {
+  // MEMORY PURGE cannot return the runtime's code and heap.
+  const returnable = resident - used - unaccounted.code - unaccounted.heap;
+  if (1 + returnable / used > residentShareMax && returnable > returnableMin) {
     findings.push(
       `Resident memory: the process uses ${humanBytes(resident)} for ${humanBytes(used)} of ` +
         'data and buffers. MEMORY PURGE returns some of the free memory at once.',
@@ -64,7 +98,13 @@ function allocation({ active, arena, peak, resident, used }: MemoryMetrics): str
   return findings;
 }
 
-function buffers({ clients: bytes }: MemoryMetrics, clients: number): string[] {
+function otherBuffers(buffers: BufferMetrics): string[] {
+  return largeBuffers
+    .filter(([name]) => buffers[name] > bufferBytesMax)
+    .map(([name, title, advice]) => `${title}: ${humanBytes(buffers[name])}. ${advice}`);
+}
+
+function clientBuffers({ clients: bytes }: MemoryMetrics, clients: number): string[] {
   if (clients === 0 || bytes / clients <= clientBytesMax) return [];
   return [
     `Client buffers: ${humanBytes(Math.floor(bytes / clients))} per client on average. Some ` +

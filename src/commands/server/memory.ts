@@ -7,14 +7,18 @@ import { type CommandDefinition, family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
 import { humanBytes } from '../../engine/info/info.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
-import type { MemoryMetrics } from '../../engine/stats/memory-stats.ts';
+import type { BufferMetrics, MemoryMetrics } from '../../engine/stats/memory-stats.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { expiryOf } from '../../values/value.ts';
 import { replyHelp } from '../help.ts';
 import { memoryReport } from './memory-report.ts';
 import { memoryRows } from './rows.ts';
 
-const samplesDefault = 5;
+/**
+ * Redis 8.8 keeps a running size in each value. Here that would slow every write, so the size is
+ * computed on request. It is exact for values with up to this many elements or nodes.
+ */
+const samplesDefault = 2048;
 /** The size of a hash table slot, which holds a key's hash and a reference to the key's data. */
 const slotBytes = 8;
 
@@ -29,21 +33,27 @@ const helpLines = [
   '    Return information about the memory usage of the server.',
   'USAGE <key> [SAMPLES <count>]',
   '    Return memory in bytes used by <key> and its value. Nested values are',
-  '    sampled up to <count> times (default: 5, 0 means sample all).',
+  '    sampled up to <count> times (default: 2048, 0 means sample all).',
 ];
 
-/** Defines the MEMORY command. `purge` releases unused memory to the operating system. */
-export function memoryFamily(figures: () => MemoryMetrics, purge: () => void): CommandDefinition[] {
+export interface MemoryMachine {
+  figures(): MemoryMetrics;
+  buffers(): BufferMetrics;
+  /** Releases unused memory to the operating system. */
+  purge(): void;
+}
+
+export function memoryFamily({ buffers, figures, purge }: MemoryMachine): CommandDefinition[] {
   return family(memoryRows, {
     memory: {
       doctor: ({ engine, reply }) =>
-        reply.verbatim('txt', memoryReport(figures(), engine.sessions.size)),
+        reply.verbatim('txt', memoryReport(figures(), buffers(), engine.sessions.size)),
       'malloc-stats': (ctx) => allocatorReport(ctx, figures()),
       purge: ({ reply }) => {
         purge();
         reply.ok();
       },
-      stats: ({ reply }) => stats(reply, figures()),
+      stats: (ctx) => stats(ctx, figures(), buffers()),
       usage,
       help: (ctx) => replyHelp(ctx, helpLines),
     },
@@ -80,8 +90,8 @@ function samplesOf({ args }: Context): number {
   return samples;
 }
 
-/** MEMORY STATS */
-function stats(reply: ReplyWriter, figures: MemoryMetrics): void {
+/** MEMORY STATS. The fields that Redis added after 7.2 come last. */
+function stats({ keyspace, reply }: Context, figures: MemoryMetrics, buffers: BufferMetrics): void {
   const { active, arena, clients, databases, dataset, keys, overhead } = figures;
   const { mapped, peak, resident, startup, used } = figures;
   const integers = (pairs: readonly (readonly [string, number])[]): void => {
@@ -94,18 +104,18 @@ function stats(reply: ReplyWriter, figures: MemoryMetrics): void {
     reply.bulkText(name);
     reply.double(value);
   };
-  reply.map(27 + databases.length);
+  reply.map(35 + databases.length);
   integers([
     ['peak.allocated', peak],
     ['total.allocated', used],
     ['startup.allocated', startup],
-    ['replication.backlog', 0],
-    ['clients.slaves', 0],
+    ['replication.backlog', buffers.backlog],
+    ['clients.slaves', buffers.replicas],
     ['clients.normal', clients],
-    ['cluster.links', 0],
-    ['aof.buffer', 0],
-    ['lua.caches', 0],
-    ['functions.caches', 0],
+    ['cluster.links', buffers.clusterLinks],
+    ['aof.buffer', buffers.aof],
+    ['lua.caches', buffers.scripts],
+    ['functions.caches', buffers.functions],
   ]);
   for (const { expiryTable, index, keyTable } of databases) {
     reply.bulkText(`db.${index}`);
@@ -113,7 +123,7 @@ function stats(reply: ReplyWriter, figures: MemoryMetrics): void {
     integers([
       ['overhead.hashtable.main', keyTable],
       ['overhead.hashtable.expires', expiryTable],
-      ['overhead.hashtable.slot-to-keys', 0],
+      ['overhead.hashtable.slot-to-keys', keyspace.databases[index].slots?.bytesUsed() ?? 0],
     ]);
   }
   integers([
@@ -136,7 +146,22 @@ function stats(reply: ReplyWriter, figures: MemoryMetrics): void {
   double('rss-overhead.ratio', share(resident, mapped));
   integers([['rss-overhead.bytes', resident - mapped]]);
   double('fragmentation', share(resident, used));
-  integers([['fragmentation.bytes', resident - used]]);
+  integers([['fragmentation.bytes', resident - used], ...newerFields(figures, buffers)]);
+}
+
+/** scripts/reference/unmeasured-fields.ts has the reasons for the zeros. */
+function newerFields({ databases }: MemoryMetrics, buffers: BufferMetrics): [string, number][] {
+  const tables = databases.reduce((sum, one) => sum + one.keyTable + one.expiryTable, 0);
+  return [
+    ['replica.fullsync.buffer', buffers.fullSync],
+    ['overhead.db.hashtable.lut', tables],
+    ['overhead.db.hashtable.rehashing', 0],
+    ['db.dict.rehashing.count', 0],
+    ['clients.normal.shared', 0],
+    ['clients.normal.unshared', 0],
+    ['script.VMs', 0],
+    ['allocator.muzzy', 0],
+  ];
 }
 
 function share(part: number, whole: number): number {

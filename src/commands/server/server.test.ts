@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MemoryMetrics } from '../../engine/stats/memory-stats.ts';
+import type { BufferMetrics, MemoryMetrics } from '../../engine/stats/memory-stats.ts';
 import { testEngine } from '../../engine/testing.ts';
 import { stringCommands } from '../string/string.ts';
 import { transactionCommands } from '../transactions/transactions.ts';
@@ -73,13 +73,22 @@ const figures: MemoryMetrics = {
   system: 1024 * mebibyte,
 };
 
+const buffers: BufferMetrics = {
+  backlog: 1,
+  replicas: 2,
+  fullSync: 3,
+  clusterLinks: 4,
+  aof: 5,
+  backups: 6,
+  raft: 7,
+  scripts: 8,
+  functions: 9,
+};
+
 function engineWith(machine: Machine) {
   return testEngine([
     serverFamily(machine),
-    memoryFamily(
-      () => figures,
-      () => {},
-    ),
+    memoryFamily({ figures: () => figures, buffers: () => buffers, purge() {} }),
     stringCommands,
     transactionCommands,
   ]);
@@ -157,8 +166,9 @@ test("MEMORY USAGE includes the key's entries in the tables", () => {
 test('MEMORY STATS has as many pairs as its header announces', () => {
   const session = engineWith(new Machine()).session(3);
   const { map } = session.run('MEMORY', 'STATS') as { map: [string, unknown][] };
-  assert.equal(map.length, 28);
+  assert.equal(map.length, 36);
   const stats = new Map(map);
+  assert.equal(stats.get('clients.slaves'), buffers.replicas);
   assert.equal(stats.get('total.allocated'), figures.used);
   assert.equal(stats.get('keys.bytes-per-key'), Math.floor((99 * mebibyte) / 10));
   assert.deepEqual(stats.get('db.3'), {
@@ -171,13 +181,21 @@ test('MEMORY STATS has as many pairs as its header announces', () => {
 });
 
 test('MEMORY DOCTOR finds peaks, fragmentation and large buffers', () => {
-  assert.match(memoryReport(figures, 10), /No memory issues/);
-  assert.match(memoryReport({ ...figures, used: mebibyte }, 10), /too little/);
-  assert.match(memoryReport({ ...figures, peak: 200 * mebibyte }, 10), /Peak memory/);
-  assert.match(memoryReport({ ...figures, active: 200 * mebibyte }, 10), /Fragmentation/);
-  assert.match(memoryReport({ ...figures, resident: 200 * mebibyte }, 10), /Resident memory/);
-  assert.match(memoryReport({ ...figures, used: mebibyte }, 10), /3\.00M +JavaScript heap/);
-  assert.match(memoryReport(figures, 1), /Client buffers: 1\.00M/);
+  assert.match(memoryReport(figures, buffers, 10), /No memory issues/);
+  assert.match(memoryReport({ ...figures, used: mebibyte }, buffers, 10), /too little/);
+  assert.match(memoryReport({ ...figures, peak: 200 * mebibyte }, buffers, 10), /Peak memory/);
+  assert.match(memoryReport({ ...figures, active: 200 * mebibyte }, buffers, 10), /Fragmentation/);
+  assert.match(memoryReport({ ...figures, resident: 200 * mebibyte }, buffers, 10), /Resident memory/);
+  assert.match(memoryReport({ ...figures, used: mebibyte }, buffers, 10), /3\.00M +JavaScript heap/);
+  assert.match(memoryReport(figures, buffers, 1), /Client buffers: 1\.00M/);
+});
+
+test('MEMORY DOCTOR names the buffers of a stalled replica, and does not blame the runtime', () => {
+  const unaccounted = { indexes: 0, heap: 30 * mebibyte, code: 50 * mebibyte, other: 0 };
+  const stalled = { ...buffers, replicas: 46 * mebibyte };
+  const report = memoryReport({ ...figures, resident: 200 * mebibyte, unaccounted }, stalled, 10);
+  assert.match(report, /Replica buffers: 46\.00M/);
+  assert.doesNotMatch(report, /PURGE/);
 });
 
 test('SAVE replies once the file is written, or with an error', () => {

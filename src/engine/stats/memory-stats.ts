@@ -38,6 +38,21 @@ export interface UnaccountedMemory {
   readonly other: number;
 }
 
+/** The buffers in `used` that do not belong to ordinary clients. */
+export interface BufferMetrics {
+  readonly backlog: number;
+  /** The part of the replication buffer that is kept only because replicas have not read it. */
+  readonly replicas: number;
+  readonly fullSync: number;
+  readonly clusterLinks: number;
+  readonly aof: number;
+  readonly backups: number;
+  readonly raft: number;
+  /** The source code of cached scripts, and of function libraries. */
+  readonly scripts: number;
+  readonly functions: number;
+}
+
 export interface DatabaseMemory {
   readonly index: number;
   /** Bytes of the main key table and of the expiry table. */

@@ -1,4 +1,5 @@
-/** Registers the buffers of a data server in its memory account. */
+/** Registers the buffers of a data server in its memory account, and reports their sizes. */
+import type { BufferMetrics } from '../../engine/stats/memory-stats.ts';
 import type { Server } from '../server.ts';
 
 export function registerBuffers(server: Server): void {
@@ -39,19 +40,35 @@ export function registerBuffers(server: Server): void {
   account.register({ bytes: () => cluster.ends.buffers.input + cluster.ends.buffers.output });
 }
 
-export function backupBufferBytes({ backups }: Server): number {
+/** INFO and MEMORY both report these figures, so they cannot disagree. */
+export function bufferMetrics(server: Server): BufferMetrics {
+  const { aof, cluster, replication, scripting } = server;
+  const replicas = replicaOutputBytes(server);
+  return {
+    backlog: (replication.history.backlog?.heldBytes ?? 0) - replicas,
+    replicas,
+    fullSync: replication.link?.syncBuffer.length ?? 0,
+    clusterLinks: cluster?.bus.heldBytes ?? 0,
+    aof: aof.bufferBytes,
+    backups: backupBufferBytes(server),
+    raft: raftBufferBytes(server),
+    scripts: scripting.scripts.cache.textBytes,
+    functions: scripting.functions.functions.textBytes,
+  };
+}
+
+function backupBufferBytes({ backups }: Server): number {
   return backups.bufferedBytes + (backups.sender?.unsentBytes ?? 0);
 }
 
-export function raftBufferBytes({ raft, shard }: Server): number {
+function raftBufferBytes({ raft, shard }: Server): number {
   if (raft === undefined) return 0;
   let bytes = raft.log.cacheBytes + raft.router.inputBytes;
   for (const channel of raft.transport.peers.channels) bytes += channel.heldBytes;
   return bytes + (shard?.outbox.bytes ?? 0) + (shard?.leader?.moves.export?.heldBytes ?? 0);
 }
 
-/** The part of the replication buffer that is kept only because replicas have not read it. */
-export function replicaOutputBytes({ config, replication }: Server): number {
+function replicaOutputBytes({ config, replication }: Server): number {
   const held = replication.history.backlog?.heldBytes ?? 0;
   const beyond = Math.max(0, held - config.integer('repl-backlog-size'));
   return replication.replicas.count > 0 ? beyond : 0;

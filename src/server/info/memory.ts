@@ -10,9 +10,9 @@ import {
   percent,
   ratio,
 } from '../../engine/info/info.ts';
-import type { MemoryMetrics } from '../../engine/stats/memory-stats.ts';
+import type { BufferMetrics, MemoryMetrics } from '../../engine/stats/memory-stats.ts';
 import type { Server } from '../server.ts';
-import { backupBufferBytes, raftBufferBytes, replicaOutputBytes } from './buffers.ts';
+import { bufferMetrics } from './buffers.ts';
 
 export function memorySection(server: Server): InfoSection {
   return {
@@ -21,14 +21,15 @@ export function memorySection(server: Server): InfoSection {
     shown: 'default',
     fields: () => {
       const figures = server.memory.figures();
+      const sizes = bufferMetrics(server);
       return [
         ...usage(figures),
-        ...scripts(server),
+        ...scripts(server, sizes),
         ...limits(server),
         ...fragmentation(figures),
-        ...buffers(server, figures),
-        ['mem_backup_buffers', backupBufferBytes(server)],
-        ['mem_raft_buffers', raftBufferBytes(server)],
+        ...buffers(server, figures, sizes),
+        ['mem_backup_buffers', sizes.backups],
+        ['mem_raft_buffers', sizes.raft],
         ['mem_early_writes', server.replication.firstWrites.early.heldBytes],
         ['mem_index_free', figures.unaccounted.indexes],
         ['mem_runtime_code', figures.unaccounted.code],
@@ -70,11 +71,10 @@ function usage(figures: MemoryMetrics): InfoField[] {
   ];
 }
 
-function scripts({ scripting }: Server): InfoField[] {
+function scripts({ scripting }: Server, sizes: BufferMetrics): InfoField[] {
   const { cache } = scripting.scripts;
   const { functions } = scripting.functions;
-  const scriptBytes = cache.textBytes;
-  const functionBytes = functions.textBytes;
+  const { functions: functionBytes, scripts: scriptBytes } = sizes;
   return [
     ['used_memory_lua', 0],
     ['used_memory_vm_eval', 0],
@@ -114,18 +114,16 @@ function fragmentation({ active, arena, mapped, resident, used }: MemoryMetrics)
   ];
 }
 
-function buffers(server: Server, { clients }: MemoryMetrics): InfoField[] {
-  const { activeDefrag, aof, cluster, engine, replication } = server;
-  const shared = replication.history.backlog?.heldBytes ?? 0;
-  const forReplicas = replicaOutputBytes(server);
+function buffers(server: Server, { clients }: MemoryMetrics, sizes: BufferMetrics): InfoField[] {
+  const { activeDefrag, cluster, engine } = server;
   const { reclaimer } = engine.keyspace;
   const migrations = cluster?.ends.buffers;
   return [
     ['mem_not_counted_for_evict', engine.account.exemptBytes],
-    ['mem_replication_backlog', shared - forReplicas],
-    ['mem_total_replication_buffers', shared],
-    ['mem_replica_full_sync_buffer', replication.link?.syncBuffer.length ?? 0],
-    ['mem_clients_slaves', forReplicas],
+    ['mem_replication_backlog', sizes.backlog],
+    ['mem_total_replication_buffers', sizes.backlog + sizes.replicas + sizes.fullSync],
+    ['mem_replica_full_sync_buffer', sizes.fullSync],
+    ['mem_clients_slaves', sizes.replicas],
     ['mem_clients_normal', clients],
     // Replies are always copied: no output buffer refers to a value.
     ['mem_clients_normal_shared', 0],
@@ -133,8 +131,8 @@ function buffers(server: Server, { clients }: MemoryMetrics): InfoField[] {
     ['mem_cluster_slot_migration_output_buffer', migrations?.output ?? 0],
     ['mem_cluster_slot_migration_input_buffer', migrations?.input ?? 0],
     ['mem_cluster_slot_migration_input_buffer_peak', migrations?.inputPeak ?? 0],
-    ['mem_cluster_links', cluster?.bus.heldBytes ?? 0],
-    ['mem_aof_buffer', aof.bufferBytes],
+    ['mem_cluster_links', sizes.clusterLinks],
+    ['mem_aof_buffer', sizes.aof],
     ['mem_allocator', 'starling-arena'],
     // Always 0: a hash table grows one segment at a time, so rehashing needs no second table.
     ['mem_overhead_db_hashtable_rehashing', 0],
