@@ -58,14 +58,28 @@ export async function runBigKeys(session: Session): Promise<number> {
       '# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec\n' +
       '# per 100 SCAN commands (not usually needed).\n\n',
   );
-  const sampler = new BigKeySampler(session, totalKeys);
+  const sampler = new BigKeySampler(session, totalKeys, await samplesOption(session));
   const scan = new KeyspaceScan(session);
   for await (const keys of scan.pages(false)) await sampler.sample(keys);
   sampler.printSummary(scan.stopped);
   return 0;
 }
 
+/**
+ * Returns the end of each MEMORY USAGE command. Starling is asked for exact sizes, which it
+ * computes while it serves other clients. The same request would block an older Redis.
+ */
+async function samplesOption(session: Session): Promise<string[]> {
+  const { memorySamples, mode } = session.options;
+  if (mode !== 'memkeys') return [];
+  if (memorySamples !== 0) return ['SAMPLES', String(memorySamples)];
+  const reply = await session.query('INFO', 'server');
+  const isStarling = 'bytes' in reply && Buffer.from(reply.bytes).includes('starling_version:');
+  return isStarling ? ['SAMPLES', '0'] : [];
+}
+
 class BigKeySampler {
+  readonly #samples: readonly string[];
   readonly #session: Session;
   readonly #totalKeys: number;
   readonly #types = new Map<string, TypeTotals>();
@@ -74,7 +88,8 @@ class BigKeySampler {
   #keyBytes = 0;
   #progress = '';
 
-  constructor(session: Session, totalKeys: number) {
+  constructor(session: Session, totalKeys: number, samples: readonly string[]) {
+    this.#samples = samples;
     this.#session = session;
     this.#totalKeys = totalKeys;
     this.#measuresMemory = session.options.mode === 'memkeys';
@@ -136,13 +151,11 @@ class BigKeySampler {
     keys: readonly string[],
     types: readonly (TypeTotals | undefined)[],
   ): Promise<number[]> {
-    const { memorySamples } = this.#session.options;
-    const samples = memorySamples === 0 ? [] : ['SAMPLES', String(memorySamples)];
     const replies = await askEach(this.#session, keys, {
       words: (i) => {
         const type = types[i];
         if (type === undefined) return undefined;
-        if (this.#measuresMemory) return ['MEMORY', 'USAGE', keys[i], ...samples];
+        if (this.#measuresMemory) return ['MEMORY', 'USAGE', keys[i], ...this.#samples];
         return type.command === undefined ? undefined : [type.command, keys[i]];
       },
       name: 'size',
