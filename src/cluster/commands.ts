@@ -46,6 +46,8 @@ export interface ClusterReader {
   readonly scanMark: string;
   /** Number of links closed because their send buffer exceeded the limit. */
   readonly linksOverLimit: number;
+  /** The exports and imports of slots that are running. Raft groups report theirs in INFO. */
+  readonly slotMigrationCount?: number;
   viewOf(session: Session): ClientView;
 }
 
@@ -116,8 +118,8 @@ export function clusterFamily(
       forget: inCluster(orders(({ args }, operator) => operator.forget(args.text(2)))),
       getkeysinslot: reading(listKeys),
       help: reading((ctx) => replyHelp(ctx, helpLines)),
-      info: reading(({ reply }, { cluster, linksOverLimit }) => {
-        reply.verbatim('txt', infoText(cluster, linksOverLimit));
+      info: reading(({ reply }, { cluster, linksOverLimit, slotMigrationCount }) => {
+        reply.verbatim('txt', infoText(cluster, linksOverLimit, slotMigrationCount));
       }),
       journal: inCluster(journal),
       keyslot: reading(({ args, reply }) => {

@@ -18,8 +18,7 @@
  *               (omem); output limits apply to omem
  *   tot-mem     the session's buffers and arguments, plus an estimate of its JavaScript heap usage
  *   events      r: the socket is being read; w: the client is not keeping up with its replies
- *   io-thread   the thread that serves the socket, 0 for the main thread; as in Redis 8, but shown
- *               only if I/O threads are enabled
+ *   io-thread   the thread that serves the socket, 0 for the main thread
  *
  * Fields that were added after Redis 7.2 come last, so that parsers written for 7.2 keep working.
  */
@@ -61,9 +60,11 @@ export function clientLine(engine: Engine, session: Session, hidesNames = false)
     `redir=${session.tracking?.redirect ?? -1} ` +
     `resp=${session.protocol} lib-name=${untilNul(session.libName)} ` +
     `lib-ver=${untilNul(session.libVersion)}` +
-    (carrier.thread === undefined ? '' : ` io-thread=${carrier.thread}`) +
-    ` watch=${session.watchedKeys} tot-net-in=${session.bytesRead} ` +
-    `tot-net-out=${session.bytesWritten} tot-cmds=${session.commandsRun}`
+    ` io-thread=${carrier.thread ?? 0} watch=${session.watchedKeys} ` +
+ `tot-net-in=${session.bytesRead} ` +
+    `tot-net-out=${session.bytesWritten} tot-cmds=${session.commandsRun} ` +
+    `read-events=${session.reads} avg-pipeline-len-sum=${session.pipelinedRequests} ` +
+    `avg-pipeline-len-cnt=${session.pipelines} omem-shared=0 omem-unshared=0`
   );
 }
 

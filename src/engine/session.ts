@@ -199,6 +199,10 @@ export class Session implements HeapUser {
   commandsRun = 0;
   bytesRead = 0;
   bytesWritten = 0;
+  /** The session's part of the counters with the same names in `Stats`. */
+  reads = 0;
+  pipelines = 0;
+  pipelinedRequests = 0;
   /** When the client's output first exceeded the soft limit, or 0 if it is within that limit. */
   overSoftLimitSinceMs = 0;
 

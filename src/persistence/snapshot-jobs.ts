@@ -30,6 +30,8 @@ export interface SnapshotHost {
   readonly keyspace: Keyspace;
   readonly threads: Threads;
   readonly monotonicUs: () => number;
+  /** Is told how long the start of a snapshot has blocked the server. */
+  began(us: number): void;
   /** Runs `work` as a separate server event, like the handling of a socket read or a timer. */
   event(work: () => void): void;
   /** Is told when a snapshot begins and ends. */
@@ -67,6 +69,7 @@ export type SnapshotOutcome =
 
 interface Running {
   readonly purpose: SnapshotPurpose;
+  readonly startedMs: number;
   readonly keys: number;
   readonly progress: JobProgress;
   readonly reports: ThreadData[];
@@ -76,7 +79,16 @@ interface Running {
   lacksMemory: boolean;
 }
 
+/** A job that has ended. The times are Unix milliseconds. */
+export interface EndedSnapshot {
+  readonly startedMs: number;
+  readonly endedMs: number;
+  readonly copiedBytes: number;
+}
+
 export class SnapshotJobs {
+  /** The latest job of each purpose that was not cancelled. */
+  readonly latest = new Map<SnapshotPurpose, EndedSnapshot>();
   /** The time it took to start the latest snapshot, and the number of snapshots started. */
   latestBeginUs = 0;
   begun = 0;
@@ -99,6 +111,11 @@ export class SnapshotJobs {
   /** The purpose of the running job, or undefined if no job is running. */
   get running(): SnapshotPurpose | undefined {
     return this.#running?.purpose;
+  }
+
+  /** When the running job started, in Unix milliseconds. */
+  get startedMs(): number | undefined {
+    return this.#running?.startedMs;
   }
 
   /** True if a job is running that other work must simply wait for. */
@@ -169,6 +186,7 @@ export class SnapshotJobs {
     const progress = new JobProgress();
     const running: Running = {
       purpose,
+      startedMs: keyspace.nowMs,
       keys: keyspace.databases.reduce((sum, { size }) => sum + size, 0),
       progress,
       reports: [],
@@ -194,7 +212,7 @@ export class SnapshotJobs {
     const job = threads.run(chosen, data(snapshot), owner, (result) =>
       event(() => {
         this.#running = undefined;
-        if (!running.isCancelled) this.#end();
+        if (!running.isCancelled) this.#complete(running);
         if (!running.isCancelled && result === undefined) this.#cancellations.delete(purpose);
         done(outcomeOf(running, result));
         for (const run of this.#whenIdle.splice(0)) run();
@@ -252,8 +270,15 @@ export class SnapshotJobs {
     const memory = this.#copies.begin();
     this.latestBeginUs = monotonicUs() - startUs;
     this.begun++;
+    this.#host.began(this.latestBeginUs);
     this.#host.pace.begin(progress, this.cancellationsInARow(purpose));
     return memory;
+  }
+
+  #complete({ purpose, startedMs }: Running): void {
+    const { copiedBytes } = this;
+    this.latest.set(purpose, { startedMs, endedMs: this.#host.keyspace.nowMs, copiedBytes });
+    this.#end();
   }
 
   #end(): void {

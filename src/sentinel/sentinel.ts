@@ -75,6 +75,7 @@ export class Sentinel {
     this.#last = moment;
     this.state.isTilted = true;
     this.state.tiltedMs = moment.nowMs;
+    this.state.tilts++;
     this.state.emitEvent('warning', '+tilt', undefined, '#tilt mode entered');
   }
 

@@ -84,6 +84,8 @@ export class State {
   /** TILT mode: the clock has jumped, so no action is taken. */
   isTilted = false;
   tiltedMs = 0;
+  /** How often TILT mode was entered or prolonged. */
+  tilts = 0;
   isChanged = false;
   /** When we last warned that another Sentinel has our ID. */
   duplicateIdMs = Number.NEGATIVE_INFINITY;

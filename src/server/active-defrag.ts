@@ -296,6 +296,8 @@ export class ActiveDefrag {
     const startUs = this.#server.engine.monotonicUs();
     this.#work(us, isWanted);
     this.#noteSlice();
+    const { keyspace, latency } = this.#server.engine;
+    latency.sample('active-defrag-cycle', this.#slicedUs - startUs, keyspace.nowMs);
     // The running event has not been counted yet.
     this.#eventUsBefore += this.#slicedUs - startUs;
     return this.cpuPercent > 0;

@@ -60,10 +60,9 @@ export interface RuntimeOptions {
   readonly arena?: Arena | undefined;
 }
 
-/** Counts of connections that are not normal clients, such as replicas and the primary. */
+/** Counts of connections that are not normal clients. */
 export interface Peers {
   readonly replicas: number;
-  readonly primaries: number;
   /** Inbound and outbound cluster bus connections. */
   readonly busConnections: number;
 }

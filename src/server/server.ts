@@ -103,6 +103,7 @@ export class Server extends Runtime {
     this.refusals = new WriteRefusals(engine);
     this.writePace = new WritePace(this);
     this.snapshots = new SnapshotJobs({
+      began: (us) => engine.latency.sample('fork', us, engine.keyspace.nowMs),
       pace: this.writePace,
       keyspace: engine.keyspace,
       threads: snapshotThreads(platform),
@@ -207,10 +208,8 @@ export class Server extends Runtime {
   }
 
   get peers(): Peers {
-    const { link, replicas } = this.replication;
     return {
-      replicas: replicas.count,
-      primaries: link?.state === 'connected' ? 1 : 0,
+      replicas: this.replication.replicas.count,
       busConnections: this.cluster?.bus.connectionCount ?? 0,
     };
   }

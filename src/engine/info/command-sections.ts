@@ -1,6 +1,7 @@
 /** The INFO sections on command calls, latency, errors and hot keys. */
 import { formatPercentile } from '../config/percentile.ts';
 import type { Engine } from '../engine.ts';
+import type { CommandStats } from '../stats/stats.ts';
 import type { InfoField, InfoSection } from './info.ts';
 
 /** Characters that would break the syntax of a field name. */
@@ -55,10 +56,20 @@ function commandFields({ registry, stats }: Engine): InfoField[] {
     fields.push([
       `cmdstat_${registry.byId(id).name}`,
       `calls=${calls[id]},usec=${Math.floor(usec[id])},usec_per_call=${perCall.toFixed(2)},` +
-        `rejected_calls=${rejected[id]},failed_calls=${failed[id]}`,
+        `rejected_calls=${rejected[id]},failed_calls=${failed[id]}` +
+ slowText(stats.commands, id),
     ]);
   }
   return fields;
+}
+
+/** As in Redis, only a command that has entered the slow log has these fields. */
+function slowText({ slowCalls, slowUs, slowUsMax }: CommandStats, id: number): string {
+  if (slowCalls[id] === 0) return '';
+  return (
+    `,slowlog_count=${slowCalls[id]},slowlog_time_ms_sum=${(slowUs[id] / 1000).toFixed(2)},` +
+    `slowlog_time_ms_max=${(slowUsMax[id] / 1000).toFixed(2)}`
+  );
 }
 
 /** Sorted by error code. */

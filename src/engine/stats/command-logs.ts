@@ -56,10 +56,7 @@ export class CommandLogs {
   /** Logs the current command if it was slow. It took `us` and ended at `endMs`. */
   took(session: Session, command: Command, us: number, endMs: number): void {
     if (us < this.slowUs || (command.flags & commandFlags.noSlowlog) !== 0) return;
-    const { stats } = this.#context.engine;
-    stats.slowCommands++;
-    stats.slowUs += us;
-    stats.slowUsMax = Math.max(stats.slowUsMax, us);
+    this.#context.engine.stats.countSlowCommand(command.id, us);
     this.#add(this.slow, session, command, us, endMs);
   }
 

@@ -1,5 +1,6 @@
 /** Server-wide counters, and per-command counters indexed by command id. */
 import type { Session } from '../session.ts';
+import { RecentPeak } from './recent-peak.ts';
 import { SnapshotSizes } from './snapshot-sizes.ts';
 
 const outputLimitTimesMax = 100;
@@ -9,16 +10,24 @@ export class CommandStats {
   readonly usec: Float64Array;
   readonly rejected: Float64Array;
   readonly failed: Float64Array;
+  /** The calls that entered the slow log, and their total and maximum durations. */
+  readonly slowCalls: Float64Array;
+  readonly slowUs: Float64Array;
+  readonly slowUsMax: Float64Array;
 
   constructor(commands: number) {
     this.calls = new Float64Array(commands);
     this.usec = new Float64Array(commands);
     this.rejected = new Float64Array(commands);
     this.failed = new Float64Array(commands);
+    this.slowCalls = new Float64Array(commands);
+    this.slowUs = new Float64Array(commands);
+    this.slowUsMax = new Float64Array(commands);
   }
 
   reset(): void {
     for (const column of [this.calls, this.usec, this.rejected, this.failed]) column.fill(0);
+    for (const column of [this.slowCalls, this.slowUs, this.slowUsMax]) column.fill(0);
   }
 }
 
@@ -26,6 +35,9 @@ export class Stats {
   readonly commands: CommandStats;
   /** CONFIG RESETSTAT leaves these alone, because they describe the data. */
   readonly snapshotSizes = new SnapshotSizes();
+  /** The largest query buffer and the most unsent output of any client. */
+  readonly inputPeak = new RecentPeak();
+  readonly outputPeak = new RecentPeak();
   /** Error replies by code (`ERR`, `WRONGTYPE`, …). */
   readonly errors = new Map<string, number>();
   commandsRun = 0;
@@ -48,6 +60,9 @@ export class Stats {
   hasRewriteFailed = false;
   queryLimitDisconnections = 0;
   evictedClients = 0;
+  /** How often a session's share of the reply buffers has shrunk and grown. */
+  replyShrinks = 0;
+  replyExpansions = 0;
   bytesIn = 0;
   bytesOut = 0;
   /** Bytes received from the primary, and bytes sent to replicas. */
@@ -97,15 +112,29 @@ export class Stats {
     session.lastInteractionMs = nowMs;
     session.lastReadMs = nowMs;
     session.bytesRead += bytes;
+    session.reads++;
     if (session.isForwarded) return;
     this.bytesIn += bytes;
     this.reads++;
   }
 
-  countInputPass(requests: number): void {
+  countInputPass(session: Session, requests: number): void {
     this.inputPasses++;
-    if (requests > 0) this.pipelines++;
+    if (requests === 0) return;
+    this.pipelines++;
     this.pipelinedRequests += requests;
+    session.pipelines++;
+    session.pipelinedRequests += requests;
+  }
+
+  countSlowCommand(id: number, us: number): void {
+    const { commands } = this;
+    this.slowCommands++;
+    this.slowUs += us;
+    this.slowUsMax = Math.max(this.slowUsMax, us);
+    commands.slowCalls[id]++;
+    commands.slowUs[id] += us;
+    commands.slowUsMax[id] = Math.max(commands.slowUsMax[id], us);
   }
 
   countOutputLimitDisconnection(nowUs: number): void {
@@ -140,6 +169,8 @@ export class Stats {
     this.outputLimitTimesUs.length = 0;
     this.queryLimitDisconnections = 0;
     this.evictedClients = 0;
+    this.replyShrinks = 0;
+    this.replyExpansions = 0;
     this.bytesIn = 0;
     this.bytesOut = 0;
     this.replicationBytesIn = 0;

@@ -259,7 +259,7 @@ export class SourceLink extends UpstreamLink {
     this.#session.database = position.database;
     this.#hasCopy = false;
     this.#nextPass = undefined;
-    this.machine.online();
+    this.machine.online(this.nowMs);
     this.#change({ position, isPartial: false, isUp: true, failure: undefined });
   }
 

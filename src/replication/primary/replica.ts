@@ -331,6 +331,7 @@ export class Replica {
 
   #write(link: Connection, bytes: Uint8Array, start: number, end: number): boolean {
     this.#stats.replicationBytesOut += end - start;
+    this.connection.session.bytesWritten += end - start;
     return link.write(bytes, start, end);
   }
 }

@@ -10,17 +10,30 @@ export class LinkCarrier implements Carrier {
   isDestroyed = false;
   readonly isLocal = true;
   readonly isDraining = false;
-  readonly queryBytes = 0;
   readonly queryArgumentBytes = 0;
   readonly queryFreeBytes = 0;
   readonly heldBytes = 0;
-  readonly outputBytes = 0;
   readonly replyShareBytes = 0;
   readonly replyPeakBytes = 0;
   readonly #closed: () => void;
+  readonly #pendingBytes: () => number;
 
-  constructor(closed: () => void) {
+  /** `pendingBytes` returns the size of the input that has not been applied. */
+  constructor(closed: () => void, pendingBytes: () => number = () => 0) {
     this.#closed = closed;
+    this.#pendingBytes = pendingBytes;
+  }
+
+  get queryBytes(): number {
+    return this.#pendingBytes();
+  }
+
+  get outputBytes(): number {
+    return this.connection?.pendingBytes ?? 0;
+  }
+
+  get thread(): number | undefined {
+    return this.connection?.thread;
   }
 
   get remoteAddress(): string {

@@ -17,7 +17,7 @@ function acts(effects: readonly LinkEffect[]): string[] {
 function connected(): LinkStateMachine {
   const stateMachine = new LinkStateMachine('primary:6379', true);
   stateMachine.begun(nowMs, false);
-  stateMachine.online();
+  stateMachine.online(0);
   return stateMachine;
 }
 

@@ -60,6 +60,12 @@ export class LinkStateMachine {
    */
   lastIoMs = 0;
   downSinceMs = 0;
+  /** When the link last came up, and the total length of the outages that have ended. */
+  upSinceMs = 0;
+  outagesMs = 0;
+  /** Connection attempts in all, and in the current outage or else in the latest one. */
+  attempts = 0;
+  recentAttempts = 0;
   readonly #address: string;
   /** The number of immediate reconnects in the current second. */
   #fastRetries = 0;
@@ -82,6 +88,8 @@ export class LinkStateMachine {
     this.#isQuiet = isQuiet;
     this.#isAbsent = false;
     this.state = 'connecting';
+    this.attempts++;
+    this.recentAttempts++;
     this.lastIoMs = nowMs;
     return [this.#attemptLog(`Connecting to MASTER ${this.#address}`, 'notice')];
   }
@@ -125,7 +133,10 @@ export class LinkStateMachine {
 
   /** Called after this server has closed the connection, as the `disconnect` effect requested. */
   disconnected(nowMs: number): void {
-    if (this.state === 'connected') this.downSinceMs = nowMs;
+    if (this.state === 'connected') {
+      this.downSinceMs = nowMs;
+      this.recentAttempts = 0;
+    }
     this.state = 'connect';
   }
 
@@ -168,8 +179,10 @@ export class LinkStateMachine {
   }
 
   /** The sync is complete and streaming begins. */
-  online(): void {
+  online(nowMs: number): void {
     this.state = 'connected';
+    this.upSinceMs = nowMs;
+    if (this.downSinceMs > 0) this.outagesMs += Math.max(0, nowMs - this.downSinceMs);
     this.downSinceMs = 0;
     this.canResume = true;
     this.syncFailures.clear();

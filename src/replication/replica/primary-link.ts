@@ -22,6 +22,7 @@ import { Fence } from './fence.ts';
 import { Handshake, type HandshakeOutcome } from './handshake.ts';
 import { identityOf } from './identity.ts';
 import { LinkCarrier } from './link-carrier.ts';
+import type { LinkStateMachine } from './link-state-machine.ts';
 import { loadsFromSocket, PayloadReceiver, type SyncPoint } from './payload-receiver.ts';
 import { PrimaryStream } from './stream.ts';
 import { SyncBuffer } from './sync-buffer.ts';
@@ -89,7 +90,7 @@ export class PrimaryLink extends UpstreamLink {
     this.rollback = server.replication.rollback;
     this.syncBuffer = new SyncBuffer(server);
     this.#waits = new SyncWaits(server, this);
-    this.#carrier = new LinkCarrier(() => super.lost(''));
+    this.#carrier = new LinkCarrier(() => super.lost(''), () => this.stream.pendingBytes);
     const nowMs = server.engine.keyspace.nowMs;
     const reply = new ReplyWriter(new ReplyBuffers());
     this.session = new Session(server.clients.nextId(), reply, this.#carrier, nowMs);
@@ -122,6 +123,10 @@ export class PrimaryLink extends UpstreamLink {
 
   get downSinceMs(): number {
     return this.machine.downSinceMs;
+  }
+
+  get statistics(): Readonly<Pick<LinkStateMachine, 'attempts' | 'outagesMs' | 'recentAttempts' | 'upSinceMs'>> {
+    return this.machine;
   }
 
   /** True if our replication ID and offset are valid, so a partial resync may be attempted. */
@@ -198,6 +203,12 @@ export class PrimaryLink extends UpstreamLink {
   protected override heard(count: number): void {
     this.session.lastInteractionMs = this.lastIoMs;
     this.session.bytesRead += count;
+    this.session.reads++;
+  }
+
+  protected override send(bytes: Uint8Array): void {
+    this.session.bytesWritten += bytes.length;
+    super.send(bytes);
   }
 
   protected losePosition(): void {
@@ -397,7 +408,7 @@ export class PrimaryLink extends UpstreamLink {
   #online(): void {
     const { engine, replication } = this.#server;
     this.#receiver = undefined;
-    this.machine.online();
+    this.machine.online(this.nowMs);
     this.rollback.inSync();
     replication.startupData.superseded();
     replication.ownFiles.primaryVersion = '';

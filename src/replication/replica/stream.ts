@@ -119,6 +119,7 @@ export class PrimaryStream {
     } else {
       this.#keep(bytes, at, end);
       if (this.isBroken) return false;
+      this.#engine.stats.inputPeak.note(this.pendingBytes, this.#engine.keyspace.nowMs);
       this.#start = this.#run(this.#tail, this.#start, this.#end);
       this.#shrink();
     }
@@ -152,6 +153,7 @@ export class PrimaryStream {
     this.#unitAt = from;
     // Skip the commands of an open transaction, which are already queued.
     let at = from + this.#unitBytes;
+    let requests = 0;
     while (at < end && !this.isBroken) {
       if (this.#isAside(bytes[at])) {
         this.#settle(bytes);
@@ -164,6 +166,7 @@ export class PrimaryStream {
       }
       const alone = batch.gather(this.#engine, this.#parser, bytes, at, end);
       at = batch.position;
+      requests += batch.count + (alone > 0 ? 1 : 0);
       this.#runBatch(bytes);
       if (alone > 0) {
         at = this.#parser.position;
@@ -177,6 +180,7 @@ export class PrimaryStream {
         break;
       }
     }
+    this.#engine.stats.countInputPass(this.#session, requests);
     this.#settle(bytes);
     return this.#unitAt;
   }

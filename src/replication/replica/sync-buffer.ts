@@ -19,6 +19,7 @@ const backlogBytes = 4 * 1024 * 1024;
 export class SyncBuffer {
   /** Fixed for one connection, because the primary has been told. */
   limitBytes = 0;
+  peakBytes = 0;
   readonly #server: ReplicationHost;
   #blocks: Backlog | undefined;
   #offset = 0;
@@ -50,6 +51,7 @@ export class SyncBuffer {
   add(bytes: Uint8Array, start: number, end: number): void {
     this.#blocks ??= new Backlog(0, backlogBytes);
     this.#blocks.append(bytes, start, end);
+    this.peakBytes = Math.max(this.peakBytes, this.length);
   }
 
   /** Removes the oldest bytes. They are valid until the next `add`. */

@@ -372,12 +372,14 @@ export class Clients {
   /** Closes a client whose replies are over the limit of its class. */
   checkOutput(connection: ClientConnection): void {
     const { session } = connection;
+    const { keyspace, stats } = this.#server.engine;
     const limit = this.#outputLimits[classOf(session)];
     const bytes = overflowBytes(session);
+    stats.outputPeak.note(bytes, keyspace.nowMs);
     let isOver =
       bytes >= this.#hardBytes(session) || connection.outputBytes > this.#pendingBytesMax(session);
     if (limit.softBytes > 0 && bytes >= limit.softBytes) {
-      const { nowMs } = this.#server.engine.keyspace;
+      const { nowMs } = keyspace;
       if (session.overSoftLimitSinceMs === 0) session.overSoftLimitSinceMs = nowMs;
       else if (secondsSince(session.overSoftLimitSinceMs, nowMs) > limit.softSeconds) isOver = true;
     } else {

@@ -107,7 +107,11 @@ export abstract class ConnectionOutput {
   }
 
   protected resizeShare(nowMs: number): void {
-    this.#share.resize(this.#server.engine.switches, this.outputBytes, nowMs);
+    const { stats, switches } = this.#server.engine;
+    const had = this.#share.bytes;
+    this.#share.resize(switches, this.outputBytes, nowMs);
+    if (this.#share.bytes < had) stats.replyShrinks++;
+    if (this.#share.bytes > had) stats.replyExpansions++;
   }
 
   // Sending.

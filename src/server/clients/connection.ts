@@ -125,6 +125,7 @@ export class ClientConnection
       }
     } else {
       this.#keep(bytes, start, end);
+      this.#noteInput();
       if (this.throttle.isOn) this.throttle.update();
       if (server.clients.allowsQuery(this)) this.#runTail();
     }
@@ -144,6 +145,12 @@ export class ClientConnection
       this.route?.isDirect !== false &&
       this.mayRun()
     );
+  }
+
+  /** A large request may have ended before the next tick or INFO could see it. */
+  #noteInput(): void {
+    const { keyspace, stats } = this.#server.engine;
+    stats.inputPeak.note(this.#query.size, keyspace.nowMs);
   }
 
   #countRead(length: number): void {
@@ -217,8 +224,7 @@ export class ClientConnection
   }
 
   get thread(): number | undefined {
-    const hasThreads = (this.#server.platform.network.threads ?? []).length > 0;
-    return hasThreads ? (this.link.thread ?? 0) : undefined;
+    return this.link.thread;
   }
 
   get isDestroyed(): boolean {
@@ -376,6 +382,7 @@ export class ClientConnection
     if (this.throttle.isOn) this.resumeSoon();
     const idleSeconds =
       Math.floor(nowMs / 1000) - Math.floor(this.session.lastInteractionMs / 1000);
+    this.#noteInput();
     const had = this.#query.bytes.length;
     this.#query.shrink(idleSeconds, this.#query.length === 0 ? 0 : this.#parser.wantedBytes);
     this.#dropped(had - this.#query.bytes.length);
@@ -422,7 +429,7 @@ export class ClientConnection
     const { engine } = this.#server;
     this.#inPlaceBytes = end - start;
     this.#isRunning = true;
-    engine.stats.countInputPass(1);
+    engine.stats.countInputPass(session, 1);
     batch.open(engine, i);
     execute(engine, session, batch.commands[i]);
     this.#isRunning = false;

@@ -68,7 +68,7 @@ export class RequestRunner {
       }
       if (why !== 'full') break;
     }
-    engine.stats.countInputPass(requests);
+    engine.stats.countInputPass(session, requests);
     this.afterRun?.();
     return at;
   }

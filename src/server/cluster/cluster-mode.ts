@@ -366,6 +366,10 @@ export class ClusterMode implements ClusterService {
     return this.bus.linksOverLimit;
   }
 
+  get slotMigrationCount(): number {
+    return this.cluster.slotMigrations.jobs.filter(({ isFinished }) => !isFinished).length;
+  }
+
   pendingBytes(link: BusLink): number {
     return this.bus.pendingBytes(link);
   }

@@ -23,8 +23,8 @@ export function clientsSection(node: Runtime): InfoSection {
     fields: () => {
       const { clients, config, engine, peers } = node;
       const { blocking, sessions, waits } = engine;
-      let inputMax = 0;
-      let outputMax = 0;
+      let inputMax = engine.stats.inputPeak.at(engine.keyspace.nowMs);
+      let outputMax = engine.stats.outputPeak.at(engine.keyspace.nowMs);
       let deadlines = 0;
       let subscribers = 0;
       let active = 0;
@@ -37,7 +37,7 @@ export function clientsSection(node: Runtime): InfoSection {
         if (!isForwarded && engine.keyspace.nowMs - lastReadMs < activeMs) active++;
       }
       return [
-        ['connected_clients', sessions.size - peers.replicas - peers.primaries - clients.adopted],
+        ['connected_clients', sessions.size - peers.replicas - clients.adopted],
         ['cluster_connections', peers.busConnections],
         ['maxclients', config.integer('maxclients')],
         ['client_recent_max_input_buffer', inputMax],

@@ -51,23 +51,36 @@ function paceFields({ writePace }: Server): InfoField[] {
   ];
 }
 
+/** As in Redis, the snapshot for a full sync counts as a background save. */
 function rdbFields({ engine, loading, saving, snapshots }: Server): InfoField[] {
+  const { latest, running, startedMs } = snapshots;
+  const sync = latest.get('replicas');
+  const isSyncLatest = sync !== undefined && sync.endedMs > (latest.get('rdb')?.endedMs ?? 0);
+  const lastSeconds = isSyncLatest ? secondsBetween(sync.startedMs, sync.endedMs) : saving.latestSeconds;
+  const currentSeconds =
+    running === 'replicas' && startedMs !== undefined
+      ? secondsBetween(startedMs, engine.keyspace.nowMs)
+      : saving.runningSeconds;
   return [
     ['rdb_changes_since_last_save', engine.stats.dirty],
-    ['rdb_bgsave_in_progress', saving.isInProgress || snapshots.running === 'replicas' ? 1 : 0],
+    ['rdb_bgsave_in_progress', saving.isInProgress || running === 'replicas' ? 1 : 0],
     ['rdb_last_save_time', saving.lastSaveSeconds],
     ['rdb_last_bgsave_status', saving.isOk ? 'ok' : 'err'],
-    ['rdb_last_bgsave_time_sec', saving.latestSeconds],
-    ['rdb_current_bgsave_time_sec', saving.runningSeconds],
+    ['rdb_last_bgsave_time_sec', lastSeconds],
+    ['rdb_current_bgsave_time_sec', currentSeconds],
     ['rdb_saves', saving.saves],
     ['rdb_saves_consecutive_failures', saving.failuresInARow],
-    ['rdb_last_cow_size', saving.latestCopiedBytes],
+    ['rdb_last_cow_size', isSyncLatest ? sync.copiedBytes : saving.latestCopiedBytes],
     ['rdb_last_load_keys_expired', loading.keysExpired],
     ['rdb_last_load_keys_loaded', loading.keysLoaded],
   ];
 }
 
-function aofFields({ aof: { log, rewrite }, engine }: Server): InfoField[] {
+function secondsBetween(fromMs: number, toMs: number): number {
+  return Math.floor(toMs / 1000) - Math.floor(fromMs / 1000);
+}
+
+function aofFields({ aof: { log, rewrite }, engine, snapshots }: Server): InfoField[] {
   const nowSeconds = Math.floor(engine.keyspace.nowMs / 1000);
   const { isRunning, startedSeconds } = rewrite;
   return [
@@ -80,7 +93,7 @@ function aofFields({ aof: { log, rewrite }, engine }: Server): InfoField[] {
     ['aof_rewrites', rewrite.count],
     ['aof_rewrites_consecutive_failures', rewrite.failuresInARow],
     ['aof_last_write_status', log.writer.problem === undefined ? 'ok' : 'err'],
-    ['aof_last_cow_size', 0],
+    ['aof_last_cow_size', snapshots.latest.get('aof')?.copiedBytes ?? 0],
   ];
 }
 

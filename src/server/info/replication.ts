@@ -39,6 +39,7 @@ function linkFields({ config, engine, replication }: Server, link: PrimaryLink):
     ['master_sync_in_progress', link.isSyncing ? 1 : 0],
     ['slave_read_repl_offset', link.readOffset],
     ['slave_repl_offset', replication.offset],
+    ...linkStatistics(link, nowMs),
   ];
   if (link.isSyncing && link.transfer !== undefined) {
     const { receivedBytes, totalBytes } = link.transfer;
@@ -80,6 +81,25 @@ function linkFields({ config, engine, replication }: Server, link: PrimaryLink):
   return fields;
 }
 
+function linkStatistics(link: PrimaryLink, nowMs: number): InfoField[] {
+  const { downSinceMs, session, statistics, syncBuffer } = link;
+  const { attempts, outagesMs, recentAttempts, upSinceMs } = statistics;
+  const downMs = outagesMs + (downSinceMs === 0 ? 0 : Math.max(0, nowMs - downSinceMs));
+  const fields: InfoField[] = [
+    ['replica_full_sync_buffer_size', syncBuffer.length],
+    ['replica_full_sync_buffer_peak', syncBuffer.peakBytes],
+    ['master_current_sync_attempts', recentAttempts],
+    ['master_total_sync_attempts', attempts],
+    ['total_disconnect_time_sec', Math.floor(downMs / secondMs)],
+  ];
+  if (link.state !== 'connected') return fields;
+  return [
+    ...fields,
+    ['master_link_up_since_seconds', secondsSince(upSinceMs, nowMs)],
+    ['master_client_io_thread', session.carrier.thread ?? 0],
+  ];
+}
+
 function replicaFields({ config, replication }: Server): InfoField[] {
   const { replicas } = replication;
   const fields: InfoField[] = [['connected_slaves', replicas.count]];
@@ -92,7 +112,8 @@ function replicaFields({ config, replication }: Server): InfoField[] {
     const lag = isOnline ? replicas.lagSeconds(replica) : 0;
     fields.push([
       `slave${number++}`,
-      `ip=${host},port=${port},state=${reportedState},offset=${ackOffset},lag=${lag}`,
+      `ip=${host},port=${port},state=${reportedState},offset=${ackOffset},lag=${lag},` +
+ `io-thread=${replica.connection.session.carrier.thread ?? 0}`,
     ]);
   }
   return fields;

@@ -15,6 +15,7 @@ export function sentinelSection(node: SentinelNode): InfoSection {
         ['sentinel_masters', primaries.size],
         ['sentinel_tilt', isTilted ? 1 : 0],
         ['sentinel_tilt_since_seconds', isTilted ? Math.floor((nowMs - tiltedMs) / 1000) : -1],
+        ['sentinel_total_tilt', state.tilts],
         ['sentinel_running_scripts', scripts.runningCount],
         ['sentinel_scripts_queue_length', scripts.jobs.length],
         ['sentinel_simulate_failure_flags', simulated],

@@ -229,7 +229,7 @@ export class SentinelNode extends Runtime implements SentinelMachine {
   refuseReply(): void {}
 
   get peers(): Peers {
-    return { replicas: 0, primaries: 0, busConnections: 0 };
+    return { replicas: 0, busConnections: 0 };
   }
 
   /** A server has two links. Another Sentinel has one, which all its primaries share. */

@@ -51,7 +51,7 @@ test('a dying thread closes its clients, and the server continues without it', (
       assert.equal(server.ask('INCR', 'n'), undefined);
       assert.equal(server.ask('GET', 'n'), '1');
     }
-    assert.doesNotMatch(String(server.ask('CLIENT', 'INFO')), /io-thread/);
+    assert.match(String(server.ask('CLIENT', 'INFO')), / io-thread=0 /);
     const reported = server.machine.lines.filter((text) =>
       text.includes('Its connections were closed'),
     );

@@ -39,6 +39,7 @@ export function infoText(text: string): string {
   return lines
     .filter((line) => infoLines.test(line) && !unsteadyLines.test(line))
     .map((line) => line.replace(/(avg_ttl|usec|usec_per_call)=-?[\d.]+,?/g, ''))
+    .map((line) => line.replace(/,slowlog_.*/, ''))
     .sort()
     .join('\n');
 }
