@@ -7,6 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Field, ownFields } from './info-fields.ts';
 import { code, page, table } from './markdown.ts';
+import { type Unmeasured, unmeasuredFields } from './unmeasured-fields.ts';
 
 /** A field with one of these prefixes exists only in Starling, so it needs a description. */
 const ownPrefix = /^(?:backup|lost_writes|raft|shard|sync_writes|starling)_/;
@@ -15,14 +16,30 @@ export function infoPage(root: string): string {
   checkNames(fieldsInSource(root));
   const row = ([name, meaning]: Field): string[] => [code(name), meaning];
   return page('INFO fields', 'scripts/reference/info-fields.ts', [
-    '`INFO` has the sections and fields of Redis. This page describes the fields that Starling adds. ' +
+    '`INFO` has the sections and fields of Redis. This page describes the fields that Starling adds, and ' +
+      'lists [those of Redis that it does not measure](#fields-that-are-not-measured). ' +
       'The numeric fields are also exported as [Prometheus metrics](metrics.md).',
     ...ownFields.flatMap(({ fields, introduction, title }) => [
       `## ${title}`,
       introduction,
       table(['Field', 'Meaning'], fields.map(row)),
     ]),
+    '## Fields that are not measured',
+    'These fields of `INFO`, `MEMORY STATS`, `CLIENT LIST` and `CLUSTER INFO` describe mechanisms that ' +
+      'Starling does not have. Do not base an alert on them.',
+    table(['Fields', 'Value', 'Reason'], unmeasuredFields.map(unmeasuredRow)),
   ]);
+}
+
+function unmeasuredRow({ fields, is, reason }: Unmeasured): string[] {
+  const reports = new Map<string, string[]>();
+  for (const field of fields) {
+    const at = field.lastIndexOf(' ');
+    const report = field.slice(0, at).replace('db*', 'keyspace');
+    reports.set(report, [...(reports.get(report) ?? []), code(field.slice(at + 1))]);
+  }
+  const lists = [...reports].map(([report, names]) => `${report}: ${names.join(', ')}`);
+  return [lists.join('. '), is, reason];
 }
 
 function fieldsInSource(root: string): Set<string> {
