@@ -78,15 +78,13 @@ export const unmeasuredFields: readonly Unmeasured[] = [
       'Snapshots run in threads, which count toward `used_cpu_sys` and `used_cpu_user`. Only a Sentinel, which starts processes for its scripts, reports more than 0',
   },
   {
-    fields: [
-      'running',
-      'current_job_keys',
-      'current_job_trimmed',
-    ].map((name) => `CLUSTER INFO cluster_slot_migration_active_trim_${name}`).concat(
-      ['started', 'completed', 'cancelled'].map(
-        (name) => `CLUSTER INFO cluster_slot_migration_stats_active_trim_${name}`,
+    fields: ['running', 'current_job_keys', 'current_job_trimmed']
+      .map((name) => `CLUSTER INFO cluster_slot_migration_active_trim_${name}`)
+      .concat(
+        ['started', 'completed', 'cancelled'].map(
+          (name) => `CLUSTER INFO cluster_slot_migration_stats_active_trim_${name}`,
+        ),
       ),
-    ),
     is: 'absent',
     reason: 'The keys of a migrated slot are deleted without trim jobs',
   },

@@ -160,7 +160,11 @@ export function replyLinks(
 
 // CLUSTER INFO
 
-export function infoText(cluster: ClusterView, linksOverLimit: number, migrations?: number): string {
+export function infoText(
+  cluster: ClusterView,
+  linksOverLimit: number,
+  migrations?: number,
+): string {
   const fields = infoFields(cluster, linksOverLimit);
   if (migrations !== undefined) fields.push(['cluster_slot_migration_active_tasks', migrations]);
   return fields.map(([name, value]) => `${name}:${value}\r\n`).join('');

@@ -61,7 +61,7 @@ export function clientLine(engine: Engine, session: Session, hidesNames = false)
     `resp=${session.protocol} lib-name=${untilNul(session.libName)} ` +
     `lib-ver=${untilNul(session.libVersion)}` +
     ` io-thread=${carrier.thread ?? 0} watch=${session.watchedKeys} ` +
- `tot-net-in=${session.bytesRead} ` +
+    `tot-net-in=${session.bytesRead} ` +
     `tot-net-out=${session.bytesWritten} tot-cmds=${session.commandsRun} ` +
     `read-events=${session.reads} avg-pipeline-len-sum=${session.pipelinedRequests} ` +
     `avg-pipeline-len-cnt=${session.pipelines} omem-shared=0 omem-unshared=0`

@@ -150,7 +150,7 @@ test('RESET restores the initial state of a session, except for its library info
       'multi-mem=0 rbs=16384 rbp=0 obl=0 oll=0 omem=0 tot-mem=20483 events=r cmd=reset ' +
       'user=default redir=-1 resp=2 lib-name=lib lib-ver= io-thread=0 watch=0 tot-net-in=0 ' +
       'tot-net-out=0 tot-cmds=13 read-events=0 avg-pipeline-len-sum=0 avg-pipeline-len-cnt=0 ' +
- 'omem-shared=0 omem-unshared=0',
+      'omem-shared=0 omem-unshared=0',
   );
   assert.equal(engine.watched.watchers, 0);
 });

@@ -42,7 +42,11 @@ const largeBuffers: readonly (readonly [keyof BufferMetrics, title: string, advi
   ],
 ];
 
-export function memoryReport(figures: MemoryMetrics, buffers: BufferMetrics, clients: number): string {
+export function memoryReport(
+  figures: MemoryMetrics,
+  buffers: BufferMetrics,
+  clients: number,
+): string {
   return `${diagnosis(figures, buffers, clients)}\n${breakdown(figures)}`;
 }
 
@@ -65,7 +69,11 @@ function diagnosis(figures: MemoryMetrics, buffers: BufferMetrics, clients: numb
   if (used < usedMin) {
     return `Only ${humanBytes(used)} of memory is in use, which is too little to analyze.\n`;
   }
-  const findings = [...otherBuffers(buffers), ...clientBuffers(figures, clients), ...allocation(figures)];
+  const findings = [
+    ...otherBuffers(buffers),
+    ...clientBuffers(figures, clients),
+    ...allocation(figures),
+  ];
   if (findings.length === 0) return 'No memory issues were detected.\n';
   return `The following memory issues were detected:\n\n${findings
     .map((finding) => ` * ${finding}\n`)

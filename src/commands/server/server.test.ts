@@ -185,8 +185,14 @@ test('MEMORY DOCTOR finds peaks, fragmentation and large buffers', () => {
   assert.match(memoryReport({ ...figures, used: mebibyte }, buffers, 10), /too little/);
   assert.match(memoryReport({ ...figures, peak: 200 * mebibyte }, buffers, 10), /Peak memory/);
   assert.match(memoryReport({ ...figures, active: 200 * mebibyte }, buffers, 10), /Fragmentation/);
-  assert.match(memoryReport({ ...figures, resident: 200 * mebibyte }, buffers, 10), /Resident memory/);
-  assert.match(memoryReport({ ...figures, used: mebibyte }, buffers, 10), /3\.00M +JavaScript heap/);
+  assert.match(
+    memoryReport({ ...figures, resident: 200 * mebibyte }, buffers, 10),
+    /Resident memory/,
+  );
+  assert.match(
+    memoryReport({ ...figures, used: mebibyte }, buffers, 10),
+    /3\.00M +JavaScript heap/,
+  );
   assert.match(memoryReport(figures, buffers, 1), /Client buffers: 1\.00M/);
 });
 

@@ -57,7 +57,7 @@ function commandFields({ registry, stats }: Engine): InfoField[] {
       `cmdstat_${registry.byId(id).name}`,
       `calls=${calls[id]},usec=${Math.floor(usec[id])},usec_per_call=${perCall.toFixed(2)},` +
         `rejected_calls=${rejected[id]},failed_calls=${failed[id]}` +
- slowText(stats.commands, id),
+        slowText(stats.commands, id),
     ]);
   }
   return fields;

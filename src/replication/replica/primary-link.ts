@@ -90,7 +90,10 @@ export class PrimaryLink extends UpstreamLink {
     this.rollback = server.replication.rollback;
     this.syncBuffer = new SyncBuffer(server);
     this.#waits = new SyncWaits(server, this);
-    this.#carrier = new LinkCarrier(() => super.lost(''), () => this.stream.pendingBytes);
+    this.#carrier = new LinkCarrier(
+      () => super.lost(''),
+      () => this.stream.pendingBytes,
+    );
     const nowMs = server.engine.keyspace.nowMs;
     const reply = new ReplyWriter(new ReplyBuffers());
     this.session = new Session(server.clients.nextId(), reply, this.#carrier, nowMs);
@@ -125,7 +128,9 @@ export class PrimaryLink extends UpstreamLink {
     return this.machine.downSinceMs;
   }
 
-  get statistics(): Readonly<Pick<LinkStateMachine, 'attempts' | 'outagesMs' | 'recentAttempts' | 'upSinceMs'>> {
+  get statistics(): Readonly<
+    Pick<LinkStateMachine, 'attempts' | 'outagesMs' | 'recentAttempts' | 'upSinceMs'>
+  > {
     return this.machine;
   }
 

@@ -56,7 +56,9 @@ function rdbFields({ engine, loading, saving, snapshots }: Server): InfoField[] 
   const { latest, running, startedMs } = snapshots;
   const sync = latest.get('replicas');
   const isSyncLatest = sync !== undefined && sync.endedMs > (latest.get('rdb')?.endedMs ?? 0);
-  const lastSeconds = isSyncLatest ? secondsBetween(sync.startedMs, sync.endedMs) : saving.latestSeconds;
+  const lastSeconds = isSyncLatest
+    ? secondsBetween(sync.startedMs, sync.endedMs)
+    : saving.latestSeconds;
   const currentSeconds =
     running === 'replicas' && startedMs !== undefined
       ? secondsBetween(startedMs, engine.keyspace.nowMs)

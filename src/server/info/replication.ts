@@ -113,7 +113,7 @@ function replicaFields({ config, replication }: Server): InfoField[] {
     fields.push([
       `slave${number++}`,
       `ip=${host},port=${port},state=${reportedState},offset=${ackOffset},lag=${lag},` +
- `io-thread=${replica.connection.session.carrier.thread ?? 0}`,
+        `io-thread=${replica.connection.session.carrier.thread ?? 0}`,
     ]);
   }
   return fields;
