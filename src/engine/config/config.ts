@@ -107,6 +107,8 @@ export class Config implements CheckContext {
 
   /** Entries by name, in table order. Each alias directly follows its directive. */
   readonly #entries = new Map<string, Entry>();
+  /** The entries that patterns can match. Metrics scrapers ask for all of them. */
+  #listed: readonly Entry[] | undefined;
   readonly #valkeyNames = new Map<string, Entry>();
   readonly #configured = new Set<Slot>();
   readonly #touched = new Set<Slot>();
@@ -259,16 +261,19 @@ export class Config implements CheckContext {
    * aliases that are not hidden, in table order. No name appears twice.
    */
   get(patterns: readonly string[]): (readonly [name: string, value: string])[] {
-    const found = new Map<string, readonly [string, string]>();
+    const found: (readonly [string, string])[] = [];
+    // Only different patterns can find a name twice.
+    const seen = patterns.length > 1 ? new Set<string>() : undefined;
     for (const pattern of new Set(patterns)) {
       const glob = untilNul(pattern);
       const entries = isGlob(glob) ? this.#matching(glob) : this.#named(pattern);
       for (const { name, slot } of entries) {
-        const key = asciiLower(name);
-        if (!found.has(key)) found.set(key, [name, slot.get()]);
+        if (seen?.has(asciiLower(name))) continue;
+        seen?.add(asciiLower(name));
+        found.push([name, slot.get()]);
       }
     }
-    return [...found.values()];
+    return found;
   }
 
   /** CONFIG SET, which is atomic. Returns undefined on success, or the error reply. */
@@ -387,10 +392,13 @@ export class Config implements CheckContext {
     return entry === undefined ? [] : [{ ...entry, name }];
   }
 
-  #matching(pattern: string): Entry[] {
+  #matching(pattern: string): readonly Entry[] {
+    this.#listed ??= [...this.#entries.values()].filter(({ slot }) => {
+      return slot.row.flags?.includes('hidden') !== true;
+    });
+    if (pattern === '*') return this.#listed;
     const glob = latin1Bytes(pattern);
-    return [...this.#entries.values()].filter(({ bytes, slot }) => {
-      if (slot.row.flags?.includes('hidden') === true) return false;
+    return this.#listed.filter(({ bytes }) => {
       return globMatch(glob, 0, glob.length, bytes, 0, bytes.length, true);
     });
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { humanBytes, type InfoSection, infoText } from './info.ts';
+import { humanBytes, type InfoField, type InfoSection, infoText } from './info.ts';
 
 const section = (name: string, shown: InfoSection['shown']): InfoSection => ({
   names: [name],
@@ -34,6 +34,26 @@ test('sections are selected by name in any case, and appear once, in their own o
   assert.deepEqual(shown('everything'), ['SERVER', 'CPU', 'COMMANDSTATS']);
   assert.deepEqual(shown('all', 'debug'), ['SERVER', 'CPU', 'COMMANDSTATS', 'DEBUG']);
   assert.equal(infoText(sections, ['nothing']), '');
+});
+
+test('a section shows its current fields, whatever it showed before', () => {
+  const fields: InfoField[] = [];
+  const changing = { ...section('x', 'default'), fields: () => fields };
+  for (const lines of [
+    '',
+    'a:1 b:2',
+    'a:1 b:2',
+    'a:1 b:3',
+    'a:1',
+    'a:1 b:3',
+    'c:1 b:3',
+    'b:3',
+    '',
+  ]) {
+    const words = lines.match(/\S+/g) ?? [];
+    fields.splice(0, 2, ...words.map((word): InfoField => [word[0], word[2]]));
+    assert.equal(infoText([changing], []), ['# X', ...words, ''].join('\r\n'));
+  }
 });
 
 test('byte counts are shown with a suitable unit', () => {

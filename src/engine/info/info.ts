@@ -37,14 +37,41 @@ export function infoText(sections: readonly InfoSection[], words: readonly strin
       if (shown === 'named') return false;
       return isAll || (shown === 'default' && asked.has('default'));
     })
-    .map(({ title, fields }) => `# ${title}\r\n${linesOf(fields())}`)
+    .map(sectionText)
     .join('\r\n');
 }
 
-function linesOf(fields: readonly InfoField[]): string {
-  let lines = '';
-  for (const field of fields) lines += `${field[0]}:${field[1]}\r\n`;
-  return lines;
+/** A section as it was last formatted. */
+interface Formatted {
+  fields: readonly InfoField[];
+  readonly lines: string[];
+  text: string;
+}
+
+const formatted = new WeakMap<InfoSection, Formatted>();
+
+/**
+ * Formatting takes a third of INFO's time, and few values change between two calls. All values are
+ * read each time, and a line is reused only if its name and value are the same.
+ */
+function sectionText(section: InfoSection): string {
+  const fields = section.fields();
+  const latest = formatted.get(section) ?? { fields: [], lines: [], text: '' };
+  if (latest.text === '') formatted.set(section, latest);
+  const { fields: before, lines } = latest;
+  let isSame = latest.text !== '' && fields.length === before.length;
+  for (let i = 0; i < fields.length; i++) {
+    const field = fields[i];
+    if (i < before.length && field[0] === before[i][0] && field[1] === before[i][1]) continue;
+    // Unlike concatenation, `join` returns a flat string, which is cheap to copy again.
+    lines[i] = [field[0], ':', field[1], '\r\n'].join('');
+    isSame = false;
+  }
+  if (isSame) return latest.text;
+  lines.length = fields.length;
+  latest.fields = fields.slice();
+  latest.text = `# ${section.title}\r\n${lines.join('')}`;
+  return latest.text;
 }
 
 const unit = 1024;
