@@ -42,30 +42,33 @@ export function nodesText(
 
 export function replySlots(cluster: ClusterView, reply: ReplyWriter, view: ClientView): void {
   const { ranges } = cluster.slots;
+  const isListed = (replica: ClusterNode): boolean =>
+    !replica.hasFailed && offsetOf(cluster, replica) > 0;
   reply.array(ranges.length);
   for (const { first, last, owner } of ranges) {
-    const replicas = owner.replicas.filter(
-      (each) => !each.hasFailed && offsetOf(cluster, each) > 0,
-    );
-    reply.array(3 + replicas.length);
+    let count = 3;
+    for (const replica of owner.replicas) if (isListed(replica)) count++;
+    reply.array(count);
     reply.integer(first);
     reply.integer(last);
-    for (const node of [owner, ...replicas]) replyEndpoint(reply, node, view);
+    replyEndpoint(reply, owner, view);
+    for (const replica of owner.replicas)
+      if (isListed(replica)) replyEndpoint(reply, replica, view);
   }
 }
 
 function replyEndpoint(reply: ReplyWriter, node: ClusterNode, view: ClientView): void {
   const { host, port } = view.addressOf(node);
-  const more: [string, string][] = [];
-  if (view.prefers !== 'ip') more.push(['ip', host]);
-  if (view.prefers !== 'hostname' && node.hostname !== '') more.push(['hostname', node.hostname]);
+  const addsIp = view.prefers !== 'ip';
+  const addsHostname = view.prefers !== 'hostname' && node.hostname !== '';
   reply.array(4);
   if (view.prefers === 'unknown-endpoint') reply.nullBulk();
-  else reply.bulkText(preferredHost(node, view));
+  else reply.bulkText(addsIp ? preferredHost(node, view) : host);
   reply.integer(port);
   reply.bulkText(node.id);
-  reply.map(more.length);
-  for (const words of more) for (const word of words) reply.bulkText(word);
+  reply.map((addsIp ? 1 : 0) + (addsHostname ? 1 : 0));
+  if (addsIp) replyField(reply, 'ip', host);
+  if (addsHostname) replyField(reply, 'hostname', node.hostname);
 }
 
 function offsetOf({ myself, roles }: ClusterView, node: ClusterNode): number {
@@ -128,11 +131,13 @@ function shardFields(cluster: ClusterView, node: ClusterNode, view: ClientView):
 
 export function replyFields(reply: ReplyWriter, fields: Fields): void {
   reply.map(fields.length);
-  for (const [name, value] of fields) {
-    reply.bulkText(name);
-    if (typeof value === 'number') reply.integer(value);
-    else reply.bulkText(value);
-  }
+  for (const field of fields) replyField(reply, field[0], field[1]);
+}
+
+function replyField(reply: ReplyWriter, name: string, value: string | number): void {
+  reply.bulkText(name);
+  if (typeof value === 'number') reply.integer(value);
+  else reply.bulkText(value);
 }
 
 // CLUSTER LINKS
