@@ -165,6 +165,7 @@ export class Server extends Runtime {
     this.replication.endTurn(end);
     if (this.keepsRaftDirectory()) this.raft?.settle();
     this.cluster?.ends.endTurn();
+    this.cluster?.bus.endTurn();
   }
 
   #writeLog(waiting: number): void {

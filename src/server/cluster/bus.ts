@@ -44,7 +44,7 @@ export class Bus implements BusOwner {
   readonly #mode: ClusterMode;
   readonly #listeners: Listeners;
   readonly #connections = new Map<BusLink, BusConnection>();
-  readonly #unsent: BusConnection[] = [];
+  #unsent: BusConnection[] = [];
   /** Forgets the request for a manual failover that waits, if there is one. */
   #cancelFailover: (() => void) | undefined;
 
@@ -151,12 +151,18 @@ export class Bus implements BusOwner {
   send(link: BusLink, bytes: Uint8Array): void {
     const bus = this.#connections.get(link);
     if (bus?.queue(bytes) !== true) return;
-    if (this.#unsent.length === 0) this.#server.platform.clock.soon(this.#flush);
+    if (this.#unsent.length === 0) this.#server.endTurnSoon(false);
     this.#unsent.push(bus);
   }
 
+  endTurn(): void {
+    if (this.#unsent.length > 0) this.#server.platform.network.batchWrites(this.#flush);
+  }
+
   readonly #flush = (): void => {
-    for (const bus of this.#unsent.splice(0)) bus.flush();
+    const unsent = this.#unsent;
+    this.#unsent = [];
+    for (const bus of unsent) bus.flush();
   };
 
   pendingBytes(link: BusLink): number {

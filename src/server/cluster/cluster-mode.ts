@@ -61,7 +61,7 @@ export class ClusterMode implements ClusterService {
   readonly #journal: JournalFile;
   /** The offset from the monotonic clock to the state machine's time. */
   readonly #baseMs: number;
-  readonly #effects: Effect[] = [];
+  #effects: Effect[] = [];
   #isPerforming = false;
   readonly #redirects: Redirects;
   /** The value of `cluster.version` when blocked clients were last checked for redirection. */
@@ -242,13 +242,13 @@ export class ClusterMode implements ClusterService {
 
   run(work: () => void): void {
     const { clock } = this.#server.platform;
-    for (const effect of this.cluster.input(this.nowMs, clock.nowMs(), work))
-      this.#effects.push(effect);
+    const effects = this.#effects;
+    for (const effect of this.cluster.input(this.nowMs, clock.nowMs(), work)) effects.push(effect);
     if (this.#isPerforming) return;
     this.#isPerforming = true;
-    for (let effect = this.#effects.shift(); effect !== undefined; effect = this.#effects.shift()) {
-      this.#perform(effect);
-    }
+    // An effect can cause another input, whose effects join the end of the list.
+    for (const effect of effects) this.#perform(effect);
+    this.#effects = [];
     this.#isPerforming = false;
   }
 
