@@ -93,7 +93,7 @@ async function idle(): Promise<void> {
   };
   const rows = new Map<string, Server[][]>();
   for (const [name, start] of Object.entries(deployments)) {
-    rows.set(name, await Promise.all(programs.map(start)));
+    rows.set(name, await Promise.all(programs.map((program) => start(program))));
   }
   await sleep(idleSettleMs);
   await reportShares(rows, () => sleep(idleRoundMs));

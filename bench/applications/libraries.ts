@@ -13,10 +13,10 @@ import { createAdapter as streamsAdapter } from '@socket.io/redis-streams-adapte
 import Bull from 'bull';
 import { createIORedisClient, Queue, Worker } from 'bullmq';
 import { RedisStore } from 'connect-redis';
-import { Redis } from 'ioredis';
+import { Cluster, Redis } from 'ioredis';
 import Keyv from 'keyv';
 import { RateLimiterRedis } from 'rate-limiter-flexible';
-import { createClient } from 'redis';
+import { createClient, createCluster } from 'redis';
 import { Server as SocketServer } from 'socket.io';
 import { randomSequence } from '../harness/commands.ts';
 import type { Clients } from '../harness/cpu-time.ts';
@@ -30,13 +30,15 @@ export interface Library {
   readonly title: string;
   /** In each round. */
   readonly operations: number;
-  readonly open: (port: number) => Promise<Clients>;
+  /** With `isCluster`, the port is that of any node of a cluster. */
+  readonly open: (port: number, isCluster?: boolean) => Promise<Clients>;
+  readonly needsOneServer?: boolean;
 }
 
 export const libraries: Readonly<Record<string, Library>> = {
   bullmq: { title: 'BullMQ, per job', operations: 1500, open: bullMq },
   bull: { title: 'Bull, per job', operations: 1500, open: bull },
-  celery: { title: 'Celery, per task', operations: 300, open: celery },
+  celery: { title: 'Celery, per task', operations: 300, open: celery, needsOneServer: true },
   limiter: { title: 'rate-limiter-flexible, per check', operations: 10_000, open: limiter },
   redlock: { title: 'Redlock, per lock', operations: 4000, open: redlock },
   sessions: { title: 'connect-redis, per page view', operations: 4000, open: sessions },
@@ -52,13 +54,19 @@ const retainedJobs = 1000;
 const payload = { user: 42, subject: 'Your order has shipped', text: 'x'.repeat(200) };
 const page = '<p>Some text of a page.</p>'.repeat(75);
 
+function ioredis(port: number, isCluster: boolean, options = {}): Redis | Cluster {
+  if (isCluster) return new Cluster([{ host, port }], { redisOptions: options });
+  return new Redis({ host, port, ...options });
+}
+
 /** Jobs have priorities, and the latest are retained. */
-async function bullMq(port: number): Promise<Clients> {
-  const redis = new Redis({ host, port, maxRetriesPerRequest: null });
+async function bullMq(port: number, isCluster = false): Promise<Clients> {
+  const redis = ioredis(port, isCluster, { maxRetriesPerRequest: null });
+  const name = isCluster ? '{mail}' : 'mail';
   const connection = createIORedisClient(redis as never);
-  const queue = new Queue('mail', { connection });
+  const queue = new Queue(name, { connection });
   const completed = new Arrivals();
-  const worker = new Worker('mail', async () => 'sent', { connection, concurrency: jobsInFlight });
+  const worker = new Worker(name, async () => 'sent', { connection, concurrency: jobsInFlight });
   worker.on('completed', completed.add);
   await worker.waitUntilReady();
   const add = (i: number) =>
@@ -73,8 +81,16 @@ async function bullMq(port: number): Promise<Clients> {
   };
 }
 
-async function bull(port: number): Promise<Clients> {
-  const queue = new Bull('mail', { redis: { host, port } });
+async function bull(port: number, isCluster = false): Promise<Clients> {
+  const clusters: Cluster[] = [];
+  const connect = () =>
+    clusters[
+      clusters.push(new Cluster([{ host, port }], { enableReadyCheck: false })) - 1
+    ] as never;
+  const options = isCluster
+    ? { prefix: '{bull}', createClient: connect }
+    : { redis: { host, port } };
+  const queue = new Bull('mail', options);
   const completed = new Arrivals();
   void queue.process(jobsInFlight, async () => 'sent');
   queue.on('completed', completed.add);
@@ -82,7 +98,10 @@ async function bull(port: number): Promise<Clients> {
   const add = () => queue.add(payload, { removeOnComplete: true });
   return {
     run: (jobs) => completed.after(jobs, repeat(jobs, jobsInFlight, add)),
-    close: () => queue.close(),
+    async close() {
+      await queue.close();
+      for (const cluster of clusters) cluster.disconnect();
+    },
   };
 }
 
@@ -109,8 +128,8 @@ async function celery(port: number): Promise<Clients> {
   return { run, close };
 }
 
-async function limiter(port: number): Promise<Clients> {
-  const storeClient = new Redis(port, host);
+async function limiter(port: number, isCluster = false): Promise<Clients> {
+  const storeClient = ioredis(port, isCluster);
   const limits = new RateLimiterRedis({ storeClient, points: 1e9, duration: 60 });
   const user = zipf(users, randomSequence());
   return {
@@ -119,16 +138,18 @@ async function limiter(port: number): Promise<Clients> {
   };
 }
 
-async function redlock(port: number): Promise<Clients> {
-  const redis = new Redis(port, host);
+async function redlock(port: number, isCluster = false): Promise<Clients> {
+  const redis = ioredis(port, isCluster);
   const locks = new Redlock([redis]);
   const hold = async (i: number) => (await locks.acquire([`order:${i}`], 5000)).release();
   return { run: (count) => repeat(count, 4, hold), close: () => redis.disconnect() };
 }
 
 /** One view at a time: it loads the session, and then saves or touches it. */
-async function sessions(port: number): Promise<Clients> {
-  const client = await createClient({ socket: { host, port } }).connect();
+async function sessions(port: number, isCluster = false): Promise<Clients> {
+  const node = { socket: { host, port } };
+  const client = isCluster ? createCluster({ rootNodes: [node] }) : createClient(node);
+  await client.connect();
   const store = new RedisStore({ client });
   const user = zipf(users, randomSequence());
   const view = async (i: number): Promise<void> => {
@@ -142,8 +163,10 @@ async function sessions(port: number): Promise<Clients> {
 }
 
 /** A cache of pages, which are stored after a miss. */
-async function keyv(port: number): Promise<Clients> {
-  const cache = new Keyv(new KeyvRedis(`redis://${host}:${port}`), { throwOnErrors: true });
+async function keyv(port: number, isCluster = false): Promise<Clients> {
+  const url = `redis://${host}:${port}`;
+  const store = new KeyvRedis(isCluster ? { rootNodes: [{ url }] } : url);
+  const cache = new Keyv(store, { throwOnErrors: true });
   const path = zipf(10 * users, randomSequence());
   const lookUp = async (): Promise<void> => {
     const key = `/pages/${path()}`;
@@ -153,21 +176,22 @@ async function keyv(port: number): Promise<Clients> {
   return { run: (lookups) => repeat(lookups, 4, lookUp), close: () => cache.disconnect() };
 }
 
-function pubSub(port: number): Promise<Clients> {
-  return socketServers(port, (connect) => pubSubAdapter(connect(), connect()) as never);
+function pubSub(port: number, isCluster = false): Promise<Clients> {
+  return socketServers(port, isCluster, (connect) => pubSubAdapter(connect(), connect()) as never);
 }
 
-function streams(port: number): Promise<Clients> {
-  return socketServers(port, (connect) => streamsAdapter(connect()));
+function streams(port: number, isCluster = false): Promise<Clients> {
+  return socketServers(port, isCluster, (connect) => streamsAdapter(connect()));
 }
 
 /** One of three Socket.IO servers sends a message, and the other two receive it. */
 async function socketServers(
   port: number,
-  adapt: (connect: () => Redis) => ReturnType<typeof streamsAdapter>,
+  isCluster: boolean,
+  adapt: (connect: () => Redis | Cluster) => ReturnType<typeof streamsAdapter>,
 ): Promise<Clients> {
-  const connections: Redis[] = [];
-  const connect = (): Redis => connections[connections.push(new Redis(port, host)) - 1];
+  const connections: (Redis | Cluster)[] = [];
+  const connect = () => connections[connections.push(ioredis(port, isCluster)) - 1];
   const servers = [0, 1, 2].map(() => new SocketServer({ adapter: adapt(connect) }));
   const received = new Arrivals();
   for (const server of servers) server.on('chat', received.add);

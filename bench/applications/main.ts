@@ -6,6 +6,7 @@
  *
  * A row is a key of `libraries`, `rates` or `added` (what the AOF and a replica add at a fixed
  * rate). Each library runs in the setups `plain` and `durable`, which has the AOF and a replica.
+ * `--only cluster` compares a cluster with a single server instead (on-cluster.ts).
  * `--against` adds a server, such as another build, other directives or another Node.js.
  *
  * (1) Each library gets new servers, which have finished their warm-up. The library has already
@@ -20,12 +21,13 @@ import { installLibraries } from '../../scripts/libraries.ts';
 import { sized } from '../figures/measurement.ts';
 import { report } from '../figures/summary.ts';
 import { cpuMeasurement, inRounds, type Rounds, stopAll } from '../harness/cpu-time.ts';
-import { type Peers, usualPeers } from '../harness/peers.ts';
+import { peersWith, usualPeers } from '../harness/peers.ts';
 import { cpuSeconds } from '../harness/process-stats.ts';
 import { exitOnSignals, moveToClientCore, Server } from '../harness/server.ts';
 import { median } from '../harness/statistics.ts';
 import { type Setup, setups, startGroups, untilIdle } from './groups.ts';
 import type { Library } from './libraries.ts';
+import { measureOnCluster } from './on-cluster.ts';
 import { measureAdded, measureRates } from './rates.ts';
 
 /** The time for which the servers take turns before they count as long-running. */
@@ -41,13 +43,7 @@ const { positionals, values } = parseArgs({
   options: { against: { type: 'string', multiple: true }, only: { type: 'string' } },
   allowPositionals: true,
 });
-const peers: Peers = new Map([
-  ['Redis', usualPeers.get('Redis') ?? []],
-  ...(values.against ?? []).map((text) => {
-    const at = text.indexOf('=');
-    return [text.slice(0, at), text.slice(at + 1).split(' ')] as const;
-  }),
-]);
+const peers = peersWith(new Map([['Redis', usualPeers.get('Redis') ?? []]]), values.against);
 
 /** Each group's first server is the one that clients use. */
 async function measure(library: Library, groups: readonly Server[][]): Promise<Phases> {
@@ -107,10 +103,17 @@ const known = [...Object.keys(libraries), 'rates', 'added'];
 const rows = positionals.length > 0 ? positionals : known;
 for (const row of rows) assert(known.includes(row), `the rows are ${known.join(', ')}`);
 const { only } = values;
-assert([undefined, 'plain', 'durable'].includes(only), 'the setups are plain and durable');
+assert(
+  [undefined, 'plain', 'durable', 'cluster'].includes(only),
+  'the setups are plain, durable and cluster',
+);
 exitOnSignals();
 moveToClientCore();
 const wanted = rows.flatMap((row) => libraries[row] ?? []);
+if (only === 'cluster') {
+  await measureOnCluster(wanted, peers);
+  process.exit();
+}
 if (only !== 'durable') await measureLibraries(wanted, setups.plain);
 if (only !== 'plain') await measureLibraries(wanted, setups.durable);
 if (rows.includes('rates')) await measureRates(peers);

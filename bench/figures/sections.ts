@@ -48,6 +48,37 @@ that only answers \`+OK\`. The [decision record](../decisions/application-cost.m
 the time goes.`,
   },
   {
+    id: 'applications-cluster',
+    title: 'Real libraries on a cluster',
+    program: ['applications/main', '--only', 'cluster'],
+    runsOnce: true,
+    text: `CPU time per operation of the libraries above that support a cluster, on one server and
+on three primaries, which share the core. The libraries use the same servers one after another.
+Each runs three unmeasured and seven measured rounds of 750 to 5,000 operations, so the servers are
+between new and long-running.`,
+  },
+  {
+    id: 'cluster',
+    title: 'A cluster of six nodes',
+    program: ['cluster-cost/main', 'six'],
+    text: `CPU time of three primaries and three replicas together, which share the core and have
+finished their warm-up. An ioredis client runs one operation at a time. Messages have 200 bytes.
+The new client connects to the cluster, reads a key of each primary and quits. A scrape sends
+\`CONFIG GET *\`, \`INFO ALL\`, \`CLUSTER INFO\`, \`LATENCY LATEST\`, \`SLOWLOG LEN\` and
+\`CLIENT LIST\` to one node. \`redis-cli --cluster reshard\` moves the slots of three BullMQ queues,
+each of which gets 100 jobs a second and has not run before. The
+[decision record](../decisions/cluster-cost.md) explains where the time goes.`,
+  },
+  {
+    id: 'cluster-large',
+    title: 'One node of a cluster of 1,000',
+    program: ['cluster-cost/main', 'thousand'],
+    isAbsolute: true,
+    text: `One real node whose \`nodes.conf\` lists 500 primaries and 500 replicas. All other nodes
+refuse connections, and have been marked as failing. The CPU time of a command includes the
+connection attempts that the node makes meanwhile.`,
+  },
+  {
     id: 'aof',
     title: 'Writes with the AOF',
     program: ['cpu', 'aof'],

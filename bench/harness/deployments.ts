@@ -39,9 +39,12 @@ export async function startSentinelGroup(program: Program): Promise<Server[]> {
 }
 
 /** Returns three primaries, followed by a replica of each. */
-export async function startCluster(program: Program): Promise<Server[]> {
+export async function startCluster(
+  program: Program,
+  { hasReplicas = true } = {},
+): Promise<Server[]> {
   const nodes: Server[] = [];
-  while (nodes.length < 2 * slotRanges.length) {
+  while (nodes.length < (hasReplicas ? 2 : 1) * slotRanges.length) {
     const busPort = await freePort();
     const node = await start(program, '--cluster-enabled', 'yes', '--cluster-port', `${busPort}`);
     for (const other of nodes) await ask(other, `CLUSTER MEET ${host} ${node.port} ${busPort}`);
@@ -50,6 +53,7 @@ export async function startCluster(program: Program): Promise<Server[]> {
   for (const [i, range] of slotRanges.entries()) {
     const [primary, replica] = [nodes[i], nodes[i + slotRanges.length]];
     await ask(primary, `CLUSTER ADDSLOTSRANGE ${range}`);
+    if (!hasReplicas) continue;
     const id = (await ask(primary, 'CLUSTER MYID')).split('\r\n')[1];
     await untilReply(replica, 'CLUSTER NODES', id);
     await ask(replica, `CLUSTER REPLICATE ${id}`);
@@ -72,7 +76,7 @@ async function untilReply(server: Server, line: string, text: string): Promise<v
   );
 }
 
-async function ask({ port }: Server, line: string): Promise<string> {
+export async function ask({ port }: Server, line: string): Promise<string> {
   const connection = await Connection.open(port, 'PING');
   return connection.ask(line.split(' ')).finally(() => connection.close());
 }
