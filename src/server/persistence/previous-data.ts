@@ -224,7 +224,8 @@ export class PreviousData {
       copy instanceof Failure
         ? `Its files (${names.join(', ')}) are kept, but cannot be moved: ${copy.message}`
         : `It is kept in ${copy}. To bring it back, stop the server, replace ` +
-          `${aof.log.directory.path} with that directory, and start the server with appendonly yes.`;
+          `${aof.log.directory.path} with that directory, touch its files, and start the server ` +
+          'with appendonly yes.';
     log.write('warning', `The AOF, which may have other data, is replaced. ${outcome}`);
   }
 
@@ -262,8 +263,8 @@ export class PreviousData {
     const aof = config.bool('appendonly') ? ` move ${config.text('appenddirname')} away,` : '';
     const steps =
       this.#server.raft === undefined
-        ? `stop the server, copy that file to ${config.text('dbfilename')},${aof} and start the ` +
-          'server as a primary'
+        ? `stop the server, copy that file to ${config.text('dbfilename')}, touch it,${aof} and ` +
+          'start the server as a primary'
         : 'start a standalone server from that file, and point the group at it with REPLICAOF';
     log.write('warning', `${what}. It is kept in ${copy}. To bring it back, ${steps}.`);
   }
