@@ -33,8 +33,13 @@ import type { Reply } from '../resp/reply.ts';
 import { expiryOf } from '../values/value.ts';
 import { migrateRows } from './migrate-rows.ts';
 
+type MigrateEngine = Pick<
+  Engine,
+  'config' | 'deleted' | 'keyChanged' | 'keyspace' | 'moving' | 'stats' | 'unblock' | 'waits'
+>;
+
 export interface MigrationHost {
-  readonly engine: Engine;
+  readonly engine: MigrateEngine;
   readonly platform: Platform;
   readonly isCluster: boolean;
   /** Whether connections to targets use TLS. */

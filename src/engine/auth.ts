@@ -4,7 +4,7 @@ import type { Session } from './session.ts';
 
 /** Switches the session to the user if the credentials are valid. Returns true on success. */
 export function authenticate(
-  engine: Engine,
+  engine: Pick<Engine, 'acl' | 'context' | 'keyspace' | 'running'>,
   session: Session,
   name: string,
   password: Uint8Array,

@@ -31,12 +31,14 @@ import type { SessionTracking } from './tracking.ts';
 import { isShownAsBlocked } from './waiting/reasons.ts';
 import { waitOf } from './waiting/wait.ts';
 
+type ClientLineEngine = Pick<Engine, 'context' | 'keyspace' | 'running'>;
+
 /** Estimated JavaScript heap size of a session with its connection and socket. */
 const sessionBytes = 4096;
 
 const secondMs = 1000;
 
-export function clientLine(engine: Engine, session: Session, hidesNames = false): string {
+export function clientLine(engine: ClientLineEngine, session: Session, hidesNames = false): string {
   const { carrier, subscriptions, transaction } = session;
   const { nowMs } = engine.keyspace;
   const argumentBytes = argumentBytesOf(engine, session);
@@ -92,7 +94,7 @@ export function memoryOf(session: Session): number {
   );
 }
 
-function argumentBytesOf(engine: Engine, session: Session): number {
+function argumentBytesOf(engine: ClientLineEngine, session: Session): number {
   if (session.blocked !== undefined) return session.blocked.command.bytes.length;
   if (engine.running !== session) return 0;
   const { args } = engine.context;

@@ -14,6 +14,19 @@ import type { Config } from './config/config.ts';
 import type { Engine } from './engine.ts';
 import { LargeWrites } from './scheduling/large-writes.ts';
 
+type MemoryLimitEngine = Pick<
+  Engine,
+  | 'account'
+  | 'config'
+  | 'gates'
+  | 'isLoading'
+  | 'keyspace'
+  | 'latency'
+  | 'memoryLimit'
+  | 'monotonicUs'
+  | 'waits'
+>;
+
 /**
  * `runs`: usage is over the limit, and eviction is in progress. `full`: usage is over the limit,
  * and nothing can be evicted.
@@ -40,7 +53,7 @@ const policies: Readonly<Record<string, EvictionPolicy | undefined>> = {
 
 export class MemoryLimit {
   readonly largeWrites: LargeWrites;
-  readonly #engine: Engine;
+  readonly #engine: MemoryLimitEngine;
   /** 0 means no limit. */
   limitBytes = 0;
   #timeUsMax = 0;
@@ -50,7 +63,7 @@ export class MemoryLimit {
   #exceededSinceUs = -1;
   #exceededUs = 0;
 
-  constructor(engine: Engine, config: Config) {
+  constructor(engine: MemoryLimitEngine, config: Config) {
     this.#engine = engine;
     this.largeWrites = new LargeWrites(engine);
     const { eviction } = engine.keyspace;

@@ -7,12 +7,14 @@ import { commandFlags } from './command.ts';
 import type { Engine } from './engine.ts';
 import type { Feed, FeedPart } from './feed.ts';
 
+type PropagationEngine = Pick<Engine, 'context' | 'fed' | 'feed' | 'running'>;
+
 export class Propagation {
-  readonly #engine: Engine;
+  readonly #engine: PropagationEngine;
   /** True if the running handler has said what to propagate. */
   #isReplaced = false;
 
-  constructor(engine: Engine) {
+  constructor(engine: PropagationEngine) {
     this.#engine = engine;
   }
 

@@ -28,6 +28,8 @@ import type { Engine } from './engine.ts';
 import { findKeys, KeyPositions } from './registry/key-specs.ts';
 import type { Session } from './session.ts';
 
+type TrackingEngine = Pick<Engine, 'gates' | 'heapUse' | 'keyspace' | 'running' | 'sessions'>;
+
 /**
  * Reads are tracked for commands that have the `readonly` flag but not `no_mandatory_keys`. This
  * excludes the commands that run scripts. For a script, the keys that it actually reads are tracked
@@ -81,7 +83,7 @@ const tableBytesMax = 768 * 1024 * 1024;
 const allKeys = -1;
 
 export class Tracking {
-  readonly #engine: Engine;
+  readonly #engine: TrackingEngine;
   #sessions = new Set<Session>();
   #table: TrackingTable;
   #readsInEvent = 0;
@@ -97,7 +99,7 @@ export class Tracking {
   readonly #lateKeys = new ByteQueue();
   #isFlushed = false;
 
-  constructor(engine: Engine, config: Config) {
+  constructor(engine: TrackingEngine, config: Config) {
     this.#engine = engine;
     this.#table = new TrackingTable(engine.keyspace.hasher);
     config.watch(['tracking-table-max-keys'], () => {

@@ -7,6 +7,8 @@ import { Bug } from '../base/assert.ts';
 import { redacted } from '../base/redacted.ts';
 import type { Engine } from './engine.ts';
 
+type UnexpectedErrorEngine = Pick<Engine, 'config' | 'hidesUserData' | 'log' | 'stats'>;
+
 export interface UnexpectedError {
   /** The sender and recipient of the error, as Redis's log message names them. */
   readonly from: 'master' | 'replica' | 'server';
@@ -18,7 +20,7 @@ export interface UnexpectedError {
 }
 
 export function logUnexpectedError(
-  engine: Engine,
+  engine: UnexpectedErrorEngine,
   { command, from, text, to }: UnexpectedError,
 ): void {
   engine.stats.unexpectedErrors++;
@@ -37,11 +39,11 @@ export function logUnexpectedError(
 }
 
 /** Returns an error reply for the log. The text after the error code may quote arguments. */
-export function loggedError({ hidesUserData }: Engine, text: string): string {
+export function loggedError({ hidesUserData }: UnexpectedErrorEngine, text: string): string {
   return hidesUserData ? `${text.split(' ', 1)[0]} ${redacted}` : text;
 }
 
-function panics({ config }: Engine, to: UnexpectedError['to']): boolean {
+function panics({ config }: UnexpectedErrorEngine, to: UnexpectedError['to']): boolean {
   const behavior = config.enumeration('propagation-error-behavior');
   if (to === 'AOF-loading-client') return behavior === 'panic';
   const isStrict = behavior === 'panic' || behavior === 'panic-on-replicas';

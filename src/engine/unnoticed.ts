@@ -5,7 +5,12 @@
  */
 import type { Engine } from './engine.ts';
 
-export function unnoticed(engine: Engine, work: () => void): void {
+type UnnoticedEngine = Pick<
+  Engine,
+  'feed' | 'keyspace' | 'notifyFlags' | 'pubsub' | 'stats' | 'tracking' | 'watched'
+>;
+
+export function unnoticed(engine: UnnoticedEngine, work: () => void): void {
   const { feed, keyspace, notifyFlags, pubsub, stats, tracking, watched } = engine;
   const { deletesExpired, listener } = keyspace;
   const { dirty } = stats;

@@ -6,6 +6,8 @@ import type { Engine } from '../engine/engine.ts';
 import type { ExpiryMode } from '../keyspace/settings.ts';
 import type { RdbReader } from './rdb/rdb-reader.ts';
 
+type LoadingEngine = Pick<Engine, 'isLoading' | 'keyspace'>;
+
 /**
  * The position of a `#CUT` annotation in an AOF file. At this point, one file of the backup's
  * change log (the writes between snapshots) ends and the next begins.
@@ -46,10 +48,10 @@ export class Loading {
   memo: (name: string, text: string) => void = () => {};
   /** Returns true if an AOF file with a hole after the offset `at` may be truncated there. */
   holes: (name: string, at: number) => boolean = () => false;
-  readonly #engine: Engine;
+  readonly #engine: LoadingEngine;
   #expiryMode: ExpiryMode = 'delete';
 
-  constructor(engine: Engine) {
+  constructor(engine: LoadingEngine) {
     this.#engine = engine;
   }
 

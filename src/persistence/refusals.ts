@@ -4,6 +4,8 @@
  */
 import type { Engine } from '../engine/engine.ts';
 
+type RefusalsEngine = Pick<Engine, 'writeRefusal'>;
+
 const cannotSave =
   "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to " +
   'disk. Commands that may modify the data set are disabled, because this instance is configured ' +
@@ -13,11 +15,11 @@ const cannotSave =
 export class WriteRefusals {
   /** Called when writes become refused, with the error reply. */
   began: (refusal: string) => void = () => {};
-  readonly #engine: Engine;
+  readonly #engine: RefusalsEngine;
   #cannotSave = false;
   #appendError: string | undefined;
 
-  constructor(engine: Engine) {
+  constructor(engine: RefusalsEngine) {
     this.#engine = engine;
   }
 

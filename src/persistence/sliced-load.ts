@@ -8,7 +8,7 @@ import type { RdbLoad } from './rdb-load.ts';
 
 interface SliceHost {
   readonly platform: Platform;
-  readonly engine: Engine;
+  readonly engine: Pick<Engine, 'config' | 'scheduler'>;
   readonly loading: Loading;
   event(work: () => void): void;
 }

@@ -5,6 +5,8 @@ import { fail, replyErrors } from '../engine/reply-error.ts';
 import type { Session } from '../engine/session.ts';
 import { compatible, scriptFlags } from './shebang.ts';
 
+type AdmissionEngine = Pick<Engine, 'cluster' | 'memoryLimit' | 'role' | 'writeRefusal'>;
+
 const { denyOom, mayReplicate, readonly, stale, write } = commandFlags;
 
 /** Returns true for EVAL_RO, EVALSHA_RO and FCALL_RO. */
@@ -17,7 +19,7 @@ export function isReadOnlyVariant({ flags }: Command): boolean {
  * checked like the flags of a command.
  */
 export function admit(
-  engine: Engine,
+  engine: AdmissionEngine,
   session: Session,
   flags: number,
   isReadOnlyCommand: boolean,
@@ -34,7 +36,11 @@ export function admit(
 }
 
 /** Returns the error that a command with the script's flags would get, or undefined. */
-export function refusalOf(engine: Engine, session: Session, flags: number): string | undefined {
+export function refusalOf(
+  engine: AdmissionEngine,
+  session: Session,
+  flags: number,
+): string | undefined {
   const { role, writeRefusal } = engine;
   const readRefusal = session.isPrimary ? undefined : role?.readRefusal;
   if ((flags & compatible) !== 0) return readRefusal;

@@ -24,6 +24,11 @@ import type { ScriptRunner } from './runner.ts';
 import { valkeyTable } from './script-lua.ts';
 import { argumentsOf } from './scripts.ts';
 
+type FunctionRunnerEngine = Pick<
+  Engine,
+  'cluster' | 'memoryLimit' | 'role' | 'stopwatch' | 'writeRefusal'
+>;
+
 const chunkName = '@user_function';
 /** Time limit for loading a library. */
 const loadUsMax = 500_000;
@@ -39,7 +44,7 @@ const valkeyConstants = {
 
 export class FunctionRunner {
   functions = new Functions();
-  readonly #engine: Engine;
+  readonly #engine: FunctionRunnerEngine;
   readonly #runner: ScriptRunner;
   readonly #json = new JsonSettings();
   #runtime: { readonly lua: Lua; readonly env: LuaTable; readonly meta: LuaTable } | undefined;
@@ -47,7 +52,7 @@ export class FunctionRunner {
   #loading: FunctionLibrary | undefined;
   #libraryGlobals: LuaTable | undefined;
 
-  constructor(engine: Engine, runner: ScriptRunner) {
+  constructor(engine: FunctionRunnerEngine, runner: ScriptRunner) {
     this.#engine = engine;
     this.#runner = runner;
   }

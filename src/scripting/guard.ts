@@ -14,17 +14,19 @@ import type { FunctionRunner } from './function-runner.ts';
 import type { Scripts } from './scripts.ts';
 import { compatible, readShebang } from './shebang.ts';
 
+type ScriptingGuardEngine = Pick<Engine, 'cluster' | 'memoryLimit' | 'role' | 'writeRefusal'>;
+
 const hash = 35;
 const newline = 10;
 /** Maximum length of a function name or shebang line that is examined. */
 const nameBytesMax = 65_536;
 
 export class FlagGuard implements ScriptGuard {
-  readonly #engine: Engine;
+  readonly #engine: ScriptingGuardEngine;
   readonly #scripts: Scripts;
   readonly #functions: FunctionRunner;
 
-  constructor(engine: Engine, scripts: Scripts, functions: FunctionRunner) {
+  constructor(engine: ScriptingGuardEngine, scripts: Scripts, functions: FunctionRunner) {
     this.#engine = engine;
     this.#scripts = scripts;
     this.#functions = functions;

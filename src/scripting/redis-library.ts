@@ -14,9 +14,11 @@ import { errorTable, ReplyReader } from './reply-value.ts';
 import { CallSite, unknownSite } from './request.ts';
 import { propagationTargets, type ScriptRun } from './run.ts';
 
+type RedisLibraryEngine = Pick<Engine, 'config' | 'log' | 'monotonicUs'>;
+
 /** The parts of the server that the functions of the `redis` table can access. */
 export interface ScriptHost {
-  readonly engine: Engine;
+  readonly engine: RedisLibraryEngine;
   readonly calls: ScriptCalls;
   /** The running script. */
   readonly run: ScriptRun;
@@ -148,7 +150,12 @@ function refusalOf(lua: Lua, reason: string): LuaTable {
   return errorTable(lua, text, !argumentErrors.has(reason));
 }
 
-function log(engine: Engine, lua: Lua, args: Args, raise: (text: string) => never): LuaValue {
+function log(
+  engine: RedisLibraryEngine,
+  lua: Lua,
+  args: Args,
+  raise: (text: string) => never,
+): LuaValue {
   if (args.length < 2) raise('redis.log() requires two arguments or more.');
   if (textOf(args[0]) === undefined || (typeof args[0] === 'string' && isNaNText(args[0]))) {
     raise('First argument must be a number (log level).');

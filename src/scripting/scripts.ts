@@ -22,19 +22,24 @@ import type { ScriptRunner } from './runner.ts';
 import { type Script, ScriptCache } from './script-cache.ts';
 import { readShebang } from './shebang.ts';
 
+type ScriptsEngine = Pick<
+  Engine,
+  'cluster' | 'heapUse' | 'memoryLimit' | 'role' | 'stopwatch' | 'writeRefusal'
+>;
+
 const chunkName = '@user_script';
 const inputs = ['KEYS', 'ARGV'];
 /** With more scripts than this, a client is probably writing its values into their text. */
 const usualScriptsMax = 100;
 
 export class Scripts {
-  readonly #engine: Engine;
+  readonly #engine: ScriptsEngine;
   readonly #runner: ScriptRunner;
   readonly cache = new ScriptCache();
   #state: Lua | undefined;
   #templates: Templates | undefined;
 
-  constructor(engine: Engine, runner: ScriptRunner) {
+  constructor(engine: ScriptsEngine, runner: ScriptRunner) {
     this.#engine = engine;
     this.#runner = runner;
   }

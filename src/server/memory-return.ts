@@ -19,6 +19,8 @@
 import type { Engine } from '../engine/engine.ts';
 import type { Host } from '../platform/host.ts';
 
+type MemoryReturnEngine = Pick<Engine, 'account' | 'keyspace' | 'monotonicUs' | 'stats'>;
+
 const pauseUs = 1_000_000;
 /**
  * If the dropped memory is at most this fraction of the data size, it is not worth a garbage
@@ -40,7 +42,7 @@ const quietHeapBytesMax = 64 * 1024 * 1024;
 const trim = { periodUs: 10_000_000, growthBytesMin: 8 * 1024 * 1024 };
 
 export class MemoryReturn {
-  readonly #engine: Engine;
+  readonly #engine: MemoryReturnEngine;
   readonly #host: Host;
   readonly #forget: () => void;
   /** When the last collection ended, and how long it took. */
@@ -55,7 +57,7 @@ export class MemoryReturn {
   #quietLeft = quietCollections;
 
   /** `forget` drops references to the buffers of the last command. */
-  constructor(engine: Engine, host: Host, forget: () => void) {
+  constructor(engine: MemoryReturnEngine, host: Host, forget: () => void) {
     this.#engine = engine;
     this.#host = host;
     this.#forget = forget;

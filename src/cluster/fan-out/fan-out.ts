@@ -33,12 +33,14 @@ import {
 } from './shard-links.ts';
 import { ClusterShards } from './shards.ts';
 
+type FanOutEngine = Pick<Engine, 'acl' | 'config' | 'gates' | 'keyspace'>;
+
 /** Up to this length, a string takes less of the heap than a `Uint8Array`. */
 const textWordBytesMax = 128;
 const needsAllKeys = 'NOPERM SHARDSCOPE requires read access to all keys';
 
 interface FanOutHost extends LinkHost {
-  readonly engine: Engine;
+  readonly engine: FanOutEngine;
 }
 
 /** What differs in a cluster of Raft groups, whose shards have their own authentication. */
@@ -54,7 +56,7 @@ export interface GroupPeers extends NodeLinks {
 export class FanOut {
   readonly shards: Shards;
   readonly #host: FanOutHost;
-  readonly #node: { readonly cluster: ClusterView; readonly engine: Engine };
+  readonly #node: { readonly cluster: ClusterView; readonly engine: FanOutEngine };
   readonly #links: NodeLinks;
   readonly #peers: GroupPeers | undefined;
   /**

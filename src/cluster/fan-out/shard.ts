@@ -13,6 +13,8 @@ import type { Database } from '../../keyspace/database.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import type { SlotRanges } from '../slot-migration/slot-ranges.ts';
 
+type FanOutShardEngine = Pick<Engine, 'acl' | 'config' | 'keyspace'>;
+
 export interface ShardRequest {
   readonly database: number;
   /** The name of the client's ACL user, or undefined if that user has no restrictions. */
@@ -56,7 +58,7 @@ const openKeysMax = 200_000;
 
 /** Throws a reply error if this node cannot answer. */
 export function answerShard<Part>(
-  { cluster, engine }: { readonly cluster: ClusterView; readonly engine: Engine },
+  { cluster, engine }: { readonly cluster: ClusterView; readonly engine: FanOutShardEngine },
   request: ShardRequest,
   { invocation, query }: InvokedQuery<Part>,
 ): ShardResult<Part> {
@@ -105,7 +107,7 @@ function keyCount(database: Database, slots: SlotRanges): number {
 
 function migratingSlots(
   cluster: ClusterView,
-  { keyspace }: Engine,
+  { keyspace }: FanOutShardEngine,
   database: Database,
 ): OpenSlot[] {
   const { myself, slots } = cluster;

@@ -3,7 +3,6 @@
  * connections that also carry cluster-wide queries (shard-links.ts).
  */
 import type { Context } from '../../engine/context.ts';
-import type { Engine } from '../../engine/engine.ts';
 import type { Session } from '../../engine/session.ts';
 import type { Primary, Shards } from '../../engine/shards.ts';
 import type { Reply } from '../../resp/reply.ts';
@@ -12,7 +11,7 @@ import type { LinkHost, NodeLinks } from './shard-links.ts';
 
 interface ShardsOptions {
   readonly cluster: ClusterView;
-  readonly host: LinkHost & { readonly engine: Engine };
+  readonly host: LinkHost;
   readonly links: NodeLinks;
   /** True if the session has sent SHARDSCOPE, which marks it as a connection from another node. */
   isShard(session: Session): boolean;

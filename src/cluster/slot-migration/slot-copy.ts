@@ -11,9 +11,11 @@ import type { Platform } from '../../platform/platform.ts';
 import type { Threads } from '../../platform/threads.ts';
 import { SlotStream } from './slot-stream.ts';
 
+type SlotCopyEngine = Pick<Engine, 'keyspace' | 'pause' | 'registry' | 'scheduler' | 'stats'>;
+
 /** What copying and deleting slots needs from the server. */
 export interface SlotHost {
-  readonly engine: Engine;
+  readonly engine: SlotCopyEngine;
   readonly platform: Platform;
   readonly snapshots: SnapshotJobs;
   readonly feed: ChangeFeed;

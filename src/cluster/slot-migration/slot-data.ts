@@ -6,6 +6,8 @@ import type { Engine } from '../../engine/engine.ts';
 import type { SlotSet } from '../slot-set.ts';
 import type { SlotHost } from './slot-copy.ts';
 
+type SlotDataEngine = Pick<Engine, 'commandTiming' | 'pubsub' | 'sessions'>;
+
 /** Deletes the slots' keys, here and on the replicas. */
 export function removeSlots({ engine }: SlotHost, slots: readonly number[]): void {
   const { keyspace } = engine;
@@ -18,7 +20,7 @@ export function removeSlots({ engine }: SlotHost, slots: readonly number[]): voi
 }
 
 /** Ends subscriptions to shard channels of these slots and notifies the subscribers. */
-function releaseChannels({ pubsub, sessions }: Engine, released: SlotSet): void {
+function releaseChannels({ pubsub, sessions }: SlotDataEngine, released: SlotSet): void {
   if (pubsub.count('shardChannels') === 0) return;
   const names = [...pubsub.names('shardChannels')].filter((name) => {
     const bytes = latin1Bytes(name);
@@ -34,7 +36,7 @@ function releaseChannels({ pubsub, sessions }: Engine, released: SlotSet): void 
 }
 
 /** Called for slots that have moved to another node or become unassigned. */
-export function releaseSlots(engine: Engine, released: SlotSet): void {
+export function releaseSlots(engine: SlotDataEngine, released: SlotSet): void {
   releaseChannels(engine, released);
   const { slotStats } = engine.commandTiming;
   if (slotStats === undefined) return;

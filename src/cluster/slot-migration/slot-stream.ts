@@ -16,15 +16,17 @@ import { findKeys, KeyPositions } from '../../engine/registry/key-specs.ts';
 import { RequestParser } from '../../resp/request-parser.ts';
 import { producedMark, readProduced } from '../../values/stream/produced-text.ts';
 
+type SlotStreamEngine = Pick<Engine, 'keyspace' | 'registry'>;
+
 export class SlotStream extends FeedStream {
-  readonly #engine: Engine;
+  readonly #engine: SlotStreamEngine;
   readonly #slots: ReadonlySet<number>;
   readonly #parser = new RequestParser({ maxBulkBytes: Number.POSITIVE_INFINITY });
   readonly #positions = new KeyPositions();
   /** Bytes before this offset have already been filtered. */
   #sortedTo = 0;
 
-  constructor(engine: Engine, slots: readonly number[]) {
+  constructor(engine: SlotStreamEngine, slots: readonly number[]) {
     super(engine.keyspace);
     this.#engine = engine;
     this.#slots = new Set(slots);

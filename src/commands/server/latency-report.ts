@@ -5,6 +5,8 @@
 import type { Engine } from '../../engine/engine.ts';
 import { analyze, type LatencySeries } from '../../engine/stats/latency-monitor.ts';
 
+type LatencyReportEngine = Pick<Engine, 'config' | 'keyspace' | 'latency'>;
+
 const hzAdvised = 100;
 
 type Advice = 'slowLogOff' | 'slowLogHigh' | 'slowLog' | 'large' | 'system' | 'hz' | 'disk';
@@ -25,7 +27,7 @@ const advices: ReadonlyMap<string, readonly Advice[]> = new Map([
   ['rdb-unlink-temp-file', ['disk']],
 ]);
 
-export function latencyReport(engine: Engine): string {
+export function latencyReport(engine: LatencyReportEngine): string {
   const { events, thresholdMs } = engine.latency;
   if (events.size === 0 && thresholdMs === 0) {
     return (
@@ -52,7 +54,7 @@ export function latencyReport(engine: Engine): string {
   return report;
 }
 
-function eventLine(engine: Engine, event: string, series: LatencySeries): string {
+function eventLine(engine: LatencyReportEngine, event: string, series: LatencySeries): string {
   const found = analyze(series, engine.keyspace.nowMs);
   return (
     `${event}: ${series.samples.length} latency spikes (average ${found.averageMs}ms, mean ` +
@@ -61,13 +63,13 @@ function eventLine(engine: Engine, event: string, series: LatencySeries): string
   );
 }
 
-function addSlowLog({ config, latency }: Engine, given: Set<Advice>): void {
+function addSlowLog({ config, latency }: LatencyReportEngine, given: Set<Advice>): void {
   const slowerThan = config.integer('slowlog-log-slower-than');
   if (slowerThan < 0) given.add('slowLogOff');
   else if (slowerThan / 1000 > latency.thresholdMs) given.add('slowLogHigh');
 }
 
-function adviceText({ latency }: Engine, advice: Advice): string {
+function adviceText({ latency }: LatencyReportEngine, advice: Advice): string {
   const set = `CONFIG SET slowlog-log-slower-than ${latency.thresholdMs * 1000}`;
   switch (advice) {
     case 'slowLogOff':

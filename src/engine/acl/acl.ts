@@ -116,7 +116,7 @@ export class Acl implements UserDefaults {
 
   /** Counts a denial and adds it to the ACL log. */
   note(
-    engine: Engine,
+    engine: Pick<Engine, 'context' | 'keyspace' | 'running'>,
     session: Session,
     denied: { readonly reason: DenialReason; readonly object: string },
     about: { readonly context?: DenialContext; readonly user?: string } = {},

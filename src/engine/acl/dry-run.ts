@@ -9,7 +9,7 @@ import type { User } from './user.ts';
 
 /** Includes the checks that the command's handler would make. */
 export function deniedInDryRun(
-  { acl, keyspace }: Engine,
+  { acl, keyspace }: Pick<Engine, 'acl' | 'keyspace'>,
   user: User,
   { command, request, database }: { command: Command; request: KeptRequest; database: number },
 ): Denied | undefined {

@@ -8,6 +8,8 @@ import { findsNoData } from '../scheduling/written-keys.ts';
 import type { Session } from '../session.ts';
 import { flagsOf, flagsWithin, type Gate, isExec, kept } from './gate.ts';
 
+type GatesMemoryEngine = Pick<Engine, 'context' | 'gates'>;
+
 const { blocking, denyOom, mayReplicate, write } = commandFlags;
 /** These commands end a transaction, so they are never queued. */
 const endsTransaction = new Set(['exec', 'discard', 'quit', 'reset']);
@@ -67,12 +69,12 @@ export const snapshotGate: Gate = {
 
 const lightRequestBytesMax = 16 * 1024;
 
-function isLight(engine: Engine, session: Session): boolean {
+function isLight(engine: GatesMemoryEngine, session: Session): boolean {
   if (requestBytes(engine, session) > lightRequestBytesMax) return false;
   return engine.gates.isLightWriter?.(session) === true;
 }
 
 /** For EXEC, this is the size of the transaction. */
-function requestBytes({ context: { args } }: Engine, { transaction }: Session): number {
+function requestBytes({ context: { args } }: GatesMemoryEngine, { transaction }: Session): number {
   return transaction?.bytesUsed ?? args.end(args.count - 1) - args.start(0);
 }

@@ -93,7 +93,11 @@ function msMaxOf(session: Session, { name }: Command): number {
   return name === 'shutdown' ? shutdownMsMax : Number.POSITIVE_INFINITY;
 }
 
-function stopsWrites(engine: Engine, { transaction }: Session, command: Command): boolean {
+function stopsWrites(
+  engine: Pick<Engine, 'context' | 'moving'>,
+  { transaction }: Session,
+  command: Command,
+): boolean {
   const { args } = engine.context;
   if (command.name === 'migrate') return engine.moving.delaysNextTransfer;
   if (command.name === 'shutdown') return args.count === 1 || !args.is(1, 'abort');

@@ -80,7 +80,10 @@ export const pauseGate: Gate = {
   },
 };
 
-function reasonOf({ context: { nowMs }, pause, waits }: Engine, session: Session): WaitReason {
+function reasonOf(
+  { context: { nowMs }, pause, waits }: Pick<Engine, 'context' | 'pause' | 'waits'>,
+  session: Session,
+): WaitReason {
   if (!pause.isLikeRedis(nowMs))
     return pause.isActiveFor('snapshot', nowMs) ? 'raftSnapshot' : 'restart';
   return waits.arrivals.ticketOf(session) <= pause.earlierTicket ? 'overtaken' : 'pause';

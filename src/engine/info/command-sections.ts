@@ -4,10 +4,15 @@ import type { Engine } from '../engine.ts';
 import type { CommandStats } from '../stats/stats.ts';
 import type { InfoField, InfoSection } from './info.ts';
 
+type CommandSectionsEngine = Pick<
+  Engine,
+  'commandTiming' | 'config' | 'histograms' | 'keyspace' | 'registry' | 'stats'
+>;
+
 /** Characters that would break the syntax of a field name. */
 const unsafeBytes = /[#:\n\r]/g;
 
-export function commandSections(engine: Engine): InfoSection[] {
+export function commandSections(engine: CommandSectionsEngine): InfoSection[] {
   return [
     {
       names: ['commandstats'],
@@ -31,7 +36,7 @@ export function commandSections(engine: Engine): InfoSection[] {
 }
 
 /** The hotkeys section has no fields before HOTKEYS START or after HOTKEYS RESET. */
-export function hotkeysSection({ commandTiming, keyspace }: Engine): InfoSection {
+export function hotkeysSection({ commandTiming, keyspace }: CommandSectionsEngine): InfoSection {
   return {
     names: ['hotkeys'],
     title: 'Hotkeys',
@@ -47,7 +52,7 @@ export function hotkeysSection({ commandTiming, keyspace }: Engine): InfoSection
   };
 }
 
-function commandFields({ registry, stats }: Engine): InfoField[] {
+function commandFields({ registry, stats }: CommandSectionsEngine): InfoField[] {
   const { calls, failed, rejected, usec } = stats.commands;
   const fields: InfoField[] = [];
   for (let id = 0; id < registry.idCount; id++) {
@@ -73,13 +78,13 @@ function slowText({ slowCalls, slowUs, slowUsMax }: CommandStats, id: number): s
 }
 
 /** Sorted by error code. */
-function errorFields({ stats }: Engine): InfoField[] {
+function errorFields({ stats }: CommandSectionsEngine): InfoField[] {
   return [...stats.errors]
     .sort(([code], [other]) => (code < other ? -1 : 1))
     .map(([code, count]) => [`errorstat_${code.replace(unsafeBytes, '_')}`, `count=${count}`]);
 }
 
-function latencyFields({ config, histograms, registry }: Engine): InfoField[] {
+function latencyFields({ config, histograms, registry }: CommandSectionsEngine): InfoField[] {
   const percentiles = config.latencyPercentiles();
   const labels = percentiles.map((one, i) => `${i === 0 ? '' : ','}p${formatPercentile(one)}=`);
   const fields: InfoField[] = [];

@@ -12,6 +12,11 @@ import type { Session } from '../session.ts';
 import { blockingUsMin } from '../stats/blocker-log.ts';
 import { mayTakeLong } from './deferrable.ts';
 
+type ClientTimeEngine = Pick<
+  Engine,
+  'config' | 'context' | 'gates' | 'logs' | 'runQueue' | 'scheduler' | 'stats' | 'waits'
+>;
+
 /** Counting shorter commands on arrival would cost more than it gains. */
 const countedUsMin = 20;
 const uncompiled = { callsMax: 2000, usMax: 8000, meanUsMax: 250 };
@@ -20,13 +25,13 @@ const costlyShare = 1 / 4;
 export class ClientTime {
   /** Commands that take this long must be passed to `used`. */
   countedUs = countedUsMin;
-  readonly #engine: Engine;
+  readonly #engine: ClientTimeEngine;
   readonly #costly = new Set<Command>();
   /** The time that costly commands have used in this iteration of the event loop. */
   #costlyUs = 0;
   #iteration = 0;
 
-  constructor(engine: Engine) {
+  constructor(engine: ClientTimeEngine) {
     this.#engine = engine;
     engine.config.watch(['scheduler-slice-elements'], () => {
       this.countedUs = engine.config.integer('scheduler-slice-elements') > 0 ? 0 : countedUsMin;

@@ -6,13 +6,19 @@ import { type Command, commandFlags } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import type { Session } from '../session.ts';
 
+type DeferrableEngine = Pick<Engine, 'blocking' | 'context' | 'scheduler' | 'waits'>;
+
 /** Other servers, the AOF and the server's own requests cannot wait. */
 export function isClient({ isClosing, isReplica, repeats, user }: Session): boolean {
   return user !== undefined && !repeats && !isReplica && !isClosing;
 }
 
 /** Returns true if the request in the context may wait for other requests. */
-export function mayWait({ blocking, waits }: Engine, session: Session, command: Command): boolean {
+export function mayWait(
+  { blocking, waits }: DeferrableEngine,
+  session: Session,
+  command: Command,
+): boolean {
   if (session.transaction !== undefined && command.name !== 'exec') return false;
   // A command that was blocked must get the data that woke it, and keep its deadline.
   if (blocking.isServingKey || session.deniesBlocking) return false;
@@ -20,7 +26,7 @@ export function mayWait({ blocking, waits }: Engine, session: Session, command: 
 }
 
 /** Returns true if the request in the context may become a job of the run queue. */
-export function mayDefer(engine: Engine, session: Session, command: Command): boolean {
+export function mayDefer(engine: DeferrableEngine, session: Session, command: Command): boolean {
   return engine.scheduler.slicesCommands && mayWait(engine, session, command);
 }
 
@@ -28,7 +34,10 @@ export function mayDefer(engine: Engine, session: Session, command: Command): bo
  * Returns true if the moment at which the request in the context starts decides what it gets: its
  * place among blocked clients, the meaning of `$`, or the first message of a subscription.
  */
-export function dependsOnArrival({ context: { args } }: Engine, { flags }: Command): boolean {
+export function dependsOnArrival(
+  { context: { args } }: DeferrableEngine,
+  { flags }: Command,
+): boolean {
   if ((flags & commandFlags.blocking) === 0) return (flags & commandFlags.pubsub) !== 0;
   if ((flags & commandFlags.readonly) === 0) return true;
   for (let i = 1; i < args.count; i++) if (args.is(i, '$')) return true;

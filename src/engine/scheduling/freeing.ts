@@ -20,6 +20,11 @@ import type { Session } from '../session.ts';
 import { isClient } from './deferrable.ts';
 import type { Job } from './run-queue.ts';
 
+type FreeingEngine = Pick<
+  Engine,
+  'context' | 'isLoading' | 'keyspace' | 'runQueue' | 'running' | 'scheduler' | 'waits'
+>;
+
 /** About this many blocks are freed in a microsecond. */
 const blocksPerUs = 8;
 
@@ -32,11 +37,11 @@ interface Owner {
 export class Freeing implements Deferral, CommitPolicy {
   /** Undefined in Raft mode, where a failover must be able to release a committed reply at once. */
   barrier: CommitBarrier | undefined;
-  readonly #engine: Engine;
+  readonly #engine: FreeingEngine;
   readonly #owners = new Map<Session, Owner>();
   #freedBlocks = 0;
 
-  constructor(engine: Engine) {
+  constructor(engine: FreeingEngine) {
     this.#engine = engine;
     engine.keyspace.reclaimer.deferral = this;
   }

@@ -7,6 +7,8 @@ import type { Engine } from '../engine.ts';
 import type { Session } from '../session.ts';
 import type { Wait } from '../waiting/wait.ts';
 
+type LargeWritesEngine = Pick<Engine, 'keyspace' | 'memoryLimit' | 'monotonicUs' | 'waits'>;
+
 const requestBytesMin = 256 * 1024;
 const excessBytesMax = 2 * 1024 * 1024;
 /** During a snapshot, evicting a byte takes about this much for copies and the stream. */
@@ -17,11 +19,11 @@ const waitUsMax = 2_000_000;
 export class LargeWrites {
   /** How much more memory the process may use before there is pressure. Set by the server. */
   spareBytes = Number.POSITIVE_INFINITY;
-  readonly #engine: Engine;
+  readonly #engine: LargeWritesEngine;
   /** When the next write is admitted, even if eviction is still behind. */
   #deadlineUs = 0;
 
-  constructor(engine: Engine) {
+  constructor(engine: LargeWritesEngine) {
     this.#engine = engine;
   }
 

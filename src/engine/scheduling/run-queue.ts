@@ -15,6 +15,11 @@ import type { Session } from '../session.ts';
 import { stepUsMin } from './scheduler.ts';
 import { SortedJobs } from './sorted-jobs.ts';
 
+type RunQueueEngine = Pick<
+  Engine,
+  'freeing' | 'gates' | 'monotonicUs' | 'scheduler' | 'sessions' | 'waits'
+>;
+
 export interface Work {
   /** Makes some progress, until `isStepOver`. A job that is done must be removed. */
   readonly run: () => void;
@@ -41,7 +46,7 @@ const unevenSteps = 2;
 const loneSteps = 10;
 
 export class RunQueue {
-  readonly #engine: Engine;
+  readonly #engine: RunQueueEngine;
   readonly #byArrival = new SortedJobs<'ticket', Job>('ticket');
   readonly #byUse = new SortedJobs<'rankUs', Job>('rankUs');
   /** A job is ranked before the next step, when its client has been charged for the latest one. */
@@ -55,7 +60,7 @@ export class RunQueue {
   #running: Job | undefined;
   #stepEndUs = 0;
 
-  constructor(engine: Engine) {
+  constructor(engine: RunQueueEngine) {
     this.#engine = engine;
   }
 

@@ -62,7 +62,11 @@ export function keysOfRequest(
  * as BLMOVE from an empty list. It writes nothing yet, and if it waited it would lose its deadline
  * and its place among the blocked clients.
  */
-export function findsNoData(engine: Engine, session: Session, command: Command): boolean {
+export function findsNoData(
+  engine: Pick<Engine, 'context' | 'keyspace'>,
+  session: Session,
+  command: Command,
+): boolean {
   if ((command.flags & commandFlags.blocking) === 0) return false;
   const { args } = engine.context;
   const db = engine.keyspace.databases[session.database];

@@ -10,6 +10,11 @@ import type { Session } from '../session.ts';
 import type { HotKeys } from './hot-keys.ts';
 import { enabledMetrics, SlotStats } from './slot-stats.ts';
 
+type CommandTimingEngine = Pick<
+  Engine,
+  'cluster' | 'context' | 'keyspace' | 'latency' | 'logs' | 'monotonicUs'
+>;
+
 /** Rows are not used if the slow log or latency threshold is below this value. */
 const rowUsMin = 1000;
 /**
@@ -35,9 +40,9 @@ export class CommandTiming {
   latestHotKeys: HotKeys | undefined;
   #countsSlots = false;
   #hotKeys: HotKeys | undefined;
-  readonly #engine: Engine;
+  readonly #engine: CommandTimingEngine;
 
-  constructor(engine: Engine, config: Config) {
+  constructor(engine: CommandTimingEngine, config: Config) {
     this.#engine = engine;
     config.watch(
       [

@@ -8,6 +8,8 @@
  */
 import type { Engine } from '../engine.ts';
 
+type MemoryAccountEngine = Pick<Engine, 'keyspace' | 'tracking'>;
+
 export interface AccountedBuffer {
   /** Its part of `used_memory`. */
   bytes(): number;
@@ -21,11 +23,11 @@ export interface AccountedBuffer {
 }
 
 export class MemoryAccount {
-  readonly #engine: Engine;
+  readonly #engine: MemoryAccountEngine;
   readonly #buffers: AccountedBuffer[] = [];
   readonly #limited: (() => number)[] = [];
 
-  constructor(engine: Engine) {
+  constructor(engine: MemoryAccountEngine) {
     this.#engine = engine;
   }
 

@@ -6,6 +6,8 @@ import type { Host } from '../../platform/host.ts';
 import { memoryOf, overflowBytes } from '../client-line.ts';
 import type { Engine } from '../engine.ts';
 
+type MemoryStatsEngine = Pick<Engine, 'account' | 'keyspace' | 'sessions' | 'tracking'>;
+
 export interface MemoryMetrics {
   readonly used: number;
   readonly arena: number;
@@ -61,7 +63,7 @@ export interface DatabaseMemory {
 }
 
 export class MemoryWatch {
-  readonly #engine: Engine;
+  readonly #engine: MemoryStatsEngine;
   readonly #host: Host;
   /** Usage before any key or client existed. */
   readonly startupBytes: number;
@@ -70,7 +72,7 @@ export class MemoryWatch {
   #peakBytes = 0;
   #peakAtMs = 0;
 
-  constructor(engine: Engine, host: Host) {
+  constructor(engine: MemoryStatsEngine, host: Host) {
     this.#engine = engine;
     this.#host = host;
     this.startupBytes = engine.keyspace.arena.usedBytes;

@@ -5,7 +5,10 @@
 import type { Engine } from '../engine.ts';
 
 /** Runs `work`, whose commands must run in a session with `isCounted` off. */
-export function uncounted<Result>({ keyspace }: Engine, work: () => Result): Result {
+export function uncounted<Result>(
+  { keyspace }: Pick<Engine, 'keyspace'>,
+  work: () => Result,
+): Result {
   const { expiredKeys, fieldExpiry, hits, misses } = keyspace;
   const { expired } = fieldExpiry;
   const result = work();

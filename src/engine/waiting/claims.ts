@@ -23,6 +23,8 @@ import { hasPassed, pendingRequests, startOfInput } from './pending-requests.ts'
 import { isOwnWait } from './reasons.ts';
 import type { Wait } from './wait.ts';
 
+type ClaimsEngine = Pick<Engine, 'context' | 'gates' | 'keyspace' | 'waits'>;
+
 /**
  * A claim takes about 400 bytes, much more than the name of its key. Beyond this many claims, the
  * keys of one ticket therefore share a *bulk claim*, which is small but slower to search.
@@ -53,14 +55,14 @@ interface Claimant {
 }
 
 export class Claims {
-  readonly #engine: Engine;
+  readonly #engine: ClaimsEngine;
   readonly #claimants = new Map<Session, Claimant>();
   readonly #queues = new KeyQueues<'ticket', Claim>('ticket');
   /** The sorted keys of each bulk claim. */
   readonly #bulk = new Map<Claim, Int32Array>();
   #count = 0;
 
-  constructor(engine: Engine) {
+  constructor(engine: ClaimsEngine) {
     this.#engine = engine;
   }
 

@@ -13,6 +13,8 @@ import type { Session } from '../session.ts';
 import { hasPassed, pendingRequests, startOfInput } from './pending-requests.ts';
 import { waitsForWork } from './reasons.ts';
 
+type EarlierWritesEngine = Pick<Engine, 'gates' | 'monotonicUs' | 'sessions' | 'waits'>;
+
 const firstBytes = 16 * 1024;
 const firstMsMax = 10_000;
 const restMsMax = 500;
@@ -38,7 +40,7 @@ export interface EarlierWritesOptions {
 }
 
 export class EarlierWrites {
-  readonly #engine: Engine;
+  readonly #engine: EarlierWritesEngine;
   readonly #writers: Writer[] = [];
   /** Later requests are not awaited, so two events cannot wait for each other. */
   readonly #ticket: number;
@@ -46,7 +48,7 @@ export class EarlierWrites {
   readonly #msMax: number;
   readonly #isTransfer: boolean;
 
-  constructor(engine: Engine, options: EarlierWritesOptions = {}) {
+  constructor(engine: EarlierWritesEngine, options: EarlierWritesOptions = {}) {
     const { isTransfer = false, msMax = firstMsMax, sender } = options;
     this.#isTransfer = isTransfer;
     this.#engine = engine;

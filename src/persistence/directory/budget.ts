@@ -31,7 +31,7 @@ export interface Holder {
 
 interface BudgetHost {
   readonly platform: Platform;
-  readonly engine: Engine;
+  readonly engine: Pick<Engine, 'keyspace' | 'log' | 'monotonicUs'>;
   event(work: () => void): void;
 }
 

@@ -43,7 +43,7 @@ import { directoryOf, publishCopyNow, publishNow } from './publish.ts';
 export interface DirectoryHost {
   readonly platform: Platform;
   readonly config: Config;
-  readonly engine: Engine;
+  readonly engine: Pick<Engine, 'keyspace' | 'log' | 'monotonicUs'>;
   event(work: () => void): void;
 }
 

@@ -21,6 +21,8 @@ import type { RequestParser } from '../../resp/request-parser.ts';
 import { isForeignCursor } from '../../structures/scan-cursor.ts';
 import { isSharedDirective } from '../settings/shared-directives.ts';
 
+type PlacementEngine = Pick<Engine, 'cluster' | 'config' | 'gates' | 'keyspace' | 'registry'>;
+
 export type Placement =
   | 'member'
   | 'group'
@@ -47,11 +49,11 @@ const commandSections = new Set(['commandstats', 'errorstats', 'latencystats']);
 const nameBytesMax = 128;
 
 export class Placements {
-  readonly #engine: Engine;
+  readonly #engine: PlacementEngine;
   readonly #group: { readonly version: number };
   readonly #byId: Placement[] = [];
 
-  constructor(engine: Engine, group: { readonly version: number }) {
+  constructor(engine: PlacementEngine, group: { readonly version: number }) {
     this.#engine = engine;
     this.#group = group;
   }

@@ -22,12 +22,14 @@ import {
   wordsOf,
 } from './session-state.ts';
 
+type SessionRecorderEngine = Pick<Engine, 'acl' | 'deadlineSet' | 'tracking'>;
+
 const writer = new ChangeWriter();
 
 export class SessionRecorder {
   /** The input that has been given to the connection but not yet reported as consumed. */
   pendingBytes = 0;
-  readonly #engine: Engine;
+  readonly #engine: SessionRecorderEngine;
   readonly #connection: RoutedConnection;
   #settings: Settings;
   #modes: Modes;
@@ -38,7 +40,11 @@ export class SessionRecorder {
   readonly #subscriptions: [SubscriptionKind, string, boolean][] = [];
 
   /** The connection's session must have just been restored from `state`. */
-  constructor(engine: Engine, connection: RoutedConnection, { modes, settings }: SessionState) {
+  constructor(
+    engine: SessionRecorderEngine,
+    connection: RoutedConnection,
+    { modes, settings }: SessionState,
+  ) {
     const { session } = connection;
     this.#engine = engine;
     this.#connection = connection;
@@ -129,7 +135,7 @@ export class SessionRecorder {
  * blocks again, it keeps its deadline.
  */
 export function withDeadline(
-  engine: Engine,
+  engine: SessionRecorderEngine,
   session: Session,
   deadlineMs: number,
   run: () => void,
@@ -156,11 +162,11 @@ function hasFieldSets({ fieldSets }: Session): boolean {
 }
 
 /** Like `SessionState.isListener`, for a session on the leader. */
-export function isListener({ tracking }: Engine, session: Session): boolean {
+export function isListener({ tracking }: SessionRecorderEngine, session: Session): boolean {
   return session.subscriptions !== undefined || session.isMonitor || tracking.isTarget(session);
 }
 
-function modesOf(engine: Engine, session: Session): Modes {
+function modesOf(engine: SessionRecorderEngine, session: Session): Modes {
   const { isMonitor, tracking, user } = session;
   const modes = {
     transaction: transactionMode(session),

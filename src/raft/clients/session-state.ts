@@ -28,6 +28,11 @@ import {
 } from '../json-checks.ts';
 import { FieldReader, FieldWriter, Malformed } from '../storage/fields.ts';
 
+type SessionStateEngine = Pick<
+  Engine,
+  'acl' | 'heapUse' | 'keyspace' | 'monitors' | 'pubsub' | 'registry' | 'scriptGuard' | 'tracking'
+>;
+
 /** The part of a session that any member can hold. */
 export type Settings = Checked<typeof isSettings>;
 export const isSettings = shape({
@@ -224,7 +229,7 @@ export class SessionState {
    * Gives this state to a plain session on the leader. Watched keys count as changed, because
    * changes during the failover were not observed. Returns false if access has been revoked.
    */
-  restore(engine: Engine, session: Session): boolean {
+  restore(engine: SessionStateEngine, session: Session): boolean {
     const { modes } = this;
     if (!applySettings(engine, session, this.settings, true)) return false;
     if (this.#isRevoked(engine, session)) return false;
@@ -255,7 +260,7 @@ export class SessionState {
    * CLIENT KILL and ACL changes cannot reach a session that no leader has. Such a session ends if
    * its user is disabled, has lost a subscribed channel, or was killed meanwhile.
    */
-  #isRevoked({ acl }: Engine, { isAuthenticated, user }: Session): boolean {
+  #isRevoked({ acl }: SessionStateEngine, { isAuthenticated, user }: Session): boolean {
     if (user === undefined) return false;
     const { lastKill } = this.modes;
     if (lastKill?.user === user.name && lastKill.mark !== (acl.lastKills.get(user.name) ?? ''))
@@ -280,7 +285,11 @@ function readWords(reader: FieldReader): Uint8Array[] {
   return words;
 }
 
-function enqueue(engine: Engine, transaction: Transaction, words: readonly Uint8Array[]): boolean {
+function enqueue(
+  engine: SessionStateEngine,
+  transaction: Transaction,
+  words: readonly Uint8Array[],
+): boolean {
   const { bounds, bytes, count } = joinRequest(words);
   const command = engine.registry.findRequested(bytes, bounds, count);
   const args = new Args();
@@ -345,7 +354,11 @@ export function credentialsOf({ user }: Session): string {
 }
 
 /** Ends a login that no leader has confirmed, if its user's credentials have changed since. */
-export function recheckLogin({ acl }: Engine, session: Session, settings: Settings): void {
+export function recheckLogin(
+  { acl }: SessionStateEngine,
+  session: Session,
+  settings: Settings,
+): void {
   if (settings.credentials === '' || session.user?.name !== settings.user) return;
   if (settings.credentials === credentialsOf(session)) return;
   session.user = acl.users.default;
@@ -354,7 +367,7 @@ export function recheckLogin({ acl }: Engine, session: Session, settings: Settin
 
 /** Returns false, and changes nothing, if the user does not exist. */
 export function applySettings(
-  engine: Engine,
+  engine: SessionStateEngine,
   session: Session,
   settings: Settings,
   isLeader: boolean,

@@ -22,7 +22,10 @@ export function entriesBetween({ configurationEntries: all }: LogReader, from: n
   return all.slice(endOf(from), endOf(to));
 }
 
-function describe(engine: Engine, [name, value, , origin = '']: SettingChange): string {
+function describe(
+  engine: Pick<Engine, 'config' | 'hidesUserData'>,
+  [name, value, , origin = '']: SettingChange,
+): string {
   const label = labelOf(name, engine);
   // A client's address is followed by its user.
   const who = engine.hidesUserData

@@ -16,7 +16,11 @@ export class GarbageLimit {
   #peakBytes = 0;
 
   /** Called at the end of each turn. */
-  enforce({ gates, keyspace, memoryLimit }: Engine): void {
+  enforce({
+    gates,
+    keyspace,
+    memoryLimit,
+  }: Pick<Engine, 'gates' | 'keyspace' | 'memoryLimit'>): void {
     const { arena, reclaimer } = keyspace;
     if (gates.busy !== undefined) return;
     while (!reclaimer.isIdle && arena.usedBytes > this.#peakBytes) reclaimer.slice(stepItems);

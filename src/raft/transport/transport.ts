@@ -328,7 +328,7 @@ export class Transport {
   }
 }
 
-function isAdministrator({ acl, registry }: Engine, user: User): boolean {
+function isAdministrator({ acl, registry }: Pick<Engine, 'acl' | 'registry'>, user: User): boolean {
   const { bounds, bytes, count } = joinRequest([latin1Bytes('raft'), latin1Bytes('add')]);
   const command = registry.findRequested(bytes, bounds, count);
   const args = new Args();

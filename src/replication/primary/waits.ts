@@ -9,6 +9,11 @@ import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';
 
+type PrimaryWaitsEngine = Pick<
+  Engine,
+  'blockWithoutKeys' | 'gates' | 'mode' | 'replyOf' | 'running' | 'unblock'
+>;
+
 export interface WaitCondition {
   readonly replicas: number;
   /** Undefined for WAIT. For WAITAOF, true if a local fsync is required. */
@@ -32,7 +37,7 @@ interface Waiting {
 
 export class Waits {
   readonly #server: ReplicationHost;
-  readonly #engine: Engine;
+  readonly #engine: PrimaryWaitsEngine;
   readonly #replication: Replication;
   readonly #waiting = new Map<Session, Waiting>();
 

@@ -14,7 +14,7 @@ import { expiryOf, typeOf, types } from '../../values/value.ts';
 
 /** Returns true if the command or transaction that is about to run deletes only expired data. */
 export function isExpiry(
-  { context, keyspace }: Engine,
+  { context, keyspace }: Pick<Engine, 'context' | 'keyspace'>,
   session: Session,
   { name }: Command,
 ): boolean {

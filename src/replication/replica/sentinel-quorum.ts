@@ -9,11 +9,13 @@
 import { isSentinel } from '../../engine/clients/sentinel-client.ts';
 import type { Engine } from '../../engine/engine.ts';
 
+type SentinelQuorumEngine = Pick<Engine, 'keyspace' | 'pubsub' | 'sessions'>;
+
 const helloChannel = '__sentinel__:hello';
 /** A Sentinel sends a PING every second. */
 const silentMsMax = 5000;
 
-export function hasSentinelQuorum(engine: Engine, usualCount: number): boolean {
+export function hasSentinelQuorum(engine: SentinelQuorumEngine, usualCount: number): boolean {
   const sinceMs = engine.keyspace.nowMs - silentMsMax;
   const active = [...engine.sessions.values()].filter(
     (session) => isSentinel(session) && session.lastInteractionMs >= sinceMs,
@@ -26,7 +28,7 @@ export function hasSentinelQuorum(engine: Engine, usualCount: number): boolean {
 }
 
 /** Counts names, because a Sentinel that has reconnected may have left a dead connection. */
-export function countSentinels({ pubsub }: Engine): number {
+export function countSentinels({ pubsub }: SentinelQuorumEngine): number {
   const sessions = [...pubsub.subscribersOf('channels', helloChannel)];
   const named = new Set(sessions.filter(isSentinel).map(({ name }) => name)).size;
   // A Sentinel's user may lack the permission for CLIENT SETNAME.

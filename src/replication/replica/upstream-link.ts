@@ -25,7 +25,7 @@ const keepAlive = Uint8Array.of(newline);
 
 interface UpstreamHost {
   readonly config: Config;
-  readonly engine: Engine;
+  readonly engine: Pick<Engine, 'pause' | 'stats'>;
   readonly platform: Platform;
   readonly log: { readonly write: Engine['log'] };
 }

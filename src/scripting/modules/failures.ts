@@ -34,7 +34,11 @@ export class FailureLog {
   #minuteEndUs = 0;
   #entries = 0;
 
-  write(engine: Engine, command: string, { frames, summary }: Thrown): void {
+  write(
+    engine: Pick<Engine, 'hidesUserData' | 'log' | 'monotonicUs'>,
+    command: string,
+    { frames, summary }: Thrown,
+  ): void {
     const nowUs = engine.monotonicUs();
     if (nowUs >= this.#minuteEndUs) {
       this.#minuteEndUs = nowUs + minuteUs;

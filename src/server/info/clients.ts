@@ -59,7 +59,10 @@ export function clientsSection(node: Runtime): InfoSection {
 }
 
 /** Valkey's pause fields. */
-function pauseFields({ keyspace: { nowMs }, pause }: Engine): InfoField[] {
+function pauseFields({
+  keyspace: { nowMs },
+  pause,
+}: Pick<Engine, 'keyspace' | 'pause'>): InfoField[] {
   const period = pause.strongest(nowMs);
   return [
     ['paused_reason', period === undefined ? 'none' : pauseReasons[period.reason]],

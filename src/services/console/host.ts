@@ -9,10 +9,28 @@ import type { ShardState } from '../../shards/map/shard-state.ts';
 import type { EventQuery, NodeEvent } from '../journal/events.ts';
 import type { ObservedEvent } from '../journal/timeline.ts';
 
+type ConsoleEngine = Pick<
+  Engine,
+  | 'acl'
+  | 'allowsUnauthenticated'
+  | 'blocking'
+  | 'discard'
+  | 'heapUse'
+  | 'histograms'
+  | 'isLoading'
+  | 'keyspace'
+  | 'mode'
+  | 'monitors'
+  | 'monotonicUs'
+  | 'registry'
+  | 'sessions'
+  | 'stats'
+>;
+
 export interface ConsoleHost {
   readonly platform: Platform;
   readonly config: Config;
-  readonly engine: Engine;
+  readonly engine: ConsoleEngine;
   /**
    * Serves an in-process connection like any other client. Returns undefined if the server refuses
    * the connection.
@@ -30,7 +48,7 @@ export interface ConsoleHost {
 /** The part of a server's state that the console displays. A Sentinel has no such state. */
 export interface DataServer {
   readonly config: Config;
-  readonly engine: Engine;
+  readonly engine: ConsoleEngine;
   readonly memory: { readonly usedBytes: number };
   readonly replication: {
     readonly offset: number;

@@ -5,10 +5,15 @@ import type { InfoField, InfoSection } from '../../engine/info/info.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Exposition } from './exposition.ts';
 
+type HttpEngine = Pick<
+  Engine,
+  'config' | 'gates' | 'histograms' | 'keyspace' | 'latency' | 'logs' | 'registry' | 'stats'
+>;
+
 export interface HttpHost {
   readonly platform: Platform;
   readonly config: Config;
-  readonly engine: Engine;
+  readonly engine: HttpEngine;
   readonly log: { write(level: 'notice' | 'warning', message: string): void };
   /**
    * Runs `work` as a server event: the server updates its cached time before `work`, and schedules

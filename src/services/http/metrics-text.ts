@@ -12,6 +12,11 @@ import type { Exposition, Labels } from './exposition.ts';
 import { metricNames } from './metric-names.ts';
 import { readRaftField } from './raft-metrics.ts';
 
+type MetricsTextEngine = Pick<
+  Engine,
+  'config' | 'gates' | 'histograms' | 'keyspace' | 'latency' | 'logs' | 'registry' | 'stats'
+>;
+
 const millisecondsPerSecond = 1000;
 const microsecondsPerSecond = 1e6;
 
@@ -40,7 +45,7 @@ const emptyDatabasesMax = 16;
 /** Adds all metrics. `extra` holds fields that are not in INFO. */
 export function addMetrics(
   out: Exposition,
-  engine: Engine,
+  engine: MetricsTextEngine,
   sections: readonly InfoSection[],
   extra: readonly InfoField[],
 ): void {
@@ -140,7 +145,7 @@ function readDatabase(out: Exposition, db: string, text: string): void {
   out.add('redis_db_avg_ttl_seconds', 'gauge', ttlMs / millisecondsPerSecond, { db });
 }
 
-function addEmptyDatabases(out: Exposition, { keyspace }: Engine): void {
+function addEmptyDatabases(out: Exposition, { keyspace }: MetricsTextEngine): void {
   const { databases } = keyspace;
   if (databases.length > emptyDatabasesMax) return;
   for (const { index, size } of databases) {
@@ -234,7 +239,7 @@ const bucketsUs = [
   ...[10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 999_999],
 ] as const;
 
-function addDurations(out: Exposition, { histograms, stats }: Engine): void {
+function addDurations(out: Exposition, { histograms, stats }: MetricsTextEngine): void {
   const family = 'starling_command_duration_seconds';
   const all = new LatencyHistogram();
   all.sum(histograms.all());
@@ -248,7 +253,7 @@ function addDurations(out: Exposition, { histograms, stats }: Engine): void {
   add('count', all.total);
 }
 
-function addHistograms(out: Exposition, { histograms, registry, stats }: Engine): void {
+function addHistograms(out: Exposition, { histograms, registry, stats }: MetricsTextEngine): void {
   const family = 'redis_commands_latencies_usec';
   for (let id = 0; id < registry.idCount; id++) {
     const histogram = histograms.of(id);
@@ -264,7 +269,7 @@ function addHistograms(out: Exposition, { histograms, registry, stats }: Engine)
   }
 }
 
-function addLogs(out: Exposition, { latency, logs }: Engine): void {
+function addLogs(out: Exposition, { latency, logs }: MetricsTextEngine): void {
   const lengths: readonly (readonly [string, CommandLog])[] = [
     ['redis_slowlog_length', logs.slow],
     ['redis_commandlog_slow_length', logs.slow],

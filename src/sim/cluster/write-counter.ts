@@ -2,17 +2,19 @@
 import { commandFlags } from '../../engine/command.ts';
 import type { Engine } from '../../engine/engine.ts';
 
+type WriteCounterEngine = Pick<Engine, 'registry' | 'stats'>;
+
 /** These writes are not counted: they take no key and run in any cluster state, as in Redis. */
 const keyless = ['flushall', 'flushdb'];
 
 export class WriteCounter {
-  readonly #engine: Engine;
+  readonly #engine: WriteCounterEngine;
   readonly #commandIds: number[] = [];
   #dirty: number;
   #commandsRun: number;
   #writes: number;
 
-  constructor(engine: Engine) {
+  constructor(engine: WriteCounterEngine) {
     this.#engine = engine;
     for (let id = 0; id < engine.registry.idCount; id++) {
       const { flags, name } = engine.registry.byId(id);

@@ -12,8 +12,10 @@ import type { SearchIndex } from './index/search-index.ts';
 import { searchModule } from './module.ts';
 import type { Field } from './schema/definition.ts';
 
+type InfoSectionsEngine = Pick<Engine, 'config' | 'keyspace' | 'registry' | 'stats'>;
+
 interface State {
-  readonly engine: Engine;
+  readonly engine: InfoSectionsEngine;
   /** Undefined if search has not been used. */
   readonly catalog: Catalog | undefined;
   readonly indexes: readonly SearchIndex[];
@@ -120,7 +122,7 @@ const sections: Readonly<Record<string, (state: State) => InfoField[]>> = {
 };
 
 /** As in Redis, `INFO modules` and `INFO everything` include these sections, but `INFO all` not. */
-export function searchInfoSections(engine: Engine): InfoSection[] {
+export function searchInfoSections(engine: InfoSectionsEngine): InfoSection[] {
   return Object.entries(sections).map(([name, fieldsOf]) => ({
     names: [`search_${name}`, 'search', 'modules', 'everything'],
     title: `search_${name}`,
@@ -129,7 +131,7 @@ export function searchInfoSections(engine: Engine): InfoSection[] {
   }));
 }
 
-function stateOf(engine: Engine): State {
+function stateOf(engine: InfoSectionsEngine): State {
   const { auxiliary } = engine.keyspace;
   const kind = auxiliaryKind('ft_index0') as AuxiliaryKind<Catalog>;
   const catalog = auxiliary.has(kind) ? auxiliary.of(kind) : undefined;

@@ -125,7 +125,7 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
   }
 
   /** Runs a slice of a build. Returns true if more remains to be done. */
-  work({ waits }: Engine): boolean {
+  work({ waits }: Pick<Engine, 'waits'>): boolean {
     const [database] =
       [...this.#postings].find(([, postings]) => postings?.cursor !== undefined) ?? [];
     if (database !== undefined && !this.#build(this.#keyspace.databases[database], sliceWork))

@@ -137,7 +137,11 @@ function gather(
   });
 }
 
-function collect({ heapUse, keyspace }: Engine, scope: KeyScope, collection: Collection): Found[] {
+function collect(
+  { heapUse, keyspace }: Pick<Engine, 'heapUse' | 'keyspace'>,
+  scope: KeyScope,
+  collection: Collection,
+): Found[] {
   const { database: db, includes, keyRights } = scope;
   const { groupLabel, labels: choice, matchers, read } = collection;
   const keeps = (label: Label): boolean =>

@@ -9,12 +9,14 @@ import type { Engine } from '../../../engine/engine.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import type { IndexEntry } from './catalog.ts';
 
+type BuildRoomEngine = Pick<Engine, 'gates' | 'memoryLimit'>;
+
 const excessBytesMax = 16 * 1024 * 1024;
 
 /** `waits`: a snapshot or eviction must catch up first. `stopped`: only an operator can help. */
 type BuildRoom = 'fits' | 'waits' | 'stopped';
 
-export function buildRoom(engine: Engine, entry: IndexEntry): BuildRoom {
+export function buildRoom(engine: BuildRoomEngine, entry: IndexEntry): BuildRoom {
   if (entry.content === undefined || entry.scan === undefined) return 'fits';
   if (exceedsLimit(engine, entry)) return engine.memoryLimit.canFree ? 'waits' : 'stopped';
   return engine.gates.isOn('snapshot') ? 'waits' : 'fits';
@@ -25,7 +27,7 @@ export function buildRoom(engine: Engine, entry: IndexEntry): BuildRoom {
  * measured during a command, so `grownBytes` is what the running command has added to the index.
  */
 export function exceedsLimit(
-  { memoryLimit }: Engine,
+  { memoryLimit }: BuildRoomEngine,
   { content, scan }: IndexEntry,
   grownBytes = 0,
 ): boolean {
@@ -35,7 +37,7 @@ export function exceedsLimit(
 }
 
 /** A query would otherwise wait forever. */
-export function checkBuildContinues(engine: Engine, entry: IndexEntry): void {
+export function checkBuildContinues(engine: BuildRoomEngine, entry: IndexEntry): void {
   if (buildRoom(engine, entry) !== 'stopped') return;
   fail(`OOM Index ${entry.definition.name} cannot be built when used memory > 'maxmemory'`);
 }

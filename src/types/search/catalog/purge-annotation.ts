@@ -15,7 +15,7 @@ export interface PurgeAnnotation {
 }
 
 export function annotatePurge(
-  { feed, running }: Engine,
+  { feed, running }: Pick<Engine, 'feed' | 'running'>,
   database: number,
   { index, isStart }: PurgeAnnotation,
 ): void {

@@ -56,7 +56,7 @@ export function changeDefinitions(ctx: Context, shards: Shards, local: Handler):
 }
 
 class Change {
-  readonly #engine: Engine;
+  readonly #engine: Pick<Engine, 'keyspace'>;
   readonly #shards: Shards;
   readonly #synchronizer: Synchronizer;
   readonly #database: number;

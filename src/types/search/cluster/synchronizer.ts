@@ -15,6 +15,8 @@ import type { Reply } from '../../../resp/reply.ts';
 import { parseJson } from './snapshot.ts';
 import { compareStamps, isStamp, type Stamp, stampOf } from './stamp.ts';
 
+type SynchronizerEngine = Pick<Engine, 'cluster' | 'keyspace'>;
+
 interface State {
   readonly primary: Primary;
   readonly stamp: Stamp;
@@ -30,10 +32,10 @@ type Done = (outcome: string | readonly Primary[]) => void;
 
 const retryMs = 1000;
 
-const synchronizers = new WeakMap<Engine, Synchronizer>();
+const synchronizers = new WeakMap<SynchronizerEngine, Synchronizer>();
 
 /** The engine must be in a cluster. */
-export function synchronizerOf(engine: Engine): Synchronizer {
+export function synchronizerOf(engine: SynchronizerEngine): Synchronizer {
   if (!synchronizers.has(engine)) synchronizers.set(engine, new Synchronizer(engine));
   return synchronizers.get(engine)!;
 }
@@ -41,7 +43,7 @@ export function synchronizerOf(engine: Engine): Synchronizer {
 export class Synchronizer {
   /** The error from the last call of `repair`, or undefined if that call succeeded. */
   lastError: string | undefined;
-  readonly #engine: Engine;
+  readonly #engine: SynchronizerEngine;
   readonly #shards: Shards;
   /**
    * The set of primaries as it was when this node last synchronized them. Undefined if they need to
@@ -51,7 +53,7 @@ export class Synchronizer {
   #isRepairing = false;
   #nextCheckMs = 0;
 
-  constructor(engine: Engine) {
+  constructor(engine: SynchronizerEngine) {
     this.#engine = engine;
     this.#shards = engine.cluster!.shards();
   }

@@ -31,7 +31,11 @@ export class Deadline implements Meter {
   #planBytes = 0;
 
   /** A `timeoutMs` of 0 selects the maximum, `timeoutMsMax`. */
-  constructor({ heapUse, monotonicUs }: Engine, timeoutMs: number, allowsPartial: boolean) {
+  constructor(
+    { heapUse, monotonicUs }: Pick<Engine, 'heapUse' | 'monotonicUs'>,
+    timeoutMs: number,
+    allowsPartial: boolean,
+  ) {
     this.#heap = heapUse;
     this.allowsPartial = allowsPartial;
     this.#monotonicUs = monotonicUs;
