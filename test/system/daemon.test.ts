@@ -13,8 +13,8 @@ async function launch(t: TestContext, directory: string, args: readonly string[]
   const launcher = new Program(t, [...args, ...daemonArgs, '-'], { directory, input });
   assert.equal((await launcher.end()).code, 0, launcher.log);
   const pid = Number(readFileSync(join(directory, 'pid'), 'latin1'));
+  assert.ok(pid > 0 && pid !== launcher.pid, `the PID file says ${pid}`);
   t.after(() => process.kill(pid, 'SIGKILL'));
-  assert.notEqual(pid, launcher.pid);
   return pid;
 }
 
