@@ -4,7 +4,7 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
+import { networkInterfaces, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
@@ -87,6 +87,28 @@ test('run takes the options of a usual redis-server, and keeps files only in --d
   assert.equal(await reply('--appendonly yes --dir .', 'INCR', 'runs'), '2\n');
   assert.equal(readFileSync(join(directory, 'redis.conf'), 'utf8'), 'aclfile ""\n');
   await assert.rejects(startLab('replicas', ['--dir', directory], {}), /need a single server/);
+});
+
+const hasIpv6 = Object.values(networkInterfaces()).some((all) =>
+  all?.some(({ address }) => address === '::1'),
+);
+
+test('every port of a run also accepts connections on ::1', { skip: !hasIpv6 }, async () => {
+  const script = `const { env } = process;
+    const all = [env.REDIS_PORT, env.REDIS_NODES, env.REDIS_SENTINELS ?? [], env.STARLING_CONTROL_PORT];
+    for (const address of all.flat().join().split(',')) {
+      const socket = net.connect(address.split(':').at(-1), '::1');
+      socket.on('data', (reply) => socket.destroy(void process.stdout.write(reply)));
+      socket.write('*1\\r\\n$4\\r\\nPING\\r\\n');
+    }`;
+  for (const [words, count] of [
+    [[], 3],
+    [['--sentinel'], 7],
+    [['--raft'], 5],
+  ] as const) {
+    const result = await run([...words, '--', process.execPath, '-e', script]);
+    assert.deepEqual(result, { status: 0, stdout: '+PONG\r\n'.repeat(count), stderr: '' });
+  }
 });
 
 test('signals reach the command', async () => {

@@ -16,6 +16,7 @@ import { replicaGroup } from '../groups/replicas.ts';
 import { addressOf } from '../groups/state-text.ts';
 import type { RunningGroup, StartReplicasOptions } from '../index.ts';
 import type { WorldClock } from '../test-clock.ts';
+import { bothLoopbacks } from './ipv6-loopback.ts';
 import { attempt, freePorts, onFreePorts, type Plan, planOf } from './launch.ts';
 import { openLoadBalancer } from './load-balancer.ts';
 import type { LiveNode } from './node.ts';
@@ -84,6 +85,11 @@ class LiveGroupHost implements GroupHost {
     return this.#world.clock;
   }
 
+  /** Sentinels and the load balancer take no directives, so they follow the servers in this. */
+  get #hasIpv6(): boolean {
+    return String(this.#options.directives?.bind) === String(bothLoopbacks);
+  }
+
   get #servers(): LiveServer[] {
     return this.members.filter((member) => member instanceof LiveServer);
   }
@@ -146,7 +152,8 @@ class LiveGroupHost implements GroupHost {
     return this.#join(
       specs.map(({ at, lines }) => {
         const plan = { keepsFiles: false, keepsProcess: this.#keepsProcess, log: this.#logOf(at) };
-        return startLiveSentinel(this.#world, plan, [`bind ${host}`, ...lines]);
+        const bind = this.#hasIpv6 ? bothLoopbacks.join(' ') : host;
+        return startLiveSentinel(this.#world, plan, [`bind ${bind}`, ...lines]);
       }),
     );
   }
@@ -166,7 +173,10 @@ class LiveGroupHost implements GroupHost {
 
   async openLoadBalancer(choose: () => Endpoint): Promise<Endpoint> {
     const [at] = await this.addresses('node', 1);
-    this.#closeLoadBalancer = await openLoadBalancer(at, choose, this.#keepsProcess);
+    this.#closeLoadBalancer = await openLoadBalancer(at, choose, {
+      hasIpv6: this.#hasIpv6,
+      keepsProcess: this.#keepsProcess,
+    });
     return at;
   }
 

@@ -5,13 +5,14 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import type { Endpoint } from '../groups/group-host.ts';
+import { alsoOnIpv6 } from './ipv6-loopback.ts';
 import { PortInUse } from './launch.ts';
 
 /** Listens at `at`, and calls `choose` for each connection. Returns a function that stops it. */
 export async function openLoadBalancer(
   at: Endpoint,
   choose: () => Endpoint,
-  keepsProcess: boolean,
+  { hasIpv6, keepsProcess }: { readonly hasIpv6: boolean; readonly keepsProcess: boolean },
 ): Promise<() => void> {
   const how = { allowHalfOpen: true, noDelay: true };
   const sockets = new Set<Socket>();
@@ -38,6 +39,7 @@ export async function openLoadBalancer(
     const { code, message } = error as NodeJS.ErrnoException;
     throw new (code === 'EADDRINUSE' ? PortInUse : Error)(`the group could not start: ${message}`);
   }
+  if (hasIpv6) await alsoOnIpv6(server);
   return () => {
     server.close();
     for (const socket of sockets) socket.destroy();

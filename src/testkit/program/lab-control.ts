@@ -13,6 +13,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { starlingVersion } from '../../engine/version.ts';
 import type { Broken, Reply } from '../../resp/reply.ts';
 import { ReplyParser } from '../../resp/reply-parser.ts';
+import { alsoOnIpv6 } from '../live/ipv6-loopback.ts';
 import { type LabReply, runLabCommand } from './lab-commands.ts';
 import type { Lab } from './lab-topology.ts';
 
@@ -46,6 +47,7 @@ export async function openControlPort(lab: Lab, port: number): Promise<ControlPo
   } catch (error) {
     throw new Error(`cannot open the control port: ${(error as Error).message}`);
   }
+  await alsoOnIpv6(server);
   const close = (): void => {
     server.close();
     for (const socket of sockets) socket.destroy();

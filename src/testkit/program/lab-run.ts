@@ -11,6 +11,7 @@ import type { ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
 import { splitOption } from '../../engine/config/split-args.ts';
 import { builtin } from '../../node/builtin.ts';
+import { bothLoopbacks } from '../live/ipv6-loopback.ts';
 import { restVariables } from '../live/rest-endpoint.ts';
 import { type ControlPort, openControlPort } from './lab-control.ts';
 import {
@@ -46,6 +47,7 @@ export async function runCommand(words: readonly string[]): Promise<number> {
   // does that. The option would also turn off the recording of the commands that clients send.
   const defaults = {
     keepsProcess: false,
+    directives: { bind: bothLoopbacks },
     ...(name === 'replicas' ? { replicas: 0 } : {}),
     // A cluster gets no REST API, because Upstash's clients do not follow redirections.
     ...(name === 'cluster' || options.flatMap(splitOption).includes('--shards')

@@ -51,7 +51,11 @@ export async function startLab(
   const { directives, numbers } = optionsOf(words, known);
   const { 'control-port': controlPort, ...options } = numbers;
   if (controlPort !== undefined) checkNumber('--control-port', controlPort, 0, portMax);
-  const group: Lab['group'] = await start({ ...defaults, ...options, directives });
+  const group: Lab['group'] = await start({
+    ...defaults,
+    ...options,
+    directives: { ...defaults.directives, ...directives },
+  });
   const sentinels = 'sentinels' in group ? (group as RunningSentinelGroup).sentinels : [];
   return {
     group,
