@@ -147,7 +147,7 @@ async function bundle(): Promise<void> {
     await loaderOf(script, parts),
     textFile('main.cjs', "module.exports = require('./loader.cjs').load('api');\n"),
     textFile('main.js', moduleFor(script, parts)),
-    textFile('module.js', `import main from './main.js';\nexport const { ${apiNames} } = main;\n`),
+    textFile('module.js', `import main from '#main';\nexport const { ${apiNames} } = main;\n`),
     textFile('index.js', `export { ${apiNames} } from './index.cjs';\n`),
     textFile('index.cjs', indexScript),
     textFile('thread.cjs', "void require('./main.cjs').serveThread();\n"),
@@ -162,7 +162,7 @@ async function bundle(): Promise<void> {
     ...(await moduleApiFiles()),
     textFile(noticesFile, thirdPartyNotices(root)),
     textFile('bin/package.json', '{ "type": "commonjs" }\n'),
-    textFile('package.json', '{ "type": "module" }\n'),
+    textFile('package.json', `${JSON.stringify(innerManifest)}\n`),
   ]);
   const embeddedCache = makeEmbeddedCache();
   makeCache(mainPath);
@@ -180,6 +180,15 @@ async function moduleApiFiles(): Promise<Output[]> {
     textFile('module-api.d.cts', declarationsOf('module-api')),
   ];
 }
+
+/**
+ * Vitest 2 and Vite 5 resolve the package with the export condition `module`, but leave the loading
+ * to Node. Node resolves `#main` without that condition, and so gets the loader with a code cache.
+ */
+const innerManifest = {
+  type: 'module',
+  imports: { '#main': { module: './main.js', default: './main.cjs' } },
+};
 
 const pageScript = 'console-files.cjs';
 

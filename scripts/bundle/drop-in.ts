@@ -146,7 +146,7 @@ function bundlerFiles(name: string, names: string): Record<string, string> {
 module.exports = require('./main.cjs').${build}(require('${file}'), globalThis);
 `,
     [`${name}-module.js`]: `import * as real from '${file}';
-import main from './main.js';
+import main from '#main';
 
 // Bundlers disagree on the default export of a CommonJS module.
 const exported = main.${build}(Reflect.get(real, 'default') ?? real, globalThis);
@@ -263,7 +263,7 @@ export const dropInFiles: Readonly<Record<string, string>> = {
   'intercept.cjs': `${head}\nactual('./drop-in.cjs').main.interceptAll(globalThis);\n`,
   'intercept.d.cts': 'export {};\n',
   'intercept-module.cjs': "require('./main.cjs').interceptAll(globalThis);\n",
-  'intercept-module.js': "import main from './main.js';\nmain.interceptAll(globalThis);\n",
+  'intercept-module.js': "import main from '#main';\nmain.interceptAll(globalThis);\n",
   'intercept.js': `import { createRequire } from 'node:module';
 createRequire(import.meta.url)('./intercept.cjs');
 `,

@@ -65,6 +65,25 @@ for (const [format, extension] of [
   });
 }
 
+test('the files for bundlers use the code cache if Node loads them, as under Vitest 2', async () => {
+  const home = './node_modules/starling/dist/package';
+  for (const name of ['module.js', 'ioredis-module.js', 'intercept-module.js']) {
+    const code = `import('${home}/${name}').then(() => console.log(Object.keys(require.cache).join()))`;
+    const loaded = await run(directory, process.execPath, '-e', code);
+    assert.match(loaded, /loader\.cjs/, name);
+    assert.doesNotMatch(loaded, /console-files\.cjs/, name);
+  }
+});
+
+// `test/frameworks` runs the build itself, but only in the release check.
+test('the entry point has no call for which Next.js would trace the whole package', () => {
+  const text = readFileSync(
+    join(directory, 'node_modules/starling/dist/package/embedded.js'),
+    'utf8',
+  );
+  assert.doesNotMatch(text, /new\s+Worker\d*\(/);
+});
+
 test('the entry point has no code of the test kit or the simulator', () => {
   const home = join(directory, 'node_modules/starling/dist/package');
   const texts = readdirSync(home)

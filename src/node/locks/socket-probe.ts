@@ -43,7 +43,12 @@ export function isAbandonedNow(address: string): boolean {
   attemptVoid(() => {
     const url = new URL(`data:text/javascript,${encodeURIComponent(probeProgram)}`);
     const workerData = { address, abandonedCodes, verdict, verdicts };
-    new Worker(url, { workerData, ...withoutNodeOptions() }).on('error', () => {}).unref();
+    // Next.js takes the argument of `new Worker` for a file, and would trace the whole package.
+    const worker: Worker = Reflect.construct(Worker, [
+      url,
+      { workerData, ...withoutNodeOptions() },
+    ]);
+    worker.on('error', () => {}).unref();
     Atomics.wait(verdict, 0, verdicts.none, threadTimeoutMs);
   });
   return Atomics.load(verdict, 0) === verdicts.abandoned;
