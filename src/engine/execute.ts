@@ -50,7 +50,7 @@ export function execute(engine: Engine, session: Session, known: Command | undef
 
 function examine(engine: Engine, session: Session, command: Command): void {
   if (!takes(command, engine.context.args)) {
-    reject(engine, session, command, wrongArity(command.name));
+    reject(engine, session, command, versionRefusal(engine, session) ?? wrongArity(command.name));
     return;
   }
   const gates = command.gates & (engine.gates.bits | session.gates);
@@ -95,13 +95,20 @@ function find(engine: Engine, session: Session, args: Args): Command | undefined
       suspectAttack(engine, session);
       return undefined;
     }
-    reject(engine, session, undefined, unknownCommand(args));
+    reject(engine, session, undefined, versionRefusal(engine, session) ?? unknownCommand(args));
     return undefined;
   }
   if (command.subcommandNames === undefined || args.count === 1) return command;
   const sub = registry.findSubcommand(command, args.bytes, args.start(1), args.end(1));
   if (sub === undefined) reject(engine, session, undefined, unknownSubcommand(args));
   return sub;
+}
+
+/** Returns the error for a typed client that has another version of a module's command. */
+function versionRefusal(engine: Engine, session: Session): string | undefined {
+  const { args } = engine.context;
+  if (engine.needsAuthentication(session)) return undefined;
+  return engine.registry.derivedNames?.verdictOf(args.bytes, args.start(0), args.end(0)).refusal;
 }
 
 /** Sets whether lookups leave LRU/LFU data untouched and whether they see expired keys. */

@@ -24,6 +24,8 @@ export interface LoadedModule extends ListedModule {
   readonly text: string;
   /** By the name of each command. */
   readonly docs: ReadonlyMap<string, CommandDoc>;
+  /** Takes the handlers of a copy of the module that has the same declarations. */
+  readonly replaceHandlers: (copy: unknown) => void;
 }
 
 /** A server's registry. */

@@ -1,7 +1,9 @@
 /** The typed client: one method for each command of a module, on top of a client library. */
 import type { Declaration, KeysOf, Module, Result, Values, WithBytes } from './definition.ts';
+import { ReplyError } from './definition.ts';
 import { type Request, senderOf, type Word } from './senders.ts';
-import { resultOf, typedSuffix } from './typed-reply.ts';
+import { sendTyped } from './typed-call.ts';
+import { signedSuffix } from './typed-name.ts';
 
 /**
  * A client, cluster, pool or Sentinel client of ioredis, iovalkey or node-redis, or a database or
@@ -66,7 +68,7 @@ const escapedByte = /[\udc80-\udcff]/u;
  * Returns a method for each of the module's commands, which sends it through the client: `await
  * commandsOf(stock, redis).take(['shop'], ['apples', 3])` for `stock.take`. A method applies the
  * client's `keyPrefix`, routes by the keys in a cluster, and resolves to what the handler returned.
- * The server must have loaded the module.
+ * The server must have loaded a compatible version of the module.
  */
 export function commandsOf<Defined extends { readonly name: string; readonly commands: object }>(
   module: Defined,
@@ -75,11 +77,21 @@ export function commandsOf<Defined extends { readonly name: string; readonly com
   if (typeof module?.commands !== 'object') {
     throw new TypeError('commandsOf: the first argument must be a result of defineModule');
   }
-  const send = senderOf(client);
+  const { version = 1 } = module as { readonly version?: number };
+  const caller = { client, send: senderOf(client), module: module.name, version };
   const prefix = `${module.name}.`;
   const methods = Object.entries(module.commands).map(([name, declaration]) => {
-    const method = async (keys: unknown = [], args: unknown = []): Promise<unknown> =>
-      resultOf(await send(requestOf(name, declaration, keys, args)));
+    const method = async (keys: unknown = [], args: unknown = []): Promise<unknown> => {
+      const request = requestOf(name, declaration, keys, args);
+      const suffix = signedSuffix(module, declaration, {
+        keys: request.keys.length,
+        args: request.args.length,
+      });
+      if (suffix === undefined) {
+        throw new ReplyError(`ERR wrong number of arguments for '${name.toLowerCase()}' command`);
+      }
+      return sendTyped(caller, { request, suffix, hasChanged: declaration.compatibleSince > 1 });
+    };
     return [name, method] as const;
   });
   // The types use the full names if the compiler does not know the module's name.
@@ -101,7 +113,7 @@ function requestOf(name: string, declared: Declaration, keys: unknown, args: unk
   }
   const given = args.slice(0, args.findLastIndex((arg) => arg !== undefined) + 1);
   return {
-    name: name + typedSuffix,
+    name,
     isReadOnly: declared.access === 'read',
     head: isCounted ? [String(keys.length)] : [],
     keys: Array.from(keys, (key) => wordOf(name, key)),

@@ -27,16 +27,26 @@ export interface Redis {
   callBuffer: Call<Bytes>;
 }
 
-/** The signatures of `call` and `callBuffer`. `Text` is the type of bulk strings. */
+/**
+ * The signatures of `call` and `callBuffer`. `Text` is the type of bulk strings. All have the same
+ * number of type parameters, with the same constraints. Only then does the compiler infer the
+ * parameters of a function that implements them.
+ */
 export interface Call<Text> {
-  <Name extends CommandName, const Args extends readonly Argument[]>(
-    command: Name,
+  <const Name, const Args extends readonly Argument[]>(
+    command: Name & CommandName,
     // The second member gives a nested `call` among the arguments a type to infer from.
     ...args: Args | Argument[]
-  ): ReplyTo<Name, Args, Text>;
-  <Value = Reply<Text>>(command: string, ...args: Argument[]): Value;
+  ): ReplyTo<Name & CommandName, Args, Text>;
+  <Value = Reply<Text>, _ extends readonly Argument[] = []>(
+    command: string,
+    ...args: Argument[]
+  ): Value;
   // A choice between `call` and `callBuffer` is callable only through a signature that both have.
-  <Value = Reply<Bytes>>(command: string, ...args: Argument[]): Value;
+  <Value = Reply<Bytes>, _ extends readonly Argument[] = []>(
+    command: string,
+    ...args: Argument[]
+  ): Value;
 }
 
 /** The types that an argument can have, and the values that the handler receives for them. */
@@ -70,6 +80,11 @@ export interface Declaration {
   readonly rest?: keyof ArgumentTypes;
   /** One line for COMMAND DOCS. */
   readonly summary?: string;
+  /**
+   * The module's version in which this command last changed incompatibly. The typed client's call
+   * fails if only one of the caller and the server has that change. The default is 1.
+   */
+  readonly compatibleSince?: number;
 }
 
 /** The values that a handler receives for a list of types, or for a number of keys. */
@@ -130,7 +145,7 @@ export interface Module<
 > {
   /** The name in MODULE LIST. */
   readonly name: Name;
-  /** A positive integer for MODULE LIST. The default is 1. */
+  /** A positive integer, which you raise with each change. The default is 1. */
   readonly version?: number;
   readonly commands: {
     [Each in keyof Declarations]: ModuleCommand<Declarations[Each], Binary>;
@@ -154,10 +169,15 @@ export function defineModule<const Declarations, Name extends string = string, H
 export class ReplyError extends Error {
   override readonly name = 'ReplyError';
 
-  /** Also recognizes the errors that `call` throws. */
+  /** Also recognizes the errors that `call` throws, and the error replies of client libraries. */
   static override [Symbol.hasInstance](value: unknown): boolean {
     // biome-ignore lint/complexity/noThisInStatic: a subclass must keep the usual test
     if (this !== ReplyError) return Function.prototype[Symbol.hasInstance].call(this, value);
-    return (value as Error | null | undefined)?.name === 'ReplyError';
+    if ((value as Error | null | undefined)?.name === 'ReplyError') return true;
+    // The error replies of node-redis have no name. Their classes extend `ErrorReply`.
+    const own = Object.getPrototypeOf(Object(value));
+    return [own, own && Object.getPrototypeOf(own)].some(
+      (one) => one?.constructor?.name === 'ErrorReply',
+    );
   }
 }

@@ -5,9 +5,11 @@
  *
  * (1) No library is imported. A client is recognized by its methods.
  * (2) Bulk strings are requested as bytes.
- * (3) Some of the members that are used here are not documented. `test/drop-in/modules.test.ts`
- *     covers every major version of each library.
+ * (3) Two things have no public interface: the key prefix of node-redis's clusters, pools and
+ *     Sentinel clients, and the pending automatic pipelines of ioredis. A client that lacks the
+ *     private member is refused. `test/drop-in/modules.test.ts` covers every major version.
  */
+import { ReplyError } from './definition.ts';
 
 export type Word = string | Uint8Array;
 
@@ -20,7 +22,7 @@ export interface Request {
   readonly args: readonly Word[];
 }
 
-type Send = (request: Request) => Promise<unknown>;
+export type Send = (request: Request) => Promise<unknown>;
 
 /** Only ioredis and node-redis need it, and they run only where it exists. */
 declare const Buffer: {
@@ -68,6 +70,12 @@ function bufferOf(word: Word): Uint8Array {
   return Buffer.from(word.buffer, word.byteOffset, word.byteLength);
 }
 
+function unsupported(library: string, member: string): TypeError {
+  return new TypeError(
+    `commandsOf: this version of ${library} is not supported, because its client lacks ${member}`,
+  );
+}
+
 // node-redis.
 
 interface NodeRedis {
@@ -75,7 +83,7 @@ interface NodeRedis {
   /** The client behind a view such as that of `withTypeMapping`. */
   readonly _self?: NodeRedis;
   readonly _keyPrefix?: Word;
-  readonly options?: { readonly legacyMode?: boolean };
+  readonly options?: { readonly legacyMode?: boolean; readonly keyPrefix?: Word };
   /** In the legacy mode of version 4, only these methods take options and return promises. */
   readonly v4: NodeRedis;
 }
@@ -85,12 +93,39 @@ function nodeRedisSender(client: NodeRedis): Send {
   if (client.options?.legacyMode) return nodeRedisSender(client.v4);
   const isCluster = 'getSlotMaster' in client;
   const isSentinel = 'getMasterNode' in client || 'release' in client;
+  prefixOf(client);
   return (request) => {
-    const { key, words } = encode(request, (client._self ?? client)._keyPrefix ?? '');
+    const { key, words } = encode(request, prefixOf(client));
     const route = isCluster ? [key, request.isReadOnly] : isSentinel ? [request.isReadOnly] : [];
     const options = { returnBuffers: true, typeMapping: { 36: Buffer } };
-    return client.sendCommand(...route, [request.name, ...words], options);
+    return client.sendCommand(...route, [request.name, ...words], options).catch(rethrow);
   };
+}
+
+/** Versions before 6.1 ignore the option `keyPrefix`. LMOVEM came after them. */
+function prefixOf(client: NodeRedis): Word {
+  const own = client._self ?? client;
+  if ('_keyPrefix' in own) return own._keyPrefix ?? '';
+  if (!('lMoveM' in client)) return '';
+  if (client.options === undefined) throw unsupported('node-redis', '_keyPrefix');
+  return client.options.keyPrefix ?? '';
+}
+
+/**
+ * A minifier renames the class by which `ReplyError` recognizes a reply, but not its error code.
+ */
+function rethrow(error: Error): never {
+  if (
+    /^[A-Z]{2,}(?: |$)/.test(error?.message) &&
+    !('code' in error || ReplyError[Symbol.hasInstance](error))
+  ) {
+    Object.defineProperty(error, 'name', {
+      value: 'ReplyError',
+      configurable: true,
+      writable: true,
+    });
+  }
+  throw error;
 }
 
 // ioredis and iovalkey.
@@ -107,10 +142,13 @@ interface Ioredis {
   readonly isPipeline?: boolean;
   readonly _autoPipelines?: ReadonlyMap<string, Ioredis>;
   addBuiltinCommand(name: string): void;
-  callBuffer(this: unknown, name: string, args: readonly Word[]): object;
+  pipeline(): Ioredis;
+  ping(): unknown;
   sendCommand(command: object): Promise<unknown>;
   [method](this: Ioredis, firstKey: Word, request: Request): Promise<unknown>;
 }
+
+type CommandClass = new (name: string, args: readonly Word[], options: object) => object;
 
 /**
  * A command that bypassed auto-pipelining would overtake earlier ones. The client therefore gets a
@@ -119,12 +157,16 @@ interface Ioredis {
  */
 function ioredisSender(client: Ioredis): Send {
   if (!Reflect.has(client, method)) {
+    const Command = commandClassOf(client);
+    if (client.options.enableAutoPipelining && client._autoPipelines?.values === undefined) {
+      throw unsupported('ioredis', '_autoPipelines');
+    }
     client.addBuiltinCommand(method);
     const addToPipeline = client[method];
     client[method] = function (firstKey, request) {
       return this.options.enableAutoPipelining && !this.isPipeline
         ? addToPipeline.call(this, firstKey, request)
-        : this.sendCommand(ioredisCommand(this, request));
+        : this.sendCommand(ioredisCommand(Command, this, request));
     };
     // A pipeline copies the client's added methods only when it is created.
     for (const pending of client._autoPipelines?.values() ?? []) pending[method] = client[method];
@@ -135,12 +177,24 @@ function ioredisSender(client: Ioredis): Send {
   };
 }
 
-function ioredisCommand(target: Ioredis, request: Request): object {
+/** The class is public, but only the library's module exports it, so a pipeline supplies one. */
+function commandClassOf(client: Ioredis): CommandClass {
+  const pipeline = client.pipeline();
+  if (pipeline.isPipeline !== true) throw unsupported('ioredis', 'isPipeline');
+  let ping: object | undefined;
+  pipeline.sendCommand = async (command) => {
+    ping = command;
+  };
+  pipeline.ping();
+  if (ping === undefined) throw unsupported('ioredis', 'sendCommand');
+  return ping.constructor as CommandClass;
+}
+
+function ioredisCommand(Command: CommandClass, target: Ioredis, request: Request): object {
   const { keyPrefix, showFriendlyErrorStack } = target.options;
   const { key, words } = encode(request, keyPrefix || '');
-  // The class of commands is not reachable from a client, so `callBuffer` is made to return one.
-  const builder = { options: { showFriendlyErrorStack }, sendCommand: (built: object) => built };
-  return Object.assign(target.callBuffer.call(builder, request.name, words), {
+  const errorStack = showFriendlyErrorStack ? new Error() : undefined;
+  return Object.assign(new Command(request.name, words, { errorStack, replyEncoding: null }), {
     // With all keys, ioredis would fail a whole pipeline because of one command's CROSSSLOT error.
     getKeys: () => (key === undefined ? [] : [key]),
     // A pipeline goes where its first command goes, and may also contain writes.

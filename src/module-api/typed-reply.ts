@@ -8,9 +8,6 @@
  */
 import { ReplyError } from './definition.ts';
 
-/** The name of a module command cannot contain a colon, so this collides with none. */
-export const typedSuffix = ':typed';
-
 export const tags = {
   bytes: 'b',
   error: 'e',
@@ -19,9 +16,20 @@ export const tags = {
   json: 'j',
   number: 'n',
   undefined: 'u',
+  /**
+   * The server's version of the module, if it differs. The reply is a pair of it and the result.
+   */
+  version: 'v',
 } as const;
 
 declare const TextDecoder: new () => { decode(bytes: Uint8Array): string };
+
+export function serverVersionOf(reply: unknown): number | undefined {
+  const first: unknown = Array.isArray(reply) ? reply[0] : undefined;
+  const isVersion =
+    ArrayBuffer.isView(first) && (first as Uint8Array)[0] === tags.version.charCodeAt(0);
+  return isVersion ? Number(textOf((first as Uint8Array).subarray(1))) : undefined;
+}
 
 /** Converts a reply whose bulk strings are bytes to the value that the handler returned. */
 export function resultOf(reply: unknown): unknown {

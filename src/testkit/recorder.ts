@@ -58,7 +58,7 @@ export class Recorder {
     }
     if (this.#starts.push(at) > 2 * commandsMax || at > bytesMax) this.#forgetOld();
     this.#count++;
-    this.listener?.(args.text(0).toUpperCase(), session);
+    this.listener?.(nameOf(args.text(0)), session);
   };
 
   /** Stores source[start, end) as an argument at `at`, and returns its end. */
@@ -86,7 +86,7 @@ export class Recorder {
         at = from + this.#bytes.readUInt32LE(at);
         words.push(unicodeText(this.#bytes.toString('latin1', from, at)));
       }
-      words[0] = words[0].toUpperCase();
+      words[0] = nameOf(words[0]);
       return words;
     });
   }
@@ -150,4 +150,9 @@ function lineOf(words: readonly string[]): string {
 function isOwn({ categories, name, parent }: Command): boolean {
   const isGreeting = (categories & aclCategories.connection) !== 0;
   return isGreeting || ownCommands.has(parent?.name ?? name);
+}
+
+/** A test should not depend on the version and the types that the typed client adds to a name. */
+function nameOf(sent: string): string {
+  return sent.toUpperCase().replace(/(?<=:TYPED):.*/, '');
 }

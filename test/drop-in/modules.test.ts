@@ -44,7 +44,7 @@ test('the typed client prefixes and routes keys, and keeps types, with every lib
     'queue.js': compiled('queue.ts'),
   });
   cpSync(join(samples, 'node', 'modules.mjs'), join(directory, 'modules.mjs'));
-  assert.match(run(directory, process.execPath, 'modules.mjs'), /pass 15\b/);
+  assert.match(run(directory, process.execPath, 'modules.mjs'), /pass 16\b/);
 });
 
 test("the typed client's types accept every library's clients, but not their transactions", () => {

@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { blocksFor, commandsOf, outputPattern } from '../compat/manual/blocks.ts';
 import { freePort } from '../system/ports.ts';
 import { Client } from '../system/program.ts';
+import { idiomsProgram } from './module-idioms.ts';
 import { repliesProgram } from './module-replies.ts';
 import { typesProgram } from './module-types.ts';
 import { nodes, packed, project, root, run } from './projects.ts';
@@ -55,7 +56,8 @@ test('the page works as it is printed', { skip: process.platform === 'win32' }, 
   }
 });
 
-test('handlers, nested replies and the typed client have exact types', async () => {
+test('handlers, nested replies and the typed client have exact types, and earlier code compiles', async () => {
+  write('idioms.mts', idiomsProgram);
   write('types.mts', typesProgram);
   write('replies.mts', await repliesProgram());
   // Declarations can be emitted only if the package exports every type that a module's type names.
@@ -66,6 +68,7 @@ test('handlers, nested replies and the typed client have exact types', async () 
     tsc,
     ...strict,
     ...emit,
+    'idioms.mts',
     'types.mts',
     'replies.mts',
   ).catch(({ stdout }) => stdout);

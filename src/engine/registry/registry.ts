@@ -17,16 +17,25 @@ import { NameTable } from './name-table.ts';
 
 export type RenameOutcome = 'renamed' | 'no such command' | 'name is taken';
 
+/** Further names for the commands of modules. They are not listed or counted. */
+export interface DerivedNames {
+  /** Returns the name of the command that a name stands for, and why the call must not run. */
+  verdictOf(
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): { readonly command?: string; readonly refusal?: string };
+}
+
 const separator = 0x7c;
 
 export class Registry {
   /** The modules that this server has loaded, from files or as objects. */
   readonly modules: LoadedModule[] = [];
+  derivedNames: DerivedNames | undefined;
   /** The enabled commands, by their current lower-case names. */
   readonly #callable = new Map<string, Command>();
-  /** Further names for commands of modules. They are not listed or counted. */
-  readonly #aliases = new Map<string, Command>();
-  /** `#callable` and `#aliases` as a lookup table for `find`, rebuilt after each rename. */
+  /** `#callable` as a lookup table for `find`, rebuilt after each rename. */
   #names: NameTable<Command>;
   #originals: NameTable<Command>;
   readonly #byId: Command[] = [];
@@ -36,22 +45,18 @@ export class Registry {
     this.#originals = this.#names;
   }
 
-  /**
-   * Adds commands that depend on the configuration. Call it before `rename`, at start-up. With
-   * `aliasSuffix`, each command is also found by its name followed by that suffix.
-   */
-  add(definitions: readonly CommandDefinition[], aliasSuffix?: string): void {
+  /** Adds commands that depend on the configuration. Call it before `rename`, at start-up. */
+  add(definitions: readonly CommandDefinition[]): void {
     assert(this.#names === this.#originals, 'registry: commands are added before any is renamed');
-    this.#names = this.#register(definitions, aliasSuffix);
+    this.#names = this.#register(definitions);
     this.#originals = this.#names;
   }
 
-  #register(definitions: readonly CommandDefinition[], aliasSuffix?: string): NameTable<Command> {
+  #register(definitions: readonly CommandDefinition[]): NameTable<Command> {
     const count = this.#callable.size + definitions.length;
     for (const definition of definitions) {
       const command = commandFor(definition, this.#byId.length);
       this.#callable.set(command.name, command);
-      if (aliasSuffix !== undefined) this.#aliases.set(command.name + aliasSuffix, command);
       this.#byId.push(command);
       if (command.subcommands.length > 0) this.#byId.push(...command.subcommands);
     }
@@ -60,12 +65,7 @@ export class Registry {
       'registry: ids are dense',
     );
     assert(this.#callable.size === count, 'registry: each command name is registered once');
-    return this.#nameTable();
-  }
-
-  #nameTable(): NameTable<Command> {
-    if (this.#aliases.size === 0) return new NameTable(this.#callable);
-    return new NameTable(new Map([...this.#aliases, ...this.#callable]));
+    return new NameTable(this.#callable);
   }
 
   /** The number of enabled commands, not counting subcommands. */
@@ -89,7 +89,12 @@ export class Registry {
 
   /** Finds a command or container by name, ignoring case. */
   find(bytes: Uint8Array, start: number, end: number): Command | undefined {
-    return this.#names.find(bytes, start, end);
+    return this.#names.find(bytes, start, end) ?? this.#findDerived(bytes, start, end);
+  }
+
+  #findDerived(bytes: Uint8Array, start: number, end: number): Command | undefined {
+    const name = this.derivedNames?.verdictOf(bytes, start, end).command;
+    return name === undefined ? undefined : this.#callable.get(name);
   }
 
   /** Finds the command or subcommand of a request with `count` words. */
@@ -122,7 +127,7 @@ export class Registry {
 
   /** Finds a command by its name before any renaming. */
   findOriginal(bytes: Uint8Array, start: number, end: number): Command | undefined {
-    return this.#originals.find(bytes, start, end);
+    return this.#originals.find(bytes, start, end) ?? this.#findDerived(bytes, start, end);
   }
 
   /** Implements `rename-command`. An empty `newName` disables the command. */
@@ -133,7 +138,7 @@ export class Registry {
     this.#callable.delete(asciiLower(name));
     const isTaken = this.#callable.has(target);
     if (target !== '' && !isTaken) this.#callable.set(target, command);
-    this.#names = this.#nameTable();
+    this.#names = new NameTable(this.#callable);
     return isTaken ? 'name is taken' : 'renamed';
   }
 }

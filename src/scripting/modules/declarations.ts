@@ -19,6 +19,7 @@ export interface DeclaredCommand {
   readonly optionalCount: number | undefined;
   readonly rest: ArgumentType | undefined;
   readonly summary: string | undefined;
+  readonly compatibleSince: number | undefined;
   readonly run: (redis: Redis, keys: unknown[], args: unknown[]) => unknown;
   readonly isAsync: boolean;
   /** The handler's source code. */
@@ -36,7 +37,10 @@ type Fields = Readonly<Record<string, unknown>>;
 /** Names appear unquoted in INFO, ACL rules and metrics. */
 const namePattern = /^[a-z][\w.-]{0,63}$/i;
 const nameRule = "a letter followed by at most 63 letters, digits, '.', '_' or '-'";
-const commandFields = ['access', 'keys', 'restKeys', 'args', 'optional', 'rest', 'summary', 'run'];
+const commandFields = [
+  ...['access', 'keys', 'restKeys', 'args', 'optional', 'rest'],
+  ...['summary', 'compatibleSince', 'run'],
+];
 const keysMax = 256;
 const keyTypes: readonly unknown[] = ['string', 'bytes'];
 const argumentTypes: readonly unknown[] = [...keyTypes, 'integer', 'number'];
@@ -53,10 +57,14 @@ export function declaredModule(exports: unknown): DeclaredModule {
   expect(typeof name === 'string' && namePattern.test(name), `its name must be ${nameRule}`);
   expect(isCount(version, 2 ** 31 - 1) && version > 0, 'its version must be a positive integer');
   const entries = Object.entries(commands);
-  return { name, version, commands: entries.map(([key, one]) => declaredCommand(key, one)) };
+  return {
+    name,
+    version,
+    commands: entries.map(([key, one]) => declaredCommand(key, one, version)),
+  };
 }
 
-function declaredCommand(name: string, command: unknown): DeclaredCommand {
+function declaredCommand(name: string, command: unknown, version: number): DeclaredCommand {
   const what = `command '${name}'`;
   expect(namePattern.test(name), `the name of ${what} must be ${nameRule}`);
   expect(isObject(command), `${what} must be an object with access and run`);
@@ -76,6 +84,11 @@ function declaredCommand(name: string, command: unknown): DeclaredCommand {
   expect(isListOf(optional, argumentTypes), `${what}: optional must be an array of ${typeRule}`);
   expect(rest === undefined || argumentTypes.includes(rest), `${what}: rest must be ${typeRule}`);
   expect(summary === undefined || typeof summary === 'string', `${what}: summary must be a string`);
+  const { compatibleSince } = command;
+  expect(
+    compatibleSince === undefined || (isCount(compatibleSince, version) && compatibleSince > 0),
+    `${what}: compatibleSince must be an integer from 1 to the module's version, which is ${version}`,
+  );
   expect(typeof run === 'function', `${what}: run must be a function`);
   return {
     name: asciiLower(name),
@@ -86,6 +99,7 @@ function declaredCommand(name: string, command: unknown): DeclaredCommand {
     optionalCount: optional.length || undefined,
     rest: rest as ArgumentType | undefined,
     summary,
+    compatibleSince,
     run: run.bind(command),
     isAsync: Reflect.get(run, Symbol.toStringTag) === 'AsyncFunction',
     source: String(run),

@@ -3,6 +3,7 @@
  * names, or an object that the application passes to a server on the same thread.
  */
 import { asciiLower } from '../../base/ascii.ts';
+import { assert } from '../../base/assert.ts';
 import { byteText } from '../../base/byte-text.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { sha1Hex } from '../../base/sha1.ts';
@@ -12,7 +13,6 @@ import type { Config } from '../../engine/config/config.ts';
 import { moduleCommands } from '../../engine/modules.ts';
 import { countedKeys, keyRange } from '../../engine/registry/key-specs.ts';
 import type { Registry } from '../../engine/registry/registry.ts';
-import { typedSuffix } from '../../module-api/typed-reply.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ModuleFile } from '../../platform/module-loader.ts';
 import type { Platform } from '../../platform/platform.ts';
@@ -20,6 +20,7 @@ import type { ScriptRun } from '../run.ts';
 import { type ArgumentType, type DeclaredCommand, declaredModule, expect } from './declarations.ts';
 import { describeThrown } from './failures.ts';
 import { ModuleRunner } from './runner.ts';
+import { TypedNames } from './typed-names.ts';
 
 export interface ModuleHost {
   readonly platform: Platform;
@@ -40,7 +41,8 @@ export interface ModuleSources {
 
 /** Returns why the server must not start. */
 export function loadModules(sources: ModuleSources, host: ModuleHost): string | undefined {
-  const runner = new ModuleRunner(host.script, host.platform.warn);
+  const runner = new ModuleRunner(host.script, host.platform.warn, new TypedNames());
+  host.registry.derivedNames = runner.names;
   for (const line of sources.lines) {
     const cause = causeOf(() => loadFile(line, host, runner));
     if (cause !== undefined) return `Can't load module from ${line[0]}: ${cause}`;
@@ -85,13 +87,20 @@ function add(
   expect(moduleCommands(name, registry) === undefined, `the module name '${name}' is taken`);
   for (const command of commands) {
     expect(!isTaken(command.name, host), `the command name '${command.name}' is taken`);
-    registry.add([definitionOf(command, runner)], typedSuffix);
+    registry.add([definitionOf(command, runner)]);
   }
+  runner.names.modules.push(module);
   // The handlers may come from files that this one imports.
   const code = latin1Bytes(text + byteText(JSON.stringify(module)));
   const digest = sha1Hex(code, 0, code.length).slice(0, 12);
   const docs = new Map(commands.map((command) => [command.name, docOf(command)]));
-  registry.modules.push({ name, version, path, digest, docs, text });
+  const replaceHandlers = (copy: unknown): void => {
+    for (const [i, one] of declaredModule(copy).commands.entries()) {
+      assert(one.name === commands[i].name, 'modules: a copy has the same commands');
+      Object.assign(commands[i], { run: one.run, isAsync: one.isAsync });
+    }
+  };
+  registry.modules.push({ name, version, path, digest, docs, text, replaceHandlers });
   const source = path || 'the application';
   config.log('notice', `Module '${name}' loaded from ${source}. Modules are experimental.`);
 }

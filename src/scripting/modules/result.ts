@@ -31,8 +31,15 @@ export class ResultWriter {
     this.#rejected = rejected;
   }
 
-  /** Throws if the value cannot be a reply. The caller must then discard what was written. */
-  write(value: unknown): void {
+  /**
+   * Throws if the value cannot be a reply. The caller must then discard what was written. `version`
+   * is given if a typed client has another version of the module.
+   */
+  write(value: unknown, version: number | undefined): void {
+    if (version !== undefined) {
+      this.#reply.array(2);
+      this.#tagged(tags.version, String(version));
+    }
     this.#value(value, 0);
     if (this.#problem !== undefined) throw new TypeError(this.#problem);
   }

@@ -26,6 +26,7 @@ import { describeThrown, FailureLog } from './failures.ts';
 import { argumentValue, keyCount, NestedError, replyValue } from './inputs.ts';
 import { ModuleRequest } from './request.ts';
 import { errorText, handlePromise, notSynchronous, ResultWriter } from './result.ts';
+import type { TypedNames } from './typed-names.ts';
 
 const depthMax = 16;
 /** A check that the stack has room takes as long as ten calls, so short handlers make none. */
@@ -45,6 +46,7 @@ interface Level {
 class Refusal extends NestedError {}
 
 export class ModuleRunner {
+  readonly names: TypedNames;
   readonly #warn: Platform['warn'];
   /** The commands that have made a late `call`. */
   readonly #warned = new Set<string>();
@@ -59,13 +61,20 @@ export class ModuleRunner {
   #callCount = 0;
   #bug: { readonly error: unknown } | undefined;
 
-  constructor(script: () => ScriptRun | undefined, warn: Platform['warn']) {
+  constructor(script: () => ScriptRun | undefined, warn: Platform['warn'], names: TypedNames) {
+    this.names = names;
     this.#script = script;
     this.#warn = warn;
   }
 
   run(ctx: Context, command: DeclaredCommand): void {
     const { args, engine, reply, session } = ctx;
+    // The command's only other names are those of the typed client.
+    const isTyped = args.length(0) !== command.name.length;
+    const typed = isTyped
+      ? this.names.verdictOf(args.bytes, args.start(0), args.end(0))
+      : undefined;
+    if (typed?.refusal !== undefined) fail(typed.refusal);
     const firstKey = command.restKeys === undefined ? 1 : 2;
     const keys = new Array<unknown>(keyCount(args, command));
     const first = firstKey + keys.length;
@@ -78,8 +87,6 @@ export class ModuleRunner {
       const type = i < command.args.length ? command.args[i] : command.rest;
       values[i] = argumentValue(args, first + i, type ?? 'bytes');
     }
-    // The command's only other name is the one with the typed client's suffix.
-    const isTyped = args.length(0) !== command.name.length;
     if (this.#depth === depthMax) fail(`ERR module commands are nested more than ${depthMax} deep`);
     const enclosing = this.#run;
     if (enclosing === undefined) this.#callCount = 0;
@@ -100,7 +107,7 @@ export class ModuleRunner {
         mark = reply.mark();
         const rejected = (reason: unknown): void =>
           this.#log.write(engine, run.name, describeThrown(reason));
-        new ResultWriter(reply, rejected, isTyped).write(result);
+        new ResultWriter(reply, rejected, isTyped).write(result, typed?.version);
       } catch (error) {
         this.#calling = undefined;
         if (mark >= 0) reply.rewind(mark);

@@ -27,6 +27,11 @@ const probeModule = defineModule({
     'probe.fail': { access: 'read', run: () => new ReplyError('SOLDOUT none') },
   },
 });
+const laterProbe = defineModule({
+  name: 'probe',
+  version: 2,
+  commands: { 'probe.fail': { ...probeModule.commands['probe.fail'], compatibleSince: 2 } },
+});
 const modules = [lockModule, queueModule, probeModule];
 const cluster = await startCluster({ modules });
 const group = await startSentinel({ modules, sentinels: 1, downAfter: '10 minutes' });
@@ -39,6 +44,8 @@ async function exercise(client, prefix = '') {
   const run = runs++;
   assert.deepEqual(await probe.values(), values);
   await assert.rejects(probe.fail(), /SOLDOUT none/);
+  await assert.rejects(probe.fail(), ReplyError);
+  await assert.rejects(commandsOf(laterProbe, client).fail(), /version 2 .* version 1/);
   assert.deepEqual(await probe.keys([]), []);
   // Concurrent calls for many slots share ioredis's automatic pipelines.
   const calls = Array.from({ length: 12 }, async (_, i) => {
@@ -102,6 +109,11 @@ for (const [name, options] of [
       await (client === sharded ? exerciseCluster : exercise)(client, options?.keyPrefix);
     }
     assert.throws(() => commandsOf(lockModule, single.multi()), TypeError);
+    const error = await commandsOf(probeModule, single)
+      .fail()
+      .catch((thrown) => thrown);
+    const plain = await single.sendCommand(['probe.fail']).catch((thrown) => thrown);
+    assert.ok(plain instanceof ReplyError && error.constructor === plain.constructor);
     if (single.legacy) assert.throws(() => commandsOf(lockModule, single.legacy()), /legacy\(\)/);
     else {
       const legacy = createClient({ ...server.nodeRedis, legacyMode: true });
@@ -123,6 +135,27 @@ test('the multi-database clients of node-redis', async (t) => {
     t.after(() => client.destroy());
     await exercise(client, 'db:');
   }
+});
+
+test('a client that lacks a private member is refused, and a minified one works', async (t) => {
+  const { createClient, createClientPool, ErrorReply } = require('redis');
+  const pool = createClientPool({ keyPrefix: 'p:' });
+  delete pool._self._keyPrefix;
+  assert.throws(() => commandsOf(lockModule, pool), /not supported, because .* lacks _keyPrefix/);
+  const redis = new (require('ioredis'))({ lazyConnect: true, enableAutoPipelining: true });
+  delete redis._autoPipelines;
+  assert.throws(() => commandsOf(lockModule, redis), /lacks _autoPipelines/);
+
+  const client = await createClient(server.nodeRedis).connect();
+  Object.defineProperty(ErrorReply, 'name', { value: 'e' });
+  t.after(() => Object.defineProperty(ErrorReply, 'name', { value: 'ErrorReply' }));
+  const fail = () =>
+    commandsOf(probeModule, client)
+      .fail()
+      .catch((thrown) => thrown);
+  const error = await fail().finally(() => client.destroy());
+  assert.ok(error instanceof ReplyError && error instanceof ErrorReply);
+  assert.ok(!((await fail()) instanceof ReplyError), 'a closed client is no error reply');
 });
 
 test('the drop-in clients', async (t) => {
