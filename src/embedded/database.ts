@@ -25,7 +25,8 @@ import { DataDirectory, ignoreInGit, makePrivate, pathOf } from './data-director
 import { DrainingSocket } from './draining-socket.ts';
 import type { Argument, Command, Connection, Database } from './index.ts';
 import type { FromServer } from './messages.ts';
-import { Demand } from './owner-options.ts';
+import { LatestModules } from './modules.ts';
+import { changedFilesWarning, Demand } from './owner-options.ts';
 import { onProcessEnd } from './process-end.ts';
 import { pause, type Role, takeRole } from './roles.ts';
 import type { Settings } from './settings.ts';
@@ -48,6 +49,8 @@ export class OpenDatabase extends EventEmitter implements Database {
   isClosing = false;
   readonly #directory: DataDirectory;
   readonly #settings: Settings;
+  readonly #modules: LatestModules;
+  readonly #warnings = new Set<string>();
   readonly #forget: () => void;
   readonly #address: string;
   readonly #closing = new AbortController();
@@ -73,6 +76,7 @@ export class OpenDatabase extends EventEmitter implements Database {
     ignoreInGit(directory);
     this.directory = directory;
     this.#settings = settings;
+    this.#modules = new LatestModules(settings.modules);
     this.#forget = forget;
     this.#address = socketAddress(directory);
     this.#directory = new DataDirectory(directory, settings);
@@ -177,6 +181,27 @@ export class OpenDatabase extends EventEmitter implements Database {
     });
   }
 
+  /**
+   * Called by each further `open` with its modules, which a development server may have reloaded.
+   */
+  updateModules(copies: Settings['modules']): void {
+    const stale = changedFilesWarning(this.directory, this.#settings);
+    if (stale !== undefined) this.#warnOnce(stale);
+    if (!this.#modules.take(copies)) return;
+    this.#role?.server?.replaceHandlers?.(this.#modules.current);
+    if (this.#role !== undefined && !this.isOwner) {
+      this.#warnOnce(
+        `Another process owns ${this.directory}, and runs its own copy of the modules. If you ` +
+          'have edited one, restart that process',
+      );
+    }
+  }
+
+  #warnOnce(text: string): void {
+    if (!this.#warnings.has(text)) process.emitWarning(text, 'StarlingWarning');
+    this.#warnings.add(text);
+  }
+
   async close(): Promise<void> {
     this.isClosing = true;
     await this.#connections.drain();
@@ -270,6 +295,7 @@ export class OpenDatabase extends EventEmitter implements Database {
         this.#endRoleNow = end;
       },
     });
+    this.#role.server?.replaceHandlers?.(this.#modules.current);
     return this.#role;
   }
 

@@ -8,9 +8,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { held } from '../node/held.ts';
 import { warnIfDirectoriesUnsynced } from '../node/permissions.ts';
+import { warnIfInBuildOutput } from './build-output.ts';
 import { pathOf, prepareDirectory, temporaryDirectory } from './data-directory.ts';
 import { OpenDatabase } from './database.ts';
 import type { Database } from './index.ts';
+import { declarationsOf } from './modules.ts';
 import { type Settings, settingsOf } from './settings.ts';
 
 interface Entry {
@@ -20,7 +22,7 @@ interface Entry {
 }
 
 /** The number in the name must change whenever `Entry` does. */
-const tableKey = Symbol.for('starling.databases.5');
+const tableKey = Symbol.for('starling.databases.6');
 
 function table(): Map<string, Entry> {
   if (!(tableKey in Worker)) Object.defineProperty(Worker, tableKey, { value: new Map() });
@@ -36,6 +38,7 @@ export async function openDatabase(path: string | URL, options: object): Promise
   const entries = table();
   const known = entries.get(directory);
   if (known === undefined) {
+    if (!isMemory) warnIfInBuildOutput(directory);
     const database: OpenDatabase = new OpenDatabase(directory, settings, () => {
       if (entries.get(directory)?.database === database) entries.delete(directory);
     });
@@ -54,12 +57,18 @@ export async function openDatabase(path: string | URL, options: object): Promise
   }
   // Ignoring other options could leave the caller with less durability than it asked for.
   // The copy has this realm's prototype; Jest runs each test file in its own realm.
-  const isSame =
-    known.settings.moduleCode === settings.moduleCode &&
-    isDeepStrictEqual({ ...known.settings.directives }, settings.directives);
-  if (!isSame && Object.keys(options).length > 0) {
-    throw new Error(`${directory} is already open with other options. Close it first, or restart`);
+  const isSame = isDeepStrictEqual({ ...known.settings.directives }, settings.directives);
+  const hasOptions = Object.keys(options).length > 0;
+  const conflict = `${directory} is already open with other options`;
+  if (hasOptions && !isSame) throw new Error(`${conflict}. Close it first, or restart`);
+  if (hasOptions && declarationsOf(known.settings.modules) !== declarationsOf(settings.modules)) {
+    throw new Error(
+      `${conflict}: its modules have other commands, declarations or versions. Give every call ` +
+        'of open() the same modules. If you have edited one, restart this process',
+    );
   }
   known.database.users++;
-  return known.opened;
+  const database = await known.opened;
+  if (hasOptions) known.database.updateModules(settings.modules);
+  return database;
 }

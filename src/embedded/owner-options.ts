@@ -21,8 +21,10 @@ import { Failure } from '../platform/failure.ts';
 import { holderText, type Lock, lockedCode } from '../platform/locks.ts';
 import { Calls, ReplyError } from './calls.ts';
 import { lockDetail, takeLock } from './data-directory.ts';
+import { hashOf, type Versions, versionsOf, warnOfOtherVersion } from './modules.ts';
 import { readRecord, writeRecord } from './records.ts';
 import type { Candidate } from './roles.ts';
+import type { Settings } from './settings.ts';
 
 interface OwnerRecord {
   readonly holder: string;
@@ -34,6 +36,10 @@ interface OwnerRecord {
   readonly directives: Readonly<Record<string, string>>;
   /** The names of the modules that were passed as objects. */
   readonly modules: readonly string[];
+  /** The versions of those modules, in the same order. Release 0.7.0 does not record them. */
+  readonly versions: readonly Versions[];
+  /** A hash of each file that `loadmodule` names, by its path. */
+  readonly moduleFiles: Readonly<Record<string, string>>;
 }
 
 const recordName = 'owner.json';
@@ -102,6 +108,8 @@ export async function ownerArguments(candidate: Candidate): Promise<readonly str
       Object.entries(directives).filter(([name]) => !secretName.test(name)),
     ),
     modules: settings.modules.map(({ name }) => name),
+    versions: settings.modules.map(versionsOf),
+    moduleFiles: Object.fromEntries(settings.moduleFiles.map((file) => [file, hashOf(file)])),
   };
   writeRecord(path, recordName, record);
   return Object.values(directives);
@@ -166,6 +174,7 @@ export async function agreeWithOwner(
       text: `${owned}, whose options apply instead: ${ignored.join(', ')}`,
     });
   }
+  if (theirs !== undefined && isBackedUp) warnOfOtherCode(candidate, record ?? {}, owned);
   if (isSynced && isBackedUp) return undefined;
   try {
     const has = await withOwner(candidate, settings.password, (calls) => raise(calls, policy));
@@ -179,6 +188,38 @@ export async function agreeWithOwner(
     // If the owner has stopped, the next one finds this process's lock.
     return error instanceof ReplyError || error === timedOut ? new Error(why) : undefined;
   }
+}
+
+/** The owner's handlers run this process's calls too. */
+function warnOfOtherCode(
+  { directory, receive, settings }: Candidate,
+  record: Partial<OwnerRecord>,
+  owned: string,
+): void {
+  const names = [record.modules].flat();
+  for (const module of settings.modules) {
+    warnOfOtherVersion(module, record.versions?.[names.indexOf(module.name)], owned);
+  }
+  const text = changedFilesWarning(directory.path, settings);
+  if (text !== undefined) receive({ is: 'warning', text });
+}
+
+/** Returns a warning if the file of a module has changed since the owner loaded it. */
+export function changedFilesWarning(
+  directory: string,
+  { moduleFiles }: Settings,
+): string | undefined {
+  if (moduleFiles.length === 0) return undefined;
+  const record = recordOf(directory);
+  const changed = moduleFiles.filter((file) => {
+    const loaded = record?.moduleFiles?.[file];
+    return loaded !== undefined && loaded !== hashOf(file);
+  });
+  if (changed.length === 0) return undefined;
+  return (
+    `${changed.join(', ')} has changed, but the database in ${directory} runs the earlier code ` +
+    `until you restart its owner, ${record?.holder}`
+  );
 }
 
 /** Returns the owner's `backup-to`. */

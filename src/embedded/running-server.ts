@@ -27,6 +27,8 @@ export interface RunningServer {
   beforeExit?(): void;
   /** Connects without a socket, if the server is on this thread. */
   connect?(): InlineSocket;
+  /** Takes the handlers of new copies of the modules, if the server is on this thread. */
+  replaceHandlers?(modules: ServerStart['modules']): void;
 }
 
 type Receive = (message: FromServer) => void;
@@ -109,6 +111,7 @@ export async function runInline(start: ServerStart, receive: Receive): Promise<R
         if (why !== undefined) receive({ is: 'problem', why: `backup error: ${why}` });
       });
     },
+    replaceHandlers: (modules) => server.replaceHandlers(modules),
     connect: () => new InlineSocket(network, { path }, { after: backgroundTimer }),
   };
 }

@@ -9,8 +9,9 @@ import {
   moduleObjects,
   type OptionTable,
 } from '../options/check.ts';
-import { directiveArgument } from '../options/directives.ts';
+import { directiveArgument, pathOf } from '../options/directives.ts';
 import { delayMsMax } from '../platform/clock.ts';
+import { isModuleFile } from '../platform/module-loader.ts';
 import type { OpenOptions } from './index.ts';
 
 export interface Settings {
@@ -27,11 +28,8 @@ export interface Settings {
   readonly isMemory: boolean;
   readonly isInline: boolean;
   readonly modules: NonNullable<OpenOptions['modules']>;
-  /**
-   * The modules' declarations and handlers as text, or empty without modules. Hot reloading creates
-   * new objects, so the objects themselves cannot be compared.
-   */
-  readonly moduleCode: string;
+  /** The absolute paths of the TypeScript and JavaScript files that `loadmodule` names. */
+  readonly moduleFiles: readonly string[];
   /** True in `starling-cli`, which runs a server only while no application does. */
   readonly isTool: boolean;
   readonly password: string;
@@ -123,17 +121,17 @@ export function settingsOf(unchecked: unknown, isMemory: boolean): Settings {
     isMemory,
     isInline: options.inline === true,
     modules,
-    moduleCode: modules.map((module) => JSON.stringify(module, withCode)).join(),
+    moduleFiles: [given.get('loadmodule') ?? []]
+      .flat()
+      .map(String)
+      .filter(isModuleFile)
+      .map(pathOf),
     isTool,
     password: String(given.get('requirepass') ?? ''),
     keepsProcess: options.keepsProcess ?? typeof port === 'number',
     timeoutMs: Math.min(options.timeoutMs ?? 60_000, delayMsMax),
     allowNetworkFileSystem: options.allowNetworkFileSystem === true,
   };
-}
-
-function withCode(_name: string, value: unknown): unknown {
-  return typeof value === 'function' ? String(value) : value;
 }
 
 function destination(given: string): string {

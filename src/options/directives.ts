@@ -29,7 +29,7 @@ export function directiveArgument(name: string, value: unknown): string {
 }
 
 /** The server's working directory is not the application's. */
-function pathOf(file: string): string {
+export function pathOf(file: string): string {
   return file.startsWith('file:') ? fileURLToPath(file) : resolve(file);
 }
 

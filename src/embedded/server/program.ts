@@ -90,6 +90,12 @@ export class EmbeddedServer {
     else this.#platform.accept(link, () => server.clients.accept(link));
   }
 
+  /** `copies` are in the order of the modules that the server was started with. */
+  replaceHandlers(copies: ServerStart['modules']): void {
+    const objects = this.#server?.engine.registry.modules.filter(({ path }) => path === '') ?? [];
+    for (const [i, module] of objects.entries()) module.replaceHandlers(copies[i]);
+  }
+
   /** Loading can be interrupted at any point, as by a crash. */
   close(isExiting: boolean): void {
     const server = this.#server;

@@ -1,0 +1,124 @@
+/** An embedded database in an application that is built, edited and deployed again. */
+import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { until } from '../../until.ts';
+import { expectRightWrites, refusal, trafficCode, warningsIn } from '../module-releases.ts';
+import { scratchDirectory } from '../program.ts';
+import { Application, open } from './application.ts';
+
+function warningsOf(t: TestContext): () => string[] {
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
+  return () => mock.calls.map(({ arguments: [text] }) => String(text));
+}
+
+const optionsWith = (run: () => unknown, more = {}) => ({
+  inline: true,
+  modules: [{ name: 'm', commands: { 'm.get': { access: 'read', run, ...more } } }],
+});
+
+test('a database inside a build directory causes a warning', async (t) => {
+  const warnings = warningsOf(t);
+  const project = scratchDirectory(t);
+  mkdirSync(join(project, 'renamed'));
+  for (const name of ['package.json', 'renamed/BUILD_ID']) writeFileSync(join(project, name), '{}');
+  const inside = ['.next/standalone/data', '.output/data', 'build/data', 'renamed/standalone/data'];
+  for (const path of [...inside, 'data', 'data-of/build', 'next/data']) {
+    await (await open(join(project, path), { inline: true })).close();
+  }
+  assert.deepEqual(
+    warnings().map((text) => /inside the build directory \S*[\\/]([^\\/,]+),/.exec(text)?.[1]),
+    inside.map((path) => path.split('/')[0]),
+  );
+});
+
+test('copies of a module share a database, which runs the latest one', async (t) => {
+  const directory = scratchDirectory(t);
+  const original = optionsWith(() => 'original');
+  const db = await open(directory, original);
+  t.after(() => db.close());
+  // Both of these handlers have the same text, as after the edit of a helper.
+  for (const label of ['handler edited', 'helper edited']) {
+    assert.equal(
+      await open(
+        directory,
+        optionsWith(() => label),
+      ),
+      db,
+    );
+    assert.equal(await db.call('M.GET'), label);
+  }
+  await open(directory, original);
+  await open(directory);
+  await db.call('SHUTDOWN').catch(() => {});
+  assert.equal(await db.call('M.GET'), 'helper edited');
+  await assert.rejects(
+    open(
+      directory,
+      optionsWith(() => 1, { keys: 1 }),
+    ),
+    /restart this process/,
+  );
+});
+
+test('in production the first copy of a module stays, with its variables', async (t) => {
+  const code = `process.env.NODE_ENV = 'production';
+    for (const bundle of ['page', 'route']) {
+      const run = new Function('let ' + bundle + ' = 0; return () => ++' + bundle)();
+      const modules = [{ name: 'm', commands: { 'm.count': { access: 'read', run } } }];
+      console.log(await (await open(directory, { inline: true, modules })).call('M.COUNT'));
+    }`;
+  assert.deepEqual(await new Application(t, scratchDirectory(t), code).end(), ['0', '1', '2']);
+});
+
+test('an edit that cannot take effect causes one warning', async (t) => {
+  const warnings = warningsOf(t);
+  const directory = scratchDirectory(t);
+  const loadmodule = join(scratchDirectory(t), 'file.cjs');
+  writeFileSync(loadmodule, "module.exports = { name: 'file', commands: {} };");
+  const options = () => ({ ...optionsWith(() => 1), directives: { loadmodule } });
+  const code = `const options = ${JSON.stringify(options())};
+    options.modules[0].commands['m.get'].run = () => 1;
+    await open(directory, options);
+    console.log('open');
+    stay();`;
+  await new Application(t, directory, code).line();
+  const db = await open(directory, options());
+  t.after(() => db.close());
+  assert.deepEqual(warnings(), []);
+  writeFileSync(loadmodule, '// edited', { flag: 'a' });
+  for (let i = 0; i < 2; i++) await open(directory, options());
+  assert.equal(warnings().length, 2);
+  assert.match(warnings()[0], /file\.cjs has changed, .* until you restart its owner/);
+  assert.match(warnings()[1], /Another process owns .* restart that process/);
+  await db.close();
+  await (await open(directory, options())).close();
+  assert.equal(warnings()[2], warnings()[0], 'a new process gets the warning too');
+});
+
+for (const change of ['compatible', 'incompatible'] as const) {
+  test(`overlapping releases make no wrong write: ${change} change`, async (t) => {
+    const directory = scratchDirectory(t);
+    const connect = `const client = await open(directory, { inline: true, modules: [module] });
+      client.on('owner', () => console.error('took over'));
+      const close = () => client.close();`;
+    const before = new Application(t, directory, trafficCode('first', connect));
+    assert.equal(await before.line(), 'OK');
+    const after = new Application(t, directory, trafficCode(change, connect));
+    const isBroken = change === 'incompatible';
+    assert.equal(await after.line(), isBroken ? refusal(2, 1) : 'OK');
+    before.child.stdin?.end();
+    assert.deepEqual(await before.end(), ['0']);
+    if (isBroken) assert.equal(await after.line(), 'OK');
+    await until('the new release is the owner', () => after.errors.includes('took over'));
+    after.child.stdin?.end();
+    assert.deepEqual(await after.end(), ['0']);
+    const [warning, ...others] = warningsIn(before.errors + after.errors);
+    assert.match(warning, /has version 2 of the module 'limit', but the server runs version 1/);
+    assert.equal(warning.endsWith('commandsOf refuses limit.set'), isBroken);
+    assert.deepEqual(others, []);
+    const db = await open(directory, { inline: true });
+    await expectRightWrites((...words) => db.call(...words), change).finally(() => db.close());
+  });
+}
