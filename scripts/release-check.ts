@@ -22,6 +22,7 @@ const script = (name: string, ...args: string[]) => ['npm', 'run', '-s', name, '
 const steps: Readonly<Record<string, readonly string[]>> = {
   occasional: [join(options.cwd, '.ci/run'), '--occasional'],
   'previous-tests': script('previous-tests'),
+  frameworks: script('test', '--frameworks'),
   operations: script('operations', '--seeds', '40'),
   'generated-tests': script('generated-tests'),
   sizing: script('sizing', `${firstSeed}-${firstSeed + 9}`),

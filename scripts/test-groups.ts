@@ -106,6 +106,13 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     libraries: 'test/webpack',
     hasNoDeadlines: true,
   },
+  // The builds take minutes, so it belongs to the release check.
+  frameworks: {
+    about: 'The embedded database in Next.js, SvelteKit and Nuxt',
+    paths: ['test/frameworks'],
+    libraries: 'test/frameworks',
+    node: '24',
+  },
   sweep: { about: 'A sample of commands with a million elements', paths: ['test/sweep'] },
   emulation: { about: 'The rules of macOS and Windows, on Linux', paths: ['test/emulation'] },
   windows: { about: 'Windows, in Wine', paths: ['test/windows'] },

@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
 /** Loading one of these files installs the package or starts Wine. */
-const installing = /^test\/(?:drop-in|package|webpack|windows)\//;
+const installing = /^test\/(?:drop-in|frameworks|package|webpack|windows)\//;
 
 const [checkout = fileURLToPath(new URL('../..', import.meta.url))] = process.argv.splice(2);
 const dist = join(checkout, 'dist');
