@@ -8,15 +8,18 @@ const inProject = /^(?:build|dist|out)$/;
 
 /** `directory` is a canonical path. */
 export function warnIfInBuildOutput(directory: string): void {
-  for (let path = directory; path !== dirname(path); path = dirname(path)) {
-    if (!isBuildOutput(path)) continue;
-    process.emitWarning(
-      `The database in ${directory} is inside the build directory ${path}, so the next build can ` +
-        'delete it. Move it, and pass open() an absolute path outside that directory',
-      'StarlingWarning',
-    );
-    return;
-  }
+  const output = buildOutputAround(directory);
+  if (output === undefined) return;
+  process.emitWarning(
+    `The database in ${directory} is inside the build directory ${output}, so the next build can ` +
+      'delete it. Move it, and pass open() an absolute path outside that directory',
+    'StarlingWarning',
+  );
+}
+
+function buildOutputAround(path: string): string | undefined {
+  if (path === dirname(path)) return undefined;
+  return isBuildOutput(path) ? path : buildOutputAround(dirname(path));
 }
 
 function isBuildOutput(path: string): boolean {
