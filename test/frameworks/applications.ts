@@ -8,6 +8,8 @@ export interface Application {
   /** The manual's files for this framework. */
   readonly documented: RegExp;
   readonly files: Files;
+  /** The directory that takes the files of `lib`. */
+  readonly lib: string;
   /** Identifies the manual's shell session, which builds and starts the application. */
   readonly build: string;
   readonly develop: string;
@@ -51,6 +53,7 @@ const nuxtConfig = (more: string): string =>
 export const applications: Readonly<Record<string, Application>> = {
   'Next.js': {
     documented: /^(?:lib|app|next)\b/,
+    lib: 'lib',
     build: 'next build',
     develop: 'npx next dev --hostname 127.0.0.1',
     files: {
@@ -76,6 +79,7 @@ export const applications: Readonly<Record<string, Application>> = {
   },
   SvelteKit: {
     documented: /^(?:lib|src)\b/,
+    lib: 'lib',
     build: 'vite build',
     develop: 'npx vite dev --host 127.0.0.1 --port $PORT',
     files: {
@@ -93,12 +97,13 @@ export const applications: Readonly<Record<string, Application>> = {
   },
   Nuxt: {
     documented: /^(?:lib|server)\b/,
+    lib: 'server/lib',
     build: 'nuxt build',
     develop: 'npx nuxt dev --host 127.0.0.1 --port $PORT',
     files: {
       'nuxt.config.js': nuxtConfig(''),
       'server/routes/up.js': "export default defineEventHandler(() => 'ok');",
-      'server/routes/probe.js': `import { probe } from '../../lib/probe.js';
+      'server/routes/probe.js': `import { probe } from '../lib/probe.js';
         export default defineEventHandler(probe);`,
       'app/app.vue': `<script setup>const { data } = await useFetch('/probe');</script>
         <template><p>{{ data }}</p></template>`,

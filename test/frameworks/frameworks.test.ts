@@ -17,12 +17,14 @@ for (const [name, application] of Object.entries(applications)) {
     const project = await projectOf(`${name}-development`, application);
     const server = await project.serve(t, application.develop);
     await expectVisit(server, 1, 'first');
-    project.write({ 'lib/label.js': "export const label = () => 'second';" });
+    project.write({ [`${application.lib}/label.js`]: "export const label = () => 'second';" });
     await server.until('GET /probe', /^probe: second$/);
-    project.write({ 'lib/module.js': probeModule("label() + ' edit'") });
+    project.write({ [`${application.lib}/module.js`]: probeModule("label() + ' edit'") });
     await server.until('GET /probe', /^probe: second edit$/);
     await expectVisit(server, 2, 'second edit');
-    project.write({ 'lib/module.js': probeModule("'declared'", "optional: ['string'],") });
+    project.write({
+      [`${application.lib}/module.js`]: probeModule("'declared'", "optional: ['string'],"),
+    });
     await server.until('GET /probe', /^probe: declared$|restart this process/);
   });
 
@@ -36,7 +38,7 @@ async function deployTwice(t: TestContext, name: string, application: Applicatio
   const [build, start] = commandsOf(session ?? assert.fail('no session')).map(({ text }) =>
     text.replace('/var/lib/shop', join(scratch, `${name}-data`)),
   );
-  assert.doesNotMatch(await project.run(build), /warn.*\n?.*starling/i);
+  assert.doesNotMatch(await project.run(build), /node_modules\/starling/, 'a warning');
   const first = await project.serve(t, start);
   await expectVisit(first, 1, 'first');
   if (name === 'Next.js') {
@@ -48,8 +50,11 @@ async function deployTwice(t: TestContext, name: string, application: Applicatio
     assert.match(careless.output, /StarlingWarning: .* is inside the build directory .*\.next\b/);
   }
 
-  project.write({ ...application.later, 'lib/label.js': "export const label = () => 'second';" });
-  assert.doesNotMatch(await project.run(build), /warn.*\n?.*starling/i);
+  project.write({
+    ...application.later,
+    [`${application.lib}/label.js`]: "export const label = () => 'second';",
+  });
+  assert.doesNotMatch(await project.run(build), /node_modules\/starling/, 'a warning');
   const second = await project.serve(t, start);
   // Until the first release stops, it is the owner, and its handlers run.
   await expectVisit(second, 2, 'first');
@@ -59,10 +64,12 @@ async function deployTwice(t: TestContext, name: string, application: Applicatio
   assert.doesNotMatch(first.output + second.output, /StarlingWarning/);
 }
 
-function projectOf(name: string, { documented, files }: Application): Promise<Project> {
+function projectOf(name: string, { documented, files, lib }: Application): Promise<Project> {
   const named = blocks.map((block) => [/^\/\/ (\S+)/.exec(block)?.[1] ?? '', block]);
   const shown = Object.fromEntries(named.filter(([path]) => documented.test(path)));
-  return Project.create(name, { ...shown, ...sharedFiles, ...files });
+  const all = Object.entries<string>({ ...shown, ...sharedFiles, ...files });
+  const placed = all.map(([path, text]) => [path.replace(/^lib\b/, lib), text]);
+  return Project.create(name, Object.fromEntries(placed));
 }
 
 async function expectVisit(server: WebServer, count: number, label: string): Promise<void> {

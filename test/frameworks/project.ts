@@ -100,7 +100,9 @@ export class WebServer {
   async send(request: string): Promise<string> {
     const [method, path] = request.split(' ');
     const origin = `http://127.0.0.1:${this.#port}`;
-    const options = { method, headers: { origin }, signal: AbortSignal.timeout(waitMs) };
+    // SvelteKit refuses a POST that might come from another site's form.
+    const headers = { 'content-type': 'application/json' };
+    const options = { method, headers, signal: AbortSignal.timeout(waitMs) };
     return (await fetch(origin + path, options)).text();
   }
 
