@@ -1,6 +1,6 @@
 /**
  * Measures how a cluster scales to 100, 300 and 1,000 nodes: each node's bus traffic and memory,
- * and the time from a primary's failure until all nodes know its successor. It runs the nodes'
+ * and the time until every slot is served again after one of three zones has gone silent. It runs the nodes'
  * state machines in virtual time, with 1 ms links and 10 ms fsyncs.
  *
  *   node scripts/run.js bench/cluster-size.ts [--node-timeout MS] [--no-failover] [SIZE...]
@@ -9,13 +9,14 @@
  *
  * (1) Half of the nodes are primaries, and the rest are their replicas.
  * (2) A node pings each node that it has not heard of for half the node timeout. Traffic is
- *     measured over two such periods, after one in which all nodes connect, without TCP and TLS.
+ *     measured over one such period, after one in which all nodes connect, without TCP and TLS.
  * (3) The memory is that of the node table and the links. It excludes sockets and the idle server.
  */
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Crowd } from '../src/sim/cluster/crowd.conformance.ts';
+import { membersInZone, watchRecovery } from '../src/sim/cluster/crowd-failover.conformance.ts';
 
 const { positionals, values: options } = parseArgs({
   allowPositionals: true,
@@ -44,18 +45,18 @@ function measure(size: number): void {
   report(`${((liveBytes() - bytesBefore) / length / 1e6).toFixed(2)} MB of memory for each`);
 
   const before = { bytes: crowd.sentBytes, packets: crowd.packets };
-  crowd.run(nodeTimeoutMs);
-  const nodeSeconds = (length * nodeTimeoutMs) / 1000;
+  crowd.run(nodeTimeoutMs / 2);
+  const nodeSeconds = (length * nodeTimeoutMs) / 2 / 1000;
   const kilobytes = ((crowd.sentBytes - before.bytes) / nodeSeconds / 1000).toFixed(0);
   const packets = ((crowd.packets - before.packets) / nodeSeconds).toFixed(1);
   report(`each sends ${kilobytes} kB/s in ${packets} packets/s`);
   if (options['no-failover']) return;
 
-  const failedMs = crowd.nowMs;
-  crowd.stop([crowd.members[0]], 'killed');
-  const isWhole = crowd.run(10 * nodeTimeoutMs, () => crowd.isWhole);
-  const seconds = ((crowd.nowMs - failedMs) / 1000).toFixed(1);
-  report(`a killed primary is ${isWhole ? '' : 'not '}replaced after ${seconds} s`);
+  crowd.stop(membersInZone(crowd, shards, 0), 'silent');
+  const { electionsMs, rounds, totalMs, winners } = watchRecovery(crowd);
+  const [total, elections] = [totalMs, electionsMs].map((ms) => (ms / 1000).toFixed(1));
+  report(`${winners.length} lost primaries are replaced in ${rounds} elections`);
+  report(`all slots are served ${total} s after the failure, ${elections} s after the first FAIL`);
 }
 
 function liveBytes(): number {

@@ -10,11 +10,15 @@
  *     meanwhile, and the packets of that input leave afterwards.
  * (3) A replica records contact with its primary in each tick while both are running. Its offset is
  *     whatever the test sets.
+ * (4) The buffers of heartbeats are reused. With a million node records on the heap, a full garbage
+ *     collection takes seconds, and allocating buffers would start many.
  */
 import { assert } from '../../base/assert.ts';
 import { slotCount } from '../../base/crc16.ts';
 import { Prng } from '../../base/prng.ts';
 import { decodePacket } from '../../cluster/bus/codec.ts';
+import { readNumber } from '../../cluster/bus/fields.ts';
+import { frameFields, isHeartbeatType, packetTypes } from '../../cluster/bus/packet.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import type { DataState, Effect } from '../../cluster/effect.ts';
 import { BusLink } from '../../cluster/node.ts';
@@ -78,6 +82,7 @@ export class Crowd {
   readonly #events = new EventQueue();
   /** The far end of each link. */
   readonly #ends = new Map<BusLink, End>();
+  readonly #spares: ArrayBufferLike[] = [];
 
   constructor(options: CrowdOptions) {
     this.#options = options;
@@ -217,14 +222,31 @@ export class Crowd {
     this.sentBytes += bytes.length;
     this.packets++;
     const end = this.#ends.get(link);
-    if (end?.member.state !== 'running' || this.isCut(from, end.member)) return;
+    if (end?.member.state !== 'running' || this.isCut(from, end.member)) {
+      this.#release(bytes);
+      return;
+    }
     const { delayUs, link: far, member } = end;
     const receive = (): void => {
       const packet = member.release.decodePacket(bytes);
       assert(typeof packet === 'object', 'crowd: nodes send good packets');
       if (far.isOpen) member.cluster.reception.receive(far, packet);
+      this.#release(bytes);
     };
     this.#after(delayUs, () => this.input(member, receive));
+  }
+
+  #allocate(length: number): Uint8Array {
+    const spare = this.#spares.pop();
+    if (spare !== undefined && spare.byteLength >= length)
+      return new Uint8Array(spare, 0, length).fill(0);
+    return new Uint8Array(new ArrayBuffer(2 * length), 0, length);
+  }
+
+  /** Other packets than heartbeats may be broadcast, so that several links share their buffer. */
+  #release(bytes: Uint8Array): void {
+    const type = packetTypes[readNumber(bytes, frameFields.type.at, 2)];
+    if (isHeartbeatType(type)) this.#spares.push(bytes.buffer);
   }
 
   #memberOf(index: number): CrowdMember {
@@ -242,6 +264,7 @@ export class Crowd {
         bytes: (length) => Uint8Array.from({ length }, () => random.below(256)),
       },
       nowMs: this.nowMs,
+      allocatePacket: (length) => this.#allocate(length),
     });
     const follows = index < shards ? 0 : (index % shards) + 1;
     const state = { state: 'running', offset: 1, isSynced: true, inbox: undefined } as const;
