@@ -74,7 +74,7 @@ export const exceptions: readonly Exception[] = [
     path: 'src/sim/main.ts',
     reason: 'the simulator program reads its command line',
   },
-  ...['client', 'senders', 'typed-reply'].map((name) => ({
+  ...['client', 'senders', 'typed-call', 'typed-reply'].map((name) => ({
     rule: 'purity' as const,
     path: `src/module-api/${name}.ts`,
     reason: 'the typed client runs in the application, not in the server',

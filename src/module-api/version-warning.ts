@@ -15,7 +15,9 @@ const givenKey: unique symbol = Symbol.for('starling.moduleWarnings');
 /** Warns once for each module and pair of versions. `more` continues the sentence. */
 export function warnOfVersion(name: string, [own, other]: readonly number[], more = ''): void {
   const host = globalThis as unknown as Host;
-  const text = `This process has version ${own} of the module '${name}', but the server runs version ${other}`;
+  const text =
+    `This process has version ${own} of the module '${name}', ` +
+    `but the server runs version ${other}`;
   if (host[givenKey] === undefined) Object.defineProperty(host, givenKey, { value: new Set() });
   if (host[givenKey]?.has(text)) return;
   host[givenKey]?.add(text);

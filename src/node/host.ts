@@ -24,7 +24,6 @@ import type {
 } from '../platform/host.ts';
 import { builtin } from './builtin.ts';
 import { collation } from './collation.ts';
-import { daemonizer, reportToLauncher, takeDaemonMark } from './daemon.ts';
 import { trimCHeap } from './direct/system.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { collectGarbage, suggestCollection } from './garbage-collector.ts';
@@ -33,7 +32,8 @@ import { currentTextOf, textOf } from './limits/kernel-text.ts';
 import { MemoryGauge } from './limits/memory-gauge.ts';
 import { quota } from './limits/quota.ts';
 import { releaseLocks } from './locks/locks.ts';
-import { nameProcess } from './process-name.ts';
+import { daemonizer, reportToLauncher, takeDaemonMark } from './process/daemon.ts';
+import { nameProcess } from './process/process-name.ts';
 import { isStandaloneExecutable } from './standalone-executable.ts';
 import { monotonicMs, setImmediate, setTimeout } from './timers.ts';
 import {

@@ -6,7 +6,7 @@
  * reaches the handlers that the server has installed by then.
  */
 import { disableInspectorSignal } from '../node/debugger.ts';
-import { nameProcess } from '../node/process-name.ts';
+import { nameProcess } from '../node/process/process-name.ts';
 
 disableInspectorSignal();
 for (const name of ['SIGHUP', 'SIGALRM']) process.on(name, () => {});

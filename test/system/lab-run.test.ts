@@ -95,7 +95,8 @@ const hasIpv6 = Object.values(networkInterfaces()).some((all) =>
 
 test('every port of a run also accepts connections on ::1', { skip: !hasIpv6 }, async () => {
   const script = `const { env } = process;
-    const all = [env.REDIS_PORT, env.REDIS_NODES, env.REDIS_SENTINELS ?? [], env.STARLING_CONTROL_PORT];
+    const all = [env.REDIS_PORT, env.REDIS_NODES, env.REDIS_SENTINELS ?? [],
+      env.STARLING_CONTROL_PORT];
     for (const address of all.flat().join().split(',')) {
       const socket = net.connect(address.split(':').at(-1), '::1');
       socket.on('data', (reply) => socket.destroy(void process.stdout.write(reply)));

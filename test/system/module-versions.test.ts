@@ -81,7 +81,9 @@ test("a call runs only if it fits the server's declaration, whichever side is ne
     const server = await startInProcess({ modules: [{ ...named(0, other), commands }] });
     t.after(() => server.close());
     const redis = connect(t, server.ioredis);
-    const versions = `the caller has version ${own + 1} of the module 'm', and the server has version ${other + 1}`;
+    const versions =
+      `the caller has version ${own + 1} of the module 'm', ` +
+      `and the server has version ${other + 1}`;
     for (const [i, change] of changes.entries()) {
       const input = change[own === 0 ? 2 : 3].map((count) => new Array(count).fill(1));
       const outcome = String(await call(named(i, own), redis, ...input));

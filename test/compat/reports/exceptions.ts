@@ -31,7 +31,7 @@ const otherMechanisms: readonly RegExp[] = [
   // A recent peak falls with time, whatever the state.
   /recent_max_\w+ falls/,
   // Redis also advances the replication offset for the AOF.
-  /master_repl_offset rises only on Redis: .* \(server\)/,
+  /_repl_offset rises only on Redis: .* \(server\)/,
 ];
 
 export function isFault({ expected, field, kind, summary }: Finding): boolean {

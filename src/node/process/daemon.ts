@@ -6,11 +6,11 @@
  * (1) The launcher passes on a request to stop, so that a start that was given up leaves no daemon.
  * (2) The daemon's own children are not daemons. A Sentinel's script may start a server.
  */
-import { Failure } from '../platform/failure.ts';
-import type { Host } from '../platform/host.ts';
-import { builtin } from './builtin.ts';
-import { failureOf } from './failures.ts';
-import { isStandaloneExecutable } from './standalone-executable.ts';
+import { Failure } from '../../platform/failure.ts';
+import type { Host } from '../../platform/host.ts';
+import { builtin } from '../builtin.ts';
+import { failureOf } from '../failures.ts';
+import { isStandaloneExecutable } from '../standalone-executable.ts';
 
 /** Set in the environment of the daemonized process. */
 const daemonVariable = 'STARLING_DAEMON';
