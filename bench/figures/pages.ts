@@ -7,7 +7,7 @@ import type { Measurement } from './measurement.ts';
 import type { Result, Run, Setting } from './results.ts';
 import { type Section, sections } from './sections.ts';
 import { publishedRows } from './slowest.ts';
-import { ownText, ratiosOf, summaryText } from './summary.ts';
+import { ownText, ratiosOf, ratioText, summaryText } from './summary.ts';
 
 export function performancePage(run: Run): string {
   const { setting } = resultOf(run, sections[0].id);
@@ -30,8 +30,9 @@ cover other processors: on a 2 GHz Xeon, the ratios for traffic are up to an eig
 AMD EPYC, those for vector sets are up to a third lower, and absolute times are about twice as long.
 
 CPU time is that of all threads of the server, which runs on one core while the client runs on the
-other, over loopback. Most workloads use 50 connections. To repeat the measurements, run
-\`npm run figures\` in a clone. \`bench/README.md\` describes it and the other benchmarks. See also
+other, over loopback. Most workloads use 50 connections. No data set exceeds about 1 GB. To repeat
+the measurements, run \`npm run figures\` in a clone. \`bench/README.md\` describes it and the other
+benchmarks, some of which can measure larger data sets. See also
 [Tuning](../operations/running.md#tuning).`;
   const texts = sections
     .filter(({ id }) => run.has(id))
@@ -101,24 +102,11 @@ function table(heads: readonly string[], rows: readonly (readonly string[])[]): 
 
 type Headline = readonly [title: string, section: string, name: RegExp];
 
-/** The rows of the README's first table that follow those of the libraries. */
-const speedHeadlines: readonly Headline[] = [
-  ['Mixed requests at full load', 'traffic', /^Web mix$/],
-  ['150 requests a second', 'light', /^150 .* warm server$/],
-  ['The first 2,000 requests of a new server', 'light', /^Short job: .* requests$/],
-  ['The first 200 BullMQ jobs of a new server', 'light', /^Short job: .* jobs$/],
-  ['The command that compares worst', 'commands', /^Worst/],
-  ['Full sync of 500 MB of JSON strings', 'operations', /^Full sync, JSON/],
-];
-
 /** The rows of the README's second table. Their sections must be `isAbsolute`. */
 const absoluteHeadlines: readonly Headline[] = [
   ['p99 latency at 10,000 requests/s', 'latency', /^Warm server$/],
-  ['p99 latency of BullMQ just after a failover', 'latency', /^BullMQ, promoted replica$/],
-  ['Longest wait while another client runs KEYS', 'slow-commands', /^KEYS with/],
   ['Memory of an empty server', 'memory', /^Empty/],
   ['Memory per key, for 64-byte strings', 'memory', /^String of 64/],
-  ['Peak memory during BGSAVE, at 30,000 writes/s', 'peak-memory', /^BGSAVE, 30,000.*strings/],
 ];
 
 /** Returns the README with the figures of this run. Each is also on the performance page. */
@@ -127,54 +115,51 @@ export function withReadmeFigures(readme: string, run: Run): string {
 }
 
 function readmeFigures(run: Run): string {
-  const speeds = headlineRows(run, speedHeadlines, (one) =>
-    ['Redis', 'Valkey'].map((peer) => ratiosOf(one).get(peer)).map((r) => r && summaryText(r)),
-  );
-  const absolutes = headlineRows(run, absoluteHeadlines, (one) =>
-    [one.own, one.peers?.Redis, one.peers?.Valkey].map((own) => own && ownText({ ...one, own })),
-  );
   const own = (id: string, name: RegExp): string => medianIn(ownText(findIn(run, id, name)[0]));
+  const [shortJob] = findIn(run, 'light', /^Short job: .* jobs$/);
   const { machine, software } = resultOf(run, sections[0].id).setting;
-  const speedHeads = ['Speed: above 1, Starling is faster', 'Against Redis', 'Against Valkey'];
-  return unwrapped(`${table(speedHeads, [...libraryRows(run), ...speeds])}
+  const speedHeads = ['Speed by CPU time: above 1, Starling is faster', 'Against Redis'];
+  return unwrapped(`${table(speedHeads, libraryRows(run))}
 
-${table(['Lower is better', 'Starling', 'Redis', 'Valkey'], absolutes)}
+${table(['Lower is better', 'Starling', 'Redis', 'Valkey'], absoluteRows(run))}
 
-In a warm test process, \`startServer()\` takes ${own('test-kit', /^`startServer/)}, and a Sentinel
-failover ${own('test-kit', /^Sentinel failover/)}${otherMachine(run, 'test-kit')}. Importing the
-package and calling \`open()\` takes ${own('embedded', /^open$/)}${otherMachine(run, 'embedded')}.
-A Raft group accepts writes again ${own('raft', /^kill$/)} after its leader's process is killed, and
-${own('raft', /^partition$/)} after the leader is partitioned${otherMachine(run, 'raft')}.
+In a warm test process, \`startServer()\` takes
+${own('test-kit', /^`startServer/)}${otherMachine(run, 'test-kit')}. Importing the package and
+calling \`open()\` takes ${own('embedded', /^open$/)}${otherMachine(run, 'embedded')}. A server is
+slowest before it has warmed up: its first 200 BullMQ jobs take ${medianIn(ownText(shortJob))} of
+CPU time, which is ${ratioText(ratioToRedis(shortJob))}× Redis's speed${otherMachine(run, 'light')}.
 
-The speeds compare CPU time, or elapsed time for the full sync. The figures are medians or single
-runs, with ${software}, on ${machine}. Starling compares less well on a slower processor.
-[Performance](docs/reference/performance.md) has the spread, commit and method of each.`);
+The figures are medians or single runs, with ${software}, on ${machine}. Starling compares less well
+on a slower processor. [Performance](docs/reference/performance.md) has the spread, commit and
+method of each, and many more workloads.`);
 }
 
-/** The first rows of the README: the geometric mean of the libraries, and their range. */
+function ratioToRedis(one: Measurement): number {
+  return ratiosOf(one).get('Redis')?.median ?? Number.NaN;
+}
+
+/** The README's first table: the geometric mean of the libraries, and their range. */
 function libraryRows(run: Run): string[][] {
   if (!run.has('applications')) return [];
-  const ratio = (one: Measurement): number => ratiosOf(one).get('Redis')?.median ?? Number.NaN;
   return ['new server', 'long-running', 'long-running, with the AOF and a replica'].map((when) => {
     const [mean] = findIn(run, 'applications', new RegExp(`^Geometric mean, ${when}$`));
-    const all = findIn(run, 'applications', new RegExp(`, per [^,]+, ${when}$`)).map(ratio);
-    const summary = { median: ratio(mean), low: Math.min(...all), high: Math.max(...all) };
+    const all = findIn(run, 'applications', new RegExp(`, per [^,]+, ${when}$`)).map(ratioToRedis);
+    const summary = { median: ratioToRedis(mean), low: Math.min(...all), high: Math.max(...all) };
     const title = `${all.length} real libraries, ${when}: geometric mean (range)`;
-    return [title + otherMachine(run, 'applications'), summaryText(summary), 'not measured'];
+    return [title + otherMachine(run, 'applications'), summaryText(summary)];
   });
 }
 
-function headlineRows(
-  run: Run,
-  headlines: readonly Headline[],
-  cellsOf: (one: Measurement) => (string | undefined)[],
-): string[][] {
-  return headlines
+function absoluteRows(run: Run): string[][] {
+  return absoluteHeadlines
     .filter(([, id]) => run.has(id))
-    .map(([title, id, name]) => [
-      title + otherMachine(run, id),
-      ...cellsOf(findIn(run, id, name)[0]).map((cell) => medianIn(cell ?? 'not measured')),
-    ]);
+    .map(([title, id, name]) => {
+      const [one] = findIn(run, id, name);
+      const cells = [one.own, one.peers?.Redis, one.peers?.Valkey].map((own) =>
+        own ? medianIn(ownText({ ...one, own })) : 'not measured',
+      );
+      return [title + otherMachine(run, id), ...cells];
+    });
 }
 
 function findIn(run: Run, id: string, names: RegExp): Measurement[] {

@@ -116,13 +116,6 @@ the syncs reuse. The benchmark touches and frees memory before each operation,
 because a load can take twice as long if the hypervisor has reclaimed free pages.`,
   },
   {
-    id: 'operations-large',
-    title: 'Saving, loading and full syncs of 5 GB',
-    program: ['operations', '--megabytes', '5000', '--data', 'json,random'],
-    runsOnce: true,
-    text: `Two of the data sets above, at ten times the size.`,
-  },
-  {
     id: 'latency',
     title: 'Latency after a start or a failover',
     program: ['latency'],
@@ -186,14 +179,6 @@ is the most that throughput can gain, given enough cores. Here all threads share
 cost of passing data between cores is not included.`,
   },
   {
-    id: 'cold',
-    title: 'A new server',
-    program: ['cpu', 'cold'],
-    text: `V8 compiles code while it runs, so a new server is slower at first. These rows give the
-CPU time per operation directly after a start, including the compiler's. Each round is one start.
-The promoted replica has applied the mix's writes, but has served no client.`,
-  },
-  {
     id: 'light',
     title: 'Light loads and idle deployments',
     program: ['light'],
@@ -245,13 +230,6 @@ documents access a random entry, and the baseline is Starling with a document of
 relative to the minified text.`,
   },
   {
-    id: 'time-series',
-    title: 'Time series',
-    program: ['time-series'],
-    text: `CPU time per command. The peers were built without modules, so the baseline is Starling's
-own INCR.`,
-  },
-  {
     id: 'memory',
     title: 'Memory',
     program: ['memory'],
@@ -273,14 +251,6 @@ policy is \`allkeys-lru\`, and writes go to random keys or elements. The data co
 100 to 500 bytes, small hashes, queues, or collections of a million elements. Where values grow, new
 ones have 1 KB and later 3 KB, while one old key in 20 stays in use. The machine has memory to
 spare, so Starling does not [slow the writes](../operations/persistence.md#near-the-memory-limit).`,
-  },
-  {
-    id: 'peak-memory-large',
-    title: 'Peak memory with 10 GB',
-    program: ['peak-memory', '--megabytes', sized('10000', '40'), '--situations', 'save@30000'],
-    runsOnce: true,
-    isAbsolute: true,
-    text: `One of the rows above, at ten times the size.`,
   },
   {
     id: 'test-kit',
