@@ -1,8 +1,10 @@
 /**
  * Generates the command reference from the replies that a server and a Sentinel give to COMMAND
  * DOCS and COMMAND INFO. The page therefore has every registered command and agrees with the help
- * text of the CLI.
+ * text of the CLI. The replies of Starling's own commands come from `command-replies.md`.
  */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { createClient } from 'redis';
 import { startRaft, startSentinel } from '../../src/testkit/index.ts';
 import { code, fence, page, sentence, sortedByName } from './markdown.ts';
@@ -54,12 +56,18 @@ const groupTitles: Readonly<Record<string, string>> = {
   transactions: 'Transaction',
 };
 
+const repliesPath = 'scripts/reference/command-replies.md';
+
 export async function commandsPage(): Promise<string> {
   const commands = await allCommands();
+  const replies = repliesByName();
   const groups = new Map<string, string[]>();
   for (const [name, command] of commands) {
     const title = groupTitle(groupOf(name, command));
-    groups.set(title, [...(groups.get(title) ?? []), ...entry(name, command)]);
+    const needsReply = isOwn(command) && !name.endsWith(' HELP');
+    assert(!needsReply || replies.has(name), `add ${name} to ${repliesPath}`);
+    const blocks = [...entry(name, command), replies.get(name) ?? ''];
+    groups.set(title, [...(groups.get(title) ?? []), ...blocks]);
   }
   const own = commands.filter(([, command]) => isOwn(command)).map(([name]) => linkTo(name));
   return page('Commands', 'the `rows.ts` and `docs.ts` files of the command families', [
@@ -69,8 +77,22 @@ export async function commandsPage(): Promise<string> {
     'In the syntax, words in capitals are literal, `[ ]` marks an optional part, `< | >` marks a required ' +
       'choice, and `...` marks a repetition. In a complexity, "N = keys" means that N is the number of keys.',
     `These commands exist only in Starling: ${own.join(', ')}.`,
+    'Their entries also show the reply. In RESP2, a map is an array of names and values in turn.',
     ...sortedByName(groups).flatMap(([title, blocks]) => [`## ${title} commands`, ...blocks]),
   ]);
+}
+
+/** Returns the text of each section of the file of replies, without the markers for its test. */
+function repliesByName(): Map<string, string> {
+  const text = readFileSync(new URL(`../../../${repliesPath}`, import.meta.url), 'utf8');
+  const visible = text.replaceAll('\r', '').replace(/^<!-- .* -->\n/gm, '');
+  const sections = visible.split(/^## /m).slice(1);
+  return new Map(
+    sections.map((section) => {
+      const [name, ...lines] = section.split('\n');
+      return [name, lines.join('\n').trim()];
+    }),
+  );
 }
 
 async function allCommands(): Promise<[string, Command][]> {

@@ -47,6 +47,20 @@ test('the samples of the manual run as they are printed', { concurrency: 4 }, as
   await Promise.all(runs);
 });
 
+test("Starling's own commands reply as the command reference shows", async () => {
+  const text = readFileSync(new URL('../scripts/reference/command-replies.md', docs), 'utf8');
+  // The indentation and the width of a column depend on the ports and on the number of entries.
+  const withAnyPadding = (line: string): string =>
+    line.replace(/^ *(?=\d+\))/, '...').replace(/ {2,}/g, ' ...');
+  const steps = stepsOf(text).map((step) =>
+    step.kind === 'command'
+      ? { ...step, shown: step.shown.map(withAnyPadding), retry: true, varies: true }
+      : step,
+  );
+  const terminal = await Terminal.open();
+  await runSteps(terminal, steps).finally(() => terminal.close());
+});
+
 test('a block that is neither run nor marked is an error', () => {
   for (const block of ['sh\nls', '\nls', 'js\nf();', 'text\n$ ls', 'text\nstarling-cli PING']) {
     const page = `\`\`\`${block}\n\`\`\`\n`;
