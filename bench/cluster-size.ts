@@ -9,7 +9,7 @@
  *
  * (1) Half of the nodes are primaries, and the rest are their replicas.
  * (2) A node pings each node that it has not heard of for half the node timeout. Traffic is
- *     measured over one such period, after one in which all nodes connect, without TCP and TLS.
+ *     measured over two such periods, after a first one, without TCP and TLS.
  * (3) The memory is that of the node table and the links. It excludes sockets and the idle server.
  */
 import { parseArgs } from 'node:util';
@@ -45,8 +45,8 @@ function measure(size: number): void {
   report(`${((liveBytes() - bytesBefore) / length / 1e6).toFixed(2)} MB of memory for each`);
 
   const before = { bytes: crowd.sentBytes, packets: crowd.packets };
-  crowd.run(nodeTimeoutMs / 2);
-  const nodeSeconds = (length * nodeTimeoutMs) / 2 / 1000;
+  crowd.run(nodeTimeoutMs);
+  const nodeSeconds = (length * nodeTimeoutMs) / 1000;
   const kilobytes = ((crowd.sentBytes - before.bytes) / nodeSeconds / 1000).toFixed(0);
   const packets = ((crowd.packets - before.packets) / nodeSeconds).toFixed(1);
   report(`each sends ${kilobytes} kB/s in ${packets} packets/s`);

@@ -5,7 +5,9 @@
  *   0 … s-1   primaries, which share the slots
  *   s …       their replicas, round-robin
  *
- * (1) Nodes start from a nodes.conf that lists all nodes, as after a restart.
+ * (1) Nodes start from a nodes.conf that lists all nodes. Their first connections are made without
+ *     packets, and have last been used at random times, as in a cluster that has run for long. A
+ *     thousand nodes would otherwise begin with two million heartbeats.
  * (2) A durable save takes two fsyncs, of the file and of its directory. The node handles no input
  *     meanwhile, and the packets of that input leave afterwards.
  * (3) A replica records contact with its primary in each tick while both are running. Its offset is
@@ -18,7 +20,12 @@ import { slotCount } from '../../base/crc16.ts';
 import { Prng } from '../../base/prng.ts';
 import { decodePacket } from '../../cluster/bus/codec.ts';
 import { readNumber } from '../../cluster/bus/fields.ts';
-import { frameFields, isHeartbeatType, packetTypes } from '../../cluster/bus/packet.ts';
+import {
+  candidacies,
+  frameFields,
+  isHeartbeatType,
+  packetTypes,
+} from '../../cluster/bus/packet.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import type { DataState, Effect } from '../../cluster/effect.ts';
 import { BusLink } from '../../cluster/node.ts';
@@ -66,6 +73,7 @@ interface End {
 
 const usPerMs = 1000;
 const tickUs = 100 * usPerMs;
+const startUs = 1_000_000 * usPerMs;
 const busPortDistance = 10_000;
 
 export class Crowd {
@@ -76,7 +84,7 @@ export class Crowd {
   observe: (member: CrowdMember, effects: readonly Effect[]) => void = () => {};
   /** Returns true if the network drops what `from` sends to `to`. */
   isCut: (from: CrowdMember, to: CrowdMember) => boolean = () => false;
-  #nowUs = 1_000_000 * usPerMs;
+  #nowUs = startUs;
   readonly #options: CrowdOptions;
   readonly #random: Prng;
   readonly #events = new EventQueue();
@@ -197,16 +205,32 @@ export class Crowd {
     if (other.state === 'silent' || this.isCut(member, other) || this.isCut(other, member)) return;
     const delayUs = this.#options.linkMs * (usPerMs + this.#random.below(usPerMs / 5));
     const { ticks } = member.cluster;
-    this.#after(2 * delayUs, () => {
-      if (other.state === 'killed') {
-        this.input(member, () => ticks.lost(link));
-        return;
-      }
+    const join = (): void => {
       const far = new other.release.BusLink(undefined, this.nowMs);
       this.#ends.set(link, { member: other, link: far, delayUs });
       this.#ends.set(far, { member, link, delayUs });
-      this.input(member, () => ticks.opened(link));
+    };
+    if (this.#nowUs < startUs + tickUs) {
+      join();
+      this.#age(link, other);
+      return;
+    }
+    this.#after(2 * delayUs, () => {
+      if (other.state !== 'killed') join();
+      this.input(member, () => (other.state === 'killed' ? ticks.lost(link) : ticks.opened(link)));
     });
+  }
+
+  /** Opens a link, and sets what an earlier exchange of heartbeats would have left. */
+  #age(link: BusLink, other: CrowdMember): void {
+    const { node } = link;
+    assert(node !== undefined, 'crowd: an outbound link has a node');
+    link.isOpen = true;
+    node.pingSentMs = 0;
+    node.pongReceivedMs = this.nowMs - this.#random.below(this.#options.nodeTimeoutMs / 2);
+    node.dataReceivedMs = node.pongReceivedMs;
+    node.offset = other.offset;
+    if (other.release === thisRelease) node.candidacy = candidacies.idle;
   }
 
   #disconnect(link: BusLink): void {
