@@ -79,6 +79,32 @@ test('a value that another client has changed is not overwritten', {
   );
 });
 
+test('pasted lines are separate commands, and Memory covers all databases', {
+  skip,
+}, async (t) => {
+  const { port, url } = await startConsole(t);
+  const client = await Client.connect(t, port);
+  const fill = "for i = 1, 30000 do redis.call('HSET', 'big:hash', i, string.rep('x', i % 99)) end";
+  await client.run('EVAL', fill, '0');
+  const page = await openConsole(t, url, '#/commands');
+  const input = page.getByRole('textbox', { name: 'Command' });
+  await input.fill('SET a:1 x\nSELECT 3\nSET a:1 y EX 5000');
+  await input.press('Enter');
+  await page.getByRole('log').locator('article').nth(2).waitFor();
+  assert.equal(await client.run('GET', 'a:1'), 'x');
+
+  await page.getByRole('link', { name: 'Keys' }).click();
+  await page.getByRole('button', { name: 'Memory' }).click();
+  await page.getByText('Measured all 3 keys').waitFor();
+  const exact = Number(await client.run('MEMORY', 'USAGE', 'big:hash', 'SAMPLES', '0'));
+  const byPrefix = page.getByRole('table', { name: 'Memory by prefix' });
+  await byPrefix.getByTitle(`${exact.toLocaleString('en-US')} bytes`).waitFor();
+  await page.getByRole('button', { name: '1 to 24 hours' }).click();
+  await byPrefix.getByText('big:').waitFor({ state: 'detached' });
+  await page.getByRole('table', { name: 'Keys by size' }).getByText('a:1').click();
+  await page.locator('.value').getByText('y', { exact: true }).waitFor();
+});
+
 /** Opens an element, fills in fields by their labels, and saves. */
 async function edit(
   page: Page,

@@ -72,7 +72,7 @@ test('the prompt completes commands, hints at arguments and shows replies', { sk
   const { port, url } = await startConsole(t);
   const client = await Client.connect(t, port);
   const page = await openConsole(t, url, '#/commands');
-  const line = page.getByRole('combobox', { name: 'Command' });
+  const line = page.getByRole('textbox', { name: 'Command' });
   await line.fill('zaddd');
   await line.press('Backspace');
   await page.getByText('[NX|XX]').waitFor();

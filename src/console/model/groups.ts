@@ -5,31 +5,45 @@ export interface Group {
   readonly count: number;
 }
 
-/** Returns the tree rows under `prefix`: first the groups of several keys, then single keys. */
-export function grouped<Key extends { readonly name: string }>(
-  keys: readonly Key[],
-  prefix: string,
-): (Group | Key)[] {
-  const groups = new Map<string, Key[]>();
-  const alone: Key[] = [];
-  for (const key of keys) {
-    const end = key.name.startsWith(prefix) ? key.name.indexOf(':', prefix.length) : -1;
+/** The level of the tree below one prefix. Of each group, it keeps only the first key. */
+export class KeyRows<Key extends { readonly name: string }> {
+  /** The number of keys that were added. */
+  keys = 0;
+  readonly #prefix: string;
+  readonly #groups = new Map<string, { readonly first: Key; count: number }>();
+  readonly #alone: Key[] = [];
+
+  constructor(prefix: string) {
+    this.#prefix = prefix;
+  }
+
+  /** The number of rows. */
+  get size(): number {
+    return this.#groups.size + this.#alone.length;
+  }
+
+  add(key: Key): void {
+    this.keys++;
+    const end = key.name.startsWith(this.#prefix) ? key.name.indexOf(':', this.#prefix.length) : -1;
     const start = key.name.slice(0, end + 1);
-    if (end < 0) alone.push(key);
-    else {
-      const group = groups.get(start);
-      if (group === undefined) groups.set(start, [key]);
-      else group.push(key);
+    const group = this.#groups.get(start);
+    if (end < 0) this.#alone.push(key);
+    else if (group === undefined) this.#groups.set(start, { first: key, count: 1 });
+    else group.count++;
+  }
+
+  /** Returns first the groups of several keys, then single keys. */
+  sorted(): (Group | Key)[] {
+    const groups: Group[] = [];
+    const alone = [...this.#alone];
+    for (const [prefix, { count, first }] of this.#groups) {
+      if (count === 1) alone.push(first);
+      else groups.push({ prefix, count });
     }
+    const byText = (a: string, b: string): number => (a < b ? -1 : Number(a > b));
+    return [
+      ...groups.sort((a, b) => byText(a.prefix, b.prefix)),
+      ...alone.sort((a, b) => byText(a.name, b.name)),
+    ];
   }
-  const rows: Group[] = [];
-  for (const [start, members] of groups) {
-    if (members.length === 1) alone.push(members[0]);
-    else rows.push({ prefix: start, count: members.length });
-  }
-  const byText = (a: string, b: string): number => (a < b ? -1 : Number(a > b));
-  return [
-    ...rows.sort((a, b) => byText(a.prefix, b.prefix)),
-    ...alone.sort((a, b) => byText(a.name, b.name)),
-  ];
 }

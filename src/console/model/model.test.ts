@@ -8,7 +8,7 @@ import { commandTimes } from './command-time.ts';
 import { containers } from './containers.ts';
 import { commandsOf } from './edits.ts';
 import { findingsOf } from './findings.ts';
-import { grouped } from './groups.ts';
+import { KeyRows } from './groups.ts';
 import { History } from './history.ts';
 import { isCut } from './slow-log.ts';
 import { hexLines, indentedJson } from './string-forms.ts';
@@ -72,6 +72,11 @@ test('history merges new rows, and finds metrics by name', () => {
 });
 
 test('keys are grouped at the next colon, and a single key is not grouped', () => {
+  const grouped = (keys: readonly { name: string }[], prefix: string): unknown => {
+    const rows = new KeyRows(prefix);
+    for (const key of keys) rows.add(key);
+    return rows.sorted();
+  };
   const keys = ['a:1:x', 'a:1:y', 'a:2', 'b', 'a:3:z'].map((name) => ({ name }));
   assert.deepEqual(grouped(keys, ''), [{ prefix: 'a:', count: 4 }, { name: 'b' }]);
   assert.deepEqual(grouped(keys.slice(0, 3), 'a:'), [

@@ -13,7 +13,7 @@ import { useLoaded } from './hooks.ts';
 import { JsonTree } from './json-tree.tsx';
 import { useMay } from './may.ts';
 import { Action, Bytes, CopyButton, Dialog, Empty, Fact, Failure, Loading } from './parts.tsx';
-import type { FoundKey } from './scan.ts';
+import { type FoundKey, sizeSamples } from './scan.ts';
 import { Series } from './series.tsx';
 import { StreamGroups } from './stream-groups.tsx';
 import { StringValue } from './string-value.tsx';
@@ -171,7 +171,7 @@ async function readKey(name: string, target: CommandTarget): Promise<KeyFacts> {
     [
       ['OBJECT', 'IDLETIME', name],
       ['OBJECT', 'ENCODING', name],
-      ['MEMORY', 'USAGE', name],
+      ['MEMORY', 'USAGE', name, 'SAMPLES', sizeSamples],
       ['PTTL', name],
       ...(sizeCommand === undefined ? [] : [[sizeCommand, name]]),
     ],

@@ -1,37 +1,56 @@
 /** The Keys view: keys grouped by prefix, and the value of the selected key. */
 import type { VNode } from 'preact';
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { byteText } from '../../base/byte-text.ts';
-import { bytesOf } from '../../replies/reply.ts';
 import { prefixPattern, shownText } from '../../replies/text.ts';
 import { bytes, count, counted, micros } from '../../replies/units.ts';
 import { containers } from '../model/containers.ts';
-import { type Group, grouped } from '../model/groups.ts';
+import type { Group } from '../model/groups.ts';
 import { moduleTypes, typeLabel } from '../model/key-types.ts';
-import { readTopology, runOne } from './api.ts';
+import { readTopology } from './api.ts';
 import type { ViewProps } from './app.tsx';
 import { noteInLink, readRoute, useLoaded } from './hooks.ts';
 import { KeyPanel } from './key.tsx';
 import { BusyKeys, LargeKeys } from './large-keys.tsx';
-import { Bytes, Empty, Failure, Incomplete, Loading, Tabs } from './parts.tsx';
-import { type FoundKey, type KeyDetails, readDetails, useScan } from './scan.ts';
+import { Memory } from './memory/memory.tsx';
+import { useAnalysis } from './memory/work.ts';
+import { Bytes, Empty, Failure, Incomplete, Loading, Prefixes, Tabs } from './parts.tsx';
+import {
+  type FoundKey,
+  type KeyDetails,
+  readDatabases,
+  readDetails,
+  type Scan,
+  useScan,
+} from './scan.ts';
 import { type Column, Table } from './table.tsx';
 
 const types = ['string', ...Object.keys(containers), ...moduleTypes.keys()];
 const nodesEveryMs = 5000;
 const typingMs = 250;
+const liveNote =
+  'Sizes are those of MEMORY USAGE with all elements counted. They leave out the overhead of the ' +
+  'server, such as client buffers and search indexes.';
 
 export interface KeyScope {
   readonly database: number;
   readonly nodes: readonly (string | undefined)[];
+  readonly hasTraffic: boolean;
 }
 
 export interface KeysProps extends ViewProps {
   /** False if no application uses the server, which then has no hot keys. */
   readonly hasTraffic?: boolean;
+  /** Says whose memory the Memory tab measures. */
+  readonly memoryNote?: string;
 }
 
-export function Keys({ hasTraffic = true, query, session }: KeysProps): VNode {
+export function Keys({
+  hasTraffic = true,
+  memoryNote = liveNote,
+  query,
+  session,
+}: KeysProps): VNode {
   const [tab, setTab] = useState(query.get('tab') ?? 'all');
   const [database, setDatabase] = useState(Number(query.get('db') ?? 0));
   const [open, setOpen] = useState<FoundKey | undefined>(keyOf(query));
@@ -43,6 +62,7 @@ export function Keys({ hasTraffic = true, query, session }: KeysProps): VNode {
   }, [query]);
   const isCluster = session.kind === 'cluster';
   const nodes = useNodes(isCluster);
+  const analysis = useAnalysis({ nodes: nodes.value ?? [], hasTraffic });
   if (nodes.value === undefined) {
     return nodes.error ? (
       <Failure text={nodes.error} again={nodes.again} />
@@ -50,45 +70,71 @@ export function Keys({ hasTraffic = true, query, session }: KeysProps): VNode {
       <Loading what="keys" />
     );
   }
-  const target = { database, nodes: nodes.value };
-  const show = (key: FoundKey | undefined): void => {
+  const target = { database, nodes: nodes.value, hasTraffic };
+  const show = (key: FoundKey | undefined, db = database): void => {
     setOpen(key);
-    const { key: _, node: __, ...rest } = Object.fromEntries(readRoute().query);
-    const own = key && { key: key.name, ...(key.node ? { node: key.node } : {}) };
-    noteInLink('keys', { ...rest, ...own });
+    setDatabase(db);
+    changeLink({ db: db || '', key: key?.name ?? '', node: key?.node ?? '' });
   };
+  const choose = (next: string): void => {
+    setTab(next);
+    changeLink({ tab: next });
+  };
+  const tabs = { all: 'All', memory: 'Memory', large: 'Largest' };
   return (
-    <div class={open ? 'split has-open' : 'split'}>
+    <div class={`split tab-${tab}${open ? ' has-open' : ''}`}>
       <section class="side" aria-label="Keys">
         <div class="bar">
           <Tabs
             label="Key list"
-            tabs={{ all: 'All', large: 'Largest', ...(hasTraffic && { busy: 'Hot keys' }) }}
-            chosen={tab}
-            choose={setTab}
+            tabs={hasTraffic ? { ...tabs, busy: 'Hot keys' } : tabs}
+            {...{ choose, chosen: tab }}
           />
-          {!isCluster && <Databases chosen={database} choose={setDatabase} />}
+          {!isCluster && tab !== 'memory' && <Databases chosen={database} choose={setDatabase} />}
         </div>
         {tab === 'all' && <KeyList target={target} query={query} open={open} show={show} />}
+        {tab === 'memory' && (
+          <Memory
+            state={analysis}
+            note={memoryNote}
+            openId={open && `${database} ${open.name}`}
+            show={(key) => show(key, key.database)}
+          />
+        )}
         {tab === 'large' && <LargeKeys target={target} open={open} show={show} />}
         {tab === 'busy' && <BusyKeys target={target} open={open} show={show} />}
       </section>
-      <section class="detail" aria-label="Key">
-        {open ? (
-          <KeyPanel
-            key={`${database} ${open.name}`}
-            found={open}
-            database={database}
-            address={open.node ?? session.address}
-            close={() => show(undefined)}
-            renamed={(name) => show({ ...open, name })}
-          />
-        ) : (
-          <Empty>Select a key to see its value.</Empty>
-        )}
-      </section>
+      <Detail {...{ database, open, show }} address={session.address} />
     </div>
   );
+}
+
+type DetailProps = Pick<ListProps, 'open' | 'show'> & {
+  readonly database: number;
+  readonly address: string;
+};
+
+function Detail({ address, database, open, show }: DetailProps): VNode {
+  return (
+    <section class="detail" aria-label="Key">
+      {open ? (
+        <KeyPanel
+          key={`${database} ${open.name}`}
+          found={open}
+          database={database}
+          address={open.node ?? address}
+          close={() => show(undefined)}
+          renamed={(name) => show({ ...open, name })}
+        />
+      ) : (
+        <Empty>Select a key to see its value.</Empty>
+      )}
+    </section>
+  );
+}
+
+function changeLink(changes: Readonly<Record<string, string | number>>): void {
+  noteInLink('keys', { ...Object.fromEntries(readRoute().query), ...changes });
 }
 
 function keyOf(query: URLSearchParams): FoundKey | undefined {
@@ -119,10 +165,7 @@ interface DatabasesProps {
 }
 
 export function Databases({ choose, chosen }: DatabasesProps): VNode {
-  const { value } = useLoaded(async () => {
-    const text = bytesOf(await runOne(['INFO', 'keyspace']));
-    return [...text.matchAll(/^db(\d+):keys=(\d+)/gm)].map(([, id, keys]) => [+id, +keys] as const);
-  }, []);
+  const { value } = useLoaded(() => readDatabases(), []);
   const empty = value === undefined ? Number.NaN : 0;
   const known = new Map([[0, empty], [chosen, empty], ...(value ?? [])]);
   return (
@@ -150,15 +193,14 @@ function KeyList({ open, target, query, show }: ListProps): VNode {
   const { choose, filter, text, typed } = useFilter(query);
   const [type, setType] = useState(query.get('type') ?? '');
   useEffect(() => {
-    const key = open && { key: open.name, ...(open.node ? { node: open.node } : {}) };
-    noteInLink('keys', { db: target.database || '', ...filter, type, ...key });
+    changeLink({ db: target.database || '', prefix: '', pattern: '', ...filter, type });
   }, [filter, type, target.database]);
   const { pattern = '', prefix = '' } = filter;
-  const search = { pattern: pattern || prefixPattern(prefix), type, ...target };
+  const search = { pattern: pattern || prefixPattern(prefix), prefix, type, ...target };
   const { more, scan, stop } = useScan(search);
-  const rows = useMemo(() => grouped(scan.found, prefix), [scan.found, prefix]);
+  const { rows } = scan;
   const { details, seen } = useDetails(target.database);
-  const isComplete = scan.is === 'done' && scan.skipped.length === 0;
+  const isComplete = scan.is === 'done' && scan.skipped.length === 0 && scan.earlier === 0;
   return (
     <>
       <div class="bar">
@@ -190,21 +232,34 @@ function KeyList({ open, target, query, show }: ListProps): VNode {
           columns={keyColumns(prefix, details, isComplete)}
         />
       )}
-      <p class="status" role="status">
-        {count(scan.found.length)} found
-        {scan.total >= 0 && `; scanned ${count(scan.looked)} of ${counted(scan.total, 'key')}`}{' '}
-        {scan.is === 'running' && (
-          <button type="button" onClick={stop}>
-            Stop
-          </button>
-        )}
-        {scan.is === 'paused' && (
-          <button type="button" onClick={more}>
-            Continue
-          </button>
-        )}
-      </p>
+      <ScanStatus scan={scan} more={more} stop={stop} />
     </>
+  );
+}
+
+function ScanStatus({
+  more,
+  scan,
+  stop,
+}: {
+  scan: Scan;
+  more: () => void;
+  stop: () => void;
+}): VNode {
+  const { earlier, found, is, looked, total } = scan;
+  const label = { running: 'Stop', paused: 'Continue', full: 'Next keys', done: '', failed: '' }[
+    is
+  ];
+  return (
+    <p class="status" role="status">
+      {count(found)} found{earlier > 0 && ` after the first ${count(earlier)}`}
+      {total >= 0 && `; scanned ${count(looked)} of ${counted(total, 'key')}`}{' '}
+      {label !== '' && (
+        <button type="button" onClick={is === 'running' ? stop : more}>
+          {label}
+        </button>
+      )}
+    </p>
   );
 }
 
@@ -300,30 +355,6 @@ export function sizeOf(details: KeyDetails | undefined): string {
 export function expiryOf(details: KeyDetails | undefined): string {
   if (details === undefined || details.expiresMs === -1) return '';
   return details.expiresMs < 0 ? 'deleted' : micros(details.expiresMs * 1000);
-}
-
-/** Breadcrumbs for the segments of the prefix. */
-function Prefixes({
-  choose,
-  prefix,
-}: {
-  prefix: string;
-  choose: (p: string) => void;
-}): VNode | null {
-  const ends = [...prefix.matchAll(/:/g)].map(({ index }) => index + 1);
-  if (ends.length === 0) return null;
-  return (
-    <nav class="way" aria-label="Prefix">
-      <button type="button" class="plain" onClick={() => choose('')}>
-        All keys
-      </button>
-      {ends.map((end, i) => (
-        <button type="button" class="plain" key={end} onClick={() => choose(prefix.slice(0, end))}>
-          <Bytes of={prefix.slice(ends[i - 1] ?? 0, end)} />
-        </button>
-      ))}
-    </nav>
-  );
 }
 
 /** Loads the type, TTL and memory usage of keys shortly after they scroll into view. */

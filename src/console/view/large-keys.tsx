@@ -7,8 +7,9 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { bytesOf, fieldsOf, listOf, numberOf, pairsOf, type Reply } from '../../replies/reply.ts';
 import { bytes, count, counted, micros } from '../../replies/units.ts';
 import { typeLabel } from '../model/key-types.ts';
+import { measureKeys } from '../model/memory/measure.ts';
 import type { Missing } from '../model/topology.ts';
-import { runOne } from './api.ts';
+import { run, runOne } from './api.ts';
 import { textOf, useLoaded } from './hooks.ts';
 import type { KeyScope } from './keys.tsx';
 import { useMay } from './may.ts';
@@ -16,8 +17,6 @@ import { Action, Bytes, Empty, Failure, Incomplete } from './parts.tsx';
 import { type FoundKey, skippedNode, totalKeys } from './scan.ts';
 import { Table } from './table.tsx';
 
-/** The COUNT of each SCAN call. Measuring this many keys takes about 1 ms of server time. */
-const stepKeys = 300;
 const keptMax = 100;
 const measuredSeconds = 10;
 
@@ -102,24 +101,9 @@ export function LargeKeys({ open, target, show }: RankedProps): VNode {
   );
 }
 
-/**
- * A Lua script that calls SCAN once and measures the keys that SCAN returns. Sending a separate
- * command per key would take 100 times as long. The script returns only keys that use at least
- * ARGV[3] bytes.
- */
-const script = `local reply = redis.call('SCAN', ARGV[1], 'COUNT', ARGV[2])
-local least, found = tonumber(ARGV[3]), {}
-for _, name in ipairs(reply[2]) do
-  local size = redis.call('MEMORY', 'USAGE', name)
-  if size and size >= least then
-    found[#found + 1] = { name, size, redis.call('TYPE', name).ok }
-  end
-end
-return { reply[1], #reply[2], found }`;
-
 /** Scans all keys and reports progress to `show`. The scan is cancelled if `show` returns false. */
 async function rank(
-  { database, nodes }: KeyScope,
+  { database, hasTraffic, nodes }: KeyScope,
   show: (ranking: Ranking) => boolean,
 ): Promise<void> {
   const targets = nodes.map((node) => ({ node, database }));
@@ -127,33 +111,26 @@ async function rank(
   let skipped: Missing[] = [];
   let keys: LargeKey[] = [];
   let looked = 0;
+  const bytesMin = (): number => keys[keptMax - 1]?.bytes ?? 0;
   for (const target of targets) {
-    let cursor = '0';
-    do {
-      const least = keys.length < keptMax ? 0 : keys[keptMax - 1].bytes;
-      const reply = await runOne(['EVAL_RO', script, 0, cursor, stepKeys, least], target).catch(
-        (error: unknown) => {
-          skipped = [...skipped, skippedNode(target.node, error)];
-          return ['0', 0, []];
-        },
-      );
-      const [next, count, found] = listOf(reply);
-      keys = largest(keys, listOf(found).map(largeKeyAt(target.node)));
-      looked += numberOf(count);
-      if (looked > total) looked = total;
-      cursor = bytesOf(next);
-      if (!show({ keys, looked, total, skipped, isOn: true })) return;
-    } while (cursor !== '0');
+    const { node } = target;
+    const steps = measureKeys({ run: (commands) => run(commands, target), hasTraffic, bytesMin });
+    try {
+      for await (const step of steps) {
+        keys = largest(
+          keys,
+          step.keys.map((key) => ({ ...key, node })),
+        );
+        looked += step.scanned;
+        if (looked > total) looked = total;
+        if (!show({ keys, looked, total, skipped, isOn: true })) return;
+      }
+    } catch (error) {
+      skipped = [...skipped, skippedNode(node, error)];
+    }
   }
   show({ keys, looked: total >= 0 ? total : looked, total, skipped, isOn: false });
 }
-
-const largeKeyAt =
-  (node: string | undefined) =>
-  (row: Reply): LargeKey => {
-    const [name, size, type] = listOf(row);
-    return { name: bytesOf(name), node, bytes: numberOf(size), type: bytesOf(type) };
-  };
 
 /** Merges new keys into the ranking. SCAN may return a key more than once. */
 function largest(keys: readonly LargeKey[], more: readonly LargeKey[]): LargeKey[] {

@@ -40,6 +40,31 @@ export function KeyLink({ database, name, node }: KeyLinkProps): VNode {
   );
 }
 
+interface PrefixesProps {
+  readonly prefix: string;
+  /** One character. */
+  readonly separator?: string;
+  readonly choose: (prefix: string) => void;
+}
+
+/** Breadcrumbs for the segments of a key prefix. */
+export function Prefixes({ choose, prefix, separator = ':' }: PrefixesProps): VNode | null {
+  const ends = [...prefix].flatMap((character, i) => (character === separator ? [i + 1] : []));
+  if (ends.length === 0) return null;
+  return (
+    <nav class="way" aria-label="Prefix">
+      <button type="button" class="plain" onClick={() => choose('')}>
+        All keys
+      </button>
+      {ends.map((end, i) => (
+        <button type="button" class="plain" key={end} onClick={() => choose(prefix.slice(0, end))}>
+          <Bytes of={prefix.slice(ends[i - 1] ?? 0, end)} />
+        </button>
+      ))}
+    </nav>
+  );
+}
+
 /** Shows a command and its arguments. */
 export function Words({ of }: { of: readonly string[] }): VNode {
   return (

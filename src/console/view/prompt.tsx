@@ -2,6 +2,7 @@
  * A command prompt like that of redis-cli, with completion and argument hints from COMMAND DOCS.
  *
  * Tab accepts the selected completion. Up and Down move through completions or the history.
+ * Enter runs each line of the field as a command, so that several can be pasted at once.
  */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -26,6 +27,8 @@ interface Answered {
 const shownMax = 100;
 const historyKey = 'lines';
 const historyMax = 200;
+const fieldRowsMax = 6;
+const arrowSteps: Readonly<Record<string, number>> = { ArrowUp: -1, ArrowDown: 1 };
 
 /** Dangerous commands, which need confirmation. */
 const dangers =
@@ -33,7 +36,8 @@ const dangers =
 
 export function Prompt({ session }: { session: Session }): VNode {
   const [answers, setAnswers] = useState<readonly Answered[]>([]);
-  const [database, setDatabase] = useState(0);
+  // A pasted line must see the SELECT of the line before it, without waiting for a redraw.
+  const target = useRef({ database: 0 }).current;
   const docs = useLoaded(async () => readDocs(await runOne(['COMMAND', 'DOCS'])), []).value ?? [];
   const end = useRef<HTMLDivElement>(null);
   const send = async (line: string): Promise<void> => {
@@ -44,12 +48,13 @@ export function Prompt({ session }: { session: Session }): VNode {
       dangers.test(words.join(' ')) &&
       !confirm(`Run this command on ${session.address}?\n\n${line}`)
     ) {
-      return;
+      throw new Error('Not run.');
     }
     const startMs = performance.now();
-    const reply = await answerOf(words, { database });
+    const reply = await answerOf(words, target);
     const tookMs = performance.now() - startMs;
-    if (/^select$/i.test(words[0]) && errorOf(reply) === undefined) setDatabase(Number(words[1]));
+    if (/^select$/i.test(words[0]) && errorOf(reply) === undefined)
+      target.database = Number(words[1]);
     setAnswers((old) =>
       [...old, { number: (old.at(-1)?.number ?? 0) + 1, line, words, reply, tookMs }].slice(
         -shownMax,
@@ -83,7 +88,7 @@ export function Prompt({ session }: { session: Session }): VNode {
         ))}
         <div ref={end} />
       </div>
-      <CommandLine docs={docs} database={database} send={send} />
+      <CommandLine docs={docs} database={target.database} send={send} />
     </div>
   );
 }
@@ -118,8 +123,9 @@ export function CommandLine({ database, docs, send }: LineProps): VNode {
   const [chosen, setChosen] = useState(-1);
   const [past, setPast] = useState(readPast);
   const [pastAt, setPastAt] = useState(0);
-  const found = pastAt === 0 ? candidates(docs, line) : [];
-  const hint = hintOf(docs, line);
+  const lines = line.split('\n');
+  const found = pastAt === 0 && lines.length === 1 ? candidates(docs, line) : [];
+  const hint = hintOf(docs, lines[lines.length - 1]);
   const change = (next: string, at = 0): void => {
     setLine(next);
     setChosen(-1);
@@ -129,17 +135,17 @@ export function CommandLine({ database, docs, send }: LineProps): VNode {
   const enter = (event: Event): void => {
     event.preventDefault();
     setError('');
-    send(line).then(
-      () => {
-        setPast(notePast(past, line));
-        change('');
-      },
-      (reason: unknown) => setError(textOf(reason)),
-    );
+    change('');
+    void sendLines(lines, send, (sent) => setPast((old) => notePast(old, sent))).then((failed) => {
+      if (failed === undefined) return;
+      setError(failed.error);
+      change(failed.rest);
+    });
   };
   const pressed = (event: KeyboardEvent): void => {
-    const step = event.key === 'ArrowUp' ? -1 : event.key === 'ArrowDown' ? 1 : 0;
-    if (event.key === 'Tab' && found.length > 0 && !event.shiftKey) {
+    const step = lines.length > 1 ? 0 : (arrowSteps[event.key] ?? 0);
+    if (event.key === 'Enter' && !event.shiftKey && !event.isComposing) enter(event);
+    else if (event.key === 'Tab' && found.length > 0 && !event.shiftKey) {
       event.preventDefault();
       take(found[Math.max(chosen, 0)]);
     } else if (event.key === 'Escape') setChosen(-1);
@@ -160,11 +166,13 @@ export function CommandLine({ database, docs, send }: LineProps): VNode {
       <ErrorMessage text={error} />
       <div class="bar">
         <label for="command">{database === 0 ? '›' : `db ${database} ›`}</label>
-        <input
+        <textarea
           id="command"
-          role="combobox"
+          rows={Math.min(lines.length, fieldRowsMax)}
+          wrap="off"
+          enterkeyhint="send"
           aria-label="Command"
-          aria-expanded={found.length > 0}
+          aria-autocomplete="list"
           aria-controls="candidates"
           aria-activedescendant={chosen >= 0 ? `candidate-${chosen}` : undefined}
           autocomplete="off"
@@ -180,6 +188,24 @@ export function CommandLine({ database, docs, send }: LineProps): VNode {
       </div>
     </form>
   );
+}
+
+/** Stops at a line that cannot be sent, and returns it with the lines after it. */
+async function sendLines(
+  lines: readonly string[],
+  send: LineProps['send'],
+  sent: (line: string) => void,
+): Promise<{ error: string; rest: string } | undefined> {
+  for (const [i, line] of lines.entries()) {
+    if (line.trim() === '') continue;
+    try {
+      await send(line);
+    } catch (reason) {
+      return { error: textOf(reason), rest: lines.slice(i).join('\n') };
+    }
+    sent(line);
+  }
+  return undefined;
 }
 
 interface CandidatesProps {

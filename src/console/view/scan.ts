@@ -4,9 +4,11 @@
  *
  * (1) The server's cost for a step does not depend on the pattern.
  * (2) The search reports how many keys it has scanned, because the result may be partial.
+ * (3) When the list is full, continuing replaces its rows, so that every key can be reached.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { bytesOf, listOf, numberOf } from '../../replies/reply.ts';
+import { type Group, KeyRows } from '../model/groups.ts';
 import type { Missing } from '../model/topology.ts';
 import { type CommandTarget, run, runOne } from './api.ts';
 import { textOf } from './hooks.ts';
@@ -19,6 +21,10 @@ export interface FoundKey {
 export interface Search {
   /** A glob pattern, as a byte string. */
   readonly pattern: string;
+  /** The rows are the level of the tree below this prefix. */
+  readonly prefix: string;
+  /** If false, no key appears twice, and the search pauses only when it has a batch of rows. */
+  readonly hasTraffic: boolean;
   /** Empty for all types. */
   readonly type: string;
   readonly database: number;
@@ -27,11 +33,14 @@ export interface Search {
 }
 
 export interface Scan {
-  readonly found: readonly FoundKey[];
+  readonly rows: readonly (Group | FoundKey)[];
+  /** The number of matching keys in `rows`, and in the earlier rows that they have replaced. */
+  readonly found: number;
+  readonly earlier: number;
   /** The number of keys scanned so far, out of `total`. */
   readonly looked: number;
   readonly total: number;
-  readonly is: 'running' | 'paused' | 'done' | 'failed';
+  readonly is: 'running' | 'paused' | 'full' | 'done' | 'failed';
   readonly error?: string;
   /** Nodes whose keys are missing from the result. */
   readonly skipped: readonly Missing[];
@@ -41,10 +50,18 @@ export interface Scan {
 const stepKeys = 2000;
 /** The search pauses after this many matches, until the user continues it. */
 const batchFinds = 20_000;
-const findsMax = 200_000;
+const findsMax = 100_000;
 const showEveryMs = 150;
 
-const none: Scan = { found: [], looked: 0, total: Number.NaN, is: 'running', skipped: [] };
+const none: Scan = {
+  rows: [],
+  found: 0,
+  earlier: 0,
+  looked: 0,
+  total: Number.NaN,
+  is: 'running',
+  skipped: [],
+};
 
 interface Position {
   cursor: string;
@@ -52,14 +69,15 @@ interface Position {
   looked: number;
   wanted: number;
   readonly names: Set<string>;
-  readonly found: FoundKey[];
+  readonly rows: KeyRows<FoundKey>;
+  readonly earlier: number;
   readonly skipped: Missing[];
 }
 
 export function useScan(search: Search): { scan: Scan; more: () => void; stop: () => void } {
   const [scan, setScan] = useState(none);
   const job = useRef<{ isOn: boolean; position: Position }>(undefined);
-  const { database, nodes, pattern, type } = search;
+  const { database, nodes, pattern, prefix, type } = search;
   const start = (position: Position): void => {
     if (job.current) job.current.isOn = false;
     const mine = { isOn: true, position };
@@ -76,7 +94,8 @@ export function useScan(search: Search): { scan: Scan; more: () => void; stop: (
       looked: 0,
       wanted: batchFinds,
       names: new Set(),
-      found: [],
+      rows: new KeyRows(prefix),
+      earlier: 0,
       skipped: [],
     });
     return () => {
@@ -86,13 +105,26 @@ export function useScan(search: Search): { scan: Scan; more: () => void; stop: (
   const more = (): void => {
     const position = job.current?.position;
     if (position === undefined) return;
-    start({ ...position, wanted: position.found.length + batchFinds });
+    const { earlier, rows } = position;
+    const held = heldBy(position);
+    const next = {
+      names: new Set<string>(),
+      rows: new KeyRows<FoundKey>(prefix),
+      wanted: batchFinds,
+    };
+    if (held < findsMax) start({ ...position, wanted: held + batchFinds });
+    else start({ ...position, ...next, earlier: earlier + rows.keys });
   };
   const stop = (): void => {
     if (job.current) job.current.isOn = false;
     setScan((old) => ({ ...old, is: 'paused' }));
   };
   return { scan, more, stop };
+}
+
+/** Returns the number of keys that the search keeps in memory. */
+function heldBy({ names, rows }: Position): number {
+  return Math.max(names.size, rows.size);
 }
 
 async function scanKeys(
@@ -104,15 +136,17 @@ async function scanKeys(
   const { database, nodes } = search;
   const targets = nodes.map((node): CommandTarget => ({ node, database }));
   const total = await totalKeys(targets);
-  const { found, skipped } = position;
+  const { earlier, rows, skipped } = position;
   let shownMs = 0;
   const tell = (is: Scan['is']): void => {
-    shownMs = Date.now();
     const looked = is === 'done' ? total : Math.min(position.looked, total);
-    if (isOn()) show({ found: [...found], looked, total, is, skipped: [...skipped] });
+    const counts = { found: rows.keys, earlier, looked, total };
+    if (isOn()) show({ ...counts, rows: rows.sorted(), is, skipped: [...skipped] });
+    shownMs = Date.now();
   };
   while (isOn() && position.node < nodes.length) {
-    if (found.length >= Math.min(position.wanted, findsMax)) return tell('paused');
+    if (heldBy(position) >= findsMax) return tell('full');
+    if (heldBy(position) >= position.wanted) return tell('paused');
     const node = nodes[position.node];
     const { cursor, names } = await step(search, position.cursor, targets[position.node]).catch(
       (error: unknown) => {
@@ -123,8 +157,8 @@ async function scanKeys(
     // Keep these keys even if the search was stopped meanwhile, as the cursor moves past them.
     for (const name of names) {
       if (position.names.has(name)) continue;
-      position.names.add(name);
-      found.push({ name, node });
+      if (search.hasTraffic) position.names.add(name);
+      rows.add({ name, node });
     }
     position.looked += stepKeys;
     position.cursor = cursor;
@@ -140,6 +174,12 @@ export async function totalKeys(targets: readonly CommandTarget[]): Promise<numb
     targets.map((target) => runOne(['DBSIZE'], target).catch(() => null)),
   );
   return sizes.reduce<number>((sum, size) => sum + numberOf(size), 0);
+}
+
+/** Returns the number and the size of each database that has keys. */
+export async function readDatabases(node?: string): Promise<(readonly [number, number])[]> {
+  const text = bytesOf(await runOne(['INFO', 'keyspace'], { node }));
+  return [...text.matchAll(/^db(\d+):keys=(\d+)/gm)].map(([, id, keys]) => [+id, +keys] as const);
 }
 
 /**
@@ -163,6 +203,12 @@ async function step(
   return { cursor: bytesOf(next), names: listOf(names).map(bytesOf) };
 }
 
+/**
+ * With the default of 5 samples, a size can be wrong by any factor. Visiting all elements of a huge
+ * key would make its writers wait, merely because it has scrolled into view.
+ */
+export const sizeSamples = 50_000;
+
 export interface KeyDetails {
   readonly type: string;
   /** -1 if the key has no TTL. */
@@ -182,7 +228,7 @@ export async function readDetails(
     const commands = names.flatMap((name) => [
       ['TYPE', name],
       ['PTTL', name],
-      ['MEMORY', 'USAGE', name],
+      ['MEMORY', 'USAGE', name, 'SAMPLES', sizeSamples],
     ]);
     const replies = await run(commands, { node, database });
     names.forEach((name, i) => {
