@@ -23,6 +23,10 @@ const scratchTextMax = scratchBytes / 3;
 /** Short strings are encoded here. All sockets share it, because a write copies the bytes. */
 let scratch = Buffer.allocUnsafeSlow(scratchBytes);
 
+export type SocketNetwork = Pick<InProcessNetwork, 'connect' | 'deliverWrites' | 'soon'> & {
+  readonly jobRequests: Pick<InProcessNetwork['jobRequests'], 'note'>;
+};
+
 export interface SocketOptions {
   /** The socket begins to connect when this promise resolves. */
   readonly start?: Promise<unknown> | undefined;
@@ -38,7 +42,7 @@ export class InProcessSocket extends EventEmitter {
   localPort: number | undefined;
   readonly remoteAddress: string | undefined;
   readonly remotePort: number | undefined;
-  readonly #network: InProcessNetwork;
+  readonly #network: SocketNetwork;
   #attempt: Connecting | undefined;
   #connection: InProcessConnection | undefined;
   /** Data that was written before the connection was established. */
@@ -47,7 +51,7 @@ export class InProcessSocket extends EventEmitter {
   #timeoutMs = 0;
   #timer: Timer | undefined;
 
-  constructor(network: InProcessNetwork, to: ConnectTo, { after, start }: SocketOptions) {
+  constructor(network: SocketNetwork, to: ConnectTo, { after, start }: SocketOptions) {
     super();
     this.#after = after;
     this.#network = network;

@@ -14,7 +14,8 @@
  */
 import { EventEmitter } from 'node:events';
 import { type RealRoute, routeSockets } from '../../node/network/client-options.ts';
-import type { Address, Servers } from './servers.ts';
+import type { Address } from './address.ts';
+import type { Servers } from './servers.ts';
 
 /** The name of a drop-in module. `ioredis` includes iovalkey. */
 type Library = 'ioredis' | 'redis';

@@ -15,10 +15,11 @@ import {
   socketOpener,
   socketOptionsFor,
 } from '../../node/network/client-options.ts';
+import type { Address } from './address.ts';
 import { type Interceptor, ownerOf, warnOfRealConnection, watchEmitters } from './interception.ts';
 import { addedExports, realmOf, type TestScope } from './realm.ts';
 import { replaceMethods } from './replace-methods.ts';
-import { type Address, type Servers, selectedBy } from './servers.ts';
+import { type Servers, selectedBy } from './servers.ts';
 
 interface Options {
   readonly socket?: Address;

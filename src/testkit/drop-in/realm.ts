@@ -1,7 +1,8 @@
 /** The state and the exports that all drop-in modules of one global object share. */
 import type { TimerScope } from '../live/scope-clock.ts';
+import type { Address } from './address.ts';
 import { Interception, type Interceptor } from './interception.ts';
-import { type Address, Servers } from './servers.ts';
+import { Servers } from './servers.ts';
 
 /** The test's global object. */
 export type TestScope = TimerScope & { readonly Object: ObjectConstructor };

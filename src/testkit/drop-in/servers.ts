@@ -24,27 +24,13 @@ import { nodesInMemory } from '../live/node.ts';
 import { systemScope, type TimerScope } from '../live/scope-clock.ts';
 import { LiveServer, portInMemory } from '../live/server.ts';
 import { World } from '../live/world.ts';
+import { type Address, keyOf, remoteHostOf } from './address.ts';
 import { replaceMethods } from './replace-methods.ts';
-
-/** The address in a client's options. */
-export interface Address {
-  readonly host?: string | undefined;
-  readonly port?: number | string | undefined;
-  readonly path?: string | undefined;
-  /** For a client of Sentinels, `name` identifies the server. */
-  readonly sentinels?: unknown;
-  readonly name?: string | undefined;
-  /** See (3). */
-  readonly Connector?: object | undefined;
-  readonly [socketOpener]?: object | undefined;
-}
 
 export interface DropInServer {
   readonly server: LiveServer;
   readonly transport: MemoryTransport;
 }
-
-const loopbackNames: ReadonlySet<string> = new Set(['', 'localhost', '127.0.0.1', '::1']);
 
 /** Applies to the address with this key, or to all addresses. */
 interface Rule {
@@ -237,18 +223,4 @@ function keyOfUrl(caller: string, url: unknown): string {
   const address = addressOfUrl(url);
   if (address !== undefined) return keyOf(address);
   throw new TypeError(`${caller}: expected a URL such as 'redis://localhost:6379'`);
-}
-
-function keyOf({ host, name, path, port, sentinels }: Address): string {
-  if (sentinels) return `sentinel ${name}`;
-  if (path) return `path ${path}`;
-  return `tcp ${remoteHostOf({ host }) ?? 'localhost'} ${Number(port) || portInMemory}`;
-}
-
-/** Returns undefined for a loopback name. The host of a URL has brackets around an IPv6 address. */
-function remoteHostOf({ host }: Address): string | undefined {
-  const name = String(host ?? '')
-    .toLowerCase()
-    .replace(/^\[(.*)\]$/, '$1');
-  return loopbackNames.has(name) ? undefined : name;
 }
