@@ -3,6 +3,7 @@
  *
  *   browser-script.js   the server and `open`, for a script tag; defines the global `Starling`
  *   browser.js          the API for `import`, with types
+ *   ioredis-browser.js  `starling/ioredis` for a page; its code is in `ioredis-browser-code.js`
  *
  * (1) The module imports the script, so that the package has only one copy of the code.
  * (2) The sources have no branches for browsers. `forBrowsers` replaces what they need of Node.js.
@@ -10,6 +11,8 @@
 import { join, resolve } from 'node:path';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { declarationsOf } from './declarations.ts';
+import { ioredisPageModule } from './drop-in.ts';
+import { viteFiles } from './vite.ts';
 
 export const browserTargets = ['chrome111', 'firefox115', 'safari16.4'];
 
@@ -32,7 +35,36 @@ export async function browserFiles(
     'browser-script.js': outputFiles[0].text,
     'browser.js': "import './browser-script.js';\nexport const { open } = globalThis.Starling;\n",
     'browser.d.ts': declarationsOf('browser'),
+    'ioredis-browser.js': ioredisPageModule('ioredis-browser-code.js'),
+    'ioredis-browser-code.js': await ioredisCode(compiled, options, 'index.js'),
+    'vite-crypto.js': await ioredisCode(compiled, options, 'crypto.js'),
+    ...viteFiles,
   };
+}
+
+/** ioredis needs the application's polyfills of `buffer` and `events`, so this code shares them. */
+async function ioredisCode(compiled: string, options: Options, entry: string): Promise<string> {
+  const timers = join(compiled, 'browser', 'stand-ins', 'timers.js');
+  const withPolyfills: Plugin = {
+    name: 'with polyfills',
+    setup: ({ onLoad, onResolve }) => {
+      onResolve({ filter: /^node:(buffer|events)$/ }, ({ path }) => ({ path, external: true }));
+      onLoad({ filter: /[\\/]node[\\/]timers\.js$/ }, () => ({
+        contents: `export * from ${JSON.stringify(timers)};`,
+      }));
+      onLoad({ filter: /[\\/]node[\\/]builtin\.js$/ }, () => ({ contents: 'export let builtin;' }));
+    },
+  };
+  const { outputFiles } = await build({
+    ...options,
+    platform: 'browser',
+    target: browserTargets,
+    format: 'esm',
+    banner: {},
+    entryPoints: [join(compiled, 'browser', 'ioredis', entry)],
+    plugins: [withPolyfills],
+  });
+  return outputFiles[0].text;
 }
 
 /**

@@ -154,6 +154,16 @@ ${exportsOf(names)}`,
   };
 }
 
+/** Returns the browser's entry file, which imports the bundled code from `code`. */
+export function ioredisPageModule(code: string): string {
+  return `import * as real from 'ioredis/built/index.js';
+import { open } from './browser.js';
+import { ioredisInPage } from './${code}';
+
+const exported = ioredisInPage(Reflect.get(real, 'default') ?? real, open);
+${exportsOf(ioredisNames)}`;
+}
+
 function exportsOf(names: string): string {
   return `export default exported;
 export const { ${`${names} ${ownNames}`.trim().split(/\s+/).join(', ')} } = exported;

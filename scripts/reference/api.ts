@@ -6,6 +6,7 @@
 import { declarationsOf } from '../bundle/declarations.ts';
 import { dropInTypes } from '../bundle/drop-in.ts';
 import { presetFiles } from '../bundle/presets.ts';
+import { viteFiles } from '../bundle/vite.ts';
 import { code, fence, page } from './markdown.ts';
 
 interface Declaration {
@@ -43,6 +44,9 @@ export function apiPage(): string {
     '## starling/lab',
     fence('js', "import { lab } from 'starling/lab';"),
     ...moduleBlocks(declarationsOf('testkit/lab')),
+    '## starling/vite',
+    'See [Using ioredis](../operations/browser.md#using-ioredis).',
+    ...moduleBlocks(viteFiles['vite.d.ts']),
     '## starling/vitest and starling/jest',
     'These are the presets for [test runners](../testing/runners.md).',
     ...moduleBlocks(presetFiles['vitest.d.ts']),

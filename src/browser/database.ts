@@ -7,9 +7,15 @@ import {
   moduleObjects,
   type OptionTable,
 } from '../options/check.ts';
-import type { BrowserDatabase, BrowserOptions } from './index.ts';
+import type { BrowserDatabase, BrowserOptions, Bytes } from './index.ts';
 import { LocalServer } from './local-server.ts';
+import { withPlainBytes } from './plain-bytes.ts';
 import { openStream } from './stream.ts';
+
+/** `starling` leads `starling/ioredis` to the server. It is a function, so that copies share it. */
+export type IoredisOptions = BrowserDatabase['ioredis'] & {
+  readonly starling: () => { readonly db: BrowserDatabase; readonly local: LocalServer };
+};
 
 const aFunction = { takes: 'a function', accepts: (value: unknown) => typeof value === 'function' };
 
@@ -35,20 +41,28 @@ export async function openDatabase(options: BrowserOptions): Promise<BrowserData
   const connections = new Connections(connect, local.password);
   const { shared } = connections;
   local.onEnd = (why) => connections.close(why);
+  const { address, password } = local;
+  const ioredis: IoredisOptions = {
+    ...address,
+    ...(password !== '' && { password }),
+    starling: () => ({ db, local }),
+  };
   // The caller states the type of a reply.
-  return {
+  const db: BrowserDatabase = withPlainBytes<BrowserDatabase>({
+    ioredis,
     call: (...words) => shared.call(words, false) as Promise<never>,
     callBuffer: (...words) => shared.call(words, true) as Promise<never>,
     transaction: (commands) => connections.transaction(commands, false) as Promise<never>,
     transactionBuffer: (commands) => connections.transaction(commands, true) as Promise<never>,
-    connection: () => connections.open(),
+    connection: () => withPlainBytes(connections.open()),
     async dump() {
       await shared.settled();
-      return local.dump();
+      return local.dump() as Promise<Bytes>;
     },
     async close() {
       await connections.drain();
       local.end(new Error('The database is closed'));
     },
-  };
+  });
+  return db;
 }

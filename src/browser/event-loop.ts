@@ -20,12 +20,15 @@ export class EventLoop implements Clock {
   #turnStartMs: number | undefined;
   #isStopped = false;
 
-  /** `failed` receives an exception of a callback. */
-  constructor(failed: (error: unknown) => void) {
+  /**
+   * `failed` receives an exception of a callback. With `fixedMs`, only the wall clock stands still.
+   */
+  constructor(failed: (error: unknown) => void, fixedMs?: number) {
     this.#failed = failed;
+    this.nowMs = () => fixedMs ?? Date.now();
   }
 
-  readonly nowMs = (): number => Date.now();
+  readonly nowMs: () => number;
   readonly monotonicUs = (): number => Math.floor(performance.now() * 1000);
   readonly utcOffsetMs = (atMs: number): number => -new Date(atMs).getTimezoneOffset() * 60_000;
 

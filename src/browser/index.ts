@@ -11,7 +11,10 @@
 import { openDatabase } from './database.ts';
 
 export interface BrowserOptions {
-  /** An RDB file to start from. If it is damaged, `open` rejects with the cause. */
+  /**
+   * An RDB file or a single-file AOF to start from. If it is damaged, `open` rejects with the
+   * cause.
+   */
   readonly rdb?: Uint8Array | ArrayBuffer | Blob;
   /** Called while `rdb` is loading, with the share that has been loaded, from 0 to 1. */
   readonly onProgress?: (share: number) => void;
@@ -31,22 +34,25 @@ export type Argument = string | number | bigint | Uint8Array;
 /** The name of a command, followed by its arguments. */
 export type Command = readonly Argument[];
 
+/** A `Uint8Array` that `Blob` accepts. `Uint8Array<ArrayBuffer>` would need TypeScript 5.7. */
+export type Bytes = ReturnType<Uint8Array['slice']>;
+
 /** A reply. An integer is a bigint only if a number cannot hold it. Errors occur only in arrays. */
 export type Reply<Text = string> = Text | string | number | bigint | null | Error | Reply<Text>[];
 
 /** A private connection, for WATCH and blocking commands. Its calls work as the database's do. */
 export interface BrowserConnection {
   call<Result = Reply>(command: string, ...args: Argument[]): Promise<Result>;
-  callBuffer<Result = Reply<Uint8Array>>(command: string, ...args: Argument[]): Promise<Result>;
+  callBuffer<Result = Reply<Bytes>>(command: string, ...args: Argument[]): Promise<Result>;
   /** Returns null, and runs nothing, if a watched key has changed. */
   transaction<Result = Reply[]>(commands: readonly Command[]): Promise<Result | null>;
-  transactionBuffer<Result = Reply<Uint8Array>[]>(
-    commands: readonly Command[],
-  ): Promise<Result | null>;
+  transactionBuffer<Result = Reply<Bytes>[]>(commands: readonly Command[]): Promise<Result | null>;
   close(): Promise<void>;
 }
 
 export interface BrowserDatabase {
+  /** Options that connect a client of `starling/ioredis` to this database, as for Pub/Sub. */
+  readonly ioredis: { readonly host: string; readonly port: number; readonly password?: string };
   /**
    * Runs a command, as in `call('SET', 'key', 'value')`. An error reply rejects. All calls share
    * one connection, so use `transaction` instead of MULTI, and `connection` for WATCH and blocking
@@ -54,18 +60,18 @@ export interface BrowserDatabase {
    */
   call<Result = Reply>(command: string, ...args: Argument[]): Promise<Result>;
   /** Like `call`, but returns bulk strings as bytes. */
-  callBuffer<Result = Reply<Uint8Array>>(command: string, ...args: Argument[]): Promise<Result>;
+  callBuffer<Result = Reply<Bytes>>(command: string, ...args: Argument[]): Promise<Result>;
   /**
    * Runs commands atomically, and returns their replies. An error reply rejects. If the other
    * commands ran, the error has all the `replies`.
    */
   transaction<Result = Reply[]>(commands: readonly Command[]): Promise<Result>;
   /** Like `transaction`, but returns bulk strings as bytes. */
-  transactionBuffer<Result = Reply<Uint8Array>[]>(commands: readonly Command[]): Promise<Result>;
+  transactionBuffer<Result = Reply<Bytes>[]>(commands: readonly Command[]): Promise<Result>;
   /** Returns a new connection to the logical database that `call` uses. Close it after use. */
   connection(): BrowserConnection;
   /** Returns an RDB file of the data, with every write that was acknowledged before the call. */
-  dump(): Promise<Uint8Array>;
+  dump(): Promise<Bytes>;
   /** Waits for pending calls, stops the server and discards the data. */
   close(): Promise<void>;
 }

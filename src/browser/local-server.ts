@@ -4,6 +4,8 @@
  * (1) An RDB file is put on the server's disk and loaded by the usual start-up, so the server
  *     accepts the same files as on Node.js. The disk is memory, so each file is deleted after use.
  * (2) SHUTDOWN and a failed assertion end only this server, and are reported to `onEnd`.
+ * (3) A single-file AOF may begin with a complete RDB file, and only the commands after that tell
+ *     them apart. If the loader leaves commands unread, the file is loaded again as an AOF.
  */
 import { assert } from '../base/assert.ts';
 import { unicodeText } from '../base/byte-text.ts';
@@ -13,6 +15,7 @@ import { LuaError } from '../lua/error.ts';
 import { directiveArgument } from '../options/directives.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Platform } from '../platform/platform.ts';
+import { OwnRequests } from '../server/own-requests.ts';
 import type { Server } from '../server/server.ts';
 import { start } from '../server/startup.ts';
 import type { Machine } from '../sim/machine.ts';
@@ -21,7 +24,16 @@ import type { BrowserOptions } from './index.ts';
 import { browserMachine, browserPlatform } from './platform.ts';
 import { yieldToBrowser } from './tasks.ts';
 
-const rdbPath = '/dump.rdb';
+type Format = 'rdb' | 'aof';
+type Source = Uint8Array | Blob;
+
+export interface LocalOptions extends BrowserOptions {
+  /** The time at which the wall clock stands still. */
+  readonly clockMs?: number;
+}
+
+const aofDirectory = '/appendonlydir';
+const paths = { rdb: '/dump.rdb', aof: '/appendonly.aof' };
 /** Browsers refuse to allocate a buffer of about 2 GiB. */
 const rdbBytesMax = 2000 * 1024 * 1024;
 const pieceBytes = 4 * 1024 * 1024;
@@ -46,16 +58,21 @@ export class LocalServer {
   readonly address = { host: '127.0.0.1', port: 6379 };
   readonly platform: Platform;
   onEnd: (why: Error) => void = () => {};
-  readonly #options: BrowserOptions;
-  readonly #loop = new EventLoop((error) => this.#failed(error));
-  readonly #machine: Machine = browserMachine(this.#loop);
+  /** How the file was loaded, and how many bytes at its end were left out. */
+  readonly file: { format: Format; unreadBytes: number };
+  readonly #options: LocalOptions;
+  readonly #loop: EventLoop;
+  readonly #machine: Machine;
   /** The latest warnings of the log, which explain why the server could not start. */
   #warnings: string[] = [];
   #server: Server | undefined;
   #ended: Error | undefined;
 
-  private constructor(options: BrowserOptions) {
+  private constructor(options: LocalOptions, format: Format) {
     this.#options = options;
+    this.file = { format, unreadBytes: 0 };
+    this.#loop = new EventLoop((error) => this.#failed(error), options.clockMs);
+    this.#machine = browserMachine(this.#loop);
     const listener = {
       logged: (line: string) => this.#logged(unicodeText(line)),
       // The reply to an earlier command of the same pipeline is still on its way.
@@ -64,22 +81,38 @@ export class LocalServer {
     this.platform = browserPlatform(this.#machine, this.#loop, listener);
   }
 
-  static async start(options: BrowserOptions): Promise<LocalServer> {
+  static async start(options: LocalOptions): Promise<LocalServer> {
     const args = argumentsOf(options);
     useFallbackLoader(() => {
       throw new LuaError(policyText, 0);
     });
-    const local = new LocalServer(options);
-    if (options.rdb) await local.#writeRdb(options.rdb);
-    await local.#launch(args);
-    local.#delete(rdbPath);
-    return local;
+    const { rdb } = options;
+    const source = rdb instanceof ArrayBuffer ? new Uint8Array(rdb) : rdb;
+    if (source === undefined) {
+      const local = new LocalServer(options, 'rdb');
+      await local.#launch(args);
+      return local;
+    }
+    if (!(await hasCommandAt(source, 0))) {
+      const local = await new LocalServer(options, 'rdb').#load(source, args);
+      // See (3).
+      if (!(await hasCommandAt(source, sizeOf(source) - local.file.unreadBytes))) return local;
+      local.end(new Error('The file is an AOF'));
+    }
+    return new LocalServer(options, 'aof').#load(source, [
+      ...args,
+      directiveArgument('appendonly', true),
+    ]);
   }
 
   /** Throws once the server has ended. */
   get server(): Server {
     if (this.#ended !== undefined) throw this.#ended;
     return this.#server as Server;
+  }
+
+  get isEnded(): boolean {
+    return this.#ended !== undefined;
   }
 
   get password(): string {
@@ -111,10 +144,34 @@ export class LocalServer {
     this.onEnd(why);
   }
 
-  async #writeRdb(rdb: NonNullable<BrowserOptions['rdb']>): Promise<void> {
-    const source = rdb instanceof ArrayBuffer ? new Uint8Array(rdb) : rdb;
-    const size = source instanceof Blob ? source.size : source.length;
-    const file = this.#machine.disk.open(rdbPath, 'write');
+  async #load(source: Source, args: readonly string[]): Promise<this> {
+    const { file } = this;
+    await this.#write(source, paths[file.format]);
+    await this.#launch(args);
+    const loadedBytes = file.format === 'aof' ? this.#dropAof() : this.server.loading.loadedBytes;
+    // The position in a file that is compressed as a whole counts the decompressed bytes.
+    const isCompressed =
+      file.format === 'rdb' && !/^(?:REDIS|VALKEY)/.test(await textAt(source, 0));
+    file.unreadBytes = isCompressed ? 0 : sizeOf(source) - loadedBytes;
+    this.#delete(paths.rdb);
+    return this;
+  }
+
+  /** Returns the size of the loaded file, from which the loader has cut an incomplete end. */
+  #dropAof(): number {
+    const { server } = this;
+    const { disk } = this.#machine;
+    server.event(() => new OwnRequests(server).run('CONFIG', 'SET', 'appendonly', 'no'));
+    const [stat, names] = [disk.stat(aofDirectory + paths.aof), disk.readDirectory(aofDirectory)];
+    const isMoved = !(stat instanceof Failure || names instanceof Failure);
+    assert(isMoved, 'browser: the loader moves a single-file AOF into a directory');
+    for (const name of names) this.#delete(`${aofDirectory}/${name}`);
+    return stat.sizeBytes;
+  }
+
+  async #write(source: Source, path: string): Promise<void> {
+    const size = sizeOf(source);
+    const file = this.#machine.disk.open(path, 'write');
     assert(!(file instanceof Failure), 'browser: a new disk accepts a file');
     try {
       if (size > rdbBytesMax) throw new RangeError();
@@ -125,10 +182,7 @@ export class LocalServer {
       throw new Error(`The RDB file is too large for this browser: ${size} bytes`);
     }
     for (let at = 0; at < size; at += pieceBytes) {
-      const piece =
-        source instanceof Blob
-          ? new Uint8Array(await source.slice(at, at + pieceBytes).arrayBuffer())
-          : source.subarray(at, at + pieceBytes);
+      const piece = await bytesOf(source, at, at + pieceBytes);
       file.write(at, piece, 0, piece.length);
       // The disk keeps a second copy of whatever is not synced.
       file.synced(file.changesMade);
@@ -136,7 +190,7 @@ export class LocalServer {
   }
 
   #launch(args: readonly string[]): Promise<void> {
-    const { modules, onProgress, rdb } = this.#options;
+    const { clockMs, modules, onProgress, rdb } = this.#options;
     const report = (server: Server): void => {
       if (this.#server !== undefined || !rdb) return;
       const { loadedBytes, totalBytes } = server.loading;
@@ -153,7 +207,10 @@ export class LocalServer {
         modules: modules ?? [],
         beginsEmpty: () => !rdb,
         reportError: (text: string, reason = text) => this.#warnings.push(unicodeText(reason)),
-        prepared: report,
+        prepared: (server: Server) => {
+          server.engine.time.isStopped = clockMs !== undefined;
+          report(server);
+        },
         started: (server: Server) => {
           this.#server = server;
           if (rdb) queueMicrotask(() => onProgress?.(1));
@@ -191,6 +248,24 @@ export class LocalServer {
     const why = isAllocationFailure(cause) ? 'the browser has no more memory' : String(cause);
     this.end(new Error(`The database failed: ${why}`, { cause }));
   }
+}
+
+function sizeOf(source: Source): number {
+  return source instanceof Blob ? source.size : source.length;
+}
+
+async function bytesOf(source: Source, start: number, end: number): Promise<Uint8Array> {
+  if (!(source instanceof Blob)) return source.subarray(start, end);
+  return new Uint8Array(await source.slice(start, end).arrayBuffer());
+}
+
+async function textAt(source: Source, at: number): Promise<string> {
+  return String.fromCharCode(...(await bytesOf(source, at, at + 256)));
+}
+
+/** Returns true if a command or an annotation of an AOF begins at this position. */
+async function hasCommandAt(source: Source, at: number): Promise<boolean> {
+  return /^(?:\*\d+|#[ -~]*)\r\n/.test(await textAt(source, at));
 }
 
 function argumentsOf({ directives }: BrowserOptions): string[] {

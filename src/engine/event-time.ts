@@ -8,6 +8,8 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Stopwatch } from './stats/stopwatch.ts';
 
 export class EventTime {
+  /** True if the platform's wall clock stands still, so that no elapsed time may be added to it. */
+  isStopped = false;
   readonly #keyspace: Keyspace;
   readonly #stopwatch: Stopwatch;
   readonly #monotonicUs: () => number;
@@ -42,7 +44,9 @@ export class EventTime {
   /** Advances the keyspace time for the next command if a millisecond or more has passed. */
   pass(us: number): void {
     const passedUs = us - this.#readUs;
-    if (passedUs >= 1000) this.#keyspace.setTime(this.#readMs + Math.floor(passedUs / 1000));
+    if (passedUs >= 1000 && !this.isStopped) {
+      this.#keyspace.setTime(this.#readMs + Math.floor(passedUs / 1000));
+    }
   }
 
   /**

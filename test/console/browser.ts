@@ -23,6 +23,12 @@ const executablePath = names
 /** The `skip` option for tests that need the browser. */
 export const skip = executablePath === undefined ? 'no Chromium is installed' : false;
 
+/** Chromium's sandbox refuses to run as root. */
+export const launchOptions = {
+  executablePath: executablePath ?? '',
+  args: ['--no-sandbox', '--disable-quic', ...quiet],
+};
+
 let browser: Promise<Browser> | undefined;
 after(async () => (await browser)?.close());
 
@@ -48,11 +54,7 @@ export async function openPage(
   options: BrowserContextOptions = {},
 ): Promise<Page> {
   assert(executablePath !== undefined);
-  // Chromium's sandbox refuses to run as root.
-  browser ??= chromium.launch({
-    executablePath,
-    args: ['--no-sandbox', '--disable-quic', ...quiet],
-  });
+  browser ??= chromium.launch(launchOptions);
   const context = await (await browser).newContext(options);
   const page = await context.newPage();
   const wrong: string[] = [];

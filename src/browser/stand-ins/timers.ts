@@ -2,6 +2,7 @@
  * Replaces `src/node/timers.ts` in a browser (`scripts/bundle/browser.ts`). Timers have the methods
  * of Node's, although no timer keeps a page alive.
  */
+import { nextTask, yieldToBrowser } from '../tasks.ts';
 
 interface Timer {
   readonly id: ReturnType<typeof globalThis.setTimeout>;
@@ -19,8 +20,13 @@ export function clearTimeout(timer: Timer | undefined): void {
   globalThis.clearTimeout(timer?.id);
 }
 
-export function setImmediate(run: () => void): Timer {
-  return setTimeout(run, 0);
+/** These two use no timer, so a test's fake timers cannot hold them back. */
+export function setImmediate(run: () => void): void {
+  nextTask(run);
+}
+
+export function afterPromiseJobs(): Promise<void> {
+  return yieldToBrowser();
 }
 
 export function monotonicMs(): number {

@@ -1,0 +1,52 @@
+/**
+ * The files of `starling/vite`, a plugin that makes `ioredis` mean `starling/ioredis` in a page. It
+ * also replaces the modules of Node.js that ioredis and BullMQ import, and for which
+ * vite-plugin-node-polyfills has no sufficient polyfill.
+ *
+ * (1) The aliases are absolute paths, because the importing library may not see this package.
+ * (2) Vite reloads the page when it finds a dependency late, which fails a test in Vitest. The
+ *     polyfills' globals are such dependencies, so the plugin announces them.
+ */
+
+const plugin = `import { fileURLToPath } from 'node:url';
+
+const absent = 'child_process|diagnostics_channel|dns|fs|fs/promises|net|tls|worker_threads';
+
+function aliasOf(names, file) {
+  return {
+    find: new RegExp(\`^(?:node:)?(?:\${names})$\`),
+    replacement: fileURLToPath(new URL(file, import.meta.url)).replaceAll('\\\\', '/'),
+  };
+}
+
+export function starling() {
+  const alias = [
+    aliasOf('ioredis|starling/ioredis', 'ioredis-browser.js'),
+    aliasOf('crypto', 'vite-crypto.js'),
+    aliasOf(absent, 'vite-absent.cjs'),
+  ];
+  const include = ['buffer', 'global', 'process'].map((it) => 'vite-plugin-node-polyfills/shims/' + it);
+  return {
+    name: 'starling',
+    // The aliases of a later plugin take precedence over those of the polyfills.
+    enforce: 'post',
+    config: () => ({ resolve: { alias }, optimizeDeps: { include } }),
+  };
+}
+`;
+
+const types = `/**
+ * A plugin for Vite that connects ioredis to servers in the page. Use it together with
+ * vite-plugin-node-polyfills. Experimental.
+ */
+export declare function starling(): { name: string };
+`;
+
+/** A CommonJS module can be asked for any export. ioredis calls `channel` while it loads. */
+const absent = 'module.exports = { channel() {} };\n';
+
+export const viteFiles: Readonly<Record<string, string>> = {
+  'vite.js': plugin,
+  'vite.d.ts': types,
+  'vite-absent.cjs': absent,
+};
