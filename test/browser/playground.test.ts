@@ -1,45 +1,17 @@
-/**
- * Drives the playground in Chromium.
- *
- * (1) Every test fails if the page or a worker requests anything but the playground's own files.
- */
+/** Drives the playground in Chromium, at the sizes of a desktop and of a phone. */
 // biome-ignore-all lint/performance/useDomNodeTextContent: the tests check what a visitor sees
 import assert from 'node:assert/strict';
 import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { playgroundFiles, playgroundSite } from '../../scripts/playground.ts';
 import type { ScenarioName } from '../../src/playground/model/catalog.ts';
 import { examples } from '../../src/playground/model/samples.ts';
-import { openPage, type Page, skip } from '../console/browser.ts';
+import { type Page, skip } from '../console/browser.ts';
 import { Client, scratchDirectory, startServer } from '../system/program.ts';
-import { listen } from './site.ts';
+import { click, openPlayground, phone } from './playground-page.ts';
 
 const redisFile = fileURLToPath(new URL('../../../test/golden/rdb/redis-7.2.rdb', import.meta.url));
-const files = await playgroundFiles();
-
-async function openPlayground(t: TestContext, view: string, width = 1280): Promise<Page> {
-  const root = await listen(t, playgroundSite(files));
-  const page = await openPage(t, 'about:blank', {
-    viewport: { width, height: 800 },
-    permissions: ['clipboard-read', 'clipboard-write'],
-    // Animations cost a software renderer much CPU time.
-    reducedMotion: 'reduce',
-  });
-  page.setDefaultTimeout(120_000);
-  const others: string[] = [];
-  page.context().on('request', (request) => {
-    const isOwn = request.url().startsWith(`${root}playground/`) && request.method() === 'GET';
-    if (!isOwn) others.push(request.url());
-  });
-  t.after(() => assert.deepEqual(others, []));
-  await page.goto(`${root}playground/#/${view}`);
-  return page;
-}
-
-const click = (page: Page, name: string): Promise<void> =>
-  page.getByRole('button', { name }).first().click();
 
 /** Returns the reply to the command that `send` causes. */
 async function replyAfter(page: Page, send: () => Promise<void>): Promise<string> {
@@ -50,23 +22,37 @@ async function replyAfter(page: Page, send: () => Promise<void>): Promise<string
 }
 
 function run(page: Page, line: string): Promise<string> {
-  const input = page.getByRole('combobox', { name: 'Command', exact: true });
+  const input = page.getByRole('textbox', { name: 'Command', exact: true });
   return replyAfter(page, () => input.fill(line).then(() => input.press('Enter')));
 }
 
 const lostOf = async (page: Page): Promise<number> =>
   Number(await page.locator('[data-counter=lost]').innerText());
 
+/** Checks that the whole drawing, the explanation and its button are on the screen. */
+async function assertInSight(page: Page): Promise<void> {
+  const parts = await page.locator('.drawing button, .guide > p, .guide .main').all();
+  const { height = 0, width = 0 } = page.viewportSize() ?? {};
+  for (const box of await Promise.all(parts.map((part) => part.boundingBox()))) {
+    const isInside =
+      box && box.y >= 0 && box.y + box.height <= height && box.x + box.width <= width;
+    assert.ok(isInside, `${JSON.stringify(box)} in ${await page.locator('.guide').innerText()}`);
+  }
+}
+
 /** Returns the guide's explanations. It continues with the keyboard, whose focus must stay. */
 async function follow(page: Page): Promise<string> {
   const guide = page.getByRole('region', { name: 'Guide' });
   await click(page, '25×');
   await guide.getByRole('button').focus();
+  await page.evaluate("document.querySelector('main').scrollTo(0, 0)");
   for (let step = 2; (await guide.getAttribute('data-state')) === 'waiting'; step++) {
+    await assertInSight(page);
     await page.keyboard.press('Enter');
     await guide.getByRole('heading', { name: new RegExp(`Step ${step}|Outcome`) }).waitFor();
   }
   assert.equal(await guide.getAttribute('data-state'), 'finished');
+  await assertInSight(page);
   const manual = await guide.getByRole('link', { name: 'Read the manual' }).getAttribute('href');
   const response = await page.request.get(new URL(manual ?? '', page.url()).href);
   const headings = (await response.text()).toLowerCase().replaceAll(' ', '-').split('\n');
@@ -108,8 +94,16 @@ test('the prompt runs its examples, gives hints, and keeps text as text', { skip
   for (const line of ['MULTI', 'INCR visits', 'EXEC']) replies.push(await run(page, line));
   assert.deepEqual(replies, ['OK', 'QUEUED', '1) (integer) 2']);
   assert.match(await run(page, 'SUBSCRIBE news'), /not supported in the playground/);
-  await page.getByRole('combobox', { name: 'Command' }).fill('ZADD board ');
+  await page.getByRole('textbox', { name: 'Command' }).fill('ZADD board ');
   await page.getByText('score member').waitFor();
+  const input = page.getByRole('textbox', { name: 'Command' });
+  await input.clear();
+  const pasted = `${'INCR pasted\r\n'.repeat(40)}\r\nGET "open\r\nDEL pasted`;
+  await page.evaluate(`navigator.clipboard.writeText(${JSON.stringify(pasted)})`);
+  await input.press('ControlOrMeta+v');
+  await input.press('Enter');
+  await page.getByText('(integer) 40').waitFor();
+  assert.equal(await input.inputValue(), 'GET "open\nDEL pasted');
 
   const markup = '<img src=x onerror=alert(1)>';
   await run(page, `SET "${markup}" "${markup}"`);
@@ -146,7 +140,7 @@ test('a file of 100 MB opens, and a damaged or oversized one is refused', { skip
   const text = join(directory, 'notes.txt');
   writeFileSync(text, 'This is some other file.');
   await input.setInputFiles(text);
-  await page.getByText('notes.txt is not an RDB file.').waitFor();
+  await page.getByText('notes.txt is not an RDB file or an AOF.').waitFor();
   truncateSync(join(directory, 'dump.rdb'), 100_000);
   await input.setInputFiles(join(directory, 'dump.rdb'));
   await page.getByText(/dump.rdb is damaged.*Unexpected EOF/s).waitFor();
@@ -170,8 +164,8 @@ const outcomes: Readonly<Record<ScenarioName, readonly [events: RegExp, lost: Re
   'slot-move': [/^/, /^0$/],
 };
 
-test('each scenario reaches its outcome, and a link replays one', { skip }, async (t) => {
-  const page = await openPlayground(t, 'scenarios');
+test('each scenario fits on a phone, and a link replays one', { skip }, async (t) => {
+  const page = await openPlayground(t, 'scenarios', phone);
   await page.getByRole('link', { name: 'A replica catches up' }).click();
   for (const [name, [events, lost]] of Object.entries(outcomes)) {
     await page.getByRole('heading', { name: 'Step 1' }).waitFor();
@@ -187,8 +181,55 @@ test('each scenario reaches its outcome, and a link replays one', { skip }, asyn
   assert.match(replies, /MOVED 5474 10.0.0.2.*ASK 5474 10.0.0.3.*"Ada".*MOVED 5474 10.0.0.3/s);
 });
 
+test('the guide keeps up with the clock, a step back and a reload', { skip }, async (t) => {
+  const page = await openPlayground(t, 'failover');
+  const guide = page.locator('.guide > p');
+  const shown = (): Promise<string[]> =>
+    page.locator('.counters, .drawing, .events ol, .guide > p, [role=timer]').allInnerTexts();
+  await click(page, '5×');
+  await click(page, 'Kill the primary');
+  await guide.getByText('subjectively down').waitFor();
+  await page.locator('.signal[data-kind="down?"]').first().waitFor();
+  const atSuspicion = await shown();
+  await click(page, 'Run clock');
+  await guide.getByText('subjectively down').waitFor({ state: 'detached' });
+  await page.locator('.guide[data-state=waiting]').waitFor();
+  await click(page, 'Step back');
+  await guide.getByText('subjectively down').waitFor();
+  await page.getByText('Restoring the run').waitFor({ state: 'detached' });
+  assert.deepEqual(await shown(), atSuspicion);
+
+  const toPrompt = () => page.getByRole('link', { name: 'Prompt' }).click();
+  const leaveAndReturn = () =>
+    toPrompt()
+      .then(() => page.getByText('is ready').waitFor())
+      .then(() => page.goBack());
+  for (const interrupt of [leaveAndReturn, () => page.reload()]) {
+    await interrupt();
+    await page.getByRole('button', { name: 'Run clock' }).waitFor();
+    assert.deepEqual(await shown(), atSuspicion);
+  }
+  // Only the clock's button is used, so the guide must continue without its own.
+  while (!/is the new primary/.test(await guide.innerText())) {
+    const step = await guide.innerText();
+    await click(page, 'Run clock');
+    await page.locator('.guide[data-state=waiting] > p').filter({ hasNotText: step }).waitFor();
+  }
+  assert.match(await guide.innerText(), /outage of [23]\.\d seconds/);
+  await click(page, 'Votes');
+  await page.getByText('votes for').first().waitFor();
+
+  await page.getByLabel('Send a command to').selectOption('node-2');
+  await run(page, 'SUBSCRIBE news');
+  await run(page, 'PUBLISH news hello');
+  await page.locator('.transcript .message').getByText('"hello"').waitFor();
+  await click(page, 'Partition');
+  await page.locator('.partition .fill').waitFor();
+  await guide.getByText('the guide ends here').waitFor();
+});
+
 test("a cluster can be broken at a phone's width, and a link replays it", { skip }, async (t) => {
-  const page = await openPlayground(t, 'cluster', 360);
+  const page = await openPlayground(t, 'cluster', { viewport: { width: 360, height: 800 } });
   await click(page, '5×');
   await click(page, 'node-2');
   await click(page, 'Kill');

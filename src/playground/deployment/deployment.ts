@@ -19,6 +19,7 @@ import { DeploymentLog } from './log.ts';
 import { lostWrites } from './lost-writes.ts';
 import { Operator } from './operator.ts';
 import type { Kind, Setup } from './setups.ts';
+import { Traffic } from './traffic.ts';
 import { Writer } from './writer.ts';
 
 const seed = 1;
@@ -45,6 +46,7 @@ export class Deployment {
   readonly members: readonly SimNode[];
   readonly servers: readonly SimServer[];
   readonly log: DeploymentLog;
+  readonly traffic: Traffic;
   readonly writer: Writer;
   readonly operator: Operator;
   /** The virtual time since the group became ready. */
@@ -75,6 +77,8 @@ export class Deployment {
     this.servers = host.servers;
     this.#run = run;
     this.log = new DeploymentLog((address) => this.nameAt(address));
+    this.traffic = new Traffic(kind);
+    run.world.wire.tap = (from, to, bytes) => this.#sent(from, to, bytes);
     this.#client = run.world.addMachine(clientName);
     this.writer = new Writer(this.#client.boot(), this);
     this.operator = new Operator(run.world.addMachine('operator').boot());
@@ -115,6 +119,13 @@ export class Deployment {
     const isMove = fault === 'cut' || fault === 'heal';
     const isDone = isMove ? this.#move(machine, fault === 'cut') : node && change(node, fault);
     if (isDone) this.log.addFault(this.nowMs, name, fault);
+  }
+
+  #sent(from: Machine, to: Machine, bytes: Uint8Array): void {
+    const [sender, receiver] = [this.member(from.name), this.member(to.name)];
+    if (sender === undefined || receiver === undefined || sender === receiver) return;
+    const isLost = !receiver.isRunning || to.isPaused || this.#run.world.wire.isCut(from, to);
+    this.traffic.sent(sender, receiver, bytes, { atMs: this.nowMs, isLost });
   }
 
   #move(machine: Machine, isBehind: boolean): boolean {

@@ -2,8 +2,12 @@
  * Runs a scenario's script against a deployment. A script is a generator that yields either a
  * condition to wait for, or an explanation with the button that continues.
  *
- * (1) A script explains only what it has observed. If a condition does not come true, for example
- *     because the visitor has changed a setting, the guide says so and ends.
+ * (1) A script explains only what it has observed. If a condition does not come true, the guide
+ *     says so and ends.
+ * (2) The visitor may run the clock at any time, and the guide still describes the present. An
+ *     explanation is computed again for each picture, and one of a passing state ends with that
+ *     state. Between two explanations, the guide shows neither.
+ * (3) A script cannot foresee the visitor's own changes, so the session abandons the guide then.
  */
 import { bytesOf, errorOf, type Reply } from '../../replies/reply.ts';
 import type { GuidePicture, LogEntry } from '../model/messages.ts';
@@ -12,21 +16,29 @@ import type { Deployment } from './deployment.ts';
 type Condition = () => boolean;
 
 export interface Explanation {
-  readonly text: string;
+  readonly text: string | (() => string);
   readonly button: string;
+  /** Once this is true, the text no longer is, and the script continues without the button. */
+  readonly isOver?: Condition;
 }
 
 export type Steps<Result = void> = Generator<Condition | Explanation, Result, undefined>;
 
-/** It returns its last explanation. */
+/** It returns its outcome, which tells the past, so that it stays true. */
 export type Script = (deployment: Deployment) => Steps<string>;
 
 const waitMsMax = 60_000;
+const endings = {
+  unexpected: 'This run has taken another course than the scenario describes.',
+  takenOver: 'You have changed the deployment, so the guide ends here. Step back returns to it.',
+};
 
 export class Guide {
-  picture: GuidePicture = { texts: [], button: undefined, state: 'running' };
+  state: GuidePicture['state'] = 'running';
   readonly #deployment: Deployment;
   readonly #steps: Steps<string>;
+  readonly #earlier: string[] = [];
+  #shown: Explanation = { text: '', button: '' };
   #condition: Condition = () => true;
   #deadlineMs = 0;
 
@@ -36,39 +48,54 @@ export class Guide {
     this.check();
   }
 
-  /** Continues after an explanation. */
-  next(): void {
-    if (this.picture.state !== 'waiting') return;
-    this.picture = { ...this.picture, button: undefined, state: 'running' };
+  get picture(): GuidePicture {
+    const button = this.state === 'waiting' ? this.#shown.button : undefined;
+    return { text: this.#text, earlier: [...this.#earlier], button, state: this.state };
+  }
+
+  get #text(): string {
+    const { text } = this.#shown;
+    // The scripts' texts span several lines of source.
+    return (typeof text === 'string' ? text : text()).replace(/\s+/g, ' ');
+  }
+
+  /** Continues after an explanation. Returns true if the next one follows at once. */
+  next(): boolean {
+    if (this.state !== 'waiting') return false;
+    this.#earlier.push(this.#text);
+    this.#show('running', { text: `${this.#shown.button}…`, button: '' });
     this.#condition = () => true;
-    this.check();
+    return this.check();
   }
 
   /** Call it after each step of the deployment. Returns true if there is a new explanation. */
   check(): boolean {
-    if (this.picture.state !== 'running') return false;
+    if (this.state === 'waiting') return this.#shown.isOver?.() === true && this.next();
+    if (this.state !== 'running') return false;
     const { nowMs } = this.#deployment;
     while (this.#condition()) {
       const { done, value } = this.#steps.next();
-      if (done) return this.#say(value, 'finished');
-      if (typeof value !== 'function') return this.#say(value.text, 'waiting', value.button);
-      this.#condition = value;
-      this.#deadlineMs = nowMs + waitMsMax;
+      if (done) return this.#show('finished', { text: value, button: '' });
+      if (typeof value === 'function') {
+        this.#condition = value;
+        this.#deadlineMs = nowMs + waitMsMax;
+      } else if (value.isOver?.() === true) this.#condition = () => true;
+      else return this.#show('waiting', value);
     }
     if (nowMs < this.#deadlineMs) return false;
-    return this.#say('This run has taken another course than the scenario describes.', 'abandoned');
+    return this.#show('abandoned', { text: endings.unexpected, button: '' });
   }
 
-  /** Ends the guide, because its explanations would no longer be true. */
+  /** See (3). */
   abandon(): void {
-    if (this.picture.state === 'finished' || this.picture.state === 'abandoned') return;
-    this.#say('You have taken over, so the guide ends here.', 'abandoned');
+    if (this.state === 'abandoned') return;
+    if (this.state !== 'running') this.#earlier.push(this.#text);
+    this.#show('abandoned', { text: endings.takenOver, button: '' });
   }
 
-  #say(text: string, state: GuidePicture['state'], button?: string): true {
-    // The scripts' texts span several lines of source.
-    const texts = [...this.picture.texts, text.replace(/\s+/g, ' ')];
-    this.picture = { texts, button, state };
+  #show(state: GuidePicture['state'], explanation: Explanation): true {
+    this.state = state;
+    this.#shown = explanation;
     return true;
   }
 }
@@ -80,22 +107,31 @@ export function* pass(deployment: Deployment, ms: number): Steps {
   yield () => deployment.nowMs >= endMs;
 }
 
-/** Waits for an event whose log line matches, and whose number is greater than `after`. */
-export function* logged({ log }: Deployment, pattern: RegExp, after = log.count): Steps<LogEntry> {
-  const find = (): LogEntry | undefined =>
-    log.events.find(({ line, number }) => number > after && pattern.test(line));
-  yield () => find() !== undefined;
-  return find() as LogEntry;
+/** Returns the first event whose log line matches, and whose number is greater than `after`. */
+export function eventOf({ log }: Deployment, pattern: RegExp, after: number): LogEntry | undefined {
+  return log.events.find(({ line, number }) => number > after && pattern.test(line));
 }
 
-/** Sends `node: COMMAND`, and waits for a reply that matches. Returns the reply's text. */
-export function* ask(deployment: Deployment, request: string, expected = /^OK$/): Steps<string> {
+/** Waits for an event; see `eventOf`. */
+export function* logged(run: Deployment, pattern: RegExp, after = run.log.count): Steps<LogEntry> {
+  yield () => eventOf(run, pattern, after) !== undefined;
+  return eventOf(run, pattern, after) as LogEntry;
+}
+
+const textOf = (reply: Reply | undefined): string => errorOf(reply) ?? bytesOf(reply);
+
+/** Sends `node: COMMAND`, and waits for a reply whose text matches. */
+export function* replyTo(deployment: Deployment, request: string, expected: RegExp): Steps<Reply> {
   const [, name, line] = /^(\S+): (.*)$/.exec(request) ?? [];
   const node = deployment.member(name);
-  const reply = node === undefined ? () => undefined : deployment.operator.send(node, line);
-  const textOf = (one: Reply | undefined): string => errorOf(one) ?? bytesOf(one);
+  const reply = node ? deployment.operator.send(node, line, 'guide') : () => undefined;
   yield () => reply() !== undefined && expected.test(textOf(reply()));
-  return textOf(reply());
+  return reply() as Reply;
+}
+
+/** Like `replyTo`, but returns the reply's text. */
+export function* ask(deployment: Deployment, request: string, expected = /^OK$/): Steps<string> {
+  return textOf(yield* replyTo(deployment, request, expected));
 }
 
 /** Waits until the client's writes succeed again, and then counts the lost ones. */

@@ -74,6 +74,12 @@ export class DeploymentLog {
     this.#add({ atMs, node, line: '', meaning: faultTexts[fault] });
   }
 
+  /** Returns true if a node has reported an event at this time, and none since. */
+  hasEventAt(atMs: number): boolean {
+    const latest = this.events.at(-1);
+    return latest?.atMs === atMs && latest.line !== '';
+  }
+
   #add(given: Omit<LogEntry, 'number'>): void {
     const entry = { ...given, number: ++this.count };
     for (const list of entry.meaning === '' ? [this.lines] : [this.lines, this.events]) {

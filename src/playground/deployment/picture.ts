@@ -10,13 +10,16 @@ import { keyOfWrite } from './writer.ts';
 
 type Details = Omit<NodePicture, 'name' | 'address' | 'state' | 'isCut'>;
 
+/** A Sentinel pings once a second, so a longer silence is the start of a timeout. */
+const silenceMsMin = 1300;
+
 export function nodePictures(deployment: Deployment): NodePicture[] {
   return deployment.members.map((node) => {
     const { name } = node.machine;
     const { server } = node;
     const { source, warning, ...details } =
       server instanceof SentinelNode
-        ? sentinelDetails(server, deployment)
+        ? sentinelDetails(server, name, deployment)
         : serverDetails(server as Server, deployment);
     const live = node.isStarted ? { ...(source && { source }), ...(warning && { warning }) } : {};
     const identity = { name, address: addressOf(node), isCut: deployment.isCut(name) };
@@ -46,13 +49,21 @@ function stateOf({ isRunning, isStarted, machine }: SimNode): NodePicture['state
   return isStarted ? 'running' : 'starting';
 }
 
-function sentinelDetails({ sentinel }: SentinelNode, deployment: Deployment): Details {
+function sentinelDetails(
+  { sentinel }: SentinelNode,
+  name: string,
+  deployment: Deployment,
+): Details {
   const [primary] = sentinel.state.primaries.values();
   if (primary === undefined) return { role: 'sentinel', facts: ['watches nothing'] };
   const { address, currentAddress, isDown, isObjectivelyDown } = primary;
-  const facts = [`primary is ${deployment.nameAt(currentAddress.ip)}`];
-  if (currentAddress !== address || !isDown) return { role: 'sentinel', facts };
-  return { role: 'sentinel', facts, warning: isObjectivelyDown ? 'ODOWN' : 'SDOWN' };
+  const primaryName = deployment.nameAt(currentAddress.ip);
+  const details: Details = { role: 'sentinel', facts: [`primary is ${primaryName}`] };
+  if (currentAddress !== address) return details;
+  if (isDown) return { ...details, warning: isObjectivelyDown ? 'ODOWN' : 'SDOWN' };
+  const silentMs = deployment.nowMs - deployment.traffic.heardMs(primaryName, name);
+  if (silentMs < silenceMsMin) return details;
+  return { ...details, warning: `no pong for ${(silentMs / 1000).toFixed(1)} s` };
 }
 
 function serverDetails(server: Server, deployment: Deployment): Details {

@@ -1,6 +1,9 @@
 /**
  * The scripts of the guided scenarios. They are written for a reader who has never seen a failover,
  * so each introduces the terms that it uses. Every number in them is read from the run.
+ *
+ * (1) The visitor may let any time pass at an explanation. A text whose numbers change meanwhile is
+ *     a function, and one that stops being true has `isOver`.
  */
 import { bytesOf, listOf } from '../../replies/reply.ts';
 import { bytes, counted, grouped } from '../../replies/units.ts';
@@ -8,7 +11,16 @@ import { leaderAmong } from '../../testkit/groups/raft-members.ts';
 import type { SimServer } from '../../testkit/lab/server.ts';
 import type { ScenarioName } from '../model/catalog.ts';
 import { clientName, type Deployment } from './deployment.ts';
-import { ask, logged, pass, recovered, type Script, type Steps } from './guide.ts';
+import {
+  ask,
+  eventOf,
+  logged,
+  pass,
+  recovered,
+  replyTo,
+  type Script,
+  type Steps,
+} from './guide.ts';
 
 export const scripts: Readonly<Record<ScenarioName, Script>> = {
   resync,
@@ -27,6 +39,8 @@ const nameOf = ({ machine }: SimServer): string => machine.name;
 function* resync(run: Deployment): Steps<string> {
   const [primary, replica] = run.servers.map(({ server }) => server.replication);
   const behind = (): string => bytes(primary.offset - replica.history.offset);
+  const hasOverflowed = (): boolean =>
+    (primary.history.backlog?.start ?? 0) > replica.history.offset;
   yield {
     text: `The client writes to node-1, the primary. The primary sends each write on to node-2, its
       replica, so that a second copy exists. The offset counts the bytes of those writes: while the
@@ -35,35 +49,49 @@ function* resync(run: Deployment): Steps<string> {
   };
   run.inject('cut', 'node-2');
   yield* logged(run, /^Connection with master lost/);
+  if (yield* partialSync(run, behind, hasOverflowed)) run.inject('cut', 'node-2');
+  yield hasOverflowed;
+  const mark = run.log.count;
   yield {
-    text: `node-2 has noticed that the link is dead. It is ${behind()} behind. The primary keeps its
-      most recent writes in a buffer, the backlog, which holds about 16 KB here. What node-2 has
-      missed is still in it.`,
-    button: 'Reconnect the replica',
-  };
-  run.inject('heal', 'node-2');
-  const { line } = yield* logged(run, /^Partial resynchronization request .* accepted/);
-  yield* pass(run, 500);
-  yield {
-    text: `node-2 told the primary its offset, and received only the missing
-      ${bytes(Number(/Sending (\d+)/.exec(line)?.[1]))} from the backlog. This is a partial sync. It
-      is cheap, however large the database is.`,
-    button: 'Cut it off for longer',
-  };
-  run.inject('cut', 'node-2');
-  yield () => (primary.history.backlog?.start ?? 0) > replica.history.offset;
-  yield {
-    text: `node-2 is now ${behind()} behind. The backlog has overflowed: to make room for new
+    text: () => `node-2 is now ${behind()} behind. The backlog has overflowed: to make room for new
       writes, the primary has dropped some that node-2 never received.`,
     button: 'Reconnect the replica',
+    isOver: () => !run.isCut('node-2'),
   };
   run.inject('heal', 'node-2');
-  yield* logged(run, /^MASTER <-> REPLICA sync: Finished with success/);
+  yield* logged(run, /^MASTER <-> REPLICA sync: Finished with success/, mark);
   const keys = counted(run.servers[1].server.engine.keyspace.databases[0].size, 'key');
   yield* pass(run, 500);
-  return `This time the primary had to send a copy of all ${keys}, and node-2 replaced its data with
-    it. This is a full sync. With gigabytes of data it is slow, so set repl-backlog-size large
-    enough for the outages that you expect.`;
+  return `The backlog no longer had what node-2 lacked, so the primary had to send a copy of all
+    ${keys}, and node-2 replaced its data with it. This is a full sync. With gigabytes of data it is
+    slow, so set repl-backlog-size large enough for the outages that you expect.`;
+}
+
+/** Returns false if the visitor has waited so long that a partial sync is no longer possible. */
+function* partialSync(
+  run: Deployment,
+  behind: () => string,
+  hasOverflowed: () => boolean,
+): Steps<boolean> {
+  yield {
+    text: () => `node-2 has noticed that the link is dead. It is ${behind()} behind. The primary
+      keeps its most recent writes in a buffer, the backlog, which holds about 16 KB here. What
+      node-2 has missed is still in it.`,
+    button: 'Reconnect the replica',
+    isOver: hasOverflowed,
+  };
+  if (hasOverflowed()) return false;
+  run.inject('heal', 'node-2');
+  const { line } = yield* logged(run, /^Partial resynchronization request .* accepted|^Unable to/);
+  const [, sent] = /Sending (\d+)/.exec(line) ?? [];
+  if (sent === undefined) return false;
+  yield* pass(run, 500);
+  yield {
+    text: `node-2 told the primary its offset, and received only the missing ${bytes(Number(sent))}
+      from the backlog. This is a partial sync. It is cheap, however large the database is.`,
+    button: 'Cut it off for longer',
+  };
+  return true;
 }
 
 /** Restores the power, and returns how many more writes are lost than before. */
@@ -83,11 +111,11 @@ function* powerWithSnapshots(run: Deployment): Steps<string> {
   const mark = run.log.count;
   yield* ask(run, 'node-1: BGSAVE', /started/);
   yield* logged(run, /^DB saved on disk/, mark);
-  const saved = run.writer.acknowledged.length;
+  const [saved, savedMs] = [run.writer.acknowledged.length, run.nowMs];
   yield* pass(run, 4000);
   yield {
-    text: `The snapshot is on the disk. In the 4 seconds since then, the client has had
-      ${writes(run.writer.acknowledged.length - saved)}. They exist only in memory.`,
+    text: () => `The snapshot is on the disk. In the ${seconds(run.nowMs - savedMs)} since then, the
+      client has had ${writes(run.writer.acknowledged.length - saved)}. They exist only in memory.`,
     button: 'Cut the power',
   };
   run.inject('power', 'node-1');
@@ -147,14 +175,16 @@ function* failover(run: Deployment): Steps<string> {
       They store no data, but ping the servers and tell clients which one is the primary.`,
     button: 'Kill the primary',
   };
-  const [mark, killedMs] = [run.log.count, run.nowMs];
+  const mark = run.log.count;
+  const hasLogged = (pattern: RegExp) => () => eventOf(run, pattern, mark) !== undefined;
   run.inject('kill', 'node-1');
   const suspicion = yield* logged(run, /^\+sdown master/, mark);
   yield {
-    text: `Writes are failing. ${suspicion.node} has had no reply from node-1 for 2 seconds, and
-      marks it as subjectively down (SDOWN). One opinion is not enough, because the fault could be
-      in that Sentinel's own network.`,
-    button: 'Let it ask the others',
+    text: `Writes are failing. node-1 has not answered the pings of ${suspicion.node} for 2 seconds,
+      so that Sentinel marks it as subjectively down (SDOWN). One opinion is not enough, because the
+      fault could be in the Sentinel's own network. It asks the others: "down?"`,
+    button: 'Wait for their answers',
+    isOver: hasLogged(/^\+odown master/),
   };
   const agreement = yield* logged(run, /^\+odown master/, mark);
   yield {
@@ -162,18 +192,20 @@ function* failover(run: Deployment): Steps<string> {
       reach node-1. The primary is now objectively down (ODOWN). Next, the Sentinels vote, so that
       only one of them acts.`,
     button: 'Hold the vote',
+    isOver: hasLogged(/^\+elected-leader/),
   };
   const { node: leader } = yield* logged(run, /^\+elected-leader/, mark);
   yield {
     text: `${leader} has a majority of the votes, and leads the failover. It will promote the
       replica with the most data, which is the one with the highest offset.`,
     button: 'Promote a replica',
+    isOver: hasLogged(/^MASTER MODE enabled/),
   };
   const { node: promoted } = yield* logged(run, /^MASTER MODE enabled/, mark);
   const lost = yield* recovered(run);
   yield {
     text: `${promoted} is the new primary. The client has asked a Sentinel for its address, and is
-      writing again, within ${seconds(run.nowMs - killedMs)} of the failure. The failover lost
+      writing again, after an outage of ${seconds(run.writer.outageMs)}. The failover lost
       ${writes(lost)}. It would lose any write that node-1 had not yet sent to ${promoted}.`,
     button: 'Restart node-1',
   };
@@ -222,19 +254,36 @@ function* partitionUnderSentinel(run: Deployment): Steps<string> {
 function* partitionUnderRaft(run: Deployment): Steps<string> {
   const old = leaderAmong(run.servers);
   yield {
-    text: `In Raft mode, three servers elect a leader, which handles all writes. Now it is
-      ${nameOf(old)}. The leader replies OK only when a majority, two of the three, has the write on
-      disk. In a network partition, machines keep running but cannot reach each other.`,
+    text: `Starling has a Raft mode, which Redis does not have. Three servers elect a leader, now
+      ${nameOf(old)}, which handles all writes. It replies OK only when a majority, two of the
+      three, has the write on disk. In a network partition, machines keep running but cannot reach
+      each other.`,
     button: 'Cut off the leader and the client',
   };
   for (const name of [nameOf(old), clientName]) run.inject('cut', name);
-  yield () => leaderAmong(run.servers) !== old && leaderAmong(run.servers).isPrimary;
-  const elected = nameOf(leaderAmong(run.servers));
-  yield* pass(run, 3000);
+  const { node: elected } = yield* logged(run, /^This member .* is the Raft leader/);
+  // The new leader applies its log before it serves.
+  yield () => run.servers.some((it) => it !== old && it.server.raft?.leader?.isServing);
+  yield* pass(run, 50);
+  const electedMs = run.nowMs;
   yield {
-    text: `The other two servers are a majority, and have elected ${elected}. The client still
-      reaches ${nameOf(old)}, but one server is no majority, so it acknowledges nothing. So far,
-      ${grouped(run.writer.failed)} writes have failed, and the client knows it.`,
+    text: `The other two servers no longer hear from ${nameOf(old)}. Together they are a majority,
+      and ${elected} has won their vote. It has every write that was acknowledged, or it would not
+      have been elected. ${nameOf(old)} may still call itself the leader, but alone it can
+      acknowledge nothing.`,
+    button: 'Watch the client',
+    isOver: () => run.nowMs >= electedMs + 900,
+  };
+  yield* pass(run, 2000);
+  const attempt = (): string => {
+    const target = run.nameAt(run.writer.targets[0].address);
+    const why = run.isCut(target) ? 'has no majority' : 'is beyond the partition';
+    return `now it tries ${target}, which ${why}`;
+  };
+  yield {
+    text: () => `${elected} leads the majority, but the client is on the other side, and gets no OK.
+      It asks each server in turn; ${attempt()}. So far, ${counted(run.writer.failed, 'write')}
+      failed, and the client knows it.`,
     button: 'Heal the partition',
   };
   for (const name of [nameOf(old), clientName]) run.inject('heal', name);
@@ -285,9 +334,8 @@ function* slotMove(run: Deployment): Steps<string> {
     button: 'Finish the move',
   };
   // The client may have written to this slot too.
-  yield* ask(run, `${source}: CLUSTER GETKEYSINSLOT ${slot} 100`, /^/);
-  const keys = listOf(run.operator.exchanges.at(-1)?.reply).map(bytesOf);
-  for (const key of keys) yield* ask(run, migrate(key));
+  const keys = yield* replyTo(run, `${source}: CLUSTER GETKEYSINSLOT ${slot} 100`, /^/);
+  for (const key of listOf(keys).map(bytesOf)) yield* ask(run, migrate(key));
   for (const name of [target, source]) {
     yield* ask(run, `${name}: CLUSTER SETSLOT ${slot} NODE ${idOf(to)}`);
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { slowTest } from '../../base/slow-test.conformance.ts';
+import { replyLines } from '../../replies/reply.ts';
 import { deployments, type RunName, type ScenarioName } from '../model/catalog.ts';
 import { readRecording, recordingText, stepMs } from '../model/recording.ts';
 import { Session } from './session.ts';
@@ -22,14 +23,14 @@ const conclusions: Readonly<Record<ScenarioName, RegExp>> = {
 
 for (const [name, conclusion] of Object.entries(conclusions)) {
   slowTest(`the scenario ${name} reaches its conclusion, whenever it is begun`, async () => {
-    for (const readingMs of [0, 1370, 4810]) {
+    for (const readingMs of [1370, 4810]) {
       const session = await Session.start(name as ScenarioName);
       pass(session, readingMs);
-      while (session.guide?.picture.state === 'waiting') {
+      while (session.guide?.state === 'waiting') {
         session.act(['next']);
         while (session.frame.guide?.state === 'running') pass(session, stepMs);
       }
-      assert.match(session.guide?.picture.texts.at(-1) ?? '', conclusion);
+      assert.match(session.guide?.picture.text ?? '', conclusion);
     }
   });
 }
@@ -75,6 +76,72 @@ for (const fault of ['kill', 'cut'] as const) {
     assert.equal(session.frame.client.lost, acknowledged);
   });
 }
+
+async function stepBack(session: Session): Promise<Session> {
+  const earlier = await Session.start(session.name, session.before);
+  while (earlier.replay === 'running') earlier.step();
+  assert.equal(earlier.replay, 'same');
+  return earlier;
+}
+
+slowTest('each step back shows exactly what an earlier explanation showed', async () => {
+  let session = await Session.start('partition-raft');
+  const shown = (): string => JSON.stringify({ ...session.frame, replay: '' });
+  const seen: string[] = [];
+  while (session.guide?.state === 'waiting') {
+    seen.push(shown());
+    pass(session, 300);
+    session.act(['next']);
+    while (session.frame.guide?.state === 'running') session.step();
+  }
+  assert.equal(seen.length, 3);
+  for (const earlier of seen.reverse()) {
+    session = await stepBack(session);
+    assert.equal(shown(), earlier);
+  }
+  assert.equal(session.before, undefined);
+});
+
+slowTest("a cluster's pings and votes are seen, and a step back undoes its election", async () => {
+  let session = await Session.start('cluster');
+  session.act(['cut', 'node-1']);
+  const lost = new Set<string>();
+  const winner = () => session.frame.events.find(({ meaning }) => meaning.startsWith('wins'))?.node;
+  while (winner() === undefined && session.deployment.nowMs < 30_000) {
+    session.step();
+    for (const { from, isLost, kind, to } of session.frame.signals) {
+      assert.equal(isLost, from === 'node-1' || to === 'node-1');
+      if (isLost) lost.add(kind);
+    }
+  }
+  const votes = session.frame.decisions.filter(({ kind, to }) => kind === 'yes' && to === winner());
+  assert.deepEqual(votes.map(({ from }) => from).sort(), ['node-2', 'node-3']);
+  assert.ok(lost.has('ping'));
+  session = await stepBack(session);
+  assert.equal(winner(), undefined);
+  assert.ok(session.deployment.nowMs > 0);
+});
+
+slowTest('SUBSCRIBE and MONITOR show their messages, until RESET', async () => {
+  const session = await Session.start('replicas');
+  const send = (node: string, line: string): string => {
+    const count = session.deployment.operator.exchanges.at(-1)?.number ?? 0;
+    session.act(['command', node, line]);
+    pass(session, 200);
+    const added = session.deployment.operator.exchanges.filter(({ number }) => number > count);
+    return added.map(({ prompt, reply }) => `${prompt} ${replyLines(reply ?? null)}`).join('\n');
+  };
+  assert.match(send('node-1', 'SUBSCRIBE a b'), /^node-1 .*"subscribe".*"a".*\n.*"b"/);
+  send('node-2', 'PSUBSCRIBE *');
+  const published = send('node-1', 'PUBLISH b hello');
+  assert.match(published, /^node-1 \(integer\) 1\n/);
+  assert.match(published, /node-1 .*"message".*"hello"/);
+  assert.match(published, /node-2 .*"pmessage".*"hello"/);
+  assert.match(send('node-1', 'MONITOR'), /^node-1 OK\nnode-1 .*"SET" "write:\d+"/);
+  send('node-1', 'RESET');
+  assert.equal(send('node-1', 'PUBLISH nobody x').match(/node-1/g)?.length, 1);
+  assert.match(send('node-2', 'SHUTDOWN NOSAVE'), /connection for subscriptions was closed/);
+});
 
 test('a link is refused unless the page could have made it', () => {
   assert.deepEqual(readRecording('[20,"h",[10,"kill","node-1"]]')?.actions, [

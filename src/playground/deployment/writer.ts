@@ -12,11 +12,13 @@ import { addressOf } from '../../testkit/groups/state-text.ts';
 import { type Kind, serviceName } from './setups.ts';
 
 const writeEveryMs = 100;
+/** With this many unanswered writes, a node is drawn as stopped before the first one times out. */
+const stalledWrites = 3;
 const value = '.'.repeat(250);
 
 interface Servers {
   readonly kind: Kind;
-  readonly servers: readonly Endpoint[];
+  readonly servers: readonly (Endpoint & { readonly isPrimary: boolean })[];
   /** The servers, followed by the Sentinels. */
   readonly members: readonly Endpoint[];
 }
@@ -36,6 +38,9 @@ export class Writer {
   failed = 0;
   /** Why the latest write failed, or '' if it succeeded. */
   problem = '';
+  /** The latest period from a failed write to the next acknowledged one. */
+  outageMs = 0;
+  #failedUs: number | undefined;
   readonly #platform: Platform;
   readonly #kind: Kind;
   /** The nodes that the client is configured with. */
@@ -52,14 +57,18 @@ export class Writer {
     this.#platform = platform;
     this.#kind = kind;
     this.#seeds = (kind === 'sentinel' ? members.slice(servers.length) : servers).map(addressOf);
-    this.#routes = onlyTo(addressOf(servers[0]));
+    this.#routes = onlyTo(addressOf(servers.find(({ isPrimary }) => isPrimary) ?? servers[0]));
     if (kind === 'cluster') this.#findPrimary();
     this.#writeLater();
   }
 
   get targets(): { readonly address: string; readonly isUp: boolean }[] {
     const addresses = new Set(this.#routes.map(({ address }) => address));
-    return [...addresses].map((address) => ({ address, isUp: this.#working.has(address) }));
+    return [...addresses].map((address) => ({
+      address,
+      isUp:
+        this.#working.has(address) && (this.#links.get(address)?.pendingCount ?? 0) < stalledWrites,
+    }));
   }
 
   #writeLater(): void {
@@ -73,6 +82,8 @@ export class Writer {
   }
 
   #write(number: number, address: string, isRedirected: boolean): void {
+    const { clock } = this.#platform;
+    const sentUs = clock.monotonicUs();
     this.#send(address, ['SET', keyOfWrite(number), value], (reply) => {
       const error = reply?.is === 'error' ? reply.text : undefined;
       const [, redirection, next] = /^(MOVED|ASK) \d+ (\S+)$/.exec(error ?? '') ?? [];
@@ -83,9 +94,12 @@ export class Writer {
       } else if (reply?.is === 'simple') {
         this.acknowledged.push(number);
         this.problem = '';
+        if (this.#failedUs !== undefined) this.outageMs = (sentUs - this.#failedUs) / 1000;
+        this.#failedUs = undefined;
         this.#working.add(address);
       } else {
         this.failed++;
+        this.#failedUs ??= sentUs;
         this.problem = error ?? 'No reply';
         this.#working.delete(address);
         if (this.#routes.some((route) => route.address === address)) this.#findPrimary();

@@ -34,7 +34,7 @@ export const deployments = {
     title: 'Raft',
     summary:
       'Three members elect a leader, which acknowledges a write only when two of them have it ' +
-      'on disk. Raft mode is experimental.',
+      'on disk. Raft mode is experimental, and Redis has no such mode.',
     manual: 'operations/raft.md',
   },
 } satisfies Record<string, Entry>;
@@ -68,7 +68,8 @@ export const scenarios = {
   },
   'partition-raft': {
     title: 'The same partition under Raft',
-    summary: 'A leader without a majority acknowledges nothing, so nothing is lost.',
+    summary:
+      'A leader without a majority acknowledges nothing, so nothing is lost. Redis has no such mode.',
     manual: 'operations/raft.md#guarantees',
   },
   'slot-move': {

@@ -5,31 +5,58 @@
 import type { Reply } from '../../replies/reply.ts';
 import type { RunName } from './catalog.ts';
 import type { Action, Recording } from './recording.ts';
+import type { Signal } from './signals.ts';
 
 /** The prompt keeps its connection's state, such as MULTI, so the key browser needs another. */
 export type Caller = 'prompt' | 'browser';
 
 export type DatabaseRequest =
   /** Without a file, the database gets the sample data. */
-  | { readonly is: 'open'; readonly file: Blob | undefined }
+  | { readonly is: 'open'; readonly file: File | undefined }
   | { readonly is: 'run'; readonly caller: Caller; readonly commands: readonly string[][] };
 
 export type DeploymentRequest =
   | { readonly is: 'start'; readonly name: RunName; readonly replay: Recording | undefined }
+  | { readonly is: 'restore'; readonly name: RunName; readonly kept: KeptRun }
+  | { readonly is: 'back' }
   | { readonly is: 'act'; readonly action: Action }
   | { readonly is: 'clock'; readonly isPlaying: boolean }
   | { readonly is: 'speed'; readonly speed: number }
   | { readonly is: 'skip' };
+
+export type KeptRun = Pick<Frame, 'isPlaying' | 'recording' | 'speed'>;
 
 export type Request = DatabaseRequest | DeploymentRequest;
 
 export interface Opened {
   readonly version: string;
   readonly keys: number;
-  /** The keys of the file that had expired, and were skipped. */
-  readonly expiredKeys: number;
+  /** Undefined for the sample data. */
+  readonly loaded: LoadedFile | undefined;
   /** The number of the first database that has keys, or 0 if none has. */
   readonly firstDatabase: number;
+}
+
+export interface LoadedFile {
+  readonly head: FileHead;
+  readonly format: 'rdb' | 'aof';
+  /** The time at which the server's clock stands. */
+  readonly clockMs: number;
+  /** The keys that had expired at that time, and were skipped. */
+  readonly expiredKeys: number;
+  /** The bytes at the end of the file that were left out. */
+  readonly unreadBytes: number;
+}
+
+/** What an RDB file says about itself. Whatever it does not say is 0 or ''. */
+export interface FileHead {
+  readonly rdbVersion: number;
+  /** Such as `Redis 7.2.4`. */
+  readonly writer: string;
+  readonly savedMs: number;
+  /** The writer's `used_memory`. */
+  readonly usedBytes: number;
+  readonly isAofBase: boolean;
 }
 
 export interface Results {
@@ -58,6 +85,7 @@ export interface Exchange {
   readonly number: number;
   /** What the prompt showed, such as the node's name. */
   readonly prompt: string;
+  /** Empty for a message of a subscription or of MONITOR. */
   readonly line: string;
   /** Undefined until it arrives. */
   readonly reply: Reply | undefined;
@@ -69,13 +97,16 @@ export interface Frame {
   readonly client: ClientPicture;
   readonly events: readonly LogEntry[];
   readonly log: readonly LogEntry[];
+  /** The messages to draw now, and the latest ones other than pings. */
+  readonly signals: readonly Signal[];
+  readonly decisions: readonly Signal[];
   readonly guide: GuidePicture | undefined;
   /** The run so far. Its `endMs` is the current time. */
   readonly recording: Recording;
   readonly isPlaying: boolean;
   readonly speed: number;
-  /** A replay ends as `same` or `different`, according to its hash. */
-  readonly replay: 'none' | 'running' | 'same' | 'different';
+  /** A link's replay ends as `same` or `different`. `restoring` replays the visitor's own run. */
+  readonly replay: 'none' | 'restoring' | 'running' | 'same' | 'different';
 }
 
 export interface NodePicture {
@@ -121,8 +152,9 @@ export interface LogEntry {
 }
 
 export interface GuidePicture {
-  /** The explanations so far, oldest first. */
-  readonly texts: readonly string[];
+  readonly text: string;
+  /** The earlier explanations, oldest first. */
+  readonly earlier: readonly string[];
   /** The label of the button that continues, if the guide waits for the visitor. */
   readonly button: string | undefined;
   readonly state: 'waiting' | 'running' | 'finished' | 'abandoned';

@@ -13,10 +13,15 @@ const speedLabels = { slow: '¼×', normal: '1×', fast: '5×', fastest: '25×' 
 
 const replayTexts: Readonly<Record<Frame['replay'], string>> = {
   none: '',
+  restoring: 'Restoring the run…',
   running: 'Replaying a link.',
   same: 'The replay has ended. It matched the original run exactly.',
-  different: 'The replay has ended. It differed, so another version probably made the link.',
+  different: 'The replay has ended. It differed, so another version probably recorded the run.',
 };
+
+export function isReplaying({ replay }: Frame): boolean {
+  return replay === 'running' || replay === 'restoring';
+}
 
 export function clockText(ms: number): string {
   return `${(ms / 1000).toFixed(2)} s`;
@@ -35,12 +40,16 @@ export function TimeControls({ frame, name, request, startOver }: TimeProps): VN
   const chosen = Object.entries(speeds).find(([, factor]) => factor === speed)?.[0] ?? '';
   const choose = (id: string): void =>
     request({ is: 'speed', speed: speeds[id as keyof typeof speeds] });
+  const isAtStart = recording.endMs === 0 && recording.actions.length === 0;
   const note = recording.endMs < runMsMax ? replayTexts[replay] : 'A run ends after 30 minutes.';
   return (
     <>
       <div class="bar time">
         <button type="button" onClick={() => request({ is: 'clock', isPlaying: !isPlaying })}>
           {isPlaying ? 'Stop clock' : 'Run clock'}
+        </button>
+        <button type="button" disabled={isAtStart} onClick={() => request({ is: 'back' })}>
+          Step back
         </button>
         <Tabs label="Speed" tabs={speedLabels} chosen={chosen} choose={choose} />
         <span role="timer" aria-label="Virtual time">
@@ -107,7 +116,7 @@ export function NodeControls({ act, frame, selected }: NodeControlProps): VNode 
     isCut ? ['heal', 'Reconnect', false] : ['cut', 'Partition', false],
   ];
   return (
-    <fieldset class="bar faults" aria-label="Faults" disabled={frame.replay === 'running'}>
+    <fieldset class="bar faults" aria-label="Faults" disabled={isReplaying(frame)}>
       <b>{selected}</b>
       {buttons.map(([fault, label, isOff], i) => (
         <button type="button" key={i} disabled={isOff} onClick={() => act(fault, selected)}>

@@ -7,6 +7,8 @@ import { type CommandDoc, readDocs } from '../../console/model/command-docs.ts';
 import { sendCommandsWith } from '../../console/view/api.ts';
 import { textOf } from '../../console/view/hooks.ts';
 import { bytes } from '../../replies/units.ts';
+import { orderedParts } from '../model/aof-parts.ts';
+import { failureText } from '../model/file-texts.ts';
 import type { Opened } from '../model/messages.ts';
 import { WorkerLink } from './worker-link.ts';
 
@@ -27,8 +29,8 @@ export interface DatabaseState {
   readonly loading: { readonly file: File; readonly share: number } | undefined;
   readonly problem: string;
   readonly docs: readonly CommandDoc[];
-  /** Replaces the database with one that has the file's data, or else the sample data. */
-  readonly open: (file?: File) => void;
+  /** Replaces the database with one that has the files' data, or else the sample data. */
+  readonly open: (files?: readonly File[]) => void;
   readonly cancel: () => void;
 }
 
@@ -54,9 +56,11 @@ export function useDatabase(): DatabaseState {
       () => {},
     );
   };
-  const open = (file?: File): void => {
+  const open = (files?: readonly File[]): void => {
     cancel();
-    const refusal = refusalOf(file);
+    const parts = files && orderedParts(files);
+    const file = Array.isArray(parts) ? joined(parts) : undefined;
+    const refusal = typeof parts === 'string' ? parts : refusalOf(file);
     setProblem(refusal);
     if (refusal !== '') return;
     setLoading(file && { file, share: 0 });
@@ -79,6 +83,12 @@ export function useDatabase(): DatabaseState {
   return { current, loading, problem, docs, open, cancel };
 }
 
+function joined(parts: File[]): File {
+  if (parts.length === 1) return parts[0];
+  const { lastModified } = parts[parts.length - 1];
+  return new File(parts, parts[0].name.replace(/\.\d+\.base\..*/, ''), { lastModified });
+}
+
 function refusalOf(file: File | undefined): string {
   if (file === undefined || file.size <= fileBytesMax) return '';
   const sizes = `${bytes(file.size)}, and the playground opens at most ${bytes(fileBytesMax)}`;
@@ -97,16 +107,5 @@ async function isGzip(file: File): Promise<boolean> {
 async function failureOf(file: File, message: string): Promise<string> {
   const { name } = file;
   if (await isGzip(file)) return `${name} is compressed with gzip. Unpack it first, with gunzip.`;
-  const [, cause] = /^The database could not be opened: (.*)/s.exec(message) ?? [];
-  if (cause === undefined) return `${name} could not be opened. ${message}`;
-  if (cause.includes('Wrong signature')) return `${name} is not an RDB file.`;
-  // The server's own advice names a directive, which a visitor cannot set.
-  const [, version] = /Can't handle RDB format version (\d+)/.exec(cause) ?? [];
-  if (version !== undefined) {
-    const advice = 'If a newer Redis or Valkey wrote it, try a newer version of Starling.';
-    return `${name} has RDB version ${version}, which the playground cannot read. ${advice}`;
-  }
-  // The server's log, which follows that of Redis, has the specific reason at its end.
-  const reason = cause.replace(/^.*-> /s, '');
-  return `${name} is damaged, incomplete or in an unsupported format: ${reason}`;
+  return failureText(name, message);
 }

@@ -1,14 +1,15 @@
 /**
  * Draws a deployment. The nodes are buttons, so they work with a keyboard and a screen reader, and
- * the arrows behind them only repeat what their text says.
+ * what is drawn behind them only repeats their text and the list of votes.
  */
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { TopologyNode } from '../../console/model/topology.ts';
 import { SlotStrip } from '../../console/view/topology.tsx';
-import { arrowBetween, type Box, layoutOf } from '../model/layout.ts';
+import { type Box, isNarrow, layoutOf } from '../model/layout.ts';
 import type { Frame, NodePicture } from '../model/messages.ts';
 import { Named } from './named.tsx';
+import { Network } from './network.tsx';
 
 export interface DrawingProps {
   readonly frame: Frame;
@@ -27,7 +28,7 @@ export function Drawing({ frame, select, selected }: DrawingProps): VNode {
     return () => observer.disconnect();
   }, []);
   const { client, isPlaying, nodes } = frame;
-  const { boxes, height } = layoutOf(nodes, width);
+  const { boxes, height } = layoutOf(frame, width);
   const buttonOf = (name: string, isCut: boolean) => {
     const { height, width, x, y } = boxes.get(name) as Box;
     return {
@@ -44,8 +45,13 @@ export function Drawing({ frame, select, selected }: DrawingProps): VNode {
   };
   return (
     <>
-      <div class="drawing" ref={element} data-playing={isPlaying} style={{ height: `${height}px` }}>
-        <Arrows frame={frame} boxes={boxes} />
+      <div
+        class={isNarrow(width) ? 'drawing narrow' : 'drawing'}
+        ref={element}
+        data-playing={isPlaying}
+        style={{ height: `${height}px` }}
+      >
+        <Network frame={frame} boxes={boxes} width={width} />
         <button type="button" class="client" {...buttonOf('client', client.isCut)}>
           <b>client</b> <span class="quiet">{client.isCut ? 'cut off' : '10 writes/s'}</span>
         </button>
@@ -63,10 +69,6 @@ export function Drawing({ frame, select, selected }: DrawingProps): VNode {
         ))}
       </div>
       {nodes[0].slots && <SlotStrip nodes={slotOwnersOf(nodes)} />}
-      <p class="legend">
-        Arrows show where writes go, and turn into red dots when they stop.
-        {nodes[0].slots && ' The bar shows the owners of the slots.'}
-      </p>
     </>
   );
 }
@@ -92,45 +94,17 @@ function NodeText({ node }: { node: NodePicture }): VNode {
   );
 }
 
-function Arrows({ boxes, frame }: { frame: Frame; boxes: ReadonlyMap<string, Box> }): VNode {
-  const { client, nodes } = frame;
-  const ends = new Map(
-    [...nodes, { ...client, name: 'client', state: 'running' }].map((end) => [end.name, end]),
-  );
-  const links = [
-    ...client.targets.map(({ isUp, name }) => ({ from: 'client', to: name, isUp })),
-    ...nodes.flatMap(({ name, source }) =>
-      source ? { from: source.name, to: name, isUp: source.isUp } : [],
-    ),
-  ];
+export function Legend({ frame: { nodes } }: { frame: Frame }): VNode {
+  const canFailOver = nodes.some(({ role, slots }) => slots || !/primary|replica/.test(role));
   return (
-    <svg aria-hidden="true">
-      <marker
-        id="head"
-        viewBox="0 0 8 8"
-        refX="6"
-        refY="4"
-        markerWidth="5"
-        markerHeight="5"
-        orient="auto"
-      >
-        <path d="M0 0 8 4 0 8Z" />
-      </marker>
-      {links.map(({ from, isUp, to }) => {
-        const [start, end] = [boxes.get(from), boxes.get(to)];
-        if (start === undefined || end === undefined || start === end) return null;
-        const { path, x, y } = arrowBetween(start, end);
-        const [one, other] = [ends.get(from), ends.get(to)];
-        const isCut = one?.isCut !== other?.isCut;
-        const isFlowing = isUp && !isCut && one?.state === 'running' && other?.state === 'running';
-        return (
-          <g key={`${from} ${to}`} class={isFlowing ? 'flowing' : 'broken'}>
-            <path d={path} marker-end={isFlowing ? 'url(#head)' : undefined} />
-            {isCut && <path class="cross" d={`M${x - 5} ${y - 5}l10 10m0 -10l-10 10`} />}
-          </g>
-        );
-      })}
-    </svg>
+    <ul class="legend" aria-label="Legend">
+      <li class="of-writes">writes</li>
+      <li class="of-stopped">stopped writes</li>
+      {canFailOver && <li class="of-pings">ping</li>}
+      {canFailOver && <li class="of-votes">question or vote</li>}
+      <li class="of-partition">partition</li>
+      {nodes[0].slots && <li class="of-slots">owners of the slots</li>}
+    </ul>
   );
 }
 

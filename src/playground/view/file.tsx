@@ -1,11 +1,13 @@
-/** Opens an RDB file, and shows the database in the console's key browser. */
+/** Opens an RDB file or an AOF, and shows the database in the console's key browser. */
 import type { VNode } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { Session } from '../../console/view/api.ts';
 import { Keys } from '../../console/view/keys.tsx';
 import { MayContext } from '../../console/view/may.ts';
 import { Failure, Loading } from '../../console/view/parts.tsx';
-import { bytes, counted } from '../../replies/units.ts';
+import { bytes } from '../../replies/units.ts';
+import { loadedText, memoryNote, omissionText, originText } from '../model/file-texts.ts';
+import type { LoadedFile } from '../model/messages.ts';
 import { type DatabaseState, fileBytesMax, type OpenDatabase } from './database.ts';
 
 const session: Session = {
@@ -28,13 +30,15 @@ export function FileView({
 }): VNode {
   const { cancel, current, loading, open, problem } = database;
   const input = useRef<HTMLInputElement>(null);
-  const take = (file: File | undefined): void => file && open(file);
+  const take = (files: FileList | null | undefined): void => {
+    if (files?.length) open([...files]);
+  };
   const dropped = (event: DragEvent): void => {
     event.preventDefault();
-    take(event.dataTransfer?.files[0]);
+    take(event.dataTransfer?.files);
   };
   const chosen = ({ currentTarget }: { currentTarget: HTMLInputElement }): void => {
-    take(currentTarget.files?.[0]);
+    take(currentTarget.files);
     currentTarget.value = '';
   };
   // A new database starts at the top of its keys, not at the selection in the previous one.
@@ -42,6 +46,7 @@ export function FileView({
   const selection = useMemo(() => {
     const shown = new URLSearchParams(current?.number === first ? query : undefined);
     if (!shown.has('db')) shown.set('db', String(current?.firstDatabase ?? 0));
+    if (!shown.has('tab') && !shown.has('key') && current?.file) shown.set('tab', 'memory');
     return shown;
   }, [current, query]);
   return (
@@ -52,15 +57,9 @@ export function FileView({
       onDrop={dropped}
     >
       <header>
-        <div class="intro">
-          <h1>Look inside a dump.rdb</h1>
-          <p>
-            Choose or drop a file from Redis, Valkey or Starling, of up to {bytes(fileBytesMax)}. It
-            is read in this tab, and never leaves your machine.
-          </p>
-        </div>
+        {!current?.file && <Intro />}
         <div class="bar">
-          <input type="file" hidden ref={input} onChange={chosen} />
+          <input type="file" hidden multiple ref={input} onChange={chosen} />
           <button type="button" class="main" onClick={() => input.current?.click()}>
             Choose a file
           </button>
@@ -76,11 +75,18 @@ export function FileView({
             <span role="status">{current && summaryOf(current)}</span>
           )}
         </div>
+        {current?.loaded && !loading && <Origin file={current.loaded} />}
         {problem !== '' && <Failure text={problem} />}
       </header>
       <MayContext.Provider value={mayAll}>
         {current ? (
-          <Keys key={current.number} session={session} query={selection} hasTraffic={false} />
+          <Keys
+            key={current.number}
+            session={session}
+            query={selection}
+            hasTraffic={false}
+            memoryNote={memoryNote(current.loaded)}
+          />
         ) : (
           <Loading what="the server" />
         )}
@@ -89,8 +95,27 @@ export function FileView({
   );
 }
 
-function summaryOf({ expiredKeys, file, keys }: OpenDatabase): string {
-  if (file === undefined) return 'Until then, this is the sample data of the prompt.';
-  const expired = expiredKeys === 0 ? '' : ` Skipped ${counted(expiredKeys, 'expired key')}.`;
-  return `Loaded ${counted(keys, 'key')} from ${file.name} (${bytes(file.size)}).${expired}`;
+function Intro(): VNode {
+  return (
+    <div class="intro">
+      <h1>What uses my memory?</h1>
+      <p>
+        Choose or drop a dump.rdb or an AOF from Redis, Valkey or Starling, of up to{' '}
+        {bytes(fileBytesMax)}. It is read in this tab, and never leaves your machine.
+      </p>
+    </div>
+  );
+}
+
+function Origin({ file }: { file: LoadedFile }): VNode {
+  return (
+    <p class="quiet origin">
+      {originText(file)} <span class="warn">{omissionText(file)}</span>
+    </p>
+  );
+}
+
+function summaryOf(database: OpenDatabase): string {
+  const { file } = database;
+  return file ? loadedText(database, file) : 'Until then, this is the sample data of the prompt.';
 }

@@ -3,6 +3,7 @@ import type { VNode } from 'preact';
 import { linkTo } from '../../console/view/hooks.ts';
 import { type ScenarioName, scenarios } from '../model/catalog.ts';
 import type { Frame } from '../model/messages.ts';
+import { isReplaying } from './controls.tsx';
 import { Named } from './named.tsx';
 
 /** The playground is a directory of the documentation site. */
@@ -16,17 +17,21 @@ export interface GuideProps {
   readonly next: () => void;
 }
 
-export function GuidePanel({ frame: { guide, replay }, name, next }: GuideProps): VNode | null {
+export function GuidePanel({ frame, name, next }: GuideProps): VNode | null {
+  const { guide, isPlaying } = frame;
   if (guide === undefined) return null;
-  const { button, state, texts } = guide;
+  const { button, earlier, state, text } = guide;
   const names = Object.keys(scenarios) as ScenarioName[];
   const following = names.at(names.indexOf(name) + 1);
-  const isReady = state === 'waiting' && replay !== 'running';
+  const isReady = state === 'waiting' && !isReplaying(frame);
+  const step = `Step ${earlier.length + Number(state === 'waiting')}`;
+  const title = { waiting: step, running: step, finished: 'Outcome', abandoned: 'Guide' }[state];
+  const watch = isPlaying ? 'Watch the servers…' : 'Run the clock to continue';
   return (
     <section class="card guide" aria-label="Guide" data-state={state}>
-      <h2>{state === 'finished' ? 'Outcome' : `Step ${texts.length}`}</h2>
+      <h2>{title}</h2>
       <p aria-live="polite">
-        <Named text={texts.at(-1) ?? ''} />
+        <Named text={text} />
       </p>
       <div class="bar">
         {(state === 'waiting' || state === 'running') && (
@@ -37,7 +42,7 @@ export function GuidePanel({ frame: { guide, replay }, name, next }: GuideProps)
             aria-disabled={!isReady}
             onClick={() => isReady && next()}
           >
-            {button ?? 'Watch the servers…'}
+            {button ?? watch}
           </button>
         )}
         {state === 'finished' && following && (
@@ -47,13 +52,13 @@ export function GuidePanel({ frame: { guide, replay }, name, next }: GuideProps)
         )}
         <a href={manualLink(scenarios[name].manual)}>Read the manual</a>
       </div>
-      {texts.length > 1 && (
+      {earlier.length > 0 && (
         <details>
           <summary>Earlier steps</summary>
           <ol>
-            {texts.slice(0, -1).map((text) => (
-              <li key={text}>
-                <Named text={text} />
+            {earlier.map((one) => (
+              <li key={one}>
+                <Named text={one} />
               </li>
             ))}
           </ol>

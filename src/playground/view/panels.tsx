@@ -5,20 +5,25 @@ import type { CommandDoc } from '../../console/model/command-docs.ts';
 import { Bytes, Tabs } from '../../console/view/parts.tsx';
 import { CommandLine } from '../../console/view/prompt.tsx';
 import type { Exchange, Frame } from '../model/messages.ts';
+import { sentenceOf } from '../model/signals.ts';
 import { clockText } from './controls.tsx';
 import { Named } from './named.tsx';
 import { Transcript } from './transcript.tsx';
 
 export function EventPanel({ frame }: { frame: Frame }): VNode {
   const [tab, setTab] = useState('events');
-  const entries = tab === 'events' ? frame.events : frame.log;
+  const votes = frame.decisions.map((signal) => {
+    const { atMs, from, kind, number } = signal;
+    return { number, atMs, node: from, line: kind, meaning: sentenceOf(signal) };
+  });
+  const entries = { events: frame.events, votes, log: frame.log }[tab] ?? [];
   return (
     <section class="card events" aria-label="Events">
       <header class="bar">
         <h2>What the servers report</h2>
         <Tabs
           label="Detail"
-          tabs={{ events: 'Events', log: 'All log lines' }}
+          tabs={{ events: 'Events', votes: 'Votes', log: 'Log' }}
           chosen={tab}
           choose={setTab}
         />
@@ -33,7 +38,7 @@ export function EventPanel({ frame }: { frame: Frame }): VNode {
             <time>{clockText(atMs)}</time>
             <p>
               <b>{node}</b>{' '}
-              {tab === 'events' || line === '' ? <Named text={meaning} /> : <Bytes of={line} />}
+              {tab !== 'log' || line === '' ? <Named text={meaning} /> : <Bytes of={line} />}
             </p>
           </li>
         ))}
@@ -73,7 +78,7 @@ export function CommandPanel(props: CommandProps): VNode {
       </header>
       <Transcript exchanges={exchanges}>
         {exchanges.length === 0 &&
-          'Try ROLE, INFO replication or EXISTS write:1. You reach both sides of a partition.'}
+          'Try ROLE, EXISTS write:1 or MONITOR, which RESET ends. You reach both sides of a partition.'}
       </Transcript>
       <CommandLine docs={docs} database={0} send={sendLine} />
     </section>

@@ -25,6 +25,8 @@ export interface Prompt {
 export function usePrompt(database: OpenDatabase | undefined): Prompt {
   const [exchanges, setExchanges] = useState<readonly Exchange[]>([]);
   const count = useRef(0);
+  // The server's queue is shorter than a paste may be, so each command waits for the one before.
+  const latest = useRef<Promise<unknown>>(Promise.resolve());
   useEffect(() => () => database && setExchanges([]), [database]);
   const send = async (line: string): Promise<void> => {
     const words = splitWords(byteText(line));
@@ -36,12 +38,15 @@ export function usePrompt(database: OpenDatabase | undefined): Prompt {
     const help = helpFor(words);
     const replies = help
       ? Promise.resolve([help])
-      : database.link.ask({ is: 'run', caller: 'prompt', commands: [words] });
-    void replies
+      : latest.current.then(() =>
+          database.link.ask({ is: 'run', caller: 'prompt', commands: [words] }),
+        );
+    const shown = replies
       .catch((error: unknown) => [{ error: byteText(textOf(error)) }])
       .then(([reply]) => {
         setExchanges((old) => old.map((one) => (one === sent ? { ...sent, reply } : one)));
       });
+    if (!help) latest.current = shown;
   };
   return { exchanges, send };
 }

@@ -8,8 +8,9 @@ import { deployments, entryOf, isScenario, type RunName } from '../model/catalog
 import type { DeploymentRequest, Exchange, Frame } from '../model/messages.ts';
 import { type Action, readRecording } from '../model/recording.ts';
 import { Counters, NodeControls, TimeControls } from './controls.tsx';
-import { Drawing } from './drawing.tsx';
+import { Drawing, Legend } from './drawing.tsx';
 import { GuidePanel, manualLink } from './guide.tsx';
+import { keptRun, useKeeping } from './kept-run.ts';
 import { CommandPanel, EventPanel } from './panels.tsx';
 import { WorkerLink } from './worker-link.ts';
 
@@ -51,6 +52,7 @@ export function RunView({ docs, link, name }: RunProps): VNode {
             <TimeControls name={name} frame={frame} request={request} startOver={startOver} />
             <Counters client={frame.client} />
             <Drawing frame={frame} selected={selected} select={setSelected} />
+            <Legend frame={frame} />
             <NodeControls frame={frame} selected={selected} act={act} />
           </section>
           <EventPanel frame={frame} />
@@ -102,6 +104,7 @@ function useRun(name: RunName, link: string | null, attempt: number): Run {
   const [worker, setWorker] = useState<WorkerLink>();
   const [unanswered, setUnanswered] = useState(0);
   const isStuck = useSilence(frame, frame?.isPlaying === true || unanswered > 0, attempt);
+  useKeeping(name, link, frame);
   useEffect(() => {
     const replay = link === null ? undefined : readRecording(link);
     const isDamaged = link !== null && replay === undefined;
@@ -114,9 +117,12 @@ function useRun(name: RunName, link: string | null, attempt: number): Run {
       else if (notice.is === 'failed') setProblem(notice.why);
     });
     setWorker(started);
-    started.ask({ is: 'start', name, replay }).catch((error: unknown) => {
-      if (isCurrent) setProblem(textOf(error));
-    });
+    const kept = attempt === 0 ? keptRun(name, link) : undefined;
+    started
+      .ask(kept ? { is: 'restore', name, kept } : { is: 'start', name, replay })
+      .catch((error: unknown) => {
+        if (isCurrent) setProblem(textOf(error));
+      });
     return () => {
       isCurrent = false;
       started.close('');

@@ -19,9 +19,9 @@ export function Transcript({ children, exchanges }: TranscriptProps): VNode {
     <div class="transcript" role="log" aria-label="Replies" tabIndex={0} ref={element}>
       <p class="quiet">{children}</p>
       {exchanges.map(({ line, number, prompt, reply }) => (
-        <article key={number}>
+        <article key={number} class={line === '' ? 'message' : undefined}>
           <code>
-            <span class="quiet">{prompt}›</span> {line}
+            <span class="quiet">{line === '' ? prompt : `${prompt}›`}</span> {line}
           </code>
           {reply === undefined ? (
             <p class="quiet late">Waiting for the reply…</p>

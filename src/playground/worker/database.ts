@@ -10,6 +10,7 @@ import { forbidden } from '../../services/console/forbidden.ts';
 import { RemoteClient } from '../../services/console/remote-client.ts';
 import type { Caller, Notice, Opened } from '../model/messages.ts';
 import { sampleCommands } from '../model/samples.ts';
+import { readFileHead } from './file-head.ts';
 
 /** A file may come from a server with more than the default of 16. */
 const databases = 1024;
@@ -23,9 +24,11 @@ export class Database {
     this.#notify = notify;
   }
 
-  async open(file: Blob | undefined): Promise<Opened> {
+  async open(file: File | undefined): Promise<Opened> {
     const onProgress = (share: number): void => this.#notify({ is: 'progress', share });
-    const options = file && { rdb: file, onProgress, directives: { databases } };
+    const head = file && (await readFileHead(file));
+    const clockMs = head?.savedMs || (file?.lastModified ?? 0);
+    const options = file && { rdb: file, clockMs, onProgress, directives: { databases } };
     const local = await LocalServer.start(options ?? {});
     this.#local = local;
     if (file === undefined) {
@@ -38,7 +41,12 @@ export class Database {
     const keys = engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0);
     const firstUsed = engine.keyspace.databases.findIndex(({ size }) => size > 0);
     const firstDatabase = Math.max(firstUsed, 0);
-    return { version: starlingVersion, keys, expiredKeys: loading.keysExpired, firstDatabase };
+    const loaded = head && { ...local.file, head, clockMs, expiredKeys: loading.keysExpired };
+    return { version: starlingVersion, keys, loaded, firstDatabase };
+  }
+
+  close(): void {
+    this.#local?.end(new Error('The database is closed'));
   }
 
   run(caller: Caller, commands: readonly string[][]): Promise<readonly Reply[]> {

@@ -3,12 +3,17 @@
  * something may have changed. If the machine is too slow for the chosen speed, virtual time lags.
  */
 import { Session } from '../deployment/session.ts';
-import type { DeploymentRequest, Exchange, Notice } from '../model/messages.ts';
+import type { RunName } from '../model/catalog.ts';
+import type { DeploymentRequest, Exchange, Frame, KeptRun, Notice } from '../model/messages.ts';
 import { type Action, stepMs } from '../model/recording.ts';
 
 const frameMs = 80;
 /** While time stands still, a command may advance it this far to get its reply. */
 const replyMsMax = 200;
+/** After the reply, a subscriber may need this long to receive what the command has published. */
+const messageMs = 30;
+/** A run that is restored within this time appears at once, without frames of its past. */
+const unseenMsMax = 600;
 
 export class Player {
   readonly #notify: (notice: Notice) => void;
@@ -17,18 +22,30 @@ export class Player {
   /** Otherwise a stopped clock runs again after a fault, so that the fault has a visible effect. */
   #isStoppedByVisitor = false;
   #isSkipping = false;
+  /** Set while the session replays the visitor's own run. */
+  #restoring: { readonly isPlaying: boolean; readonly startMs: number } | undefined;
   #speed = 1;
   /** The virtual time that is due but has not been simulated. */
   #dueMs = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
+  #served = Promise.resolve();
   #sentExchanges: readonly Exchange[] | undefined;
 
   constructor(notify: (notice: Notice) => void) {
     this.#notify = notify;
   }
 
-  async serve(request: DeploymentRequest): Promise<void> {
-    if (request.is === 'start') {
+  /** A step back waits for a new session, and later requests must not reach the old one. */
+  serve(request: DeploymentRequest): Promise<void> {
+    const served = this.#served.then(() => this.#serve(request));
+    this.#served = served.catch(() => {});
+    return served;
+  }
+
+  async #serve(request: DeploymentRequest): Promise<void> {
+    if (request.is === 'restore') await this.#restore(request.name, request.kept);
+    else if (request.is === 'back') await this.#stepBack();
+    else if (request.is === 'start') {
       this.#session = await Session.start(request.name, request.replay);
       this.#isPlaying = request.replay === undefined || this.#session.replay === 'running';
     }
@@ -36,32 +53,58 @@ export class Player {
     if (session === undefined) return;
     if (request.is === 'act') this.#act(session, request.action);
     else if (request.is === 'speed') this.#speed = request.speed;
-    else if (request.is === 'clock') {
+    else if (request.is === 'clock' && this.#restoring === undefined) {
       this.#isPlaying = request.isPlaying;
       this.#isStoppedByVisitor = !request.isPlaying;
     } else if (request.is === 'skip' && session.replay === 'running') {
       this.#isSkipping = true;
       this.#isPlaying = true;
     }
-    this.#show(session, frameMs);
+    this.#show(session, this.#isSkipping ? 0 : frameMs);
+  }
+
+  async #stepBack(): Promise<void> {
+    // During a restore, the session lacks the later stops, but it can still be finished.
+    while (this.#restoring !== undefined && this.#session?.replay === 'running')
+      this.#session.step();
+    const recording = this.#session?.before;
+    if (this.#session === undefined || recording === undefined) return;
+    await this.#restore(this.#session.name, { recording, isPlaying: false, speed: this.#speed });
+  }
+
+  async #restore(name: RunName, { isPlaying, recording, speed }: KeptRun): Promise<void> {
+    clearTimeout(this.#timer);
+    this.#restoring = { isPlaying, startMs: performance.now() };
+    this.#session = await Session.start(name, recording);
+    this.#speed = speed;
+    this.#isSkipping = true;
+    this.#isPlaying = true;
+  }
+
+  #endRestore(session: Session): void {
+    if (this.#restoring === undefined || session.replay === 'running') return;
+    this.#isPlaying = this.#restoring.isPlaying;
+    this.#isSkipping = false;
+    this.#restoring = undefined;
+    // The visitor needs to know only if a new version of the page has changed the run.
+    if (session.replay === 'same') session.replay = 'none';
   }
 
   #act(session: Session, action: Action): void {
     session.act(action);
-    if (action[0] === 'next') this.#isPlaying = session.guide?.picture.state === 'running';
+    if (action[0] === 'next') this.#isPlaying = session.guide?.state === 'running';
     else if (action[0] !== 'command') this.#isPlaying ||= !this.#isStoppedByVisitor;
-    else if (!this.#isPlaying) this.#awaitReply(session);
+    else if (!this.#isPlaying) {
+      this.#awaitReply(session);
+      // The state that the guide explained may have passed meanwhile.
+      this.#isPlaying = session.guide?.state === 'running' && !this.#isStoppedByVisitor;
+    }
   }
 
   #awaitReply(session: Session): void {
     const { operator } = session.deployment;
-    for (
-      let ms = 0;
-      ms < replyMsMax && operator.exchanges.at(-1)?.reply === undefined;
-      ms += stepMs
-    ) {
-      session.step();
-    }
+    for (let ms = 0; ms < replyMsMax && operator.isWaiting; ms += stepMs) session.step();
+    for (let ms = 0; ms < messageMs && operator.isListening; ms += stepMs) session.step();
   }
 
   #play(session: Session): void {
@@ -78,12 +121,15 @@ export class Player {
 
   /** Sends a frame, and schedules the next one. */
   #show(session: Session, nextMs: number): void {
+    this.#endRestore(session);
+    clearTimeout(this.#timer);
+    if (this.#isPlaying) this.#timer = setTimeout(() => this.#play(session), nextMs);
+    if (this.#restoring && performance.now() - this.#restoring.startMs < unseenMsMax) return;
     const { exchanges } = session.deployment.operator;
     if (exchanges !== this.#sentExchanges) this.#notify({ is: 'exchanges', exchanges });
     this.#sentExchanges = exchanges;
-    const frame = { ...session.frame, isPlaying: this.#isPlaying, speed: this.#speed };
+    const replay: Frame['replay'] = this.#restoring ? 'restoring' : session.replay;
+    const frame = { ...session.frame, replay, isPlaying: this.#isPlaying, speed: this.#speed };
     this.#notify({ is: 'frame', frame });
-    clearTimeout(this.#timer);
-    if (this.#isPlaying) this.#timer = setTimeout(() => this.#play(session), nextMs);
   }
 }
