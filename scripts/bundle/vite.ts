@@ -28,8 +28,6 @@ export function starling() {
   const include = ['buffer', 'global', 'process'].map((it) => 'vite-plugin-node-polyfills/shims/' + it);
   return {
     name: 'starling',
-    // The aliases of a later plugin take precedence over those of the polyfills.
-    enforce: 'post',
     config: () => ({ resolve: { alias }, optimizeDeps: { include } }),
   };
 }

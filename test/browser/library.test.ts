@@ -72,6 +72,21 @@ test("the manual's samples work with Vite and from a script tag", { skip }, asyn
   );
 });
 
+test("the types let a page put the database's bytes into a Blob", async (t) => {
+  const project = mkdtempSync(join(tmpdir(), 'starling-types-'));
+  t.after(() => rmSync(project, { recursive: true }));
+  mkdirSync(join(project, 'node_modules'));
+  symlinkSync(root, join(project, 'node_modules', 'starling'), 'junction');
+  const source = `import { type Bytes, open } from 'starling/browser';
+    const db = await open();
+    export const blob = new Blob([await db.dump(), await db.callBuffer<Bytes>('GET', 'a')]);`;
+  writeFileSync(join(project, 'main.mts'), source);
+  const options = '--noEmit --strict --module nodenext --target es2022 --lib es2022,dom';
+  const args = [join(root, 'node_modules/typescript/lib/tsc.js'), ...options.split(' '), 'main.mts'];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: project });
+  assert.equal(stdout, '');
+});
+
 test('transactions, private connections and bytes work as when embedded', { skip }, async (t) => {
   const results = await (await pageOf(t)).evaluate(async () => {
     const db = await Starling.open({ directives: { requirepass: 'pässword' } });
