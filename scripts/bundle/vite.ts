@@ -40,8 +40,8 @@ const types = `/**
 export declare function starling(): { name: string };
 `;
 
-/** A CommonJS module can be asked for any export. ioredis calls `channel` while it loads. */
-const absent = 'module.exports = { channel() {} };\n';
+/** A CommonJS module can be asked for any export. These are the two that ioredis calls. */
+const absent = 'module.exports = { channel() {}, isIP: () => 0 };\n';
 
 export const viteFiles: Readonly<Record<string, string>> = {
   'vite.js': plugin,

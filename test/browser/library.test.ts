@@ -82,7 +82,11 @@ test("the types let a page put the database's bytes into a Blob", async (t) => {
     export const blob = new Blob([await db.dump(), await db.callBuffer<Bytes>('GET', 'a')]);`;
   writeFileSync(join(project, 'main.mts'), source);
   const options = '--noEmit --strict --module nodenext --target es2022 --lib es2022,dom';
-  const args = [join(root, 'node_modules/typescript/lib/tsc.js'), ...options.split(' '), 'main.mts'];
+  const args = [
+    join(root, 'node_modules/typescript/lib/tsc.js'),
+    ...options.split(' '),
+    'main.mts',
+  ];
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: project });
   assert.equal(stdout, '');
 });
