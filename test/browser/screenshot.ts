@@ -12,7 +12,7 @@ test('take the picture of the playground', async (t) => {
   await page
     .locator('.counters dd')
     .first()
-    .filter({ hasText: /^[5-9]\d$/ })
+    .filter({ hasText: /^([2-9]\d|\d{3})$/ })
     .waitFor();
   await click(page, 'Cut off the leader');
   await page.getByRole('button', { name: 'Watch the client' }).waitFor();
