@@ -48,7 +48,12 @@ async function ioredisCode(compiled: string, options: Options, entry: string): P
   const withPolyfills: Plugin = {
     name: 'with polyfills',
     setup: ({ onLoad, onResolve }) => {
-      onResolve({ filter: /^node:(buffer|events)$/ }, ({ path }) => ({ path, external: true }));
+      onResolve({ filter: /^node:events$/ }, ({ path }) => ({ path, external: true }));
+      // ioredis checks replies against the global, which may be another copy than the module's.
+      onResolve({ filter: /^node:buffer$/ }, ({ path }) => ({ path, namespace: 'global' }));
+      onLoad({ filter: /./, namespace: 'global' }, () => ({
+        contents: 'const own = Buffer; export { own as Buffer };',
+      }));
       onLoad({ filter: /[\\/]node[\\/]timers\.js$/ }, () => ({
         contents: `export * from ${JSON.stringify(timers)};`,
       }));

@@ -22,6 +22,7 @@ function aliasOf(names, file) {
 export function starling() {
   const alias = [
     aliasOf('ioredis|starling/ioredis', 'ioredis-browser.js'),
+    aliasOf('buffer', 'vite-buffer.cjs'),
     aliasOf('crypto', 'vite-crypto.js'),
     aliasOf(absent, 'vite-absent.cjs'),
   ];
@@ -43,8 +44,12 @@ export declare function starling(): { name: string };
 /** A CommonJS module can be asked for any export. These are the two that ioredis calls. */
 const absent = 'module.exports = { channel() {}, isIP: () => 0 };\n';
 
+/** The polyfill lacks `constants`, which a pipeline reads. The limit is V8's lowest. */
+const buffer = 'module.exports = { Buffer, constants: { MAX_STRING_LENGTH: 2 ** 28 - 16 } };\n';
+
 export const viteFiles: Readonly<Record<string, string>> = {
   'vite.js': plugin,
   'vite.d.ts': types,
+  'vite-buffer.cjs': buffer,
   'vite-absent.cjs': absent,
 };

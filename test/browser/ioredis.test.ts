@@ -49,10 +49,10 @@ test('a page that Vite has built receives a Pub/Sub message', { skip }, async (t
   const built = names.map((name) => [name, readFileSync(join(project, 'dist', name), 'utf8')]);
   const url = await listen(t, withLibrary({ ...Object.fromEntries(built), 'empty.html': '' }));
   const page = await openPage(t, `${url}empty.html`);
-  page.setDefaultTimeout(120_000);
   const logged = page.waitForEvent('console', (it) => it.type() === 'log');
+  const failed = page.waitForEvent('pageerror', { timeout: 0 }).then(({ stack }) => stack, String);
   await page.goto(url);
-  assert.equal((await logged).text(), 'hello');
+  assert.equal(await Promise.race([logged.then((it) => it.text()), failed]), 'hello');
 });
 
 test("ioredis and BullMQ pass their tests in Vitest's browser mode", { skip }, async (t) => {
