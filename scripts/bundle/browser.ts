@@ -101,7 +101,7 @@ export function forBrowsers(compiled: string, isAbsent = (_path: string): boolea
     target: browserTargets,
     format: 'iife',
     minify: true,
-    lineLimit: 500,
+    // No `lineLimit`: Vite indents the script, which changes a string that continues on a new line.
     banner: { js: '"use strict";' },
     inject: [standIn('globals.js')],
     plugins: [withoutNode],
