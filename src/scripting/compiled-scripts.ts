@@ -1,5 +1,5 @@
 /**
- * Decides which cached scripts keep their compiled code. That code is about 30 times as large as a
+ * Decides which cached scripts keep their compiled code. That code is 30 to 80 times as large as a
  * script's text, and clients may cache any number of scripts that they hardly ever run. A script
  * without code is compiled again when it is next run.
  *
@@ -16,8 +16,11 @@ import type { LuaFunction } from '../lua/value.ts';
 /** An application with no more scripts than this never has one compiled twice. */
 const recentScriptsMax = 100;
 const frequentRunsMin = 2;
-/** Estimates for a script's code, and for each script that shares the code of a template. */
-const codeBytes = { base: 4000, perCharacter: 20, shared: 500 };
+/**
+ * Estimates for a script's code, and for each script that shares the code of a template. The rate
+ * is that of short statements without comments, because too low an estimate would fill the heap.
+ */
+const codeBytes = { base: 4000, perCharacter: 80, shared: 500 };
 
 export interface Compilable {
   /** The source code without the shebang. */
