@@ -42,9 +42,10 @@ export function contentOf(ctx: Context, entry: IndexEntry): SearchIndex | undefi
   // expired keys, which has to happen anyway.
   const unblockableMax =
     entry.content !== undefined && entry.scan === undefined ? Infinity : unblockableKeysMax;
+  const bytesBefore = entry.content?.bytes ?? 0;
   const content = indexer.complete(entry, deniesBlocking ? unblockableMax : immediateKeysMax);
   if (content !== undefined) return content;
-  checkBuildContinues(ctx.engine, entry);
+  checkBuildContinues(ctx.engine, entry, (entry.content?.bytes ?? 0) - bytesBefore);
   if (deniesBlocking) {
     const { name } = entry.definition;
     const state = entry.purge === undefined ? 'built' : 'dropped';

@@ -16,9 +16,10 @@ const excessBytesMax = 16 * 1024 * 1024;
 /** `waits`: a snapshot or eviction must catch up first. `stopped`: only an operator can help. */
 type BuildRoom = 'fits' | 'waits' | 'stopped';
 
-export function buildRoom(engine: BuildRoomEngine, entry: IndexEntry): BuildRoom {
+export function buildRoom(engine: BuildRoomEngine, entry: IndexEntry, grownBytes = 0): BuildRoom {
   if (entry.content === undefined || entry.scan === undefined) return 'fits';
-  if (exceedsLimit(engine, entry)) return engine.memoryLimit.canFree ? 'waits' : 'stopped';
+  if (exceedsLimit(engine, entry, grownBytes))
+    return engine.memoryLimit.canFree ? 'waits' : 'stopped';
   return engine.gates.isOn('snapshot') ? 'waits' : 'fits';
 }
 
@@ -37,7 +38,11 @@ export function exceedsLimit(
 }
 
 /** A query would otherwise wait forever. */
-export function checkBuildContinues(engine: BuildRoomEngine, entry: IndexEntry): void {
-  if (buildRoom(engine, entry) !== 'stopped') return;
+export function checkBuildContinues(
+  engine: BuildRoomEngine,
+  entry: IndexEntry,
+  grownBytes = 0,
+): void {
+  if (buildRoom(engine, entry, grownBytes) !== 'stopped') return;
   fail(`OOM Index ${entry.definition.name} cannot be built when used memory > 'maxmemory'`);
 }
