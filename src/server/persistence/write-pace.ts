@@ -147,7 +147,8 @@ export class WritePace {
     return (
       'Memory is near its limit. Slowing writes until the snapshot is written. ' +
       `${used} of ${limit} MB are in use, ${Math.min(own, used)} MB by this process. ` +
-      'Add memory, or set snapshot-write-pacing to no.'
+      'Add memory. With snapshot-write-pacing no, writes do not wait, ' +
+      'but saves can fail and then cause MISCONF errors.'
     );
   }
 
