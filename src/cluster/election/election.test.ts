@@ -151,3 +151,21 @@ test('a sibling gets no vote while the first candidate may have won unnoticed', 
   lab.run(nodeTimeoutMs);
   assert.ok(e.cluster.myself.isReplica);
 });
+
+test('the retry of a manual failover does not win just before the primary resumes writes', () => {
+  for (const [votesAfterMs, wins] of [
+    [3000, true],
+    [4800, false],
+  ] as const) {
+    const { lab, nodes } = found('d');
+    const [, b, , d] = nodes;
+    // The first round gets only the vote of node a. Node b answers the second one late.
+    lab.cuts.add('db').add('dc');
+    lab.input(d, () => d.cluster.operator.failOver('plain'));
+    lab.run(500);
+    lab.cuts.delete('db');
+    lab.pause(b, votesAfterMs - 500);
+    lab.run(1000);
+    assert.equal(d.cluster.myself.isPrimary, wins);
+  }
+});

@@ -21,7 +21,14 @@ import { assert } from '../../base/assert.ts';
 import { candidacies, marks } from '../bus/packet.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterNode } from '../node.ts';
-import { goesFirst, hasSiblingAhead, ineligibilityOf, mayStand, rankOf } from './eligibility.ts';
+import {
+  goesFirst,
+  hasOlderSiblingBehind,
+  hasSiblingAhead,
+  ineligibilityOf,
+  mayStand,
+  rankOf,
+} from './eligibility.ts';
 import { ElectionLog } from './log.ts';
 import { ElectionQueue } from './queue.ts';
 import { electionMs, votePauseMs } from './voter.ts';
@@ -47,6 +54,7 @@ const rollbackRetryMs = 5000;
 interface Round {
   readonly epoch: number;
   readonly startMs: number;
+  readonly isRetry: boolean;
   readonly voters: Set<ClusterNode>;
   /** Keeps replicas that have collided from retrying together. */
   readonly jitterMs: number;
@@ -136,6 +144,9 @@ export class Election {
       return;
     }
     attempt.open = attempt.open.filter(({ startMs }) => nowMs - startMs <= electionMs(cluster));
+    // A retry must not move the win to the end of the primary's pause, where it would lose writes.
+    const isEnding = attempt.isManual && manual.isEnding;
+    if (isEnding) attempt.open = attempt.open.filter(({ isRetry }) => !isRetry);
     const won = attempt.open.findLast(({ voters }) => voters.size >= health.quorum);
     if (won !== undefined) {
       this.#win(won);
@@ -143,7 +154,7 @@ export class Election {
     }
     const { latest } = attempt;
     if (latest === undefined && !manual.mayStart) this.#delayIfRankWorsened(attempt);
-    if (nowMs >= this.#dueMs(attempt)) this.#begin(attempt);
+    if (nowMs >= this.#dueMs(attempt) && !(isEnding && latest !== undefined)) this.#begin(attempt);
     else if (latest === undefined) this.#log.report('delay');
     else this.#log.report(attempt.open.length > 0 ? 'votes' : 'expired', latest.voters.size);
   }
@@ -195,7 +206,9 @@ export class Election {
     if (attempt.isManual && !cluster.manual.mayStart) return Number.POSITIVE_INFINITY;
     const retryMs = latest === undefined ? 0 : latest.startMs + this.#backoffMs(latest, rounds);
     if (cluster.manual.mayStart) return Math.max(startMs, retryMs);
-    const { movedMs, position } = this.queue;
+    const { movedMs } = this.queue;
+    // A sibling that takes no turns would win with less data while we wait for ours.
+    const position = hasOlderSiblingBehind(cluster) ? 0 : this.queue.position;
     const siblingsMs = rankOf(cluster, mayStand) * rankMs;
     const readyMs = Math.max(startMs, Math.max(retryMs, this.#pauseEndMs, movedMs) + siblingsMs);
     return readyMs + position * Math.min(turnMs * 2 ** rounds, turnMsMax);
@@ -268,7 +281,16 @@ export class Election {
     const epoch = ++cluster.currentEpoch;
     const jitterMs = random.below(retryJitterMs);
     const voters = new Set<ClusterNode>();
-    const round = { epoch, startMs: nowMs, voters, jitterMs, hasRival: false, isOutdated: false };
+    const isRetry = attempt.rounds > 0;
+    const round = {
+      epoch,
+      startMs: nowMs,
+      isRetry,
+      voters,
+      jitterMs,
+      hasRival: false,
+      isOutdated: false,
+    };
     attempt.open.push(round);
     attempt.latest = round;
     attempt.rounds++;

@@ -49,6 +49,15 @@ export function hasSiblingAhead(cluster: Cluster): boolean {
   return siblingsOf(cluster).some((sibling) => mayStand(sibling) && sibling.offset > offset);
 }
 
+/** Returns true if a sibling with less data can stand, and runs Redis, Valkey or Starling 0.7. */
+export function hasOlderSiblingBehind(cluster: Cluster): boolean {
+  const { offset } = cluster.roles;
+  return siblingsOf(cluster).some((sibling) => {
+    const isOlder = sibling.candidacy === candidacies.unknown;
+    return isOlder && mayStand(sibling) && sibling.offset < offset;
+  });
+}
+
 /** Returns true unless we know that this replica is unreachable or ineligible. */
 export function mayStand(replica: ClusterNode): boolean {
   const isExcluded = replica.isPfailOrFail || replica.is(nodeFlags.noFailover);
