@@ -1,11 +1,11 @@
 /**
  * Measures how a cluster scales to 100, 300 and 1,000 nodes: each node's bus traffic and memory,
- * and the time until every slot is served again after one of three zones has gone silent. It runs the nodes'
- * state machines in virtual time, with 1 ms links and 10 ms fsyncs.
+ * and the time until every slot is served again after one of three zones has gone silent. It runs
+ * the nodes' state machines in virtual time, with 1 ms links and 10 ms fsyncs.
  *
  *   node scripts/run.js bench/cluster-size.ts [--node-timeout MS] [--no-failover] [SIZE...]
  *
- * 1,000 nodes take over ten minutes, and need NODE_OPTIONS=--max-old-space-size=8000.
+ * 1,000 nodes take about ten minutes, and need NODE_OPTIONS=--max-old-space-size=8000.
  *
  * (1) Half of the nodes are primaries, and the rest are their replicas.
  * (2) A node pings each node that it has not heard of for half the node timeout. Traffic is

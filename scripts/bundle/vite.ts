@@ -26,7 +26,8 @@ export function starling() {
     aliasOf('crypto', 'vite-crypto.js'),
     aliasOf(absent, 'vite-absent.cjs'),
   ];
-  const include = ['buffer', 'global', 'process'].map((it) => 'vite-plugin-node-polyfills/shims/' + it);
+  const shims = ['buffer', 'global', 'process'];
+  const include = shims.map((it) => 'vite-plugin-node-polyfills/shims/' + it);
   return {
     name: 'starling',
     config: () => ({ resolve: { alias }, optimizeDeps: { include } }),

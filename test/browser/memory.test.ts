@@ -53,7 +53,9 @@ async function generate(t: TestContext): Promise<{ path: string; sizes: number[]
   for (let at = 0; at < count; at += batchKeys) {
     const names = Array.from({ length: batchKeys }, (_, i) => keyAt(at + i).name);
     const measure = `local sizes = {}
-      for i, name in ipairs(ARGV) do sizes[i] = redis.call('MEMORY', 'USAGE', name, 'SAMPLES', 0) end
+      for i, name in ipairs(ARGV) do
+        sizes[i] = redis.call('MEMORY', 'USAGE', name, 'SAMPLES', 0)
+      end
       return table.concat(sizes, ' ')`;
     const reply = await client.run('EVAL', measure, '0', ...names);
     sizes.push(...String(reply).split(' ').map(Number));

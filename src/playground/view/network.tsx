@@ -1,4 +1,4 @@
-/** Draws what lies between the boxes of a deployment: the partition, the writes and the messages. */
+/** Draws what lies between a deployment's boxes: the partition, the writes and the messages. */
 import type { VNode } from 'preact';
 import { arrowBetween, type Box, type Point, routeBetween, zoneAround } from '../model/layout.ts';
 import type { Frame } from '../model/messages.ts';
@@ -51,7 +51,7 @@ export function Network(props: NetworkProps): VNode {
   );
 }
 
-/** An answer replaces its question, and pings give way to a vote. This leaves room for the labels. */
+/** An answer replaces its question, and pings give way to a vote. This leaves room for labels. */
 function shownSignals(signals: readonly Signal[]): Signal[] {
   const decisions = signals.filter(({ kind }) => !isPing(kind));
   const isBetween = (a: Signal, b: Signal): boolean =>
