@@ -26,7 +26,7 @@ export interface TypedCall {
   readonly hasChanged: boolean;
 }
 
-/** The clients whose latest server did not know checked calls. */
+/** The clients that have met a server which does not know checked calls. */
 const withOldServer = new WeakSet<object>();
 /** Each attempt can reach another server while a group is being upgraded. */
 const attemptsMax = 4;
@@ -59,7 +59,6 @@ export async function sendTyped(caller: Caller, call: TypedCall): Promise<unknow
         );
       }
       if (isChecked) withOldServer.add(client);
-      else withOldServer.delete(client);
       isChecked = !isChecked;
       continue;
     }

@@ -62,8 +62,14 @@ test('calls work on 0.7.0, and are checked after its upgrade', {
   assert.equal(await redis.get('k'), '5');
 
   await old.stop();
-  await start(moduleCode.incompatible, {});
+  const upgraded = await start(moduleCode.incompatible, {});
   await assert.rejects(first.set(['k'], [5, 3600]), /caller has version 1 .* server has version 2/);
   assert.equal(await second.set(['k'], [3600, 5]), 'OK');
   assert.equal(await redis.get('k'), '5');
+
+  // In a cluster that is being upgraded, the client's calls reach both kinds of server in turn.
+  await upgraded.stop();
+  await start(moduleCode.first, {});
+  await Promise.all([first.set(['k'], [6, 3600]), redis.set('k', 'later')]);
+  assert.equal(await redis.get('k'), 'later');
 });
