@@ -122,7 +122,7 @@ export abstract class Launch<Node extends Runtime> {
   /** The only exit of a start-up that has failed. */
   protected abort(failure: Failure): void {
     if (failure.message !== '') this.log.write('warning', failure.message);
-    this.releaseLauncher(failure);
+    this.releaseLauncher(new Failure(failure.code, this.log.latestWarning));
     this.options.platform.host.exit(1);
   }
 

@@ -27,6 +27,8 @@ export class LogLines {
   role: 'X' | 'C' | 'S' | 'M' = 'C';
   /** Warnings and lines with a topic, stored for the JOURNAL command. */
   readonly notes = new Notes();
+  /** The reason why a step of the start-up has failed, if that step has logged it. */
+  latestWarning = '';
   readonly #log: Log;
   readonly #clock: Clock;
   readonly #pid: number;
@@ -44,6 +46,7 @@ export class LogLines {
 
   write(level: LogLevel, message: string, topic?: LogTopic): void {
     const isWarning = level === 'warning';
+    if (isWarning) this.latestWarning = message;
     if (topic !== 'journaled' && (topic !== undefined || isWarning)) {
       this.notes.addLine({
         event: isWarning ? level : 'notice',

@@ -86,10 +86,10 @@ class ServerLaunch extends Launch<Server> {
       // From here on, clients can connect, but get no data.
       (done) => this.listenTcp(done),
       (done) => this.listenUnix(done),
-      always(() => this.createPidFile()),
       (done) => done(this.announce()),
       (done) => this.listenHttp(done),
       (done) => this.#joinBus(this.node, done),
+      always(() => this.createPidFile()),
       always(() => this.#initialize(this.node)),
       always(() => this.releaseLauncher()),
       always(() => this.#surveyDirectory(this.node)),

@@ -104,3 +104,14 @@ test('a launcher that is stopped leaves no daemon', async (t) => {
   assert.match(launcher.complaints, /The daemon was terminated by SIGTERM/);
   assert.ok(!existsSync(join(directory, 'pid')));
 });
+
+test('a daemon whose bus port is in use says so, and writes no PID file', async (t) => {
+  const directory = scratchDirectory(t);
+  const { port: busPort } = await startServer(t, []);
+  const cluster = ['--cluster-enabled', 'yes', '--cluster-port', `${busPort}`];
+  const args = ['--port', `${await freePort()}`, '--bind', '127.0.0.1', ...cluster, ...daemonArgs];
+  const launcher = new Program(t, args, { directory });
+  assert.equal((await launcher.end()).code, 1);
+  assert.match(launcher.complaints, new RegExp(`Can't daemonize: .*${busPort}`));
+  assert.ok(!existsSync(join(directory, 'pid')));
+});
