@@ -252,6 +252,7 @@ export class PrimaryStream {
       this.#refuse({ text: command, command: undefined, isTorn: false });
       return;
     }
+    session.lastCommand = command;
     this.#hasUnitWrite ||= command.isWrite;
     const { transaction } = session;
     if (transaction !== undefined && command.name !== 'exec' && command.name !== 'discard') {
