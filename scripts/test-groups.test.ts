@@ -26,7 +26,7 @@ test('the second tier has every file of the first', () => {
   );
 });
 
-test('CI runs every group that owns files or takes them over, except the soak tests', () => {
+test('CI runs every group that owns files or takes them over, except those for a release', () => {
   const read = (name: string) =>
     readFileSync(new URL(`../../.ci/${name}`, import.meta.url), 'utf8');
   const pipeline = read('run');
@@ -34,7 +34,8 @@ test('CI runs every group that owns files or takes them over, except the soak te
     RegExp(`${name}=\\(([^)]*)`).exec(pipeline)?.[1].split(/\s+/) ?? assert.fail(name);
   const occasional = read('occasional-steps.tsv').match(/^[\w-]+/gm) ?? [];
   const steps = [...listIn('general_steps'), ...occasional];
-  const owners = Object.keys(groups).filter((name) => !groups[name].repeats && name !== 'soak');
+  const isForRelease = (name: string): boolean => name === 'soak' || name === 'frameworks';
+  const owners = Object.keys(groups).filter((name) => !groups[name].repeats && !isForRelease(name));
   for (const name of [...owners, ...listIn('others'), ...occasional]) {
     assert(steps.includes(name), `${name} is not a step of .ci/run`);
     assert.match(pipeline, new RegExp(` tests ${name} \\d+ .* --${name}\\b`));

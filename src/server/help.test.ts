@@ -42,7 +42,9 @@ test('HELP matches Redis', () => {
   server.server.config.decide('enable-debug-command', 'yes');
   const client = server.connect();
   for (const [name, digest] of Object.entries(digests)) {
-    const lines = client.ask(name, 'HELP').split(/\r\n\+?/);
+    // MEMORY USAGE takes more samples than in Redis, and its help says so.
+    const text = client.ask(name, 'HELP').replace('(default: 2048,', '(default: 5,');
+    const lines = text.split(/\r\n\+?/);
     const [, head, ...rest] = lines.slice(0, -1);
     assert.match(head, new RegExp(`^${name} <subcommand> `));
     assert.deepEqual(rest.splice(-2), ['HELP', '    Print this help.']);
