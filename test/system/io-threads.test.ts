@@ -71,7 +71,7 @@ test('at the client limit, all clients are served and the server can save', {
 test('by default there are no I/O threads, and none are reported', async (t) => {
   const { port } = await startServer(t, ['--save', '', '--io-threads', '1']);
   const client = await Client.connect(t, port);
-  assert.doesNotMatch(await client.run('CLIENT', 'INFO'), /io-thread/);
+  assert.match(await client.run('CLIENT', 'INFO'), / io-thread=0 /);
   assert.match(await client.run('INFO'), /io_threads_active:0\r/);
 });
 
