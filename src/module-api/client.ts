@@ -1,7 +1,7 @@
 /** The typed client: one method for each command of a module, on top of a client library. */
 import type { Declaration, KeysOf, Module, Result, Values, WithBytes } from './definition.ts';
 import { ReplyError } from './definition.ts';
-import { type Request, senderOf, type Word } from './senders.ts';
+import { isClusterClient, type Request, senderOf, type Word } from './senders.ts';
 import { sendTyped } from './typed-call.ts';
 import { signedSuffix } from './typed-name.ts';
 
@@ -78,7 +78,13 @@ export function commandsOf<Defined extends { readonly name: string; readonly com
     throw new TypeError('commandsOf: the first argument must be a result of defineModule');
   }
   const { version = 1 } = module as { readonly version?: number };
-  const caller = { client, send: senderOf(client), module: module.name, version };
+  const caller = {
+    client,
+    send: senderOf(client),
+    isCluster: isClusterClient(client),
+    module: module.name,
+    version,
+  };
   const prefix = `${module.name}.`;
   const methods = Object.entries(module.commands).map(([name, declaration]) => {
     const method = async (keys: unknown = [], args: unknown = []): Promise<unknown> => {

@@ -53,6 +53,10 @@ export function senderOf(client: object): Send {
   );
 }
 
+export function isClusterClient(client: object): boolean {
+  return 'getSlotMaster' in client || Reflect.get(client, 'isCluster') === true;
+}
+
 /** Returns the arguments after the command's name, and the key that determines the slot. */
 function encode({ args, head, keys }: Request, prefix: Word = ''): { words: Word[]; key?: Word } {
   const prefixed = keys.map((key) =>
@@ -91,7 +95,7 @@ interface NodeRedis {
 /** Version 4 reads the first option, and later versions the second, in which 36 is `$`. */
 function nodeRedisSender(client: NodeRedis): Send {
   if (client.options?.legacyMode) return nodeRedisSender(client.v4);
-  const isCluster = 'getSlotMaster' in client;
+  const isCluster = isClusterClient(client);
   const isSentinel = 'getMasterNode' in client || 'release' in client;
   prefixOf(client);
   return (request) => {

@@ -4,6 +4,9 @@
  * (1) A call is sent again only after an error which proves that the command did not run.
  * (2) A server of 0.7.0 cannot load a command with `compatibleSince`, so it has an older version.
  *     Such a command is never sent unchecked.
+ * (3) A call that is sent again can be overtaken by the next command. In a cluster with both kinds
+ *     of server, that would happen at every change of shard. Once a server of 0.7.0 has run one of
+ *     its calls, a cluster client therefore sends what the client of 0.7.0 sends.
  */
 import { ReplyError } from './definition.ts';
 import type { Request, Send } from './senders.ts';
@@ -13,6 +16,7 @@ import { warnOfVersion } from './version-warning.ts';
 
 export interface Caller {
   readonly client: object;
+  readonly isCluster: boolean;
   readonly send: Send;
   readonly module: string;
   readonly version: number;
@@ -26,14 +30,19 @@ export interface TypedCall {
   readonly hasChanged: boolean;
 }
 
-/** The clients that have met a server which does not know checked calls. */
+/** The clients whose latest server did not know checked calls. */
 const withOldServer = new WeakSet<object>();
+/** The cluster clients of (3). */
+const withMixedCluster = new WeakSet<object>();
 /** Each attempt can reach another server while a group is being upgraded. */
 const attemptsMax = 4;
 
 export async function sendTyped(caller: Caller, call: TypedCall): Promise<unknown> {
   const { client, module, send, version } = caller;
   const { hasChanged, request } = call;
+  if (!hasChanged && withMixedCluster.has(client)) {
+    return resultOf(await send({ ...request, name: request.name + typedSuffix }));
+  }
   const unknown = `ERR unknown command '${request.name}`;
   for (let attempt = 1, isChecked = hasChanged || !withOldServer.has(client); ; attempt++) {
     let reply: unknown;
@@ -59,9 +68,11 @@ export async function sendTyped(caller: Caller, call: TypedCall): Promise<unknow
         );
       }
       if (isChecked) withOldServer.add(client);
+      else withOldServer.delete(client);
       isChecked = !isChecked;
       continue;
     }
+    if (!isChecked && caller.isCluster) withMixedCluster.add(client);
     const other = serverVersionOf(reply);
     if (other === undefined) return resultOf(reply);
     warnOfVersion(module, [version, other]);

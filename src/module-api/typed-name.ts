@@ -10,9 +10,7 @@
  *
  * (1) The name of a module command cannot contain a colon, so these names collide with none.
  * (2) Release 0.7.0 knows only `NAME:typed`, in any case. A client that has met such a server
- *     sends `NAME:Typed` from then on. A later server runs that too, because a call that is sent
- *     again can be overtaken by the next command. Only for a command with `compatibleSince` does it
- *     ask for the version.
+ *     sends `NAME:Typed`, which later servers refuse. It thereby notices an upgrade or a failover.
  */
 import type { Declaration } from './definition.ts';
 

@@ -3,15 +3,16 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Redis } from 'ioredis';
+import { Cluster, Redis } from 'ioredis';
 import { commandsOf, defineModule } from '../../src/module-api/index.ts';
 import { moduleCode } from '../system/module-releases.ts';
 import { freePort } from '../system/ports.ts';
-import { Program, scratchDirectory } from '../system/program.ts';
+import { Client, Program, scratchDirectory } from '../system/program.ts';
+import { until } from '../until.ts';
 
 const peer = process.env.STARLING_RELEASED_0_7 ?? process.env.STARLING_RELEASED;
 
-function limitOf(version: number, redis: Redis) {
+function limitOf(version: number, redis: Redis | Cluster) {
   const module = defineModule({
     name: 'limit',
     version,
@@ -62,14 +63,42 @@ test('calls work on 0.7.0, and are checked after its upgrade', {
   assert.equal(await redis.get('k'), '5');
 
   await old.stop();
-  const upgraded = await start(moduleCode.incompatible, {});
+  await start(moduleCode.incompatible, {});
   await assert.rejects(first.set(['k'], [5, 3600]), /caller has version 1 .* server has version 2/);
   assert.equal(await second.set(['k'], [3600, 5]), 'OK');
   assert.equal(await redis.get('k'), '5');
+});
 
-  // In a cluster that is being upgraded, the client's calls reach both kinds of server in turn.
-  await upgraded.stop();
-  await start(moduleCode.first, {});
-  await Promise.all([first.set(['k'], [6, 3600]), redis.set('k', 'later')]);
-  assert.equal(await redis.get('k'), 'later');
+test('in a cluster with a shard of each release, later commands do not overtake typed calls', {
+  skip: !peer && 'needs STARLING_RELEASED',
+}, async (t) => {
+  const nodes: { readonly client: Client; readonly port: number; readonly busPort: number }[] = [];
+  for (const launch of [{ peer, launcher: [process.execPath] }, {}] as object[]) {
+    const [directory, port, busPort] = [scratchDirectory(t), await freePort(), await freePort()];
+    writeFileSync(join(directory, 'limit.cjs'), `module.exports = ${moduleCode.first};`);
+    const args = `--port ${port} --bind 127.0.0.1 --loadmodule ./limit.cjs --cluster-enabled yes`;
+    const words = [...args.split(' '), '--cluster-port', `${busPort}`];
+    await new Program(t, words, { directory, ...launch }).line('Ready to accept connections');
+    nodes.push({ client: await Client.connect(t, port), port, busPort });
+  }
+  const [old, upgraded] = nodes;
+  await old.client.run('CLUSTER', 'ADDSLOTSRANGE', '0', '8191');
+  await upgraded.client.run('CLUSTER', 'ADDSLOTSRANGE', '8192', '16383');
+  await upgraded.client.run('CLUSTER', 'MEET', '127.0.0.1', `${old.port}`, `${old.busPort}`);
+  for (const { client } of nodes) {
+    await until('the cluster is up', async () =>
+      /state:ok/.test(await client.run('CLUSTER', 'INFO')),
+    );
+  }
+  const cluster = new Cluster([{ host: '127.0.0.1', port: upgraded.port }]);
+  cluster.on('error', () => {});
+  t.after(() => cluster.disconnect());
+  const limit = limitOf(1, cluster);
+  // The key `b` is on the old shard, and `a` on the upgraded one.
+  await limit.set(['b'], [5, 3600]);
+  await assert.rejects(limit.absent(), /unknown command 'limit.absent:typed'/);
+  for (const key of 'abab') {
+    await Promise.all([limit.set([key], [5, 3600]), cluster.set(key, 'later')]);
+    assert.equal(await cluster.get(key), 'later');
+  }
 });

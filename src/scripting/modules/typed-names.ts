@@ -58,16 +58,14 @@ export class TypedNames implements DerivedNames {
     for (const module of this.modules) {
       const command = module.commands.find((one) => one.name === name);
       if (command === undefined) continue;
+      if (sent.endsWith(uncheckedSuffix)) return { command: name, refusal: uncheckedRefusal };
       const refusal = (cause: string): string =>
         `WRONGVERSION '${name}' ${cause}: ${versionsOf(signature, module)}`;
       if (signature !== undefined && !haveSameKeys(signature, command)) {
         return { refusal: refusal('is declared with other keys') };
       }
       const cause = causeOfMismatch(signature, command, module.version);
-      if (cause !== undefined) {
-        const canState = sent.endsWith(uncheckedSuffix);
-        return { command: name, refusal: canState ? uncheckedRefusal : refusal(cause) };
-      }
+      if (cause !== undefined) return { command: name, refusal: refusal(cause) };
       const isSame = signature === undefined || signature.version === module.version;
       return isSame ? { command: name } : { command: name, version: module.version };
     }
