@@ -16,11 +16,8 @@ import type { LuaFunction } from '../lua/value.ts';
 /** An application with no more scripts than this never has one compiled twice. */
 const recentScriptsMax = 100;
 const frequentRunsMin = 2;
-/**
- * Estimates for a script's code, and for each script that shares the code of a template. The rate
- * is that of short statements without comments, because too low an estimate would fill the heap.
- */
-const codeBytes = { base: 4000, perCharacter: 80, shared: 500 };
+/** Estimates for a script's code, and for each script that shares the code of a template. */
+const codeBytes = { base: 4000, perCharacter: 20, perToken: 180, shared: 500 };
 
 export interface Compilable {
   /** The source code without the shebang. */
@@ -74,7 +71,7 @@ export class CompiledScripts {
 
   /** Counts a script in or out, and returns the memory that this takes or frees. */
   #count({ body, main }: Compilable, change: 1 | -1): number {
-    const bytes = codeBytes.base + codeBytes.perCharacter * body.length;
+    const bytes = codeBytesOf(body);
     const code = main?.code;
     if (code?.chunk.isTemplate !== true) return bytes;
     // Each script has its own literals, which can be as long as its text.
@@ -86,4 +83,13 @@ export class CompiledScripts {
     else this.#templates.set(code, template);
     return wasUnused || template.scripts === 0 ? ownBytes + template.bytes : ownBytes;
   }
+}
+
+/** Short statements without comments produce far more code than their length suggests. */
+function codeBytesOf(body: string): number {
+  const token = /(--\[\[[\s\S]*?(?:\]\]|$)|--.*)|\w+|\S/g;
+  let tokens = 0;
+  for (const [, comment] of body.matchAll(token)) if (comment === undefined) tokens++;
+  const { base, perCharacter, perToken } = codeBytes;
+  return base + Math.max(perCharacter * body.length, perToken * tokens);
 }

@@ -173,7 +173,7 @@ test('of many scripts, only the recent and the frequent ones keep their code', (
   // The test server's heap has room for the code of only some of the frequent scripts.
   run(400);
   const kept = compiled().length;
-  assert.ok(kept > 250 && kept < 350, `${kept}`);
+  assert.ok(kept > 250 && kept < 400, `${kept}`);
   const first = cache.find(shas[0])?.main;
   for (let round = 0; round < 3; round++) run(400);
   assert.ok(first !== undefined && cache.find(shas[0])?.main === first, 'a busy script stays');
