@@ -21,8 +21,6 @@ import type { BusLink, ClusterNode } from './node.ts';
 
 /** Upper bound on the primary's write pause, in multiples of the failover timeout. */
 const pauseTimeouts = 2;
-/** The share of the failover timeout that a winner's announcement may need to reach the primary. */
-const endShare = 0.25;
 
 export type FailoverForm = 'plain' | 'force' | 'takeover';
 
@@ -47,12 +45,6 @@ export class ManualFailover {
   /** Whether the replica may request votes. */
   get mayStart(): boolean {
     return this.isRunning && this.#mayStart;
-  }
-
-  /** Whether the primary might resume writes before it learns of an election that is won now. */
-  get isEnding(): boolean {
-    const { nowMs, settings } = this.#cluster;
-    return this.isRunning && this.#untilMs - nowMs < endShare * settings.manualFailoverMs;
   }
 
   /** Whether the replica is waiting to reach the paused primary's offset. */

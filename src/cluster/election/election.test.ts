@@ -54,7 +54,13 @@ function awaitRefusal(lab: Lab): void {
 
 test('a replica that got a vote but lost gets that vote again within seconds', () => {
   const { lab, nodes } = found('d');
-  wasteVote(lab);
+  const isLogged = (text: string): boolean => lab.lines.some((line) => line.includes(text));
+  lab.kill(nodes[0]);
+  for (let ms = 0; ms < 2 * nodeTimeoutMs && !isLogged('election delayed'); ms += 100) lab.run(100);
+  lab.cuts.add('dc');
+  lab.run(1100);
+  lab.cuts.clear();
+  assert.ok(isLogged('b: Failover auth granted to d') && nodes[3].cluster.myself.isReplica);
   const waitedMs = awaitLeader(lab, nodes.slice(3));
   assert.ok(waitedMs < 2500, `${waitedMs} ms`);
 });
@@ -152,20 +158,14 @@ test('a sibling gets no vote while the first candidate may have won unnoticed', 
   assert.ok(e.cluster.myself.isReplica);
 });
 
-test('the retry of a manual failover does not win just before the primary resumes writes', () => {
-  for (const [votesAfterMs, wins] of [
-    [3000, true],
-    [4800, false],
-  ] as const) {
-    const { lab, nodes } = found('d');
-    const [, b, , d] = nodes;
-    // The first round gets only the vote of node a. Node b answers the second one late.
-    lab.cuts.add('db').add('dc');
-    lab.input(d, () => d.cluster.operator.failOver('plain'));
-    lab.run(500);
-    lab.cuts.delete('db');
-    lab.pause(b, votesAfterMs - 500);
-    lab.run(1000);
-    assert.equal(d.cluster.myself.isPrimary, wins);
-  }
+test('a manual failover requests votes only once', () => {
+  const { lab, nodes } = found('d');
+  const d = nodes[3];
+  lab.cuts.add('db').add('dc');
+  lab.input(d, () => d.cluster.operator.failOver('plain'));
+  lab.run(500);
+  lab.cuts.clear();
+  lab.run(d.cluster.settings.manualFailoverMs);
+  assert.equal(lab.lines.filter((line) => line.includes('Starting a failover election')).length, 1);
+  assert.ok(d.cluster.myself.isReplica);
 });

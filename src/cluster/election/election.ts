@@ -9,7 +9,8 @@
  * (1) Votes count for their own round, until it expires. A retry that comes too early, as on a slow
  *     disk, therefore loses nothing.
  * (2) A replica retries early only if no sibling with more data can stand. A retry must not help it
- *     to beat that sibling.
+ *     to beat that sibling. A manual failover does not retry early either: on a slow disk, that
+ *     could delay the win until the primary has resumed writes.
  * (3) A voter that has voted for us refuses our siblings. We withdraw from all rounds when we no
  *     longer want to win them, and announce that, so that the siblings need not wait.
  * (4) Redis, Valkey 8.0 and Starling 0.7 also refuse the replica that they have just voted for.
@@ -54,7 +55,6 @@ const rollbackRetryMs = 5000;
 interface Round {
   readonly epoch: number;
   readonly startMs: number;
-  readonly isRetry: boolean;
   readonly voters: Set<ClusterNode>;
   /** Keeps replicas that have collided from retrying together. */
   readonly jitterMs: number;
@@ -144,9 +144,6 @@ export class Election {
       return;
     }
     attempt.open = attempt.open.filter(({ startMs }) => nowMs - startMs <= electionMs(cluster));
-    // A retry must not move the win to the end of the primary's pause, where it would lose writes.
-    const isEnding = attempt.isManual && manual.isEnding;
-    if (isEnding) attempt.open = attempt.open.filter(({ isRetry }) => !isRetry);
     const won = attempt.open.findLast(({ voters }) => voters.size >= health.quorum);
     if (won !== undefined) {
       this.#win(won);
@@ -154,7 +151,7 @@ export class Election {
     }
     const { latest } = attempt;
     if (latest === undefined && !manual.mayStart) this.#delayIfRankWorsened(attempt);
-    if (nowMs >= this.#dueMs(attempt) && !(isEnding && latest !== undefined)) this.#begin(attempt);
+    if (nowMs >= this.#dueMs(attempt)) this.#begin(attempt);
     else if (latest === undefined) this.#log.report('delay');
     else this.#log.report(attempt.open.length > 0 ? 'votes' : 'expired', latest.voters.size);
   }
@@ -222,8 +219,8 @@ export class Election {
       2 * electionMs(cluster),
       dataState.isPrimaryRolledBack ? rollbackRetryMs : Number.POSITIVE_INFINITY,
     );
-    const isBehind = !manual.mayStart && hasSiblingAhead(cluster);
-    if (!round.isOutdated && (isBehind || !this.#hearsVoters(round))) return longestMs;
+    const mayRetry = !manual.mayStart && !hasSiblingAhead(cluster) && this.#hearsVoters(round);
+    if (!mayRetry && !round.isOutdated) return longestMs;
     const hasConflict = round.isOutdated || this.#isContested(round);
     const grownMs = (hasConflict ? answerMs : unansweredMs) * 2 ** (rounds - 1);
     if (this.#allVoteAgain) return Math.min(grownMs, backoffMsMax) + round.jitterMs;
@@ -281,16 +278,7 @@ export class Election {
     const epoch = ++cluster.currentEpoch;
     const jitterMs = random.below(retryJitterMs);
     const voters = new Set<ClusterNode>();
-    const isRetry = attempt.rounds > 0;
-    const round = {
-      epoch,
-      startMs: nowMs,
-      isRetry,
-      voters,
-      jitterMs,
-      hasRival: false,
-      isOutdated: false,
-    };
+    const round = { epoch, startMs: nowMs, voters, jitterMs, hasRival: false, isOutdated: false };
     attempt.open.push(round);
     attempt.latest = round;
     attempt.rounds++;
