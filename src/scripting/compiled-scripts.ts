@@ -17,7 +17,7 @@ import type { LuaFunction } from '../lua/value.ts';
 const recentScriptsMax = 100;
 const frequentRunsMin = 2;
 /** Estimates for a script's code, and for each script that shares the code of a template. */
-const codeBytes = { base: 4000, perCharacter: 20, perToken: 180, shared: 500 };
+const codeBytes = { base: 4000, perCharacter: 20, perToken: 120, shared: 500 };
 
 export interface Compilable {
   /** The source code without the shebang. */
