@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { playSeed } from '../harness/topology.ts';
 import { type Conditions, goodConditions } from './conditions.ts';
+import { migrateWhileSyncing } from './replication-scripts.ts';
+import { ConditionsStage } from './stage.ts';
 import { lastingConditions } from './topology.ts';
 
 const cases: readonly (readonly [sentence: string, profile: string, Partial<Conditions>])[] = [
@@ -27,4 +29,10 @@ for (const [sentence, profile, bad] of cases) {
 
 test('a slot migration completes although its last exchange takes over a second', () => {
   assert.deepEqual(playSeed(lastingConditions, 77_458_328, 'slot-migration').violations, []);
+});
+
+test('a slot migration completes although the target waits for an fsync after every write', () => {
+  const conditions = { ...goodConditions, syncMs: 300 };
+  const scenario = { ...lastingConditions.draw(1, 'slot-migration'), conditions };
+  assert.deepEqual(new ConditionsStage(scenario, migrateWhileSyncing).play().violations, []);
 });

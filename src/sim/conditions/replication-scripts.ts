@@ -3,6 +3,7 @@ import { latin1Bytes } from '../../base/bytes.ts';
 import { keySlot } from '../../base/crc16.ts';
 import { startSentinel } from '../../server/sentinel/startup.ts';
 import { ServerMember } from '../harness/member.ts';
+import { RequestClient } from '../request-client.ts';
 import { serverPort } from '../simulation.ts';
 import { type ConditionsStage, megabyte, type Script } from './stage.ts';
 
@@ -72,6 +73,24 @@ export const replicationScripts = {
   },
 } satisfies Record<string, Script>;
 
+/** Not a profile, because a new one would change the scenarios of all recorded seeds. */
+export function migrateWhileSyncing(stage: ConditionsStage): void {
+  const [source, target] = formCluster(stage, 3, [
+    '--appendonly',
+    'yes',
+    '--appendfsync',
+    'always',
+  ]);
+  const client = new RequestClient(stage.world.addMachine('writer').boot());
+  const write = (): void => client.ask(source.machine.address, ['INCR', '{b}n'], write);
+  write();
+  const slot = keySlot(latin1Bytes('b'), 0, 1);
+  const range = ['SLOTSRANGE', slot, slot, 'NODE', idOf(stage, target)];
+  stage.ask(source, ['CLUSTER', 'MIGRATESLOTS', ...range]);
+  const isDone = () => source.machine.lines.some((line) => line.includes('ends: success'));
+  stage.within('the migration', { ms: 500, roundTrips: 30, syncs: 60 }, isDone);
+}
+
 export function startServer(
   stage: ConditionsStage,
   name: string,
@@ -97,9 +116,13 @@ export function startMonitor(stage: ConditionsStage, name: string, host: string)
 }
 
 /** The first three nodes get the slots. */
-function formCluster(stage: ConditionsStage, size: number): ServerMember[] {
+function formCluster(
+  stage: ConditionsStage,
+  size: number,
+  more: readonly string[] = [],
+): ServerMember[] {
   const nodes = Array.from({ length: size }, (_, i) =>
-    startServer(stage, `n${i + 1}`, ['--cluster-enabled', 'yes']),
+    startServer(stage, `n${i + 1}`, ['--cluster-enabled', 'yes', ...more]),
   );
   const firstSlots = [0, 5461, 10_923, 16_384];
   for (const [i, node] of nodes.entries()) {

@@ -36,6 +36,12 @@ const connectMsMax = 5000;
 const caughtUpRoundTripUs = 2000;
 const moreUs = 100;
 const moreShare = 1 / 8;
+/**
+ * A lag that has stopped shrinking, such as one fsync of the target's AOF, would not make the pause
+ * any shorter later. Each such round trip raises the threshold by `moreShare` of itself, up to
+ * this.
+ */
+const steadyLagUsMax = 1_000_000;
 
 /** Receives the events of an export and passes them to the cluster state machine. */
 export interface ExportListener {
@@ -79,6 +85,8 @@ export class ExportEnd {
   #markedUs = 0;
   /** The round trip of the first mark, which precedes all data. */
   #idleUs = 0;
+  #previousUs = Number.POSITIVE_INFINITY;
+  #steadyLagUs = 0;
 
   constructor(server: Server, job: SlotJob, listener: ExportListener) {
     this.#server = server;
@@ -270,7 +278,12 @@ export class ExportEnd {
     if (!this.#sendsMarksBack) this.#idleUs = roundTripUs;
     this.#sendsMarksBack = true;
     if (!this.#isAwaited) return;
-    const growthUs = ++this.#marks * Math.max(moreUs, moreShare * this.#idleUs);
+    if (roundTripUs > (1 - moreShare) * this.#previousUs) {
+      this.#steadyLagUs = Math.min(this.#steadyLagUs + moreShare * roundTripUs, steadyLagUsMax);
+    }
+    this.#previousUs = roundTripUs;
+    const markedUs = ++this.#marks * Math.max(moreUs, moreShare * this.#idleUs);
+    const growthUs = Math.max(markedUs, this.#steadyLagUs);
     if (roundTripUs <= this.#idleUs + caughtUpRoundTripUs + growthUs) this.#caughtUp();
     else this.#mark();
   }
