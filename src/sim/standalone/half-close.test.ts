@@ -147,7 +147,9 @@ for (const threads of ['1', '3']) {
   it('requests that are delayed during start-up still run', () => {
     const shard = shardOf(5, ['primary'], []);
     shard.advance(1000);
-    shard.server(shard.machines[0]).clients.early.begin();
+    const { early } = shard.server(shard.machines[0]).clients;
+    early.begin();
+    early.startTimeout();
     const { client } = halfClosed(shard, ['INCR', 'n'], ['INCR', 'n'], ['BLPOP', 'list', 0]);
     shard.advance(50);
     assert.deepEqual([client.replies, client.isLost], [[], false]);
