@@ -19,6 +19,21 @@ const frequentRunsMin = 2;
 /** Estimates for a script's code, and for each script that shares the code of a template. */
 const codeBytes = { base: 4000, perCharacter: 20, perToken: 120, shared: 500 };
 
+/** Finds tokens closely enough for an estimate, in linear time. The first group is a comment. */
+const tokenPattern = new RegExp(
+  [
+    /(--\[\[[\s\S]*?(?:\]\]|$)|--.*)/,
+    /\[\[[\s\S]*?(?:\]\]|$)/,
+    // The bound on escapes keeps the matcher's stack small.
+    /"(?:[^"\\\n]+|\\.){0,50000}"?/,
+    /'(?:[^'\\\n]+|\\.){0,50000}'?/,
+    /\w+|\S/,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'g',
+);
+
 export interface Compilable {
   /** The source code without the shebang. */
   readonly body: string;
@@ -87,9 +102,8 @@ export class CompiledScripts {
 
 /** Short statements without comments produce far more code than their length suggests. */
 function codeBytesOf(body: string): number {
-  const token = /(--\[\[[\s\S]*?(?:\]\]|$)|--.*)|\w+|\S/g;
   let tokens = 0;
-  for (const [, comment] of body.matchAll(token)) if (comment === undefined) tokens++;
+  for (const [, comment] of body.matchAll(tokenPattern)) if (comment === undefined) tokens++;
   const { base, perCharacter, perToken } = codeBytes;
   return base + Math.max(perCharacter * body.length, perToken * tokens);
 }
