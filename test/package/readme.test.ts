@@ -75,4 +75,6 @@ test('each command of the README works', { skip: process.platform === 'win32' },
     assert.equal(child.exitCode, isServer ? null : 0, `${line}\n${output}`);
     if (isServer) server = child;
   }
+  // A server does not exit if its directory has been removed, because its last save fails.
+  await stop();
 });
