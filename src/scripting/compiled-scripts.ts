@@ -22,16 +22,16 @@ const codeBytes = { base: 4000, perCharacter: 20, perToken: 120, shared: 500 };
 /** Finds tokens closely enough for an estimate, in linear time. The first group is a comment. */
 const tokenPattern = new RegExp(
   [
-    /(--\[\[[\s\S]*?(?:\]\]|$)|--.*)/,
-    /\[\[[\s\S]*?(?:\]\]|$)/,
+    /(--\[\[.*?(?:\]\]|$)|--[^\n]*)/,
+    /\[\[.*?(?:\]\]|$)/,
     // The bound on escapes keeps the matcher's stack small.
     /"(?:[^"\\\n]+|\\.){0,50000}"?/,
     /'(?:[^'\\\n]+|\\.){0,50000}'?/,
-    /\w+|\S/,
+    /\w+|[^ \t-\r]/,
   ]
     .map(({ source }) => source)
     .join('|'),
-  'g',
+  'gs',
 );
 
 export interface Compilable {
