@@ -48,7 +48,9 @@ export async function replication(trial: Trial): Promise<void> {
   await primary.run('CONFIG SET rdb-key-save-delay 100000 rdbcompression no');
   await replica.run(`REPLICAOF 127.0.0.1 ${primary.port}`);
   await replica.reports(/master_sync_in_progress:1/);
-  await primary.reports(/keys_processed:[1-9].*rdb_current_bgsave_time_sec:[1-9]/s);
+  await primary.reports(/keys_processed:[1-9]/);
+  // The sync's own duration is among the fields under test, so another one measures the wait.
+  await primary.reports(/ age=(?:[2-9]|\d\d)/, 'CLIENT LIST TYPE replica');
   await trial.look('a full sync has begun', both);
   await primary.repeat(64, () => ['SET', 'large', megabyte.slice(0, 65_536)]);
   await replica.reports(/mem_replica_full_sync_buffer:[2-9]\d{6}/);
