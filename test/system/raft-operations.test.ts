@@ -49,7 +49,9 @@ test('an operator can tell whether a member is safe to stop, and what happened',
 
   await kill(third);
   await until('no majority', async () => /^503 .*no majority/.test(await get(second, 'readyz')));
-  assert.match(cli('--cluster', 'journal', second.address).text, /CANNOT REACH A MAJORITY/);
+  await until('the journal has the loss of the majority', async () => {
+    return /CANNOT REACH A MAJORITY/.test(cli('--cluster', 'journal', second.address).text);
+  });
   assert.match(cli(...at, 'RAFT', 'STATUS').text, /^The group is NOT serving: .*no majority/);
 });
 
