@@ -497,6 +497,8 @@ export class Replication {
     this.savedPosition.updateResumePoint();
     this.checkFollowed();
     this.firstWrites.tick(this.startupData.isSettled);
+    // A replica can catch up in turns that add nothing to the stream.
+    if (this.history.backlog?.hasExcess === true) this.trimBacklog();
     const nowUs = this.#server.engine.monotonicUs();
     if (nowUs < this.#nextSecondUs) return;
     this.#nextSecondUs = nowUs + secondUs - 1;

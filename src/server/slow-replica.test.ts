@@ -21,3 +21,22 @@ test('a replica that reads slowly gets every byte of the stream as it was writte
   received += replica.heard();
   assert.equal(received, written);
 });
+
+test('what a stalled replica held is freed when it has caught up, without another write', () => {
+  const server = new TestServer({ 'repl-backlog-size': '16384' });
+  const { replication } = server.server;
+  replication.producer.ensureBacklog();
+  const replica = server.connect();
+  assert.match(replica.ask('PSYNC', replication.id, '1'), /^\+CONTINUE/);
+  replica.link.read(0);
+  const client = server.connect();
+  const heldBytes = (): number =>
+    Number(/repl_backlog_histlen:(\d+)/.exec(client.ask('INFO', 'replication'))?.[1]);
+  for (let i = 0; i < 100; i++) client.ask('SET', 'key', 'x'.repeat(40_000));
+  assert.ok(heldBytes() > 3_000_000);
+  replica.heard();
+  const { offset } = replication;
+  server.advance(200);
+  assert.equal(replication.offset, offset);
+  assert.ok(heldBytes() < 1_000_000);
+});
