@@ -229,12 +229,13 @@ interface ShownEvent {
 
 test('the timeline shows the events of all nodes, and who did not respond', async (t) => {
   const beganMs = Date.now();
-  const primary = await start(t);
+  const primary = await start(t, '--enable-debug-command', 'yes');
   const replica = await start(t, '--replicaof', `127.0.0.1 ${primary.port}`);
   await primary.client.run('CONFIG', 'SET', 'slowlog-log-slower-than', '0');
   await primary.client.run('SET', 'slow\xff', 'v');
   await primary.client.run('CONFIG', 'SET', 'slowlog-log-slower-than', '-1');
   await primary.client.run('SAVE');
+  await primary.client.run('DEBUG', 'SLEEP', '0.11');
   await replica.browser.ask('/api/login', { user: 'default', password: '' });
   const path = `/api/events?from=${beganMs}`;
   const find = async (): Promise<readonly ShownEvent[] | undefined> => {
@@ -251,6 +252,7 @@ test('the timeline shows the events of all nodes, and who did not respond', asyn
     );
     assert.ok(found, `${kind} ${text} at ${node} in ${JSON.stringify(events)}`);
   };
+  has('pause', /^the server was blocked for .* by debug/i, primary);
   has('config', /^CONFIG SET slowlog-log-slower-than 0$/, primary);
   has('slow', /ms: SET slow\xff v$/, primary);
   has('save', /^DB saved on disk$/, primary);

@@ -8,7 +8,7 @@
  *     `answerMsMax`, and those beyond `askedMax`, are reported as missing.
  */
 import { asciiLower } from '../../base/ascii.ts';
-import type { NodeEvent } from '../journal/events.ts';
+import { isFromFailoverJournal, type NodeEvent } from '../journal/events.ts';
 import {
   describeEvent,
   type EventKind,
@@ -105,7 +105,7 @@ function joined(
 ): Json {
   const own = collected.flatMap(({ events, from }) =>
     events
-      .filter(({ event }) => event === '')
+      .filter((event) => !isFromFailoverJournal(event))
       .map(({ atMs, kind, level, reason, text }) => ({
         at: atMs,
         node: endpointText(from.endpoint),
@@ -118,7 +118,7 @@ function joined(
   const addresses = new Map(names);
   const observedEvent = collected.flatMap(({ events, from }) => {
     addresses.set(from.id, endpointText(from.endpoint));
-    const noted = events.filter(({ event }) => event !== '');
+    const noted = events.filter(isFromFailoverJournal);
     // A node name that is not an ID of 40 hexadecimal digits is already an address.
     for (const { node } of noted) {
       if (!addresses.has(node) && !/^[\da-f]{40}$/.test(node)) addresses.set(node, node);

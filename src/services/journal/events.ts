@@ -22,6 +22,11 @@ export interface NodeEvent extends EventText {
   readonly detail: string;
 }
 
+/** Returns true for an event that other nodes may report too, and that has a template. */
+export function isFromFailoverJournal({ event }: { readonly event: string }): boolean {
+  return event !== '' && event !== 'blocked';
+}
+
 const slowMax = 1000;
 const wordsMax = 200;
 const secondMs = 1000;

@@ -6,6 +6,7 @@
 import { hostAndPort } from '../../raft/transport/address.ts';
 import type { Info } from '../../replies/info.ts';
 import type { Reply } from '../../resp/reply.ts';
+import { isFromFailoverJournal } from '../../services/journal/events.ts';
 import type { ObservedEvent } from '../../services/journal/timeline.ts';
 import type { Login } from '../client/login.ts';
 import { errorOf, NodeClient, textsOf } from '../client/node-client.ts';
@@ -34,7 +35,7 @@ export async function printRaftJournal(
     if (all === undefined) continue;
     responded++;
     // JOURNAL also lists events such as slow commands.
-    entries.push(...all.filter(({ event }) => event !== ''));
+    entries.push(...all.filter(isFromFailoverJournal));
   }
   const lines = timeline(entries, new Map());
   const who = responded < addresses.length ? `${responded} of ${addresses.length}` : responded;
