@@ -1,6 +1,10 @@
 /**
  * The embedded API's client returns bytes as a `Buffer`, which in a page is a stand-in of ours.
  * Test runners compare prototypes, so replies get the class that the manual promises.
+ *
+ * (1) Programs rely on the stand-in's `toString`, which decodes text, also for a part of a reply.
+ *     Each reply therefore has its methods as own properties. They are not enumerable, so
+ *     comparisons ignore them.
  */
 import type { BrowserConnection } from './index.ts';
 
@@ -18,8 +22,39 @@ export function withPlainBytes<Calls extends BinaryCalls>(calls: Calls): Calls {
 function plain(reply: unknown): never {
   if (Array.isArray(reply)) return reply.map(plain) as never;
   if (!(reply instanceof Uint8Array)) return reply as never;
-  return new Uint8Array(reply.buffer, reply.byteOffset, reply.length) as never;
+  return withMethods(new Uint8Array(reply.buffer, reply.byteOffset, reply.length)) as never;
 }
+
+function withMethods(bytes: Uint8Array): Uint8Array {
+  return Object.defineProperties(bytes, methods);
+}
+
+type Method = (this: Uint8Array, ...args: unknown[]) => unknown;
+
+function ofBuffer(name: string): Method {
+  return function (...args) {
+    const buffer = Buffer.from(this.buffer, this.byteOffset, this.length);
+    return Reflect.apply(Reflect.get(buffer, name), buffer, args);
+  };
+}
+
+/** For the methods whose result has the class of their receiver. */
+function deriving(name: string): Method {
+  return function (...args) {
+    return withMethods(Reflect.apply(Reflect.get(Uint8Array.prototype, name), this, args));
+  };
+}
+
+function described(names: string, methodOf: (name: string) => Method): PropertyDescriptorMap {
+  const flags = { configurable: true, writable: true };
+  return Object.fromEntries(names.split(' ').map((it) => [it, { value: methodOf(it), ...flags }]));
+}
+
+/** See (1). */
+const methods = {
+  ...described('toString latin1Slice latin1Write', ofBuffer),
+  ...described('slice subarray map filter', deriving),
+};
 
 function rethrow(error: Error & { replies?: unknown }): never {
   if (error.replies !== undefined) error.replies = plain(error.replies);
