@@ -6,6 +6,8 @@
  * (1) The aliases are absolute paths, because the importing library may not see this package.
  * (2) Vite reloads the page when it finds a dependency late, which fails a test in Vitest. The
  *     polyfills' globals are such dependencies, so the plugin announces them.
+ * (3) BullMQ loads ioredis with a `require` in an ES module. The development server resolves that,
+ *     but a build does so only with `transformMixedEsModules`.
  */
 
 const plugin = `import { fileURLToPath } from 'node:url';
@@ -28,9 +30,10 @@ export function starling() {
   ];
   const shims = ['buffer', 'global', 'process'];
   const include = shims.map((it) => 'vite-plugin-node-polyfills/shims/' + it);
+  const build = { commonjsOptions: { transformMixedEsModules: true } };
   return {
     name: 'starling',
-    config: () => ({ resolve: { alias }, optimizeDeps: { include } }),
+    config: () => ({ resolve: { alias }, optimizeDeps: { include }, build }),
   };
 }
 `;

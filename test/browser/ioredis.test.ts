@@ -41,9 +41,13 @@ function runIn(cwd: string, program: string, ...args: string[]): Promise<{ stdou
   return promisify(execFile)(process.execPath, [join(libraries, program), ...args], { cwd, env });
 }
 
-test('a page that Vite has built receives a Pub/Sub message', { skip }, async (t) => {
+/** BullMQ creates this client itself, with a `require` in an ES module. */
+const job = `import { Queue } from 'bullmq';
+await new Queue('q', { connection: { host: 'localhost', port: 7003 } }).add('job', {});`;
+
+test('a page that Vite has built adds a job and receives a message', { skip }, async (t) => {
   const html = '<script type="module" src="main.js"></script>';
-  const project = projectOf(t, { 'index.html': html, 'main.js': `import 'bullmq';\n${sample}` });
+  const project = projectOf(t, { 'index.html': html, 'main.js': `${job}\n${sample}` });
   await runIn(project, 'vite/bin/vite.js', 'build', '--assetsDir', '.', '--minify', 'false');
   const names = readdirSync(join(project, 'dist'));
   const built = names.map((name) => [name, readFileSync(join(project, 'dist', name), 'utf8')]);
@@ -63,5 +67,5 @@ test("ioredis and BullMQ pass their tests in Vitest's browser mode", { skip }, a
   });
   const options = ['--browser.headless', '--browser.api.host=127.0.0.1', '--testTimeout=60000'];
   const { stdout } = await runIn(project, 'vitest/vitest.mjs', 'run', ...options);
-  assert.match(stdout, /Tests +6 passed \(6\)/);
+  assert.match(stdout, /Tests +7 passed \(7\)/);
 });

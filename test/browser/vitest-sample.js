@@ -24,6 +24,15 @@ test('clients of one address share a server, in the order of their calls', async
   expect(() => serverOf(a)).toThrow('not available in a browser');
 });
 
+test('TLS is ignored', async () => {
+  const clients = [
+    new Redis('rediss://localhost'),
+    new Redis({ tls: {} }),
+    new Redis.Cluster([{ port: 6379 }], { redisOptions: { tls: {} } }),
+  ];
+  expect(await Promise.all(clients.map((it) => it.ping()))).toEqual(['PONG', 'PONG', 'PONG']);
+});
+
 test("ioredis-mock's data is stored before the first command", async () => {
   const scores = new Map([['m', { score: 2, value: 'm' }]]);
   const data = { text: 1, list: ['a'], set: new Set(['b']), hash: { f: 'v' }, scores, none: [] };
@@ -63,11 +72,15 @@ test('a subscriber of an opened database hears it, until it is closed', async ()
   await ended;
 });
 
-test('bytes are plain, and a dump fits into a Blob', async () => {
+test('bytes are plain but decode as text, and a dump fits into a Blob', async () => {
   const db = await open();
   const ab = new Uint8Array([97, 98]);
   await db.call('SET', 'key', 'ab');
-  expect(await db.callBuffer('GET', 'key')).toEqual(ab);
+  const bytes = await db.callBuffer('GET', 'key');
+  expect(bytes).toEqual(ab);
+  expect(bytes).toStrictEqual(ab);
+  const texts = [`${bytes}`, bytes.toString('hex'), bytes.subarray(1).toString('latin1')];
+  expect(texts).toEqual(['ab', '6162', 'b']);
   expect(await db.connection().transactionBuffer([['MGET', 'key']])).toEqual([[ab]]);
   const copy = await open({ rdb: new Blob([await db.dump()]) });
   expect(await copy.call('GET', 'key')).toBe('ab');
@@ -75,7 +88,7 @@ test('bytes are plain, and a dump fits into a Blob', async () => {
 
 test('a BullMQ worker processes a job', async () => {
   const connection = new Redis({ port: 7003, maxRetriesPerRequest: null });
-  const queue = new Queue('sums', { connection });
+  const queue = new Queue('sums', { connection: { port: 7003 } });
   const worker = new Worker('sums', async ({ data }) => data.a + data.b, { connection });
   const completed = nextEvent(worker, 'completed');
   await queue.add('sum', { a: 1, b: 2 });

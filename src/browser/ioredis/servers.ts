@@ -110,6 +110,8 @@ class PageServer {
     const options = { after, start: Promise.all([start, ready]) };
     const socket: InProcessSocket = new InProcessSocket(this.#network, address, options);
     this.#sockets.add(socket);
+    // As on Node.js, TLS is ignored. A client that asks for it waits for this event.
+    socket.once('connect', () => socket.emit('secureConnect'));
     return socket.once('close', () => this.#sockets.delete(socket));
   }
 
