@@ -342,9 +342,14 @@ function keyColumns(
           <Bytes of={row.name} max={160} />
         ),
     },
-    { title: 'Type', width: '7.4rem', cell: (row) => typeLabel(detail(row)?.type ?? '') },
+    {
+      title: 'Type',
+      width: '7.4rem',
+      isExtra: true,
+      cell: (row) => typeLabel(detail(row)?.type ?? ''),
+    },
     { title: 'Memory', width: '5.6rem', isNumber: true, cell: (row) => sizeOf(detail(row)) },
-    { title: 'TTL', width: '5.4rem', isNumber: true, cell: (row) => expiryOf(detail(row)) },
+    { title: 'TTL', width: '7.4rem', isNumber: true, cell: (row) => expiryOf(detail(row)) },
   ];
 }
 

@@ -98,8 +98,12 @@ export async function* measureKeys(options: MeasureOptions): AsyncGenerator<Step
 
 function checked(reply: Reply): Reply {
   const error = errorOf(reply);
-  if (error !== undefined) throw new Error(error);
-  return reply;
+  if (error === undefined) return reply;
+  if (!/^(?:NOPERM|ERR ACL failure)/.test(error)) throw new Error(error);
+  throw new Error(
+    'Measuring needs read access to all keys, and permission for EVAL_RO, SCAN, TYPE, PTTL and ' +
+      'MEMORY USAGE. This user lacks some of that.',
+  );
 }
 
 function unpack(facts: string, names: string): MeasuredKey[] {

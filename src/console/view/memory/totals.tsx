@@ -37,7 +37,7 @@ export function Totals({ breakdown, facet, filter }: TotalsProps): VNode {
       ...(isRest(total) ? { isDirect: true } : { [facet]: total.id }),
     });
   const labelOf = (total: Total): VNode | string => {
-    if (isRest(total)) return <i>{total.id === '' ? 'no prefix' : 'no longer prefix'}</i>;
+    if (isRest(total)) return <i>{total.id === '' ? 'no prefix' : 'other keys'}</i>;
     return facet === 'prefix' ? <Bytes of={total.id} max={160} /> : total.id;
   };
   return (
@@ -89,7 +89,7 @@ interface FilterProps {
 export function FilterBar({ change, filter }: FilterProps): VNode {
   const { database, isDirect, prefix = '', separator, ttl, type } = filter;
   const conditions: readonly (readonly [string | false | undefined, Partial<Filter>])[] = [
-    [isDirect && (prefix === '' ? 'No prefix' : 'No longer prefix'), { isDirect: false }],
+    [isDirect && (prefix === '' ? 'No prefix' : 'Other keys'), { isDirect: false }],
     [type, { type: undefined }],
     [ttl, { ttl: undefined }],
     [database && `Database ${database}`, { database: undefined }],
