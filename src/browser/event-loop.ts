@@ -12,6 +12,8 @@ import { nextTask } from './tasks.ts';
 const turnMsMax = 12;
 
 export class EventLoop implements Clock {
+  /** If this is set, the wall clock stands at that time. Timers still run. */
+  fixedMs: number | undefined;
   readonly #failed: (error: unknown) => void;
   readonly #timers = new Set<ReturnType<typeof setTimeout>>();
   #calls: (() => void)[] = [];
@@ -20,15 +22,13 @@ export class EventLoop implements Clock {
   #turnStartMs: number | undefined;
   #isStopped = false;
 
-  /**
-   * `failed` receives an exception of a callback. With `fixedMs`, only the wall clock stands still.
-   */
+  /** `failed` receives an exception of a callback. */
   constructor(failed: (error: unknown) => void, fixedMs?: number) {
     this.#failed = failed;
-    this.nowMs = () => fixedMs ?? Date.now();
+    this.fixedMs = fixedMs;
   }
 
-  readonly nowMs: () => number;
+  readonly nowMs = (): number => this.fixedMs ?? Date.now();
   readonly monotonicUs = (): number => Math.floor(performance.now() * 1000);
   readonly utcOffsetMs = (atMs: number): number => -new Date(atMs).getTimezoneOffset() * 60_000;
 

@@ -30,6 +30,8 @@ type Source = Uint8Array | Blob;
 export interface LocalOptions extends BrowserOptions {
   /** The time at which the wall clock stands still. */
   readonly clockMs?: number;
+  /** Returns the time at which it stands once an AOF is loaded, before anything can expire. */
+  readonly clockMsAfterAof?: (server: Server) => number;
 }
 
 const aofDirectory = '/appendonlydir';
@@ -190,7 +192,7 @@ export class LocalServer {
   }
 
   #launch(args: readonly string[]): Promise<void> {
-    const { clockMs, modules, onProgress, rdb } = this.#options;
+    const { clockMs, clockMsAfterAof, modules, onProgress, rdb } = this.#options;
     const report = (server: Server): void => {
       if (this.#server !== undefined || !rdb) return;
       const { loadedBytes, totalBytes } = server.loading;
@@ -212,6 +214,9 @@ export class LocalServer {
           report(server);
         },
         started: (server: Server) => {
+          if (clockMsAfterAof && this.file.format === 'aof') {
+            this.#loop.fixedMs = clockMsAfterAof(server);
+          }
           this.#server = server;
           if (rdb) queueMicrotask(() => onProgress?.(1));
           resolve();

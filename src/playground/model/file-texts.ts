@@ -1,6 +1,6 @@
 /** What the page says about a file that it has opened, or could not open. */
 import { bytes, day, grouped, timeOfDay } from '../../replies/units.ts';
-import type { LoadedFile, Opened } from './messages.ts';
+import type { LoadedFile, Opened, Selection } from './messages.ts';
 
 export interface NamedFile {
   readonly name: string;
@@ -22,31 +22,42 @@ export function loadedText({ keys }: Opened, { name, size }: NamedFile): string 
   return `Loaded ${keysOf(keys)} from ${name} (${bytes(size)}).`;
 }
 
+const timeText = (ms: number): string => `${day(ms)} ${timeOfDay(ms)}`;
+
 /** Returns the file's format, its writer and its date. */
-export function originText({ clockMs, format, head }: LoadedFile): string {
+export function originText({ clockMs, format, head, modifiedMs }: LoadedFile): string {
   const { rdbVersion, savedMs, writer } = head;
   const rdb = `RDB version ${rdbVersion}`;
   const aof = rdbVersion === 0 ? 'An AOF' : `An AOF that begins with a snapshot of ${rdb}`;
   const kind = `${format === 'aof' ? aof : rdb}${writer === '' ? '' : ` (${writer})`}`;
-  const time = `${day(clockMs)} ${timeOfDay(clockMs)}`;
+  const time = timeText(clockMs);
+  if (format === 'aof') {
+    const when = clockMs < modifiedMs ? `${time}, just before the first TTL ends` : 'that time';
+    const modified = timeText(modifiedMs);
+    return `${kind}, modified ${modified}. The clock stands at ${when}, so no key expires.`;
+  }
   return savedMs === 0
     ? `${kind}. It has no date, so the clock stands at its modification time, ${time}.`
     : `${kind}, saved ${time}. The clock stands at that time, so no key expires.`;
 }
 
-/** Returns what was left out of the file, or ''. */
-export function omissionText({ expiredKeys, format, head, unreadBytes }: LoadedFile): string {
+/** Returns what was left out or may be wrong, or ''. */
+export function warningText(loaded: LoadedFile, { ignored, is }: Selection): string {
+  const { clockMs, expiredKeys, format, head, modifiedMs, unreadBytes } = loaded;
   const tail = `Left out the last ${bytes(unreadBytes)} of the file`;
-  const omissions = [
+  const isRenamedBase = is === 'single file' && head.isAofBase && format === 'rdb';
+  const isClockEstimated = format === 'aof' && modifiedMs - clockMs >= 1000;
+  const warnings = [
     expiredKeys > 0 && `Left out ${keysOf(expiredKeys)} that had already expired at that time.`,
     unreadBytes > 0 && format === 'aof' && `${tail}: an incomplete command or transaction.`,
     unreadBytes > 0 && format === 'rdb' && `${tail}, which follow the end of the snapshot.`,
-    head.isAofBase &&
-      format === 'rdb' &&
-      'This is only the base of an AOF. For the later writes, choose it together with its ' +
-        '.incr.aof files.',
+    ignored.length > 0 && `Left out ${ignored.join(', ')}, which the manifest does not use.`,
+    (is === 'only a base' || isRenamedBase) &&
+      'This is only the base of an AOF. For the later writes, choose all files of its directory.',
+    is === 'unlisted parts' && 'A part may be missing. To check that, also choose the manifest.',
+    isClockEstimated && 'The time of the last write is unknown, so TTLs are approximate.',
   ];
-  return omissions.filter(Boolean).join(' ');
+  return warnings.filter(Boolean).join(' ');
 }
 
 export function memoryNote(file: LoadedFile | undefined): string {

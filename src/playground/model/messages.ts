@@ -11,6 +11,7 @@ import type { Signal } from './signals.ts';
 export type Caller = 'prompt' | 'browser';
 
 export type DatabaseRequest =
+  | { readonly is: 'select'; readonly files: readonly File[] }
   /** Without a file, the database gets the sample data. */
   | { readonly is: 'open'; readonly file: File | undefined }
   | { readonly is: 'run'; readonly caller: Caller; readonly commands: readonly string[][] };
@@ -28,6 +29,14 @@ export type KeptRun = Pick<Frame, 'isPlaying' | 'recording' | 'speed'>;
 
 export type Request = DatabaseRequest | DeploymentRequest;
 
+export interface Selection {
+  /** The chosen file, or the parts of an AOF, joined. */
+  readonly file: File;
+  readonly is: 'single file' | 'listed parts' | 'unlisted parts' | 'only a base';
+  /** The names of chosen data files that the manifest does not list. */
+  readonly ignored: readonly string[];
+}
+
 export interface Opened {
   readonly version: string;
   readonly keys: number;
@@ -42,6 +51,8 @@ export interface LoadedFile {
   readonly format: 'rdb' | 'aof';
   /** The time at which the server's clock stands. */
   readonly clockMs: number;
+  /** The file's modification time, or the date of its snapshot if that is later. */
+  readonly modifiedMs: number;
   /** The keys that had expired at that time, and were skipped. */
   readonly expiredKeys: number;
   /** The bytes at the end of the file that were left out. */
@@ -60,6 +71,8 @@ export interface FileHead {
 }
 
 export interface Results {
+  /** A string is the reason for a refusal. */
+  readonly select: Selection | string;
   readonly open: Opened;
   readonly run: readonly Reply[];
 }

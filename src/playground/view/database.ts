@@ -7,9 +7,8 @@ import { type CommandDoc, readDocs } from '../../console/model/command-docs.ts';
 import { sendCommandsWith } from '../../console/view/api.ts';
 import { textOf } from '../../console/view/hooks.ts';
 import { bytes } from '../../replies/units.ts';
-import { orderedParts } from '../model/aof-parts.ts';
-import { failureText } from '../model/file-texts.ts';
-import type { Opened } from '../model/messages.ts';
+import { failureText, warningText } from '../model/file-texts.ts';
+import type { Opened, Selection } from '../model/messages.ts';
 import { WorkerLink } from './worker-link.ts';
 
 /** The file and its data must both fit into the memory of one tab. */
@@ -21,6 +20,8 @@ export interface OpenDatabase extends Opened {
   readonly link: WorkerLink;
   /** Undefined for the sample data. */
   readonly file: File | undefined;
+  /** What was left out of the chosen files, or ''. */
+  readonly warning: string;
 }
 
 export interface DatabaseState {
@@ -45,11 +46,13 @@ export function useDatabase(): DatabaseState {
     links.next = undefined;
     setLoading(undefined);
   };
-  const adopt = (link: WorkerLink, opened: Opened, file: File | undefined): void => {
+  const adopt = (link: WorkerLink, opened: Opened, selection: Selection | undefined): void => {
+    const file = selection?.file;
+    const warning = selection && opened.loaded ? warningText(opened.loaded, selection) : '';
     links.current?.close();
     Object.assign(links, { current: link, next: undefined });
     sendCommandsWith((commands) => link.ask({ is: 'run', caller: 'browser', commands }));
-    setCurrent((old) => ({ ...opened, number: (old?.number ?? 0) + 1, link, file }));
+    setCurrent((old) => ({ ...opened, number: (old?.number ?? 0) + 1, link, file, warning }));
     setLoading(undefined);
     link.ask({ is: 'run', caller: 'browser', commands: [['COMMAND', 'DOCS']] }).then(
       ([reply]) => setDocs(readDocs(reply)),
@@ -58,41 +61,39 @@ export function useDatabase(): DatabaseState {
   };
   const open = (files?: readonly File[]): void => {
     cancel();
-    const parts = files && orderedParts(files);
-    const file = Array.isArray(parts) ? joined(parts) : undefined;
-    const refusal = typeof parts === 'string' ? parts : refusalOf(file);
-    setProblem(refusal);
-    if (refusal !== '') return;
-    setLoading(file && { file, share: 0 });
+    setProblem('');
+    setLoading(files && { file: files[0], share: 0 });
     const link = new WorkerLink((notice) => {
-      if (notice.is === 'progress' && file) setLoading({ file, share: notice.share });
+      if (notice.is === 'progress') setLoading((old) => old && { ...old, share: notice.share });
       else if (notice.is === 'failed' && link === links.current) setProblem(notice.why);
     });
     links.next = link;
-    link.ask({ is: 'open', file }).then(
-      (opened) => adopt(link, opened, file),
-      async (error: unknown) => {
-        const failure = file ? await failureOf(file, textOf(error)) : textOf(error);
-        if (link !== links.next) return;
-        cancel();
-        setProblem(failure);
-      },
-    );
+    const load = async (): Promise<void> => {
+      const selection = files && (await link.ask({ is: 'select', files }));
+      if (typeof selection === 'string') throw new Error(selection);
+      const file = selection?.file;
+      setLoading(file && { file, share: 0 });
+      adopt(link, await openIn(link, file), selection);
+    };
+    load().catch((error: unknown) => {
+      if (link !== links.next) return;
+      cancel();
+      setProblem(textOf(error));
+    });
   };
   useEffect(() => open(), []);
   return { current, loading, problem, docs, open, cancel };
 }
 
-function joined(parts: File[]): File {
-  if (parts.length === 1) return parts[0];
-  const { lastModified } = parts[parts.length - 1];
-  return new File(parts, parts[0].name.replace(/\.\d+\.base\..*/, ''), { lastModified });
-}
-
-function refusalOf(file: File | undefined): string {
-  if (file === undefined || file.size <= fileBytesMax) return '';
-  const sizes = `${bytes(file.size)}, and the playground opens at most ${bytes(fileBytesMax)}`;
-  return `${file.name} is too large: it has ${sizes}. Load it into a server instead.`;
+/** Rejects with a text for the visitor. */
+async function openIn(link: WorkerLink, file: File | undefined): Promise<Opened> {
+  if (file !== undefined && file.size > fileBytesMax) {
+    const sizes = `${bytes(file.size)}, and the playground opens at most ${bytes(fileBytesMax)}`;
+    throw new Error(`${file.name} is too large: it has ${sizes}. Load it into a server instead.`);
+  }
+  return link.ask({ is: 'open', file }).catch(async (error: unknown) => {
+    throw file ? new Error(await failureOf(file, textOf(error))) : error;
+  });
 }
 
 async function isGzip(file: File): Promise<boolean> {

@@ -6,7 +6,7 @@ import { Keys } from '../../console/view/keys.tsx';
 import { MayContext } from '../../console/view/may.ts';
 import { Failure, Loading } from '../../console/view/parts.tsx';
 import { bytes } from '../../replies/units.ts';
-import { loadedText, memoryNote, omissionText, originText } from '../model/file-texts.ts';
+import { loadedText, memoryNote, originText } from '../model/file-texts.ts';
 import type { LoadedFile } from '../model/messages.ts';
 import { type DatabaseState, fileBytesMax, type OpenDatabase } from './database.ts';
 
@@ -75,7 +75,7 @@ export function FileView({
             <span role="status">{current && summaryOf(current)}</span>
           )}
         </div>
-        {current?.loaded && !loading && <Origin file={current.loaded} />}
+        {current?.loaded && !loading && <Origin file={current.loaded} warning={current.warning} />}
         {problem !== '' && <Failure text={problem} />}
       </header>
       <MayContext.Provider value={mayAll}>
@@ -107,10 +107,10 @@ function Intro(): VNode {
   );
 }
 
-function Origin({ file }: { file: LoadedFile }): VNode {
+function Origin({ file, warning }: { file: LoadedFile; warning: string }): VNode {
   return (
     <p class="quiet origin">
-      {originText(file)} <span class="warn">{omissionText(file)}</span>
+      {originText(file)} <span class="warn">{warning}</span>
     </p>
   );
 }

@@ -9,8 +9,8 @@ import { type MeasureOptions, measureKeys } from '../../console/model/memory/mea
 import { bytesOf, listOf } from '../../replies/reply.ts';
 import { encodeRequest } from '../../resp/request-writer.ts';
 import { OwnRequests } from '../../server/own-requests.ts';
-import { orderedParts } from '../model/aof-parts.ts';
-import { failureText, omissionText, originText } from '../model/file-texts.ts';
+import { failureText, originText, warningText } from '../model/file-texts.ts';
+import { selectionOf } from './aof-parts.ts';
 import { Database } from './database.ts';
 
 const savedMs = Date.UTC(2021, 2, 4, 12);
@@ -25,26 +25,34 @@ async function dumpOf(...lines: string[]): Promise<Uint8Array> {
   return bytes;
 }
 
-async function open(t: TestContext, ...parts: (Uint8Array | string)[]) {
+function open(t: TestContext, ...parts: (Uint8Array | string)[]) {
+  return openFiles(t, fileOf('f', parts));
+}
+
+function fileOf(name: string, parts: (Uint8Array | string)[] = [], lastModified = 5): File {
+  return new File(parts as string[], name, { lastModified });
+}
+
+async function openFiles(t: TestContext, ...files: File[]) {
+  const selection = await selectionOf(files);
+  if (typeof selection === 'string') throw new Error(selection);
   const database = new Database(() => {});
   t.after(() => database.close());
-  const { keys, loaded } = await database.open(
-    new File(parts as string[], 'f', { lastModified: 5 }),
-  );
+  const { keys, loaded } = await database.open(selection.file);
   assert.ok(loaded !== undefined);
   const run: MeasureOptions['run'] = (commands) =>
     database.run(
       'browser',
       commands.map((words) => words.map(String)),
     );
-  return { keys, loaded, run };
+  return { keys, loaded, run, warning: warningText(loaded, selection) };
 }
 
 const sets = Array.from({ length: 500 }, (_, i) => encodeRequest(['SET', `k${i}`, 'v']));
 
 test('the clock stands at the date of the file, so an old cache keeps its keys', async (t) => {
-  const { keys, loaded, run } = await open(t, await dumpOf('SET page html PX 1500'));
-  assert.deepEqual([keys, loaded.clockMs, omissionText(loaded)], [1, savedMs, '']);
+  const { keys, loaded, run, warning } = await open(t, await dumpOf('SET page html PX 1500'));
+  assert.deepEqual([keys, loaded.clockMs, warning], [1, savedMs, '']);
   assert.match(originText(loaded), /^RDB version \d+ \(Redis [\d.]+\), saved 2021-03-0/);
   assert.deepEqual(await run([['PTTL', 'page']]), [1500]);
 });
@@ -65,26 +73,78 @@ slowTest('an AOF is loaded whole, and whatever is left out is reported', async (
     [[preamble, 'junk'], 1, /last 4 B .* follow the end/],
   ] as const;
   for (const [parts, expected, omission] of cases) {
-    const { keys, loaded, run } = await open(t, ...parts);
+    const { keys, run, warning } = await open(t, ...parts);
     assert.equal(keys, expected);
-    assert.match(omissionText(loaded), omission);
+    assert.match(warning, omission);
     assert.match(bytesOf((await run([['INFO', 'persistence']]))[0]), /aof_enabled:0/);
   }
 });
 
-test('the files of an AOF are put in order, and other selections are refused', () => {
-  const order = (names: string): unknown => {
-    const parts = orderedParts(names.split(' ').map((name) => ({ name })));
-    return typeof parts === 'string' ? 'refused' : parts.map(({ name }) => name).join(' ');
+const command = (line: string) => encodeRequest(line.split(' '));
+
+slowTest("an AOF's TTLs count from its last write, and a copy loses nothing", async (t) => {
+  const dayMs = 86_400_000;
+  const endMs = savedMs + dayMs;
+  const key = command(`SET key v PXAT ${endMs + 60_000}`);
+  const field = command(`HSETEX hash PXAT ${endMs + 9000} FIELDS 1 f v`);
+  for (const base of [await dumpOf('SET first 1'), command('SET first 1')]) {
+    const cases = [
+      [[key], endMs, 60_000, /^$/],
+      [[key], endMs + dayMs, 1, /TTLs are approximate/],
+      [[key, field], endMs + dayMs, 51_001, /TTLs are approximate/],
+    ] as const;
+    for (const [commands, modifiedMs, ttlMs, expected] of cases) {
+      const { run, warning } = await openFiles(t, fileOf('f', [base, ...commands], modifiedMs));
+      const replies = await run([
+        ['PTTL', 'key'],
+        ['KEYS', '*'],
+      ]);
+      assert.deepEqual([replies[0], listOf(replies[1]).length], [ttlMs, 1 + commands.length]);
+      assert.match(warning, expected);
+    }
+  }
+});
+
+test('the files of an AOF are put in order, and other selections are refused', async () => {
+  const order = async (names: string): Promise<string> => {
+    const selection = await selectionOf(names.split(' ').map((name) => fileOf(name, [`${name};`])));
+    return typeof selection === 'string' ? 'refused' : selection.file.text();
   };
   assert.equal(
-    order('a.10.incr.aof a.manifest a.9.incr.aof a.4.base.rdb'),
-    'a.4.base.rdb a.9.incr.aof a.10.incr.aof',
+    await order('a.10.incr.aof notes a.9.incr.aof a.4.base.rdb'),
+    'a.4.base.rdb;a.9.incr.aof;a.10.incr.aof;',
   );
-  assert.equal(order('dump.rdb'), 'dump.rdb');
+  assert.equal(await order('dump.rdb'), 'dump.rdb;');
   const wrong = ['a.1.incr.aof', 'a.rdb b.rdb', 'a.1.base.rdb a.2.base.rdb', 'a.1.base.rdb b.rdb'];
   wrong.push('a.1.base.rdb b.1.incr.aof', 'a.1.base.rdb a.1.incr.aof a.3.incr.aof');
-  assert.deepEqual(new Set(wrong.map(order)), new Set(['refused']));
+  wrong.push('a.1.base.rdb a.manifest', 'a.manifest b.manifest');
+  assert.deepEqual(new Set(await Promise.all(wrong.map(order))), new Set(['refused']));
+});
+
+slowTest('a part of an AOF that is missing, or may be, is reported', async (t) => {
+  const names = ['a.2.base.aof', 'a.2.incr.aof', 'a.3.incr.aof', 'a.1.incr.aof', 'é'];
+  const files = names.map((name, i) => fileOf(name, [command(`SET k${i} v`)]));
+  const [base, second, third, history, upgraded] = files;
+  const manifestOf = (baseName: string): File =>
+    fileOf('a.manifest', [
+      `file ${baseName} seq 2 type b\nfile a.1.incr.aof seq 1 type h\n`,
+      'file a.2.incr.aof seq 2 type i\nfile a.3.incr.aof seq 3 type i\n',
+    ]);
+  const manifest = manifestOf(base.name);
+  const cases = [
+    [[third, manifest, second, base, fileOf('temp-a.manifest')], /^3 $/],
+    [[manifestOf('"\\xc3\\xa9"'), upgraded, second, third], /^3 $/],
+    [[manifest, base, second, third, history], /^3 Left out a.1.incr.aof,/],
+    [[manifest, base, third], /incomplete.* lists a.2.incr.aof\.$/],
+    [[manifest, base, second], /incomplete.* lists a.3.incr.aof\.$/],
+    [[manifest], /lists a.2.base.aof, a.2.incr.aof, a.3.incr.aof\.$/],
+    [[base, third], /^2 A part may be missing/],
+    [[base], /^1 This is only the base/],
+  ] as const;
+  for (const [chosen, expected] of cases) {
+    const opened = openFiles(t, ...chosen);
+    assert.match(await opened.then(({ keys, warning }) => `${keys} ${warning}`, String), expected);
+  }
 });
 
 test('an unknown module is named, and its file is not called damaged', async (t) => {
@@ -98,6 +158,17 @@ test('an unknown module is named, and its file is not called damaged', async (t)
   assert.match(failureText('f', message), /^f has a key of the module type "graphdata" \(RedisG/);
   const inAof = await open(t, encodeRequest(['GRAPH.QUERY', 'g'])).then(String, (it) => it.message);
   assert.match(failureText('f', inAof), /^f has the command GRAPH.QUERY/);
+});
+
+test('a user who may not read all keys learns what the analysis needs', async (t) => {
+  const { run } = await open(t, await dumpOf('SET app:1 a', 'SET other b'));
+  const measured = async (...rules: string[]) => {
+    await run([['ACL', 'SETUSER', 'default', 'resetkeys', ...rules]]);
+    return (await measureKeys({ run, hasTraffic: true }).next()).value?.keys.length;
+  };
+  assert.equal(await measured('%R~*'), 2);
+  await assert.rejects(measured('~app:*'), /needs read access to all keys/);
+  await assert.rejects(measured('~*', '-type'), /permission for .*TYPE/);
 });
 
 slowTest('every key is measured exactly, and no script visits a large key', async (t) => {

@@ -2,7 +2,7 @@
  * The server behind the prompt and the key browser. It is that of `starling/browser`, but it is
  * reached through the console's client, whose replies the console's views understand.
  */
-import { LocalServer } from '../../browser/local-server.ts';
+import { type LocalOptions, LocalServer } from '../../browser/local-server.ts';
 import { starlingVersion } from '../../engine/version.ts';
 import { errorOf, type Reply } from '../../replies/reply.ts';
 import { CommandQueue } from '../../services/console/command-queue.ts';
@@ -10,6 +10,7 @@ import { forbidden } from '../../services/console/forbidden.ts';
 import { RemoteClient } from '../../services/console/remote-client.ts';
 import type { Caller, Notice, Opened } from '../model/messages.ts';
 import { sampleCommands } from '../model/samples.ts';
+import { aofClockMs } from './aof-clock.ts';
 import { readFileHead } from './file-head.ts';
 
 /** A file may come from a server with more than the default of 16. */
@@ -27,8 +28,15 @@ export class Database {
   async open(file: File | undefined): Promise<Opened> {
     const onProgress = (share: number): void => this.#notify({ is: 'progress', share });
     const head = file && (await readFileHead(file));
-    const clockMs = head?.savedMs || (file?.lastModified ?? 0);
-    const options = file && { rdb: file, clockMs, onProgress, directives: { databases } };
+    const savedMs = head?.savedMs ?? 0;
+    const modifiedMs = Math.max(savedMs, file?.lastModified ?? 0);
+    const options: LocalOptions | undefined = file && {
+      rdb: file,
+      clockMs: savedMs || modifiedMs,
+      clockMsAfterAof: ({ engine }) => aofClockMs(engine.keyspace, modifiedMs),
+      onProgress,
+      directives: { databases },
+    };
     const local = await LocalServer.start(options ?? {});
     this.#local = local;
     if (file === undefined) {
@@ -41,7 +49,8 @@ export class Database {
     const keys = engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0);
     const firstUsed = engine.keyspace.databases.findIndex(({ size }) => size > 0);
     const firstDatabase = Math.max(firstUsed, 0);
-    const loaded = head && { ...local.file, head, clockMs, expiredKeys: loading.keysExpired };
+    const times = { clockMs: local.platform.clock.nowMs(), modifiedMs };
+    const loaded = head && { ...local.file, ...times, head, expiredKeys: loading.keysExpired };
     return { version: starlingVersion, keys, loaded, firstDatabase };
   }
 

@@ -1,5 +1,6 @@
 /** The entry point of the playground's workers. The first request decides what a worker runs. */
 import type { FromWorker, Request } from '../model/messages.ts';
+import { selectionOf } from './aof-parts.ts';
 import { Database } from './database.ts';
 import { Player } from './player.ts';
 
@@ -14,6 +15,8 @@ const player = new Player(post);
 
 async function serve(request: Request): Promise<unknown> {
   switch (request.is) {
+    case 'select':
+      return selectionOf(request.files);
     case 'open':
       return database.open(request.file);
     case 'run':

@@ -1,0 +1,73 @@
+/**
+ * Since Redis 7, an AOF is a base file and incremental files. Joined, they form a single AOF.
+ *
+ * (1) Only the manifest knows all parts. Without it, the names give their order, but a missing
+ *     first or last incremental file cannot be noticed.
+ */
+import { byteText, unicodeText } from '../../base/byte-text.ts';
+import { loadedFiles, parseManifest } from '../../persistence/aof/manifest.ts';
+import type { Selection } from '../model/messages.ts';
+
+const partPattern = /^(.*)\.(\d+)\.(base\.(?:rdb|aof)|incr\.aof)$/;
+const manifestBytesMax = 1024 * 1024;
+const advice =
+  'Choose one RDB file, or all files of an AOF: its .manifest, .base and .incr.aof files.';
+
+/** Returns the data of the files, or the reason why they are not one complete data set. */
+export async function selectionOf(files: readonly File[]): Promise<Selection | string> {
+  const manifests = files.filter(({ name }) => name.endsWith('.manifest'));
+  // A server that stopped while it replaced its manifest leaves a temporary one.
+  const current = manifests.filter(
+    ({ name }) => !manifests.some((it) => name === `temp-${it.name}`),
+  );
+  if (current.length > 1) return advice;
+  return current.length === 0 ? byNames(files) : byManifest(current[0], files);
+}
+
+async function byManifest(manifest: File, files: readonly File[]): Promise<Selection | string> {
+  if (manifest.size > manifestBytesMax) return `${manifest.name} is too large for a manifest.`;
+  const parsed = parseManifest(byteText(await manifest.text()));
+  if ('error' in parsed) return `${manifest.name} is damaged: ${parsed.error}.`;
+  const names = loadedFiles(parsed).map(({ name }) => unicodeText(name));
+  if (names.length === 0) return `${manifest.name} lists no data files.`;
+  const chosen = new Map(files.map((file) => [file.name, file]));
+  const missing = names.filter((name) => !chosen.has(name));
+  if (missing.length > 0) {
+    const list = missing.join(', ');
+    return `The AOF is incomplete, and was not loaded. Its manifest also lists ${list}.`;
+  }
+  const parts = names.flatMap((name) => chosen.get(name) ?? []);
+  const ignored = files.filter((file) => hasData(file) && !parts.includes(file));
+  const file = joined(parts, manifest.name.replace(/\.manifest$/, ''));
+  return { file, is: 'listed parts', ignored: ignored.map(({ name }) => name) };
+}
+
+function byNames(files: readonly File[]): Selection | string {
+  const parts = files.flatMap((file) => {
+    const [, log, sequence, role] = partPattern.exec(file.name) ?? [];
+    return log === undefined ? [] : { file, log, sequence: +sequence, isBase: role !== 'incr.aof' };
+  });
+  if (files.length === 1 && parts.length === 0) {
+    return { file: files[0], is: 'single file', ignored: [] };
+  }
+  const bases = parts.filter(({ isBase }) => isBase);
+  const increments = parts.filter(({ isBase }) => !isBase).sort((a, b) => a.sequence - b.sequence);
+  const isOneLog =
+    bases.length === 1 &&
+    parts.every(({ log }) => log === bases[0].log) &&
+    increments.every(({ sequence }, i) => sequence === increments[0].sequence + i);
+  if (!isOneLog || files.filter(hasData).length > parts.length) return advice;
+  if (increments.length === 0) return { file: bases[0].file, is: 'only a base', ignored: [] };
+  const ordered = [...bases, ...increments].map(({ file }) => file);
+  return { file: joined(ordered, bases[0].log), is: 'unlisted parts', ignored: [] };
+}
+
+function hasData({ name }: File): boolean {
+  return /\.(?:rdb|aof)$/.test(name);
+}
+
+/** The result's modification time is that of the last write. */
+function joined(parts: File[], name: string): File {
+  const { lastModified } = parts.findLast(({ size }) => size > 0) ?? parts[0];
+  return new File(parts, name, { lastModified });
+}
