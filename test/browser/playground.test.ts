@@ -9,7 +9,7 @@ import type { ScenarioName } from '../../src/playground/model/catalog.ts';
 import { examples } from '../../src/playground/model/samples.ts';
 import { type Page, skip } from '../console/browser.ts';
 import { Client, scratchDirectory, startServer } from '../system/program.ts';
-import { click, openPlayground, phone } from './playground-page.ts';
+import { click, desktop, openPlayground, phone } from './playground-page.ts';
 
 const redisFile = fileURLToPath(new URL('../../../test/golden/rdb/redis-7.2.rdb', import.meta.url));
 
@@ -226,6 +226,12 @@ test('the guide keeps up with the clock, a step back and a reload', { skip }, as
   await click(page, 'Partition');
   await page.locator('.partition .fill').waitFor();
   await guide.getByText('the guide ends here').waitFor();
+});
+
+test('the fault buttons are in sight below the tallest drawing', { skip }, async (t) => {
+  const page = await openPlayground(t, 'cluster');
+  const box = await page.getByRole('button', { name: 'Kill' }).boundingBox();
+  assert.ok(box !== null && box.y + box.height <= desktop.viewport.height);
 });
 
 test("a cluster can be broken at a phone's width, and a link replays it", { skip }, async (t) => {

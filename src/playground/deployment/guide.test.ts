@@ -5,6 +5,7 @@ import { slowTest } from '../../base/slow-test.conformance.ts';
 import { counted } from '../../replies/units.ts';
 import { type ScenarioName, scenarios } from '../model/catalog.ts';
 import { stepMs } from '../model/recording.ts';
+import { isPing } from '../model/signals.ts';
 import { Session } from './session.ts';
 
 type Shown = Session['frame'];
@@ -71,7 +72,11 @@ const claims: Readonly<Record<ScenarioName, readonly Claim[]>> = {
   'partition-sentinel': [
     [
       /promoted (node-\d). Now there are two primaries. The client still reaches node-1/,
-      (it, name) => leads(it, name) && leads(it, 'node-1') && writesTo(it, 'node-1'),
+      (it, name) =>
+        leads(it, name) &&
+        leads(it, 'node-1') &&
+        writesTo(it, 'node-1') &&
+        it.signals.every(({ kind }) => isPing(kind)),
     ],
     [/The partition lost (\d+)/, (it, lost) => it.client.lost === Number(lost)],
   ],
@@ -129,6 +134,9 @@ for (const name of Object.keys(scenarios) as ScenarioName[]) {
         runClock(waitsMs[random.below(waitsMs.length)]);
         session.act(['next']);
         while (session.frame.guide?.state === 'running') runClock(stepMs);
+      }
+      if (name === 'partition-raft') {
+        assert.equal(new Set(session.frame.nodes.map(({ facts }) => facts[0])).size, 1);
       }
       runClock(1000);
       assert.equal(session.guide?.state, 'finished');

@@ -35,6 +35,7 @@ export const scripts: Readonly<Record<ScenarioName, Script>> = {
 const writes = (count: number): string => counted(count, 'acknowledged write');
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} seconds`;
 const nameOf = ({ machine }: SimServer): string => machine.name;
+const keyCountOf = ({ server }: SimServer): number => server.engine.keyspace.databases[0].size;
 
 function* resync(run: Deployment): Steps<string> {
   const [primary, replica] = run.servers.map(({ server }) => server.replication);
@@ -60,7 +61,7 @@ function* resync(run: Deployment): Steps<string> {
   };
   run.inject('heal', 'node-2');
   yield* logged(run, /^MASTER <-> REPLICA sync: Finished with success/, mark);
-  const keys = counted(run.servers[1].server.engine.keyspace.databases[0].size, 'key');
+  const keys = counted(keyCountOf(run.servers[1]), 'key');
   yield* pass(run, 500);
   return `The backlog no longer had what node-2 lacked, so the primary had to send a copy of all
     ${keys}, and node-2 replaced its data with it. This is a full sync. With gigabytes of data it is
@@ -289,9 +290,12 @@ function* partitionUnderRaft(run: Deployment): Steps<string> {
   for (const name of [nameOf(old), clientName]) run.inject('heal', name);
   yield () => old.server.raft?.whyUnready === undefined;
   const lost = yield* recovered(run);
-  return `${nameOf(old)} has rejoined as a follower, and the client is writing again. The partition
-    lost ${writes(lost)}. The price is that the client could not write while it was cut off, and
-    that every write waits for a second server.`;
+  // Followers apply a write a little later than the leader.
+  yield () => new Set(run.servers.map(keyCountOf)).size === 1;
+  return `${nameOf(old)} has rejoined as a follower, and the client is writing again. It may use any
+    server, because followers forward commands to the leader. The partition lost ${writes(lost)}.
+    The price is that the client could not write while it was cut off, and that every write waits
+    for a second server.`;
 }
 
 function* slotMove(run: Deployment): Steps<string> {

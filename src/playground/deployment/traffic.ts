@@ -56,12 +56,17 @@ export class Traffic {
     const sentinel = [to.server, from.server].find((server) => server instanceof SentinelNode);
     if (sentinel === undefined) return [];
     const kinds = sentinelKinds(latin1(bytes, 0, bytes.length), sentinel.sentinel.state.myId);
-    // Until its failover ends, the leader asks about the old primary. The others no longer watch
-    // that address, so their answer is no opinion.
-    const [primary] = sentinel.sentinel.state.primaries.values();
-    const isReplaced = primary !== undefined && primary.currentAddress !== primary.address;
-    return isReplaced ? kinds.filter((kind) => kind !== 'up') : kinds;
+    // Until its failover ends, the leader repeats its request for votes. Once a replica has been
+    // promoted, neither that nor the answers decide anything.
+    const isOver = [from, to].some(hasPromoted);
+    return isOver ? kinds.filter((kind) => isPing(kind) || kind === 'promote') : kinds;
   }
+}
+
+function hasPromoted({ server }: SimNode): boolean {
+  if (!(server instanceof SentinelNode)) return false;
+  const [primary] = server.sentinel.state.primaries.values();
+  return primary !== undefined && primary.currentAddress !== primary.address;
 }
 
 /** `askerId` identifies the Sentinel that receives a reply. */

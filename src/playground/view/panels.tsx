@@ -53,14 +53,14 @@ export interface CommandProps {
   readonly docs: readonly CommandDoc[];
   readonly selected: string;
   readonly select: (node: string) => void;
-  readonly send: (node: string, line: string) => void;
+  readonly send: (node: string, line: string) => Promise<void>;
 }
 
 export function CommandPanel(props: CommandProps): VNode {
   const { docs, exchanges, frame, select, selected, send } = props;
   const { name: target } = frame.nodes.find(({ name }) => name === selected) ?? frame.nodes[0];
   const sendLine = async (line: string): Promise<void> => {
-    if (line.trim() !== '') send(target, line);
+    if (line.trim() !== '') await send(target, line);
   };
   return (
     <section class="card terminal" aria-label="Commands">

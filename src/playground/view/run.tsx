@@ -34,7 +34,11 @@ export function RunView({ docs, link, name }: RunProps): VNode {
     noteInLink(name, {});
     setAttempt(attempt + 1);
   };
-  const { exchanges, frame, problem, request } = useRun(name, attempt === 0 ? link : null, attempt);
+  const { ask, exchanges, frame, problem, request } = useRun(
+    name,
+    attempt === 0 ? link : null,
+    attempt,
+  );
   const [selected, setSelected] = useState('node-1');
   const act = (...action: Action): void => request({ is: 'act', action });
   return (
@@ -59,7 +63,7 @@ export function RunView({ docs, link, name }: RunProps): VNode {
           <CommandPanel
             {...{ docs, exchanges, frame, selected }}
             select={setSelected}
-            send={(node, line) => act('command', node, line)}
+            send={(node, line) => ask({ is: 'act', action: ['command', node, line] })}
           />
         </div>
       )}
@@ -93,6 +97,8 @@ interface Run {
   readonly frame: Frame | undefined;
   readonly exchanges: readonly Exchange[];
   readonly problem: string;
+  /** Rejects if the worker refuses. `request` shows that as the problem instead. */
+  readonly ask: (request: DeploymentRequest) => Promise<void>;
   readonly request: (request: DeploymentRequest) => void;
 }
 
@@ -128,18 +134,16 @@ function useRun(name: RunName, link: string | null, attempt: number): Run {
       started.close('');
     };
   }, [name, link, attempt]);
-  const request = (sent: DeploymentRequest): void => {
+  const ask = async (sent: DeploymentRequest): Promise<void> => {
     if (worker === undefined) return;
     setUnanswered((count) => count + 1);
-    void worker
-      .ask(sent)
-      .then(
-        () => setProblem(''),
-        (error: unknown) => setProblem(textOf(error)),
-      )
-      .then(() => setUnanswered((count) => count - 1));
+    await worker.ask(sent).finally(() => setUnanswered((count) => count - 1));
+    setProblem('');
   };
-  return { frame, exchanges, problem: problem || (isStuck ? stuckText : ''), request };
+  const request = (sent: DeploymentRequest): void => {
+    ask(sent).catch((error: unknown) => setProblem(textOf(error)));
+  };
+  return { frame, exchanges, problem: problem || (isStuck ? stuckText : ''), ask, request };
 }
 
 /** Returns true while a frame is due and the worker of this attempt has long sent none. */

@@ -29,6 +29,7 @@ export class Player {
   #dueMs = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #served = Promise.resolve();
+  #onRestored: () => void = () => {};
   #sentExchanges: readonly Exchange[] | undefined;
 
   constructor(notify: (notice: Notice) => void) {
@@ -51,6 +52,9 @@ export class Player {
     }
     const session = this.#session;
     if (session === undefined) return;
+    if (request.is === 'act' && this.#restoring !== undefined) {
+      await new Promise<void>((resolve) => (this.#onRestored = resolve));
+    }
     if (request.is === 'act') this.#act(session, request.action);
     else if (request.is === 'speed') this.#speed = request.speed;
     else if (request.is === 'clock' && this.#restoring === undefined) {
@@ -69,6 +73,7 @@ export class Player {
       this.#session.step();
     const recording = this.#session?.before;
     if (this.#session === undefined || recording === undefined) return;
+    this.#sendFrame(this.#session, 'restoring');
     await this.#restore(this.#session.name, { recording, isPlaying: false, speed: this.#speed });
   }
 
@@ -86,6 +91,7 @@ export class Player {
     this.#isPlaying = this.#restoring.isPlaying;
     this.#isSkipping = false;
     this.#restoring = undefined;
+    this.#onRestored();
     // The visitor needs to know only if a new version of the page has changed the run.
     if (session.replay === 'same') session.replay = 'none';
   }
@@ -128,7 +134,10 @@ export class Player {
     const { exchanges } = session.deployment.operator;
     if (exchanges !== this.#sentExchanges) this.#notify({ is: 'exchanges', exchanges });
     this.#sentExchanges = exchanges;
-    const replay: Frame['replay'] = this.#restoring ? 'restoring' : session.replay;
+    this.#sendFrame(session, this.#restoring ? 'restoring' : session.replay);
+  }
+
+  #sendFrame(session: Session, replay: Frame['replay']): void {
     const frame = { ...session.frame, replay, isPlaying: this.#isPlaying, speed: this.#speed };
     this.#notify({ is: 'frame', frame });
   }
