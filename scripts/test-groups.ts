@@ -166,8 +166,8 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     repeats: true,
   },
   'old-releases': {
-    about: 'Raft groups and clusters that also run releases before the last two',
-    paths: below('test/compat', 'raft-old-releases raft-upgrade'),
+    about: 'Upgrades of Raft groups from older releases, and of a cluster that loses a zone',
+    paths: below('test/compat', 'cluster-upgrade raft-old-releases raft-upgrade'),
     repeats: true,
   },
   operations: {
