@@ -57,6 +57,8 @@ const groupTitles: Readonly<Record<string, string>> = {
 };
 
 const repliesPath = 'scripts/reference/command-replies.md';
+/** Starling's own commands for which COMMAND DOCS reports a version of Redis. */
+const ownWithRedisVersion = new Set(['CLUSTER JOURNAL', 'SHARDSCOPE']);
 
 export async function commandsPage(): Promise<string> {
   const commands = await allCommands();
@@ -64,12 +66,12 @@ export async function commandsPage(): Promise<string> {
   const groups = new Map<string, string[]>();
   for (const [name, command] of commands) {
     const title = groupTitle(groupOf(name, command));
-    const needsReply = isOwn(command) && !name.endsWith(' HELP');
+    const needsReply = isOwn(name, command) && !name.endsWith(' HELP');
     assert(!needsReply || replies.has(name), `add ${name} to ${repliesPath}`);
     const blocks = [...entry(name, command), replies.get(name) ?? ''];
     groups.set(title, [...(groups.get(title) ?? []), ...blocks]);
   }
-  const own = commands.filter(([, command]) => isOwn(command)).map(([name]) => linkTo(name));
+  const own = commands.filter((named) => isOwn(...named)).map(([name]) => linkTo(name));
   return page('Commands', 'the `rows.ts` and `docs.ts` files of the command families', [
     'This page gives the syntax and ACL categories of every command that a server or a Sentinel accepts. ' +
       '`COMMAND DOCS` returns the same information. [Compatibility](compatibility.md) lists the commands ' +
@@ -142,11 +144,11 @@ function groupTitle(group: string): string {
 }
 
 /**
- * True for commands that only Starling has, whose `since` is a Starling version (0.x). For all
- * other commands, `since` is the version of Redis or Valkey that introduced the command.
+ * True for commands that only Starling has, whose `since` is normally a Starling version (0.x). For
+ * all other commands, `since` is the version of Redis or Valkey that introduced the command.
  */
-function isOwn({ since }: Command): boolean {
-  return since.startsWith('0.');
+function isOwn(name: string, { since }: Command): boolean {
+  return since.startsWith('0.') || ownWithRedisVersion.has(name);
 }
 
 function linkTo(name: string): string {
@@ -157,7 +159,7 @@ function entry(name: string, command: Command): string[] {
   const { categories, complexity, doc_flags: flags = [], replaced_by: successor } = command;
   const description = [
     command.summary === undefined ? '' : sentence(command.summary),
-    isOwn(command) ? 'Starling only.' : '',
+    isOwn(name, command) ? 'Starling only.' : '',
     flags.includes('syscmd') ? 'For internal use.' : '',
     flags.includes('deprecated')
       ? `Deprecated${successor ? `; replaced by ${successor}` : ''}.`
