@@ -3,12 +3,16 @@
  *
  * (1) A node can have different addresses for different clients. Each reply contains the addresses
  *     that the requesting client can reach, which `ClientView` provides.
+ * (2) CLUSTER SLOTS reads all of its inputs for each call, and repeats its latest reply if they are
+ *     the same. No code has to discard that reply, so it cannot be stale.
  */
-import type { ReplyWriter } from '../resp/reply-writer.ts';
+import { ReplyBuffers } from '../resp/reply-buffers.ts';
+import { ReplyWriter } from '../resp/reply-writer.ts';
 import { packetTypes } from './bus/packet.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { type BusLink, byId, type ClusterNode } from './node.ts';
 import { type ClientEndpoint, nodeLine } from './nodes-file.ts';
+import type { OwnedRange } from './slot-map.ts';
 
 export type EndpointType = 'ip' | 'hostname' | 'unknown-endpoint';
 
@@ -40,21 +44,75 @@ export function nodesText(
 
 // CLUSTER SLOTS
 
+/** A reply and everything that it depends on. A change of a slot's owner replaces `ranges`. */
+interface SlotsReply {
+  readonly ranges: readonly OwnedRange[];
+  readonly resp: ReplyWriter['resp'];
+  readonly prefers: EndpointType;
+  readonly nodes: readonly ListedNode[];
+  readonly bytes: Uint8Array;
+}
+
+interface ListedNode extends Pick<ClusterNode, 'hostname' | 'id'> {
+  readonly range: OwnedRange;
+  readonly address: ClientEndpoint;
+}
+
+const latestSlots = new WeakMap<ClusterView, SlotsReply>();
+const slotsBuffers = new ReplyBuffers();
+
+/** See (2). */
 export function replySlots(cluster: ClusterView, reply: ReplyWriter, view: ClientView): void {
+  let latest = latestSlots.get(cluster);
+  if (latest?.resp !== reply.resp || !isCurrent(latest, cluster, view)) {
+    latest = slotsReply(cluster, reply.resp, view);
+    latestSlots.set(cluster, latest);
+  }
+  reply.raw(latest.bytes, 0, latest.bytes.length);
+}
+
+function isCurrent(latest: SlotsReply, cluster: ClusterView, view: ClientView): boolean {
+  const { nodes, prefers, ranges } = latest;
+  if (ranges !== cluster.slots.ranges || prefers !== view.prefers) return false;
+  let at = 0;
+  const isNext = (node: ClusterNode, range: OwnedRange): boolean => {
+    if (at === nodes.length) return false;
+    const { address, hostname, id, range: its } = nodes[at++];
+    if (its !== range || id !== node.id || hostname !== node.hostname) return false;
+    const { host, isView, port } = view.addressOf(node);
+    return host === address.host && port === address.port && isView === address.isView;
+  };
+  for (const range of ranges) {
+    if (!isNext(range.owner, range)) return false;
+    for (const replica of range.owner.replicas) {
+      if (isListed(cluster, replica) && !isNext(replica, range)) return false;
+    }
+  }
+  return at === nodes.length;
+}
+
+function slotsReply(cluster: ClusterView, resp: ReplyWriter['resp'], view: ClientView): SlotsReply {
   const { ranges } = cluster.slots;
-  const isListed = (replica: ClusterNode): boolean =>
-    !replica.hasFailed && offsetOf(cluster, replica) > 0;
+  const nodes: ListedNode[] = [];
+  const reply = new ReplyWriter(slotsBuffers);
+  reply.resp = resp;
   reply.array(ranges.length);
-  for (const { first, last, owner } of ranges) {
-    let count = 3;
-    for (const replica of owner.replicas) if (isListed(replica)) count++;
-    reply.array(count);
+  for (const range of ranges) {
+    const { first, last, owner } = range;
+    const listed = [owner, ...owner.replicas.filter((replica) => isListed(cluster, replica))];
+    reply.array(2 + listed.length);
     reply.integer(first);
     reply.integer(last);
-    replyEndpoint(reply, owner, view);
-    for (const replica of owner.replicas)
-      if (isListed(replica)) replyEndpoint(reply, replica, view);
+    for (const node of listed) {
+      nodes.push({ range, id: node.id, hostname: node.hostname, address: view.addressOf(node) });
+      replyEndpoint(reply, node, view);
+    }
   }
+  return { ranges, resp, prefers: view.prefers, nodes, bytes: reply.take() };
+}
+
+function isListed(cluster: ClusterView, replica: ClusterNode): boolean {
+  return !replica.hasFailed && offsetOf(cluster, replica) > 0;
 }
 
 function replyEndpoint(reply: ReplyWriter, node: ClusterNode, view: ClientView): void {
