@@ -255,21 +255,26 @@ const mainThreadTimes = recent(() => timesOf(`/proc/self/task/${process.pid}/sta
 
 const oldBytesMax = oldGenerationBytesMax();
 
+/** A class, because V8 takes a slow path to create an object literal that has getters. */
+class ProcessMemory implements HostMemory {
+  readonly #heap = heapStatistics();
+  readonly heapResidentBytes = this.#heap.total_physical_size;
+  readonly bufferBytes = this.#heap.external_memory;
+  readonly heapUsedBytes = this.#heap.used_heap_size;
+  readonly heapLimitBytes = Math.min(this.#heap.heap_size_limit, oldBytesMax);
+
+  /** A getter, because it reads /proc and few callers need it. */
+  get rssBytes(): number {
+    return residentBytes();
+  }
+
+  get fileBytes(): number {
+    return fileBytes();
+  }
+}
+
 function memory(): HostMemory {
-  const heap = heapStatistics();
-  return {
-    // A getter, because it reads /proc and few callers need it.
-    get rssBytes() {
-      return residentBytes();
-    },
-    get fileBytes() {
-      return fileBytes();
-    },
-    heapResidentBytes: heap.total_physical_size,
-    bufferBytes: heap.external_memory,
-    heapUsedBytes: heap.used_heap_size,
-    heapLimitBytes: Math.min(heap.heap_size_limit, oldBytesMax),
-  };
+  return new ProcessMemory();
 }
 
 /** Returns fields 14 to 17 of a stat file in seconds: utime, stime, cutime and cstime. */

@@ -29,16 +29,18 @@ export type InfoField = readonly [name: string, value: string | number];
  * default sections.
  */
 export function infoText(sections: readonly InfoSection[], words: readonly string[]): string {
-  const asked = new Set(words.length === 0 ? ['default'] : words.map(asciiLower));
+  return selected(sections, words).map(sectionText).join('\r\n');
+}
+
+function selected(sections: readonly InfoSection[], words: readonly string[]): InfoSection[] {
+  if (words.length === 0) return sections.filter(({ shown }) => shown === 'default');
+  const asked = new Set(words.map(asciiLower));
   const isAll = asked.has('all') || asked.has('everything');
-  return sections
-    .filter(({ names, shown }) => {
-      if (names.some((name) => asked.has(name))) return true;
-      if (shown === 'named') return false;
-      return isAll || (shown === 'default' && asked.has('default'));
-    })
-    .map(sectionText)
-    .join('\r\n');
+  return sections.filter(({ names, shown }) => {
+    if (names.some((name) => asked.has(name))) return true;
+    if (shown === 'named') return false;
+    return isAll || (shown === 'default' && asked.has('default'));
+  });
 }
 
 /** A section as it was last formatted. */
