@@ -33,16 +33,28 @@ export interface Library {
   /** With `isCluster`, the port is that of any node of a cluster. */
   readonly open: (port: number, isCluster?: boolean) => Promise<Clients>;
   readonly needsOneServer?: boolean;
+  /** True if each primary of a cluster gets only its share of the operations. */
+  readonly spreadsKeys?: boolean;
 }
 
 export const libraries: Readonly<Record<string, Library>> = {
   bullmq: { title: 'BullMQ, per job', operations: 1500, open: bullMq },
   bull: { title: 'Bull, per job', operations: 1500, open: bull },
   celery: { title: 'Celery, per task', operations: 300, open: celery, needsOneServer: true },
-  limiter: { title: 'rate-limiter-flexible, per check', operations: 10_000, open: limiter },
-  redlock: { title: 'Redlock, per lock', operations: 4000, open: redlock },
-  sessions: { title: 'connect-redis, per page view', operations: 4000, open: sessions },
-  keyv: { title: 'Keyv, per lookup', operations: 10_000, open: keyv },
+  limiter: {
+    title: 'rate-limiter-flexible, per check',
+    operations: 10_000,
+    open: limiter,
+    spreadsKeys: true,
+  },
+  redlock: { title: 'Redlock, per lock', operations: 4000, open: redlock, spreadsKeys: true },
+  sessions: {
+    title: 'connect-redis, per page view',
+    operations: 4000,
+    open: sessions,
+    spreadsKeys: true,
+  },
+  keyv: { title: 'Keyv, per lookup', operations: 10_000, open: keyv, spreadsKeys: true },
   pubsub: { title: 'Socket.IO over Pub/Sub, per message', operations: 4000, open: pubSub },
   streams: { title: 'Socket.IO over streams, per message', operations: 3000, open: streams },
 };
@@ -87,8 +99,9 @@ async function bull(port: number, isCluster = false): Promise<Clients> {
     clusters[
       clusters.push(new Cluster([{ host, port }], { enableReadyCheck: false })) - 1
     ] as never;
+  // The hash tag selects the node that has run BullMQ, as the single server has.
   const options = isCluster
-    ? { prefix: '{bull}', createClient: connect }
+    ? { prefix: '{mail}', createClient: connect }
     : { redis: { host, port } };
   const queue = new Bull('mail', options);
   const completed = new Arrivals();

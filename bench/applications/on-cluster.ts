@@ -1,4 +1,9 @@
-/** Runs the libraries on three primaries and on a single server, which take turns. */
+/**
+ * Runs the libraries on three primaries and on a single server, which take turns.
+ *
+ * (1) V8 optimizes a function after a number of calls in one process. A node that serves a library
+ *     therefore gets as many operations as the single server, so that both are equally warm.
+ */
 import { report } from '../figures/summary.ts';
 import { type Clients, cpuMeasurement, stopAll } from '../harness/cpu-time.ts';
 import { startCluster } from '../harness/deployments.ts';
@@ -16,11 +21,13 @@ export async function measureOnCluster(wanted: readonly Library[], peers: Peers)
   }
   const groups = [...singles, ...clusters];
   await untilIdle(groups.flat());
-  for (const { needsOneServer, open, operations, title } of wanted) {
+  for (const { needsOneServer, open, operations, spreadsKeys, title } of wanted) {
     if (needsOneServer) continue;
     const clients: Clients[] = [];
     for (const group of groups) clients.push(await open(group[0].port, clusters.includes(group)));
-    const rounds = await measureTurns(groups, clients, operations / 2);
+    // See (1).
+    const counts = groups.map(({ length }) => ((spreadsKeys ? length : 1) * operations) / 2);
+    const rounds = await measureTurns(groups, clients, counts);
     report(cpuMeasurement(`${title}, one server`, rounds.slice(0, singles.length), peers));
     report(cpuMeasurement(`${title}, cluster`, rounds.slice(singles.length), peers));
   }

@@ -55,7 +55,8 @@ the time goes.`,
     text: `CPU time per operation of the libraries above that support a cluster, on one server and
 on three primaries, which share the core. The libraries use the same servers one after another.
 Each runs three unmeasured and seven measured rounds of 750 to 5,000 operations, so the servers are
-between new and long-running.`,
+between new and long-running. The rate limiter, Redlock, connect-redis and Keyv spread their keys,
+so a cluster gets three times their operations, and each node as many as the single server.`,
   },
   {
     id: 'cluster',

@@ -14,17 +14,18 @@ const idleRoundSeconds = sized(2, 0.1);
 
 /**
  * Returns the microseconds per operation. Only a group's own turn counts, because its nodes also
- * use CPU time while they wait for the other groups.
+ * use CPU time while they wait for the other groups. `count` is the number of operations in a
+ * round, for all groups or for each.
  */
 export async function measureTurns(
   groups: Groups,
   clients: readonly Clients[],
-  count: number,
+  count: number | readonly number[],
 ): Promise<Rounds> {
-  const operations = sized(count, 5);
   const samples = groups.map((): number[] => []);
   for (let round = -warmUpRounds; round < rounds; round++) {
     for (const [i, group] of groups.entries()) {
+      const operations = sized(typeof count === 'number' ? count : count[i], 5);
       const seconds = cpuStopwatch(group.map(({ pid }) => pid));
       await clients[i].run(operations);
       if (round >= 0) samples[i].push((1e6 * seconds()) / operations);
