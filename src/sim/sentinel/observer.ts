@@ -69,7 +69,7 @@ export class SentinelObserver extends Observer<DataMember | SentinelMember> {
   /** Whether the primary was down at the last check. */
   readonly #down = new Map<string, boolean>();
   readonly #watching = new Map<string, Watching>();
-  /** Keyed by voter, primary and epoch. Each voter is entered under its ID and its address. */
+  /** Keyed by voter, primary and epoch. Each voter is entered under its ID, address and name. */
   readonly #votes = new Map<string, string>();
   /** Keyed by primary and epoch. */
   readonly #leaders = new Map<string, string>();
@@ -128,7 +128,7 @@ export class SentinelObserver extends Observer<DataMember | SentinelMember> {
     ) {
       return;
     }
-    if (primary.leader !== '' && isKept) this.#voted([state.myId, machine.address], primary);
+    if (primary.leader !== '' && isKept) this.#voted(state.myId, machine, primary);
     // A Sentinel that has lost its configuration file has a new ID, and counts as a new Sentinel.
     const isSame = before?.id === state.myId;
     if (isSame && (before.simProcess === sentinel || before.isKept)) {
@@ -202,7 +202,8 @@ export class SentinelObserver extends Observer<DataMember | SentinelMember> {
     }
   }
 
-  #voted([id, host]: readonly string[], { leader, leaderEpoch, name }: Primary): void {
+  #voted(id: string, machine: Machine, { leader, leaderEpoch, name }: Primary): void {
+    const host = machine.address;
     const before = this.#votes.get(`${id} ${name} ${leaderEpoch}`);
     if (before !== undefined && before !== leader) {
       this.report('I45', `${id} voted in ${leaderEpoch} for ${before} and for ${leader}`);
@@ -210,8 +211,8 @@ export class SentinelObserver extends Observer<DataMember | SentinelMember> {
     // A Sentinel that lost its file votes again under a new ID, and may create a second majority.
     const hasForgotten = before === undefined && this.#votes.has(`${host} ${name} ${leaderEpoch}`);
     if (hasForgotten) this.#leaders.delete(`${name} ${leaderEpoch}`);
-    this.#votes.set(`${id} ${name} ${leaderEpoch}`, leader);
-    this.#votes.set(`${host} ${name} ${leaderEpoch}`, leader);
+    for (const by of [id, host, machine.name])
+      this.#votes.set(`${by} ${name} ${leaderEpoch}`, leader);
   }
 
   #elected(key: string, myId: string, primary: Primary): void {
@@ -222,7 +223,8 @@ export class SentinelObserver extends Observer<DataMember | SentinelMember> {
       this.report('I46', `${key}: epoch ${epoch} has two leaders`);
     }
     this.#leaders.set(`${name} ${epoch}`, myId);
-    const voters = [myId, ...[...peers.values()].map(({ address }) => address.ip)];
+    // After a restart, a Sentinel can reach a peer by its name before it has noted the address.
+    const voters = [myId, ...[...peers.values()].map(({ address }) => address.ip || address.host)];
     const votes = voters.filter((by) => this.#votes.get(`${by} ${name} ${epoch}`) === myId).length;
     const needed = Math.max(quorum, Math.floor(voters.length / 2) + 1);
     if (votes < needed) {
