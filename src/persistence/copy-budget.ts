@@ -33,8 +33,6 @@ export interface Reading extends Progress {
   readonly limitBytes: number;
   readonly freeBytes: number;
   readonly swapBytes?: number;
-  /** What `freeBytes` leaves for the executable's pages. Using it is slow, but not fatal. */
-  readonly executableBytes?: number;
   /** What the waiting writes will take when the job ends, before its copies are freed. */
   readonly waitingBytes?: number;
   /** True if writers must not wait, so that the job can only be cancelled. */
@@ -42,7 +40,7 @@ export interface Reading extends Progress {
 }
 
 const mebibyte = 1024 * 1024;
-/** Left for the job's thread and whatever is not paced. */
+/** Left for the job's thread, the pages of the executable and whatever is not paced. */
 const reserve = { share: 1 / 32, bytesMin: 48 * mebibyte, bytesMax: 512 * mebibyte };
 /** What is granted without any free memory. */
 const grace = { share: 1 / 64, bytesMin: 2 * mebibyte };
@@ -93,7 +91,14 @@ export class CopyBudget {
     const reserveBytes = Math.min(Math.max(share * baseBytes, bytesMin), bytesMax);
     const { swapBytes = 0, waitingBytes = 0 } = now;
     const leftBytes = now.freeBytes + swapBytes;
-    if (this.#mustCancel(now, leftBytes, reserveBytes)) return 'cancel';
+    const fits = leftBytes >= reserveBytes / 4;
+    // Nothing was paced before memory was found to be tight.
+    if (fits || !this.isTight) this.#fittingBytes = now.heldBytes;
+    if (!fits) {
+      const toleratedBytes = 2 * this.graceBytes;
+      const isLarge = now.heldBytes > Math.max(reserveBytes, toleratedBytes);
+      if (isLarge || now.heldBytes - this.#fittingBytes > toleratedBytes) return 'cancel';
+    }
     const lowBytes = 0.75 * reserveBytes;
     if (now.freeBytes < lowBytes)
       this.#garbageBytes = Math.min(garbageBytesMax, now.limitBytes / 8);
@@ -120,18 +125,6 @@ export class CopyBudget {
     this.#creditBytes = Math.max(0, this.#creditBytes);
     this.#waitStart = undefined;
     return 'run';
-  }
-
-  #mustCancel(now: Reading, leftBytes: number, reserveBytes: number): boolean {
-    const { executableBytes = 0, heldBytes } = now;
-    const toleratedBytes = 2 * this.graceBytes;
-    const isLarge = heldBytes > Math.max(reserveBytes, toleratedBytes);
-    // Only large copies are given up for the executable's pages, or a tiny container could never
-    // save.
-    const fits = leftBytes + (isLarge ? 0 : executableBytes) >= reserveBytes / 4;
-    // Nothing was paced before memory was found to be tight.
-    if (fits || !this.isTight) this.#fittingBytes = heldBytes;
-    return !fits && (isLarge || heldBytes - this.#fittingBytes > toleratedBytes);
   }
 
   #stops({ nowUs }: Reading, isClose: boolean): boolean {

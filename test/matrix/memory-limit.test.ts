@@ -28,11 +28,11 @@ function finish(stage: Stage, client: Client, watch = () => {}): void {
   assert.equal(client.replies.filter(({ is }) => is !== 'error').length, keys);
 }
 
-function limitMemory(node: Node, keyDelayUs: number, leftBytes = freeBytes): void {
+function limitMemory(node: Node, keyDelayUs: number): void {
   const { platform, snapshots } = node.server;
   platform.host.memoryLimitBytes = () => 100 * MB;
   platform.host.memoryChargedBytes = () =>
-    100 * MB - leftBytes + snapshots.copiedBytes + snapshots.reusableBytes;
+    100 * MB - freeBytes + snapshots.copiedBytes + snapshots.reusableBytes;
   node.order(`CONFIG SET rdb-key-save-delay ${keyDelayUs}`);
 }
 
@@ -114,20 +114,6 @@ test('the log reports slowed writes, and turning the pacing off releases them at
   finish(stage, writer);
   assert.deepEqual([writePace.waitedUs, writePace.cancellations], [waitedUs, 1]);
   assert.ok(log().includes(`They waited for ${Math.round(waitedUs / 1000)} ms`), log());
-});
-
-test("a snapshot's copies leave room for the executable's pages", () => {
-  const stage = new Stage(1);
-  const node = stage.add('primary').boot();
-  finish(stage, overwriteAll(node, 'a'));
-  // That would hold the reserve and a copy of all data, but nothing else.
-  limitMemory(node, 6000, 60 * MB);
-  node.order('BGSAVE');
-  finish(stage, overwriteAll(node, 'b'));
-  node.await('INFO persistence', /rdb_bgsave_in_progress:0/);
-  const { snapshots, writePace } = node.server;
-  assert.ok(snapshots.copiedBytes < 3 * MB, `copied ${snapshots.copiedBytes}`);
-  assert.equal(writePace.cancellations, 0);
 });
 
 test('the unsent stream of a replica that is disconnected does not raise maxmemory', () => {

@@ -14,7 +14,6 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { Session } from '../../engine/session.ts';
-import { executableBytes } from '../../memory/sizing-rule.ts';
 import { CopyBudget, type Progress, type Reading } from '../../persistence/copy-budget.ts';
 import type { JobProgress } from '../../persistence/job-progress.ts';
 import { freeMemory } from '../../platform/free-memory.ts';
@@ -175,8 +174,7 @@ export class WritePace {
   #read(progress: JobProgress): Reading {
     const { config, engine, platform, replication, snapshots } = this.#server;
     const { bytes, limitBytes, swapBytes } = freeMemory(platform.host);
-    const freeBytes = bytes + snapshots.reusableBytes - executableBytes;
-    const memory = { limitBytes, freeBytes, swapBytes, executableBytes };
+    const memory = { limitBytes, freeBytes: bytes + snapshots.reusableBytes, swapBytes };
     const waitingBytes =
       (replication.history.backlog ? 2 : 1) * engine.waits.commandBytes('snapshot');
     // See (4).
