@@ -45,6 +45,8 @@ export class HeapUse {
   limitBytes = Number.POSITIVE_INFINITY;
   /** The most that client state, or a cache, may take even if the heap has room. */
   bytesMax = Number.POSITIVE_INFINITY;
+  /** Frees the compiled code of scripts. Returns false if there is none to free. */
+  dropCode = (): boolean => false;
   #host: HeapHost | undefined;
   readonly #dropCache: (bytes: number) => boolean;
   /** The lowest value of `bytes` since the heap was last measured for it. */
@@ -128,7 +130,7 @@ export class HeapUse {
       this.#host?.releaseMemory();
       const missingBytes = bytes - this.#bytesBelow(share);
       if (missingBytes <= 0) return true;
-      if (!this.#dropCache(missingBytes)) return false;
+      if (!this.dropCode() && !this.#dropCache(missingBytes)) return false;
     }
   }
 

@@ -8,6 +8,9 @@
  * replace one that is idle. Otherwise, scripts that are called in rotation would all lose their
  * code just before they need it.
  *
+ * The share is compared with an estimate, which dense code can exceed several times over. The
+ * frequent scripts therefore also lose their code when the heap is measured and found to be full.
+ *
  * (1) A script has code if and only if it is in one of the two queues.
  */
 import type { FunctionCode } from '../lua/function-code.ts';
@@ -17,22 +20,7 @@ import type { LuaFunction } from '../lua/value.ts';
 const recentScriptsMax = 100;
 const frequentRunsMin = 2;
 /** Estimates for a script's code, and for each script that shares the code of a template. */
-const codeBytes = { base: 4000, perCharacter: 20, perToken: 120, shared: 500 };
-
-/** Finds tokens closely enough for an estimate, in linear time. The first group is a comment. */
-const tokenPattern = new RegExp(
-  [
-    /(--\[\[.*?(?:\]\]|$)|--[^\n]*)/,
-    /\[\[.*?(?:\]\]|$)/,
-    // The bound on escapes keeps the matcher's stack small.
-    /"(?:[^"\\\n]+|\\.){0,50000}"?/,
-    /'(?:[^'\\\n]+|\\.){0,50000}'?/,
-    /\w+|[^ \t-\r]/,
-  ]
-    .map(({ source }) => source)
-    .join('|'),
-  'gs',
-);
+const codeBytes = { base: 4000, perCharacter: 20, shared: 500 };
 
 export interface Compilable {
   /** The source code without the shebang. */
@@ -66,6 +54,13 @@ export class CompiledScripts {
     script.main = undefined;
   }
 
+  /** Frees the code of all but the recent scripts. Returns false if there is none. */
+  dropFrequent(): boolean {
+    if (this.#frequent.size === 0) return false;
+    for (const script of this.#frequent) this.remove(script);
+    return true;
+  }
+
   #promote(script: Compilable, bytesMax: number): void {
     this.#recent.delete(script);
     this.#frequent.add(script);
@@ -86,7 +81,7 @@ export class CompiledScripts {
 
   /** Counts a script in or out, and returns the memory that this takes or frees. */
   #count({ body, main }: Compilable, change: 1 | -1): number {
-    const bytes = codeBytesOf(body);
+    const bytes = codeBytes.base + codeBytes.perCharacter * body.length;
     const code = main?.code;
     if (code?.chunk.isTemplate !== true) return bytes;
     // Each script has its own literals, which can be as long as its text.
@@ -98,12 +93,4 @@ export class CompiledScripts {
     else this.#templates.set(code, template);
     return wasUnused || template.scripts === 0 ? ownBytes + template.bytes : ownBytes;
   }
-}
-
-/** Short statements without comments produce far more code than their length suggests. */
-function codeBytesOf(body: string): number {
-  let tokens = 0;
-  for (const [, comment] of body.matchAll(tokenPattern)) if (comment === undefined) tokens++;
-  const { base, perCharacter, perToken } = codeBytes;
-  return base + Math.max(perCharacter * body.length, perToken * tokens);
 }

@@ -42,6 +42,7 @@ export class Scripts {
   constructor(engine: ScriptsEngine, runner: ScriptRunner) {
     this.#engine = engine;
     this.#runner = runner;
+    engine.heapUse.dropCode = () => this.cache.compiled.dropFrequent();
   }
 
   /** Returns the argument that holds the script's source code. */

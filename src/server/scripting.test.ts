@@ -173,7 +173,7 @@ test('of many scripts, only the recent and the frequent ones keep their code', (
   // The test server's heap has room for the code of only some of the frequent scripts.
   run(400);
   const kept = compiled().length;
-  assert.ok(kept > 250 && kept < 400, `${kept}`);
+  assert.ok(kept > 300 && kept < 400, `${kept}`);
   const first = cache.find(shas[0])?.main;
   for (let round = 0; round < 3; round++) run(400);
   assert.ok(first !== undefined && cache.find(shas[0])?.main === first, 'a busy script stays');
@@ -181,6 +181,30 @@ test('of many scripts, only the recent and the frequent ones keep their code', (
     for (const sha of shas.slice(400)) client.ask('EVALSHA', sha, '0');
   }
   assert.deepEqual(compiled().slice(-200), shas.slice(400), 'idle scripts make room');
+});
+
+test('a full heap drops the code of frequent scripts, and they still run', () => {
+  const test = new TestServer();
+  const client = test.connect();
+  const { engine, scripting } = test.server;
+  const shas = Array.from({ length: 150 }, (_, i) => {
+    const sha = client.ask('SCRIPT', 'LOAD', `local v${i} = ${i} return v${i}`).slice(5, -2);
+    for (let run = 0; run < 2; run++) client.ask('EVALSHA', sha, '0');
+    return sha;
+  });
+  const compiled = (): number =>
+    shas.filter((sha) => scripting.scripts.cache.find(sha)?.main).length;
+  // Only the code of the frequent scripts fills this heap.
+  const heapLimitBytes = 1 << 27;
+  const memory = () => {
+    const heapUsedBytes = compiled() > 100 ? 0.8 * heapLimitBytes : 0;
+    return { rssBytes: 0, heapUsedBytes, heapLimitBytes };
+  };
+  assert.equal(compiled(), 150);
+  engine.heapUse.measureWith({ memory, releaseMemory() {} });
+  assert.equal(client.ask('EVAL', "return #string.rep('x', 4e6)", '0'), ':4000000\r\n');
+  assert.ok(compiled() <= 100);
+  assert.equal(client.ask('EVALSHA', shas[0], '0'), ':0\r\n');
 });
 
 slowTest('the code of a template counts once, however few scripts share it', () => {
