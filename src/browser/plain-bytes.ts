@@ -1,10 +1,10 @@
 /**
  * The embedded API's client returns bytes as a `Buffer`, which in a page is a stand-in of ours.
- * Test runners compare prototypes, so replies get the class that the manual promises.
+ * Test runners compare constructors, so replies get the one that the manual promises.
  *
  * (1) Programs rely on the stand-in's `toString`, which decodes text, also for a part of a reply.
- *     Each reply therefore has its methods as own properties. They are not enumerable, so
- *     comparisons ignore them.
+ *     Replies therefore have a prototype of their own, whose `constructor` is `Uint8Array`. Own
+ *     properties would make a reply with many elements several times slower.
  */
 import type { BrowserConnection } from './index.ts';
 
@@ -22,11 +22,11 @@ export function withPlainBytes<Calls extends BinaryCalls>(calls: Calls): Calls {
 function plain(reply: unknown): never {
   if (Array.isArray(reply)) return reply.map(plain) as never;
   if (!(reply instanceof Uint8Array)) return reply as never;
-  return withMethods(new Uint8Array(reply.buffer, reply.byteOffset, reply.length)) as never;
+  return withMethods(reply) as never;
 }
 
-function withMethods(bytes: Uint8Array): Uint8Array {
-  return Object.defineProperties(bytes, methods);
+function withMethods({ buffer, byteOffset, length }: Uint8Array): Uint8Array {
+  return new PlainBytes(buffer, byteOffset, length);
 }
 
 type Method = (this: Uint8Array, ...args: unknown[]) => unknown;
@@ -51,10 +51,12 @@ function described(names: string, methodOf: (name: string) => Method): PropertyD
 }
 
 /** See (1). */
-const methods = {
+class PlainBytes extends Uint8Array<ArrayBufferLike> {}
+Object.defineProperties(PlainBytes.prototype, {
+  constructor: { value: Uint8Array },
   ...described('toString latin1Slice latin1Write', ofBuffer),
   ...described('slice subarray map filter', deriving),
-};
+});
 
 function rethrow(error: Error & { replies?: unknown }): never {
   if (error.replies !== undefined) error.replies = plain(error.replies);
