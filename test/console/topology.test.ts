@@ -147,3 +147,28 @@ test('the key list names a node whose keys it lacks, and has all others', { skip
   await page.getByText('Scanned 2 keys').waitFor();
   await warning.waitFor();
 });
+
+test('the analysis of memory warns of a slot that is moving, and goes on', { skip }, async (t) => {
+  const { startCluster } = (await import(packaged)) as typeof Api;
+  const cluster = await startCluster({ primaries: 3, replicas: 0 });
+  t.after(() => cluster.close());
+  const [from, to] = ['a', 'b'].map((key) => cluster.primaryOf(key).port);
+  const [source, target] = await Promise.all([from, to].map((port) => Client.connect(t, port)));
+  await source.run('MSET', '{a}1', '1', '{a}2', '2');
+  await target.run('SET', 'b', '3');
+  const ids = [await source.run('CLUSTER', 'MYID'), await target.run('CLUSTER', 'MYID')];
+  const slot = await source.run('CLUSTER', 'KEYSLOT', 'a');
+  await target.run('CLUSTER', 'SETSLOT', slot, 'IMPORTING', ids[0]);
+  await source.run('CLUSTER', 'SETSLOT', slot, 'MIGRATING', ids[1]);
+  const migrate = (key: string) => source.run('MIGRATE', '127.0.0.1', `${to}`, key, '0', '60000');
+  assert.equal(await migrate('{a}1'), 'OK');
+  const httpPort = String(await freePort());
+  await source.run('CONFIG', 'SET', 'http-port', httpPort, 'http-console', 'yes');
+  const page = await openConsole(t, `http://127.0.0.1:${httpPort}/`, '#/keys?tab=memory');
+  await page.getByText('Measured 2 keys').waitFor();
+  await page.getByText(/may be missing from this list: slots were moving/).waitFor();
+  await migrate('{a}2');
+  for (const node of [target, source]) await node.run('CLUSTER', 'SETSLOT', slot, 'NODE', ids[1]);
+  await page.getByRole('button', { name: 'Measure again' }).click();
+  await page.getByText('Measured all 3 keys').waitFor();
+});

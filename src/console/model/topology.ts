@@ -49,6 +49,8 @@ export interface Group {
 export interface Missing {
   readonly node: string;
   readonly why: string;
+  /** Set if the node has replied, but its replies may not cover all of its keys. */
+  readonly isUncertain?: true;
 }
 
 export interface Topology {

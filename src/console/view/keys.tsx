@@ -149,8 +149,12 @@ function useNodes(isCluster: boolean): ReturnType<typeof useLoaded<(string | und
       if (!isCluster) return [undefined];
       const { nodes } = await readTopology();
       // A failed primary that was replaced is still listed as a primary, but has no slots or keys.
+      // A new one has keys as soon as it imports its first slot.
       return nodes
-        .filter(({ role, slots }) => role === 'primary' && slots.length > 0)
+        .filter(
+          ({ role, slots, state }) =>
+            role === 'primary' && (slots.length > 0 || state === 'online'),
+        )
         .map((node) => node.address)
         .sort();
     },

@@ -14,7 +14,7 @@ import { textOf, useLoaded } from './hooks.ts';
 import type { KeyScope } from './keys.tsx';
 import { useMay } from './may.ts';
 import { Action, Bytes, Empty, Failure, Incomplete } from './parts.tsx';
-import { type FoundKey, skippedNode, totalKeys } from './scan.ts';
+import { type FoundKey, skippedNode, totalKeys, watchSlots } from './scan.ts';
 import { Table } from './table.tsx';
 
 const keptMax = 100;
@@ -107,6 +107,7 @@ async function rank(
   show: (ranking: Ranking) => boolean,
 ): Promise<void> {
   const targets = nodes.map((node) => ({ node, database }));
+  const movedSlots = await watchSlots(nodes);
   const total = await totalKeys(targets);
   let skipped: Missing[] = [];
   let keys: LargeKey[] = [];
@@ -129,6 +130,7 @@ async function rank(
       skipped = [...skipped, skippedNode(node, error)];
     }
   }
+  skipped = [...skipped, ...(await movedSlots())];
   show({ keys, looked: total >= 0 ? total : looked, total, skipped, isOn: false });
 }
 

@@ -140,7 +140,8 @@ export function ErrorMessage({ text }: { text: string }): VNode | null {
 export function Incomplete({ skipped }: { skipped: readonly Missing[] }): VNode | null {
   if (skipped.length === 0) return null;
   const nodes = skipped.map(({ node }) => node).join(', ');
-  return <Failure text={`Keys on ${nodes} are missing from this list: ${skipped[0].why}`} />;
+  const are = skipped.some(({ isUncertain }) => isUncertain) ? 'may be' : 'are';
+  return <Failure text={`Keys on ${nodes} ${are} missing from this list: ${skipped[0].why}`} />;
 }
 
 export function Empty({ children }: { children: ComponentChildren }): VNode {

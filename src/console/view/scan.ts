@@ -191,6 +191,31 @@ export function skippedNode(node: string | undefined, error: unknown): Missing {
   return { node, why: textOf(error).replace(/^ERR /, '') };
 }
 
+/**
+ * Nodes are scanned one after another, so a key that moves meanwhile is missed or found twice. Call
+ * this before a scan, and its result after it, to get the nodes whose slots were not at rest.
+ */
+export async function watchSlots(
+  nodes: readonly (string | undefined)[],
+): Promise<() => Promise<Missing[]>> {
+  const members = nodes.filter((node) => node !== undefined);
+  const read = (): Promise<(string | undefined)[]> => Promise.all(members.map(ownSlots));
+  const before = await read();
+  return async () => {
+    const after = await read();
+    const hasMoved = (_: string, i: number): boolean =>
+      after[i] !== undefined && (after[i] !== (before[i] ?? after[i]) || after[i].includes('['));
+    const why = 'slots were moving during the scan. Repeat it when they have moved.';
+    return members.filter(hasMoved).map((node) => ({ node, why, isUncertain: true }));
+  };
+}
+
+/** Returns the slots in the node's own line of CLUSTER NODES. Migrating ones are in brackets. */
+async function ownSlots(node: string): Promise<string | undefined> {
+  const text = bytesOf(await runOne(['CLUSTER', 'NODES'], { node }).catch(() => null));
+  return /^\S+ \S+ myself\S*(?: \S+){5}(.*)$/m.exec(text)?.[1];
+}
+
 async function step(
   { pattern, type }: Search,
   cursor: string,

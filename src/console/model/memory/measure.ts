@@ -5,6 +5,8 @@
  *     times as long. A script blocks other clients, so it has a budget of elements to visit. Keys
  *     that exceed the budget get a MEMORY USAGE of their own, which the server runs in slices.
  * (2) No command here counts as an access to a key, so eviction is not affected.
+ * (3) A cluster node refuses the keys of a slot that it does not own, such as one that it imports.
+ *     They are skipped, and the caller checks whether slots have moved.
  */
 import {
   bytesOf,
@@ -56,8 +58,10 @@ const script = `local reply = redis.call('SCAN', ARGV[1], 'COUNT', ARGV[2])
 local budget, least = tonumber(ARGV[3]), tonumber(ARGV[4])
 local names, facts = {}, {}
 for _, name in ipairs(reply[2]) do
-  local kind = redis.call('TYPE', name).ok
-  local size = redis.call('MEMORY', 'USAGE', name, 'SAMPLES', '1')
+  local found = redis.pcall('TYPE', name)
+  if found.err and not found.err:find('non local key') then return found end
+  local kind = found.ok
+  local size = kind and redis.call('MEMORY', 'USAGE', name, 'SAMPLES', '1')
   if size and kind ~= 'string' then
     if size <= budget or #name > ${nameBytesMax} then
       budget = budget - size
@@ -127,6 +131,8 @@ async function completed(keys: MeasuredKey[], run: MeasureOptions['run']): Promi
   const large = keys.filter(({ bytes }) => bytes === unmeasured);
   if (large.length === 0) return keys;
   const replies = await run(large.map(({ name }) => ['MEMORY', 'USAGE', name, 'SAMPLES', 0]));
-  const measured = large.map((key, i) => ({ ...key, bytes: numberOf(checked(replies[i])) }));
+  const sizeOf = (reply: Reply): number =>
+    /^(?:ASK|MOVED) /.test(errorOf(reply) ?? '') ? unmeasured : numberOf(checked(reply));
+  const measured = large.map((key, i) => ({ ...key, bytes: sizeOf(replies[i]) }));
   return [...keys, ...measured].filter(({ bytes }) => bytes >= 0);
 }

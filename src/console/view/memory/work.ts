@@ -6,7 +6,7 @@ import { measureKeys } from '../../model/memory/measure.ts';
 import type { Missing } from '../../model/topology.ts';
 import { run } from '../api.ts';
 import { textOf } from '../hooks.ts';
-import { readDatabases, skippedNode, totalKeys } from '../scan.ts';
+import { readDatabases, skippedNode, totalKeys, watchSlots } from '../scan.ts';
 
 /** The page draws and handles input after this much work. */
 const sliceMs = 15;
@@ -72,12 +72,14 @@ async function analyze(
   };
   show({ ...state, is: 'running' });
   try {
+    const movedSlots = await watchSlots(nodes);
     const sources = await sourcesOn(nodes);
     state.expected = await totalKeys(sources);
     for (const source of sources) {
       if (job.isStopped || inventory.isFull) break;
       await scan(source).catch((error) => state.skipped.push(skippedNode(source.node, error)));
     }
+    state.skipped.push(...(await movedSlots()));
     show({ ...state, is: job.isStopped || inventory.isFull ? 'stopped' : 'done' });
   } catch (error) {
     show({ ...state, is: 'stopped', error: textOf(error) });
