@@ -20,7 +20,8 @@ export async function selectionOf(files: readonly File[]): Promise<Selection | s
   const current = manifests.filter(
     ({ name }) => !manifests.some((it) => name === `temp-${it.name}`),
   );
-  if (current.length > 1) return advice;
+  const isAmbiguous = new Set(files.map(({ name }) => name)).size < files.length;
+  if (current.length > 1 || isAmbiguous) return advice;
   return current.length === 0 ? byNames(files) : byManifest(current[0], files);
 }
 
@@ -38,16 +39,18 @@ async function byManifest(manifest: File, files: readonly File[]): Promise<Selec
   }
   const parts = names.flatMap((name) => chosen.get(name) ?? []);
   const ignored = files.filter((file) => hasData(file) && !parts.includes(file));
-  const file = joined(parts, manifest.name.replace(/\.manifest$/, ''));
+  const file = await joined(parts, manifest.name.replace(/\.manifest$/, ''));
+  if (typeof file === 'string') return file;
   return { file, is: 'listed parts', ignored: ignored.map(({ name }) => name) };
 }
 
-function byNames(files: readonly File[]): Selection | string {
+async function byNames(files: readonly File[]): Promise<Selection | string> {
   const parts = files.flatMap((file) => {
     const [, log, sequence, role] = partPattern.exec(file.name) ?? [];
     return log === undefined ? [] : { file, log, sequence: +sequence, isBase: role !== 'incr.aof' };
   });
-  if (files.length === 1 && parts.length === 0) {
+  // A download can add to the name, as in `appendonly.aof.2.incr (1).aof`.
+  if (files.length === 1 && parts.length === 0 && !isIncrement(files[0])) {
     return { file: files[0], is: 'single file', ignored: [] };
   }
   const bases = parts.filter(({ isBase }) => isBase);
@@ -59,15 +62,28 @@ function byNames(files: readonly File[]): Selection | string {
   if (!isOneLog || files.filter(hasData).length > parts.length) return advice;
   if (increments.length === 0) return { file: bases[0].file, is: 'only a base', ignored: [] };
   const ordered = [...bases, ...increments].map(({ file }) => file);
-  return { file: joined(ordered, bases[0].log), is: 'unlisted parts', ignored: [] };
+  const file = await joined(ordered, bases[0].log);
+  return typeof file === 'string' ? file : { file, is: 'unlisted parts', ignored: [] };
 }
 
 function hasData({ name }: File): boolean {
   return /\.(?:rdb|aof)$/.test(name);
 }
 
-/** The result's modification time is that of the last write. */
-function joined(parts: File[], name: string): File {
-  const { lastModified } = parts.findLast(({ size }) => size > 0) ?? parts[0];
+function isIncrement({ name }: File): boolean {
+  return /\.\d+\.incr\b.*\.aof$/.test(name);
+}
+
+/**
+ * The result's modification time is that of the last write. A part that is cut off is refused,
+ * because its last command would swallow the next part.
+ */
+async function joined(parts: File[], name: string): Promise<File | string> {
+  const filled = parts.filter(({ size }) => size > 0);
+  for (const part of filled.slice(0, -1).filter(isIncrement)) {
+    const isWhole = (await part.slice(-2).text()) === '\r\n';
+    if (!isWhole) return `The AOF was not loaded, because ${part.name} ends within a command.`;
+  }
+  const { lastModified } = filled.at(-1) ?? parts[0];
   return new File(parts, name, { lastModified });
 }

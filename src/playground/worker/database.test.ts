@@ -107,8 +107,10 @@ slowTest("an AOF's TTLs count from its last write, and a copy loses nothing", as
 
 test('the files of an AOF are put in order, and other selections are refused', async () => {
   const order = async (names: string): Promise<string> => {
-    const selection = await selectionOf(names.split(' ').map((name) => fileOf(name, [`${name};`])));
-    return typeof selection === 'string' ? 'refused' : selection.file.text();
+    const files = names.split(' ').map((name) => fileOf(name, [`${name}\r\n`]));
+    const selection = await selectionOf(files);
+    if (typeof selection === 'string') return 'refused';
+    return (await selection.file.text()).replaceAll('\r\n', ';');
   };
   assert.equal(
     await order('a.10.incr.aof notes a.9.incr.aof a.4.base.rdb'),
@@ -117,8 +119,15 @@ test('the files of an AOF are put in order, and other selections are refused', a
   assert.equal(await order('dump.rdb'), 'dump.rdb;');
   const wrong = ['a.1.incr.aof', 'a.rdb b.rdb', 'a.1.base.rdb a.2.base.rdb', 'a.1.base.rdb b.rdb'];
   wrong.push('a.1.base.rdb b.1.incr.aof', 'a.1.base.rdb a.1.incr.aof a.3.incr.aof');
-  wrong.push('a.1.base.rdb a.manifest', 'a.manifest b.manifest');
+  wrong.push('a.1.base.rdb a.manifest', 'a.manifest b.manifest', 'a.2.incr(1).aof');
   assert.deepEqual(new Set(await Promise.all(wrong.map(order))), new Set(['refused']));
+  const [base, cut, last] = ['a.1.base.rdb', 'a.1.incr.aof', 'a.2.incr.aof'].map((name) =>
+    fileOf(name, ['*1']),
+  );
+  assert.match(String(await selectionOf([base, cut, last])), /a.1.incr.aof ends within a command/);
+  const manifest = fileOf('a.manifest', ['file a.1.base.rdb seq 1 type b\n']);
+  assert.equal(typeof (await selectionOf([manifest, base])), 'object');
+  assert.match(String(await selectionOf([manifest, base, fileOf(base.name)])), /^Choose one/);
 });
 
 slowTest('a part of an AOF that is missing, or may be, is reported', async (t) => {
