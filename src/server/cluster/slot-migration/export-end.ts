@@ -38,8 +38,8 @@ const moreUs = 100;
 const moreShare = 1 / 8;
 /**
  * A lag that has stopped shrinking, such as one fsync of the target's AOF, would not make the pause
- * any shorter later. Each such round trip raises the threshold by `moreShare` of itself, up to
- * this.
+ * any shorter later. Each round trip that is not the shortest so far raises the threshold by
+ * `moreShare` of itself, up to this.
  */
 const steadyLagUsMax = 1_000_000;
 
@@ -85,7 +85,7 @@ export class ExportEnd {
   #markedUs = 0;
   /** The round trip of the first mark, which precedes all data. */
   #idleUs = 0;
-  #previousUs = Number.POSITIVE_INFINITY;
+  #shortestUs = Number.POSITIVE_INFINITY;
   #steadyLagUs = 0;
 
   constructor(server: Server, job: SlotJob, listener: ExportListener) {
@@ -278,10 +278,10 @@ export class ExportEnd {
     if (!this.#sendsMarksBack) this.#idleUs = roundTripUs;
     this.#sendsMarksBack = true;
     if (!this.#isAwaited) return;
-    if (roundTripUs > (1 - moreShare) * this.#previousUs) {
+    if (roundTripUs >= this.#shortestUs) {
       this.#steadyLagUs = Math.min(this.#steadyLagUs + moreShare * roundTripUs, steadyLagUsMax);
     }
-    this.#previousUs = roundTripUs;
+    this.#shortestUs = Math.min(this.#shortestUs, roundTripUs);
     const markedUs = ++this.#marks * Math.max(moreUs, moreShare * this.#idleUs);
     const growthUs = Math.max(markedUs, this.#steadyLagUs);
     if (roundTripUs <= this.#idleUs + caughtUpRoundTripUs + growthUs) this.#caughtUp();
