@@ -98,8 +98,10 @@ function allowanceFrom(heap: HeapUse, host: Host, wanted: number): number {
   if (allowance >= wanted) return allowance;
   const neededBytes = Math.max(2 * wanted, heap.limitBytes * freedShareMin);
   if (systemMemory.isLimited) host.releaseMemory();
-  const room = heap.hasRoom(neededBytes) ? availableBytes(heap) : 0;
-  return room >= neededBytes ? allowanceOf(room, wanted) : 0;
+  if (!heap.hasRoom(neededBytes) || systemMemory.spareBytes() * spareShareMax < neededBytes)
+    return 0;
+  // The heap may have grown a little since it was found to have room.
+  return allowanceOf(Math.max(neededBytes, availableBytes(heap)), wanted);
 }
 
 function allowanceOf(room: number, wanted: number): number {
