@@ -116,11 +116,3 @@ test('a small data set on a large, busy machine needs no more room than in a con
   });
   assert.deepEqual(verdicts, ['run', 'wait']);
 });
-
-test("large copies that are not paced leave room for the executable's pages", () => {
-  const first = { heldBytes: 0, readBytes: 0, otherBytes: 0 };
-  const now = { ...first, nowUs: 0, limitBytes, heldBytes: 100 * MB, isUnpaced: true };
-  const verdictAt = (freeBytes: number) =>
-    new CopyBudget(dataBytes, first).judge({ ...now, freeBytes });
-  assert.deepEqual([verdictAt(50 * MB), verdictAt(30 * MB)], ['run', 'cancel']);
-});

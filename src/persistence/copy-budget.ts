@@ -16,7 +16,6 @@
  * - After a cancellation, the next job also *stops* the writers before that point, for as long as
  *   it advances. Each cancellation doubles the distance from that point and the longest stop.
  */
-import { executableBytes } from '../memory/sizing-rule.ts';
 import { marginBaseBytes } from '../platform/free-memory.ts';
 
 export type Verdict = 'run' | 'wait' | 'cancel';
@@ -92,14 +91,14 @@ export class CopyBudget {
     const reserveBytes = Math.min(Math.max(share * baseBytes, bytesMin), bytesMax);
     const { swapBytes = 0, waitingBytes = 0 } = now;
     const leftBytes = now.freeBytes + swapBytes;
-    const toleratedBytes = 2 * this.graceBytes;
-    const isLarge = now.heldBytes > Math.max(reserveBytes, toleratedBytes);
-    // Without pacing, nothing else keeps large copies from displacing the executable's pages.
-    const pageBytes = isLarge && now.isUnpaced === true ? executableBytes : 0;
-    const fits = leftBytes >= reserveBytes / 4 + pageBytes;
+    const fits = leftBytes >= reserveBytes / 4;
     // Nothing was paced before memory was found to be tight.
     if (fits || !this.isTight) this.#fittingBytes = now.heldBytes;
-    if (!fits && (isLarge || now.heldBytes - this.#fittingBytes > toleratedBytes)) return 'cancel';
+    if (!fits) {
+      const toleratedBytes = 2 * this.graceBytes;
+      const isLarge = now.heldBytes > Math.max(reserveBytes, toleratedBytes);
+      if (isLarge || now.heldBytes - this.#fittingBytes > toleratedBytes) return 'cancel';
+    }
     const lowBytes = 0.75 * reserveBytes;
     if (now.freeBytes < lowBytes)
       this.#garbageBytes = Math.min(garbageBytesMax, now.limitBytes / 8);
