@@ -10,7 +10,6 @@
  *
  * The share is compared with an estimate, which dense code can exceed several times over. The
  * frequent scripts therefore also lose their code when the heap is measured and found to be full.
- * If they had used most of their share, it is halved, so that they do not fill the heap again.
  *
  * (1) A script has code if and only if it is in one of the two queues.
  */
@@ -22,8 +21,6 @@ const recentScriptsMax = 100;
 const frequentRunsMin = 2;
 /** Estimates for a script's code, and for each script that shares the code of a template. */
 const codeBytes = { base: 4000, perCharacter: 20, shared: 500 };
-/** Something else may be filling the heap, so the share is not halved without end. */
-const scaleMin = 1 / 4;
 
 export interface Compilable {
   /** The source code without the shebang. */
@@ -38,20 +35,16 @@ export class CompiledScripts {
   readonly #recent = new Set<Compilable>();
   readonly #frequent = new Set<Compilable>();
   #frequentBytes = 0;
-  /** The limit on `#frequentBytes`, and its ratio to the limit that the caller asks for. */
-  #bytesMax = Number.POSITIVE_INFINITY;
-  #scale = 1;
   /** The templates whose code the frequent scripts keep alive. Each counts once. */
   readonly #templates = new Map<FunctionCode, { readonly bytes: number; scripts: number }>();
 
   /** Gives a script its code. Others may lose theirs, to keep the frequent ones in `bytesMax`. */
   add(script: Compilable, main: LuaFunction, bytesMax: number): void {
     script.main = main;
-    this.#bytesMax = this.#scale * bytesMax;
     this.#recent.add(script);
     if (this.#recent.size <= recentScriptsMax) return;
     const [oldest] = this.#recent;
-    if (oldest.runs >= frequentRunsMin) this.#promote(oldest);
+    if (oldest.runs >= frequentRunsMin) this.#promote(oldest, bytesMax);
     else this.remove(oldest);
   }
 
@@ -64,16 +57,15 @@ export class CompiledScripts {
   /** Frees the code of all but the recent scripts. Returns false if there is none. */
   dropFrequent(): boolean {
     if (this.#frequent.size === 0) return false;
-    if (this.#frequentBytes > this.#bytesMax / 2) this.#scale = Math.max(this.#scale / 2, scaleMin);
     for (const script of this.#frequent) this.remove(script);
     return true;
   }
 
-  #promote(script: Compilable): void {
+  #promote(script: Compilable, bytesMax: number): void {
     this.#recent.delete(script);
     this.#frequent.add(script);
     this.#frequentBytes += this.#count(script, 1);
-    while (this.#frequentBytes > this.#bytesMax) {
+    while (this.#frequentBytes > bytesMax) {
       const [oldest] = this.#frequent;
       if (oldest.runs === 0) {
         this.remove(oldest);
