@@ -110,3 +110,15 @@ test('a node that returns is tried in the next tick, however many others are dow
   input(() => cluster.reception.receive(new BusLink(undefined, cluster.nowMs), packet));
   assert.ok(tick().includes(id));
 });
+
+test('nodes that send packets but refuse connections do not delay the turns of others', () => {
+  const { b, cluster, tick } = amongRefusingNodes(100);
+  const { id } = b.cluster.myself;
+  let triedMs = cluster.nowMs;
+  for (let i = 0; i < 100; i++) {
+    // This is the effect of a packet.
+    for (const node of cluster.members.all) if (node.id !== id) node.retryMs = 0;
+    if (tick().includes(id)) triedMs = cluster.nowMs;
+    assert.ok(cluster.nowMs - triedMs <= 500, `${cluster.nowMs - triedMs} ms`);
+  }
+});

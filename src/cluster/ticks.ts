@@ -164,8 +164,11 @@ export class Ticks {
     if (node.pingSentMs === 0) node.pingSentMs = nowMs;
     if (node.dataReceivedMs >= link.createdMs) return;
     // See (4).
-    const gapMs = settings.nodeTimeoutMs / retriesPerTimeoutMin / members.size;
-    this.#retryMs = Math.max(this.#retryMs, nowMs) + Math.min(gapMs, retryGapMsMax);
+    const roundMs = settings.nodeTimeoutMs / retriesPerTimeoutMin;
+    const gapMs = Math.min(roundMs / members.size, retryGapMsMax);
+    // A node that sends packets, but refuses connections, can take many turns in one round.
+    const latestMs = nowMs + tickMs + gapMs * members.size;
+    this.#retryMs = Math.min(Math.max(this.#retryMs, nowMs) + gapMs, latestMs);
     node.retryMs = this.#retryMs;
   }
 
