@@ -71,7 +71,7 @@ function hasData({ name }: File): boolean {
 }
 
 function isIncrement({ name }: File): boolean {
-  return /\.\d+\.incr\b.*\.aof$/.test(name);
+  return /\.\d+\.incr(?![a-z])/i.test(name);
 }
 
 /**
@@ -80,8 +80,9 @@ function isIncrement({ name }: File): boolean {
  */
 async function joined(parts: File[], name: string): Promise<File | string> {
   const filled = parts.filter(({ size }) => size > 0);
-  for (const part of filled.slice(0, -1).filter(isIncrement)) {
-    const isWhole = (await part.slice(-2).text()) === '\r\n';
+  for (const part of filled.slice(0, -1)) {
+    const isCommands = isIncrement(part) || /^[*#]/.test(await part.slice(0, 1).text());
+    const isWhole = !isCommands || (await part.slice(-2).text()) === '\r\n';
     if (!isWhole) return `The AOF was not loaded, because ${part.name} ends within a command.`;
   }
   const { lastModified } = filled.at(-1) ?? parts[0];
