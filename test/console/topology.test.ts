@@ -167,6 +167,11 @@ test('the analysis of memory warns of a slot that is moving, and goes on', { ski
   const page = await openConsole(t, `http://127.0.0.1:${httpPort}/`, '#/keys?tab=memory');
   await page.getByText('Measured 2 keys').waitFor();
   await page.getByText(/may be missing from this list: slots were moving/).waitFor();
+  for (const node of [target, source])
+    await node.run('ACL', 'SETUSER', 'default', '-cluster|nodes');
+  await page.getByRole('button', { name: 'Measure again' }).click();
+  await page.getByText(`Keys on 127.0.0.1:${to} may be missing from this list: slots`).waitFor();
+  for (const node of [target, source]) await node.run('ACL', 'SETUSER', 'default', '+@all');
   await migrate('{a}2');
   for (const node of [target, source]) await node.run('CLUSTER', 'SETSLOT', slot, 'NODE', ids[1]);
   await page.getByRole('button', { name: 'Measure again' }).click();

@@ -139,7 +139,7 @@ export function ErrorMessage({ text }: { text: string }): VNode | null {
 /** Warns that a list lacks the keys of some nodes. */
 export function Incomplete({ skipped }: { skipped: readonly Missing[] }): VNode | null {
   if (skipped.length === 0) return null;
-  const nodes = skipped.map(({ node }) => node).join(', ');
+  const nodes = [...new Set(skipped.map(({ node }) => node))].join(', ');
   const are = skipped.some(({ isUncertain }) => isUncertain) ? 'may be' : 'are';
   return <Failure text={`Keys on ${nodes} ${are} missing from this list: ${skipped[0].why}`} />;
 }

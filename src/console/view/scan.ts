@@ -9,6 +9,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { bytesOf, listOf, numberOf } from '../../replies/reply.ts';
 import { type Group, KeyRows } from '../model/groups.ts';
+import { SlotsMoving } from '../model/memory/measure.ts';
 import type { Missing } from '../model/topology.ts';
 import { type CommandTarget, run, runOne } from './api.ts';
 import { textOf } from './hooks.ts';
@@ -188,7 +189,8 @@ export async function readDatabases(node?: string): Promise<(readonly [number, n
  */
 export function skippedNode(node: string | undefined, error: unknown): Missing {
   if (node === undefined) throw error;
-  return { node, why: textOf(error).replace(/^ERR /, '') };
+  const why = textOf(error).replace(/^ERR /, '');
+  return error instanceof SlotsMoving ? { node, why, isUncertain: true } : { node, why };
 }
 
 /**
@@ -205,8 +207,7 @@ export async function watchSlots(
     const after = await read();
     const hasMoved = (_: string, i: number): boolean =>
       after[i] !== undefined && (after[i] !== (before[i] ?? after[i]) || after[i].includes('['));
-    const why = 'slots were moving during the scan. Repeat it when they have moved.';
-    return members.filter(hasMoved).map((node) => ({ node, why, isUncertain: true }));
+    return members.filter(hasMoved).map((node) => skippedNode(node, new SlotsMoving()));
   };
 }
 

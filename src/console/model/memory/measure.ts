@@ -6,7 +6,7 @@
  *     that exceed the budget get a MEMORY USAGE of their own, which the server runs in slices.
  * (2) No command here counts as an access to a key, so eviction is not affected.
  * (3) A cluster node refuses the keys of a slot that it does not own, such as one that it imports.
- *     They are skipped, and the caller checks whether slots have moved.
+ *     They are skipped, and the scan then ends with `SlotsMoving`.
  */
 import {
   bytesOf,
@@ -41,6 +41,10 @@ export interface MeasureOptions {
   readonly bytesMin?: () => number;
 }
 
+export class SlotsMoving extends Error {
+  override message = 'slots were moving during the scan. Repeat it when they have moved.';
+}
+
 /** With traffic, a step takes about 1 ms of server time. */
 const paces = {
   careful: { stepKeys: 200, budgetBytes: 256 * 1024 },
@@ -56,10 +60,11 @@ const unmeasured = -1;
  */
 const script = `local reply = redis.call('SCAN', ARGV[1], 'COUNT', ARGV[2])
 local budget, least = tonumber(ARGV[3]), tonumber(ARGV[4])
-local names, facts = {}, {}
+local names, facts, refused = {}, {}, 0
 for _, name in ipairs(reply[2]) do
   local found = redis.pcall('TYPE', name)
   if found.err and not found.err:find('non local key') then return found end
+  if found.err then refused = refused + 1 end
   local kind = found.ok
   local size = kind and redis.call('MEMORY', 'USAGE', name, 'SAMPLES', '1')
   if size and kind ~= 'string' then
@@ -77,13 +82,14 @@ for _, name in ipairs(reply[2]) do
     facts[#names] = #name .. ' ' .. kind .. ' ' .. ttl .. ' ' .. size
   end
 end
-return { reply[1], #reply[2], table.concat(facts, ' '), table.concat(names) }`;
+return { reply[1], #reply[2], table.concat(facts, ' '), table.concat(names), refused }`;
 
 /** Like SCAN, it may yield a key twice, and may miss keys that are added meanwhile. */
 export async function* measureKeys(options: MeasureOptions): AsyncGenerator<Step, void> {
   const { bytesMin, hasTraffic, run } = options;
   const { budgetBytes, stepKeys } = hasTraffic ? paces.careful : paces.fast;
   let count = stepKeys;
+  let refused = 0;
   for (let cursor = '0'; ; ) {
     const command = ['EVAL_RO', script, 0, cursor, count, budgetBytes, bytesMin?.() ?? 0];
     const [reply] = (await run([command])).map(checked);
@@ -96,13 +102,16 @@ export async function* measureKeys(options: MeasureOptions): AsyncGenerator<Step
     const keys = await completed(unpack(bytesOf(parts[2]), bytesOf(parts[3])), run);
     yield { keys, scanned: numberOf(parts[1]) };
     cursor = bytesOf(parts[0]);
-    if (cursor === '0') return;
+    refused += numberOf(parts[4]);
+    if (cursor === '0') break;
   }
+  if (refused > 0) throw new SlotsMoving();
 }
 
 function checked(reply: Reply): Reply {
   const error = errorOf(reply);
   if (error === undefined) return reply;
+  if (error.includes('non local key')) throw new SlotsMoving();
   if (!/^(?:NOPERM|ERR ACL failure)/.test(error)) throw new Error(error);
   throw new Error(
     'Measuring needs read access to all keys, and permission for EVAL_RO, SCAN, TYPE, PTTL and ' +
