@@ -9,6 +9,9 @@ import { loadedFiles, parseManifest } from '../../persistence/aof/manifest.ts';
 import type { Selection } from '../model/messages.ts';
 
 const partPattern = /^(.*)\.(\d+)\.(base\.(?:rdb|aof)|incr\.aof)$/;
+/** A download can add to a name, as in `appendonly.aof.2.incr (1).aof` or `….incr.aof.txt`. */
+const renamedIncrementPattern = /\.\d+\.incr(?![a-z]).*\.aof(?![a-z])/;
+const renamedBasePattern = /\.\d+\.base(?![a-z]).*\.(?:rdb|aof)(?![a-z])/;
 const manifestBytesMax = 1024 * 1024;
 const advice =
   'Choose one RDB file, or all files of an AOF: its .manifest, .base and .incr.aof files.';
@@ -49,9 +52,9 @@ async function byNames(files: readonly File[]): Promise<Selection | string> {
     const [, log, sequence, role] = partPattern.exec(file.name) ?? [];
     return log === undefined ? [] : { file, log, sequence: +sequence, isBase: role !== 'incr.aof' };
   });
-  // A download can add to the name, as in `appendonly.aof.2.incr (1).aof`.
   if (files.length === 1 && parts.length === 0 && !isIncrement(files[0])) {
-    return { file: files[0], is: 'single file', ignored: [] };
+    const isBase = renamedBasePattern.test(files[0].name);
+    return { file: files[0], is: isBase ? 'only a base' : 'single file', ignored: [] };
   }
   const bases = parts.filter(({ isBase }) => isBase);
   const increments = parts.filter(({ isBase }) => !isBase).sort((a, b) => a.sequence - b.sequence);
@@ -66,21 +69,21 @@ async function byNames(files: readonly File[]): Promise<Selection | string> {
   return typeof file === 'string' ? file : { file, is: 'unlisted parts', ignored: [] };
 }
 
-function hasData({ name }: File): boolean {
-  return /\.(?:rdb|aof)$/.test(name);
+function hasData(file: File): boolean {
+  return /\.(?:rdb|aof)$/.test(file.name) || isIncrement(file);
 }
 
 function isIncrement({ name }: File): boolean {
-  return /\.\d+\.incr(?![a-z])/i.test(name);
+  return renamedIncrementPattern.test(name);
 }
 
 /**
  * The result's modification time is that of the last write. A part that is cut off is refused,
- * because its last command would swallow the next part.
+ * unless it is the last, because its last command would swallow the next part.
  */
 async function joined(parts: File[], name: string): Promise<File | string> {
   const filled = parts.filter(({ size }) => size > 0);
-  for (const part of filled.slice(0, -1)) {
+  for (const part of parts.slice(0, -1).filter(({ size }) => size > 0)) {
     const isCommands = isIncrement(part) || /^[*#]/.test(await part.slice(0, 1).text());
     const isWhole = !isCommands || (await part.slice(-2).text()) === '\r\n';
     if (!isWhole) return `The AOF was not loaded, because ${part.name} ends within a command.`;

@@ -116,18 +116,22 @@ test('the files of an AOF are put in order, and other selections are refused', a
     await order('a.10.incr.aof notes a.9.incr.aof a.4.base.rdb'),
     'a.4.base.rdb;a.9.incr.aof;a.10.incr.aof;',
   );
-  assert.equal(await order('dump.rdb'), 'dump.rdb;');
+  for (const name of ['dump.rdb', 'a.2027.incr.rdb']) assert.equal(await order(name), `${name};`);
+  const renamed = await selectionOf([fileOf('a.2.base (1).aof')]);
+  assert.equal(typeof renamed === 'object' && renamed.is, 'only a base');
   const wrong = ['a.1.incr.aof', 'a.rdb b.rdb', 'a.1.base.rdb a.2.base.rdb', 'a.1.base.rdb b.rdb'];
   wrong.push('a.1.base.rdb b.1.incr.aof', 'a.1.base.rdb a.1.incr.aof a.3.incr.aof');
   wrong.push('a.1.base.rdb a.manifest', 'a.manifest b.manifest', 'a.2.incr(1).aof');
   wrong.push('a.2.incr_1.aof', 'a.2.incr.aof.1', 'a.2.incr.aof.txt');
+  wrong.push('a.1.base.rdb a.1.incr.aof a.2.incr.aof.txt');
   assert.deepEqual(new Set(await Promise.all(wrong.map(order))), new Set(['refused']));
   const [base, cut, last] = ['a.1.base.rdb', 'a.1.incr.aof', 'a.2.incr.aof'].map((name) =>
     fileOf(name, [name.endsWith('.rdb') ? 'REDIS' : '*1']),
   );
   assert.match(String(await selectionOf([base, cut, last])), /a.1.incr.aof ends within a command/);
   const cutBase = fileOf('a.1.base.aof', ['*1']);
-  assert.match(String(await selectionOf([cutBase, cut])), /a.1.base.aof ends within a command/);
+  const empty = fileOf(cut.name, []);
+  assert.match(String(await selectionOf([cutBase, empty])), /a.1.base.aof ends within a command/);
   const manifest = fileOf('a.manifest', ['file a.1.base.rdb seq 1 type b\n']);
   assert.equal(typeof (await selectionOf([manifest, base])), 'object');
   assert.match(String(await selectionOf([manifest, base, fileOf(base.name)])), /^Choose one/);
