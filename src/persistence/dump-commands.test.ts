@@ -159,3 +159,18 @@ test('duplicates in a listpack are refused if payloads are sanitized', () => {
   assert.deepEqual(tested.run('RESTORE', 'b', 0, twice), badFormat);
   assert.equal(tested.engine.stats.payloadsSanitized, 1);
 });
+
+test('a payload is propagated with the version of Redis 7.2 if it needs no later one', () => {
+  const propagated = (value: string, version: string): string[] => {
+    const tested = engineWithKey();
+    const sent = `${value}${version}\x00${'\x00'.repeat(8)}`;
+    assert.equal(tested.run('RESTORE', 'copy', 0, sent), 'OK');
+    return tested.feed().map((request) => request.replace(sent, 'same'));
+  };
+  for (const version of ['\x0c', '\x0e', '\x50']) {
+    assert.deepEqual(propagated('\x00\x05hello', version), [`RESTORE copy 0 ${hello} ABSTTL`]);
+  }
+  assert.deepEqual(propagated('\x00\x05hello', '\x0a'), ['RESTORE copy 0 same']);
+  const timedHash = `\x16\x01\x01f\x01v${'\x00'.repeat(5)}\x20\x00\x00`;
+  assert.deepEqual(propagated(timedHash, '\x50'), ['RESTORE copy 0 same']);
+});

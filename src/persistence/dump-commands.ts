@@ -28,7 +28,7 @@ import {
 } from '../values/value.ts';
 import { backLengthSetting } from './back-length.ts';
 import { dumpRows } from './dump-rows.ts';
-import { isPayload, PayloadReader, PayloadWriter } from './rdb/payload.ts';
+import { isPayload, PayloadReader, PayloadWriter, portablePayload } from './rdb/payload.ts';
 import { rdbVersions } from './rdb/types.ts';
 
 const frequencyMax = 255;
@@ -98,7 +98,7 @@ class Dumps {
     }
     const made = this.#read(ctx);
     refuseCrossSlotLink(ctx, made);
-    const rewritten = hasOlderReplicas(ctx) ? payloadForVersion1(ctx, made) : undefined;
+    const rewritten = payloadForReplicas(ctx, made);
     const isTypeChanged = had !== 0 && typeOf(keyspace.arena, had) !== typeOf(keyspace.arena, made);
     if (had !== 0 && isNoEvict(keyspace.arena, had)) setNoEvict(keyspace.arena, made, true);
     if (had !== 0) keyspace.remove(db, had, false);
@@ -211,6 +211,13 @@ function announceLoss(ctx: Context): void {
   const { args, keyspace } = ctx;
   ctx.propagateAs(keyspace.settings.lazyServerDel ? 'UNLINK' : 'DEL', args.copy(1));
   ctx.changed(1, eventClasses.generic, 'del');
+}
+
+/** Returns undefined if the client's own payload is propagated. */
+function payloadForReplicas(ctx: Context, ref: number): Uint8Array | undefined {
+  if (hasOlderReplicas(ctx)) return payloadForVersion1(ctx, ref);
+  const { args } = ctx;
+  return ctx.isFed ? portablePayload(args.bytes, args.start(3), args.end(3)) : undefined;
 }
 
 /**

@@ -21,6 +21,8 @@ export interface LibraryCodec {
   encode(codes: readonly string[]): Uint8Array;
   /** Throws a reply error if the payload is invalid. */
   decode(bytes: Uint8Array, start: number, end: number): string[];
+  /** Returns a copy that both Redis and Valkey accept, if they might refuse the payload itself. */
+  portable(bytes: Uint8Array, start: number, end: number): Uint8Array | undefined;
 }
 
 export interface FunctionParts {
@@ -123,6 +125,8 @@ function restore(ctx: Context, runner: FunctionRunner, codec: LibraryCodec): voi
   }
   if (policy === 'flush') runner.functions = restored;
   else runner.functions.join(restored, policy === 'replace');
+  const portable = codec.portable(args.bytes, args.start(2), args.end(2));
+  if (portable !== undefined) ctx.propagateAs('FUNCTION', 'RESTORE', portable, policy);
   ctx.dirty(1);
   reply.ok();
 }

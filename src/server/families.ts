@@ -35,6 +35,7 @@ import type { InfoSection } from '../engine/info/info.ts';
 import { shareFamilies } from '../engine/registry/registry.ts';
 import { dumpFamily } from '../persistence/dump-commands.ts';
 import { decodeLibraries, encodeLibraries } from '../persistence/rdb/library-payload.ts';
+import { portablePayload } from '../persistence/rdb/payload.ts';
 import { raftFamily } from '../raft/admin/commands.ts';
 import { discoveryFamily } from '../raft/discovery/commands.ts';
 import type { Raft } from '../raft/raft.ts';
@@ -140,7 +141,7 @@ export function adminFamilies(server: () => Server): (readonly CommandDefinition
       {
         runner: () => server().scripting.runner,
         functions: () => server().scripting.functions,
-        codec: { encode: encodeLibraries, decode: decodeLibraries },
+        codec: { encode: encodeLibraries, decode: decodeLibraries, portable: portablePayload },
       },
       replyHelp,
     ),
