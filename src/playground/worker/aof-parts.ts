@@ -10,8 +10,8 @@ import type { Selection } from '../model/messages.ts';
 
 const partPattern = /^(.*)\.(\d+)\.(base\.(?:rdb|aof)|incr\.aof)$/;
 /** A download can add to a name, as in `appendonly.aof.2.incr (1).aof` or `….incr.aof.txt`. */
-const renamedIncrementPattern = /\.\d+\.incr(?![a-z]).*\.aof(?![a-z])/;
-const renamedBasePattern = /\.\d+\.base(?![a-z]).*\.(?:rdb|aof)(?![a-z])/;
+const renamedIncrementPattern = /\.\d+\.incr(?![a-z]|.*\.rdb)/i;
+const renamedBasePattern = /\.\d+\.base(?![a-z])/i;
 const manifestBytesMax = 1024 * 1024;
 const advice =
   'Choose one RDB file, or all files of an AOF: its .manifest, .base and .incr.aof files.';

@@ -123,7 +123,7 @@ test('the files of an AOF are put in order, and other selections are refused', a
   wrong.push('a.1.base.rdb b.1.incr.aof', 'a.1.base.rdb a.1.incr.aof a.3.incr.aof');
   wrong.push('a.1.base.rdb a.manifest', 'a.manifest b.manifest', 'a.2.incr(1).aof');
   wrong.push('a.2.incr_1.aof', 'a.2.incr.aof.1', 'a.2.incr.aof.txt');
-  wrong.push('a.1.base.rdb a.1.incr.aof a.2.incr.aof.txt');
+  wrong.push('a.1.base.rdb a.1.incr.aof a.2.incr.aof.txt', 'A.1.INCR.AOF', 'a.1.incr');
   assert.deepEqual(new Set(await Promise.all(wrong.map(order))), new Set(['refused']));
   const [base, cut, last] = ['a.1.base.rdb', 'a.1.incr.aof', 'a.2.incr.aof'].map((name) =>
     fileOf(name, [name.endsWith('.rdb') ? 'REDIS' : '*1']),
