@@ -174,3 +174,44 @@ test('a payload is propagated with the version of Redis 7.2 if it needs no later
   const timedHash = `\x16\x01\x01f\x01v${'\x00'.repeat(5)}\x20\x00\x00`;
   assert.deepEqual(propagated(timedHash, '\x50'), ['RESTORE copy 0 same']);
 });
+
+test('a payload with a boundary entry keeps its version', () => {
+  const uint32 = (value: number): number[] => [0, 8, 16, 24].map((bits) => (value >> bits) & 0xff);
+  const text = (bytes: number[]): string => String.fromCharCode(...bytes);
+  const rdbString = (value: string): string =>
+    `\x80${text(uint32(value.length).reverse())}${value}`;
+  const small = (...values: number[]): string[] => values.map((value) => text([value, 1]));
+  const listpack = (...entries: string[]): string => {
+    const body = entries.join('');
+    return rdbString(`${text([...uint32(body.length + 7), entries.length, 0])}${body}\xff`);
+  };
+  const values = (entry: string): Record<string, string> => {
+    const node = (value: string): string =>
+      listpack(...small(1, 0, 1, 7, 0, 2, 0, 0), value, ...small(4));
+    const id = (ms: number): string =>
+      rdbString(`${'\x00'.repeat(7)}${text([ms])}${'\x00'.repeat(8)}`);
+    const nodes = `${id(1)}${node(small(5)[0])}${id(2)}${node(entry)}`;
+    return {
+      hash: `\x10${listpack(...small(1), entry)}`,
+      zset: `\x11${listpack(entry, ...small(1))}`,
+      set: `\x14${listpack(entry)}`,
+      list: `\x12\x02\x01${rdbString('plain')}\x02${listpack(entry)}`,
+      stream: `\x15\x02${nodes}${text([2, 2, 0, 1, 0, 0, 0, 2, 0])}`,
+    };
+  };
+  const cases = [
+    { length: 16_377, backLength: '\x7f\xfe', isKept: false },
+    { length: 16_378, backLength: '\x7f\xff', isKept: true },
+    { length: 16_378, backLength: '\x00\xff\xff', isKept: true },
+  ];
+  for (const { backLength, isKept, length } of cases) {
+    const entry = `\xf0${text(uint32(length))}${'x'.repeat(length)}${backLength}`;
+    for (const [type, value] of Object.entries(values(entry))) {
+      const tested = engineWithKey();
+      const sent = `${value}\x50${'\x00'.repeat(9)}`;
+      assert.equal(tested.run('RESTORE', 'copy', 0, sent), 'OK', type);
+      const [request] = tested.feed();
+      assert.ok(request.includes(`${value}${isKept ? '\x50' : '\x0b'}\x00`), `${type}, ${length}`);
+    }
+  }
+});

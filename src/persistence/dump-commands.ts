@@ -28,7 +28,8 @@ import {
 } from '../values/value.ts';
 import { backLengthSetting } from './back-length.ts';
 import { dumpRows } from './dump-rows.ts';
-import { isPayload, PayloadReader, PayloadWriter, portablePayload } from './rdb/payload.ts';
+import { isPayload, PayloadReader, PayloadWriter } from './rdb/payload.ts';
+import { canLowerVersion, lowerVersion } from './rdb/portable-payload.ts';
 import { rdbVersions } from './rdb/types.ts';
 
 const frequencyMax = 255;
@@ -39,6 +40,13 @@ interface RestoreOptions {
   /** Negative if not specified. */
   idleSeconds: number;
   frequency: number;
+}
+
+interface Restored {
+  readonly atMs: bigint;
+  readonly isFromNow: boolean;
+  /** The payload for replicas that cannot read the client's. */
+  readonly rewritten: Uint8Array | undefined;
 }
 
 class Dumps {
@@ -98,7 +106,7 @@ class Dumps {
     }
     const made = this.#read(ctx);
     refuseCrossSlotLink(ctx, made);
-    const rewritten = payloadForReplicas(ctx, made);
+    const rewritten = hasOlderReplicas(ctx) ? payloadForVersion1(ctx, made) : undefined;
     const isTypeChanged = had !== 0 && typeOf(keyspace.arena, had) !== typeOf(keyspace.arena, made);
     if (had !== 0 && isNoEvict(keyspace.arena, had)) setNoEvict(keyspace.arena, made, true);
     if (had !== 0) keyspace.remove(db, had, false);
@@ -111,7 +119,7 @@ class Dumps {
     db.add(made);
     let ref = made;
     if (ttl !== 0n) ref = db.setExpiryHalves(ref, loOfBigint(atMs), hiOfBigint(atMs));
-    if (isFromNow || rewritten !== undefined) propagateRestore(ctx, atMs, rewritten);
+    if (ctx.isFed) propagateRestore(ctx, { atMs, isFromNow, rewritten });
     setClock(keyspace, ref, options);
     ctx.changed(1, eventClasses.generic, 'restore');
     if (had !== 0) {
@@ -213,13 +221,6 @@ function announceLoss(ctx: Context): void {
   ctx.changed(1, eventClasses.generic, 'del');
 }
 
-/** Returns undefined if the client's own payload is propagated. */
-function payloadForReplicas(ctx: Context, ref: number): Uint8Array | undefined {
-  if (hasOlderReplicas(ctx)) return payloadForVersion1(ctx, ref);
-  const { args } = ctx;
-  return ctx.isFed ? portablePayload(args.bytes, args.start(3), args.end(3)) : undefined;
-}
-
 /**
  * Encodes a restored value again, because the client's payload may use an encoding that Starling
  * 0.2.0 cannot read. If the value has no other encoding, frees it and fails.
@@ -234,14 +235,20 @@ function payloadForVersion1(ctx: Context, ref: number): Uint8Array {
   return writer.bytes.subarray(0, writer.length);
 }
 
-/** Propagates an absolute expiry time, so that replicas and the AOF use the same deadline. */
-function propagateRestore(ctx: Context, atMs: bigint, payload: Uint8Array | undefined): void {
-  if (!ctx.isFed) return;
+/**
+ * Replaces the request in the stream if replicas need another payload, or an absolute expiry time
+ * so that they and the AOF use the same deadline.
+ */
+function propagateRestore(ctx: Context, { atMs, isFromNow, rewritten }: Restored): void {
   const { args } = ctx;
-  RequestBuilder.of(args.slice(0), args.slice(1), atMs.toString(), payload ?? args.slice(3))
+  const lowers = rewritten === undefined && canLowerVersion(args.bytes, args.start(3), args.end(3));
+  if (!isFromNow && !lowers && rewritten === undefined) return;
+  const payload = rewritten ?? args.slice(3);
+  const request = RequestBuilder.of(args.slice(0), args.slice(1), atMs.toString(), payload)
     .addRange(args, 4)
-    .add('ABSTTL')
-    .propagate(ctx);
+    .add('ABSTTL');
+  if (lowers) lowerVersion(request.bytes, request.start(3), request.end(3));
+  request.propagate(ctx);
 }
 
 /** Sets the LRU or LFU clock, whichever `maxmemory-policy` uses. */

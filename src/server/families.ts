@@ -35,7 +35,7 @@ import type { InfoSection } from '../engine/info/info.ts';
 import { shareFamilies } from '../engine/registry/registry.ts';
 import { dumpFamily } from '../persistence/dump-commands.ts';
 import { decodeLibraries, encodeLibraries } from '../persistence/rdb/library-payload.ts';
-import { portablePayload } from '../persistence/rdb/payload.ts';
+import { portablePayload } from '../persistence/rdb/portable-payload.ts';
 import { raftFamily } from '../raft/admin/commands.ts';
 import { discoveryFamily } from '../raft/discovery/commands.ts';
 import type { Raft } from '../raft/raft.ts';

@@ -31,8 +31,8 @@ import { ValueReader } from './value-reader.ts';
 import { ValueWriter } from './value-writer.ts';
 
 const versionBytes = 2;
-const checksumBytes = 8;
-const footBytes = versionBytes + checksumBytes;
+export const checksumBytes = 8;
+export const footBytes = versionBytes + checksumBytes;
 const bytesFirst = 1024;
 /** A buffer that has grown beyond this size is discarded before the next payload is written. */
 const bytesKept = 1 << 20;
@@ -178,30 +178,7 @@ export function isPayload(
   return crc.matches(bytes, end - checksumBytes);
 }
 
-/**
- * Redis and Valkey refuse each other's versions after that of Redis 7.2, whatever the payload
- * holds. Returns a copy with that version, or undefined if the payload has no later version, or
- * needs it. The payload must be valid.
- */
-export function portablePayload(
-  bytes: Uint8Array,
-  start: number,
-  end: number,
-): Uint8Array | undefined {
-  const dialect = dialectOf(bytes, end);
-  if (dialect.version <= rdbVersions.redis72 || isNewer(dialect)) return undefined;
-  const type = bytes[start];
-  const isEmpty = end - start === footBytes;
-  if (!isEmpty && type > valueTypes.streamListpacks3 && type !== opcodes.function) return undefined;
-  const copy = new Uint8Array(bytes.subarray(start, end));
-  copy.set([rdbVersions.redis72, 0], copy.length - footBytes);
-  const crc = new Crc64();
-  crc.update(copy, 0, copy.length - checksumBytes);
-  crc.write(copy, copy.length - checksumBytes);
-  return copy;
-}
-
-function dialectOf(bytes: Uint8Array, end: number): RdbDialect {
+export function dialectOf(bytes: Uint8Array, end: number): RdbDialect {
   const version = bytes[end - footBytes] | (bytes[end - footBytes + 1] << 8);
   return { version, isValkey: version >= valkeyVersion };
 }
