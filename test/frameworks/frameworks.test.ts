@@ -17,15 +17,15 @@ for (const [name, application] of Object.entries(applications)) {
     const project = await projectOf(`${name}-development`, application);
     const server = await project.serve(t, application.develop);
     await expectVisit(server, 1, 'first');
-    project.write({ [`${application.lib}/label.js`]: "export const label = () => 'second';" });
-    await server.until('GET /probe', /^probe: second$/);
-    project.write({ [`${application.lib}/module.js`]: probeModule("label() + ' edit'") });
-    await server.until('GET /probe', /^probe: second edit$/);
+    const edit = (file: string, text: string, reply: RegExp): Promise<void> =>
+      server.until('GET /probe', reply, () =>
+        project.write({ [`${application.lib}/${file}`]: text }),
+      );
+    await edit('label.js', "export const label = () => 'second';", /^probe: second$/);
+    await edit('module.js', probeModule("label() + ' edit'"), /^probe: second edit$/);
     await expectVisit(server, 2, 'second edit');
-    project.write({
-      [`${application.lib}/module.js`]: probeModule("'declared'", "optional: ['string'],"),
-    });
-    await server.until('GET /probe', /^probe: declared$|restart this process/);
+    const declared = probeModule("'declared'", "optional: ['string'],");
+    await edit('module.js', declared, /^probe: declared$|restart this process/);
   });
 
   test(`${name}: a second deployment keeps the data of the first`, (t) =>

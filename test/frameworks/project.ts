@@ -26,6 +26,7 @@ const environment = {
 };
 /** The limit only ends a wait that would never end. */
 const waitMs = 240_000;
+const requestsPerSave = 40;
 
 export class Project {
   readonly directory: string;
@@ -106,10 +107,15 @@ export class WebServer {
     return (await fetch(origin + path, options)).text();
   }
 
-  /** Repeats a request until the body matches. A server gives no other sign of having reloaded. */
-  async until(request: string, pattern: RegExp): Promise<void> {
+  /**
+   * Repeats a request until the body matches. A server gives no other sign of having reloaded.
+   * `save` is called first, and again after every few requests, because Vite's file watcher ignores
+   * a change within 50 ms of the previous one.
+   */
+  async until(request: string, pattern: RegExp, save?: () => void): Promise<void> {
     const endMs = Date.now() + waitMs;
-    for (; ; await sleep(250)) {
+    for (let sent = 0; ; sent++, await sleep(250)) {
+      if (sent % requestsPerSave === 0) save?.();
       const body = await this.send(request).catch(String);
       if (pattern.test(body)) return;
       if (this.#isRunning && Date.now() < endMs) continue;
