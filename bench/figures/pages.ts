@@ -27,7 +27,8 @@ A cell gives the median of all rounds and, in
 parentheses, their spread: the 10th to 90th percentile, or the whole range if there are fewer than
 10 rounds. The machine is shared, so trust ratios more than absolute values. The spread does not
 cover other processors: on a 2 GHz Xeon, the ratios for traffic are up to an eighth lower than on an
-AMD EPYC, those for vector sets are up to a third lower, and absolute times are about twice as long.
+AMD EPYC, and absolute times are about twice as long. Even between two AMD EPYC machines, the ratios
+for vector sets differ by up to a factor of two.
 
 CPU time is that of all threads of the server, which runs on one core while the client runs on the
 other, over loopback. Most workloads use 50 connections. No data set exceeds about 1 GB. To repeat
