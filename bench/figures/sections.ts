@@ -114,7 +114,8 @@ sets, sorted sets and hashes of 100 to 700 elements. Primary and replica share t
 are in the page cache. The AOF has one command per key. Replay and restart include the start of the
 process. The replica is new, and \`repl-diskless-sync-delay\` is 0. BGSAVE starts a thread, which
 the syncs reuse. The benchmark touches and frees memory before each operation,
-because a load can take twice as long if the hypervisor has reclaimed free pages.`,
+because a load can take twice as long if the hypervisor has reclaimed free pages. Even so, two runs
+of one build can differ by a factor of two or more.`,
   },
   {
     id: 'latency',
