@@ -33,6 +33,8 @@ interface Client {
 
 class Writers {
   readonly acknowledged: (readonly [key: string, member: string])[] = [];
+  /** The acknowledged writes that the following read did not find. */
+  readonly unseen: string[] = [];
   readonly errors: string[] = [];
   readonly #counts = { ioredis: 0, 'node-redis': 0, 'redis-py': 0 };
 
@@ -71,8 +73,8 @@ class Writers {
   }
 
   #note(key: string, member: string, outcome: string): void {
-    assert.notEqual(outcome, 'stale', `${member} was acknowledged, and then missing from ${key}`);
-    if (outcome !== 'ok') this.errors.push(`${member} ${outcome}`);
+    if (outcome === 'stale') this.unseen.push(`${key} ${member}`);
+    if (outcome.startsWith('error')) this.errors.push(`${member} ${outcome}`);
     else {
       this.acknowledged.push([key, member]);
       this.#counts[member.split(':')[0] as 'ioredis']++;
@@ -157,6 +159,9 @@ testApart(
     const writers = new Writers();
     const first = await addShard(site, 3);
     await balanced(first, 1);
+    // If ioredis finds no primary, it repeats a read on a replica after READONLY, which permits a
+    // stale reply. A user without that command always reads from the leader.
+    await order(first[0], 'ACL', 'SETUSER', 'default', '-readonly');
     await writers.start(first[0]);
     await writers.progress(keys);
 
@@ -185,10 +190,9 @@ testApart(
         found.add(`set:${i} ${member}`);
       }
     }
-    assert.deepEqual(
-      acknowledged.filter((write) => !found.has(write.join(' '))),
-      [],
-    );
+    const lost = acknowledged.map((write) => write.join(' ')).filter((write) => !found.has(write));
+    assert.equal(lost.length, 0, `acknowledged writes are lost: ${lost}`);
+    assert.equal(writers.unseen.length, 0, `no write is lost, but reads missed ${writers.unseen}`);
     assert.equal(await ask(second[0], 'RAFT', 'COMPARE'), keys);
     for (const one of site.daemons) assert(!one.hasCrashed, `${one.address} has exited`);
     console.log(`${acknowledged.length} writes, ${writers.errors.length} errors under faults`);
