@@ -1,6 +1,7 @@
 /** `startRaft({ shards })`, and what the HTTP port of a shard's member reports. */
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { test } from 'node:test';
 import { Cluster, Redis } from 'ioredis';
 import type { RunningRaftCluster } from 'starling';
@@ -16,6 +17,21 @@ function clientOf(t: After, cluster: RunningRaftCluster): Cluster {
   t.after(() => client.disconnect());
   return client;
 }
+
+testBoth('without READONLY, ioredis reads its writes on followers', async (t, { startRaft }) => {
+  await using cluster = await startRaft({ shards: 1, members: 3 });
+  await clientOf(t, cluster).acl('SETUSER', 'app', 'on', '>secret', '~*', '+@all', '-readonly');
+  const redisOptions = { username: 'app', password: 'secret' };
+  const client = new Cluster(cluster.ioredis, { redisOptions }).on('error', () => {});
+  t.after(() => client.disconnect());
+  await client.set('key', 'first');
+  await Promise.all([once(client, '-node'), client.nodes('master')[0].quit()]);
+  for (let i = 0; i < 20; i++) {
+    await client.set('key', i);
+    assert.equal(await client.get('key'), `${i}`);
+  }
+  assert.equal(client.nodes('master').length, 0, 'the commands have gone to followers');
+});
 
 testBoth('a cluster of Raft groups grows, shrinks and resets', async (t, { startRaft }) => {
   const directives = { requirepass: 'secret' };
