@@ -192,7 +192,7 @@ testApart(
     }
     const lost = acknowledged.map((write) => write.join(' ')).filter((write) => !found.has(write));
     assert.equal(lost.length, 0, `acknowledged writes are lost: ${lost}`);
-    assert.equal(writers.unseen.length, 0, `no write is lost, but reads missed ${writers.unseen}`);
+    assert.equal(writers.unseen.length, 0, `reads missed earlier writes: ${writers.unseen}`);
     assert.equal(await ask(second[0], 'RAFT', 'COMPARE'), keys);
     for (const one of site.daemons) assert(!one.hasCrashed, `${one.address} has exited`);
     console.log(`${acknowledged.length} writes, ${writers.errors.length} errors under faults`);
