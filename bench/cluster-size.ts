@@ -15,8 +15,11 @@
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { Crowd } from '../src/sim/cluster/crowd.conformance.ts';
-import { membersInZone, watchRecovery } from '../src/sim/cluster/crowd-failover.conformance.ts';
+import { Crowd } from '../src/platforms/sim/cluster/crowd.conformance.ts';
+import {
+  membersInZone,
+  watchRecovery,
+} from '../src/platforms/sim/cluster/crowd-failover.conformance.ts';
 
 const { positionals, values: options } = parseArgs({
   allowPositionals: true,

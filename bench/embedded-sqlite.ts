@@ -7,7 +7,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
-import type { open as Open } from '../src/embedded/index.ts';
+import type { open as Open } from '../src/api/embedded/index.ts';
 import { record, sized } from './figures/measurement.ts';
 import { temporaryDirectory } from './harness/server.ts';
 import { median } from './harness/statistics.ts';

@@ -153,7 +153,7 @@ async function delayRows(at: Address): Promise<string[][]> {
 await bundleIfOld();
 const entry: string = 'starling/embedded';
 const rows = [...openRows(entry), ...uncachedRows()];
-const { open } = (await import(entry)) as typeof import('../src/embedded/index.ts');
+const { open } = (await import(entry)) as typeof import('../src/api/embedded/index.ts');
 const besideSqlite = await sqliteRows(open);
 const directory = temporaryDirectory();
 const db = await open(directory);

@@ -15,7 +15,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { bundleIfOld } from '../scripts/bundle.ts';
-import { executableBytes } from '../src/memory/sizing-rule.ts';
+import { executableBytes } from '../src/storage/memory/sizing-rule.ts';
 import { Connection } from './harness/connection.ts';
 import { exitOnSignals, Server, starlingProgram } from './harness/server.ts';
 import { fieldBytes, limited } from './peak-memory/cache.ts';

@@ -14,7 +14,7 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { Prng } from '../src/base/prng.ts';
+import { Prng } from '../src/common/base/prng.ts';
 import { sized } from './figures/measurement.ts';
 import { report } from './figures/summary.ts';
 import { encode } from './harness/commands.ts';

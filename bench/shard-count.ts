@@ -10,12 +10,12 @@
  * (3) A message is one write to a connection. The bytes exclude TCP and TLS.
  * (4) The groups are given the map of a finished cluster, because simulating their joins is slow.
  */
-import { slotCount } from '../src/base/crc16.ts';
-import { changeClaims, mergeMaps, type ShardMap } from '../src/shards/map/shard-map.ts';
-import type { ShardState } from '../src/shards/map/shard-state.ts';
-import type { Shard } from '../src/shards/shard.ts';
-import { Group } from '../src/sim/raft/group.ts';
-import { World } from '../src/sim/world.ts';
+import { slotCount } from '../src/common/base/crc16.ts';
+import { Group } from '../src/platforms/sim/raft/group.ts';
+import { World } from '../src/platforms/sim/world.ts';
+import { changeClaims, mergeMaps, type ShardMap } from '../src/topologies/shards/map/shard-map.ts';
+import type { ShardState } from '../src/topologies/shards/map/shard-state.ts';
+import type { Shard } from '../src/topologies/shards/shard.ts';
 
 const count = Number(process.argv[2] ?? 64);
 const moves = 5;

@@ -13,7 +13,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { Prng } from '../src/base/prng.ts';
+import { Prng } from '../src/common/base/prng.ts';
 import { record, sized, timelineStepMs } from './figures/measurement.ts';
 import { type Command, encode } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';

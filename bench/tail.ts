@@ -15,7 +15,7 @@
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import type { Connection as Link } from '../src/platform/network.ts';
+import type { Connection as Link } from '../src/common/platform/network.ts';
 import { sized } from './figures/measurement.ts';
 import { report } from './figures/summary.ts';
 import { opened, runClosedLoop } from './harness/closed-loop.ts';

@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import { bundleIfOld } from '../scripts/bundle.ts';
-import type { RunningServer } from '../src/testkit/index.ts';
+import type { RunningServer } from '../src/api/testkit/index.ts';
 import { sized } from './figures/measurement.ts';
 import { report } from './figures/summary.ts';
 
@@ -25,7 +25,7 @@ await bundleIfOld();
 const packageName: string = 'starling';
 const { startCluster, startReplicas, startSentinel, startServer } = (await import(
   packageName
-)) as typeof import('../src/testkit/index.ts');
+)) as typeof import('../src/api/testkit/index.ts');
 
 interface Step<Before, Made> {
   readonly runs?: number;

@@ -11,7 +11,7 @@
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { Prng } from '../src/base/prng.ts';
+import { Prng } from '../src/common/base/prng.ts';
 import { sized } from './figures/measurement.ts';
 import { report } from './figures/summary.ts';
 import { type Command, encode } from './harness/commands.ts';

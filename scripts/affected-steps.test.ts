@@ -37,7 +37,7 @@ test('an occasional step runs only for known changes to its own files', { skip }
   assert.equal(run(script), '');
   for (const [path, steps] of [
     ['examples/helm/a.yaml', 'helm\ninstallers'],
-    ['src/node/new.ts', 'emulation\nwindows'],
+    ['src/platforms/node/new.ts', 'emulation\nwindows'],
   ]) {
     write(path, 'b');
     assert.equal(run(script), steps, path);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { starlingVersion } from '../src/engine/version.ts';
+import { starlingVersion } from '../src/database/engine/version.ts';
 
 const root = new URL('../../', import.meta.url);
 const manifest = JSON.parse(readFileSync(new URL('package.json', root), 'utf8')) as {
@@ -11,8 +11,8 @@ const manifest = JSON.parse(readFileSync(new URL('package.json', root), 'utf8'))
   readonly bin: Readonly<Record<string, string>>;
 };
 
-test('every program in src/bin has its line under `bin` in package.json', () => {
-  const programs = readdirSync(fileURLToPath(new URL('src/bin', root))).map((name) =>
+test('every program in src/apps/bin has its line under `bin` in package.json', () => {
+  const programs = readdirSync(fileURLToPath(new URL('src/apps/bin', root))).map((name) =>
     name.replace(/\.ts$/, ''),
   );
   assert.deepEqual(Object.keys(manifest.bin).sort(), programs.sort());

@@ -55,7 +55,7 @@ import { mapOfLines } from './source-map.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const compiled = join(root, 'dist', 'src');
-const mainEntry = join(compiled, 'programs', 'main.js');
+const mainEntry = join(compiled, 'apps', 'programs', 'main.js');
 const target = join(root, 'dist', 'package');
 /**
  * Created empty when a build starts, and filled when it ends. `run.js` deletes the file when it
@@ -139,8 +139,8 @@ async function bundle(): Promise<void> {
   const mainPath = main.outputFiles.map(({ path }) => path).find((path) => path.endsWith('.cjs'))!;
   const script = basename(mainPath);
   const parts = nodePartsOf(main);
-  const types = declarationsOf('testkit');
-  const labTypes = declarationsOf('testkit/lab');
+  const types = declarationsOf('api/testkit');
+  const labTypes = declarationsOf('api/testkit/lab');
   replaceAll([
     ...[main, lab, ...programs].flatMap(outputsOf),
     textFile(pageScript, consoleScript),
@@ -170,14 +170,14 @@ async function bundle(): Promise<void> {
 }
 
 async function moduleApiFiles(): Promise<Output[]> {
-  const entryPoints = [join(compiled, 'module-api', 'index.js')];
+  const entryPoints = [join(compiled, 'common', 'module-api', 'index.js')];
   const code = async (format: 'esm' | 'cjs'): Promise<string> =>
     (await build({ ...common, entryPoints, format })).outputFiles[0].text;
   return [
     textFile('module-api.js', await code('esm')),
     textFile('module-api.cjs', await code('cjs')),
-    textFile('module-api.d.ts', declarationsOf('module-api')),
-    textFile('module-api.d.cts', declarationsOf('module-api')),
+    textFile('module-api.d.ts', declarationsOf('common/module-api')),
+    textFile('module-api.d.cts', declarationsOf('common/module-api')),
   ];
 }
 
@@ -241,7 +241,7 @@ function programsEndingIn(ending: string, plugins: Plugin[]): Promise<Built> {
     minifySyntax: true,
     format: 'cjs',
     entryPoints: Object.fromEntries(
-      names.map((name) => [`bin/${name}`, join(compiled, 'bin', `${name}.js`)]),
+      names.map((name) => [`bin/${name}`, join(compiled, 'apps', 'bin', `${name}.js`)]),
     ),
     outExtension: { '.js': ending },
     plugins: [
@@ -281,7 +281,7 @@ const callOfEmbedded: Plugin = {
   name: 'call of starling/embedded',
   setup: ({ onResolve }) => {
     const embedded = { path: '../embedded.cjs', external: true };
-    onResolve({ filter: /^\.\.\/embedded\/index\.js$/ }, () => embedded);
+    onResolve({ filter: /\/api\/embedded\/index\.js$/ }, () => embedded);
   },
 };
 
@@ -313,7 +313,7 @@ async function loaderOf(script: string, parts: readonly string[]): Promise<Outpu
         exports.scriptForApi = () => scriptForApi(main);
         exports.load = (user) =>
           (cachedExports(main, user) ?? require('./${script}'))(part, directory, files);`,
-      resolveDir: join(compiled, 'programs'),
+      resolveDir: join(compiled, 'apps', 'programs'),
     },
     external: [`./${script}`, `./${pageScript}`],
   });

@@ -24,8 +24,8 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
-import { starlingVersion } from '../src/engine/version.ts';
-import { programNames } from '../src/programs/joint-program.ts';
+import { programNames } from '../src/apps/programs/joint-program.ts';
+import { starlingVersion } from '../src/database/engine/version.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const architectures = { 'linux-x64': 'amd64', 'linux-arm64': 'arm64' } as const;

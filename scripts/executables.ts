@@ -5,8 +5,8 @@
  *   npm run executables linux-x64 win-x64         selected platforms
  *
  * Each is a Node.js single executable application: a verified Node.js binary (`node-binaries.ts`)
- * with `src/bin/starling.ts` embedded. The package's main script is embedded as a separate asset,
- * so that it is loaded only by the programs that need it.
+ * with `src/apps/bin/starling.ts` embedded. The package's main script is embedded as a separate
+ * asset, so that it is loaded only by the programs that need it.
  *
  * (1) An executable is built by the same Node.js version that it contains. A V8 code cache is
  *     included only for the build platform, because the cache cannot be cross-compiled.
@@ -28,7 +28,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'esbuild';
-import { cachePathOf } from '../src/programs/code-cache.ts';
+import { cachePathOf } from '../src/apps/programs/code-cache.ts';
 import { thirdPartyNotices } from './bundle/notices.ts';
 import { bundleIfOld } from './bundle.ts';
 import { NodeBinaries, type NodePackage } from './release/node-binaries.ts';
@@ -88,11 +88,11 @@ async function program(): Promise<Uint8Array> {
     setup: ({ onLoad, onResolve }) => {
       const path = 'main.cjs';
       const embedded = { path: join(shipped, 'embedded-module.js') };
-      onResolve({ filter: /^\.\.\/embedded\/index\.js$/ }, () => embedded);
+      onResolve({ filter: /\/api\/embedded\/index\.js$/ }, () => embedded);
       onResolve({ filter: /[\\/]programs[\\/]main\.js$/ }, () => ({ path, namespace: 'asset' }));
       onLoad({ filter: /./, namespace: 'asset' }, () => ({
         contents: mainAsset,
-        resolveDir: join(compiled, 'programs'),
+        resolveDir: join(compiled, 'apps', 'programs'),
       }));
     },
   };
@@ -105,7 +105,7 @@ async function program(): Promise<Uint8Array> {
     write: false,
     format: 'cjs',
     minifyWhitespace: true,
-    entryPoints: [join(compiled, 'bin', 'starling.js')],
+    entryPoints: [join(compiled, 'apps', 'bin', 'starling.js')],
     plugins: [main],
   });
   return outputFiles[0].contents;

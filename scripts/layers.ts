@@ -17,36 +17,49 @@ export interface Layer {
 }
 
 export const layers: readonly Layer[] = [
-  { layer: 0, directories: ['base', 'platform', 'module-api'], pure: true },
-  { layer: 1, directories: ['memory', 'resp', 'lua'], pure: true },
-  { layer: 2, directories: ['structures'], pure: true },
-  { layer: 3, directories: ['values'], pure: true },
-  { layer: 4, directories: ['keyspace'], pure: true },
-  { layer: 5, directories: ['engine'], pure: true },
-  { layer: 6, directories: ['commands', 'persistence', 'scripting', 'link'], pure: true },
-  { layer: 7, directories: ['types', 'replication', 'cluster', 'sentinel'], pure: true },
-  { layer: 8, directories: ['raft'], pure: true },
-  { layer: 9, directories: ['shards'], pure: true },
-  { layer: 10, directories: ['services'], pure: true },
+  { layer: 0, directories: ['common/base', 'common/platform', 'common/module-api'], pure: true },
+  { layer: 1, directories: ['storage/memory', 'common/resp', 'database/lua'], pure: true },
+  { layer: 2, directories: ['storage/structures'], pure: true },
+  { layer: 3, directories: ['storage/values'], pure: true },
+  { layer: 4, directories: ['storage/keyspace'], pure: true },
+  { layer: 5, directories: ['database/engine'], pure: true },
+  {
+    layer: 6,
+    directories: ['database/commands', 'database/persistence', 'database/scripting', 'common/link'],
+    pure: true,
+  },
+  {
+    layer: 7,
+    directories: [
+      'database/types',
+      'topologies/replication',
+      'topologies/cluster',
+      'topologies/sentinel',
+    ],
+    pure: true,
+  },
+  { layer: 8, directories: ['topologies/raft'], pure: true },
+  { layer: 9, directories: ['topologies/shards'], pure: true },
+  { layer: 10, directories: ['server/services'], pure: true },
   { layer: 11, directories: ['server'], pure: true },
-  { layer: 12, directories: ['sim'], pure: true },
-  { layer: 12, directories: ['node', 'tools', 'options'], pure: false },
-  { layer: 1, directories: ['local-socket', 'in-process'], pure: false },
+  { layer: 12, directories: ['platforms/sim'], pure: true },
+  { layer: 12, directories: ['platforms/node', 'tools', 'api/options'], pure: false },
+  { layer: 1, directories: ['platforms/local-socket', 'platforms/in-process'], pure: false },
   // These run in a browser, so they have to stay below the engine.
-  { layer: 1, directories: ['replies'], pure: false },
-  { layer: 2, directories: ['doctor'], pure: false },
-  { layer: 3, directories: ['console'], pure: false },
-  { layer: 13, directories: ['testkit', 'embedded'], pure: false },
-  { layer: 14, directories: ['programs', 'browser'], pure: false },
-  { layer: 15, directories: ['bin', 'playground'], pure: false },
+  { layer: 1, directories: ['common/replies'], pure: false },
+  { layer: 2, directories: ['tools/doctor/rules'], pure: false },
+  { layer: 3, directories: ['apps/console'], pure: false },
+  { layer: 13, directories: ['api/testkit', 'api/embedded'], pure: false },
+  { layer: 14, directories: ['apps/programs', 'api/browser'], pure: false },
+  { layer: 15, directories: ['apps/bin', 'apps/playground'], pure: false },
 ];
 
 /** The libraries that each directory may import. They are bundled into the package. */
 export const bundledLibraries: Readonly<Record<string, readonly string[]>> = {
-  console: ['preact', 'uplot'],
-  persistence: ['fzstd'],
-  playground: ['preact'],
-  types: [
+  'apps/console': ['preact', 'uplot'],
+  'database/persistence': ['fzstd'],
+  'apps/playground': ['preact'],
+  'database/types': [
     '@orama/stemmers',
     'double-metaphone',
     'point-in-polygon-hao',
@@ -71,65 +84,69 @@ export type Rule = 'imports' | 'purity' | 'words' | 'line-length';
 export const exceptions: readonly Exception[] = [
   {
     rule: 'purity',
-    path: 'src/sim/main.ts',
+    path: 'src/platforms/sim/main.ts',
     reason: 'the simulator program reads its command line',
   },
   ...['client', 'senders', 'typed-call', 'typed-reply'].map((name) => ({
     rule: 'purity' as const,
-    path: `src/module-api/${name}.ts`,
+    path: `src/common/module-api/${name}.ts`,
     reason: 'the typed client runs in the application, not in the server',
   })),
   {
     rule: 'purity',
-    path: 'src/memory/pages.ts',
+    path: 'src/storage/memory/pages.ts',
     reason: 'only the garbage collector frees shared memory, so uncollected buffers are reused',
   },
   {
     rule: 'purity',
-    path: 'src/memory/chunk-holders.ts',
+    path: 'src/storage/memory/chunk-holders.ts',
     reason: 'the list must not keep its objects alive, and affects only what can be collected',
   },
   {
     rule: 'purity',
-    path: 'src/base/native-text.ts',
+    path: 'src/common/base/native-text.ts',
     reason: 'the native conversions have no side effects, and take a third of the time of a loop',
   },
   {
     rule: 'purity',
-    path: 'src/types/search/text/case-folding.ts',
+    path: 'src/database/types/search/text/case-folding.ts',
     reason: 'it decodes UTF-8 before it changes the case',
   },
   {
     rule: 'purity',
-    path: 'src/types/search/text/tokenizer.ts',
+    path: 'src/database/types/search/text/tokenizer.ts',
     reason: 'the runtime has a dictionary of Chinese words',
   },
   {
     rule: 'words',
-    path: 'src/raft/discovery/commands.ts',
+    path: 'src/topologies/raft/discovery/commands.ts',
     reason: 'subcommands of SENTINEL have these names',
   },
   {
     rule: 'words',
-    path: 'src/sentinel/docs.ts',
+    path: 'src/topologies/sentinel/docs.ts',
     reason: 'subcommands of SENTINEL have these names',
   },
   {
     rule: 'words',
-    path: 'src/sentinel/rows.ts',
+    path: 'src/topologies/sentinel/rows.ts',
     reason: 'subcommands of SENTINEL have these names',
   },
   {
     rule: 'words',
-    path: 'src/services/http/metrics-text.ts',
+    path: 'src/server/services/http/metrics-text.ts',
     reason: 'labels of metrics have these names',
   },
   {
     rule: 'words',
-    path: 'src/services/http/sentinel-metrics.ts',
+    path: 'src/server/services/http/sentinel-metrics.ts',
     reason: 'labels have these names',
   },
-  { rule: 'words', path: 'src/sentinel/commands.ts', reason: 'handlers are named after rows' },
+  {
+    rule: 'words',
+    path: 'src/topologies/sentinel/commands.ts',
+    reason: 'handlers are named after rows',
+  },
   { rule: 'line-length', path: '*docs.ts', reason: 'each summary is one string' },
   { rule: 'line-length', path: 'test/compat/lua/programs.ts', reason: 'templates of programs' },
 ];
@@ -168,10 +185,17 @@ const layersByDirectory = new Map<string, DirectoryLayer>(
   ),
 );
 
-/** Returns the layer of a file in `src/`, or undefined if its directory is not in the table. */
+/**
+ * Returns the layer of the nearest listed directory above a file, or undefined if there is none.
+ */
 export function layerOf(path: string): DirectoryLayer | undefined {
-  const parts = path.split('/');
-  return parts[0] === 'src' && parts.length > 2 ? layersByDirectory.get(parts[1] ?? '') : undefined;
+  const [top, ...parts] = path.split('/');
+  if (top !== 'src') return undefined;
+  for (let depth = parts.length - 1; depth > 0; depth--) {
+    const layer = layersByDirectory.get(parts.slice(0, depth).join('/'));
+    if (layer !== undefined) return layer;
+  }
+  return undefined;
 }
 
 export function pureDirectories(): string[] {

@@ -20,16 +20,16 @@ import { randomInt } from 'node:crypto';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { cluster } from '../src/sim/cluster/stage.ts';
-import { lastingConditions } from '../src/sim/conditions/topology.ts';
-import { drawSeed, type Topology } from '../src/sim/harness/topology.ts';
-import { maintenance } from '../src/sim/maintenance/stage.ts';
-import { operations } from '../src/sim/operations/stage.ts';
-import { raftGroup } from '../src/sim/raft/stage.ts';
-import { replication } from '../src/sim/replication/stage.ts';
-import { sentinels } from '../src/sim/sentinel/stage.ts';
-import { shards } from '../src/sim/shards/stage.ts';
-import { single } from '../src/sim/single.ts';
+import { cluster } from '../src/platforms/sim/cluster/stage.ts';
+import { lastingConditions } from '../src/platforms/sim/conditions/topology.ts';
+import { drawSeed, type Topology } from '../src/platforms/sim/harness/topology.ts';
+import { maintenance } from '../src/platforms/sim/maintenance/stage.ts';
+import { operations } from '../src/platforms/sim/operations/stage.ts';
+import { raftGroup } from '../src/platforms/sim/raft/stage.ts';
+import { replication } from '../src/platforms/sim/replication/stage.ts';
+import { sentinels } from '../src/platforms/sim/sentinel/stage.ts';
+import { shards } from '../src/platforms/sim/shards/stage.ts';
+import { single } from '../src/platforms/sim/single.ts';
 import { propertyRuns } from './property-runs.ts';
 
 interface WorldKind {

@@ -104,7 +104,7 @@ function searchesFor(bug: PlantedBug, seeds: number, hint: string | undefined): 
   const whole = ['1', '--seeds', `${seeds}`];
   const wholes = hint?.endsWith('--plain') ? [[...whole, '--plain'], whole] : [whole];
   return [...ranges, ...wholes].map((range) => ({
-    args: [launcher, 'src/sim/main.ts', ...range, ...options],
+    args: [launcher, 'src/platforms/sim/main.ts', ...range, ...options],
     report: /^seed (\d+(?: --plain)?)\n[^\n]*\n/m,
   }));
 }

@@ -17,7 +17,7 @@ import { noticesFile, thirdPartyNotices } from './bundle/notices.ts';
 import { sourceCommit } from './source-commit.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const source = join(root, 'src', 'playground');
+const source = join(root, 'src', 'apps', 'playground');
 const compiled = join(root, 'dist', 'src');
 
 /**
@@ -48,7 +48,7 @@ export async function playgroundFiles(): Promise<PlaygroundFiles> {
   const worker = await build({
     ...common,
     ...forBrowsers(compiled, (path) => nodeOnly.test(path)),
-    entryPoints: { worker: join(compiled, 'playground', 'worker', 'main.js') },
+    entryPoints: { worker: join(compiled, 'apps', 'playground', 'worker', 'main.js') },
     define: { STARLING_COMMIT: JSON.stringify(sourceCommit(root)) },
   });
   const page = await build({

@@ -2,8 +2,8 @@
  * The property tests of the long run. CI always uses the same seed; here each pass over the test
  * files uses a new one, which is printed and is part of every result line:
  *
- *   8927b47 properties 1739402113 1 seeds, 0 failed, src/base/sha1.test
- *   STARLING_PROPERTY_SEED=1739402113 npm test -- src/base/sha1.test
+ *   8927b47 properties 1739402113 1 seeds, 0 failed, src/common/base/sha1.test
+ *   STARLING_PROPERTY_SEED=1739402113 npm test -- src/common/base/sha1.test
  */
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';

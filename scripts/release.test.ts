@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { starlingVersion } from '../src/engine/version.ts';
+import { starlingVersion } from '../src/database/engine/version.ts';
 import { noticeOf, thirdPartyNotices } from './bundle/notices.ts';
 import { withoutGit } from './git.testing.ts';
 import { checkNodePins } from './release/node-updates.ts';

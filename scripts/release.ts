@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { starlingVersion } from '../src/engine/version.ts';
+import { starlingVersion } from '../src/database/engine/version.ts';
 import { systems } from './executables.ts';
 import { checkNodePins } from './release/node-updates.ts';
 import { checkPackageName, npm, packAs } from './release/package.ts';
@@ -26,8 +26,8 @@ function git(directory: string, ...args: readonly string[]): string {
 }
 
 /**
- * Throws unless everything in `root` is committed, and package.json and `src/engine/version.ts`
- * have the same version.
+ * Throws unless everything in `root` is committed, and package.json and
+ * `src/database/engine/version.ts` have the same version.
  */
 export function checkReleasable(root: string): void {
   const changes = git(root, 'status', '--porcelain', '--untracked-files=normal');
@@ -35,7 +35,7 @@ export function checkReleasable(root: string): void {
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   if (version !== starlingVersion) {
     throw new Error(
-      `package.json has version ${version}, but src/engine/version.ts has ${starlingVersion}`,
+      `package.json has version ${version}, but engine/version.ts has ${starlingVersion}`,
     );
   }
 }

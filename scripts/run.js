@@ -2,7 +2,7 @@
  * Compiles the sources that have changed into `dist`, and then runs a program from there:
  *
  *   node scripts/run.js                          only compile
- *   node scripts/run.js src/sim/main.ts 7        compile, then run the simulator with seed 7
+ *   node scripts/run.js src/platforms/sim/main.ts 7        compile, then run the simulator with seed 7
  *
  * This file is JavaScript because Node.js 20 cannot run TypeScript. Compiling only removes types;
  * `npm run tidy` checks them.

@@ -11,9 +11,9 @@ test('every file runs exactly once, and only those of one pure layer share a pro
   t.after(() => rmSync(dist, { recursive: true }));
   const inDirectory = (directory: string, length: number): string[] =>
     Array.from({ length }, (_, i) => `${directory}/${i}.test.ts`);
-  const commands = inDirectory('src/commands/hash', 49);
-  const base = inDirectory('src/base', 2);
-  const others = [...inDirectory('src/node', 2), ...inDirectory('test/types', 1)];
+  const commands = inDirectory('src/database/commands/hash', 49);
+  const base = inDirectory('src/common/base', 2);
+  const others = [...inDirectory('src/platforms/node', 2), ...inDirectory('test/types', 1)];
 
   const jobs = batched(dist, 'unit', [...commands, ...base, ...others]);
   assert.deepEqual(

@@ -11,7 +11,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { pureDirectories } from './layers.ts';
+import { layerOf, pureDirectories } from './layers.ts';
 import type { Job } from './test-process.ts';
 
 /** Larger batches would leave a core idle at the end of a run. */
@@ -34,11 +34,11 @@ export function batched(dist: string, group: string, files: readonly string[]): 
   const scripts = join(dist, 'batches', group);
   mkdirSync(scripts, { recursive: true });
   for (const directory of pureDirectories()) {
-    const members = files.filter((file) => file.startsWith(`src/${directory}/`));
+    const members = files.filter((file) => layerOf(file)?.directory === directory);
     for (const file of members) others.delete(file);
     const count = Math.ceil(members.length / (group === 'quick' ? quickFilesMax : filesMax));
     for (let index = 0; index < count; index++) {
-      const script = join(scripts, `${directory}-${index + 1}.js`);
+      const script = join(scripts, `${directory.replaceAll('/', '-')}-${index + 1}.js`);
       const part = members.filter((_, i) => i % count === index);
       const urls = part.map((file) => pathToFileURL(alone(dist, file).script));
       writeFileSync(script, urls.map((url) => `import ${JSON.stringify(url)};\n`).join(''));

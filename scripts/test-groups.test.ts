@@ -12,14 +12,20 @@ function groupsOf(path: string): string[] {
 
 test('a new test file is in the tier of its directory', () => {
   assert.deepEqual(groupsOf('src/new/a'), ['quick', 'check', 'unit', 'src']);
-  assert.deepEqual(groupsOf('src/sim/new'), ['check', 'system', 'computing', 'src', 'sim']);
+  assert.deepEqual(groupsOf('src/platforms/sim/new'), [
+    'check',
+    'system',
+    'computing',
+    'src',
+    'sim',
+  ]);
   assert.deepEqual(groupsOf('test/system/new'), ['system']);
   assert.throws(() => checkGroups([...files, 'test/new/a.test.ts']), /is in 0 groups/);
 });
 
 test('the second tier has every file of the first', () => {
   const quick = files.filter((file) => isIn(file, groups.quick));
-  assert(quick.includes('src/sim/topologies.test.ts'));
+  assert(quick.includes('src/platforms/sim/topologies.test.ts'));
   assert.deepEqual(
     quick.filter((file) => !isIn(file, groups.check)),
     [],

@@ -5,7 +5,7 @@
  *     has unit tests. A new directory of `test/` stops the runner until it is listed here.
  */
 
-import { extent } from '../src/base/extent.conformance.ts';
+import { extent } from '../src/common/base/extent.conformance.ts';
 
 export interface Selection {
   /** Directories, or test files without the ending `.test.ts`. */
@@ -37,7 +37,7 @@ export function below(directory: string, names: string): string[] {
 }
 
 const besideSources = ['scripts', 'bench', 'src'];
-const systemSources = below('src', 'testkit/lab sim tools types');
+const systemSources = below('src', 'api/testkit/lab platforms/sim tools database/types');
 
 /** The tests whose servers warm up, as those of users do. */
 export const warmingUp: Selection = {
@@ -52,14 +52,14 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     about: 'The default: the quick tests of every directory',
     paths: [
       ...besideSources,
-      ...below('src/sim', 'simulation topologies world'),
+      ...below('src/platforms/sim', 'simulation topologies world'),
       'test/clients/ioredis',
     ],
     except: [
       ...below('scripts', 'reference run'),
-      ...below('src', 'sim testkit/lab tools/cli/cli'),
-      ...below('src/node', 'network/network snapshot thread-reuse'),
-      ...below('src/node/io-threads', 'io-threads roaming-connection'),
+      ...below('src', 'platforms/sim api/testkit/lab tools/cli/cli'),
+      ...below('src/platforms/node', 'network/network snapshot thread-reuse'),
+      ...below('src/platforms/node/io-threads', 'io-threads roaming-connection'),
     ],
     repeats: true,
     isParallel: true,
@@ -121,7 +121,7 @@ export const groups: Readonly<Record<string, TestGroup>> = {
   direct: {
     about: 'The tests in which the behavior of sockets matters, with direct sockets',
     paths: [
-      'src/node/io-threads/roaming-connection',
+      'src/platforms/node/io-threads/roaming-connection',
       'test/fuzz/sockets',
       'test/clients/ioredis',
       ...below(
@@ -146,7 +146,10 @@ export const groups: Readonly<Record<string, TestGroup>> = {
   // CI takes these two groups out of the other steps, and runs them at the same time as those.
   computing: {
     about: 'Long tests that do not depend on real time',
-    paths: [...below('src', 'sim types'), ...below('test', 'model compat/check-aof')],
+    paths: [
+      ...below('src', 'platforms/sim database/types'),
+      ...below('test', 'model compat/check-aof'),
+    ],
     // The simulator takes less CPU time there.
     node: '26',
     repeats: true,
@@ -186,7 +189,12 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     repeats: true,
   },
   src: { about: 'Every test in src/', paths: ['src'], repeats: true, isParallel: true },
-  sim: { about: 'Every test in src/sim/', paths: ['src/sim'], repeats: true, isParallel: true },
+  sim: {
+    about: 'Every test in src/platforms/sim/',
+    paths: ['src/platforms/sim'],
+    repeats: true,
+    isParallel: true,
+  },
 };
 
 /** `file` is the path of a test's source, relative to the project and with forward slashes. */

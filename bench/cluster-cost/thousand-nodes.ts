@@ -8,7 +8,7 @@
 import { createHash } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { slotCount } from '../../src/base/crc16.ts';
+import { slotCount } from '../../src/common/base/crc16.ts';
 import { untilDespiteErrors } from '../../test/until.ts';
 import { sized } from '../figures/measurement.ts';
 import { report } from '../figures/summary.ts';

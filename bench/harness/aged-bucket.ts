@@ -8,9 +8,9 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, Worker, workerData } from 'node:worker_threads';
-import { encodeRequest } from '../../src/resp/request-writer.ts';
-import { changesName, snapshotName, timeOfName } from '../../src/services/backup/names.ts';
-import { encodeChanges } from '../../src/services/backup/segment.ts';
+import { encodeRequest } from '../../src/common/resp/request-writer.ts';
+import { changesName, snapshotName, timeOfName } from '../../src/server/services/backup/names.ts';
+import { encodeChanges } from '../../src/server/services/backup/segment.ts';
 
 export interface History {
   readonly startMs: number;

@@ -8,11 +8,11 @@
  * server's core, and that cost would penalize the faster of the servers being compared.
  */
 
-import { nodeNetwork } from '../../src/node/network/network.ts';
-import { findSocketInternals } from '../../src/node/network/socket-internals.ts';
-import { tlsSettings } from '../../src/node/tls.testing.ts';
-import { Failure } from '../../src/platform/failure.ts';
-import type { Connection, ConnectionHandler } from '../../src/platform/network.ts';
+import { Failure } from '../../src/common/platform/failure.ts';
+import type { Connection, ConnectionHandler } from '../../src/common/platform/network.ts';
+import { nodeNetwork } from '../../src/platforms/node/network/network.ts';
+import { findSocketInternals } from '../../src/platforms/node/network/socket-internals.ts';
+import { tlsSettings } from '../../src/platforms/node/tls.testing.ts';
 import { ReplyCount } from './reply-count.ts';
 import { percentile } from './statistics.ts';
 

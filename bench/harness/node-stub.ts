@@ -5,10 +5,11 @@
  *
  *   node dist/bench/harness/node-stub.js --port PORT
  */
-import { nodeNetwork } from '../../src/node/network/network.ts';
-import { findSocketInternals } from '../../src/node/network/socket-internals.ts';
-import { Failure } from '../../src/platform/failure.ts';
-import type { Connection } from '../../src/platform/network.ts';
+
+import { Failure } from '../../src/common/platform/failure.ts';
+import type { Connection } from '../../src/common/platform/network.ts';
+import { nodeNetwork } from '../../src/platforms/node/network/network.ts';
+import { findSocketInternals } from '../../src/platforms/node/network/socket-internals.ts';
 
 const ok = '+OK\r\n';
 const replies = Buffer.from(ok.repeat(10_000));

@@ -11,7 +11,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { slotCount } from '../../src/base/crc16.ts';
+import { slotCount } from '../../src/common/base/crc16.ts';
 import { ServerProcess } from '../../test/server-process.ts';
 import { freePort } from '../../test/system/ports.ts';
 import { ask, type Endpoint, infoOf } from '../../test/system/raft/group.ts';

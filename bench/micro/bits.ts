@@ -1,5 +1,5 @@
 /** Benchmarks counting and finding bits, word by word versus byte by byte. */
-import { countOnes, findBit } from '../../src/base/bits.ts';
+import { countOnes, findBit } from '../../src/common/base/bits.ts';
 import { leaf } from './leaf.ts';
 
 const bytes = new Uint8Array(new SharedArrayBuffer(1 << 20));

@@ -2,7 +2,7 @@
  * Benchmarks copying and comparing byte ranges of various lengths, first between one pair of
  * buffers and then among several buffers. Also benchmarks conversion between bytes and strings.
  */
-import { bytesEqual, copyBytes, latin1, writeLatin1 } from '../../src/base/bytes.ts';
+import { bytesEqual, copyBytes, latin1, writeLatin1 } from '../../src/common/base/bytes.ts';
 import { leaf } from './leaf.ts';
 
 const operations = 1000;

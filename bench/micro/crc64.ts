@@ -1,5 +1,5 @@
 /** Benchmarks the checksum of RDB files and DUMP payloads at various lengths. */
-import { Crc64 } from '../../src/base/crc64.ts';
+import { Crc64 } from '../../src/common/base/crc64.ts';
 import { leaf } from './leaf.ts';
 
 const bytes = new Uint8Array(1 << 16).map((_, i) => i * 7);

@@ -1,5 +1,5 @@
 /** Benchmarks the keyed hash function at various key lengths. */
-import { halfSipHash } from '../../src/base/half-siphash.ts';
+import { halfSipHash } from '../../src/common/base/half-siphash.ts';
 import { leaf } from './leaf.ts';
 
 const bytes = new Uint8Array(4096).map((_, i) => i * 7);

@@ -1,5 +1,5 @@
 /** Benchmarks recording a command's latency in its histogram. */
-import { LatencyHistogram } from '../../src/engine/stats/latency-histogram.ts';
+import { LatencyHistogram } from '../../src/database/engine/stats/latency-histogram.ts';
 import { leaf } from './leaf.ts';
 
 const calls = 1000;

@@ -1,8 +1,8 @@
 /** Benchmarks LRANGE of 300 elements from a long list, as in redis-benchmark or a timeline. */
-import { listCommands } from '../../src/commands/list/list.ts';
-import { replyRange } from '../../src/commands/list/list-range.ts';
-import { testEngine } from '../../src/engine/testing.ts';
-import { types } from '../../src/values/value.ts';
+import { listCommands } from '../../src/database/commands/list/list.ts';
+import { replyRange } from '../../src/database/commands/list/list-range.ts';
+import { testEngine } from '../../src/database/engine/testing.ts';
+import { types } from '../../src/storage/values/value.ts';
 import { leaf } from './leaf.ts';
 
 const listElements = 20_000;

@@ -2,15 +2,15 @@
  * Benchmarks listpacks as used by a hash of 10 fields and by a list node of 128 elements, and a
  * quicklist with many nodes.
  */
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { Arena } from '../../src/memory/arena.ts';
-import { Element } from '../../src/structures/element.ts';
-import { find, lastAt, nextAt, read, readOne } from '../../src/structures/listpack.ts';
-import { Listpacks } from '../../src/structures/listpack-editor.ts';
-import { ListpackSearch } from '../../src/structures/listpack-search.ts';
-import { readLast } from '../../src/structures/quicklist.ts';
-import { QuicklistCursor } from '../../src/structures/quicklist-cursor.ts';
-import { Quicklists } from '../../src/structures/quicklist-editor.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { Arena } from '../../src/storage/memory/arena.ts';
+import { Element } from '../../src/storage/structures/element.ts';
+import { find, lastAt, nextAt, read, readOne } from '../../src/storage/structures/listpack.ts';
+import { Listpacks } from '../../src/storage/structures/listpack-editor.ts';
+import { ListpackSearch } from '../../src/storage/structures/listpack-search.ts';
+import { readLast } from '../../src/storage/structures/quicklist.ts';
+import { QuicklistCursor } from '../../src/storage/structures/quicklist-cursor.ts';
+import { Quicklists } from '../../src/storage/structures/quicklist-editor.ts';
 import { leaf } from './leaf.ts';
 
 const arena = new Arena();

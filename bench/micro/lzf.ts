@@ -1,6 +1,6 @@
 /** Benchmarks LZF on compressible and incompressible values. */
-import { lzfKernel } from '../../src/base/kernels/lzf-compress.ts';
-import { lzfCompress, lzfDecompress } from '../../src/base/lzf.ts';
+import { lzfKernel } from '../../src/common/base/kernels/lzf-compress.ts';
+import { lzfCompress, lzfDecompress } from '../../src/common/base/lzf.ts';
 import { leaf } from './leaf.ts';
 
 for (const length of [64, 1024, 65_536]) {

@@ -1,5 +1,5 @@
 /** Benchmarks the HyperLogLog hash function at various element lengths. */
-import { murmurHalves, murmurHash } from '../../src/base/murmur-hash.ts';
+import { murmurHalves, murmurHash } from '../../src/common/base/murmur-hash.ts';
 import { leaf } from './leaf.ts';
 
 const bytes = new Uint8Array(4096).map((_, i) => i * 7);

@@ -1,8 +1,13 @@
 /** Benchmarks parsing and formatting integers, versus Node's string functions. */
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { quickDigits } from '../../src/base/digits/double-digits.ts';
-import { shortDigits } from '../../src/base/digits/grisu.ts';
-import { parseDouble, parseSafeInteger, writeDouble, writeInteger } from '../../src/base/number.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { quickDigits } from '../../src/common/base/digits/double-digits.ts';
+import { shortDigits } from '../../src/common/base/digits/grisu.ts';
+import {
+  parseDouble,
+  parseSafeInteger,
+  writeDouble,
+  writeInteger,
+} from '../../src/common/base/number.ts';
 import { leaf } from './leaf.ts';
 
 const numbers = Array.from({ length: 1000 }, (_, i) => (i % 2 === 0 ? 1 : -1) * i ** 4);

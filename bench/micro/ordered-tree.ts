@@ -2,18 +2,18 @@
  * Benchmarks an ordered tree with a million random scores, like a large leaderboard: rank queries,
  * lookups by rank and score updates, all at scattered positions.
  */
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { Prng } from '../../src/base/prng.ts';
-import { Arena } from '../../src/memory/arena.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import { Arena } from '../../src/storage/memory/arena.ts';
 import {
   childFor,
   insertionIndex,
   rankOf,
   rankOfScore,
   TreeCursor,
-} from '../../src/structures/ordered-tree.ts';
-import { OrderedTrees } from '../../src/structures/ordered-tree-editor.ts';
-import { writeRecordKey } from '../../src/structures/record.ts';
+} from '../../src/storage/structures/ordered-tree.ts';
+import { OrderedTrees } from '../../src/storage/structures/ordered-tree-editor.ts';
+import { writeRecordKey } from '../../src/storage/structures/record.ts';
 import { leaf } from './leaf.ts';
 
 const entries = 1_000_000;

@@ -3,14 +3,14 @@
  *
  *   node dist/bench/micro/rdb.js [keys]
  */
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { Prng } from '../../src/base/prng.ts';
-import { Keyspace } from '../../src/keyspace/keyspace.ts';
-import { RdbReader } from '../../src/persistence/rdb/rdb-reader.ts';
-import { RdbWriter } from '../../src/persistence/rdb/rdb-writer.ts';
-import { rdbVersions } from '../../src/persistence/rdb/types.ts';
-import { encodings, types } from '../../src/values/value.ts';
-import { putFlags } from '../../src/values/zset/zset.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import { RdbReader } from '../../src/database/persistence/rdb/rdb-reader.ts';
+import { RdbWriter } from '../../src/database/persistence/rdb/rdb-writer.ts';
+import { rdbVersions } from '../../src/database/persistence/rdb/types.ts';
+import { Keyspace } from '../../src/storage/keyspace/keyspace.ts';
+import { encodings, types } from '../../src/storage/values/value.ts';
+import { putFlags } from '../../src/storage/values/zset/zset.ts';
 
 const keys = Number(process.argv[2] ?? 1_000_000);
 const keyBytes = 16;

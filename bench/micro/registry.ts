@@ -1,6 +1,6 @@
 /** Benchmarks looking up the most common commands in a table as large as the server's. */
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { NameTable } from '../../src/engine/registry/name-table.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { NameTable } from '../../src/database/engine/registry/name-table.ts';
 import { leaf } from './leaf.ts';
 
 const hot = ['GET', 'SET', 'INCR', 'LPUSH', 'RPOP', 'SADD', 'HSET', 'ZADD', 'EXPIRE', 'MSET'];

@@ -2,19 +2,19 @@
  * Benchmarks writing the elements of a reply in batches versus one at a time. The elements come
  * from a listpack and from random ranges of a sorted set with a million members.
  */
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { Prng } from '../../src/base/prng.ts';
-import { replyEntries, replyKeys } from '../../src/commands/reply-elements.ts';
-import { Arena } from '../../src/memory/arena.ts';
-import { ReplyBuffers } from '../../src/resp/reply-buffers.ts';
-import { ReplyWriter } from '../../src/resp/reply-writer.ts';
-import { Element } from '../../src/structures/element.ts';
-import { Hasher } from '../../src/structures/hasher.ts';
-import { firstAt, headerBytes, nextAt, read } from '../../src/structures/listpack.ts';
-import { Listpacks } from '../../src/structures/listpack-editor.ts';
-import { Tables } from '../../src/structures/table.ts';
-import { encodings, types } from '../../src/values/value.ts';
-import { Values } from '../../src/values/values.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import { ReplyBuffers } from '../../src/common/resp/reply-buffers.ts';
+import { ReplyWriter } from '../../src/common/resp/reply-writer.ts';
+import { replyEntries, replyKeys } from '../../src/database/commands/reply-elements.ts';
+import { Arena } from '../../src/storage/memory/arena.ts';
+import { Element } from '../../src/storage/structures/element.ts';
+import { Hasher } from '../../src/storage/structures/hasher.ts';
+import { firstAt, headerBytes, nextAt, read } from '../../src/storage/structures/listpack.ts';
+import { Listpacks } from '../../src/storage/structures/listpack-editor.ts';
+import { Tables } from '../../src/storage/structures/table.ts';
+import { encodings, types } from '../../src/storage/values/value.ts';
+import { Values } from '../../src/storage/values/values.ts';
 import { leaf } from './leaf.ts';
 
 const arena = new Arena();

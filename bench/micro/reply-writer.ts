@@ -1,6 +1,6 @@
 /** Benchmarks writing replies to the output buffers. Each run flushes what it wrote. */
-import { ReplyBuffers } from '../../src/resp/reply-buffers.ts';
-import { ReplyWriter } from '../../src/resp/reply-writer.ts';
+import { ReplyBuffers } from '../../src/common/resp/reply-buffers.ts';
+import { ReplyWriter } from '../../src/common/resp/reply-writer.ts';
 import { leaf } from './leaf.ts';
 
 const writer = new ReplyWriter(new ReplyBuffers());

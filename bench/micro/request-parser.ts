@@ -1,6 +1,6 @@
 /** Benchmarks request parsing: pipelines of SETs and of GETs, and long argument lists. */
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { RequestParser } from '../../src/resp/request-parser.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { RequestParser } from '../../src/common/resp/request-parser.ts';
 import { leaf } from './leaf.ts';
 
 const parser = new RequestParser({ maxBulkBytes: 512 * 1024 * 1024 });

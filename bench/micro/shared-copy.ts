@@ -1,5 +1,5 @@
 /** Benchmarks copying misaligned ranges of shared memory, versus the plain copy functions. */
-import { copyShared, moveShared } from '../../src/base/shared-copy.ts';
+import { copyShared, moveShared } from '../../src/common/base/shared-copy.ts';
 import { leaf } from './leaf.ts';
 
 const shared = new Uint8Array(new SharedArrayBuffer(1 << 20));

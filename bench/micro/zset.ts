@@ -1,13 +1,13 @@
 /**
  * Benchmarks score lookups, score updates and ranges by rank, in a small and a large sorted set.
  */
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { Arena } from '../../src/memory/arena.ts';
-import { Hasher } from '../../src/structures/hasher.ts';
-import { keyAt, keyLength } from '../../src/structures/record.ts';
-import { Tables } from '../../src/structures/table.ts';
-import { encodings, types } from '../../src/values/value.ts';
-import { Values } from '../../src/values/values.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { Arena } from '../../src/storage/memory/arena.ts';
+import { Hasher } from '../../src/storage/structures/hasher.ts';
+import { keyAt, keyLength } from '../../src/storage/structures/record.ts';
+import { Tables } from '../../src/storage/structures/table.ts';
+import { encodings, types } from '../../src/storage/values/value.ts';
+import { Values } from '../../src/storage/values/values.ts';
 import { leaf } from './leaf.ts';
 
 const arena = new Arena();

@@ -1,5 +1,5 @@
 /** Generates the requests of a workload as bytes, so that the client is faster than the server. */
-import { Prng } from '../../src/base/prng.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import { drawSize, keyBytes, type Phase } from './workloads.ts';
 
 /** What all clients together send before they wait for replies, unless single values are longer. */

@@ -2,8 +2,8 @@
  * The workloads that test the sizing rule: generated ones, typical ones, and those that once broke
  * it.
  */
-import { Prng } from '../../src/base/prng.ts';
-import { requiredBytes } from '../../src/memory/sizing-rule.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import { requiredBytes } from '../../src/storage/memory/sizing-rule.ts';
 
 export const kinds = ['string', 'hash', 'list', 'set', 'zset', 'stream', 'json', 'text'] as const;
 

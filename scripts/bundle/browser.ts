@@ -28,13 +28,13 @@ export async function browserFiles(
     ...forBrowsers(compiled),
     stdin: {
       contents: "import { open } from './index.js'; globalThis.Starling = { open };",
-      resolveDir: join(compiled, 'browser'),
+      resolveDir: join(compiled, 'api', 'browser'),
     },
   });
   return {
     'browser-script.js': outputFiles[0].text,
     'browser.js': "import './browser-script.js';\nexport const { open } = globalThis.Starling;\n",
-    'browser.d.ts': declarationsOf('browser'),
+    'browser.d.ts': declarationsOf('api/browser'),
     'ioredis-browser.js': ioredisPageModule('ioredis-browser-code.js'),
     'ioredis-browser-code.js': await ioredisCode(compiled, options, 'index.js'),
     'vite-crypto.js': await ioredisCode(compiled, options, 'crypto.js'),
@@ -44,7 +44,7 @@ export async function browserFiles(
 
 /** ioredis needs the application's polyfills of `buffer` and `events`, so this code shares them. */
 async function ioredisCode(compiled: string, options: Options, entry: string): Promise<string> {
-  const timers = join(compiled, 'browser', 'stand-ins', 'timers.js');
+  const timers = join(compiled, 'api', 'browser', 'stand-ins', 'timers.js');
   const withPolyfills: Plugin = {
     name: 'with polyfills',
     setup: ({ onLoad, onResolve }) => {
@@ -66,19 +66,19 @@ async function ioredisCode(compiled: string, options: Options, entry: string): P
     target: browserTargets,
     format: 'esm',
     banner: {},
-    entryPoints: [join(compiled, 'browser', 'ioredis', entry)],
+    entryPoints: [join(compiled, 'api', 'browser', 'ioredis', entry)],
     plugins: [withPolyfills],
   });
   return outputFiles[0].text;
 }
 
 /**
- * Returns the options that make the server's code run in a browser. Node's modules, `src/node` and
- * the files of the test kit that `isAbsent` selects become empty, so the bundle must not use what
- * it imports from them.
+ * Returns the options that make the server's code run in a browser. Node's modules,
+ * `src/platforms/node` and the files of the test kit that `isAbsent` selects become empty, so the
+ * bundle must not use what it imports from them.
  */
 export function forBrowsers(compiled: string, isAbsent = (_path: string): boolean => false) {
-  const standIn = (name: string): string => join(compiled, 'browser', 'stand-ins', name);
+  const standIn = (name: string): string => join(compiled, 'api', 'browser', 'stand-ins', name);
   const withoutNode: Plugin = {
     name: 'without Node.js',
     setup: ({ onLoad, onResolve }) => {
@@ -88,7 +88,9 @@ export function forBrowsers(compiled: string, isAbsent = (_path: string): boolea
       onResolve({ filter: /^node:/ }, () => empty);
       onResolve({ filter: /\/node\/timers\.js$/ }, () => ({ path: standIn('timers.js') }));
       onResolve({ filter: /\/node\// }, ({ path, resolveDir }) =>
-        resolve(resolveDir, path).startsWith(join(compiled, 'node')) ? empty : undefined,
+        resolve(resolveDir, path).startsWith(join(compiled, 'platforms', 'node'))
+          ? empty
+          : undefined,
       );
       onLoad({ filter: /[\\/]testkit[\\/]/ }, ({ path }) =>
         isAbsent(path) ? { contents: "export * from 'node:absent';" } : undefined,

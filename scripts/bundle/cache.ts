@@ -1,7 +1,7 @@
 /**
- * Creates the V8 code cache of a script; `src/programs/code-cache.ts` loads the cache at startup.
- * The cache covers the code that a server needs to start and to serve its first client. It is
- * created in a separate process, because the V8 flags of a bundler or test process would become
+ * Creates the V8 code cache of a script; `src/apps/programs/code-cache.ts` loads the cache at
+ * startup. The cache covers the code that a server needs to start and to serve its first client. It
+ * is created in a separate process, because the V8 flags of a bundler or test process would become
  * part of the cache.
  */
 import { spawnSync } from 'node:child_process';
@@ -11,7 +11,7 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { cachePathOf, exportsOf, scriptFrom } from '../../src/programs/code-cache.ts';
+import { cachePathOf, exportsOf, scriptFrom } from '../../src/apps/programs/code-cache.ts';
 
 const program = fileURLToPath(import.meta.url);
 
@@ -30,7 +30,7 @@ async function main(scriptPath: string): Promise<void> {
   const script = scriptFrom(scriptPath);
   const require = createRequire(scriptPath);
   const make = exportsOf(script, scriptPath, require) as (require: NodeJS.Require) => unknown;
-  const { startServer } = make(require) as typeof import('../../src/programs/main.ts');
+  const { startServer } = make(require) as typeof import('../../src/apps/programs/main.ts');
   const server = await startServer();
   const client = connect(server.port, server.host);
   client.write('PING\r\nINFO\r\nSET key value\r\nGET key\r\n');

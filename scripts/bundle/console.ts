@@ -1,5 +1,5 @@
 /**
- * Builds the web console from `src/console`, as one script that holds these files, gzipped:
+ * Builds the web console from `src/apps/console`, as one script that holds these files, gzipped:
  *
  *   console/index.html           references the script and the style sheet
  *   console/assets/NAME-HASH.*   named by content hash, so browsers can cache them for a long time
@@ -26,7 +26,7 @@ export async function consoleScriptOf(root: string): Promise<string> {
 }
 
 async function consoleFiles(root: string): Promise<(readonly [name: string, Uint8Array])[]> {
-  const source = join(root, 'src', 'console');
+  const source = join(root, 'src', 'apps', 'console');
   if (!['preact', 'uplot'].every((name) => existsSync(join(root, 'node_modules', name)))) {
     console.warn('The console has no page: `npm ci` installs the packages that it is made of.');
     return [];
@@ -67,7 +67,7 @@ async function consoleFiles(root: string): Promise<(readonly [name: string, Uint
  * views or the style sheet, so it does not notice when they change.
  */
 export function consoleChangedMs(root: string): number {
-  const source = join(root, 'src', 'console');
+  const source = join(root, 'src', 'apps', 'console');
   const names = pathsBelow(source);
   return Math.max(...names.map((name) => statSync(join(source, name)).mtimeMs));
 }

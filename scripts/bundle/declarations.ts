@@ -10,7 +10,13 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-const entryDirectories = ['browser', 'embedded', 'module-api', 'testkit', 'testkit/lab'] as const;
+const entryDirectories = [
+  'api/browser',
+  'api/embedded',
+  'common/module-api',
+  'api/testkit',
+  'api/testkit/lab',
+] as const;
 const output = join(root, 'dist', 'declarations');
 const partExport = /^export (?:type )?\* from '(.*)\.ts';\r?\n/gm;
 const importFromBelow = /^import .* from '\.\/.*';\r?\n/gm;

@@ -133,13 +133,14 @@ function asRequire(statement: string): string {
 }
 
 /**
- * Leaves the commands of the data types in `src/types` out of the worker threads' bundle. Worker
- * threads save and load values but run no commands.
+ * Leaves the commands of the data types in `src/database/types` out of the worker threads' bundle.
+ * Worker threads save and load values but run no commands.
  */
 export const withoutTypeCommands: Plugin = {
   name: 'types without their commands',
   setup: ({ onLoad }) => {
-    const filter = /[\\/]src[\\/]types[\\/](?:[\w-]+[\\/]){1,2}(?:commands|rows|docs)\.js$/;
+    const filter =
+      /[\\/]src[\\/]database[\\/]types[\\/](?:[\w-]+[\\/]){1,2}(?:commands|rows|docs)\.js$/;
     onLoad({ filter }, ({ path }) => {
       const exported = readFileSync(path, 'utf8').matchAll(/\b\w+(?:Commands|Rows|Docs|Work)\b/g);
       const names = new Set([...exported].map(([name]) => name));
@@ -157,7 +158,7 @@ export const withoutTypeCommands: Plugin = {
 export const withoutTypeImplementations: Plugin = {
   name: 'types without their implementations',
   setup: ({ onLoad }) => {
-    const filter = /[\\/]src[\\/]types[\\/][\w-]+[\\/]implementation\.js$/;
+    const filter = /[\\/]src[\\/]database[\\/]types[\\/][\w-]+[\\/]implementation\.js$/;
     const contents = 'export const implementation = {}, states = {}, definitions = {};';
     onLoad({ filter }, () => ({ contents }));
   },

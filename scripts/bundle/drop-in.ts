@@ -1,6 +1,6 @@
 /**
  * The entry files of `starling/ioredis`, `starling/iovalkey`, `starling/redis` and
- * `starling/intercept`. Their logic is in `src/testkit/drop-in/`.
+ * `starling/intercept`. Their logic is in `src/api/testkit/drop-in/`.
  *
  * (1) Jest evaluates these files again for each test file, so they only load modules. The server
  *     is loaded outside the sandbox, once per process.

@@ -9,7 +9,7 @@
  * (1) The program is a string so that an application's bundler includes it and cannot change it. It
  *     contains the server, but neither the test kit nor the simulator.
  * (2) The code cache is optional. A bundled application does not find it, and another version of
- *     Node cannot use it. Both make their own (`src/node/user-cache.ts`).
+ *     Node cannot use it. Both make their own (`src/platforms/node/user-cache.ts`).
  */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -36,14 +36,14 @@ export async function embeddedFiles(parts: EmbeddedParts): Promise<Record<string
   const program = await serverProgram(parts);
   const hash = createHash('sha256').update(program).digest('hex').slice(0, 8);
   const packed = (await promisify(deflateRaw)(program, { level: 9 })).toString('base64');
-  const types = declarationsOf('embedded');
+  const types = declarationsOf('api/embedded');
   const script = `embedded-${hash}.cjs`;
   const unpacker = await unpackerCode(parts);
   const forms = Object.entries(locators).map(async ([name, locator]) => {
     const { outputFiles } = await build({
       ...parts.options,
       format: name.endsWith('.cjs') ? 'cjs' : 'esm',
-      entryPoints: [join(parts.compiled, 'embedded', 'index.js')],
+      entryPoints: [join(parts.compiled, 'api', 'embedded', 'index.js')],
       minifyWhitespace: true,
       lineLimit: 200,
       external: [`./${script}`],
@@ -62,7 +62,7 @@ export async function embeddedFiles(parts: EmbeddedParts): Promise<Record<string
 /** Returns a script whose value is a function that returns the exports of `program.ts`. */
 async function serverProgram(parts: EmbeddedParts): Promise<Buffer> {
   const { compiled, consoleScript, options, plugins } = parts;
-  const entry = join(compiled, 'embedded', 'server', 'program.js');
+  const entry = join(compiled, 'api', 'embedded', 'server', 'program.js');
   const files = `()=>{const module={};${consoleScript}return module.exports}`;
   const { outputFiles } = await build({
     ...options,
@@ -88,7 +88,7 @@ async function unpackerCode({ compiled, options }: EmbeddedParts): Promise<strin
   const { outputFiles } = await build({
     ...options,
     format: 'cjs',
-    entryPoints: [join(compiled, 'embedded', 'unpack-program.js')],
+    entryPoints: [join(compiled, 'api', 'embedded', 'unpack-program.js')],
     minify: true,
   });
   return `(function(require){const module={exports:{}};${outputFiles[0].text}return module.exports})`;
@@ -128,7 +128,7 @@ const locators = {
     const locate = async () => (await import('./${script}')).default;`,
 };
 
-/** Replaces `src/embedded/program-code.ts`. */
+/** Replaces `src/api/embedded/program-code.ts`. */
 function programCode(locator: string, script: string, unpacker: string): Plugin {
   const contents = `${locator}
     import { createRequire } from 'node:module';

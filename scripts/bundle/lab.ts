@@ -1,16 +1,16 @@
 /**
- * Bundles the lab (`src/testkit/lab`), which runs an application and its servers in a simulation.
- * The lab becomes a separate script next to the package's main script. It contains only the lab and
- * the simulator, and imports all other modules from the main script.
+ * Bundles the lab (`src/api/testkit/lab`), which runs an application and its servers in a
+ * simulation. The lab becomes a separate script next to the package's main script. It contains only
+ * the lab and the simulator, and imports all other modules from the main script.
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { type BuildOptions, type BuildResult, build, type Plugin } from 'esbuild';
 import { withLoaders } from './deferred.ts';
 
-const entry = ['testkit', 'lab', 'index.js'];
+const entry = ['api', 'testkit', 'lab', 'index.js'];
 /** Directories that the main script does not include. */
-const ownDirectories = ['sim', 'testkit/lab'];
+const ownDirectories = ['platforms/sim', 'api/testkit/lab'];
 
 type Options = BuildOptions & { readonly write: false };
 
@@ -65,9 +65,9 @@ export class LabBundle {
 
   /** Returns a plugin that makes the main script export the shared modules. Call `make` first. */
   exports(): Plugin {
-    const main = join(this.#compiled, 'programs', 'main.js');
+    const main = join(this.#compiled, 'apps', 'programs', 'main.js');
     const names = [...this.#shared].sort();
-    const imports = names.map((name, i) => `import * as shared${i} from '../${name}';`);
+    const imports = names.map((name, i) => `import * as shared${i} from '../../${name}';`);
     const rows = names.map((name, i) => `'${name}': shared${i},`);
     const more = [...imports, 'export const modules = {', ...rows, '};', ''].join('\n');
     return {

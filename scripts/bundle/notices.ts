@@ -8,7 +8,7 @@ import { bundledLibraries } from '../layers.ts';
 
 export const noticesFile = 'THIRD-PARTY-NOTICES.txt';
 
-/** Covers `src/base/portable-math/logarithms.ts`. The license requires this wording. */
+/** Covers `src/common/base/portable-math/logarithms.ts`. The license requires this wording. */
 const fdlibmNotice = `fdlibm (SunPro)
 
 Starling's logarithms and exponentials use the constants and the order of operations of fdlibm.

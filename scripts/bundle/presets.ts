@@ -1,5 +1,5 @@
 /**
- * The entry files of the presets for Vitest and Jest (`src/testkit/presets.ts`). They
+ * The entry files of the presets for Vitest and Jest (`src/api/testkit/presets.ts`). They
  * refer to the rest of the package by relative paths, so the package can have any name.
  */
 

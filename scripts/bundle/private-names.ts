@@ -16,17 +16,10 @@ import { readFileSync } from 'node:fs';
 import type { Plugin } from 'esbuild';
 
 const directories = [
-  ...['base', 'memory', 'resp', 'lua', 'structures', 'values', 'keyspace', 'engine', 'commands'],
-  ...[
-    'persistence',
-    'scripting',
-    'replication',
-    'raft',
-    'shards',
-    'server',
-    'node/direct',
-    'node/network',
-  ],
+  ...['common/base', 'common/resp', 'storage', 'server'],
+  ...['lua', 'engine', 'commands', 'persistence', 'scripting'].map((name) => `database/${name}`),
+  ...['replication', 'raft', 'shards'].map((name) => `topologies/${name}`),
+  ...['platforms/node/direct', 'platforms/node/network'],
 ];
 const filter = new RegExp(
   `/dist/src/(?:${directories.join('|')})/.*js$`.replaceAll('/', '[\\\\/]'),

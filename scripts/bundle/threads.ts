@@ -1,7 +1,7 @@
 /**
  * Builds the programs of the worker threads, and embeds them in a bundle in place of
- * `src/node/job-code.ts`. A server can then start a thread, and save, even after its package has
- * been upgraded or removed.
+ * `src/platforms/node/job-code.ts`. A server can then start a thread, and save, even after its
+ * package has been upgraded or removed.
  *
  * (1) A thread starts with a short module, which runs the program as a script. As a `data:` URL,
  *     the program would be parsed again for each of its imports.
@@ -31,7 +31,7 @@ const processBootstrap =
 /** `compiled` is the directory of the compiled sources. */
 export async function threadPrograms(compiled: string, options: BuildOptions): Promise<Plugin> {
   const packed = (entry: string, plugins: Plugin[] = []): Promise<string> =>
-    pack({ ...options, entryPoints: [join(compiled, 'node', entry)], plugins });
+    pack({ ...options, entryPoints: [join(compiled, 'platforms', 'node', entry)], plugins });
   const [worker, io, beacon, helper] = await Promise.all([
     packed('worker.js', withJobs(compiled)),
     packed('io-threads/thread-main.js'),
@@ -53,14 +53,14 @@ export async function threadPrograms(compiled: string, options: BuildOptions): P
 
 /** Returns the plugins that add the value types and every `*-job` module of `persistence`. */
 function withJobs(compiled: string): Plugin[] {
-  const jobs = readdirSync(join(compiled, 'persistence'))
+  const jobs = readdirSync(join(compiled, 'database', 'persistence'))
     .filter((name) => name.endsWith('-job.js'))
-    .map((name) => `persistence/${name.slice(0, -'.js'.length)}`);
-  const entries = ['node/worker', 'types/registry', ...jobs];
+    .map((name) => `database/persistence/${name.slice(0, -'.js'.length)}`);
+  const entries = ['platforms/node/worker', 'database/types/registry', ...jobs];
   return [
     replacement(`
-      import '../types/registry.js';
-      ${jobs.map((name, i) => `import * as job${i} from '../${name}.js';`).join('\n')}
+      import '../../database/types/registry.js';
+      ${jobs.map((name, i) => `import * as job${i} from '../../${name}.js';`).join('\n')}
       const jobs = { ${jobs.map((name, i) => `'${name}': job${i}`)} };
       export const importJob = (module) => jobs[module];`),
     deferredImports(
@@ -88,9 +88,11 @@ async function pack(options: BuildOptions): Promise<string> {
   return brotliCompressSync(outputFiles[0].contents, { params }).toString('base64');
 }
 
-/** Substitutes `code` for `src/node/job-code.ts`. The source map still names the original. */
+/**
+ * Substitutes `code` for `src/platforms/node/job-code.ts`. The source map still names the original.
+ */
 function replacement(code: string): Plugin {
-  const sources = ['../../../src/node/job-code.ts'];
+  const sources = ['../../../../src/platforms/node/job-code.ts'];
   const map = { version: 3, sources, names: [], mappings: 'AAAA' };
   const mapText = Buffer.from(JSON.stringify(map)).toString('base64');
   const contents = `${code}\n//# sourceMappingURL=data:application/json;base64,${mapText}`;

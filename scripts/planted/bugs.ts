@@ -36,12 +36,12 @@ export interface PlantedBug {
   readonly matrix?: { readonly cases: string; readonly commands: string };
 }
 
-const history = 'replication/history.ts';
-const stream = 'replication/replica/stream.ts';
-const link = 'replication/replica/primary-link.ts';
-const replication = 'replication/replication.ts';
-const roleChange = 'replication/role-change.ts';
-const replicas = 'replication/primary/replicas.ts';
+const history = 'topologies/replication/history.ts';
+const stream = 'topologies/replication/replica/stream.ts';
+const link = 'topologies/replication/replica/primary-link.ts';
+const replication = 'topologies/replication/replication.ts';
+const roleChange = 'topologies/replication/role-change.ts';
+const replicas = 'topologies/replication/primary/replicas.ts';
 
 export const plantedBugs: readonly PlantedBug[] = [
   {
@@ -89,10 +89,10 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a resume point in the AOF is used although commands follow it',
     about: 'a primary that lost the end of its AOF must not continue its history',
-    file: 'persistence/aof/replay.ts',
+    file: 'database/persistence/aof/replay.ts',
     text: 'this.resumePoints.point = undefined;',
     by: '',
-    test: 'sim/persistence/aof-resume.test.ts',
+    test: 'platforms/sim/persistence/aof-resume.test.ts',
   },
   {
     name: 'a replica that was restarted has forgotten the database of the stream',
@@ -174,7 +174,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'expired keys are left out of a disk-based full sync',
     about: 'redis #4950',
-    file: 'replication/replica/reception.ts',
+    file: 'topologies/replication/replica/reception.ts',
     text: '...options, aux',
     by: '...options, aux, dropsExpired: isLive',
   },
@@ -188,7 +188,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'expiry times are propagated as relative times',
     about: 'redis #5171',
-    file: 'commands/string/string.ts',
+    file: 'database/commands/string/string.ts',
     text: 'if (ctx.isFed && ((flags & optionFlags.pxAt) === 0 || match !== 0)) {',
     by: 'if (false) {',
   },
@@ -209,28 +209,28 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'transactions are propagated as single commands',
     about: 'redis #8097',
-    file: 'engine/feed.ts',
+    file: 'database/engine/feed.ts',
     text: 'if (commands === 1 || !isAtomic)',
     by: 'if (true)',
   },
   {
     name: 'a client stays blocked on a key when its server becomes a replica',
     about: 'redis #7526',
-    file: 'replication/role.ts',
+    file: 'topologies/replication/role.ts',
     text: "{ do: 'disconnectBlockedClients' },",
     by: '',
   },
   {
     name: 'WAIT is satisfied by an older write',
     about: 'redis #12220',
-    file: 'replication/primary/waits.ts',
+    file: 'topologies/replication/primary/waits.ts',
     text: 'offset: writer.writtenOffset',
     by: 'offset: writer.writtenOffset - 200',
   },
   {
     name: 'writes queued on a primary run after it has become a replica',
     about: 'redis #5667',
-    file: 'engine/gates/gate.ts',
+    file: 'database/engine/gates/gate.ts',
     text: 'return isWhole ? command.flags : command.flags | transaction.flags;',
     by: 'return command.flags;',
   },
@@ -252,10 +252,10 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'writes paused by a shutdown run before it ends',
     about: 'found by the simulator',
-    file: 'engine/engine.ts',
+    file: 'database/engine/engine.ts',
     text: 'this.pause.freeze();',
     by: '',
-    test: 'sim/replication/replica.test.ts',
+    test: 'platforms/sim/replication/replica.test.ts',
   },
   {
     name: 'WAIT counts a replica twice that has lost its power',
@@ -272,12 +272,12 @@ export const plantedBugs: readonly PlantedBug[] = [
     by: `this.barrier.submit = () => {};
       this.#flushing.drain((early) => early.flush(turnEnd));
       this.settleChanges(0, turnEnd);`,
-    test: 'sim/persistence/append-only-crash.test.ts',
+    test: 'platforms/sim/persistence/append-only-crash.test.ts',
   },
   {
     name: 'votes of any epoch make a Sentinel the leader',
     about: 'redis #2230',
-    file: 'sentinel/election.ts',
+    file: 'topologies/sentinel/election.ts',
     text: 'vote.leader === state.myId && vote.leaderEpoch === epoch',
     by: 'vote.leader === state.myId',
     world: '--sentinels',
@@ -285,15 +285,15 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a Sentinel votes again after a restart',
     about: 'redis #8229',
-    file: 'sentinel/config-lines.ts',
+    file: 'topologies/sentinel/config-lines.ts',
     text: "lines.push(['leader-epoch', name, primary.leaderEpoch]);",
     by: '',
-    test: 'sim/sentinel/commands.test.ts',
+    test: 'platforms/sim/sentinel/commands.test.ts',
   },
   {
     name: 'the primary is saved as its own replica',
     about: 'redis c20218eb',
-    file: 'sentinel/config-lines.ts',
+    file: 'topologies/sentinel/config-lines.ts',
     text: 'isPrimary ? primary.address : replica.address',
     by: 'replica.address',
     world: '--sentinels',
@@ -301,7 +301,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'an old hello message moves the primary',
     about: 'invariant I47',
-    file: 'sentinel/hello.ts',
+    file: 'topologies/sentinel/hello.ts',
     text: 'hello.configEpoch > primary.configEpoch',
     by: 'hello.configEpoch >= primary.configEpoch',
     world: '--sentinels',
@@ -309,7 +309,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a hello message of an earlier epoch moves the primary',
     about: 'invariant I47',
-    file: 'sentinel/hello.ts',
+    file: 'topologies/sentinel/hello.ts',
     text: 'hello.configEpoch > primary.configEpoch',
     by: 'hello.configEpoch !== primary.configEpoch',
     world: '--sentinels',
@@ -317,7 +317,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a Sentinel tries again at once',
     about: 'invariant I49',
-    file: 'sentinel/failover.ts',
+    file: 'topologies/sentinel/failover.ts',
     text: 'failoverStartMs + attemptPeriods * timeoutMsOf(primary)',
     by: 'failoverStartMs',
     world: '--sentinels',
@@ -325,7 +325,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a former primary is left alone when it comes back',
     about: 'redis, invariant I48',
-    file: 'sentinel/reports.ts',
+    file: 'topologies/sentinel/reports.ts',
     text: "if (sendReplicaOf(state, replica, primary.address)) { state.event('notice', '+convert-to-slave', replica);",
     by: 'if (false) {',
     world: '--sentinels',
@@ -333,23 +333,23 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a Sentinel continues a failover that a later one has superseded',
     about: 'redis #2370, found by the simulator',
-    file: 'sentinel/hello.ts',
+    file: 'topologies/sentinel/hello.ts',
     text: 'const from = primary.currentAddress; if (state.isAt(from, host, port) && from === primary.address)',
     by: 'const from = primary.address; if (state.isAt(from, host, port))',
-    test: 'sim/sentinel/failover.test.ts',
+    test: 'platforms/sim/sentinel/failover.test.ts',
   },
   {
     name: 'a Sentinel sends no PING while it waits for INFO',
     about: 'redis #2819, 266e6423b',
-    file: 'sentinel/health.ts',
+    file: 'topologies/sentinel/health.ts',
     text: 'askInfo(state, about); const pingMs',
     by: "askInfo(state, about); if ('infoMs' in about && about.infoAskedMs > about.infoMs) return; const pingMs",
-    test: 'sim/sentinel/failover.test.ts',
+    test: 'platforms/sim/sentinel/failover.test.ts',
   },
   {
     name: 'a Sentinel makes a promoted replica replicate from itself',
     about: 'redis b9a153034',
-    file: 'sentinel/failover.ts',
+    file: 'topologies/sentinel/failover.ts',
     text: 'let inProgress = replicas.filter(isInProgress).length;',
     by: "let inProgress = replicas.filter(isInProgress).length; if (inProgress === 0) sendTransaction(state, promoted, [promoted.address.ip, promoted.address.port], 'none');",
     world: '--sentinels',
@@ -357,7 +357,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a Sentinel that was replaced counts as a voter for ever',
     about: 'redis #9240, #6194, #5784',
-    file: 'sentinel/hello.ts',
+    file: 'topologies/sentinel/hello.ts',
     text: 'replaceAt(state, primary, host, port);',
     by: '[];',
     world: '--sentinels',
@@ -365,23 +365,23 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a Sentinel gives a vote that it could not save',
     about: 'redis #10151',
-    file: 'sentinel/commands.ts',
+    file: 'topologies/sentinel/commands.ts',
     text: "report.leader === '' || machine.save()",
     by: 'true',
-    test: 'sim/sentinel/commands.test.ts',
+    test: 'platforms/sim/sentinel/commands.test.ts',
   },
   {
     name: 'a Sentinel replies OK although its file cannot be written',
     about: 'redis #8229, #10151',
-    file: 'sentinel/machine.ts',
+    file: 'topologies/sentinel/machine.ts',
     text: 'if (!machine.save())',
     by: 'machine.save(); if (false)',
-    test: 'sim/sentinel/commands.test.ts',
+    test: 'platforms/sim/sentinel/commands.test.ts',
   },
   {
     name: 'a Sentinel writes a file with which it cannot start',
     about: 'redis #11775, #7760',
-    file: 'sentinel/config-lines.ts',
+    file: 'topologies/sentinel/config-lines.ts',
     text: "lines.push(['config-epoch', name, primary.configEpoch]);",
     by: "lines.push(['config-epoch', primary.configEpoch, name]);",
     world: '--sentinels',
@@ -389,15 +389,15 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a password injects lines into the file of a Sentinel',
     about: 'redis #14970',
-    file: 'sentinel/config-lines.ts',
+    file: 'topologies/sentinel/config-lines.ts',
     text: 'quoteIfNeeded(String(word))',
     by: 'String(word)',
-    test: 'sim/sentinel/commands.test.ts',
+    test: 'platforms/sim/sentinel/commands.test.ts',
   },
   {
     name: 'a Sentinel acts in TILT',
     about: 'invariant I50',
-    file: 'sentinel/sentinel.ts',
+    file: 'topologies/sentinel/sentinel.ts',
     text: 'if (state.isTilted) return; checkObjectivelyDown',
     by: 'checkObjectivelyDown',
     world: '--sentinels',
@@ -405,7 +405,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a replica is promoted although its primary refuses to hand over now',
     about: 'two operators at once, invariant I53',
-    file: 'sentinel/handover.ts',
+    file: 'topologies/sentinel/handover.ts',
     text: 'const { refusal } = primary;',
     by: "const { refusal } = primary; if (refusal !== '') return { do: 'skipHandover', reason: refusal };",
     world: '--sentinels',
@@ -413,23 +413,23 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a planned failover waits for a primary that hangs',
     about: 'found with real processes',
-    file: 'sentinel/handover.ts',
+    file: 'topologies/sentinel/handover.ts',
     text: 'const silenceMsMax = 750;',
     by: 'const silenceMsMax = 20_000;',
-    test: 'sim/sentinel/failover.test.ts',
+    test: 'platforms/sim/sentinel/failover.test.ts',
   },
   {
     name: 'a primary hands over however late it reads the request',
     about: 'found with real processes',
-    file: 'replication/primary/handover.ts',
+    file: 'topologies/replication/primary/handover.ts',
     text: 'beforeMs !== undefined && nowMs > beforeMs',
     by: 'false',
-    test: 'sim/sentinel/failover.test.ts',
+    test: 'platforms/sim/sentinel/failover.test.ts',
   },
   {
     name: 'two primaries of one epoch stay',
     about: 'two operators while the primary hangs, invariant I48',
-    file: 'sentinel/hello.ts',
+    file: 'topologies/sentinel/hello.ts',
     text: 'else if (winsEpochTie(state, primary, hello))',
     by: 'else if (false)',
     world: '--sentinels',
@@ -437,7 +437,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'Sentinels promote the replica with the least data',
     about: 'invariant I52',
-    file: 'sentinel/choose-replica.ts',
+    file: 'topologies/sentinel/choose-replica.ts',
     text: 'return other.offset - one.offset;',
     by: 'return one.offset - other.offset;',
     world: '--sentinels',
@@ -445,23 +445,23 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'Sentinels treat a host name and its address as two servers',
     about: 'redis #10146, #11590, #8300',
-    file: 'sentinel/state.ts',
+    file: 'topologies/sentinel/state.ts',
     text: 'return ip !== undefined && ip === address.ip;',
     by: 'return false;',
-    test: 'sim/sentinel/failover.test.ts',
+    test: 'platforms/sim/sentinel/failover.test.ts',
   },
   {
     name: 'a Sentinel treats a loading primary as available',
     about: 'redis #9438',
-    file: 'sentinel/health.ts',
+    file: 'topologies/sentinel/health.ts',
     text: 'return isRebooting && nowMs - rebootedMs > rebootDownAfterMs;',
     by: 'return false;',
-    test: 'sim/sentinel/failover.test.ts',
+    test: 'platforms/sim/sentinel/failover.test.ts',
   },
   {
     name: 'a primary votes twice in an epoch when its power failed',
     about: 'redis 9176f4b94',
-    file: 'cluster/cluster.ts',
+    file: 'topologies/cluster/cluster.ts',
     text: 'isSynced: this.#isUnsynced }',
     by: 'isSynced: false }',
     world: '--cluster',
@@ -469,7 +469,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a candidate is not told why its epoch is refused',
     about: 'valkey #2178',
-    file: 'cluster/election/voter.ts',
+    file: 'topologies/cluster/election/voter.ts',
     text: 'reception.update(candidate, owner);',
     by: '',
     world: '--cluster',
@@ -477,7 +477,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'shards that fail together request votes at once, and a loser waits four node timeouts',
     about: 'valkey #1018 and #1009; Starling 0.7.0',
-    file: 'cluster/election/election.ts',
+    file: 'topologies/cluster/election/election.ts',
     text: 'if (cluster.manual.mayStart) return Math.max(startMs, retryMs);',
     by: `if (cluster.manual.mayStart) return Math.max(startMs, retryMs);
       if (rounds >= 0) return latest ? latest.startMs + 2 * electionMs(cluster) : startMs;`,
@@ -487,31 +487,31 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a voter refuses the replica that it has just voted for',
     about: 'valkey #1305 and #1356; Starling 0.7.0',
-    file: 'cluster/election/voter.ts',
+    file: 'topologies/cluster/election/voter.ts',
     text: 'vote.candidate === candidate ||',
     by: '',
-    test: 'cluster/election/election.test.ts',
+    test: 'topologies/cluster/election/election.test.ts',
   },
   {
     name: 'a voter grants the request of a sibling while the first candidate may have won',
     about: 'valkey #2683',
-    file: 'cluster/election/voter.ts',
+    file: 'topologies/cluster/election/voter.ts',
     text: 'if (leftMs > 0) return',
     by: 'if (leftMs < 0) return',
-    test: 'cluster/election/election.test.ts',
+    test: 'topologies/cluster/election/election.test.ts',
   },
   {
     name: 'a replica leaves its primary to one that has none of its data',
     about: 'found by the simulator',
-    file: 'cluster/replica-migration.ts',
+    file: 'topologies/cluster/replica-migration.ts',
     text: 'replica.offset > 0 || isEmpty',
     by: 'true',
-    test: 'cluster/scenarios.test.ts',
+    test: 'topologies/cluster/scenarios.test.ts',
   },
   {
     name: 'a takeover does not bump the epoch',
     about: 'redis #10798',
-    file: 'cluster/manual-failover.ts',
+    file: 'topologies/cluster/manual-failover.ts',
     text: 'cluster.bumpEpoch();',
     by: '',
     world: '--cluster',
@@ -519,7 +519,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'primaries without slots decide who has failed',
     about: 'valkey #634',
-    file: 'cluster/failures.ts',
+    file: 'topologies/cluster/failures.ts',
     text: 'reports.keys()].filter(({ isVoter }) => isVoter)',
     by: 'reports.keys()]',
     world: '--cluster',
@@ -527,7 +527,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a slot that was given up stays bound to its former owner',
     about: 'redis #12336',
-    file: 'cluster/slot-map.ts',
+    file: 'topologies/cluster/slot-map.ts',
     text: 'owner === undefined || this.unclaimed.has(slot)',
     by: 'owner === undefined',
     world: '--cluster',
@@ -535,15 +535,15 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'primaries with the same epoch both keep it',
     about: 'redis #1799',
-    file: 'cluster/roles.ts',
+    file: 'topologies/cluster/roles.ts',
     text: 'if (other.configEpoch !== myself.configEpoch || other.id <= myself.id)',
     by: 'if (true)',
-    test: 'cluster/scenarios.test.ts',
+    test: 'topologies/cluster/scenarios.test.ts',
   },
   {
     name: 'a primary that cannot reach the majority keeps serving',
     about: 'invariant I31',
-    file: 'cluster/health.ts',
+    file: 'topologies/cluster/health.ts',
     text: 'const isOk = !isMinority &&',
     by: 'const isOk =',
     world: '--cluster',
@@ -551,7 +551,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'maintenance: CLUSTER FAILOVER promotes a new replica before its first sync',
     about: 'a bug of 0.1.0',
-    file: 'cluster/manual-failover.ts',
+    file: 'topologies/cluster/manual-failover.ts',
     text: '!this.awaitsData || !isLinkUp ||',
     by: '!this.awaitsData ||',
     world: '--maintenance',
@@ -560,7 +560,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'maintenance: SENTINEL FAILOVER promotes a replica that waits for a full sync',
     about: 'a bug of 0.2.0',
-    file: 'sentinel/handover.ts',
+    file: 'topologies/sentinel/handover.ts',
     text: "return isLate ? { do: 'abort', reason: 'no-good-slave' } : wait;",
     // `isForced` is cleared because the selection has a second check for requested failovers.
     by: "if (!isLate) return wait; primary.isForced = false; return { do: 'skipHandover', reason: '' };",
@@ -588,7 +588,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'maintenance: the end of a save flushes the replicas in the middle of a turn',
     about: 'crashed busy primaries of 0.6.0',
-    file: 'replication/restart/own-files.ts',
+    file: 'topologies/replication/restart/own-files.ts',
     text: 'this.#server.replication.replicas.hasReport = true;',
     by: 'for (const it of this.#server.replication.replicas.all()) it.connection.flush({} as never);',
     world: '--maintenance',
@@ -597,7 +597,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a slot migration loses what scripts write to undeclared keys',
     about: 'a bug of 0.6.0',
-    file: 'engine/waiting/moving-keys.ts',
+    file: 'database/engine/waiting/moving-keys.ts',
     text: "const isProgram = command.group === 'scripting' || command.group === 'module';",
     // Three mechanisms prevent the loss, and the bug turns them all off.
     by: `const isProgram = false;

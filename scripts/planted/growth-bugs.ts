@@ -9,7 +9,7 @@ export const plantedGrowthBugs: readonly PlantedBug[] = [
   {
     name: 'growth: a Lua pattern recurses for each lazy item',
     about,
-    file: 'lua/library/pattern.ts',
+    file: 'database/lua/library/pattern.ts',
     text: 'if (suffix === minus) this.#record(lazy, at, end + 1, p);',
     by: `if (suffix === minus) {
       this.#record(lazy, at, end + 1, p);
@@ -20,7 +20,7 @@ export const plantedGrowthBugs: readonly PlantedBug[] = [
   {
     name: 'growth: cjson.decode recurses up to the depth that a script allows',
     about,
-    file: 'lua/library/json-reader.ts',
+    file: 'database/lua/library/json-reader.ts',
     text: 'open = inner; continue;',
     by: `[inner].forEach((each) => {
       while (this.#add(each, this.#read()));
@@ -30,7 +30,7 @@ export const plantedGrowthBugs: readonly PlantedBug[] = [
   {
     name: 'growth: a Lua call takes any number of arguments',
     about,
-    file: 'lua/linkage.ts',
+    file: 'database/lua/linkage.ts',
     text: 'const argumentsMax = 30_000;',
     by: 'const argumentsMax = Infinity;',
     test: scripts,
@@ -38,7 +38,7 @@ export const plantedGrowthBugs: readonly PlantedBug[] = [
   {
     name: 'growth: a JSONPath filter has no limit on nesting',
     about,
-    file: 'types/json/limits.ts',
+    file: 'database/types/json/limits.ts',
     text: 'pathNestingMax = 64;',
     by: 'pathNestingMax = Infinity;',
     test: commands,
@@ -46,7 +46,7 @@ export const plantedGrowthBugs: readonly PlantedBug[] = [
   {
     name: 'growth: a command passes all its arguments to a function',
     about,
-    file: 'engine/large-requests/request-builder.ts',
+    file: 'database/engine/large-requests/request-builder.ts',
     text: 'for (let i = first; i < end; i++) this.addArgument(args, i);',
     by: `const indexes = Array.of(...Array.from({ length: end - first }, (_, i) => first + i));
       this.addEach(args, indexes);`,

@@ -2,15 +2,15 @@
 import type { PlantedBug } from './bugs.ts';
 
 const about = 'a former bug';
-const traversal = 'keyspace/traversal.ts';
-const keyspace = 'keyspace/keyspace.ts';
+const traversal = 'storage/keyspace/traversal.ts';
+const keyspace = 'storage/keyspace/keyspace.ts';
 const migrateTest = '../test/matrix/migrate.test.ts';
 
 export const plantedMatrixBugs: readonly PlantedBug[] = [
   {
     name: 'MIGRATE trusts the keys that a script declares',
     about: 'a bug of 0.6.0',
-    file: 'engine/waiting/moving-keys.ts',
+    file: 'database/engine/waiting/moving-keys.ts',
     text: "command.group === 'scripting' || command.group === 'module';",
     by: 'false;',
     test: migrateTest,
@@ -18,7 +18,7 @@ export const plantedMatrixBugs: readonly PlantedBug[] = [
   {
     name: 'MIGRATE ignores the destination of a compaction rule',
     about: 'a bug of 0.6.0',
-    file: 'cluster/migrate.ts',
+    file: 'topologies/cluster/migrate.ts',
     text: 'keys.some(({ hasLinks }) => hasLinks)',
     by: 'false',
     test: migrateTest,
@@ -26,7 +26,7 @@ export const plantedMatrixBugs: readonly PlantedBug[] = [
   {
     name: 'MIGRATE deletes a key that was written during its transfer',
     about: 'a bug of 0.6.0',
-    file: 'cluster/migrate.ts',
+    file: 'topologies/cluster/migrate.ts',
     text: 'if (written.has(name)) {',
     by: "if (written.has(name) && name === '') {",
     test: migrateTest,
@@ -42,7 +42,7 @@ export const plantedMatrixBugs: readonly PlantedBug[] = [
   {
     name: 'matrix: KEYS lists hidden keys',
     about,
-    file: 'keyspace/key-listing.ts',
+    file: 'storage/keyspace/key-listing.ts',
     text: '[keySlot(bytes, start, end)] === 1',
     by: '[keySlot(bytes, start, end)] === 2',
     matrix: { cases: 'cluster-target-copied/data', commands: 'key' },
@@ -66,7 +66,7 @@ export const plantedMatrixBugs: readonly PlantedBug[] = [
   {
     name: 'matrix: a lexicographic write is repeated on another encoding',
     about,
-    file: 'values/zset/zset.ts',
+    file: 'storage/values/zset/zset.ts',
     text: 'return cursor.score() === lowest;',
     by: 'return true;',
     matrix: { cases: 'snapshot/data|replica-.*/data', commands: 'lex|zrangestore' },
@@ -74,7 +74,7 @@ export const plantedMatrixBugs: readonly PlantedBug[] = [
   {
     name: 'matrix: a script starts while its slot is handed over',
     about,
-    file: 'cluster/redirects.ts',
+    file: 'topologies/cluster/redirects.ts',
     text: 'commandFlags.write | commandFlags.mayReplicate;',
     by: 'commandFlags.write;',
     matrix: { cases: 'cluster-target-paused/data', commands: 'eval|compact' },
@@ -90,7 +90,7 @@ export const plantedMatrixBugs: readonly PlantedBug[] = [
   {
     name: 'matrix: a move drops the pending entries that were deleted',
     about,
-    file: 'cluster/slot-migration/slot-copy.ts',
+    file: 'topologies/cluster/slot-migration/slot-copy.ts',
     text: 'restoresGroups: true',
     by: 'restoresGroups: false',
     matrix: { cases: 'cluster-source-moved/data', commands: '^x' },

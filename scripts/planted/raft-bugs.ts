@@ -4,10 +4,10 @@
  */
 import type { PlantedBug } from './bugs.ts';
 
-const following = 'raft/core/following.ts';
-const leadership = 'raft/core/leadership.ts';
-const leader = 'raft/leadership/leader.ts';
-const route = 'raft/clients/route.ts';
+const following = 'topologies/raft/core/following.ts';
+const leadership = 'topologies/raft/core/leadership.ts';
+const leader = 'topologies/raft/leadership/leader.ts';
+const route = 'topologies/raft/clients/route.ts';
 
 const bugs: readonly Omit<PlantedBug, 'world'>[] = [
   {
@@ -16,7 +16,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
     file: leader,
     text: 'const round = isOwnEntry ? 0 : this.leadership.beginReadIndex();',
     by: 'const round = 0;',
-    test: 'sim/raft/guarantees.test.ts',
+    test: 'platforms/sim/raft/guarantees.test.ts',
   },
   {
     name: 'replies do not wait for their entries to be committed',
@@ -49,14 +49,14 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
   {
     name: 'a vote is not saved',
     about: 'Jepsen: split brain',
-    file: 'raft/storage/state-file.ts',
+    file: 'topologies/raft/storage/state-file.ts',
     text: 'standing: integrity }',
     by: "standing: integrity, votedFor: '' }",
   },
   {
     name: 'a member votes for a shorter log',
     about: 'Jepsen: total data loss on failover',
-    file: 'raft/core/election.ts',
+    file: 'topologies/raft/core/election.ts',
     text: 'const isGranted = isHeard && isFree && lead >= 0;',
     by: 'const isGranted = isHeard && isFree;',
   },
@@ -70,14 +70,14 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
   {
     name: 'learners count toward the majority',
     about: 'Jepsen: split brain in membership changes',
-    file: 'raft/core/membership.ts',
+    file: 'topologies/raft/core/membership.ts',
     text: 'if (!member.isVoter) continue; voters++;',
     by: 'if (member.isVoter) voters++;',
   },
   {
     name: 'a deposed leader keeps its uncommitted changes',
     about: 'execute first, log the effects',
-    file: 'raft/applier.ts',
+    file: 'topologies/raft/applier.ts',
     text: 'if (index <= this.dataIndex) this.rollBack();',
     by: 'if (false) {}',
   },
@@ -91,81 +91,81 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
   {
     name: "the old leader's replies are released although its entry was replaced",
     about: 'Jepsen: crossed replies in the proxy',
-    file: 'raft/clients/router.ts',
+    file: 'topologies/raft/clients/router.ts',
     text: 'return term === undefined ? undefined : term === old.term;',
     by: 'return true;',
   },
   {
     name: 'a subscriber stays connected although it has missed messages',
     about: 'forwarding',
-    file: 'raft/clients/session-state.ts',
+    file: 'topologies/raft/clients/session-state.ts',
     text: 'return this.isSubscribed || this.modes.isMonitor ||',
     by: 'return this.modes.isMonitor ||',
   },
   {
     name: "a scan continues from another member's cursor",
     about: 'forwarding',
-    file: 'structures/scan-cursor.ts',
+    file: 'storage/structures/scan-cursor.ts',
     text: 'return cursor >= truncatedLimit && cursor - (cursor % positions) !== tagOf(hasher);',
     by: 'return false;',
   },
   {
     name: 'a client-side cache is not flushed in a failover',
     about: 'forwarding',
-    file: 'raft/leadership/leader.ts',
+    file: 'topologies/raft/leadership/leader.ts',
     text: 'this.#restored.push(session);',
     by: '',
   },
   {
     name: 'a session loses its database in a failover',
     about: 'forwarding',
-    file: 'raft/clients/session-state.ts',
+    file: 'topologies/raft/clients/session-state.ts',
     text: 'session.database = settings.database;',
     by: 'if (!isLeader) session.database = settings.database;',
   },
   {
     name: "a snapshot forgets the stream's database",
     about: 'Jepsen: wrong state after a snapshot',
-    file: 'raft/snapshots/snapshots.ts',
+    file: 'topologies/raft/snapshots/snapshots.ts',
     text: 'database: host.replication.database,',
     by: 'database: 0,',
   },
   {
     name: 'ordinary replicas get uncommitted writes',
     about: 'Jepsen: aborted reads',
-    file: 'raft/applier.ts',
+    file: 'topologies/raft/applier.ts',
     text: 'history.committedOffset = committed;',
     by: 'history.committedOffset = Infinity;',
   },
   {
     name: 'a revoked password stays valid',
     about: 'U1 of the simulator',
-    file: 'engine/acl/user.ts',
+    file: 'database/engine/acl/user.ts',
     text: "=== 'nopass'; this.passwords = [];",
     by: "=== 'nopass'; if (this.needsNoPassword) this.passwords = [];",
   },
   {
     name: 'a deleted user keeps its connections',
     about: 'U2 of the simulator',
-    file: 'engine/acl/acl.ts',
+    file: 'database/engine/acl/acl.ts',
     text: 'if (session.user !== user) continue; session.user = this.users.default;',
     by: 'if (session.user !== user || !session.isClosed) continue;',
   },
   {
     name: "a copy of the leader's data counts as a witness",
     about: 'an odd leader overwrote the majority',
-    file: 'raft/comparison/provenance.ts',
+    file: 'topologies/raft/comparison/provenance.ts',
     text: 'raft.state.copy = { source, index };',
     by: '{}',
-    test: 'sim/raft/comparison.test.ts',
+    test: 'platforms/sim/raft/comparison.test.ts',
   },
   {
     name: 'a member with a corrupt log votes',
     about: 'Protocol-Aware Recovery for Consensus-Based Storage',
-    file: 'raft/storage/storage.ts',
+    file: 'topologies/raft/storage/storage.ts',
     text: "state.integrity = 'damaged';",
     by: '{}',
-    test: 'sim/raft/damage.test.ts',
+    test: 'platforms/sim/raft/damage.test.ts',
   },
 ];
 

@@ -1,10 +1,13 @@
 /** The planted bugs of the rule for a primary that restarts; see bugs.ts. */
 import type { PlantedBug } from './bugs.ts';
 
-const rule = { about: 'docs/decisions/rollback.md', file: 'replication/restart/rollback.ts' };
-const underSentinel = { ...rule, test: 'sim/sentinel/rollback.test.ts' };
-const withoutFailover = { ...rule, test: 'sim/replication/rollback.test.ts' };
-const inTheRule = { ...rule, test: 'replication/restart/rollback.test.ts' };
+const rule = {
+  about: 'docs/decisions/rollback.md',
+  file: 'topologies/replication/restart/rollback.ts',
+};
+const underSentinel = { ...rule, test: 'platforms/sim/sentinel/rollback.test.ts' };
+const withoutFailover = { ...rule, test: 'platforms/sim/replication/rollback.test.ts' };
+const inTheRule = { ...rule, test: 'topologies/replication/restart/rollback.test.ts' };
 
 export const plantedRollbackBugs: readonly PlantedBug[] = [
   {
@@ -46,70 +49,70 @@ export const plantedRollbackBugs: readonly PlantedBug[] = [
   {
     ...withoutFailover,
     name: 'rollback: messages count as writes',
-    file: 'replication/replica/stream.ts',
+    file: 'topologies/replication/replica/stream.ts',
     text: 'this.#hasUnitWrite ||= command.isWrite;',
     by: 'this.#hasUnitWrite = true;',
   },
   {
     ...underSentinel,
     name: 'rollback: a primary that is being replaced takes writes',
-    file: 'replication/replication.ts',
+    file: 'topologies/replication/replication.ts',
     text: 'this.startupData.guard ??',
     by: '',
   },
   {
     ...underSentinel,
     name: 'rollback: writes are refused without a quorum',
-    file: 'replication/restart/rollback-guard.ts',
+    file: 'topologies/replication/restart/rollback-guard.ts',
     text: "facts.failover !== 'possible'",
     by: "facts.failover === 'impossible'",
   },
   {
     ...underSentinel,
     name: 'rollback: SHUTDOWN NOSAVE counts as a crash',
-    file: 'replication/restart/verdict.ts',
+    file: 'topologies/replication/restart/verdict.ts',
     text: "replaced('RDB file') : whyRdbIsChosen(end)",
     by: "replaced('RDB file') : undefined",
   },
   {
     ...underSentinel,
     name: 'rollback: a restored directory vouches for itself',
-    file: 'replication/restart/own-files.ts',
+    file: 'topologies/replication/restart/own-files.ts',
     text: 'provesRestore(version, survey)',
     by: "provesRestore('', survey)",
   },
   {
     ...underSentinel,
     name: 'rollback: a displaced primary overwrites its file',
-    file: 'replication/restart/startup-data.ts',
+    file: 'topologies/replication/restart/startup-data.ts',
     text: 'mayBeRestored || this.wasRolledBack',
     by: 'mayBeRestored && !this.wasRolledBack',
   },
   {
     ...underSentinel,
     name: 'rollback: the first writes do not wait',
-    file: 'replication/restart/first-writes.ts',
+    file: 'topologies/replication/restart/first-writes.ts',
     text: 'if (sentinels === 0) return;',
     by: 'if (sentinels >= 0) return;',
   },
   {
     ...underSentinel,
     name: 'rollback: an aborted failover is repeated too late',
-    file: 'sentinel/failover.ts',
+    file: 'topologies/sentinel/failover.ts',
     text: 'Math.min(failoverTimeoutMs, rollbackTimeoutMs)',
     by: 'Math.max(failoverTimeoutMs, rollbackTimeoutMs)',
   },
   {
     ...withoutFailover,
     name: 'rollback: a deletion that finds nothing is in no ledger',
-    file: 'replication/restart/first-writes.ts',
+    file: 'topologies/replication/restart/first-writes.ts',
     text: 'else this.early.add(db.index, args);',
     by: '',
   },
   {
     ...withoutFailover,
     name: 'rollback: a restart further up a chain is ignored',
-    file: 'replication/restart/rollback.ts',
+    file: 'topologies/replication/restart/rollback.ts',
     text: 'return !isRepointed;',
     by: 'return false;',
   },

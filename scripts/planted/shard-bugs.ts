@@ -1,10 +1,10 @@
 /** The planted bugs of a cluster of Raft groups; see bugs.ts. Each breaks one rule. */
 import type { PlantedBug } from './bugs.ts';
 
-const exporting = 'shards/moves/export.ts';
-const imports = 'shards/moves/imports.ts';
-const routing = 'shards/routing.ts';
-const shard = 'shards/shard.ts';
+const exporting = 'topologies/shards/moves/export.ts';
+const imports = 'topologies/shards/moves/imports.ts';
+const routing = 'topologies/shards/routing.ts';
+const shard = 'topologies/shards/shard.ts';
 
 const bugs: readonly Omit<PlantedBug, 'world'>[] = [
   {
@@ -38,14 +38,14 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
   {
     name: 'frozen slots are served again when the target does not answer',
     about: 'safety must not depend on a timeout',
-    file: 'shards/moves/moves.ts',
+    file: 'topologies/shards/moves/moves.ts',
     text: 'problem === undefined && handover.step(',
     by: 'handover.step(',
   },
   {
     name: 'RESOLVE leaves the import running',
     about: 'a late TAKE must fail',
-    file: 'shards/links/requests.ts',
+    file: 'topologies/shards/links/requests.ts',
     text: 'leader.imports.drop(({ source }) => source === peer);',
     by: '{}',
   },
@@ -59,7 +59,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
   {
     name: 'a taken slot keeps its generation',
     about: 'the later claim must win every merge',
-    file: 'shards/map/shard-map.ts',
+    file: 'topologies/shards/map/shard-map.ts',
     text: 'taker, claim[3] + 1]',
     by: 'taker, claim[3]]',
   },
@@ -80,7 +80,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
   {
     name: 'a blocked client stays after its slot has left',
     about: 'it would wait for ever',
-    file: 'shards/shard-leader.ts',
+    file: 'topologies/shards/shard-leader.ts',
     text: 'if (refusal !== undefined) engine.unblock(session, refusal);',
     by: '{}',
   },
@@ -98,7 +98,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
     file: shard,
     text: 'return this.state === undefined || this.state.group === this.raft.state.group;',
     by: 'return true;',
-    test: 'sim/shards/moves.test.ts',
+    test: 'platforms/sim/shards/moves.test.ts',
   },
 ];
 

@@ -10,7 +10,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'slices: a write from the primary changes a locked value',
     about,
-    file: 'engine/scheduling/long-reads.ts',
+    file: 'database/engine/scheduling/long-reads.ts',
     text: "if (keys !== 'all') for (const ref of keys) this.changing(ref);",
     by: "if (keys !== 'all') for (const ref of keys) this.locks(ref);",
     test,
@@ -18,7 +18,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'slices: a locked key is evicted',
     about,
-    file: 'engine/scheduling/long-reads.ts',
+    file: 'database/engine/scheduling/long-reads.ts',
     text: 'hash: number, ref: number): void { this.changing(ref);',
     by: 'hash: number, ref: number): void {',
     test,
@@ -26,7 +26,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'slices: a flush does not finish the reads',
     about,
-    file: 'engine/scheduling/long-reads.ts',
+    file: 'database/engine/scheduling/long-reads.ts',
     text: 'if (read.db === db) this.#finish(read);',
     by: 'if (read.db !== db) this.#finish(read);',
     test,
@@ -34,7 +34,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'slices: two reads share a cursor',
     about,
-    file: 'engine/scheduling/long-reads.ts',
+    file: 'database/engine/scheduling/long-reads.ts',
     text: 'this.cursors = new ReadCursors(this.#engine.keyspace);',
     by: '',
     test,
@@ -42,7 +42,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'slices: a finished read is not tracked',
     about,
-    file: 'engine/scheduling/long-reads.ts',
+    file: 'database/engine/scheduling/long-reads.ts',
     text: 'engine.tracking.ran(session, command, context.args, true);',
     by: '{}',
     test,
@@ -50,7 +50,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'slices: any number of reads lock one key',
     about,
-    file: 'engine/scheduling/long-reads.ts',
+    file: 'database/engine/scheduling/long-reads.ts',
     text: 'similar.length >= similarReadsMax',
     by: 'similar.length >= 9 * similarReadsMax',
     test,
@@ -58,7 +58,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'slices: fields expire during a read',
     about,
-    file: 'keyspace/field-expiry.ts',
+    file: 'storage/keyspace/field-expiry.ts',
     text: 'this.#host.readers?.changing(ref); this.#timesOf',
     by: 'this.#timesOf',
     test,
@@ -66,7 +66,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'slices: compaction moves a locked key',
     about,
-    file: 'keyspace/defragmenter.ts',
+    file: 'storage/keyspace/defragmenter.ts',
     text: 'if (this.#host.readers?.locks(record)) return record;',
     by: '',
     test,
@@ -74,7 +74,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'slices: KEYS misses a key that is removed meanwhile',
     about,
-    file: 'keyspace/key-listing.ts',
+    file: 'storage/keyspace/key-listing.ts',
     text: 'if (this.#isAhead(hash) && this.#isWanted(ref))',
     by: 'if (this.#isAhead(hash) && this.#isDone)',
     test,
@@ -82,7 +82,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'slices: KEYS lists a key that is added meanwhile',
     about,
-    file: 'keyspace/key-listing.ts',
+    file: 'storage/keyspace/key-listing.ts',
     text: '?.includes(nameOfKey()) !== true',
     by: "?.includes('') !== true",
     test,
@@ -90,7 +90,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'slices: KEYS repeats the keys of a merged segment',
     about,
-    file: 'keyspace/key-listing.ts',
+    file: 'storage/keyspace/key-listing.ts',
     text: 'if (this.#isRearranged) found',
     by: 'if (this.#isRearranged && most < 0) found',
     test,
@@ -98,7 +98,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'slices: KEYS misses a key that expires meanwhile',
     about,
-    file: 'keyspace/database.ts',
+    file: 'storage/keyspace/database.ts',
     text: 'this.#host.readers?.retiming(this, ref, atMs);',
     by: '',
     test,
@@ -114,7 +114,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'waiting: a later write overtakes those of a departed client',
     about: order,
-    file: 'engine/waiting/claims.ts',
+    file: 'database/engine/waiting/claims.ts',
     text: 'if (isWhole) this.#claim(session, session.bytesRead);',
     by: 'if (isWhole) this.#claim(session, 0);',
     test: waitsTest,
@@ -122,7 +122,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'waiting: the writes behind a claim lose their order',
     about: order,
-    file: 'engine/waiting/claims.ts',
+    file: 'database/engine/waiting/claims.ts',
     text: "session.blocked?.reason === 'claim'",
     by: "session.blocked?.reason === 'pause'",
     test: waitsTest,
@@ -130,7 +130,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'waiting: a pause does not wait for the write behind a read',
     about: order,
-    file: 'engine/waiting/earlier-writes.ts',
+    file: 'database/engine/waiting/earlier-writes.ts',
     text: 'if (endBytes > writer.endBytes || ticket > this.#ticket) break;',
     by: 'if (endBytes >= writer.endBytes || ticket > this.#ticket) break;',
     test: waitsTest,
@@ -138,7 +138,7 @@ export const plantedSliceBugs: readonly PlantedBug[] = [
   {
     name: 'waiting: clients are read beyond the budget',
     about: 'waiting requests take limited memory',
-    file: 'engine/waiting/waits.ts',
+    file: 'database/engine/waiting/waits.ts',
     text: '(!this.#isOverBudget && carrier.queryBytes < inputBytesMax)',
     by: 'carrier.queryBytes < inputBytesMax',
     test: waitsTest,

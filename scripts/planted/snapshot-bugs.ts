@@ -2,9 +2,9 @@
 import type { PlantedBug } from './bugs.ts';
 
 const about = 'a snapshot is an exact image of one instant';
-const test = 'memory/snapshot-view.property.test.ts';
-const pages = 'memory/pages.ts';
-const passed = 'memory/passed-blocks.ts';
+const test = 'storage/memory/snapshot-view.property.test.ts';
+const pages = 'storage/memory/pages.ts';
+const passed = 'storage/memory/passed-blocks.ts';
 
 export const plantedSnapshotBugs: readonly PlantedBug[] = [
   {

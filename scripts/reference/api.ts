@@ -16,7 +16,7 @@ interface Declaration {
 }
 
 export function apiPage(): string {
-  return page('JavaScript API', 'the index.ts files of src/testkit and src/embedded', [
+  return page('JavaScript API', 'the index.ts files of src/api/testkit and src/api/embedded', [
     'This page lists everything that the package exports. All entry points have TypeScript types. ' +
       'For guides and examples, see [Testing](../testing/README.md).',
     '## starling',
@@ -24,26 +24,26 @@ export function apiPage(): string {
       'js',
       "import { startCluster, startRaft, startReplicas, startSentinel, startServer } from 'starling';",
     ),
-    ...moduleBlocks(declarationsOf('testkit')),
+    ...moduleBlocks(declarationsOf('api/testkit')),
     '## starling/ioredis, starling/iovalkey and starling/redis',
     'These have the exports of the real clients, which [connect in memory](../testing/drop-in.md), ' +
       'and these functions.',
     ...moduleBlocks(dropInTypes),
     '## starling/embedded',
     fence('js', "import { open } from 'starling/embedded';"),
-    ...moduleBlocks(declarationsOf('embedded')),
+    ...moduleBlocks(declarationsOf('api/embedded')),
     '## starling/browser',
     'This entry point is experimental. See [Starling in a browser](../operations/browser.md). ' +
       '`Argument`, `Command` and `Reply` are the same as in `starling/embedded`.',
     fence('js', "import { open } from 'starling/browser';"),
-    ...moduleBlocks(declarationsOf('browser').replace(/^export type /gm, 'type ')),
+    ...moduleBlocks(declarationsOf('api/browser').replace(/^export type /gm, 'type ')),
     '## starling/module',
     'This entry point is experimental. See [Commands in TypeScript](../operations/modules.md).',
     fence('js', "import { commandsOf, defineModule, ReplyError } from 'starling/module';"),
-    ...moduleBlocks(declarationsOf('module-api')),
+    ...moduleBlocks(declarationsOf('common/module-api')),
     '## starling/lab',
     fence('js', "import { lab } from 'starling/lab';"),
-    ...moduleBlocks(declarationsOf('testkit/lab')),
+    ...moduleBlocks(declarationsOf('api/testkit/lab')),
     '## starling/vite',
     'See [Using ioredis](../operations/browser.md#using-ioredis).',
     ...moduleBlocks(viteFiles['vite.d.ts']),

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createClient } from 'redis';
-import { startRaft, startSentinel } from '../../src/testkit/index.ts';
+import { startRaft, startSentinel } from '../../src/api/testkit/index.ts';
 import { code, fence, page, sentence, sortedByName } from './markdown.ts';
 
 export interface Argument {

@@ -2,7 +2,7 @@
  * The descriptions of directives for the configuration reference. They are kept out of the
  * directive tables because the server does not need them at run time.
  */
-import type { DirectiveName } from '../../src/engine/config/directives/table.ts';
+import type { DirectiveName } from '../../src/database/engine/config/directives/table.ts';
 
 type Descriptions = Readonly<Partial<Record<DirectiveName, string>>>;
 

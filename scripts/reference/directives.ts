@@ -2,22 +2,29 @@
  * Generates the configuration reference from the directive tables and from the defaults that CONFIG
  * GET shows.
  */
-import { Config } from '../../src/engine/config/config.ts';
-import { type DirectiveRow, type IntegerRow, int32Max } from '../../src/engine/config/directive.ts';
-import { backupDirectives } from '../../src/engine/config/directives/backup.ts';
-import { clusterDirectives } from '../../src/engine/config/directives/cluster.ts';
-import { diagnosticsDirectives } from '../../src/engine/config/directives/diagnostics.ts';
-import { memoryDirectives } from '../../src/engine/config/directives/memory.ts';
-import { networkDirectives } from '../../src/engine/config/directives/network.ts';
-import { persistenceDirectives } from '../../src/engine/config/directives/persistence.ts';
-import { probabilisticDirectives } from '../../src/engine/config/directives/probabilistic.ts';
-import { processDirectives } from '../../src/engine/config/directives/process.ts';
-import { raftDirectives } from '../../src/engine/config/directives/raft.ts';
-import { replicationDirectives } from '../../src/engine/config/directives/replication.ts';
-import { securityDirectives } from '../../src/engine/config/directives/security.ts';
-import { type DirectiveName, directives } from '../../src/engine/config/directives/table.ts';
-import { timeSeriesDirectives } from '../../src/engine/config/directives/time-series.ts';
-import { tlsDirectives } from '../../src/engine/config/directives/tls.ts';
+import { Config } from '../../src/database/engine/config/config.ts';
+import {
+  type DirectiveRow,
+  type IntegerRow,
+  int32Max,
+} from '../../src/database/engine/config/directive.ts';
+import { backupDirectives } from '../../src/database/engine/config/directives/backup.ts';
+import { clusterDirectives } from '../../src/database/engine/config/directives/cluster.ts';
+import { diagnosticsDirectives } from '../../src/database/engine/config/directives/diagnostics.ts';
+import { memoryDirectives } from '../../src/database/engine/config/directives/memory.ts';
+import { networkDirectives } from '../../src/database/engine/config/directives/network.ts';
+import { persistenceDirectives } from '../../src/database/engine/config/directives/persistence.ts';
+import { probabilisticDirectives } from '../../src/database/engine/config/directives/probabilistic.ts';
+import { processDirectives } from '../../src/database/engine/config/directives/process.ts';
+import { raftDirectives } from '../../src/database/engine/config/directives/raft.ts';
+import { replicationDirectives } from '../../src/database/engine/config/directives/replication.ts';
+import { securityDirectives } from '../../src/database/engine/config/directives/security.ts';
+import {
+  type DirectiveName,
+  directives,
+} from '../../src/database/engine/config/directives/table.ts';
+import { timeSeriesDirectives } from '../../src/database/engine/config/directives/time-series.ts';
+import { tlsDirectives } from '../../src/database/engine/config/directives/tls.ts';
 import { idle } from '../../src/server/idle-settings.ts';
 import { differences, ownDirectives } from './directive-descriptions.ts';
 import { code, page, sortedByName, table } from './markdown.ts';
@@ -75,7 +82,8 @@ export function directivesPage(): string {
     throw new Error(`Describe ${missing.name} in scripts/reference/directive-descriptions.ts`);
   }
   const shared = all.filter(({ name }) => !(name in ownDirectives));
-  const source = 'src/engine/config/directives/ and scripts/reference/directive-descriptions.ts';
+  const source =
+    'src/database/engine/config/directives/ and scripts/reference/directive-descriptions.ts';
   return page('Configuration directives', source, [
     ...introduction,
     '## Directives that only Starling has',

@@ -1,5 +1,5 @@
 /** The meaning of the INFO fields that neither Redis nor Valkey has. */
-import { reasonNames } from '../../src/replication/journal.ts';
+import { reasonNames } from '../../src/topologies/replication/journal.ts';
 import { code } from './markdown.ts';
 import { raftFields, raftTextFields, shardFields } from './raft-fields.ts';
 

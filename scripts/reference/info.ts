@@ -48,10 +48,10 @@ function fieldsInSource(root: string): Set<string> {
     .map((name) => `src/server/info/${name}`);
   const source = [
     ...files,
-    'src/services/backup/info.ts',
-    'src/replication/restart/startup-report.ts',
-    'src/raft/admin/status.ts',
-    'src/shards/admin/status.ts',
+    'src/server/services/backup/info.ts',
+    'src/topologies/replication/restart/startup-report.ts',
+    'src/topologies/raft/admin/status.ts',
+    'src/topologies/shards/admin/status.ts',
   ]
     .map((path) => readFileSync(join(root, path), 'utf8'))
     .join('');

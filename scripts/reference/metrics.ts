@@ -1,5 +1,5 @@
 /** Generates the metrics reference from the HELP texts that `/metrics` serves. */
-import { helpTexts } from '../../src/services/http/metric-help.ts';
+import { helpTexts } from '../../src/server/services/http/metric-help.ts';
 import { ownFields, textFields } from './info-fields.ts';
 import { code, page, sortedByName, table } from './markdown.ts';
 
@@ -14,7 +14,7 @@ export function metricsPage(): string {
       ['Metric', 'Meaning'],
       metrics.filter(([name]) => name.startsWith(prefix)).map(([name, help]) => [code(name), help]),
     );
-  const source = 'src/services/http/metric-help.ts and scripts/reference/info-fields.ts';
+  const source = 'src/server/services/http/metric-help.ts and scripts/reference/info-fields.ts';
   return page('Prometheus metrics', source, [
     'A node serves these metrics at `/metrics` on its `http-port`. A metric is present only while it ' +
       'applies: a primary has no `redis_master_link_up`, for example. ' +

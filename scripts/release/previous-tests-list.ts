@@ -37,17 +37,17 @@ export const extendedReports: readonly RegExp[] = [];
  * build instead. Empty this after a release.
  */
 export const expectedFailures: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  'src/commands/connection/client.test.ts': {
+  'src/database/commands/connection/client.test.ts': {
     'RESET restores the initial state of a session, except for its library info':
       'it compares a whole line of CLIENT INFO, which now has more of the fields of Redis 8.8',
   },
-  'src/commands/server/server.test.ts': {
+  'src/database/commands/server/server.test.ts': {
     'MEMORY STATS has as many pairs as its header announces':
       'the internal function `memoryFamily` has other parameters, and the reply more fields',
     'MEMORY DOCTOR finds peaks, fragmentation and large buffers':
       'the internal function `memoryReport` has another parameter',
   },
-  'src/engine/config/defaults.test.ts': {
+  'src/database/engine/config/defaults.test.ts': {
     'every directive has the name and the default of Redis 7.2, or is one of ours':
       'it lists all directives, and `snapshot-write-pacing` is new',
   },

@@ -79,11 +79,14 @@ export function checkBans(source: Source): string[] {
 
 /** Their results are only replied, or are propagated as values, or are corrected afterwards. */
 const mayApproximate =
-  /^src\/(types\/search\/|values\/geohash|commands\/server\/debug-|base\/long-double)/;
+  /^src\/\w+\/(types\/search\/|values\/geohash|commands\/server\/debug-|base\/long-double)/;
 
 function platformMath(source: Source): string[] {
   const { code, path } = source;
-  const stores = /^src\/(base|commands|keyspace|persistence|structures|types|values)\//.test(path);
+  const stores =
+    /^src\/(common\/base|database\/(commands|persistence|types)|storage\/(?!memory)\w+)\//.test(
+      path,
+    );
   if (!stores || isTest(path) || mayApproximate.test(path)) return [];
   const found = /\bMath\s*\.\s*(?:log\w*|exp\w*|pow|cbrt|hypot|a?(?:sin|cos|tan)[h2]?)\b/g;
   return hits(
@@ -95,7 +98,8 @@ function platformMath(source: Source): string[] {
 }
 
 function raft(source: Source): string[] {
-  if (!/^src\/(commands|types|scripting)\//.test(source.path) || isTest(source.path)) return [];
+  if (!/^src\/database\/(commands|types|scripting)\//.test(source.path) || isTest(source.path))
+    return [];
   const say = (): string => 'commands do not know about Raft: use a trait or the mode';
   return hits(source, source.strings, /\braft|Raft/g, say);
 }
@@ -106,7 +110,7 @@ function raft(source: Source): string[] {
  */
 function newApis(source: Source): string[] {
   if (!source.path.startsWith('src/') || isTest(source.path)) return [];
-  const say = (): string => 'getBuiltinModule needs Node 20.16: use src/node/builtin.ts';
+  const say = (): string => 'getBuiltinModule needs Node 20.16: use src/platforms/node/builtin.ts';
   return hits(source, source.code, /\bgetBuiltinModule\(/g, say);
 }
 
@@ -115,7 +119,7 @@ function purity(source: Source): string[] {
   if (!pure || isTest(source.path) || isExcepted('purity', source.path)) return [];
   const find = (ban: Ban, text: string): string[] =>
     hits(source, text, ban.found, () => `${ban.what} in a pure layer: ${ban.instead}`);
-  const hasOwnLetters = source.path === 'src/base/ascii.ts';
+  const hasOwnLetters = source.path === 'src/common/base/ascii.ts';
   return [
     ...purityBans.flatMap((ban) => find(ban, source.code)),
     ...(hasOwnLetters ? [] : textBans.flatMap((ban) => find(ban, source.strings))),

@@ -19,8 +19,8 @@ const importForms =
 const testPackages: ReadonlySet<string> = new Set(['fast-check']);
 
 /** The module that property tests must import fast-check from, because it sets the random seed. */
-const seededFastCheck = 'src/base/fast-check.conformance.ts';
-const fastCheckWrapper = 'src/base/fast-check-runs.conformance.ts';
+const seededFastCheck = 'src/common/base/fast-check.conformance.ts';
+const fastCheckWrapper = 'src/common/base/fast-check-runs.conformance.ts';
 
 export function importsOf(source: Source): Import[] {
   const found: Import[] = [];
@@ -64,7 +64,7 @@ function fileProblem(from: string, to: string): string {
   if (isTest(to) && !isTest(from)) return `${to}: only tests import tests`;
   if (there === undefined) return `${to}: src/ imports only directories of scripts/layers.ts`;
   if (there.directory === here.directory || there.layer < here.layer) return '';
-  if (isTest(from) && ['sim', 'types'].includes(there.directory)) return '';
+  if (isTest(from) && ['platforms/sim', 'database/types'].includes(there.directory)) return '';
   const importer = `${here.directory}/ (layer ${here.layer})`;
   const both = `${importer} imports ${there.directory}/ (${there.layer})`;
   if (there.layer > here.layer) return `${both}: imports go down only`;
@@ -78,7 +78,7 @@ function packageProblem(from: string, specifier: string): string {
   }
   const isBuiltIn = specifier.startsWith('node:');
   if (isBuiltIn && (layerOf(from)?.pure !== true || isExcepted('purity', from))) return '';
-  if (isBuiltIn) return `${specifier} in a pure layer: use the platform (src/platform/)`;
+  if (isBuiltIn) return `${specifier} in a pure layer: use the platform (src/common/platform/)`;
   const allowed = bundledLibraries[layerOf(from)?.directory ?? ''] ?? [];
   if (allowed.some((name) => `${specifier}/`.startsWith(`${name}/`))) return '';
   if (testPackages.has(specifier)) return `${specifier}: a package for tests only`;

@@ -6,8 +6,8 @@ import { isTest, type Source } from './source.ts';
 
 const listPath = 'src/server/idle-settings.ts';
 /** The configuration code mentions every setting, so it does not count as a reader. */
-const configuration = 'src/engine/config/';
-const tables = 'src/engine/config/directives/';
+const configuration = 'src/database/engine/config/';
+const tables = 'src/database/engine/config/directives/';
 /**
  * Settings for which the check need not find a reader. They are read through a computed name.
  */

@@ -59,7 +59,7 @@ function hotLeaves(source: Source, exists: (path: string) => boolean): string[] 
 }
 
 function contextBudget(source: Source): string[] {
-  if (source.path !== 'src/engine/context.ts') return [];
+  if (source.path !== 'src/database/engine/context.ts') return [];
   const count = membersOf(source.code, 'Context');
   if (count <= limits.contextMembers) return [];
   const most = `at most ${limits.contextMembers}`;

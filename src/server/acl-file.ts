@@ -1,12 +1,12 @@
 /** Loads ACL users from `aclfile` or from `user` directives, and saves them to `aclfile`. */
 
-import { fileLines } from '../base/byte-text.ts';
-import type { AclMachine } from '../commands/acl/acl.ts';
-import type { AclFile } from '../engine/acl/users.ts';
-import type { LoadedLines } from '../engine/config/config-file.ts';
-import type { Context } from '../engine/context.ts';
-import type { Disk } from '../platform/disk.ts';
-import { type AclFileText, ownAclFile } from '../raft/clients/acl-files.ts';
+import { fileLines } from '../common/base/byte-text.ts';
+import type { Disk } from '../common/platform/disk.ts';
+import type { AclMachine } from '../database/commands/acl/acl.ts';
+import type { AclFile } from '../database/engine/acl/users.ts';
+import type { LoadedLines } from '../database/engine/config/config-file.ts';
+import type { Context } from '../database/engine/context.ts';
+import { type AclFileText, ownAclFile } from '../topologies/raft/clients/acl-files.ts';
 import type { Runtime } from './runtime.ts';
 
 const bothGiven =

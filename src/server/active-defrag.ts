@@ -14,8 +14,8 @@
  *     write is refused for its sake.
  */
 
-import type { Arena } from '../memory/arena.ts';
-import type { PageUse } from '../memory/paged-chunks.ts';
+import type { Arena } from '../storage/memory/arena.ts';
+import type { PageUse } from '../storage/memory/paged-chunks.ts';
 import type { Server } from './server.ts';
 
 /** The minimum length of a slice, which also applies if `active-defrag-cycle-us` is 0. */

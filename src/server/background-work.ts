@@ -3,8 +3,8 @@
  * pages, and the work of value types, such as building search indexes. Each tick starts them, so a
  * task that cannot run at present simply ends.
  */
-import type { Task } from '../engine/scheduling/scheduler.ts';
-import { registeredTypes } from '../types/registry.ts';
+import type { Task } from '../database/engine/scheduling/scheduler.ts';
+import { registeredTypes } from '../database/types/registry.ts';
 import type { Server } from './server.ts';
 
 export class BackgroundWork {

@@ -2,21 +2,22 @@
  * Collects the COMMAND DOCS entries of a data server and of a Sentinel. Import this file only with
  * `import * as deferred`, so that start-up does not build the docs.
  */
-import { clusterDocs } from '../cluster/docs.ts';
-import { migrateDocs } from '../cluster/migrate-docs.ts';
-import { docs } from '../commands/docs.ts';
-import type { CommandDoc } from '../engine/command-doc.ts';
-import { dumpDocs } from '../persistence/dump-docs.ts';
-import { raftDocs } from '../raft/admin/docs.ts';
-import { replicationDocs } from '../replication/commands/docs.ts';
-import { replicationCommandDocs } from '../replication/commands/replication-command-docs.ts';
-import { functionDocs } from '../scripting/function-docs.ts';
-import { scriptDocs } from '../scripting/script-docs.ts';
-import { sentinelDocs } from '../sentinel/docs.ts';
-import { backupDocs } from '../services/backup/docs.ts';
-import { journalDocs } from '../services/journal/docs.ts';
-import { shardDocs } from '../shards/admin/docs.ts';
-import { registeredTypes } from '../types/registry.ts';
+
+import { docs } from '../database/commands/docs.ts';
+import type { CommandDoc } from '../database/engine/command-doc.ts';
+import { dumpDocs } from '../database/persistence/dump-docs.ts';
+import { functionDocs } from '../database/scripting/function-docs.ts';
+import { scriptDocs } from '../database/scripting/script-docs.ts';
+import { registeredTypes } from '../database/types/registry.ts';
+import { clusterDocs } from '../topologies/cluster/docs.ts';
+import { migrateDocs } from '../topologies/cluster/migrate-docs.ts';
+import { raftDocs } from '../topologies/raft/admin/docs.ts';
+import { replicationDocs } from '../topologies/replication/commands/docs.ts';
+import { replicationCommandDocs } from '../topologies/replication/commands/replication-command-docs.ts';
+import { sentinelDocs } from '../topologies/sentinel/docs.ts';
+import { shardDocs } from '../topologies/shards/admin/docs.ts';
+import { backupDocs } from './services/backup/docs.ts';
+import { journalDocs } from './services/journal/docs.ts';
 
 export function docsOfDataServer(): Readonly<Record<string, CommandDoc>> {
   return {

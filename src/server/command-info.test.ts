@@ -6,32 +6,32 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { latin1 } from '../base/bytes.ts';
-import { docs as ownDocs } from '../commands/docs.ts';
-import { rows as ownRows } from '../commands/rows.ts';
+import { latin1 } from '../common/base/bytes.ts';
+import { ReplyBuffers } from '../common/resp/reply-buffers.ts';
+import { ReplyWriter } from '../common/resp/reply-writer.ts';
+import { docs as ownDocs } from '../database/commands/docs.ts';
+import { rows as ownRows } from '../database/commands/rows.ts';
 import {
   commandDocs,
   commandInfo,
   docOfSubcommand,
   type ReplyTree,
   writeTree,
-} from '../commands/server/command-info.ts';
+} from '../database/commands/server/command-info.ts';
 import {
   type Command,
   type CommandRow,
   type CommandRows,
   family,
   type HandlersOf,
-} from '../engine/command.ts';
-import type { CommandDoc } from '../engine/command-doc.ts';
-import { Registry } from '../engine/registry/registry.ts';
-import { dumpDocs } from '../persistence/dump-docs.ts';
-import { dumpRows } from '../persistence/dump-rows.ts';
-import { replicationDocs } from '../replication/commands/docs.ts';
-import { replicationCommandRows } from '../replication/commands/replication-command-rows.ts';
-import { replicationRows } from '../replication/commands/rows.ts';
-import { ReplyBuffers } from '../resp/reply-buffers.ts';
-import { ReplyWriter } from '../resp/reply-writer.ts';
+} from '../database/engine/command.ts';
+import type { CommandDoc } from '../database/engine/command-doc.ts';
+import { Registry } from '../database/engine/registry/registry.ts';
+import { dumpDocs } from '../database/persistence/dump-docs.ts';
+import { dumpRows } from '../database/persistence/dump-rows.ts';
+import { replicationDocs } from '../topologies/replication/commands/docs.ts';
+import { replicationCommandRows } from '../topologies/replication/commands/replication-command-rows.ts';
+import { replicationRows } from '../topologies/replication/commands/rows.ts';
 
 const rows: CommandRows = { ...ownRows, ...dumpRows, ...replicationRows };
 const docs: Readonly<Record<string, CommandDoc>> = {
@@ -60,12 +60,14 @@ function isDescribed({ since = '' }: { readonly since?: string }): boolean {
 
 /** Returns the path of the file that has the command's row or docs, for a failure's message. */
 function fileOf({ name }: Command, file: 'rows.ts' | 'docs.ts'): string {
-  const directory = new URL('../../../src/commands/', import.meta.url);
+  const directory = new URL('../../../src/database/commands/', import.meta.url);
   const family = readdirSync(directory).find((entry) => {
     const path = new URL(`${entry}/rows.ts`, directory);
     return existsSync(path) && readFileSync(path, 'utf8').includes(`\n  ${name.split('|')[0]}: `);
   });
-  return family === undefined ? `the ${file} of its family` : `src/commands/${family}/${file}`;
+  return family === undefined
+    ? `the ${file} of its family`
+    : `src/database/commands/${family}/${file}`;
 }
 
 function docOf(command: Command): CommandDoc | undefined {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { slowTest } from '../base/slow-test.conformance.ts';
-import { rewriteConfig } from '../engine/config/rewrite.ts';
+import { slowTest } from '../common/base/slow-test.conformance.ts';
+import { rewriteConfig } from '../database/engine/config/rewrite.ts';
 import { TestServer } from './testing.ts';
 
 const limitBytes = 32 * 1024 * 1024;

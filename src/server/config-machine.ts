@@ -1,8 +1,9 @@
 /** The server side of CONFIG: changing listeners, REWRITE and RESETSTAT. */
-import type { ConfigMachine } from '../commands/server/config.ts';
-import { type Caller, failed, type Pairs, tryAll } from '../engine/config/config-set.ts';
-import { rewriteConfig, userLines } from '../engine/config/rewrite.ts';
-import { Failure } from '../platform/failure.ts';
+
+import { Failure } from '../common/platform/failure.ts';
+import type { ConfigMachine } from '../database/commands/server/config.ts';
+import { type Caller, failed, type Pairs, tryAll } from '../database/engine/config/config-set.ts';
+import { rewriteConfig, userLines } from '../database/engine/config/rewrite.ts';
 import type { ListenPlan } from './clients/listeners.ts';
 import type { Server } from './server.ts';
 import { oldConfiguration } from './startup-config.ts';

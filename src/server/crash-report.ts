@@ -2,10 +2,10 @@
  * The report that is logged when an assertion fails. It shows where the failure occurred and the
  * server's state. Tools search the log for the first and last lines of the report.
  */
-import { redacted } from '../base/redacted.ts';
-import { debugDirectives } from '../engine/config/rewrite.ts';
-import { infoText } from '../engine/info/info.ts';
-import { buildName } from '../engine/version.ts';
+import { redacted } from '../common/base/redacted.ts';
+import { debugDirectives } from '../database/engine/config/rewrite.ts';
+import { infoText } from '../database/engine/info/info.ts';
+import { buildName } from '../database/engine/version.ts';
 import { infoSections } from './info/sections.ts';
 import type { Server } from './server.ts';
 

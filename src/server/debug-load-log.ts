@@ -1,8 +1,9 @@
 /** DEBUG LOADAOF: reloads the AOF incrementally and replies when loading has finished. */
-import type { Handler } from '../engine/command.ts';
-import { replyError } from '../engine/execute.ts';
-import { fail } from '../engine/reply-error.ts';
-import type { Failure } from '../platform/failure.ts';
+
+import type { Failure } from '../common/platform/failure.ts';
+import type { Handler } from '../database/engine/command.ts';
+import { replyError } from '../database/engine/execute.ts';
+import { fail } from '../database/engine/reply-error.ts';
 import type { Server } from './server.ts';
 
 export function debugLoadLog(server: () => Server): Handler {

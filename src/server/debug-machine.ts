@@ -2,12 +2,12 @@
  * The server side of DEBUG. The server object is looked up each time a command runs, because the
  * commands are created before the server exists.
  */
-import { Bug } from '../base/assert.ts';
-import type { Crash, DebugMachine } from '../commands/server/debug.ts';
-import { rewriteConfig } from '../engine/config/rewrite.ts';
-import { guruLines } from '../engine/unexpected-error.ts';
-import { redisVersion } from '../engine/version.ts';
-import { Failure } from '../platform/failure.ts';
+import { Bug } from '../common/base/assert.ts';
+import { Failure } from '../common/platform/failure.ts';
+import type { Crash, DebugMachine } from '../database/commands/server/debug.ts';
+import { rewriteConfig } from '../database/engine/config/rewrite.ts';
+import { guruLines } from '../database/engine/unexpected-error.ts';
+import { redisVersion } from '../database/engine/version.ts';
 import type { Server } from './server.ts';
 import { oldConfiguration } from './startup-config.ts';
 

@@ -1,7 +1,8 @@
 /** DEBUG subcommands that reload the data set or affect replication. */
-import type { Handler } from '../engine/command.ts';
-import { fail } from '../engine/reply-error.ts';
-import { encodeRequest } from '../resp/request-writer.ts';
+
+import { encodeRequest } from '../common/resp/request-writer.ts';
+import type { Handler } from '../database/engine/command.ts';
+import { fail } from '../database/engine/reply-error.ts';
 import { loadRdbNow } from './persistence/data-loading.ts';
 import type { Server } from './server.ts';
 

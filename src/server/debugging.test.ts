@@ -1,7 +1,7 @@
 /** Tests SCRIPT DEBUG as seen by the debugging client and by others. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { slowTest } from '../base/slow-test.conformance.ts';
+import { slowTest } from '../common/base/slow-test.conformance.ts';
 import { requestOf, type TestClient, TestServer } from './testing.ts';
 
 const script = `local before = redis.call('GET', KEYS[1])

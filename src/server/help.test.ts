@@ -1,10 +1,10 @@
 /** Compares HELP of all container commands with digests of Redis 7.2.6's output. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../base/bytes.ts';
-import { sha1Hex } from '../base/sha1.ts';
-import { helpLines } from '../cluster/help.ts';
-import { sentinelHelp } from '../sentinel/help.ts';
+import { latin1Bytes } from '../common/base/bytes.ts';
+import { sha1Hex } from '../common/base/sha1.ts';
+import { helpLines } from '../topologies/cluster/help.ts';
+import { sentinelHelp } from '../topologies/sentinel/help.ts';
 import { TestServer } from './testing.ts';
 
 const digests: Record<string, string> = {

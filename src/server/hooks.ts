@@ -2,8 +2,8 @@
  * CONFIG SET hooks for settings, such as the process title, that must be applied when they change
  * rather than read on demand. Some hooks can reject the new value.
  */
-import { busProtectionNames, unprotectedBus } from '../engine/config/bus-protection.ts';
-import { expandProcTitle } from '../engine/config/proc-title.ts';
+import { busProtectionNames, unprotectedBus } from '../database/engine/config/bus-protection.ts';
+import { expandProcTitle } from '../database/engine/config/proc-title.ts';
 import { applyTlsConfig, tlsNames } from './clients/tls.ts';
 import { warnOfIgnoredSettings } from './idle-settings.ts';
 import { clientsMax } from './open-files.ts';

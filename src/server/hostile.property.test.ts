@@ -8,11 +8,11 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../base/bytes.ts';
-import { repetitions } from '../base/extent.conformance.ts';
-import { fc } from '../base/fast-check.conformance.ts';
-import type { Reply } from '../resp/reply.ts';
-import { ReplyParser } from '../resp/reply-parser.ts';
+import { latin1Bytes } from '../common/base/bytes.ts';
+import { repetitions } from '../common/base/extent.conformance.ts';
+import { fc } from '../common/base/fast-check.conformance.ts';
+import type { Reply } from '../common/resp/reply.ts';
+import { ReplyParser } from '../common/resp/reply-parser.ts';
 import { requestOf, type TestClient, TestServer } from './testing.ts';
 
 const clientCount = 5;

@@ -1,13 +1,13 @@
 /** Tests the console without a network, in virtual time. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { byteText, unicodeText } from '../base/byte-text.ts';
-import { latin1, latin1Bytes } from '../base/bytes.ts';
-import { slowTest } from '../base/slow-test.conformance.ts';
-import type { HttpResponse } from '../platform/http.ts';
-import { Console } from '../services/console/console.ts';
-import { serverSubject } from '../services/console/server-subject.ts';
+import { byteText, unicodeText } from '../common/base/byte-text.ts';
+import { latin1, latin1Bytes } from '../common/base/bytes.ts';
+import { slowTest } from '../common/base/slow-test.conformance.ts';
+import type { HttpResponse } from '../common/platform/http.ts';
 import { consoleHost } from './http.ts';
+import { Console } from './services/console/console.ts';
+import { serverSubject } from './services/console/server-subject.ts';
 import { TestServer } from './testing.ts';
 
 const minuteMs = 60_000;

@@ -2,17 +2,18 @@
  * Connects the HTTP service and its routes to a node, which is a data server or a Sentinel. New
  * routes are registered here.
  */
-import { Console } from '../services/console/console.ts';
-import type { ConsoleHost } from '../services/console/host.ts';
-import type { Subject } from '../services/console/subject.ts';
-import type { Monitored } from '../services/http/host.ts';
-import { HttpService } from '../services/http/http-service.ts';
-import { MonitoringRoutes } from '../services/http/monitoring.ts';
-import { eventsOf } from '../services/journal/events.ts';
-import { RestRoutes } from '../services/rest/routes.ts';
+
 import { ClientConnection } from './clients/connection.ts';
 import { ownPort, peersUseTls } from './clients/tls.ts';
 import type { Runtime } from './runtime.ts';
+import { Console } from './services/console/console.ts';
+import type { ConsoleHost } from './services/console/host.ts';
+import type { Subject } from './services/console/subject.ts';
+import type { Monitored } from './services/http/host.ts';
+import { HttpService } from './services/http/http-service.ts';
+import { MonitoringRoutes } from './services/http/monitoring.ts';
+import { eventsOf } from './services/journal/events.ts';
+import { RestRoutes } from './services/rest/routes.ts';
 
 /**
  * The state that a node exposes to health probes, Prometheus and the web console. Data servers and

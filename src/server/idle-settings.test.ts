@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { latin1Bytes } from '../base/bytes.ts';
-import { putFile, SimServer } from '../sim/testing.ts';
+import { latin1Bytes } from '../common/base/bytes.ts';
+import { putFile, SimServer } from '../platforms/sim/testing.ts';
 import { start } from './startup.ts';
 
 function reported(server: SimServer): string[] {

@@ -7,8 +7,8 @@
  * reads the directive that is used as the key. Reading one of the other directives does not make
  * the entry obsolete.
  */
-import { Config } from '../engine/config/config.ts';
-import type { DirectiveName } from '../engine/config/directives/table.ts';
+import { Config } from '../database/engine/config/config.ts';
+import type { DirectiveName } from '../database/engine/config/directives/table.ts';
 import type { LogLines } from './log-lines.ts';
 
 type Rows = Readonly<Partial<Record<DirectiveName, readonly DirectiveName[]>>>;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1 } from '../base/bytes.ts';
-import { Prng } from '../base/prng.ts';
-import { FeedStream } from '../engine/feed.ts';
-import { Keyspace } from '../keyspace/keyspace.ts';
+import { latin1 } from '../common/base/bytes.ts';
+import { Prng } from '../common/base/prng.ts';
+import { FeedStream } from '../database/engine/feed.ts';
+import { Keyspace } from '../storage/keyspace/keyspace.ts';
 import { imageOf, type ServerImage, takeImage } from './image.ts';
 import { type TestClient, TestServer } from './testing.ts';
 

@@ -15,11 +15,11 @@
  *     propagated too.
  */
 
-import type { Keyspace } from '../keyspace/keyspace.ts';
-import { PayloadWriter } from '../persistence/rdb/payload.ts';
-import { ScriptCache } from '../scripting/script-cache.ts';
-import { keyAt, keyLength } from '../structures/record.ts';
-import { exactExpiryOf, expires, isNoEvict } from '../values/value.ts';
+import { PayloadWriter } from '../database/persistence/rdb/payload.ts';
+import { ScriptCache } from '../database/scripting/script-cache.ts';
+import type { Keyspace } from '../storage/keyspace/keyspace.ts';
+import { keyAt, keyLength } from '../storage/structures/record.ts';
+import { exactExpiryOf, expires, isNoEvict } from '../storage/values/value.ts';
 import { OwnRequests } from './own-requests.ts';
 import type { Server } from './server.ts';
 

@@ -1,11 +1,11 @@
 /** Each command that uses a WebAssembly kernel has the same result with its fallback. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fc } from '../base/fast-check.conformance.ts';
-import { kernelsFor } from '../base/kernels/kernels.ts';
-import { Prng } from '../base/prng.ts';
-import { systemMemory } from '../base/system-memory.ts';
-import { xxh128 } from '../base/xxh3.ts';
+import { fc } from '../common/base/fast-check.conformance.ts';
+import { kernelsFor } from '../common/base/kernels/kernels.ts';
+import { Prng } from '../common/base/prng.ts';
+import { systemMemory } from '../common/base/system-memory.ts';
+import { xxh128 } from '../common/base/xxh3.ts';
 import { TestServer } from './testing.ts';
 
 const lines = [

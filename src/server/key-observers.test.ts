@@ -3,14 +3,14 @@
  * with the keyspace.
  */
 import assert from 'node:assert/strict';
-import { latin1, latin1Bytes } from '../base/bytes.ts';
-import { Prng } from '../base/prng.ts';
-import { slowTest } from '../base/slow-test.conformance.ts';
-import { testEngine } from '../engine/testing.ts';
-import type { Keyspace } from '../keyspace/keyspace.ts';
-import type { KeyObserver } from '../keyspace/observers.ts';
-import { PayloadWriter } from '../persistence/rdb/payload.ts';
-import { feedAll, saved, testReader } from '../persistence/rdb/testing.ts';
+import { latin1, latin1Bytes } from '../common/base/bytes.ts';
+import { Prng } from '../common/base/prng.ts';
+import { slowTest } from '../common/base/slow-test.conformance.ts';
+import { testEngine } from '../database/engine/testing.ts';
+import { PayloadWriter } from '../database/persistence/rdb/payload.ts';
+import { feedAll, saved, testReader } from '../database/persistence/rdb/testing.ts';
+import type { Keyspace } from '../storage/keyspace/keyspace.ts';
+import type { KeyObserver } from '../storage/keyspace/observers.ts';
 import { families } from './families.ts';
 
 const names = ['a', 'b', 'c', 'd'];

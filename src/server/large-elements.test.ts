@@ -1,11 +1,11 @@
 /** A data set that is written as commands has no command with many large elements. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1 } from '../base/bytes.ts';
-import { PageCopies } from '../memory/pages.ts';
-import { SnapshotView } from '../memory/snapshot-view.ts';
-import { BaseCommands } from '../persistence/aof/base-commands.ts';
-import { rootsOf } from '../persistence/snapshot-jobs.ts';
+import { latin1 } from '../common/base/bytes.ts';
+import { BaseCommands } from '../database/persistence/aof/base-commands.ts';
+import { rootsOf } from '../database/persistence/snapshot-jobs.ts';
+import { PageCopies } from '../storage/memory/pages.ts';
+import { SnapshotView } from '../storage/memory/snapshot-view.ts';
 import { TestServer } from './testing.ts';
 
 const largeBytes = 300_000;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PageCopies } from '../memory/pages.ts';
-import { SnapshotView, slotCount } from '../memory/snapshot-view.ts';
-import { RdbWriter } from '../persistence/rdb/rdb-writer.ts';
-import { saved, testWriterOptions } from '../persistence/rdb/testing.ts';
-import { rootsOf } from '../persistence/snapshot-jobs.ts';
+import { RdbWriter } from '../database/persistence/rdb/rdb-writer.ts';
+import { saved, testWriterOptions } from '../database/persistence/rdb/testing.ts';
+import { rootsOf } from '../database/persistence/snapshot-jobs.ts';
+import { PageCopies } from '../storage/memory/pages.ts';
+import { SnapshotView, slotCount } from '../storage/memory/snapshot-view.ts';
 import { TestServer } from './testing.ts';
 
 const valueBytes = 300_000;

@@ -1,12 +1,12 @@
 /** The copies of a large value in a connection's buffers must not cause evictions. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { slowTest } from '../base/slow-test.conformance.ts';
-import { Failure } from '../platform/failure.ts';
-import type { Connection } from '../platform/network.ts';
-import { encodeRequest } from '../resp/request-writer.ts';
-import { PipelinedClient } from '../sim/pipelined-client.ts';
-import { SimServer } from '../sim/testing.ts';
+import { slowTest } from '../common/base/slow-test.conformance.ts';
+import { Failure } from '../common/platform/failure.ts';
+import type { Connection } from '../common/platform/network.ts';
+import { encodeRequest } from '../common/resp/request-writer.ts';
+import { PipelinedClient } from '../platforms/sim/pipelined-client.ts';
+import { SimServer } from '../platforms/sim/testing.ts';
 
 const mebibyte = 1024 * 1024;
 

@@ -9,16 +9,19 @@
  * listeners are opened before that line is logged. Redis 7.0 does the same; Redis 7.2 opens them a
  * moment later.
  */
-import { assert } from '../base/assert.ts';
-import { absolutePath } from '../base/paths.ts';
-import type { CommandDefinition } from '../engine/command.ts';
-import { Config } from '../engine/config/config.ts';
-import { isLoadFailure, type LoadedLines, type LoadFailure } from '../engine/config/config-file.ts';
-import { Registry } from '../engine/registry/registry.ts';
-import { gitDirty, gitSha, redisVersion, starlingVersion } from '../engine/version.ts';
-import { alreadyLogged, type Done, Failure } from '../platform/failure.ts';
-import type { Platform } from '../platform/platform.ts';
-import { awaitStop } from '../services/windows-service/service.ts';
+import { assert } from '../common/base/assert.ts';
+import { absolutePath } from '../common/base/paths.ts';
+import { alreadyLogged, type Done, Failure } from '../common/platform/failure.ts';
+import type { Platform } from '../common/platform/platform.ts';
+import type { CommandDefinition } from '../database/engine/command.ts';
+import { Config } from '../database/engine/config/config.ts';
+import {
+  isLoadFailure,
+  type LoadedLines,
+  type LoadFailure,
+} from '../database/engine/config/config-file.ts';
+import { Registry } from '../database/engine/registry/registry.ts';
+import { gitDirty, gitSha, redisVersion, starlingVersion } from '../database/engine/version.ts';
 import { loadUsers } from './acl-file.ts';
 import { startNetwork } from './clients/io-threads.ts';
 import { checkListeners, noListener } from './clients/listener-check.ts';
@@ -29,6 +32,7 @@ import { LogLines } from './log-lines.ts';
 import { logo } from './logo.ts';
 import { fitOpenFiles } from './open-files.ts';
 import type { Runtime, RuntimeOptions } from './runtime.ts';
+import { awaitStop } from './services/windows-service/service.ts';
 import { checkOption, readConfiguration, type StartConfiguration } from './startup-config.ts';
 import { fatal, runSteps, type Step } from './steps.ts';
 import { notifySystemd, type Supervisor, superviseBy } from './supervised.ts';

@@ -9,11 +9,11 @@
  * `#` for warning.
  */
 
-import { dateOf, dayMs } from '../base/calendar.ts';
-import type { LogTopic } from '../engine/engine.ts';
-import type { Clock } from '../platform/clock.ts';
-import type { Log } from '../platform/log.ts';
-import { Notes } from '../services/journal/notes.ts';
+import { dateOf, dayMs } from '../common/base/calendar.ts';
+import type { Clock } from '../common/platform/clock.ts';
+import type { Log } from '../common/platform/log.ts';
+import type { LogTopic } from '../database/engine/engine.ts';
+import { Notes } from './services/journal/notes.ts';
 
 export const logLevels = ['debug', 'verbose', 'notice', 'warning', 'nothing'] as const;
 export type LogLevel = (typeof logLevels)[number];

@@ -1,5 +1,5 @@
 /** The start-up logo. Tools search it for ` PID: N`. */
-import { redisVersion, starlingVersion } from '../engine/version.ts';
+import { redisVersion, starlingVersion } from '../database/engine/version.ts';
 
 export function logo(pid: number, port: number, bits: number, mode: string): string {
   return [

@@ -1,6 +1,6 @@
 /** Strings over 32 MiB, which are stored in their receive buffer without a copy. */
 import assert from 'node:assert/strict';
-import { slowTest } from '../base/slow-test.conformance.ts';
+import { slowTest } from '../common/base/slow-test.conformance.ts';
 import { requestOf, TestServer } from './testing.ts';
 
 const mebibyte = 2 ** 20;

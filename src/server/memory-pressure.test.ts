@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { slowTest } from '../base/slow-test.conformance.ts';
-import { PageCopies } from '../memory/pages.ts';
+import { slowTest } from '../common/base/slow-test.conformance.ts';
+import { PageCopies } from '../storage/memory/pages.ts';
 import { impatient } from './scheduling/testing.ts';
 import { requestOf, TestServer } from './testing.ts';
 

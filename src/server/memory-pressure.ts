@@ -12,7 +12,7 @@
  * (4) Only the server's own memory counts as garbage. Inside an application, the growth of the
  *     process is not the server's. With a shared heap, neither is that of the thread's buffers.
  */
-import { freeMemory, marginBaseBytes } from '../platform/free-memory.ts';
+import { freeMemory, marginBaseBytes } from '../common/platform/free-memory.ts';
 import type { Server } from './server.ts';
 
 const mebibyte = 1024 * 1024;

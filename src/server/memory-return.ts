@@ -16,8 +16,9 @@
  * A heap that is shared with an application is the application's to collect. The server only tells
  * the runtime about its dropped memory, in the amounts at which V8 reacts to ordinary buffers.
  */
-import type { Engine } from '../engine/engine.ts';
-import type { Host } from '../platform/host.ts';
+
+import type { Host } from '../common/platform/host.ts';
+import type { Engine } from '../database/engine/engine.ts';
 
 type MemoryReturnEngine = Pick<Engine, 'account' | 'keyspace' | 'monotonicUs' | 'stats'>;
 

@@ -1,9 +1,9 @@
 /** Clients detect the built-in modules, and `loadmodule` lines for them are accepted. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Config } from '../engine/config/config.ts';
-import { loadModule, type ModuleDescriptor } from '../types/module.ts';
-import { registeredTypes } from '../types/registry.ts';
+import { Config } from '../database/engine/config/config.ts';
+import { loadModule, type ModuleDescriptor } from '../database/types/module.ts';
+import { registeredTypes } from '../database/types/registry.ts';
 import { TestServer } from './testing.ts';
 
 test('MODULE LIST, HELLO and INFO name each module once', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Config } from '../engine/config/config.ts';
-import type { Host } from '../platform/host.ts';
+import type { Host } from '../common/platform/host.ts';
+import { Config } from '../database/engine/config/config.ts';
 import type { LogLines } from './log-lines.ts';
 import { OomScore } from './oom-score.ts';
 

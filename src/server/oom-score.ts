@@ -2,8 +2,9 @@
  * Sets the process's OOM killer score according to `oom-score-adj`: unchanged, relative to the
  * original score, or absolute. Disabling the setting restores the original score.
  */
-import type { Config } from '../engine/config/config.ts';
-import type { Host } from '../platform/host.ts';
+
+import type { Host } from '../common/platform/host.ts';
+import type { Config } from '../database/engine/config/config.ts';
 import type { LogLines } from './log-lines.ts';
 
 const scoreMax = 1000;

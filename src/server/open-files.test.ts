@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { slowTest } from '../base/slow-test.conformance.ts';
-import { TestCluster } from '../sim/cluster/testing.ts';
-import { SimHost } from '../sim/host.ts';
-import type { Machine } from '../sim/machine.ts';
-import { PipelinedClient } from '../sim/pipelined-client.ts';
-import { Group } from '../sim/raft/group.ts';
-import { Group as SentinelGroup, sentinelPort } from '../sim/sentinel/group.ts';
+import { slowTest } from '../common/base/slow-test.conformance.ts';
+import { TestCluster } from '../platforms/sim/cluster/testing.ts';
+import { SimHost } from '../platforms/sim/host.ts';
+import type { Machine } from '../platforms/sim/machine.ts';
+import { PipelinedClient } from '../platforms/sim/pipelined-client.ts';
+import { Group } from '../platforms/sim/raft/group.ts';
+import { Group as SentinelGroup, sentinelPort } from '../platforms/sim/sentinel/group.ts';
 import { OwnRequests } from './own-requests.ts';
 
 /** Leaves 60 descriptors for clients and links. */

@@ -3,8 +3,9 @@
  * are subtracted from `maxclients` at start-up. Those for links to other servers vary with the
  * topology, so they are subtracted while the server runs.
  */
-import type { Config } from '../engine/config/config.ts';
-import type { Host } from '../platform/host.ts';
+
+import type { Host } from '../common/platform/host.ts';
+import type { Config } from '../database/engine/config/config.ts';
 import { ioThreadsMax } from './clients/io-threads.ts';
 import type { LogLines } from './log-lines.ts';
 import type { Runtime } from './runtime.ts';

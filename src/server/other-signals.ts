@@ -1,5 +1,5 @@
 /** Handles the signals that Redis ignores, and the console signals of Windows. */
-import type { Host } from '../platform/host.ts';
+import type { Host } from '../common/platform/host.ts';
 
 /**
  * Calls `end` with the signal that should shut the server down. SIGBREAK means Ctrl-Break. SIGHUP

@@ -2,10 +2,10 @@
  * Runs commands on behalf of the server itself. The server makes a change this way if the change
  * must be propagated to replicas and the AOF.
  */
-import { latin1Bytes } from '../base/bytes.ts';
-import { execute } from '../engine/execute.ts';
-import type { Session } from '../engine/session.ts';
-import { fakeSession } from '../persistence/aof/fake-session.ts';
+import { latin1Bytes } from '../common/base/bytes.ts';
+import { execute } from '../database/engine/execute.ts';
+import type { Session } from '../database/engine/session.ts';
+import { fakeSession } from '../database/persistence/aof/fake-session.ts';
 import type { Server } from './server.ts';
 
 export type RequestPart = string | Uint8Array | number;

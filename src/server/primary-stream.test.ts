@@ -1,11 +1,11 @@
 /** Tests how a replica applies its primary's stream, however it is split into reads. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1, latin1Bytes } from '../base/bytes.ts';
-import { fc } from '../base/fast-check.conformance.ts';
-import { Digester } from '../engine/digest.ts';
-import { fakeSession } from '../persistence/aof/fake-session.ts';
-import { PrimaryStream } from '../replication/replica/stream.ts';
+import { latin1, latin1Bytes } from '../common/base/bytes.ts';
+import { fc } from '../common/base/fast-check.conformance.ts';
+import { Digester } from '../database/engine/digest.ts';
+import { fakeSession } from '../database/persistence/aof/fake-session.ts';
+import { PrimaryStream } from '../topologies/replication/replica/stream.ts';
 import { requestOf, TestServer } from './testing.ts';
 
 interface Applied {

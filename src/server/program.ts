@@ -1,6 +1,7 @@
 /** Command-line options that do not start a server: version, usage and system checks. */
-import { gitDirty, gitSha, redisVersion, starlingVersion } from '../engine/version.ts';
-import type { Host } from '../platform/host.ts';
+
+import type { Host } from '../common/platform/host.ts';
+import { gitDirty, gitSha, redisVersion, starlingVersion } from '../database/engine/version.ts';
 import type { LaunchOptions } from './launch.ts';
 import { checkReport } from './system-checks.ts';
 

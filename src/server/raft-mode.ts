@@ -1,16 +1,17 @@
 /** Starts Raft mode on a server: locks and opens its directory, and supplies its earlier data. */
-import { modeOf } from '../engine/config/mode.ts';
-import { isMissing } from '../persistence/aof/directory.ts';
-import { lockCheckUs } from '../persistence/aof/log.ts';
-import { raftDirectoryName } from '../persistence/directory/names.ts';
-import { pathIn } from '../persistence/rdb-file.ts';
-import { type Done, Failure } from '../platform/failure.ts';
-import { type Lock, lockedCode } from '../platform/locks.ts';
-import type { InitialData } from '../raft/host.ts';
-import * as deferred from '../raft/raft.ts';
-import { hasDataFiles } from '../services/backup/restore-on-start.ts';
-import * as deferredShard from '../shards/shard.ts';
+
+import { type Done, Failure } from '../common/platform/failure.ts';
+import { type Lock, lockedCode } from '../common/platform/locks.ts';
+import { modeOf } from '../database/engine/config/mode.ts';
+import { isMissing } from '../database/persistence/aof/directory.ts';
+import { lockCheckUs } from '../database/persistence/aof/log.ts';
+import { raftDirectoryName } from '../database/persistence/directory/names.ts';
+import { pathIn } from '../database/persistence/rdb-file.ts';
+import type { InitialData } from '../topologies/raft/host.ts';
+import * as deferred from '../topologies/raft/raft.ts';
+import * as deferredShard from '../topologies/shards/shard.ts';
 import type { Server } from './server.ts';
+import { hasDataFiles } from './services/backup/restore-on-start.ts';
 import { fatal } from './steps.ts';
 
 /** An idle member stores no entry and casts no vote. */

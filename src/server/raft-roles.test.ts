@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1, latin1Bytes } from '../base/bytes.ts';
-import type { TurnEnd } from '../engine/clients/commit-barrier.ts';
-import { fakeSession } from '../persistence/aof/fake-session.ts';
-import { bytesFrom } from '../replication/backlog.ts';
-import { PrimaryStream } from '../replication/replica/stream.ts';
+import { latin1, latin1Bytes } from '../common/base/bytes.ts';
+import type { TurnEnd } from '../database/engine/clients/commit-barrier.ts';
+import { fakeSession } from '../database/persistence/aof/fake-session.ts';
+import { bytesFrom } from '../topologies/replication/backlog.ts';
+import { PrimaryStream } from '../topologies/replication/replica/stream.ts';
 import { requestOf, type TestClient, TestServer } from './testing.ts';
 
 const id = 'a'.repeat(40);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../base/bytes.ts';
-import { repetitions } from '../base/extent.conformance.ts';
-import { fc } from '../base/fast-check.conformance.ts';
-import { Prng } from '../base/prng.ts';
-import { shortReadBytesMax } from '../platform/network.ts';
-import { Hasher } from '../structures/hasher.ts';
+import { latin1Bytes } from '../common/base/bytes.ts';
+import { repetitions } from '../common/base/extent.conformance.ts';
+import { fc } from '../common/base/fast-check.conformance.ts';
+import { Prng } from '../common/base/prng.ts';
+import { shortReadBytesMax } from '../common/platform/network.ts';
+import { Hasher } from '../storage/structures/hasher.ts';
 import { requestOf, type TestClient, TestServer } from './testing.ts';
 
 const member = fc.integer({ min: 0, max: 40 }).map(String);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SimServer } from '../sim/testing.ts';
+import { SimServer } from '../platforms/sim/testing.ts';
 
 test('a percentage for maxmemory follows the limit, and a number of bytes does not', () => {
   let limit = 100e6;

@@ -17,25 +17,25 @@
  *     the turn's replies reach the commit barrier, which may hold them longer.
  */
 
-import { Prng } from '../base/prng.ts';
-import { objectArray } from '../base/shapes.ts';
-import { ClientMemory } from '../engine/clients/client-memory.ts';
-import { CommitBarrier, type TurnEnd } from '../engine/clients/commit-barrier.ts';
-import { IdleQueryBuffers } from '../engine/clients/idle-query-buffers.ts';
-import type { Config } from '../engine/config/config.ts';
-import { Engine } from '../engine/engine.ts';
-import type { Registry } from '../engine/registry/registry.ts';
-import { RequestBatch } from '../engine/request-batch.ts';
-import type { Session } from '../engine/session.ts';
-import { Metrics } from '../engine/stats/event-loop-metrics.ts';
-import { Keyspace } from '../keyspace/keyspace.ts';
-import type { Arena } from '../memory/arena.ts';
-import { delayMsMax } from '../platform/clock.ts';
-import type { Platform } from '../platform/platform.ts';
-import type { Raft } from '../raft/raft.ts';
-import { ReplyBuffers } from '../resp/reply-buffers.ts';
-import { RequestScratch } from '../resp/request-parser.ts';
-import { beginsShardLink } from '../shards/links/first-request.ts';
+import { Prng } from '../common/base/prng.ts';
+import { objectArray } from '../common/base/shapes.ts';
+import { delayMsMax } from '../common/platform/clock.ts';
+import type { Platform } from '../common/platform/platform.ts';
+import { ReplyBuffers } from '../common/resp/reply-buffers.ts';
+import { RequestScratch } from '../common/resp/request-parser.ts';
+import { ClientMemory } from '../database/engine/clients/client-memory.ts';
+import { CommitBarrier, type TurnEnd } from '../database/engine/clients/commit-barrier.ts';
+import { IdleQueryBuffers } from '../database/engine/clients/idle-query-buffers.ts';
+import type { Config } from '../database/engine/config/config.ts';
+import { Engine } from '../database/engine/engine.ts';
+import type { Registry } from '../database/engine/registry/registry.ts';
+import { RequestBatch } from '../database/engine/request-batch.ts';
+import type { Session } from '../database/engine/session.ts';
+import { Metrics } from '../database/engine/stats/event-loop-metrics.ts';
+import { Keyspace } from '../storage/keyspace/keyspace.ts';
+import type { Arena } from '../storage/memory/arena.ts';
+import type { Raft } from '../topologies/raft/raft.ts';
+import { beginsShardLink } from '../topologies/shards/links/first-request.ts';
 import { isLocalAddress } from './clients/addresses.ts';
 import { ClientEviction } from './clients/client-eviction.ts';
 import { Clients } from './clients/clients.ts';

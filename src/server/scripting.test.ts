@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import { slowTest } from '../base/slow-test.conformance.ts';
-import { SimServer } from '../sim/testing.ts';
+import { slowTest } from '../common/base/slow-test.conformance.ts';
+import { SimServer } from '../platforms/sim/testing.ts';
 import { type TestClient, TestServer } from './testing.ts';
 
 function evaluate(client: TestClient, script: string, ...args: string[]): string {

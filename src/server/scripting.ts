@@ -2,14 +2,14 @@
  * Provides Lua scripts with what they need from the server: a memory allowance, a clock, and a way
  * to continue a long-running script in a later iteration of the event loop.
  */
-import { systemMemory } from '../base/system-memory.ts';
-import type { HeapUse } from '../keyspace/heap-use.ts';
-import type { Host } from '../platform/host.ts';
-import { Debuggers } from '../scripting/debugger/debuggers.ts';
-import { FunctionRunner } from '../scripting/function-runner.ts';
-import { FlagGuard } from '../scripting/guard.ts';
-import { ScriptRunner } from '../scripting/runner.ts';
-import { Scripts } from '../scripting/scripts.ts';
+import { systemMemory } from '../common/base/system-memory.ts';
+import type { Host } from '../common/platform/host.ts';
+import { Debuggers } from '../database/scripting/debugger/debuggers.ts';
+import { FunctionRunner } from '../database/scripting/function-runner.ts';
+import { FlagGuard } from '../database/scripting/guard.ts';
+import { ScriptRunner } from '../database/scripting/runner.ts';
+import { Scripts } from '../database/scripting/scripts.ts';
+import type { HeapUse } from '../storage/keyspace/heap-use.ts';
 import type { Server } from './server.ts';
 
 /**

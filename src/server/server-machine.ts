@@ -1,7 +1,7 @@
 /** The server side of SAVE, BGSAVE, BGREWRITEAOF, LASTSAVE and SHUTDOWN. */
-import type { ServerMachine } from '../commands/server/server.ts';
-import type { ShutdownMachine, ShutdownOptions } from '../commands/server/shutdown.ts';
-import type { RewriteReply } from '../persistence/aof/rewrite.ts';
+import type { ServerMachine } from '../database/commands/server/server.ts';
+import type { ShutdownMachine, ShutdownOptions } from '../database/commands/server/shutdown.ts';
+import type { RewriteReply } from '../database/persistence/aof/rewrite.ts';
 import type { Server } from './server.ts';
 
 export class ServerCommands implements ServerMachine, ShutdownMachine {

@@ -8,29 +8,26 @@
  * fsync (group commit, see `persistence/group-commit.ts`).
  */
 
-import type { Migration } from '../cluster/migrate.ts';
-import type { ClientView } from '../cluster/topology.ts';
-import type { TurnEnd } from '../engine/clients/commit-barrier.ts';
-import { modeOf } from '../engine/config/mode.ts';
-import { ChangeFeed, timeMark } from '../engine/feed.ts';
-import { infoText } from '../engine/info/info.ts';
-import type { Session } from '../engine/session.ts';
-import { MemoryWatch } from '../engine/stats/memory-stats.ts';
-import { FsyncPolicy } from '../persistence/aof/fsync-policy.ts';
-import { DataDirectory } from '../persistence/directory/data-directory.ts';
-import { GroupCommit } from '../persistence/group-commit.ts';
-import { Loading } from '../persistence/loading.ts';
-import type { RdbReceiver, RdbWriterOptions } from '../persistence/rdb/rdb-writer.ts';
-import { WriteRefusals } from '../persistence/refusals.ts';
-import { DataFiles } from '../persistence/restart/data-files.ts';
-import { snapshotThreads } from '../persistence/sliced-threads.ts';
-import { SnapshotJobs } from '../persistence/snapshot-jobs.ts';
-import { positionMark } from '../replication/position/data-position.ts';
-import { Replication } from '../replication/replication.ts';
-import { Backups } from '../services/backup/backups.ts';
-import { cutMark } from '../services/backup/names.ts';
-import { StallMonitor } from '../services/journal/stall-monitor.ts';
-import type { Shard } from '../shards/shard.ts';
+import type { TurnEnd } from '../database/engine/clients/commit-barrier.ts';
+import { modeOf } from '../database/engine/config/mode.ts';
+import { ChangeFeed, timeMark } from '../database/engine/feed.ts';
+import { infoText } from '../database/engine/info/info.ts';
+import type { Session } from '../database/engine/session.ts';
+import { MemoryWatch } from '../database/engine/stats/memory-stats.ts';
+import { FsyncPolicy } from '../database/persistence/aof/fsync-policy.ts';
+import { DataDirectory } from '../database/persistence/directory/data-directory.ts';
+import { GroupCommit } from '../database/persistence/group-commit.ts';
+import { Loading } from '../database/persistence/loading.ts';
+import type { RdbReceiver, RdbWriterOptions } from '../database/persistence/rdb/rdb-writer.ts';
+import { WriteRefusals } from '../database/persistence/refusals.ts';
+import { DataFiles } from '../database/persistence/restart/data-files.ts';
+import { snapshotThreads } from '../database/persistence/sliced-threads.ts';
+import { SnapshotJobs } from '../database/persistence/snapshot-jobs.ts';
+import type { Migration } from '../topologies/cluster/migrate.ts';
+import type { ClientView } from '../topologies/cluster/topology.ts';
+import { positionMark } from '../topologies/replication/position/data-position.ts';
+import { Replication } from '../topologies/replication/replication.ts';
+import type { Shard } from '../topologies/shards/shard.ts';
 import { ActiveDefrag } from './active-defrag.ts';
 import { BackgroundWork } from './background-work.ts';
 import type { ClientConnection } from './clients/connection.ts';
@@ -51,6 +48,9 @@ import { Saving } from './persistence/saving.ts';
 import { WritePace } from './persistence/write-pace.ts';
 import { type Peers, Runtime, type RuntimeOptions } from './runtime.ts';
 import { Scripting } from './scripting.ts';
+import { Backups } from './services/backup/backups.ts';
+import { cutMark } from './services/backup/names.ts';
+import { StallMonitor } from './services/journal/stall-monitor.ts';
 import { Shutdown } from './shutdown.ts';
 
 export class Server extends Runtime {

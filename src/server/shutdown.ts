@@ -16,10 +16,10 @@
  *     stays pending, because its sender gets no error and would wait forever.
  */
 
-import type { ShutdownOptions } from '../commands/server/shutdown.ts';
-import { EarlierWrites, shutdownMsMax } from '../engine/waiting/earlier-writes.ts';
-import type { SignalName } from '../platform/host.ts';
-import type { ShutdownKind } from '../replication/restart/own-record.ts';
+import type { SignalName } from '../common/platform/host.ts';
+import type { ShutdownOptions } from '../database/commands/server/shutdown.ts';
+import { EarlierWrites, shutdownMsMax } from '../database/engine/waiting/earlier-writes.ts';
+import type { ShutdownKind } from '../topologies/replication/restart/own-record.ts';
 import { requestFailover } from './cluster/shutdown-failover.ts';
 import { onOtherSignals } from './other-signals.ts';
 import type { Server } from './server.ts';

@@ -1,9 +1,9 @@
 /** A command that is usually short takes long once, in each way that a command can be run. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../base/bytes.ts';
-import type { Context } from '../engine/context.ts';
-import type { RequestBatch } from '../engine/request-batch.ts';
+import { latin1Bytes } from '../common/base/bytes.ts';
+import type { Context } from '../database/engine/context.ts';
+import type { RequestBatch } from '../database/engine/request-batch.ts';
 import { requestOf, TestServer } from './testing.ts';
 
 const slowUs = 500_000;

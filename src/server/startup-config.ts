@@ -1,23 +1,23 @@
 /** Reads the start-up configuration from the command line, a file and standard input. */
 
-import { fileLines } from '../base/byte-text.ts';
-import { latin1Bytes } from '../base/bytes.ts';
-import { absolutePath, isWindowsPath } from '../base/paths.ts';
-import { ruleErrors } from '../engine/acl/rule-errors.ts';
-import { Users } from '../engine/acl/users.ts';
-import { readCommandLine } from '../engine/config/command-line.ts';
-import { Config } from '../engine/config/config.ts';
+import { fileLines } from '../common/base/byte-text.ts';
+import { latin1Bytes } from '../common/base/bytes.ts';
+import { absolutePath, isWindowsPath } from '../common/base/paths.ts';
+import type { Disk } from '../common/platform/disk.ts';
+import { Failure } from '../common/platform/failure.ts';
+import type { Platform } from '../common/platform/platform.ts';
+import { ruleErrors } from '../database/engine/acl/rule-errors.ts';
+import { Users } from '../database/engine/acl/users.ts';
+import { readCommandLine } from '../database/engine/config/command-line.ts';
+import { Config } from '../database/engine/config/config.ts';
 import {
   type FileText,
   type LoadOptions,
   type LoadResult,
   loadConfig,
-} from '../engine/config/config-file.ts';
-import type { Registry } from '../engine/registry/registry.ts';
-import { redisVersion } from '../engine/version.ts';
-import type { Disk } from '../platform/disk.ts';
-import { Failure } from '../platform/failure.ts';
-import type { Platform } from '../platform/platform.ts';
+} from '../database/engine/config/config-file.ts';
+import type { Registry } from '../database/engine/registry/registry.ts';
+import { redisVersion } from '../database/engine/version.ts';
 
 export interface StartConfiguration {
   readonly lines: LoadResult;

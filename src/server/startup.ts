@@ -1,23 +1,19 @@
 /** Starts a data server: checks the configuration, loads the data and starts replication. */
 
-import { absolutePath } from '../base/paths.ts';
-import { infoFields } from '../cluster/topology.ts';
-import type { CommandDefinition } from '../engine/command.ts';
-import type { Config } from '../engine/config/config.ts';
-import type { LoadedLines, LoadFailure } from '../engine/config/config-file.ts';
-import { modeOf } from '../engine/config/mode.ts';
-import type { Registry } from '../engine/registry/registry.ts';
-import type { Arena } from '../memory/arena.ts';
-import { removeLeftovers } from '../persistence/directory/leftovers.ts';
-import { alreadyLogged, type Done, Failure } from '../platform/failure.ts';
-import { isModuleFile } from '../platform/module-loader.ts';
-import * as deferredModules from '../scripting/modules/load.ts';
-import { findBackup } from '../services/backup/restore-on-start.ts';
-import { serverSubject } from '../services/console/server-subject.ts';
-import { serverJournal } from '../services/journal/journals.ts';
-import { serviceLaunch } from '../services/windows-service/service.ts';
-import { loadModule } from '../types/module.ts';
-import { registeredTypes } from '../types/registry.ts';
+import { absolutePath } from '../common/base/paths.ts';
+import { alreadyLogged, type Done, Failure } from '../common/platform/failure.ts';
+import { isModuleFile } from '../common/platform/module-loader.ts';
+import type { CommandDefinition } from '../database/engine/command.ts';
+import type { Config } from '../database/engine/config/config.ts';
+import type { LoadedLines, LoadFailure } from '../database/engine/config/config-file.ts';
+import { modeOf } from '../database/engine/config/mode.ts';
+import type { Registry } from '../database/engine/registry/registry.ts';
+import { removeLeftovers } from '../database/persistence/directory/leftovers.ts';
+import * as deferredModules from '../database/scripting/modules/load.ts';
+import { loadModule } from '../database/types/module.ts';
+import { registeredTypes } from '../database/types/registry.ts';
+import type { Arena } from '../storage/memory/arena.ts';
+import { infoFields } from '../topologies/cluster/topology.ts';
 import { joinBus } from './cluster/nodes-lock.ts';
 import { crashReport } from './crash-report.ts';
 import { adminFamilies, families, raftModeCommands } from './families.ts';
@@ -32,6 +28,10 @@ import { openRaft, raftConflict, raftDataRefusal, startRaft } from './raft-mode.
 import type { RuntimeOptions } from './runtime.ts';
 import { startSentinel } from './sentinel/startup.ts';
 import { Server } from './server.ts';
+import { findBackup } from './services/backup/restore-on-start.ts';
+import { serverSubject } from './services/console/server-subject.ts';
+import { serverJournal } from './services/journal/journals.ts';
+import { serviceLaunch } from './services/windows-service/service.ts';
 import { always, fatal, type Step } from './steps.ts';
 import { startTicking } from './tick.ts';
 

@@ -2,7 +2,7 @@
  * Start-up is a list of steps. A step never exits the process: it reports a `Failure`, whose
  * message is the last line of the log.
  */
-import { type Done, Failure } from '../platform/failure.ts';
+import { type Done, Failure } from '../common/platform/failure.ts';
 
 /** Calls `done` at most once, possibly before it returns. */
 export type Step = (done: Done<undefined>) => void;

@@ -1,12 +1,12 @@
 /** A snapshot keeps copies of only a few blocks, which a large consumer group must not confuse. */
 import assert from 'node:assert/strict';
-import { latin1 } from '../base/bytes.ts';
-import { slowTest } from '../base/slow-test.conformance.ts';
-import { PageCopies } from '../memory/pages.ts';
-import { SnapshotView } from '../memory/snapshot-view.ts';
-import type { View } from '../memory/view.ts';
-import { BaseCommands } from '../persistence/aof/base-commands.ts';
-import { rootsOf } from '../persistence/snapshot-jobs.ts';
+import { latin1 } from '../common/base/bytes.ts';
+import { slowTest } from '../common/base/slow-test.conformance.ts';
+import { BaseCommands } from '../database/persistence/aof/base-commands.ts';
+import { rootsOf } from '../database/persistence/snapshot-jobs.ts';
+import { PageCopies } from '../storage/memory/pages.ts';
+import { SnapshotView } from '../storage/memory/snapshot-view.ts';
+import type { View } from '../storage/memory/view.ts';
 import { TestServer } from './testing.ts';
 
 slowTest(

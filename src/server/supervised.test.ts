@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { slowTest } from '../base/slow-test.conformance.ts';
-import { Failure } from '../platform/failure.ts';
-import type { ProgramEnd } from '../platform/host.ts';
-import { Group } from '../sim/raft/group.ts';
-import type { RaftMember } from '../sim/raft/member.ts';
-import { SimServer } from '../sim/testing.ts';
+import { slowTest } from '../common/base/slow-test.conformance.ts';
+import { Failure } from '../common/platform/failure.ts';
+import type { ProgramEnd } from '../common/platform/host.ts';
+import { Group } from '../platforms/sim/raft/group.ts';
+import type { RaftMember } from '../platforms/sim/raft/member.ts';
+import { SimServer } from '../platforms/sim/testing.ts';
 
 const success = { code: 0, signal: 0 };
 

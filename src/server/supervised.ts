@@ -3,9 +3,10 @@
  * and Upstart then resumes it. systemd expects notifications on a Unix datagram socket. Node cannot
  * send to such a socket, so the server runs `systemd-notify` (docs/decisions/linux-service.md).
  */
-import type { Config } from '../engine/config/config.ts';
-import { Failure } from '../platform/failure.ts';
-import type { Host } from '../platform/host.ts';
+
+import { Failure } from '../common/platform/failure.ts';
+import type { Host } from '../common/platform/host.ts';
+import type { Config } from '../database/engine/config/config.ts';
 import type { LogLines } from './log-lines.ts';
 
 export type Supervisor = 'upstart' | 'systemd' | 'no';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Host } from '../platform/host.ts';
-import { SimServer } from '../sim/testing.ts';
+import type { Host } from '../common/platform/host.ts';
+import { SimServer } from '../platforms/sim/testing.ts';
 import { checkReport, warnOfSystem } from './system-checks.ts';
 
 function hostWith(runtimeVersion: string): Host {

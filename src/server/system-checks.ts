@@ -2,8 +2,9 @@
  * Checks for harmful kernel settings and vulnerable Node versions. The results are logged at
  * start-up and printed by `--check-system`.
  */
-import { fittingMebibytes, requiredBytes } from '../memory/sizing-rule.ts';
-import type { Host } from '../platform/host.ts';
+
+import type { Host } from '../common/platform/host.ts';
+import { fittingMebibytes, requiredBytes } from '../storage/memory/sizing-rule.ts';
 import type { Runtime } from './runtime.ts';
 
 export interface SystemCheck {

@@ -12,14 +12,14 @@
  *     `settle` and `read`.
  * (2) Received bytes are overwritten once the server has seen them.
  */
-import { assert } from '../base/assert.ts';
-import { latin1, latin1Bytes } from '../base/bytes.ts';
-import { Prng } from '../base/prng.ts';
-import { Config } from '../engine/config/config.ts';
-import { Registry } from '../engine/registry/registry.ts';
-import type { Address, Connection, ConnectionHandler } from '../platform/network.ts';
-import type { Platform } from '../platform/platform.ts';
-import { encodeRequest } from '../resp/request-writer.ts';
+import { assert } from '../common/base/assert.ts';
+import { latin1, latin1Bytes } from '../common/base/bytes.ts';
+import { Prng } from '../common/base/prng.ts';
+import type { Address, Connection, ConnectionHandler } from '../common/platform/network.ts';
+import type { Platform } from '../common/platform/platform.ts';
+import { encodeRequest } from '../common/resp/request-writer.ts';
+import { Config } from '../database/engine/config/config.ts';
+import { Registry } from '../database/engine/registry/registry.ts';
 import { adminFamilies, families } from './families.ts';
 import { LogLines } from './log-lines.ts';
 import { Server } from './server.ts';

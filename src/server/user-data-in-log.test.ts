@@ -1,9 +1,9 @@
 /** `hide-user-data-from-log`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../base/bytes.ts';
-import { encodeRequest } from '../resp/request-writer.ts';
-import { putFile, SimServer } from '../sim/testing.ts';
+import { latin1Bytes } from '../common/base/bytes.ts';
+import { encodeRequest } from '../common/resp/request-writer.ts';
+import { putFile, SimServer } from '../platforms/sim/testing.ts';
 import { crashReport } from './crash-report.ts';
 
 /** Each scenario makes a server log something that contains the word `secret`. */

@@ -1,5 +1,5 @@
 /** Suggests the option that the user probably meant when an option is unknown. */
-import { likelyName } from '../base/likely-name.ts';
+import { likelyName } from '../common/base/likely-name.ts';
 
 interface Row {
   readonly names: readonly string[];

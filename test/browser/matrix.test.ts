@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bundleIfOld } from '../../scripts/bundle.ts';
-import { Prng } from '../../src/base/prng.ts';
-import type { Reply } from '../../src/resp/reply.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import type { Reply } from '../../src/common/resp/reply.ts';
 import type { Words } from '../compat/differential/wire.ts';
 import { openPage, skip } from '../console/browser.ts';
 import { code, indexes } from '../matrix/case.ts';

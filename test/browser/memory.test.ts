@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { grouped } from '../../src/replies/units.ts';
+import { grouped } from '../../src/common/replies/units.ts';
 import { type Page, skip } from '../console/browser.ts';
 import { Client, scratchDirectory, startServer } from '../system/program.ts';
 import { click, desktop, openPlayground } from './playground-page.ts';

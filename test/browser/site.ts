@@ -32,5 +32,5 @@ export const scriptPage = '<!doctype html><script src="browser-script.js"></scri
 
 declare global {
   /** What `browser-script.js` defines, for the functions that a test runs in the page. */
-  var Starling: typeof import('../../src/browser/index.ts');
+  var Starling: typeof import('../../src/api/browser/index.ts');
 }

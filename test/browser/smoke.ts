@@ -1,5 +1,5 @@
 /** A short use of each feature that depends on the browser, for every way to load the library. */
-import type { open as Open } from '../../src/browser/index.ts';
+import type { open as Open } from '../../src/api/browser/index.ts';
 
 /** Its source text runs in the browser, so it must refer to nothing outside it. */
 export async function smoke(open: typeof Open): Promise<unknown[]> {

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createSentinel } from 'redis';
 import type { RunningSentinelGroup } from 'starling';
 import { type Lab, lab } from 'starling/lab';
-import { extent } from '../../src/base/extent.conformance.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
 
 /** The client operations that a worker needs. */
 interface Locks {

@@ -8,7 +8,7 @@ import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis, type RedisOptions } from 'ioredis';
-import { type Lab, type LabTest, lab } from '../../src/testkit/lab/index.ts';
+import { type Lab, type LabTest, lab } from '../../src/api/testkit/lab/index.ts';
 
 /** Set STARLING_FIRST_SEED to repeat the searches with other seeds. */
 const firstSeed = Number(process.env.STARLING_FIRST_SEED ?? 1);

@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { extent } from '../../src/base/extent.conformance.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
 import { blocksFor } from '../compat/manual/blocks.ts';
 import { testApart } from '../system/raft/apart.ts';
 import { ask, Daemon, infoOf, settled, startGroup } from '../system/raft/group.ts';

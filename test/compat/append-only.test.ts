@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../src/base/prng.ts';
-import { someUnit } from '../../src/sim/testing.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import { someUnit } from '../../src/platforms/sim/testing.ts';
 import { freePort } from '../system/ports.ts';
 import { scratchDirectory } from '../system/program.ts';
 import { until } from '../until.ts';

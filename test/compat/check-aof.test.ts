@@ -9,11 +9,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { extent } from '../../src/base/extent.conformance.ts';
-import { Prng } from '../../src/base/prng.ts';
-import { fillAsOldServers, saved, testKeyspace } from '../../src/persistence/rdb/testing.ts';
-import { rdbVersions } from '../../src/persistence/rdb/types.ts';
-import { encodeRequest } from '../../src/resp/request-writer.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import { encodeRequest } from '../../src/common/resp/request-writer.ts';
+import {
+  fillAsOldServers,
+  saved,
+  testKeyspace,
+} from '../../src/database/persistence/rdb/testing.ts';
+import { rdbVersions } from '../../src/database/persistence/rdb/types.ts';
 
 const peerProgram = process.env.COMPAT_CHECK_AOF ?? 'redis-check-aof';
 /** The bundle, because it starts much faster than the compiled modules. */

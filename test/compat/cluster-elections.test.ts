@@ -5,19 +5,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { extent } from '../../src/base/extent.conformance.ts';
-import { Prng } from '../../src/base/prng.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import {
   Crowd,
   type CrowdMember,
   type Release,
   thisRelease,
-} from '../../src/sim/cluster/crowd.conformance.ts';
+} from '../../src/platforms/sim/cluster/crowd.conformance.ts';
 import {
   formCrowd,
   membersInZone,
   watchRecovery,
-} from '../../src/sim/cluster/crowd-failover.conformance.ts';
+} from '../../src/platforms/sim/cluster/crowd-failover.conformance.ts';
 
 const released = process.env.STARLING_RELEASED;
 const skip = released === undefined && 'STARLING_RELEASED is not set';

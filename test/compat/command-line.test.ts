@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { encodeRequest } from '../../src/resp/request-writer.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { encodeRequest } from '../../src/common/resp/request-writer.ts';
 import { startServer } from '../system/program.ts';
 
 interface Outcome {

@@ -7,8 +7,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import { extent } from '../../src/base/extent.conformance.ts';
-import { Prng } from '../../src/base/prng.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import { compare, equal, urlOf } from '../system/inspection/program.ts';
 import { freePort } from '../system/ports.ts';
 import { Client, startServer } from '../system/program.ts';

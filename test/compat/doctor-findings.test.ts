@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
-import type { Report, Rule } from '../../src/doctor/report.ts';
+import type { Report, Rule } from '../../src/tools/doctor/rules/report.ts';
 import { runStarling, urlOf } from '../system/inspection/program.ts';
 import { freePort } from '../system/ports.ts';
 import { Client, Program, scratchDirectory, startServer } from '../system/program.ts';

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, Redis } from 'ioredis';
-import { commandsOf, defineModule } from '../../src/module-api/index.ts';
+import { commandsOf, defineModule } from '../../src/common/module-api/index.ts';
 import { moduleCode } from '../system/module-releases.ts';
 import { freePort } from '../system/ports.ts';
 import { Client, Program, scratchDirectory } from '../system/program.ts';

@@ -1,7 +1,7 @@
 /** A real Redis replica needs no module to get the effects of its commands. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../src/base/prng.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import { sampleNames, writeSample } from '../system/module-samples.ts';
 import { Client, scratchDirectory, startServer } from '../system/program.ts';
 import { until } from '../until.ts';

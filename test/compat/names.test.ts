@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import type { Reply } from '../../src/resp/reply.ts';
+import type { Reply } from '../../src/common/resp/reply.ts';
 import { RunningServer } from './differential/servers.ts';
 import type { Wire } from './differential/wire.ts';
 

@@ -1,7 +1,7 @@
 /** Helpers to start, query and compare replicating Starling and Redis servers on loopback. */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import type { Prng } from '../../src/base/prng.ts';
+import type { Prng } from '../../src/common/base/prng.ts';
 import { freePort } from '../system/ports.ts';
 import { scratchDirectory } from '../system/program.ts';
 import { until } from '../until.ts';

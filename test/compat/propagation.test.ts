@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { Prng } from '../../src/base/prng.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import { isAvoided } from './differential/differences.ts';
 import { Generator } from './differential/generator.ts';
 import { type Kind, RunningServer } from './differential/servers.ts';

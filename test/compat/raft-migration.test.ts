@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { Prng } from '../../src/base/prng.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import { freePort } from '../system/ports.ts';
 import { Program, scratchDirectory } from '../system/program.ts';
 import { until } from '../until.ts';

@@ -3,7 +3,7 @@
  * multiples of 1/4, because for other scores DEBUG DIGEST included insignificant digits before
  * Redis 7.2.
  */
-import { Prng } from '../../src/base/prng.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import type { Words } from './differential/wire.ts';
 
 /** Far enough ahead that nothing expires during a test. */

@@ -7,17 +7,17 @@ import assert from 'node:assert/strict';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import type { Keyspace } from '../../src/keyspace/keyspace.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
 import {
   digestOf,
   feedAll,
   saved,
   testKeyspace,
   testReader,
-} from '../../src/persistence/rdb/testing.ts';
-import { rdbVersions } from '../../src/persistence/rdb/types.ts';
-import { encodingNames, encodingOf } from '../../src/values/value.ts';
+} from '../../src/database/persistence/rdb/testing.ts';
+import { rdbVersions } from '../../src/database/persistence/rdb/types.ts';
+import type { Keyspace } from '../../src/storage/keyspace/keyspace.ts';
+import { encodingNames, encodingOf } from '../../src/storage/values/value.ts';
 import { scratchDirectory } from '../system/program.ts';
 import { Peer, starling } from './peer.ts';
 import { dataSet } from './rdb-data.ts';

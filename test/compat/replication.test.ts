@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Prng } from '../../src/base/prng.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import { until } from '../until.ts';
 import { info, linked, load, type Node, nodeOf, replicateFrom, settled } from './nodes.ts';
 import { starling } from './peer.ts';

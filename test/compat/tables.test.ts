@@ -1,7 +1,7 @@
 /** Compares the replies to COMMAND INFO and CONFIG GET with those of Redis 8.8, entry by entry. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { Reply } from '../../src/resp/reply.ts';
+import type { Reply } from '../../src/common/resp/reply.ts';
 import { describedText } from './differential/introspection.ts';
 import { RunningServer } from './differential/servers.ts';
 import type { Words } from './differential/wire.ts';

@@ -7,7 +7,7 @@ import { rootCertificates } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { startServer as startKitServer } from 'starling';
 import { open } from 'starling/embedded';
-import { programNames } from '../../src/programs/joint-program.ts';
+import { programNames } from '../../src/apps/programs/joint-program.ts';
 import { compare, equal, runStarling, runWith, urlOf } from '../system/inspection/program.ts';
 import { freePort } from '../system/ports.ts';
 import { Client, Program, scratchDirectory, startServer } from '../system/program.ts';

@@ -3,10 +3,19 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { Prng } from '../../src/base/prng.ts';
-import { rdbFile, record, strings } from '../../src/persistence/newest-formats.conformance.ts';
-import { digestOf, feedAll, testKeyspace, testReader } from '../../src/persistence/rdb/testing.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import {
+  rdbFile,
+  record,
+  strings,
+} from '../../src/database/persistence/newest-formats.conformance.ts';
+import {
+  digestOf,
+  feedAll,
+  testKeyspace,
+  testReader,
+} from '../../src/database/persistence/rdb/testing.ts';
 
 const skip = spawnSync('zstd', ['--version']).status !== 0 && 'needs zstd';
 

@@ -12,12 +12,12 @@ import { buildSync } from 'esbuild';
 const dist = fileURLToPath(new URL('../..', import.meta.url));
 const timeoutMs = 300_000;
 
-const onBoth = ['src/node/disk', 'test/system/portability'];
+const onBoth = ['src/platforms/node/disk', 'test/system/portability'];
 /** To save time, a file runs only with the rules that bear on it most. */
 const files = {
   macos: [
     ...['host', 'locks/locks', 'network/network', 'working-directory'].map(
-      (name) => `src/node/${name}`,
+      (name) => `src/platforms/node/${name}`,
     ),
     'test/system/start-server',
   ],

@@ -3,11 +3,11 @@
  * users, and each line has the same effect through ACL SETUSER as in the file.
  */
 import assert from 'node:assert/strict';
-import { latin1, latin1Bytes } from '../../src/base/bytes.ts';
-import type { Prng } from '../../src/base/prng.ts';
-import { Users } from '../../src/engine/acl/users.ts';
-import { userLines } from '../../src/engine/config/rewrite.ts';
-import { splitArgs } from '../../src/engine/config/split-args.ts';
+import { latin1, latin1Bytes } from '../../src/common/base/bytes.ts';
+import type { Prng } from '../../src/common/base/prng.ts';
+import { Users } from '../../src/database/engine/acl/users.ts';
+import { userLines } from '../../src/database/engine/config/rewrite.ts';
+import { splitArgs } from '../../src/database/engine/config/split-args.ts';
 import { TestServer } from '../../src/server/testing.ts';
 import type { Target } from './target.ts';
 

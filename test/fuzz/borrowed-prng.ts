@@ -2,7 +2,7 @@
  * A Prng that delegates to another Prng. Replacing the delegate reseeds any long-lived object that
  * holds this one.
  */
-import { Prng } from '../../src/base/prng.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 
 export class BorrowedPrng extends Prng {
   source: Prng | undefined;

@@ -4,22 +4,27 @@
  * started on the file.
  */
 import assert from 'node:assert/strict';
-import { latin1, latin1Bytes } from '../../src/base/bytes.ts';
-import type { Prng } from '../../src/base/prng.ts';
-import { Config } from '../../src/engine/config/config.ts';
+import { latin1, latin1Bytes } from '../../src/common/base/bytes.ts';
+import type { Prng } from '../../src/common/base/prng.ts';
+import { Config } from '../../src/database/engine/config/config.ts';
 import {
   isLoadFailure,
   type LoadedLines,
   loadConfig,
-} from '../../src/engine/config/config-file.ts';
-import type { DirectiveRow, IntegerRow } from '../../src/engine/config/directive.ts';
-import { directives } from '../../src/engine/config/directives/table.ts';
-import { rewriteConfig } from '../../src/engine/config/rewrite.ts';
-import { linesOf, lineText, readingOrder, readLine } from '../../src/sentinel/config-lines.ts';
-import { State } from '../../src/sentinel/state.ts';
+} from '../../src/database/engine/config/config-file.ts';
+import type { DirectiveRow, IntegerRow } from '../../src/database/engine/config/directive.ts';
+import { directives } from '../../src/database/engine/config/directives/table.ts';
+import { rewriteConfig } from '../../src/database/engine/config/rewrite.ts';
+import { putFile } from '../../src/platforms/sim/testing.ts';
+import { World } from '../../src/platforms/sim/world.ts';
 import { start } from '../../src/server/startup.ts';
-import { putFile } from '../../src/sim/testing.ts';
-import { World } from '../../src/sim/world.ts';
+import {
+  linesOf,
+  lineText,
+  readingOrder,
+  readLine,
+} from '../../src/topologies/sentinel/config-lines.ts';
+import { State } from '../../src/topologies/sentinel/state.ts';
 import type { Target } from './target.ts';
 
 const path = '/starling.conf';

@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { extent } from '../../src/base/extent.conformance.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
 import { targets } from './targets.ts';
 import { inputs, readInTime, Trials } from './trials.ts';
 

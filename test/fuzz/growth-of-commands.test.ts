@@ -1,7 +1,7 @@
 /** No argument of a command may overflow the stack, however it is grown (`growth.ts`). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../src/base/prng.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import { commandsOf, schema, shapeOf } from '../matrix/data.ts';
 import { drawRequest } from '../matrix/requests.ts';
 import { table } from '../matrix/table.ts';
@@ -15,7 +15,7 @@ import {
   withFreeStack,
 } from './growth.ts';
 
-/** The stack that a script leaves to its commands (`src/lua/state.ts`). */
+/** The stack that a script leaves to its commands (`src/database/lua/state.ts`). */
 const commandStackBytes = 450 * 1024;
 /** Repeated arguments need no recursion, and this stack cannot hold `manyWords` of them. */
 const smallStackBytes = 100 * 1024;

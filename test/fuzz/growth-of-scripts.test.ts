@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../src/base/prng.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import { describeGrowth, GrowthHost, grown, growthsOf, seeds } from './growth.ts';
 
 const times = 8000;

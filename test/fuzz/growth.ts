@@ -3,11 +3,11 @@
  * valid, so it reaches whatever recurses once for each fragment, or passes each as an argument.
  */
 import assert from 'node:assert/strict';
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { extent } from '../../src/base/extent.conformance.ts';
-import type { Prng } from '../../src/base/prng.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
+import type { Prng } from '../../src/common/base/prng.ts';
+import { SimServer } from '../../src/platforms/sim/testing.ts';
 import { TestLink } from '../../src/server/testing.ts';
-import { SimServer } from '../../src/sim/testing.ts';
 
 /** The seeds of each test. */
 export const seeds = Array.from({ length: extent(1, 6) }, (_, i) => i + 1);

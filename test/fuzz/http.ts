@@ -3,13 +3,13 @@
  * afterwards. An input has one request per line: the method, the target and the body.
  */
 import assert from 'node:assert/strict';
-import { latin1, latin1Bytes } from '../../src/base/bytes.ts';
-import type { Prng } from '../../src/base/prng.ts';
-import type { HttpResponse } from '../../src/platform/http.ts';
+import { latin1, latin1Bytes } from '../../src/common/base/bytes.ts';
+import type { Prng } from '../../src/common/base/prng.ts';
+import type { HttpResponse } from '../../src/common/platform/http.ts';
 import { consoleHost } from '../../src/server/http.ts';
+import { Console } from '../../src/server/services/console/console.ts';
+import { serverSubject } from '../../src/server/services/console/server-subject.ts';
 import { TestServer } from '../../src/server/testing.ts';
-import { Console } from '../../src/services/console/console.ts';
-import { serverSubject } from '../../src/services/console/server-subject.ts';
 import type { Target } from './target.ts';
 
 const requestsMax = 4;

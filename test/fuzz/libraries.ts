@@ -3,11 +3,11 @@
  * must return the libraries that were loaded.
  */
 import assert from 'node:assert/strict';
-import { joinBytes, latin1, latin1Bytes } from '../../src/base/bytes.ts';
-import { Crc64 } from '../../src/base/crc64.ts';
-import type { Prng } from '../../src/base/prng.ts';
-import { RdbOutput } from '../../src/persistence/rdb/rdb-output.ts';
-import { opcodes, rdbVersions } from '../../src/persistence/rdb/types.ts';
+import { joinBytes, latin1, latin1Bytes } from '../../src/common/base/bytes.ts';
+import { Crc64 } from '../../src/common/base/crc64.ts';
+import type { Prng } from '../../src/common/base/prng.ts';
+import { RdbOutput } from '../../src/database/persistence/rdb/rdb-output.ts';
+import { opcodes, rdbVersions } from '../../src/database/persistence/rdb/types.ts';
 import { type TestClient, TestServer } from '../../src/server/testing.ts';
 import type { Target } from './target.ts';
 

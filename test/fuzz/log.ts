@@ -3,7 +3,7 @@
  * without changing the files, or start and have the same data after a restart.
  */
 import assert from 'node:assert/strict';
-import { latin1, latin1Bytes } from '../../src/base/bytes.ts';
+import { latin1, latin1Bytes } from '../../src/common/base/bytes.ts';
 import {
   emptyManifest,
   formatManifest,
@@ -11,8 +11,8 @@ import {
   withNewBase,
   withNewIncrement,
   withRewritten,
-} from '../../src/persistence/aof/manifest.ts';
-import { digestOf, putFile, SimServer, someUnit } from '../../src/sim/testing.ts';
+} from '../../src/database/persistence/aof/manifest.ts';
+import { digestOf, putFile, SimServer, someUnit } from '../../src/platforms/sim/testing.ts';
 import type { Target } from './target.ts';
 
 const on = ['--appendonly', 'yes', '--enable-debug-command', 'yes'];

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { Prng } from '../../src/base/prng.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import { logs, manifests } from './log.ts';
 import { payloads, rdbFiles } from './rdb.ts';
 import type { Target } from './target.ts';

@@ -1,5 +1,5 @@
 /** Mutates bytes in ways that resemble file corruption. */
-import type { Prng } from '../../src/base/prng.ts';
+import type { Prng } from '../../src/common/base/prng.ts';
 
 /** Bytes that introduce a long length in the various file formats. */
 const lengthMarks = [0x7f, 0x80, 0x81, 0xc3, 0xfe];

@@ -7,11 +7,11 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { extent } from '../../src/base/extent.conformance.ts';
-import { Prng } from '../../src/base/prng.ts';
-import { encodeRequests } from '../../src/resp/request-writer.ts';
-import { Group } from '../../src/sim/raft/group.ts';
-import type { RaftMember } from '../../src/sim/raft/member.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import { encodeRequests } from '../../src/common/resp/request-writer.ts';
+import { Group } from '../../src/platforms/sim/raft/group.ts';
+import type { RaftMember } from '../../src/platforms/sim/raft/member.ts';
 import { ownCommandTable } from '../compat/differential/commands.ts';
 import { Generator } from '../compat/differential/generator.ts';
 import type { Words } from '../compat/differential/wire.ts';

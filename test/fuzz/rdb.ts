@@ -3,13 +3,10 @@
  * memory proportional to the input, and leak nothing.
  */
 import assert from 'node:assert/strict';
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { uint64Max } from '../../src/base/integer.ts';
-import { Prng } from '../../src/base/prng.ts';
-import type { Keyspace } from '../../src/keyspace/keyspace.ts';
-import type { Arena } from '../../src/memory/arena.ts';
-import { PoisonedArena } from '../../src/memory/testing.ts';
-import { PayloadReader, PayloadWriter } from '../../src/persistence/rdb/payload.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { uint64Max } from '../../src/common/base/integer.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import { PayloadReader, PayloadWriter } from '../../src/database/persistence/rdb/payload.ts';
 import {
   digestOf,
   feedAll,
@@ -17,22 +14,25 @@ import {
   saved,
   testKeyspace,
   testReader,
-} from '../../src/persistence/rdb/testing.ts';
-import { rdbVersions, valueTypes } from '../../src/persistence/rdb/types.ts';
-import { Element } from '../../src/structures/element.ts';
-import { Id } from '../../src/structures/id.ts';
-import { nodeAt } from '../../src/structures/vectors/layout.ts';
-import type { Arrays } from '../../src/types/array/arrays.ts';
-import { ArrayCursor, countOf } from '../../src/types/array/cursor.ts';
-import { arraysOf, arrayTag } from '../../src/types/array/tag.ts';
-import { vectorWords } from '../../src/types/vector-set/layout.ts';
-import { vectorSetsOf, vectorSetTag } from '../../src/types/vector-set/tag.ts';
-import type { VectorSets } from '../../src/types/vector-set/vector-sets.ts';
-import { Vector } from '../../src/types/vector-set/vector-space.ts';
-import { listLength } from '../../src/values/list.ts';
-import { type Streams, StreamTrim } from '../../src/values/stream/stream.ts';
-import { greatestId, smallestId } from '../../src/values/stream/stream-cursor.ts';
-import { encodingOf, encodings, rootOf, typeOf, types } from '../../src/values/value.ts';
+} from '../../src/database/persistence/rdb/testing.ts';
+import { rdbVersions, valueTypes } from '../../src/database/persistence/rdb/types.ts';
+import type { Arrays } from '../../src/database/types/array/arrays.ts';
+import { ArrayCursor, countOf } from '../../src/database/types/array/cursor.ts';
+import { arraysOf, arrayTag } from '../../src/database/types/array/tag.ts';
+import { vectorWords } from '../../src/database/types/vector-set/layout.ts';
+import { vectorSetsOf, vectorSetTag } from '../../src/database/types/vector-set/tag.ts';
+import type { VectorSets } from '../../src/database/types/vector-set/vector-sets.ts';
+import { Vector } from '../../src/database/types/vector-set/vector-space.ts';
+import type { Keyspace } from '../../src/storage/keyspace/keyspace.ts';
+import type { Arena } from '../../src/storage/memory/arena.ts';
+import { PoisonedArena } from '../../src/storage/memory/testing.ts';
+import { Element } from '../../src/storage/structures/element.ts';
+import { Id } from '../../src/storage/structures/id.ts';
+import { nodeAt } from '../../src/storage/structures/vectors/layout.ts';
+import { listLength } from '../../src/storage/values/list.ts';
+import { type Streams, StreamTrim } from '../../src/storage/values/stream/stream.ts';
+import { greatestId, smallestId } from '../../src/storage/values/stream/stream-cursor.ts';
+import { encodingOf, encodings, rootOf, typeOf, types } from '../../src/storage/values/value.ts';
 import { BorrowedPrng } from './borrowed-prng.ts';
 import { joined } from './mutation.ts';
 import type { Target } from './target.ts';

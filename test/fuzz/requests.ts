@@ -3,11 +3,11 @@
  * reply in valid RESP, keep running, and release the memory once the client and its data are gone.
  */
 import assert from 'node:assert/strict';
-import { latin1, latin1Bytes } from '../../src/base/bytes.ts';
-import { ReplyParser } from '../../src/resp/reply-parser.ts';
-import { encodeRequest } from '../../src/resp/request-writer.ts';
+import { latin1, latin1Bytes } from '../../src/common/base/bytes.ts';
+import { ReplyParser } from '../../src/common/resp/reply-parser.ts';
+import { encodeRequest } from '../../src/common/resp/request-writer.ts';
+import { SimServer } from '../../src/platforms/sim/testing.ts';
 import { requestOf, TestLink } from '../../src/server/testing.ts';
-import { SimServer } from '../../src/sim/testing.ts';
 import { Generator } from '../compat/differential/generator.ts';
 import { BorrowedPrng } from './borrowed-prng.ts';
 import { joined } from './mutation.ts';

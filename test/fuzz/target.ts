@@ -1,5 +1,5 @@
 /** The interface of a fuzz target. */
-import type { Prng } from '../../src/base/prng.ts';
+import type { Prng } from '../../src/common/base/prng.ts';
 
 export interface Target {
   readonly name: string;

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { extent } from '../../src/base/extent.conformance.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
 import { readComposeFile } from '../runtimes/compose-file.ts';
 import { until, untilDespiteErrors } from '../until.ts';
 import { api, list, pathOf, startControlPlane } from './control-plane.ts';

@@ -1,10 +1,10 @@
 /** A simulated client that keeps whole replies, and keeps pushed messages apart from them. */
-import { Failure } from '../../src/platform/failure.ts';
-import type { Connection, ConnectionHandler, Network } from '../../src/platform/network.ts';
-import type { Reply } from '../../src/resp/reply.ts';
-import { ReplyParser } from '../../src/resp/reply-parser.ts';
-import { encodeRequests } from '../../src/resp/request-writer.ts';
-import { serverPort } from '../../src/sim/simulation.ts';
+import { Failure } from '../../src/common/platform/failure.ts';
+import type { Connection, ConnectionHandler, Network } from '../../src/common/platform/network.ts';
+import type { Reply } from '../../src/common/resp/reply.ts';
+import { ReplyParser } from '../../src/common/resp/reply-parser.ts';
+import { encodeRequests } from '../../src/common/resp/request-writer.ts';
+import { serverPort } from '../../src/platforms/sim/simulation.ts';
 import type { Words } from '../compat/differential/wire.ts';
 
 export class Client implements ConnectionHandler {

@@ -2,7 +2,7 @@
  * The source and the target at each step of a move. A step is defined by the message that the
  * source has not delivered, or whose reply it has not read, so it does not depend on internals.
  */
-import { keyIn } from '../../src/sim/shards/cluster.ts';
+import { keyIn } from '../../src/platforms/sim/shards/cluster.ts';
 import { slot, tag } from './data.ts';
 import type { Node, Stage, Stall } from './stage.ts';
 import { type Held, refusals, type Setting, type State } from './state.ts';

@@ -1,11 +1,11 @@
 /** Describes all that a server stores, including hidden keys, regardless of the encodings. */
-import { latin1 } from '../../src/base/bytes.ts';
-import { Digester } from '../../src/engine/digest.ts';
-import type { Keyspace } from '../../src/keyspace/keyspace.ts';
-import { Element } from '../../src/structures/element.ts';
-import { HashCursor } from '../../src/values/hash-cursor.ts';
-import { SetCursor } from '../../src/values/set-cursor.ts';
-import { expiryOf, isNoEvict, typeOf, types } from '../../src/values/value.ts';
+import { latin1 } from '../../src/common/base/bytes.ts';
+import { Digester } from '../../src/database/engine/digest.ts';
+import type { Keyspace } from '../../src/storage/keyspace/keyspace.ts';
+import { Element } from '../../src/storage/structures/element.ts';
+import { HashCursor } from '../../src/storage/values/hash-cursor.ts';
+import { SetCursor } from '../../src/storage/values/set-cursor.ts';
+import { expiryOf, isNoEvict, typeOf, types } from '../../src/storage/values/value.ts';
 import { commandsOf } from './data.ts';
 import type { Node } from './stage.ts';
 

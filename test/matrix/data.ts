@@ -2,7 +2,7 @@
  * The data dimension: the commands that build a value of each type in each shape. All keys are in
  * the last slot, which is the first to move. The encoding limits are low, so that values are small.
  */
-import { keyIn } from '../../src/sim/shards/cluster.ts';
+import { keyIn } from '../../src/platforms/sim/shards/cluster.ts';
 import type { Words } from '../compat/differential/wire.ts';
 
 export const slot = 16_383;

@@ -1,5 +1,5 @@
 /** Collects the keyspace events and the invalidations of some servers. */
-import { answerOf } from '../../src/sim/answer.ts';
+import { answerOf } from '../../src/platforms/sim/answer.ts';
 import type { Client } from './client.ts';
 import type { Contents } from './contents.ts';
 import { commandsOf } from './data.ts';

@@ -1,12 +1,12 @@
 /** Every long read, interleaved with every command on its key, with syncs and with role changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { extent } from '../../src/base/extent.conformance.ts';
-import { Prng } from '../../src/base/prng.ts';
-import { Digester } from '../../src/engine/digest.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import { Digester } from '../../src/database/engine/digest.ts';
+import { answerOf } from '../../src/platforms/sim/answer.ts';
 import { impatient, numbers, slicedReads, Twins } from '../../src/server/scheduling/testing.ts';
 import type { TestServer } from '../../src/server/testing.ts';
-import { answerOf } from '../../src/sim/answer.ts';
 import { raftGroup } from './cluster-states.ts';
 import { limits } from './data.ts';
 import { describe, drawRequest, type Request } from './requests.ts';

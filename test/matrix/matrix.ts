@@ -4,7 +4,7 @@
  * itself, with a few other requests whose data it must delete or spare.
  */
 import { createHash } from 'node:crypto';
-import { Prng } from '../../src/base/prng.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import { type Outcome, runCase } from './case.ts';
 import { reachedByRedirect } from './cluster-states.ts';
 import { shapeCount, shapeOf } from './data.ts';

@@ -1,10 +1,10 @@
 /** Each kind of snapshot and of writer, in the simulator, with too little memory for the copies. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../src/base/prng.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import { digestOfRdb } from '../../src/platforms/sim/snapshots/testing.ts';
 import { ClientConnection } from '../../src/server/clients/connection.ts';
 import { OwnRequests } from '../../src/server/own-requests.ts';
-import { digestOfRdb } from '../../src/sim/snapshots/testing.ts';
 import type { Client } from './client.ts';
 import { raftGroup } from './cluster-states.ts';
 import { type Node, Stage } from './stage.ts';

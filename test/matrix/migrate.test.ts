@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { keySlot } from '../../src/base/crc16.ts';
-import { extent } from '../../src/base/extent.conformance.ts';
-import { Prng } from '../../src/base/prng.ts';
-import { answerOf } from '../../src/sim/answer.ts';
+import { keySlot } from '../../src/common/base/crc16.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import { answerOf } from '../../src/platforms/sim/answer.ts';
 import type { Client } from './client.ts';
 import { contentsOf } from './contents.ts';
 import { commandsOf } from './data.ts';

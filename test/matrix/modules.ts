@@ -1,6 +1,6 @@
 /** The manual's modules, which every server of the matrix loads. */
 import { compileFunction } from 'node:vm';
-import type { Platform } from '../../src/platform/platform.ts';
+import type { Platform } from '../../src/common/platform/platform.ts';
 import { sampleCode, sampleNames } from '../system/module-samples.ts';
 
 const modules = new Map(

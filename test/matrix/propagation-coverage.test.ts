@@ -1,7 +1,7 @@
 /** Checks that each write command has chosen how it is replicated, and keeps to that choice. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../src/base/prng.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import { shapeOf } from './data.ts';
 import { choices } from './propagation-choices.ts';
 import { drawRequest } from './requests.ts';

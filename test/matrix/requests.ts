@@ -2,7 +2,7 @@
  * Draws a request for a command from its templates. Each request gets keys of its own, so requests
  * can run in any order, and a key that differs in the end names the request that is at fault.
  */
-import { Prng } from '../../src/base/prng.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import type { Check } from '../compat/differential/checks.ts';
 import { ownCommandTable } from '../compat/differential/commands.ts';
 import type { Row } from '../compat/differential/families/family.ts';

@@ -4,14 +4,14 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { repetitions } from '../../src/base/extent.conformance.ts';
-import { Prng } from '../../src/base/prng.ts';
-import type { Arena } from '../../src/memory/arena.ts';
-import type { View } from '../../src/memory/view.ts';
-import { BaseCommands } from '../../src/persistence/aof/base-commands.ts';
-import { RdbWriter } from '../../src/persistence/rdb/rdb-writer.ts';
-import { rootsOf } from '../../src/persistence/snapshot-jobs.ts';
+import { repetitions } from '../../src/common/base/extent.conformance.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import { BaseCommands } from '../../src/database/persistence/aof/base-commands.ts';
+import { RdbWriter } from '../../src/database/persistence/rdb/rdb-writer.ts';
+import { rootsOf } from '../../src/database/persistence/snapshot-jobs.ts';
 import { rdbFormat } from '../../src/server/persistence/rdb-format.ts';
+import type { Arena } from '../../src/storage/memory/arena.ts';
+import type { View } from '../../src/storage/memory/view.ts';
 import { shapeCount, shapeOf } from './data.ts';
 import { drawRequest, type Request } from './requests.ts';
 import { Stage } from './stage.ts';

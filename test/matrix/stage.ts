@@ -5,14 +5,14 @@
  *     the server under test and on the standalone server, although it reaches them one by one.
  * (2) While a state is held, the monotonic clock runs slowly, so that no timeout ends the state.
  */
-import { Failure } from '../../src/platform/failure.ts';
-import type { Connection, Network } from '../../src/platform/network.ts';
-import type { Platform } from '../../src/platform/platform.ts';
+import { Failure } from '../../src/common/platform/failure.ts';
+import type { Connection, Network } from '../../src/common/platform/network.ts';
+import type { Platform } from '../../src/common/platform/platform.ts';
+import { type Answer, answerOf } from '../../src/platforms/sim/answer.ts';
+import type { Machine } from '../../src/platforms/sim/machine.ts';
+import { startServer } from '../../src/platforms/sim/server.ts';
+import { World } from '../../src/platforms/sim/world.ts';
 import type { Server } from '../../src/server/server.ts';
-import { type Answer, answerOf } from '../../src/sim/answer.ts';
-import type { Machine } from '../../src/sim/machine.ts';
-import { startServer } from '../../src/sim/server.ts';
-import { World } from '../../src/sim/world.ts';
 import type { Words } from '../compat/differential/wire.ts';
 import { Client } from './client.ts';
 import { limits, startMs } from './data.ts';

@@ -1,5 +1,5 @@
 /** The command dimension: every entry of a server's reply to COMMAND, and how it is tested. */
-import type { Answer } from '../../src/sim/answer.ts';
+import type { Answer } from '../../src/platforms/sim/answer.ts';
 import { Stage } from './stage.ts';
 import { exemptions } from './templates.ts';
 

@@ -2,7 +2,7 @@
  * Sends requests as a cluster client would, each on its own connection. A request that the servers
  * under test have run is then sent to a standalone server, at the same wall-clock time.
  */
-import type { Reply } from '../../src/resp/reply.ts';
+import type { Reply } from '../../src/common/resp/reply.ts';
 import type { Words } from '../compat/differential/wire.ts';
 import type { Client } from './client.ts';
 import { commandsOf } from './data.ts';

@@ -1,5 +1,5 @@
 /** The checks of a case, and the results that may differ from those of a standalone server. */
-import type { Reply } from '../../src/resp/reply.ts';
+import type { Reply } from '../../src/common/resp/reply.ts';
 import { canonical, text } from '../compat/differential/checks.ts';
 import type { Contents } from './contents.ts';
 import { describe, type Request } from './requests.ts';

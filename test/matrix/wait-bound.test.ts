@@ -7,9 +7,9 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1 } from '../../src/base/bytes.ts';
-import { extent } from '../../src/base/extent.conformance.ts';
-import { Prng } from '../../src/base/prng.ts';
+import { latin1 } from '../../src/common/base/bytes.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import { ask, numbers } from '../../src/server/scheduling/testing.ts';
 import { requestOf, type TestClient, TestServer } from '../../src/server/testing.ts';
 

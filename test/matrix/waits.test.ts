@@ -6,12 +6,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { latin1 } from '../../src/base/bytes.ts';
-import { extent } from '../../src/base/extent.conformance.ts';
-import { type Command, commandFlags } from '../../src/engine/command.ts';
-import { Digester } from '../../src/engine/digest.ts';
-import type { Transfer } from '../../src/engine/waiting/moving-keys.ts';
-import { waitKinds } from '../../src/engine/waiting/reasons.ts';
+import { latin1 } from '../../src/common/base/bytes.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
+import { type Command, commandFlags } from '../../src/database/engine/command.ts';
+import { Digester } from '../../src/database/engine/digest.ts';
+import type { Transfer } from '../../src/database/engine/waiting/moving-keys.ts';
+import { waitKinds } from '../../src/database/engine/waiting/reasons.ts';
 import { ask, numbers, tinySlices } from '../../src/server/scheduling/testing.ts';
 import { type TestClient, TestServer } from '../../src/server/testing.ts';
 

@@ -1,5 +1,5 @@
 /*
- * A model of Raft mode for the Spin model checker. It follows src/raft/core, leader.ts, applier.ts
+ * A model of Raft mode for the Spin model checker. It follows src/topologies/raft/core, leader.ts, applier.ts
  * and members.ts. raft.test.ts sets the bounds of each search.
  *
  * A search starts with a formed group, in which server 0 leads term 1, and checks that:

@@ -1,5 +1,5 @@
 /*
- * A model of the rule in src/replication/restart/rollback.ts, for the Spin model checker. Three servers
+ * A model of the rule in src/topologies/replication/restart/rollback.ts, for the Spin model checker. Three servers
  * write, replicate, save, fail over, and restart from their own file, from none, or from a file
  * that an operator has put there or chosen with SHUTDOWN NOSAVE. A primary can also restart from a
  * copy of its whole directory, which looks like its own. The Sentinels can lose and regain their

@@ -1,6 +1,6 @@
 /*
  * A model of a slot's handover between Raft groups, for the Spin model checker. It follows
- * src/shards/moves/handover.ts and the code that performs its effects. shards.test.ts sets the
+ * src/topologies/shards/moves/handover.ts and the code that performs its effects. shards.test.ts sets the
  * bounds of each search.
  *
  * There is one slot with one key. Shard 0 owns it at first, and any owner may move it to any shard.

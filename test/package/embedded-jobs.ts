@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import type { TestContext } from 'node:test';
-import { extent } from '../../src/base/extent.conformance.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
 
 const kills = extent(3, 20);
 const jobs = 500 * kills;

@@ -4,8 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
-import { type Argument, defineModule, type Redis as Nested } from '../../src/module-api/index.ts';
-import { startServer } from '../../src/testkit/index.ts';
+import { startServer } from '../../src/api/testkit/index.ts';
+import {
+  type Argument,
+  defineModule,
+  type Redis as Nested,
+} from '../../src/common/module-api/index.ts';
 
 const data = 'SET s 1,HSET h f 1,RPUSH l a b,SADD set a,ZADD z 1 a,XADD x 1-1 f v'.split(',');
 

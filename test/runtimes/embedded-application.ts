@@ -14,7 +14,7 @@ import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 
 const entry: string = 'starling/embedded';
-const { open } = (await import(entry)) as typeof import('../../src/embedded/index.ts');
+const { open } = (await import(entry)) as typeof import('../../src/api/embedded/index.ts');
 const [root, role] = process.argv.slice(2);
 const directory = join(root, 'größe'.repeat(20), 'data');
 const marker = join(root, 'owned');

@@ -6,7 +6,9 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-export const platformDirectory = fileURLToPath(new URL('../../src/node', import.meta.url));
+export const platformDirectory = fileURLToPath(
+  new URL('../../src/platforms/node', import.meta.url),
+);
 
 /** Paths relative to `platformDirectory`. */
 export function platformTestFiles(): string[] {

@@ -4,7 +4,7 @@
  * newest need a thorough run.
  */
 import { test } from 'node:test';
-import { extent } from '../../src/base/extent.conformance.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
 import { installRuntimes } from './installed.ts';
 import { platformTests } from './platform.ts';
 

@@ -7,7 +7,7 @@
  */
 import { test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { extent } from '../../src/base/extent.conformance.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
 import { embeddedRun } from './embedded-run.ts';
 import { installRuntimes } from './installed.ts';
 import { type Runtime, shortRun, useServices } from './short-run.ts';

@@ -14,8 +14,8 @@ import { closeSync, copyFileSync, openSync, readFileSync, writeFileSync } from '
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { Cluster, Redis } from 'ioredis';
-import { extent } from '../../src/base/extent.conformance.ts';
-import { certificate } from '../../src/node/tls.testing.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
+import { certificate } from '../../src/platforms/node/tls.testing.ts';
 import { writeSample } from '../system/module-samples.ts';
 import { freePort } from '../system/ports.ts';
 import { scratchDirectory } from '../system/program.ts';

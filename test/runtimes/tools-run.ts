@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { rootCertificates } from 'node:tls';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { certificate } from '../../src/node/tls.testing.ts';
+import { certificate } from '../../src/platforms/node/tls.testing.ts';
 import { freePort } from '../system/ports.ts';
 import { scratchDirectory, startServer } from '../system/program.ts';
 import type { Installed } from './installed.ts';

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { extent } from '../../src/base/extent.conformance.ts';
-import { Prng } from '../../src/base/prng.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import { Client, scratchDirectory, startServer } from './program.ts';
 
 /** STARLING_KILLS sets the number of kills. The default keeps the test short. */

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { startCluster } from 'starling';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { certificate } from '../../src/node/tls.testing.ts';
+import { certificate } from '../../src/platforms/node/tls.testing.ts';
 import { until } from '../until.ts';
 import { freePort } from './ports.ts';
 import { Client, Program, scratchDirectory, startServer } from './program.ts';

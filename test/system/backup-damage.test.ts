@@ -8,10 +8,10 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } f
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { startServer } from 'starling';
-import { nodePlatform } from '../../src/node/platform.ts';
-import { Failure } from '../../src/platform/failure.ts';
-import { startLocalServer } from '../../src/programs/backup-servers.ts';
-import { encodeSettings, settingsName } from '../../src/services/backup/group-files.ts';
+import { startLocalServer } from '../../src/apps/programs/backup-servers.ts';
+import { Failure } from '../../src/common/platform/failure.ts';
+import { nodePlatform } from '../../src/platforms/node/platform.ts';
+import { encodeSettings, settingsName } from '../../src/server/services/backup/group-files.ts';
 import { check } from '../../src/tools/backup/check.ts';
 import { parseOptions } from '../../src/tools/backup/options.ts';
 import { Report } from '../../src/tools/backup/report.ts';

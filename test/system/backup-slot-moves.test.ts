@@ -7,7 +7,7 @@ import { describe, type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { startCluster, startRaft } from 'starling';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { timeOfName } from '../../src/services/backup/names.ts';
+import { timeOfName } from '../../src/server/services/backup/names.ts';
 import { until } from '../until.ts';
 import { Client, scratchDirectory, startServer } from './program.ts';
 

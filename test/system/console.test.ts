@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { type TestContext, test } from 'node:test';
-import { certificate } from '../../src/node/tls.testing.ts';
+import { certificate } from '../../src/platforms/node/tls.testing.ts';
 import { until } from '../until.ts';
 import { setUserOf } from './manual-users.ts';
 import { freePort } from './ports.ts';

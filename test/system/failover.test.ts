@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { Prng } from '../../src/base/prng.ts';
+import { Prng } from '../../src/common/base/prng.ts';
 import { until } from '../until.ts';
 import { Client, startServer } from './program.ts';
 

@@ -9,8 +9,8 @@ const urlOf = (path: string): string => new URL(`../../src/${path}.js`, import.m
 test("a slow reader's backlog stays out of the buffers that V8 counts", async () => {
   const code = `
     import { getHeapStatistics } from 'node:v8';
-    import { nodeHost } from '${urlOf('node/host')}';
-    import { ReplyBuffers } from '${urlOf('resp/reply-buffers')}';
+    import { nodeHost } from '${urlOf('platforms/node/host')}';
+    import { ReplyBuffers } from '${urlOf('common/resp/reply-buffers')}';
     nodeHost();
     const buffers = new ReplyBuffers();
     globalThis.backlog = Array.from({ length: 8192 }, () => buffers.takeForBacklog());

@@ -11,8 +11,8 @@
  * (2) The chain of units that ends with that last unit determines all the data.
  */
 import assert from 'node:assert/strict';
-import { Prng } from '../../src/base/prng.ts';
-import type { Reply } from '../../src/resp/reply.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import type { Reply } from '../../src/common/resp/reply.ts';
 
 /** The key that holds the number of the last unit. It is absent after FLUSHALL. */
 export const numberKey = 'number';

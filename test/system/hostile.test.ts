@@ -11,11 +11,11 @@
 import assert from 'node:assert/strict';
 import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { Prng } from '../../src/base/prng.ts';
-import type { Reply } from '../../src/resp/reply.ts';
-import { ReplyParser } from '../../src/resp/reply-parser.ts';
-import { encodeRequest } from '../../src/resp/request-writer.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import type { Reply } from '../../src/common/resp/reply.ts';
+import { ReplyParser } from '../../src/common/resp/reply-parser.ts';
+import { encodeRequest } from '../../src/common/resp/request-writer.ts';
 import { Generator } from '../compat/differential/generator.ts';
 import { pick } from '../compat/differential/sources/draws.ts';
 import { until } from '../until.ts';

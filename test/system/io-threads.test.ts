@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { Prng } from '../../src/base/prng.ts';
-import { encodeRequest } from '../../src/resp/request-writer.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import { encodeRequest } from '../../src/common/resp/request-writer.ts';
 import { until } from '../until.ts';
 import { Client, type Program, startServer } from './program.ts';
 

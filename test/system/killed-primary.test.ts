@@ -9,8 +9,8 @@
 import assert from 'node:assert/strict';
 import { createServer, connect as openSocket, type Server, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { Prng } from '../../src/base/prng.ts';
-import type { Reply } from '../../src/resp/reply.ts';
+import { Prng } from '../../src/common/base/prng.ts';
+import type { Reply } from '../../src/common/resp/reply.ts';
 import { until } from '../until.ts';
 import { freePort } from './ports.ts';
 import { Client, type Program, scratchDirectory, startServer } from './program.ts';

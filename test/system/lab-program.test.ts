@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { Redis } from 'ioredis';
 import { startReplicas } from 'starling';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { LabKeys } from '../../src/testkit/program/lab-keys.ts';
+import { LabKeys } from '../../src/api/testkit/program/lab-keys.ts';
 import { freePort } from './ports.ts';
 
 test('the state is printed as it changes, and Ctrl-C ends the nodes', async (t) => {

@@ -12,8 +12,8 @@ import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { openControlPort } from '../../src/testkit/program/lab-control.ts';
-import { startLab, type TopologyName } from '../../src/testkit/program/lab-topology.ts';
+import { openControlPort } from '../../src/api/testkit/program/lab-control.ts';
+import { startLab, type TopologyName } from '../../src/api/testkit/program/lab-topology.ts';
 import { freePort } from './ports.ts';
 
 const program = await shippedProgram('starling-lab');

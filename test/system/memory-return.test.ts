@@ -1,10 +1,10 @@
 /** Only the garbage collector frees the arena's chunks, so this test uses the real one. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Arena } from '../../src/memory/arena.ts';
-import { PageCopies } from '../../src/memory/pages.ts';
-import { nodeHost } from '../../src/node/host.ts';
+import { nodeHost } from '../../src/platforms/node/host.ts';
 import { TestServer } from '../../src/server/testing.ts';
+import { Arena } from '../../src/storage/memory/arena.ts';
+import { PageCopies } from '../../src/storage/memory/pages.ts';
 
 /** A separate function, so that no variable of the suspended test refers to the chunk. */
 function releaseAfterSnapshot(arena: Arena, copies: PageCopies): WeakRef<SharedArrayBuffer> {

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Redis } from 'ioredis';
-import { defineModule } from '../../src/module-api/index.ts';
-import { type RunningServer, startReplicas, startServer } from '../../src/testkit/index.ts';
-import { lab } from '../../src/testkit/lab/index.ts';
+import { type RunningServer, startReplicas, startServer } from '../../src/api/testkit/index.ts';
+import { lab } from '../../src/api/testkit/lab/index.ts';
+import { defineModule } from '../../src/common/module-api/index.ts';
 
 const modules = [
   defineModule({ name: 'm', commands: { 'm.one': { access: 'read', run: () => 1 } } }),

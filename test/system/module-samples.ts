@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { blocksFor } from '../compat/manual/blocks.ts';
 
-const api = fileURLToPath(new URL('../../src/module-api/index.js', import.meta.url));
+const api = fileURLToPath(new URL('../../src/common/module-api/index.js', import.meta.url));
 const blocks = blocksFor('test/package/modules.test.ts', 'operations/modules.md');
 
 export const sampleNames = ['stock', 'bucket'] as const;

@@ -4,8 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { Redis } from 'ioredis';
-import { commandsOf, type Declaration } from '../../src/module-api/index.ts';
-import { startServer as startInProcess, startRaft } from '../../src/testkit/index.ts';
+import { startServer as startInProcess, startRaft } from '../../src/api/testkit/index.ts';
+import { commandsOf, type Declaration } from '../../src/common/module-api/index.ts';
 import { until } from '../until.ts';
 import { Application } from './embedded/application.ts';
 import {

@@ -5,8 +5,12 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { type Answer, answerOf } from '../../src/sim/answer.ts';
-import { startCluster, startServer as startInProcess, startRaft } from '../../src/testkit/index.ts';
+import {
+  startCluster,
+  startServer as startInProcess,
+  startRaft,
+} from '../../src/api/testkit/index.ts';
+import { type Answer, answerOf } from '../../src/platforms/sim/answer.ts';
 import { until } from '../until.ts';
 import { writeSample } from './module-samples.ts';
 import { freePort } from './ports.ts';

@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { startRaft, startServer } from '../../src/testkit/index.ts';
+import { startRaft, startServer } from '../../src/api/testkit/index.ts';
 import { until } from '../until.ts';
 import { open } from './embedded/application.ts';
 import { Client, scratchDirectory } from './program.ts';

@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import type { Reply } from '../../src/resp/reply.ts';
+import type { Reply } from '../../src/common/resp/reply.ts';
 import { Connection } from '../../src/tools/client/connection.ts';
 import { type End, ServerProcess, waitMs } from '../server-process.ts';
 import { freePort } from './ports.ts';

@@ -1,11 +1,14 @@
-/** A simulated Raft group with the real encryption, which tests under `src/sim` cannot import. */
+/**
+ * A simulated Raft group with the real encryption, which tests under `src/platforms/sim` cannot
+ * import.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1, latin1Bytes } from '../../src/base/bytes.ts';
-import { nodeEncryption } from '../../src/node/age.ts';
-import { Failure } from '../../src/platform/failure.ts';
-import { SimBucket } from '../../src/sim/bucket.ts';
-import { Group } from '../../src/sim/raft/group.ts';
+import { latin1, latin1Bytes } from '../../src/common/base/bytes.ts';
+import { Failure } from '../../src/common/platform/failure.ts';
+import { nodeEncryption } from '../../src/platforms/node/age.ts';
+import { SimBucket } from '../../src/platforms/sim/bucket.ts';
+import { Group } from '../../src/platforms/sim/raft/group.ts';
 
 /** A key pair from age-keygen, for tests only. */
 const publicKey = 'age1qladms6xhqqycurm8aw9j6uulmksdd2z3me6zvyzqw4w4s7cdyrs78033s';

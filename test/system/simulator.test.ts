@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
-const program = fileURLToPath(new URL('../../src/sim/main.js', import.meta.url));
+const program = fileURLToPath(new URL('../../src/platforms/sim/main.js', import.meta.url));
 
 test('--help and unknown options run no simulation', () => {
   const helped = spawnSync(process.execPath, [program, '--help'], { encoding: 'utf8' });

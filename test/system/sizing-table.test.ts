@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { fittingMebibytes } from '../../src/memory/sizing-rule.ts';
+import { fittingMebibytes } from '../../src/storage/memory/sizing-rule.ts';
 
 const MB = 2 ** 20;
 

@@ -4,9 +4,9 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { nodeDisk } from '../../src/node/disk.ts';
-import { Failure } from '../../src/platform/failure.ts';
-import { SpillFiles } from '../../src/replication/primary/spill-files.ts';
+import { Failure } from '../../src/common/platform/failure.ts';
+import { nodeDisk } from '../../src/platforms/node/disk.ts';
+import { SpillFiles } from '../../src/topologies/replication/primary/spill-files.ts';
 import { until } from '../until.ts';
 
 test('unlinked segments are written, read and freed', async (t) => {

@@ -1,7 +1,7 @@
 /** Checks that the command sweep (`test/sweep/README.md`) has an input for every command. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SimServer } from '../../src/sim/testing.ts';
+import { SimServer } from '../../src/platforms/sim/testing.ts';
 import { exemptions, families } from '../sweep/families.ts';
 import { commandsOf, inputsOf } from '../sweep/template.ts';
 

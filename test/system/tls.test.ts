@@ -12,7 +12,7 @@ import { connect, type TLSSocket } from 'node:tls';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { certificate } from '../../src/node/tls.testing.ts';
+import { certificate } from '../../src/platforms/node/tls.testing.ts';
 import { freePort } from './ports.ts';
 import { Client, Program, scratchDirectory } from './program.ts';
 

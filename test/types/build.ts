@@ -5,17 +5,19 @@
  */
 import { fileURLToPath } from 'node:url';
 import { bundleIfOld, shippedProgram } from '../../scripts/bundle.ts';
-import type * as Api from '../../src/testkit/index.ts';
+import type * as Api from '../../src/api/testkit/index.ts';
 
 const preloads = process.execArgv.filter((flag) => flag.startsWith('--import='));
 const isBundled = preloads.length === 0;
 
 if (isBundled) await bundleIfOld();
-export const api: typeof Api = await import(isBundled ? 'starling' : '../../src/testkit/index.js');
+export const api: typeof Api = await import(
+  isBundled ? 'starling' : '../../src/api/testkit/index.js'
+);
 
 /** Returns the arguments with which Node runs `starling-NAME`. */
 export async function programArgs(name: string): Promise<string[]> {
   if (isBundled) return [await shippedProgram(`starling-${name}`)];
-  const compiled = new URL(`../../src/bin/starling-${name}.js`, import.meta.url);
+  const compiled = new URL(`../../src/apps/bin/starling-${name}.js`, import.meta.url);
   return [...preloads, fileURLToPath(compiled)];
 }

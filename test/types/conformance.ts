@@ -7,7 +7,7 @@
  * type fails such a test, set STARLING_THOROUGH=1, which repeats it with each type alone.
  */
 import { describe } from 'node:test';
-import { extent } from '../../src/base/extent.conformance.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
 import { DataSet, type Fixture } from './fixture.ts';
 import { keyspaceTests } from './keyspace.ts';
 import { aofTests, rdbTests } from './persistence.ts';

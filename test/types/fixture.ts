@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { Redis } from 'ioredis';
-import type { RunningServer, StartServerOptions } from '../../src/testkit/index.ts';
-import type { TypeDescriptor } from '../../src/types/descriptor.ts';
+import type { RunningServer, StartServerOptions } from '../../src/api/testkit/index.ts';
+import type { TypeDescriptor } from '../../src/database/types/descriptor.ts';
 import { until } from '../until.ts';
 import { api } from './build.ts';
 

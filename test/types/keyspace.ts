@@ -1,8 +1,8 @@
 /** Type conformance: generic commands, expiry, eviction, memory accounting and the test kit. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../../src/base/bytes.ts';
-import { testEngine } from '../../src/engine/testing.ts';
+import { latin1Bytes } from '../../src/common/base/bytes.ts';
+import { testEngine } from '../../src/database/engine/testing.ts';
 import { families } from '../../src/server/families.ts';
 import { until } from '../until.ts';
 import { Client, type Fixture, keys } from './fixture.ts';

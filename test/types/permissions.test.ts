@@ -4,12 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readOnlyRefusal } from '../../src/engine/acl/read-only-token.ts';
-import type { Command } from '../../src/engine/command.ts';
-import { Digester } from '../../src/engine/digest.ts';
-import { keyFlags } from '../../src/engine/registry/key-specs.ts';
+import { readOnlyRefusal } from '../../src/database/engine/acl/read-only-token.ts';
+import type { Command } from '../../src/database/engine/command.ts';
+import { Digester } from '../../src/database/engine/digest.ts';
+import { keyFlags } from '../../src/database/engine/registry/key-specs.ts';
+import { registeredTypes } from '../../src/database/types/registry.ts';
 import { TestServer } from '../../src/server/testing.ts';
-import { registeredTypes } from '../../src/types/registry.ts';
 
 const { registry } = new TestServer().server.engine;
 const commands = Array.from({ length: registry.idCount }, (_, id) => registry.byId(id));

@@ -1,6 +1,6 @@
 /** Runs the type conformance test for every registered type. A new type adds its samples here. */
 import assert from 'node:assert/strict';
-import { registeredTypes } from '../../src/types/registry.ts';
+import { registeredTypes } from '../../src/database/types/registry.ts';
 import { typeConformance } from './conformance.ts';
 import { Fixture, type Samples, type Words } from './fixture.ts';
 

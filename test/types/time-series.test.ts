@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { Reply } from '../../src/resp/reply.ts';
+import type { StartServerOptions } from '../../src/api/testkit/index.ts';
+import type { Reply } from '../../src/common/resp/reply.ts';
+import { textOf } from '../../src/platforms/sim/answer.ts';
+import type { ClusterMember } from '../../src/platforms/sim/cluster/member.ts';
+import { TestCluster } from '../../src/platforms/sim/cluster/testing.ts';
+import { RequestClient } from '../../src/platforms/sim/request-client.ts';
 import { TestServer } from '../../src/server/testing.ts';
-import { textOf } from '../../src/sim/answer.ts';
-import type { ClusterMember } from '../../src/sim/cluster/member.ts';
-import { TestCluster } from '../../src/sim/cluster/testing.ts';
-import { RequestClient } from '../../src/sim/request-client.ts';
-import type { StartServerOptions } from '../../src/testkit/index.ts';
 import { api } from './build.ts';
 import { Client, debugging, type Started } from './fixture.ts';
 

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { containers } from '../../src/console/model/containers.ts';
+import { containers } from '../../src/apps/console/model/containers.ts';
 import { scratchDirectory } from '../system/program.ts';
 import { until } from '../until.ts';
 import { programArgs } from './build.ts';

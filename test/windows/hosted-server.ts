@@ -2,7 +2,7 @@
  * Starts a server in Windows service mode for tests on Linux, where the server's own
  * `--service-run` option is refused.
  */
-import { nodePlatform } from '../../src/node/platform.ts';
+import { nodePlatform } from '../../src/platforms/node/platform.ts';
 import { start } from '../../src/server/startup.ts';
 
 const platform = nodePlatform();

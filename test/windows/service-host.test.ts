@@ -12,7 +12,7 @@ import { createInterface } from 'node:readline';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
-import { hostSource } from '../../src/services/windows-service/service-host.ts';
+import { hostSource } from '../../src/server/services/windows-service/service-host.ts';
 import { freePort } from '../system/ports.ts';
 import { scratchDirectory } from '../system/program.ts';
 

@@ -3,10 +3,11 @@
  * replies, so neither server pays for a slow client library. For etcd, a pipeline is a set of
  * concurrent HTTP/2 streams. The clients do not busy-poll, because three servers need the cores.
  */
-import { nodeNetwork } from '../../../src/node/network/network.ts';
-import { findSocketInternals } from '../../../src/node/network/socket-internals.ts';
-import { Failure } from '../../../src/platform/failure.ts';
-import type { Connection } from '../../../src/platform/network.ts';
+
+import { Failure } from '../../../src/common/platform/failure.ts';
+import type { Connection } from '../../../src/common/platform/network.ts';
+import { nodeNetwork } from '../../../src/platforms/node/network/network.ts';
+import { findSocketInternals } from '../../../src/platforms/node/network/socket-internals.ts';
 import type { Endpoint } from '../../../test/system/raft/group.ts';
 import { type Command, encode, RequestRow, randomSequence, writeDigits } from '../commands.ts';
 import { ReplyCount } from '../reply-count.ts';

@@ -1,5 +1,5 @@
 /** Classifies and formats the addresses of clients. */
-import type { Address } from '../../platform/network.ts';
+import type { Address } from '../../common/platform/network.ts';
 
 /** Returns true for a loopback address or a Unix socket. */
 export function isLocalAddress(address: Address): boolean {

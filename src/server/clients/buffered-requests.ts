@@ -1,8 +1,9 @@
 /** Looks ahead at the complete requests in a query buffer, without running them. */
-import type { QueryBuffer } from '../../engine/clients/query-buffer.ts';
-import { commandFlags } from '../../engine/command.ts';
-import type { BufferedRequest } from '../../engine/session.ts';
-import { RequestParser } from '../../resp/request-parser.ts';
+
+import { RequestParser } from '../../common/resp/request-parser.ts';
+import type { QueryBuffer } from '../../database/engine/clients/query-buffer.ts';
+import { commandFlags } from '../../database/engine/command.ts';
+import type { BufferedRequest } from '../../database/engine/session.ts';
 import type { Runtime } from '../runtime.ts';
 
 /** The buffer must not change during the iteration. */

@@ -3,8 +3,8 @@
  * enabled user, the client keeps the default user and can still use AUTH.
  */
 
-import type { Session } from '../../engine/session.ts';
-import type { Connection } from '../../platform/network.ts';
+import type { Connection } from '../../common/platform/network.ts';
+import type { Session } from '../../database/engine/session.ts';
 import type { Runtime } from '../runtime.ts';
 
 /** Authenticates a new session as the user that its certificate names. */

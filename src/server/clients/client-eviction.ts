@@ -2,8 +2,8 @@
  * Client eviction keeps the total memory of all clients within `maxmemory-clients`. The largest
  * clients are closed first. Replicas, the primary and CLIENT NO-EVICT clients are exempt.
  */
-import { memoryOf } from '../../engine/client-line.ts';
-import { isLimited } from '../../engine/clients/client-memory.ts';
+import { memoryOf } from '../../database/engine/client-line.ts';
+import { isLimited } from '../../database/engine/clients/client-memory.ts';
 import type { Runtime } from '../runtime.ts';
 
 /** A lower limit would make the server unusable. */

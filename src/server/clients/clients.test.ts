@@ -1,7 +1,7 @@
 /** Tests which clients are accepted, and the exact limits at which they are closed. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { memoryOf } from '../../engine/client-line.ts';
+import { memoryOf } from '../../database/engine/client-line.ts';
 import { requestOf, type TestClient, TestServer } from '../testing.ts';
 
 const password = 'secret';

@@ -10,16 +10,16 @@
  *     dropped while it is being built.
  */
 
-import { latin1, latin1Bytes } from '../../base/bytes.ts';
-import { redacted } from '../../base/redacted.ts';
-import { systemMemory } from '../../base/system-memory.ts';
-import { overflowBytes } from '../../engine/client-line.ts';
-import { quote } from '../../engine/config/split-args.ts';
-import type { ClientClass, OutputLimits } from '../../engine/config/values.ts';
-import type { Session } from '../../engine/session.ts';
-import { queuedHeapBytes, Transaction } from '../../engine/transaction.ts';
-import type { Address, Connection, ConnectionHandler } from '../../platform/network.ts';
-import { replyLargeBufferBytes } from '../../resp/limits.ts';
+import { latin1, latin1Bytes } from '../../common/base/bytes.ts';
+import { redacted } from '../../common/base/redacted.ts';
+import { systemMemory } from '../../common/base/system-memory.ts';
+import type { Address, Connection, ConnectionHandler } from '../../common/platform/network.ts';
+import { replyLargeBufferBytes } from '../../common/resp/limits.ts';
+import { overflowBytes } from '../../database/engine/client-line.ts';
+import { quote } from '../../database/engine/config/split-args.ts';
+import type { ClientClass, OutputLimits } from '../../database/engine/config/values.ts';
+import type { Session } from '../../database/engine/session.ts';
+import { queuedHeapBytes, Transaction } from '../../database/engine/transaction.ts';
 import { ClientFiles, clientsMax } from '../open-files.ts';
 import type { Runtime } from '../runtime.ts';
 import { isLocalAddress } from './addresses.ts';

@@ -7,11 +7,11 @@
  *     new ones wait until the link has drained.
  * (2) Output leaves in this order: what the barrier has released, new replies, and the `outflow`.
  */
-import { assert } from '../../base/assert.ts';
-import { ReplyShare } from '../../engine/clients/reply-share.ts';
-import type { Session } from '../../engine/session.ts';
-import type { Connection } from '../../platform/network.ts';
-import type { ReplyWriter } from '../../resp/reply-writer.ts';
+import { assert } from '../../common/base/assert.ts';
+import type { Connection } from '../../common/platform/network.ts';
+import type { ReplyWriter } from '../../common/resp/reply-writer.ts';
+import { ReplyShare } from '../../database/engine/clients/reply-share.ts';
+import type { Session } from '../../database/engine/session.ts';
 import type { Runtime } from '../runtime.ts';
 
 /** A client that reads fast would take a huge reply in one turn, while the others wait. */

@@ -1,7 +1,7 @@
 /** Tests requests and replies on a connection, however the bytes are split. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { fc } from '../../base/fast-check.conformance.ts';
+import { fc } from '../../common/base/fast-check.conformance.ts';
 import { requestOf, TestServer } from '../testing.ts';
 
 const everyByteAlone = 1;

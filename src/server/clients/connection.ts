@@ -18,26 +18,26 @@
  *     Nothing is run, written or counted for it afterwards.
  */
 
-import { Counted, largeQueryBytes } from '../../engine/clients/client-memory.ts';
-import type { TurnEnd } from '../../engine/clients/commit-barrier.ts';
-import type { InputRoute, RoutedConnection } from '../../engine/clients/input-route.ts';
-import { QueryBuffer } from '../../engine/clients/query-buffer.ts';
-import { execute, replyError } from '../../engine/execute.ts';
-import { replyErrors } from '../../engine/reply-error.ts';
-import type { RequestBatch } from '../../engine/request-batch.ts';
-import type { BufferedRequest, Inflow } from '../../engine/session.ts';
-import { Session } from '../../engine/session.ts';
-import { isOwnWait } from '../../engine/waiting/reasons.ts';
-import { ownChunkBytes } from '../../memory/arena.ts';
 import {
   type Connection,
   type ConnectionHandler,
   shortReadBytesMax,
-} from '../../platform/network.ts';
-import type { ReplyGuard } from '../../resp/reply-sink.ts';
-import { ReplyWriter } from '../../resp/reply-writer.ts';
-import { RequestParser } from '../../resp/request-parser.ts';
-import { blockHeadBytes } from '../../values/records.ts';
+} from '../../common/platform/network.ts';
+import type { ReplyGuard } from '../../common/resp/reply-sink.ts';
+import { ReplyWriter } from '../../common/resp/reply-writer.ts';
+import { RequestParser } from '../../common/resp/request-parser.ts';
+import { Counted, largeQueryBytes } from '../../database/engine/clients/client-memory.ts';
+import type { TurnEnd } from '../../database/engine/clients/commit-barrier.ts';
+import type { InputRoute, RoutedConnection } from '../../database/engine/clients/input-route.ts';
+import { QueryBuffer } from '../../database/engine/clients/query-buffer.ts';
+import { execute, replyError } from '../../database/engine/execute.ts';
+import { replyErrors } from '../../database/engine/reply-error.ts';
+import type { RequestBatch } from '../../database/engine/request-batch.ts';
+import type { BufferedRequest, Inflow } from '../../database/engine/session.ts';
+import { Session } from '../../database/engine/session.ts';
+import { isOwnWait } from '../../database/engine/waiting/reasons.ts';
+import { ownChunkBytes } from '../../storage/memory/arena.ts';
+import { blockHeadBytes } from '../../storage/values/records.ts';
 import type { Runtime } from '../runtime.ts';
 import { addressText, isLocalAddress } from './addresses.ts';
 import { bufferedRequests } from './buffered-requests.ts';

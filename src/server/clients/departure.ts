@@ -10,14 +10,14 @@
  * (5) Building an index can take minutes, for which such a client must not wait. After a close, a
  *     query that keeps waiting for an index therefore fails if a write is behind it.
  */
-import { finishBlocked } from '../../engine/blocked-commands.ts';
-import { detach } from '../../engine/clients/detach.ts';
-import type { QueryBuffer } from '../../engine/clients/query-buffer.ts';
-import { commandFlags } from '../../engine/command.ts';
-import { replyError } from '../../engine/execute.ts';
-import { mayChangeData } from '../../engine/scheduling/written-keys.ts';
-import { isOwnWait } from '../../engine/waiting/reasons.ts';
-import { waitOf } from '../../engine/waiting/wait.ts';
+import { finishBlocked } from '../../database/engine/blocked-commands.ts';
+import { detach } from '../../database/engine/clients/detach.ts';
+import type { QueryBuffer } from '../../database/engine/clients/query-buffer.ts';
+import { commandFlags } from '../../database/engine/command.ts';
+import { replyError } from '../../database/engine/execute.ts';
+import { mayChangeData } from '../../database/engine/scheduling/written-keys.ts';
+import { isOwnWait } from '../../database/engine/waiting/reasons.ts';
+import { waitOf } from '../../database/engine/waiting/wait.ts';
 import type { Runtime } from '../runtime.ts';
 import { bufferedRequests, isRead } from './buffered-requests.ts';
 import type { ClientConnection } from './connection.ts';

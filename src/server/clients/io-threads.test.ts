@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Config } from '../../engine/config/config.ts';
+import { Config } from '../../database/engine/config/config.ts';
 import type { Runtime } from '../runtime.ts';
 import { startIoThreads } from './io-threads.ts';
 

@@ -4,9 +4,10 @@
  * set, the threads start automatically once the server is busy, provided that the machine has
  * enough cores.
  */
-import type { Config } from '../../engine/config/config.ts';
-import type { Failure } from '../../platform/failure.ts';
-import type { Host } from '../../platform/host.ts';
+
+import type { Failure } from '../../common/platform/failure.ts';
+import type { Host } from '../../common/platform/host.ts';
+import type { Config } from '../../database/engine/config/config.ts';
 import type { Runtime } from '../runtime.ts';
 
 /** With fewer cores, threads cost more than they gain. */

@@ -1,10 +1,10 @@
 /** Finds the listeners that could not be opened, for `--check-config`, which opens none. */
-import { isWindowsPath } from '../../base/paths.ts';
-import { busPort } from '../../cluster/settings.ts';
-import type { Config } from '../../engine/config/config.ts';
-import { modeOf } from '../../engine/config/mode.ts';
-import type { Disk } from '../../platform/disk.ts';
-import { Failure } from '../../platform/failure.ts';
+import { isWindowsPath } from '../../common/base/paths.ts';
+import type { Disk } from '../../common/platform/disk.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import type { Config } from '../../database/engine/config/config.ts';
+import { modeOf } from '../../database/engine/config/mode.ts';
+import { busPort } from '../../topologies/cluster/settings.ts';
 import { missingDirectory } from '../startup-config.ts';
 import { fatal } from '../steps.ts';
 

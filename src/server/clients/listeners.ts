@@ -7,8 +7,8 @@
  * (3) If an old listener conflicts with a new one (127.0.0.1 and the wildcard on one port), the old
  *     listener is closed first. It is reopened if the change fails.
  */
-import { type Done, Failure } from '../../platform/failure.ts';
-import type { Connection, Listening, Network } from '../../platform/network.ts';
+import { type Done, Failure } from '../../common/platform/failure.ts';
+import type { Connection, Listening, Network } from '../../common/platform/network.ts';
 
 export interface ListenPlan {
   readonly addresses: readonly string[];

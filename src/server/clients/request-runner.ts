@@ -3,13 +3,13 @@
  * possible. It stops as soon as the connection is not allowed to run the next request, for example
  * because the client is blocked.
  */
-import { latin1 } from '../../base/bytes.ts';
-import type { Command } from '../../engine/command.ts';
-import { execute, replyError } from '../../engine/execute.ts';
-import { executeSame, executeSimilar } from '../../engine/execute-rows.ts';
-import type { Session } from '../../engine/session.ts';
-import { replyBufferBytes } from '../../resp/limits.ts';
-import { needMore, protocolError, type RequestParser } from '../../resp/request-parser.ts';
+import { latin1 } from '../../common/base/bytes.ts';
+import { replyBufferBytes } from '../../common/resp/limits.ts';
+import { needMore, protocolError, type RequestParser } from '../../common/resp/request-parser.ts';
+import type { Command } from '../../database/engine/command.ts';
+import { execute, replyError } from '../../database/engine/execute.ts';
+import { executeSame, executeSimilar } from '../../database/engine/execute-rows.ts';
+import type { Session } from '../../database/engine/session.ts';
 import type { Runtime } from '../runtime.ts';
 import type { ClientConnection } from './connection.ts';
 

@@ -6,7 +6,7 @@
  * (2) If the client stops reading and a write waits, its requests run while memory allows it.
  * (3) If the client disconnects, its waiting writes run without replies (departure.ts).
  */
-import type { QueryBuffer } from '../../engine/clients/query-buffer.ts';
+import type { QueryBuffer } from '../../database/engine/clients/query-buffer.ts';
 import type { Runtime } from '../runtime.ts';
 import { bufferedRequests, isRead } from './buffered-requests.ts';
 import type { ClientConnection } from './connection.ts';

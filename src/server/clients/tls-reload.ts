@@ -3,8 +3,8 @@
  * files are invalid, for example because only the certificate has been replaced so far, the old
  * ones stay in use and the next check tries again.
  */
-import { sha256Hex } from '../../base/sha256.ts';
-import { Failure } from '../../platform/failure.ts';
+import { sha256Hex } from '../../common/base/sha256.ts';
+import { Failure } from '../../common/platform/failure.ts';
 import type { Runtime } from '../runtime.ts';
 import { applyTlsConfig, isTlsUsed } from './tls.ts';
 

@@ -3,11 +3,11 @@
  * they are invalid, both the network layer and the configuration keep the old settings.
  */
 
-import type { Config } from '../../engine/config/config.ts';
-import type { DirectiveName } from '../../engine/config/directives/table.ts';
-import { modeOf } from '../../engine/config/mode.ts';
-import type { TlsSettings } from '../../platform/network.ts';
-import { usesTls } from '../../raft/transport/address.ts';
+import type { TlsSettings } from '../../common/platform/network.ts';
+import type { Config } from '../../database/engine/config/config.ts';
+import type { DirectiveName } from '../../database/engine/config/directives/table.ts';
+import { modeOf } from '../../database/engine/config/mode.ts';
+import { usesTls } from '../../topologies/raft/transport/address.ts';
 import type { Runtime } from '../runtime.ts';
 
 const users = ['tls-port', 'tls-replication', 'tls-cluster', 'http-tls', 'http-port'] as const;

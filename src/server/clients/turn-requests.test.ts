@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { repetitions } from '../../base/extent.conformance.ts';
-import { fc } from '../../base/fast-check.conformance.ts';
+import { repetitions } from '../../common/base/extent.conformance.ts';
+import { fc } from '../../common/base/fast-check.conformance.ts';
 import { requestOf, type TestClient, TestServer } from '../testing.ts';
 
 const clients = 4;

@@ -18,11 +18,11 @@
  * (3) A read is batched if it holds exactly one request and its client has no special state or
  *     partial input. All other reads run individually, between the batches.
  */
-import { assert } from '../../base/assert.ts';
-import { copyBytes } from '../../base/bytes.ts';
-import { RequestBatch } from '../../engine/request-batch.ts';
-import { shortReadBytesMax, type TakeShortRead } from '../../platform/network.ts';
-import { RequestParser } from '../../resp/request-parser.ts';
+import { assert } from '../../common/base/assert.ts';
+import { copyBytes } from '../../common/base/bytes.ts';
+import { shortReadBytesMax, type TakeShortRead } from '../../common/platform/network.ts';
+import { RequestParser } from '../../common/resp/request-parser.ts';
+import { RequestBatch } from '../../database/engine/request-batch.ts';
 import type { Runtime } from '../runtime.ts';
 import type { ClientConnection } from './connection.ts';
 

@@ -5,11 +5,11 @@
  * (2) An invalid packet is dropped. If its length or signature is invalid, the connection is
  *     closed.
  */
-import { joinBytes } from '../../base/bytes.ts';
-import { decodePacket, packetLength, prefixBytes } from '../../cluster/bus/codec.ts';
-import type { LightPacket, Packet } from '../../cluster/bus/packet.ts';
-import type { BusLink } from '../../cluster/node.ts';
-import type { Connecting, Connection, ConnectionHandler } from '../../platform/network.ts';
+import { joinBytes } from '../../common/base/bytes.ts';
+import type { Connecting, Connection, ConnectionHandler } from '../../common/platform/network.ts';
+import { decodePacket, packetLength, prefixBytes } from '../../topologies/cluster/bus/codec.ts';
+import type { LightPacket, Packet } from '../../topologies/cluster/bus/packet.ts';
+import type { BusLink } from '../../topologies/cluster/node.ts';
 
 export interface BusOwner {
   /** Runs `work` as an event of the server. */

@@ -6,17 +6,18 @@
  * (2) A peer is disconnected if the data waiting to be sent to it exceeds
  *     `cluster-link-sendbuf-limit`.
  */
+
+import { Failure } from '../../common/platform/failure.ts';
+import type { Address, Connection } from '../../common/platform/network.ts';
+import { EarlierWrites } from '../../database/engine/waiting/earlier-writes.ts';
 import {
   headerBytes,
   type LightPacket,
   type Packet,
   type PacketType,
-} from '../../cluster/bus/packet.ts';
-import { BusLink } from '../../cluster/node.ts';
-import { busPort } from '../../cluster/settings.ts';
-import { EarlierWrites } from '../../engine/waiting/earlier-writes.ts';
-import { Failure } from '../../platform/failure.ts';
-import type { Address, Connection } from '../../platform/network.ts';
+} from '../../topologies/cluster/bus/packet.ts';
+import { BusLink } from '../../topologies/cluster/node.ts';
+import { busPort } from '../../topologies/cluster/settings.ts';
 import { Listeners } from '../clients/listeners.ts';
 import type { Server } from '../server.ts';
 import { BusConnection, type BusOwner } from './bus-connection.ts';

@@ -1,8 +1,9 @@
 /** Finds out which of the nodes' addresses a client should be given. */
-import { addressBytes } from '../../cluster/host-address.ts';
-import type { ClientView, EndpointType } from '../../cluster/topology.ts';
-import { addressFor } from '../../cluster/views.ts';
-import type { Session } from '../../engine/session.ts';
+
+import type { Session } from '../../database/engine/session.ts';
+import { addressBytes } from '../../topologies/cluster/host-address.ts';
+import type { ClientView, EndpointType } from '../../topologies/cluster/topology.ts';
+import { addressFor } from '../../topologies/cluster/views.ts';
 import type { Server } from '../server.ts';
 
 export function clientViewOf({ clients, config }: Server, session: Session): ClientView {

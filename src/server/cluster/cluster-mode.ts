@@ -9,28 +9,28 @@
  *     have forgotten its commitments, such as votes.
  */
 
-import { trimEnds } from '../../base/ascii.ts';
-import type { Publication } from '../../cluster/bus/packet.ts';
-import { Cluster } from '../../cluster/cluster.ts';
-import type { ClusterService } from '../../cluster/commands.ts';
-import type { Effect } from '../../cluster/effect.ts';
-import type { FanOut } from '../../cluster/fan-out/fan-out.ts';
-import * as deferredFanOut from '../../cluster/fan-out/fan-out.ts';
-import { JournalFile } from '../../cluster/journal-file.ts';
-import { type BusLink, nodeFlags } from '../../cluster/node.ts';
-import { readNodes, writeNodes } from '../../cluster/nodes-file.ts';
-import { NodesStore } from '../../cluster/nodes-store.ts';
-import { Redirects } from '../../cluster/redirects.ts';
-import { ClusterSettings } from '../../cluster/settings.ts';
-import { releaseSlots, removeSlots } from '../../cluster/slot-migration/slot-data.ts';
+import { trimEnds } from '../../common/base/ascii.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import type { Session } from '../../database/engine/session.ts';
+import type { Publication } from '../../topologies/cluster/bus/packet.ts';
+import { Cluster } from '../../topologies/cluster/cluster.ts';
+import type { ClusterService } from '../../topologies/cluster/commands.ts';
+import type { Effect } from '../../topologies/cluster/effect.ts';
+import type { FanOut } from '../../topologies/cluster/fan-out/fan-out.ts';
+import * as deferredFanOut from '../../topologies/cluster/fan-out/fan-out.ts';
+import { JournalFile } from '../../topologies/cluster/journal-file.ts';
+import { type BusLink, nodeFlags } from '../../topologies/cluster/node.ts';
+import { readNodes, writeNodes } from '../../topologies/cluster/nodes-file.ts';
+import { NodesStore } from '../../topologies/cluster/nodes-store.ts';
+import { Redirects } from '../../topologies/cluster/redirects.ts';
+import { ClusterSettings } from '../../topologies/cluster/settings.ts';
+import { releaseSlots, removeSlots } from '../../topologies/cluster/slot-migration/slot-data.ts';
 import {
   compactRangesText,
   readSlotRanges,
   slotRangesText,
-} from '../../cluster/slot-migration/slot-ranges.ts';
-import type { ClientView } from '../../cluster/topology.ts';
-import type { Session } from '../../engine/session.ts';
-import { Failure } from '../../platform/failure.ts';
+} from '../../topologies/cluster/slot-migration/slot-ranges.ts';
+import type { ClientView } from '../../topologies/cluster/topology.ts';
 import type { Server } from '../server.ts';
 import { Bus } from './bus.ts';
 import { clientViewOf } from './client-view.ts';

@@ -3,8 +3,9 @@
  *
  * (1) The age of a replica's data is measured on the monotonic clock.
  */
-import type { DataState } from '../../cluster/effect.ts';
-import type { Database } from '../../keyspace/database.ts';
+
+import type { Database } from '../../storage/keyspace/database.ts';
+import type { DataState } from '../../topologies/cluster/effect.ts';
 import type { Server } from '../server.ts';
 
 export class ServerDataState implements DataState {

@@ -1,7 +1,8 @@
 /** DEBUG subcommands that inject faults into the cluster bus. */
-import { type PacketType, packetTypes } from '../../cluster/bus/packet.ts';
-import type { Handler } from '../../engine/command.ts';
-import { fail } from '../../engine/reply-error.ts';
+
+import type { Handler } from '../../database/engine/command.ts';
+import { fail } from '../../database/engine/reply-error.ts';
+import { type PacketType, packetTypes } from '../../topologies/cluster/bus/packet.ts';
 import type { Server } from '../server.ts';
 
 /**

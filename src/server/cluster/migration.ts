@@ -1,5 +1,5 @@
 /** Provides MIGRATE with what it needs from the server. */
-import { Migration } from '../../cluster/migrate.ts';
+import { Migration } from '../../topologies/cluster/migrate.ts';
 import type { Server } from '../server.ts';
 
 export function migrationOf(server: Server): Migration {

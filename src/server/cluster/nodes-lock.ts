@@ -5,8 +5,8 @@
  * the socket refuses connections, a killed process left it behind, and it does not count as a lock.
  * On Windows the lock is a named pipe, which disappears with its process.
  */
-import { Failure } from '../../platform/failure.ts';
-import type { Connection, ConnectionHandler } from '../../platform/network.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import type { Connection, ConnectionHandler } from '../../common/platform/network.ts';
 import type { Server } from '../server.ts';
 import type { ClusterMode } from './cluster-mode.ts';
 

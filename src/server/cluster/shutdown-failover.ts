@@ -1,6 +1,7 @@
 /** Starts the failover of a cluster primary that is shutting down. */
-import { chooseSuccessor } from '../../cluster/successor.ts';
-import { encodeRequest } from '../../resp/request-writer.ts';
+
+import { encodeRequest } from '../../common/resp/request-writer.ts';
+import { chooseSuccessor } from '../../topologies/cluster/successor.ts';
 import type { Server } from '../server.ts';
 
 /**

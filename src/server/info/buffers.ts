@@ -1,5 +1,5 @@
 /** Registers the buffers of a data server in its memory account, and reports their sizes. */
-import type { BufferMetrics } from '../../engine/stats/memory-stats.ts';
+import type { BufferMetrics } from '../../database/engine/stats/memory-stats.ts';
 import type { Server } from '../server.ts';
 
 export function registerBuffers(server: Server): void {

@@ -1,7 +1,7 @@
 /** The Clients section of INFO. */
-import type { Engine } from '../../engine/engine.ts';
-import type { InfoField, InfoSection } from '../../engine/info/info.ts';
-import type { PauseReason } from '../../engine/pause.ts';
+import type { Engine } from '../../database/engine/engine.ts';
+import type { InfoField, InfoSection } from '../../database/engine/info/info.ts';
+import type { PauseReason } from '../../database/engine/pause.ts';
 import type { Runtime } from '../runtime.ts';
 
 /** A client counts as active for this long after it has sent something, as in Redis. */

@@ -4,16 +4,16 @@
  *
  * (1) It has no values and no error messages, because both can contain passwords.
  */
-import { absolutePath } from '../../base/paths.ts';
-import { Users } from '../../engine/acl/users.ts';
-import type { Config } from '../../engine/config/config.ts';
-import { isLoadFailure, type LoadedLines } from '../../engine/config/config-file.ts';
-import type { InfoField, InfoSection } from '../../engine/info/info.ts';
-import { rdbVersions } from '../../persistence/rdb/types.ts';
-import { isModuleFile } from '../../platform/module-loader.ts';
-import { isSharedDirective } from '../../raft/settings/shared-directives.ts';
-import { loadModule } from '../../types/module.ts';
-import { registeredTypes } from '../../types/registry.ts';
+import { absolutePath } from '../../common/base/paths.ts';
+import { isModuleFile } from '../../common/platform/module-loader.ts';
+import { Users } from '../../database/engine/acl/users.ts';
+import type { Config } from '../../database/engine/config/config.ts';
+import { isLoadFailure, type LoadedLines } from '../../database/engine/config/config-file.ts';
+import type { InfoField, InfoSection } from '../../database/engine/info/info.ts';
+import { rdbVersions } from '../../database/persistence/rdb/types.ts';
+import { loadModule } from '../../database/types/module.ts';
+import { registeredTypes } from '../../database/types/registry.ts';
+import { isSharedDirective } from '../../topologies/raft/settings/shared-directives.ts';
 import { requiredVersion } from '../persistence/rdb-format.ts';
 import { SaveSpaceMeter } from '../persistence/save-space.ts';
 import type { Runtime } from '../runtime.ts';

@@ -9,8 +9,8 @@ import {
   type InfoSection,
   percent,
   ratio,
-} from '../../engine/info/info.ts';
-import type { BufferMetrics, MemoryMetrics } from '../../engine/stats/memory-stats.ts';
+} from '../../database/engine/info/info.ts';
+import type { BufferMetrics, MemoryMetrics } from '../../database/engine/stats/memory-stats.ts';
 import type { Server } from '../server.ts';
 import { bufferMetrics } from './buffers.ts';
 

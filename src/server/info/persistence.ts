@@ -4,9 +4,9 @@
  * the running snapshot.
  */
 
-import { type InfoField, type InfoSection, percent } from '../../engine/info/info.ts';
-import { backupInfoFields } from '../../services/backup/info.ts';
+import { type InfoField, type InfoSection, percent } from '../../database/engine/info/info.ts';
 import type { Server } from '../server.ts';
+import { backupInfoFields } from '../services/backup/info.ts';
 
 const neverSeconds = -1;
 

@@ -1,7 +1,7 @@
 /** The Server and CPU sections of INFO. */
-import type { Config } from '../../engine/config/config.ts';
-import type { InfoField, InfoSection } from '../../engine/info/info.ts';
-import { gitDirty, gitSha, starlingVersion } from '../../engine/version.ts';
+import type { Config } from '../../database/engine/config/config.ts';
+import type { InfoField, InfoSection } from '../../database/engine/info/info.ts';
+import { gitDirty, gitSha, starlingVersion } from '../../database/engine/version.ts';
 import type { Runtime } from '../runtime.ts';
 
 const daySeconds = 86_400;

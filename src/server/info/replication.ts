@@ -1,8 +1,8 @@
 /** The Replication section of INFO. */
-import type { InfoField, InfoSection } from '../../engine/info/info.ts';
-import { reasonNames } from '../../replication/journal.ts';
-import type { PrimaryLink } from '../../replication/replica/primary-link.ts';
-import { startupInfo } from '../../replication/restart/startup-report.ts';
+import type { InfoField, InfoSection } from '../../database/engine/info/info.ts';
+import { reasonNames } from '../../topologies/replication/journal.ts';
+import type { PrimaryLink } from '../../topologies/replication/replica/primary-link.ts';
+import { startupInfo } from '../../topologies/replication/restart/startup-report.ts';
 import type { Server } from '../server.ts';
 
 const secondMs = 1000;

@@ -1,7 +1,7 @@
 /** Fields of INFO that Redis 7.4 to 8.8 and Valkey added. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SimServer } from '../../sim/testing.ts';
+import { SimServer } from '../../platforms/sim/testing.ts';
 import { TestServer } from '../testing.ts';
 
 function made(directives: Record<string, string> = {}) {

@@ -1,11 +1,11 @@
 /** The list of all INFO sections, in output order. */
-import { commandSections, hotkeysSection } from '../../engine/info/command-sections.ts';
-import type { InfoSection } from '../../engine/info/info.ts';
-import { keysizesSection } from '../../engine/info/keysizes-section.ts';
-import { keyspaceSection } from '../../engine/info/keyspace-section.ts';
-import { modulesSection } from '../../engine/modules.ts';
-import * as deferredShardStatus from '../../shards/admin/status.ts';
-import { registeredTypes } from '../../types/registry.ts';
+import { commandSections, hotkeysSection } from '../../database/engine/info/command-sections.ts';
+import type { InfoSection } from '../../database/engine/info/info.ts';
+import { keysizesSection } from '../../database/engine/info/keysizes-section.ts';
+import { keyspaceSection } from '../../database/engine/info/keyspace-section.ts';
+import { modulesSection } from '../../database/engine/modules.ts';
+import { registeredTypes } from '../../database/types/registry.ts';
+import * as deferredShardStatus from '../../topologies/shards/admin/status.ts';
 import type { Server } from '../server.ts';
 import { clientsSection } from './clients.ts';
 import { configSection } from './config.ts';

@@ -1,6 +1,6 @@
 /** The Stats and Debug sections of INFO: counters and event loop metrics. */
-import { type InfoField, type InfoSection, ratio } from '../../engine/info/info.ts';
-import { reasonNames } from '../../replication/journal.ts';
+import { type InfoField, type InfoSection, ratio } from '../../database/engine/info/info.ts';
+import { reasonNames } from '../../topologies/replication/journal.ts';
 import type { Runtime } from '../runtime.ts';
 import type { Server } from '../server.ts';
 

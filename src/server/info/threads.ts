@@ -1,6 +1,7 @@
 /** The Threads section of INFO, as in Redis 8. */
-import type { InfoField, InfoSection } from '../../engine/info/info.ts';
-import type { NetworkThread } from '../../platform/network.ts';
+
+import type { NetworkThread } from '../../common/platform/network.ts';
+import type { InfoField, InfoSection } from '../../database/engine/info/info.ts';
 import type { Server } from '../server.ts';
 
 export function threadsSection(server: Server): InfoSection {

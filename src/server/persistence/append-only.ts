@@ -1,13 +1,14 @@
 /**
  * Connects the append-only file (AOF) and AOF rewriting to the server. Turns the AOF on and off.
  */
-import { AppendOnlyLog } from '../../persistence/aof/log.ts';
-import { LogRewrite, type RewriteHost } from '../../persistence/aof/rewrite.ts';
-import { type SwitchedLog, switchOff, switchOn } from '../../persistence/aof/switch.ts';
-import { writeFully } from '../../persistence/directory/publish.ts';
-import type { ByteSink } from '../../persistence/rdb/byte-sink.ts';
-import { RdbWriter } from '../../persistence/rdb/rdb-writer.ts';
-import { Failure } from '../../platform/failure.ts';
+
+import { Failure } from '../../common/platform/failure.ts';
+import { AppendOnlyLog } from '../../database/persistence/aof/log.ts';
+import { LogRewrite, type RewriteHost } from '../../database/persistence/aof/rewrite.ts';
+import { type SwitchedLog, switchOff, switchOn } from '../../database/persistence/aof/switch.ts';
+import { writeFully } from '../../database/persistence/directory/publish.ts';
+import type { ByteSink } from '../../database/persistence/rdb/byte-sink.ts';
+import { RdbWriter } from '../../database/persistence/rdb/rdb-writer.ts';
 import type { Server } from '../server.ts';
 import { SnapshotBases } from './bases.ts';
 import { rdbFormat } from './rdb-format.ts';

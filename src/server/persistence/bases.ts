@@ -1,9 +1,10 @@
 /** Writes AOF base files. A background job saves a snapshot of the data set to the file. */
-import type { BaseCommandsOptions } from '../../persistence/aof/base-commands.ts';
-import type { BaseForm, BaseWriter } from '../../persistence/aof/rewrite.ts';
-import type { RdbFilePlan } from '../../persistence/rdb-file.ts';
-import { lackOfMemory, rootsOf } from '../../persistence/snapshot-jobs.ts';
-import type { Failure } from '../../platform/failure.ts';
+
+import type { Failure } from '../../common/platform/failure.ts';
+import type { BaseCommandsOptions } from '../../database/persistence/aof/base-commands.ts';
+import type { BaseForm, BaseWriter } from '../../database/persistence/aof/rewrite.ts';
+import type { RdbFilePlan } from '../../database/persistence/rdb-file.ts';
+import { lackOfMemory, rootsOf } from '../../database/persistence/snapshot-jobs.ts';
 import type { Server } from '../server.ts';
 import { rdbFormat } from './rdb-format.ts';
 import { cancelled, writeSnapshot, writeSnapshotNow } from './snapshot-files.ts';

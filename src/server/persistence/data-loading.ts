@@ -9,11 +9,11 @@
  *     slices, and commands that need data get a LOADING error.
  */
 
-import { assert } from '../../base/assert.ts';
-import { loadOptions } from '../../persistence/load-options.ts';
-import { type ArrivingFile, RdbLoad } from '../../persistence/rdb-load.ts';
-import { loadInSlices } from '../../persistence/sliced-load.ts';
-import { type Done, Failure, failure } from '../../platform/failure.ts';
+import { assert } from '../../common/base/assert.ts';
+import { type Done, Failure, failure } from '../../common/platform/failure.ts';
+import { loadOptions } from '../../database/persistence/load-options.ts';
+import { type ArrivingFile, RdbLoad } from '../../database/persistence/rdb-load.ts';
+import { loadInSlices } from '../../database/persistence/sliced-load.ts';
 import type { Server } from '../server.ts';
 import { always, fatal, runSteps } from '../steps.ts';
 import { smallBytesMax } from './saving.ts';

@@ -1,10 +1,10 @@
 /** Data whose meaning depends on the version of the server or module that wrote it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1, latin1Bytes } from '../../base/bytes.ts';
-import { encodeAuxiliary } from '../../persistence/rdb/auxiliary-data.ts';
-import { encodeRequest } from '../../resp/request-writer.ts';
-import { putFile, SimServer } from '../../sim/testing.ts';
+import { latin1, latin1Bytes } from '../../common/base/bytes.ts';
+import { encodeRequest } from '../../common/resp/request-writer.ts';
+import { encodeAuxiliary } from '../../database/persistence/rdb/auxiliary-data.ts';
+import { putFile, SimServer } from '../../platforms/sim/testing.ts';
 
 const rdbFile = (body: string): string => `REDIS0011${body}\xff${'\0'.repeat(8)}`;
 

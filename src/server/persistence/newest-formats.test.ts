@@ -1,18 +1,18 @@
 /** The RDB formats of Redis 8.10, Redis 8.12 and Valkey 9.2, built from the documented layouts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../../base/bytes.ts';
-import { slowTest } from '../../base/slow-test.conformance.ts';
-import { bitmapCommands } from '../../commands/bitmap/bitmap.ts';
-import { databaseCommands, genericCommands } from '../../commands/generic/generic.ts';
-import { hashCommands } from '../../commands/hash/hash.ts';
-import { setCommands } from '../../commands/set/set.ts';
-import { stringCommands } from '../../commands/string/string.ts';
-import { transactionCommands } from '../../commands/transactions/transactions.ts';
-import { type TestEngine, testEngine } from '../../engine/testing.ts';
-import { dumpFamily } from '../../persistence/dump-commands.ts';
-import { loadOptions } from '../../persistence/load-options.ts';
-import { Loading } from '../../persistence/loading.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
+import { slowTest } from '../../common/base/slow-test.conformance.ts';
+import { bitmapCommands } from '../../database/commands/bitmap/bitmap.ts';
+import { databaseCommands, genericCommands } from '../../database/commands/generic/generic.ts';
+import { hashCommands } from '../../database/commands/hash/hash.ts';
+import { setCommands } from '../../database/commands/set/set.ts';
+import { stringCommands } from '../../database/commands/string/string.ts';
+import { transactionCommands } from '../../database/commands/transactions/transactions.ts';
+import { type TestEngine, testEngine } from '../../database/engine/testing.ts';
+import { dumpFamily } from '../../database/persistence/dump-commands.ts';
+import { loadOptions } from '../../database/persistence/load-options.ts';
+import { Loading } from '../../database/persistence/loading.ts';
 import {
   dumpPayload,
   fixed,
@@ -22,10 +22,16 @@ import {
   rdbFile,
   record,
   strings,
-} from '../../persistence/newest-formats.conformance.ts';
-import type { RdbReaderOptions } from '../../persistence/rdb/rdb-reader.ts';
-import { digestOf, feedAll, saved, testNowMs, testReader } from '../../persistence/rdb/testing.ts';
-import { rdbVersions } from '../../persistence/rdb/types.ts';
+} from '../../database/persistence/newest-formats.conformance.ts';
+import type { RdbReaderOptions } from '../../database/persistence/rdb/rdb-reader.ts';
+import {
+  digestOf,
+  feedAll,
+  saved,
+  testNowMs,
+  testReader,
+} from '../../database/persistence/rdb/testing.ts';
+import { rdbVersions } from '../../database/persistence/rdb/types.ts';
 
 function server(): TestEngine {
   const keyFamilies = [genericCommands, databaseCommands, transactionCommands, dumpFamily()];

@@ -11,13 +11,13 @@
  * (1) One copy is written at a time.
  */
 
-import { assert } from '../../base/assert.ts';
-import { stalledDiskSeconds } from '../../persistence/aof/disk-probe.ts';
-import { isEmpty, loadedFiles, type Manifest } from '../../persistence/aof/manifest.ts';
-import { type RdbFilePlan, temporaryPath } from '../../persistence/rdb-file.ts';
-import { rootsOf } from '../../persistence/snapshot-jobs.ts';
-import { type Done, Failure, failure } from '../../platform/failure.ts';
-import type { CopyPass, Successor } from '../../replication/host.ts';
+import { assert } from '../../common/base/assert.ts';
+import { type Done, Failure, failure } from '../../common/platform/failure.ts';
+import { stalledDiskSeconds } from '../../database/persistence/aof/disk-probe.ts';
+import { isEmpty, loadedFiles, type Manifest } from '../../database/persistence/aof/manifest.ts';
+import { type RdbFilePlan, temporaryPath } from '../../database/persistence/rdb-file.ts';
+import { rootsOf } from '../../database/persistence/snapshot-jobs.ts';
+import type { CopyPass, Successor } from '../../topologies/replication/host.ts';
 import type { Server } from '../server.ts';
 import { rdbFormat } from './rdb-format.ts';
 import { measureSnapshot, writeSnapshot, writeSnapshotNow } from './snapshot-files.ts';

@@ -1,11 +1,15 @@
 /** Derives the RDB writer's options from the configuration and the data. */
-import { redisVersion } from '../../engine/version.ts';
-import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { backLengthSetting } from '../../persistence/back-length.ts';
-import { encodeAuxiliary } from '../../persistence/rdb/auxiliary-data.ts';
-import type { RdbReceiver, RdbWriterOptions } from '../../persistence/rdb/rdb-writer.ts';
-import { type RdbVersion, rdbVersions, slotImportField } from '../../persistence/rdb/types.ts';
-import { typeCodecs } from '../../persistence/type-codecs.ts';
+import { redisVersion } from '../../database/engine/version.ts';
+import { backLengthSetting } from '../../database/persistence/back-length.ts';
+import { encodeAuxiliary } from '../../database/persistence/rdb/auxiliary-data.ts';
+import type { RdbReceiver, RdbWriterOptions } from '../../database/persistence/rdb/rdb-writer.ts';
+import {
+  type RdbVersion,
+  rdbVersions,
+  slotImportField,
+} from '../../database/persistence/rdb/types.ts';
+import { typeCodecs } from '../../database/persistence/type-codecs.ts';
+import type { Keyspace } from '../../storage/keyspace/keyspace.ts';
 import type { Server } from '../server.ts';
 
 /**

@@ -7,19 +7,19 @@
  * (2) Restored files have temporary names until they are complete, so that a restart repeats an
  *     interrupted restore. They are durable before clients are served.
  */
-import { assert } from '../../base/assert.ts';
-import { isEmpty, loadedFiles, type Manifest } from '../../persistence/aof/manifest.ts';
-import { restoreName } from '../../persistence/directory/names.ts';
-import { publishNow } from '../../persistence/directory/publish.ts';
-import { type Done, explained, Failure } from '../../platform/failure.ts';
-import { restoredLog } from '../../services/backup/restore.ts';
+import { assert } from '../../common/base/assert.ts';
+import { type Done, explained, Failure } from '../../common/platform/failure.ts';
+import { isEmpty, loadedFiles, type Manifest } from '../../database/persistence/aof/manifest.ts';
+import { restoreName } from '../../database/persistence/directory/names.ts';
+import { publishNow } from '../../database/persistence/directory/publish.ts';
+import type { Server } from '../server.ts';
+import { restoredLog } from '../services/backup/restore.ts';
 import {
   type FoundBackup,
   type PlannedRestore,
   refusalOf,
   reliesOnBackup,
-} from '../../services/backup/restore-on-start.ts';
-import type { Server } from '../server.ts';
+} from '../services/backup/restore-on-start.ts';
 import { fatal } from '../steps.ts';
 import { loadOwnFiles } from './data-loading.ts';
 

@@ -7,11 +7,12 @@
  *     space alone is not enough.
  * (3) An operator asks when the disk may hang, so the measurement runs in the background.
  */
-import type { SnapshotForm } from '../../engine/stats/snapshot-sizes.ts';
-import { markOf, raftDirectoryName } from '../../persistence/directory/names.ts';
-import { pathIn } from '../../persistence/rdb-file.ts';
-import type { Disk, FileStat } from '../../platform/disk.ts';
-import { type Done, Failure } from '../../platform/failure.ts';
+
+import type { Disk, FileStat } from '../../common/platform/disk.ts';
+import { type Done, Failure } from '../../common/platform/failure.ts';
+import type { SnapshotForm } from '../../database/engine/stats/snapshot-sizes.ts';
+import { markOf, raftDirectoryName } from '../../database/persistence/directory/names.ts';
+import { pathIn } from '../../database/persistence/rdb-file.ts';
 import type { Server } from '../server.ts';
 
 export interface SaveSpace {

@@ -14,20 +14,20 @@
  *     cancelled, so an older snapshot never replaces a newer one.
  */
 
-import { assert } from '../../base/assert.ts';
-import type { LogTopic } from '../../engine/engine.ts';
-import { type Move, publish, publishNow } from '../../persistence/directory/publish.ts';
-import { keyDelayUs } from '../../persistence/key-pace.ts';
-import type { RdbReceiver } from '../../persistence/rdb/rdb-writer.ts';
+import { assert } from '../../common/base/assert.ts';
+import { type Done, Failure } from '../../common/platform/failure.ts';
+import type { LogTopic } from '../../database/engine/engine.ts';
+import { type Move, publish, publishNow } from '../../database/persistence/directory/publish.ts';
+import { keyDelayUs } from '../../database/persistence/key-pace.ts';
+import type { RdbReceiver } from '../../database/persistence/rdb/rdb-writer.ts';
 import {
   abandonSave,
   pathIn,
   type RdbFilePlan,
   temporaryPath,
-} from '../../persistence/rdb-file.ts';
-import type { AofRelation } from '../../persistence/restart/data-files.ts';
-import { lackOfMemory, rootsOf } from '../../persistence/snapshot-jobs.ts';
-import { type Done, Failure } from '../../platform/failure.ts';
+} from '../../database/persistence/rdb-file.ts';
+import type { AofRelation } from '../../database/persistence/restart/data-files.ts';
+import { lackOfMemory, rootsOf } from '../../database/persistence/snapshot-jobs.ts';
 import type { Server } from '../server.ts';
 import { type FileUse, rdbFormat } from './rdb-format.ts';
 import { cancelled, writeSnapshot, writeSnapshotNow } from './snapshot-files.ts';

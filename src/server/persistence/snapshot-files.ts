@@ -5,13 +5,18 @@
  * A job's file is left only if it is complete and synced.
  */
 
-import type { RoomAnswer, Shortage } from '../../persistence/directory/file-sink.ts';
-import { isOutOfSpace } from '../../persistence/directory/publish.ts';
-import { formOf, RdbFile, type RdbFilePlan, temporaryPath } from '../../persistence/rdb-file.ts';
-import { type RoomRequest, saveJob, threadPlan } from '../../persistence/save-job.ts';
-import type { SnapshotPurpose } from '../../persistence/snapshot-jobs.ts';
-import { pieceMemory, pieceOf, streamJob } from '../../persistence/stream-job.ts';
-import { type Done, Failure, failure } from '../../platform/failure.ts';
+import { type Done, Failure, failure } from '../../common/platform/failure.ts';
+import type { RoomAnswer, Shortage } from '../../database/persistence/directory/file-sink.ts';
+import { isOutOfSpace } from '../../database/persistence/directory/publish.ts';
+import {
+  formOf,
+  RdbFile,
+  type RdbFilePlan,
+  temporaryPath,
+} from '../../database/persistence/rdb-file.ts';
+import { type RoomRequest, saveJob, threadPlan } from '../../database/persistence/save-job.ts';
+import type { SnapshotPurpose } from '../../database/persistence/snapshot-jobs.ts';
+import { pieceMemory, pieceOf, streamJob } from '../../database/persistence/stream-job.ts';
 import type { Server } from '../server.ts';
 
 /** A unit is one key or a part of a large value. */

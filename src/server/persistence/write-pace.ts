@@ -12,11 +12,11 @@
  * (4) Nothing waits on a replica. It cannot slow its primary's clients, so it would fall behind,
  *     and a failover would lose writes. If its memory runs out, it cancels the snapshot.
  */
-import { assert } from '../../base/assert.ts';
-import type { Session } from '../../engine/session.ts';
-import { CopyBudget, type Progress, type Reading } from '../../persistence/copy-budget.ts';
-import type { JobProgress } from '../../persistence/job-progress.ts';
-import { freeMemory } from '../../platform/free-memory.ts';
+import { assert } from '../../common/base/assert.ts';
+import { freeMemory } from '../../common/platform/free-memory.ts';
+import type { Session } from '../../database/engine/session.ts';
+import { CopyBudget, type Progress, type Reading } from '../../database/persistence/copy-budget.ts';
+import type { JobProgress } from '../../database/persistence/job-progress.ts';
 import type { Server } from '../server.ts';
 
 /** The periods of checks while writers wait, and while they might have to. */

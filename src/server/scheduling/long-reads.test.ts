@@ -1,7 +1,7 @@
 /** Long reads, interleaved with other events. test/matrix/long-reads.test.ts covers every write. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../base/prng.ts';
+import { Prng } from '../../common/base/prng.ts';
 import { type TestClient, TestServer } from '../testing.ts';
 import { ask, impatient, numbers, slicedReads, Twins, tinySlices } from './testing.ts';
 

@@ -1,5 +1,5 @@
 /** Compares a server whose slices have one element with a server that runs commands serially. */
-import { assert } from '../../base/assert.ts';
+import { assert } from '../../common/base/assert.ts';
 import { type TestClient, TestServer } from '../testing.ts';
 
 export const tinySlices = { 'scheduler-slice-elements': '1' };

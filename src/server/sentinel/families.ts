@@ -1,21 +1,21 @@
 /** A Sentinel's commands: its own, plus the general server commands that touch no data. */
-import { aclFamily } from '../../commands/acl/acl.ts';
-import { connectionCommands } from '../../commands/connection/connection.ts';
-import { pubsubCommands } from '../../commands/pubsub/pubsub.ts';
-import { commandFamily } from '../../commands/server/command.ts';
-import { infoFamily } from '../../commands/server/info.ts';
-import { shutdownFamily } from '../../commands/server/shutdown.ts';
-import type { CommandDefinition } from '../../engine/command.ts';
-import type { InfoSection } from '../../engine/info/info.ts';
-import { sentinelFamily } from '../../sentinel/commands.ts';
-import { journalFamily } from '../../services/journal/commands.ts';
-import { eventsOf } from '../../services/journal/events.ts';
-import { sentinelJournal } from '../../services/journal/journals.ts';
+import { aclFamily } from '../../database/commands/acl/acl.ts';
+import { connectionCommands } from '../../database/commands/connection/connection.ts';
+import { pubsubCommands } from '../../database/commands/pubsub/pubsub.ts';
+import { commandFamily } from '../../database/commands/server/command.ts';
+import { infoFamily } from '../../database/commands/server/info.ts';
+import { shutdownFamily } from '../../database/commands/server/shutdown.ts';
+import type { CommandDefinition } from '../../database/engine/command.ts';
+import type { InfoSection } from '../../database/engine/info/info.ts';
+import { sentinelFamily } from '../../topologies/sentinel/commands.ts';
 import { ServerAcl } from '../acl-file.ts';
 import * as deferredDocs from '../command-docs.ts';
 import { clientsSection } from '../info/clients.ts';
 import { cpuSection, serverSection } from '../info/process.ts';
 import { statsSection } from '../info/stats.ts';
+import { journalFamily } from '../services/journal/commands.ts';
+import { eventsOf } from '../services/journal/events.ts';
+import { sentinelJournal } from '../services/journal/journals.ts';
 import { sentinelSection } from './info-section.ts';
 import type { SentinelNode } from './node.ts';
 

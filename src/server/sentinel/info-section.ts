@@ -1,5 +1,5 @@
 /** The Sentinel section of INFO: the Sentinel's state and its monitored primaries. */
-import type { InfoField, InfoSection } from '../../engine/info/info.ts';
+import type { InfoField, InfoSection } from '../../database/engine/info/info.ts';
 import type { SentinelNode } from './node.ts';
 
 export function sentinelSection(node: SentinelNode): InfoSection {

@@ -6,9 +6,9 @@
  *     socket at once would reset the connection, and the server could discard them. The link
  *     therefore drains first. The state machine hears nothing more from it.
  */
-import { Link } from '../../link/link.ts';
-import type { Effect } from '../../sentinel/effects.ts';
-import type { Channel, Contact } from '../../sentinel/watched.ts';
+import { Link } from '../../common/link/link.ts';
+import type { Effect } from '../../topologies/sentinel/effects.ts';
+import type { Channel, Contact } from '../../topologies/sentinel/watched.ts';
 import type { SentinelNode } from './node.ts';
 
 type Open = Extract<Effect, { do: 'open' }>;

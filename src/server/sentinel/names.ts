@@ -2,9 +2,9 @@
  * The addresses of names, for the Sentinel state machine, which cannot wait. `resolve` returns the
  * last known address, even of a name that no longer exists, and starts a refresh in the background.
  */
-import type { Done } from '../../platform/failure.ts';
-import { Failure } from '../../platform/failure.ts';
-import type { Platform } from '../../platform/platform.ts';
+import type { Done } from '../../common/platform/failure.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import type { Platform } from '../../common/platform/platform.ts';
 
 const freshMs = 1000;
 /** Bounds the cache, because other servers can announce arbitrary names. */

@@ -1,18 +1,18 @@
 /**
  * A Sentinel process: the server runtime without a data set. It feeds inputs to the state machine
- * in `src/sentinel/`. The machine returns effects, which are descriptions of actions such as
- * sending a command or running a script, and this class performs them.
+ * in `src/topologies/sentinel/`. The machine returns effects, which are descriptions of actions
+ * such as sending a command or running a script, and this class performs them.
  *
  *   timer, reply, message, command ──▶ machine ──▶ state saved to disk ──▶ effects
  */
-import { latin1Bytes } from '../../base/bytes.ts';
-import type { Session } from '../../engine/session.ts';
-import { Failure } from '../../platform/failure.ts';
-import type { ProgramEnd, RunningProgram, SignalName } from '../../platform/host.ts';
-import type { Effect } from '../../sentinel/effects.ts';
-import type { SentinelMachine } from '../../sentinel/machine.ts';
-import type { ScriptEnd } from '../../sentinel/scripts.ts';
-import type { Sentinel } from '../../sentinel/sentinel.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import type { ProgramEnd, RunningProgram, SignalName } from '../../common/platform/host.ts';
+import type { Session } from '../../database/engine/session.ts';
+import type { Effect } from '../../topologies/sentinel/effects.ts';
+import type { SentinelMachine } from '../../topologies/sentinel/machine.ts';
+import type { ScriptEnd } from '../../topologies/sentinel/scripts.ts';
+import type { Sentinel } from '../../topologies/sentinel/sentinel.ts';
 import { ownPort } from '../clients/tls.ts';
 import { onOtherSignals } from '../other-signals.ts';
 import { type Peers, Runtime, type RuntimeOptions } from '../runtime.ts';

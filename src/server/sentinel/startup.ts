@@ -1,25 +1,25 @@
 /**
  * Starts a Sentinel. It needs a writable configuration file that lists the primaries to monitor.
  */
-import { asciiLower } from '../../base/ascii.ts';
-import type { CommandDefinition } from '../../engine/command.ts';
+import { asciiLower } from '../../common/base/ascii.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import type { CommandDefinition } from '../../database/engine/command.ts';
 import {
   joinFailures,
   type LoadedLines,
   type LoadFailure,
   type SentinelLine,
-} from '../../engine/config/config-file.ts';
-import { shownLine } from '../../engine/config/shown-line.ts';
-import { redisVersion } from '../../engine/version.ts';
-import { Failure } from '../../platform/failure.ts';
-import { readingOrder, readLine } from '../../sentinel/config-lines.ts';
-import { sentinelSubject } from '../../services/console/sentinel-subject.ts';
-import { addSentinelMetrics } from '../../services/http/sentinel-metrics.ts';
+} from '../../database/engine/config/config-file.ts';
+import { shownLine } from '../../database/engine/config/shown-line.ts';
+import { redisVersion } from '../../database/engine/version.ts';
+import { readingOrder, readLine } from '../../topologies/sentinel/config-lines.ts';
 import { adminFamilies, families } from '../families.ts';
 import { setTitle } from '../hooks.ts';
 import type { NodeView } from '../http.ts';
 import { Launch, type LaunchOptions } from '../launch.ts';
 import type { RuntimeOptions } from '../runtime.ts';
+import { sentinelSubject } from '../services/console/sentinel-subject.ts';
+import { addSentinelMetrics } from '../services/http/sentinel-metrics.ts';
 import { always, type Step } from '../steps.ts';
 import { sectionsOf, sentinelFamilies } from './families.ts';
 import { SentinelNode } from './node.ts';

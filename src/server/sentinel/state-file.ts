@@ -2,9 +2,10 @@
  * Saves a Sentinel's state in its configuration file. The file is replaced atomically, so a crash
  * leaves either the old or the new version.
  */
-import { rewriteConfig, userLines } from '../../engine/config/rewrite.ts';
-import { Failure } from '../../platform/failure.ts';
-import { linesOf, lineText, ownedLines } from '../../sentinel/config-lines.ts';
+
+import { Failure } from '../../common/platform/failure.ts';
+import { rewriteConfig, userLines } from '../../database/engine/config/rewrite.ts';
+import { linesOf, lineText, ownedLines } from '../../topologies/sentinel/config-lines.ts';
 import { oldConfiguration } from '../startup-config.ts';
 import type { SentinelNode } from './node.ts';
 

@@ -2,8 +2,8 @@
  * Creates the Sentinel state machine and its clock. The clock starts at the wall-clock time and
  * then advances monotonically.
  */
-import type { Platform } from '../../platform/platform.ts';
-import { type Moment, Sentinel } from '../../sentinel/sentinel.ts';
+import type { Platform } from '../../common/platform/platform.ts';
+import { type Moment, Sentinel } from '../../topologies/sentinel/sentinel.ts';
 import { Names } from './names.ts';
 
 export interface Watch {

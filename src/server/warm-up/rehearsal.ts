@@ -6,12 +6,18 @@
  *     connection would be discarded.
  * (2) The loopback port is open only until they have connected. No other connection gets a session.
  */
-import { Config } from '../../engine/config/config.ts';
-import { Registry } from '../../engine/registry/registry.ts';
-import { Failure } from '../../platform/failure.ts';
-import type { Address, Connection, ConnectionHandler, Listening } from '../../platform/network.ts';
-import type { Platform } from '../../platform/platform.ts';
-import { encodeRequests } from '../../resp/request-writer.ts';
+
+import { Failure } from '../../common/platform/failure.ts';
+import type {
+  Address,
+  Connection,
+  ConnectionHandler,
+  Listening,
+} from '../../common/platform/network.ts';
+import type { Platform } from '../../common/platform/platform.ts';
+import { encodeRequests } from '../../common/resp/request-writer.ts';
+import { Config } from '../../database/engine/config/config.ts';
+import { Registry } from '../../database/engine/registry/registry.ts';
 import { adminFamilies, families } from '../families.ts';
 import { LogLines } from '../log-lines.ts';
 import { Server } from '../server.ts';

@@ -1,8 +1,8 @@
 /** The requests of a rehearsal: what caches, session stores and job queues commonly send. */
-import { latin1Bytes } from '../../base/bytes.ts';
-import { Prng } from '../../base/prng.ts';
-import { sha1OfText } from '../../base/sha1.ts';
-import { encodeRequests, type RequestWord } from '../../resp/request-writer.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
+import { Prng } from '../../common/base/prng.ts';
+import { sha1OfText } from '../../common/base/sha1.ts';
+import { encodeRequests, type RequestWord } from '../../common/resp/request-writer.ts';
 import { typicalScripts } from './typical-scripts.ts';
 
 /** One line for each client. */

@@ -8,8 +8,8 @@
  *     number of times, and not at all for lack of resources.
  */
 
-import { systemMemory } from '../../base/system-memory.ts';
-import { freeMemory } from '../../platform/free-memory.ts';
+import { systemMemory } from '../../common/base/system-memory.ts';
+import { freeMemory } from '../../common/platform/free-memory.ts';
 import { clientsMax } from '../open-files.ts';
 import type { Server } from '../server.ts';
 import type { Rehearsal } from './rehearsal.ts';

@@ -10,14 +10,17 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { latin1Bytes } from '../../base/bytes.ts';
-import { rangesOfSlots, slotRangesText } from '../../cluster/slot-migration/slot-ranges.ts';
-import { Failure } from '../../platform/failure.ts';
-import { listSome } from '../../services/backup/listing.ts';
-import { slotsName, stamp } from '../../services/backup/names.ts';
-import { nameLine } from '../../services/backup/segment.ts';
-import { accessOf, openStore } from '../../services/backup/stores.ts';
-import { noStream } from '../../services/backup/target.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import { listSome } from '../../server/services/backup/listing.ts';
+import { slotsName, stamp } from '../../server/services/backup/names.ts';
+import { nameLine } from '../../server/services/backup/segment.ts';
+import { accessOf, openStore } from '../../server/services/backup/stores.ts';
+import { noStream } from '../../server/services/backup/target.ts';
+import {
+  rangesOfSlots,
+  slotRangesText,
+} from '../../topologies/cluster/slot-migration/slot-ranges.ts';
 import { addressText } from '../client/address.ts';
 import type { Deployment, Primary } from '../client/deployment.ts';
 import { textsOf } from '../client/node-client.ts';

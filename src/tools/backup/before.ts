@@ -5,8 +5,8 @@
  * (1) The log does not show which command a client sent. The user is warned whenever the match may
  *     stand for another command, or a later change may stand for the named one.
  */
-import { asciiLower } from '../../base/ascii.ts';
-import { Failure } from '../../platform/failure.ts';
+import { asciiLower } from '../../common/base/ascii.ts';
+import { Failure } from '../../common/platform/failure.ts';
 import {
   type Change,
   changeId,
@@ -15,14 +15,14 @@ import {
   findChanges,
   isChangeId,
   type Matcher,
-} from '../../services/backup/change-search.ts';
+} from '../../server/services/backup/change-search.ts';
 import {
   type BackupSource,
   isRaftShard,
   logEndText,
   pointText,
   secondText,
-} from '../../services/backup/source.ts';
+} from '../../server/services/backup/source.ts';
 import { required } from '../client/refusal.ts';
 import type { Context } from './context.ts';
 import { KeySelection } from './key-selection.ts';

@@ -1,7 +1,7 @@
 /** `starling-backup changes`: the most recent changes, with IDs that `restore --before` accepts. */
-import { type Change, changeId, findChanges } from '../../services/backup/change-search.ts';
-import { brokenChains, describeChain } from '../../services/backup/gaps.ts';
-import { logEndText, secondText } from '../../services/backup/source.ts';
+import { type Change, changeId, findChanges } from '../../server/services/backup/change-search.ts';
+import { brokenChains, describeChain } from '../../server/services/backup/gaps.ts';
+import { logEndText, secondText } from '../../server/services/backup/source.ts';
 import { required } from '../client/refusal.ts';
 import type { Context } from './context.ts';
 import { changeMatcher } from './matchers.ts';

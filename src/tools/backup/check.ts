@@ -1,15 +1,15 @@
 /** `starling-backup check`: reads every file that a restore could use, and looks for gaps. */
-import { Failure } from '../../platform/failure.ts';
-import { spansOf } from '../../services/backup/catalog.ts';
-import { manyClustersCode, planCluster } from '../../services/backup/cluster/shard-plan.ts';
-import { brokenChains, describeChain } from '../../services/backup/gaps.ts';
-import { decodeSettings } from '../../services/backup/group-files.ts';
-import type { ChangesFile, SnapshotFile } from '../../services/backup/names.ts';
-import { Restore } from '../../services/backup/restore.ts';
-import { ChangesScan } from '../../services/backup/segment.ts';
-import type { BackupSource } from '../../services/backup/source.ts';
-import { readFiles } from '../../services/backup/transfer/read-ahead.ts';
-import { readWholeFile } from '../../services/backup/whole-file.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import { spansOf } from '../../server/services/backup/catalog.ts';
+import { manyClustersCode, planCluster } from '../../server/services/backup/cluster/shard-plan.ts';
+import { brokenChains, describeChain } from '../../server/services/backup/gaps.ts';
+import { decodeSettings } from '../../server/services/backup/group-files.ts';
+import type { ChangesFile, SnapshotFile } from '../../server/services/backup/names.ts';
+import { Restore } from '../../server/services/backup/restore.ts';
+import { ChangesScan } from '../../server/services/backup/segment.ts';
+import type { BackupSource } from '../../server/services/backup/source.ts';
+import { readFiles } from '../../server/services/backup/transfer/read-ahead.ts';
+import { readWholeFile } from '../../server/services/backup/whole-file.ts';
 import { type Context, openSources, withScratch } from './context.ts';
 import { outcome } from './outcome.ts';
 import { rdbProblem } from './rdb-files.ts';

@@ -3,12 +3,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { byteText } from '../../base/byte-text.ts';
-import { Failure } from '../../platform/failure.ts';
-import type { Platform } from '../../platform/platform.ts';
+import { byteText } from '../../common/base/byte-text.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import type { Platform } from '../../common/platform/platform.ts';
 import type { Server } from '../../server/server.ts';
-import { type BackupSource, findSources } from '../../services/backup/source.ts';
-import { identitiesIn } from '../../services/backup/stores.ts';
+import { type BackupSource, findSources } from '../../server/services/backup/source.ts';
+import { identitiesIn } from '../../server/services/backup/stores.ts';
 import { exactVariable } from '../cli/exact-words.ts';
 import { Deployment } from '../client/deployment.ts';
 import { parseEndpoint } from '../client/endpoint.ts';

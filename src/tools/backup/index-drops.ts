@@ -9,10 +9,11 @@
  * (2) Earlier releases wrote no annotations. For their backups, a long burst of deletions directly
  *     before the drop counts as part of it.
  */
-import { type Change, changeAt, type Matcher } from '../../services/backup/change-search.ts';
-import type { ChangesFile } from '../../services/backup/names.ts';
-import type { LoggedCommand } from '../../services/backup/segment.ts';
-import { readPurgeAnnotation } from '../../types/search/catalog/purge-annotation.ts';
+
+import { readPurgeAnnotation } from '../../database/types/search/catalog/purge-annotation.ts';
+import { type Change, changeAt, type Matcher } from '../../server/services/backup/change-search.ts';
+import type { ChangesFile } from '../../server/services/backup/names.ts';
+import type { LoggedCommand } from '../../server/services/backup/segment.ts';
 import { dropsIndex } from './replicated-forms.ts';
 
 /** A purge that logs nothing for this long was aborted, for example by a failover. */

@@ -4,7 +4,7 @@
  * (1) No live key is deleted, and none is overwritten without `--replace`.
  * (2) The exit code is 0 only if the live server ends up with every key that was to be restored.
  */
-import { isUnicode } from '../../base/byte-text.ts';
+import { isUnicode } from '../../common/base/byte-text.ts';
 import { refusal } from '../client/refusal.ts';
 import type { Context } from './context.ts';
 import { KeySelection, slotOf } from './key-selection.ts';

@@ -1,7 +1,7 @@
 /** The keys that `--only` and `--match` select. Key strings hold one character per byte. */
-import { latin1Bytes } from '../../base/bytes.ts';
-import { keySlot } from '../../base/crc16.ts';
-import { globMatch } from '../../base/glob.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
+import { keySlot } from '../../common/base/crc16.ts';
+import { globMatch } from '../../common/base/glob.ts';
 import type { Options } from './options.ts';
 
 type KeyOptions = Pick<Options, 'keys' | 'patterns'>;

@@ -1,7 +1,7 @@
 /** `starling-backup list`: the snapshots, and the periods that can be restored. */
-import { lastSecond, type Span, spansOf } from '../../services/backup/catalog.ts';
-import { brokenChains, describeChain } from '../../services/backup/gaps.ts';
-import { type BackupSource, isRaftShard, secondText } from '../../services/backup/source.ts';
+import { lastSecond, type Span, spansOf } from '../../server/services/backup/catalog.ts';
+import { brokenChains, describeChain } from '../../server/services/backup/gaps.ts';
+import { type BackupSource, isRaftShard, secondText } from '../../server/services/backup/source.ts';
 import { type Context, openSources } from './context.ts';
 import { type Report, sizeText, totalSize } from './report.ts';
 import { isShard } from './shards.ts';

@@ -6,11 +6,11 @@
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { slotCount } from '../../base/crc16.ts';
-import { backLengthOf } from '../../persistence/back-length.ts';
-import { type RdbVersion, rdbVersions } from '../../persistence/rdb/types.ts';
-import type { Reply } from '../../resp/reply.ts';
-import type { BackLengthForm } from '../../structures/listpack-boundary.ts';
+import { slotCount } from '../../common/base/crc16.ts';
+import type { Reply } from '../../common/resp/reply.ts';
+import { backLengthOf } from '../../database/persistence/back-length.ts';
+import { type RdbVersion, rdbVersions } from '../../database/persistence/rdb/types.ts';
+import type { BackLengthForm } from '../../storage/structures/listpack-boundary.ts';
 import { replyText } from '../cli/format.ts';
 import { addressText } from '../client/address.ts';
 import type { Primary } from '../client/deployment.ts';

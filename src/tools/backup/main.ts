@@ -3,9 +3,9 @@
  * line.
  */
 
-import { Failure } from '../../platform/failure.ts';
-import type { Platform } from '../../platform/platform.ts';
-import { targetSecond } from '../../services/backup/target-time.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import type { Platform } from '../../common/platform/platform.ts';
+import { targetSecond } from '../../server/services/backup/target-time.ts';
 import { Exit, printError } from '../cli/output.ts';
 import { answersQuestion } from '../cli/usage.ts';
 import { UsageError } from '../cli/usage-error.ts';

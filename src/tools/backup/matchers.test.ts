@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { joinBytes } from '../../base/bytes.ts';
-import { encodeRequest } from '../../resp/request-writer.ts';
-import type { Matcher } from '../../services/backup/change-search.ts';
-import { type ChangesFile, changesName, parseName } from '../../services/backup/names.ts';
-import { ChangesScan } from '../../services/backup/segment.ts';
+import { joinBytes } from '../../common/base/bytes.ts';
+import { encodeRequest } from '../../common/resp/request-writer.ts';
+import type { Matcher } from '../../server/services/backup/change-search.ts';
+import { type ChangesFile, changesName, parseName } from '../../server/services/backup/names.ts';
+import { ChangesScan } from '../../server/services/backup/segment.ts';
 import { changeMatcher, commandMatchers } from './matchers.ts';
 
 const file = parseName(changesName({ atMs: 0, stream: 'aaaa0001', number: 1 }), 0) as ChangesFile;

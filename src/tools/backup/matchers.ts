@@ -5,13 +5,13 @@
  * (1) Keys are located with the command table, so that a value or field that equals a selected
  *     key's name does not match. For an unknown command, any argument can be a key.
  */
-import { asciiLower } from '../../base/ascii.ts';
-import { findKeys, KeyPositions, keyFlags } from '../../engine/registry/key-specs.ts';
-import { Registry } from '../../engine/registry/registry.ts';
-import { dumpFamily } from '../../persistence/dump-commands.ts';
+import { asciiLower } from '../../common/base/ascii.ts';
+import { findKeys, KeyPositions, keyFlags } from '../../database/engine/registry/key-specs.ts';
+import { Registry } from '../../database/engine/registry/registry.ts';
+import { dumpFamily } from '../../database/persistence/dump-commands.ts';
 import { families } from '../../server/families.ts';
-import { changeAt, isFraming, type Matcher } from '../../services/backup/change-search.ts';
-import type { LoggedCommand } from '../../services/backup/segment.ts';
+import { changeAt, isFraming, type Matcher } from '../../server/services/backup/change-search.ts';
+import type { LoggedCommand } from '../../server/services/backup/segment.ts';
 import { refusal } from '../client/refusal.ts';
 import { indexDropMatcher } from './index-drops.ts';
 import { KeySelection } from './key-selection.ts';

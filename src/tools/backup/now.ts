@@ -4,10 +4,10 @@
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
-import { Failure } from '../../platform/failure.ts';
-import { Info } from '../../replies/info.ts';
-import { secondText } from '../../services/backup/source.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import { Info } from '../../common/replies/info.ts';
+import { parseMemberAddress } from '../../database/engine/config/directives/raft.ts';
+import { secondText } from '../../server/services/backup/source.ts';
 import { addressText, type NodeAddress } from '../client/address.ts';
 import type { Deployment } from '../client/deployment.ts';
 import { infoOf } from '../client/node-client.ts';

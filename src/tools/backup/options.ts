@@ -1,6 +1,6 @@
 /** Parses the command line of `starling-backup`. All values hold one character per byte. */
-import { splitOption } from '../../engine/config/split-args.ts';
-import { isChangeId } from '../../services/backup/change-search.ts';
+import { splitOption } from '../../database/engine/config/split-args.ts';
+import { isChangeId } from '../../server/services/backup/change-search.ts';
 import { refusal } from '../client/refusal.ts';
 import { checkedTlsRows, defaultTlsOptions, type TlsOptions } from '../client/tls-options.ts';
 import { optionHint } from '../option-hint.ts';

@@ -3,10 +3,10 @@
  * them, into a live server. The export of a cluster has one file per shard.
  */
 import { constants, copyFileSync } from 'node:fs';
-import { byteText, unicodeText } from '../../base/byte-text.ts';
-import { formatManifest, manifestName } from '../../persistence/aof/manifest.ts';
-import { Failure } from '../../platform/failure.ts';
-import { restoredLog } from '../../services/backup/restore.ts';
+import { byteText, unicodeText } from '../../common/base/byte-text.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import { formatManifest, manifestName } from '../../database/persistence/aof/manifest.ts';
+import { restoredLog } from '../../server/services/backup/restore.ts';
 import { RdbCheck } from '../check-rdb/check.ts';
 import { refusal, required } from '../client/refusal.ts';
 import { Input } from '../file-input.ts';

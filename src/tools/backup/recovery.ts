@@ -6,14 +6,18 @@
  *     `--allow-gaps`, or the server appears to have been idle since its last upload. In both cases
  *     the user is warned.
  */
-import { Failure } from '../../platform/failure.ts';
-import { type RestorePlan, recoveryPointMs } from '../../services/backup/catalog.ts';
-import { type Change, type FoundChange, isChangeId } from '../../services/backup/change-search.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import { type RestorePlan, recoveryPointMs } from '../../server/services/backup/catalog.ts';
+import {
+  type Change,
+  type FoundChange,
+  isChangeId,
+} from '../../server/services/backup/change-search.ts';
 import {
   type ClusterRestore,
   type ClusterTarget,
   planCluster as fitShards,
-} from '../../services/backup/cluster/shard-plan.ts';
+} from '../../server/services/backup/cluster/shard-plan.ts';
 import {
   type BackupSource,
   gapAfter,
@@ -24,7 +28,7 @@ import {
   pointText,
   secondText,
   severalBackups,
-} from '../../services/backup/source.ts';
+} from '../../server/services/backup/source.ts';
 import { refusal, required } from '../client/refusal.ts';
 import { findBefore, notFound } from './before.ts';
 import type { Context } from './context.ts';

@@ -3,10 +3,10 @@
  * standard error, and so does the progress: as one line on a terminal, and otherwise as a new line
  * from time to time.
  */
-import { unicodeText } from '../../base/byte-text.ts';
-import { latin1Bytes } from '../../base/bytes.ts';
-import type { BackupSource } from '../../services/backup/source.ts';
-import { withProgress } from '../../services/backup/transfer/progress.ts';
+import { unicodeText } from '../../common/base/byte-text.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
+import type { BackupSource } from '../../server/services/backup/source.ts';
+import { withProgress } from '../../server/services/backup/transfer/progress.ts';
 import { formatStandard } from '../cli/format.ts';
 import { print, printError } from '../cli/output.ts';
 

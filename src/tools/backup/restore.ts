@@ -1,12 +1,12 @@
 /** `starling-backup restore`: to a directory, or into a running server or cluster. */
 
 import { rmSync } from 'node:fs';
-import { unicodeText } from '../../base/byte-text.ts';
-import { Failure } from '../../platform/failure.ts';
-import { changeId } from '../../services/backup/change-search.ts';
-import { collapseWarning } from '../../services/backup/collapse.ts';
-import { Restore } from '../../services/backup/restore.ts';
-import { pointText } from '../../services/backup/source.ts';
+import { unicodeText } from '../../common/base/byte-text.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import { changeId } from '../../server/services/backup/change-search.ts';
+import { collapseWarning } from '../../server/services/backup/collapse.ts';
+import { Restore } from '../../server/services/backup/restore.ts';
+import { pointText } from '../../server/services/backup/source.ts';
 import { refusal, required } from '../client/refusal.ts';
 import { type Context, withScratch } from './context.ts';
 import { type CopiedPart, KeyCopy } from './key-copy.ts';

@@ -9,9 +9,9 @@
 
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { unicodeText } from '../../base/byte-text.ts';
-import { absolutePath } from '../../base/paths.ts';
-import { Failure } from '../../platform/failure.ts';
+import { unicodeText } from '../../common/base/byte-text.ts';
+import { absolutePath } from '../../common/base/paths.ts';
+import { Failure } from '../../common/platform/failure.ts';
 import { replyText } from '../cli/format.ts';
 import { print } from '../cli/output.ts';
 import { addressText } from '../client/address.ts';

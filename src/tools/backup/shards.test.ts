@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../../base/bytes.ts';
-import { slotCount } from '../../base/crc16.ts';
-import { Failure } from '../../platform/failure.ts';
-import { backupFiles } from '../../services/backup/catalog.ts';
-import { slotsName } from '../../services/backup/names.ts';
-import type { BackupSource } from '../../services/backup/source.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
+import { slotCount } from '../../common/base/crc16.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import { backupFiles } from '../../server/services/backup/catalog.ts';
+import { slotsName } from '../../server/services/backup/names.ts';
+import type { BackupSource } from '../../server/services/backup/source.ts';
 import { type Claim, isUnusedShard, planShards, type Shard } from './shards.ts';
 
 const half = slotCount / 2;

@@ -11,20 +11,20 @@
  *     down cleanly, the restore therefore includes its last writes.
  */
 
-import { latin1 } from '../../base/bytes.ts';
-import { slotCount } from '../../base/crc16.ts';
+import { latin1 } from '../../common/base/bytes.ts';
+import { slotCount } from '../../common/base/crc16.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import { damagedFile, misplacedFile } from '../../server/services/backup/file-faults.ts';
+import type { SlotsFile } from '../../server/services/backup/names.ts';
+import { nameLine } from '../../server/services/backup/segment.ts';
+import { type BackupSource, secondText } from '../../server/services/backup/source.ts';
+import { readWholeFile } from '../../server/services/backup/whole-file.ts';
 import {
   rangesOfSlots,
   readSlotRanges,
   slotRangesText,
   slotsOfRanges,
-} from '../../cluster/slot-migration/slot-ranges.ts';
-import { Failure } from '../../platform/failure.ts';
-import { damagedFile, misplacedFile } from '../../services/backup/file-faults.ts';
-import type { SlotsFile } from '../../services/backup/names.ts';
-import { nameLine } from '../../services/backup/segment.ts';
-import { type BackupSource, secondText } from '../../services/backup/source.ts';
-import { readWholeFile } from '../../services/backup/whole-file.ts';
+} from '../../topologies/cluster/slot-migration/slot-ranges.ts';
 import { required } from '../client/refusal.ts';
 import { outcome } from './outcome.ts';
 

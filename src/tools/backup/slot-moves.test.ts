@@ -1,12 +1,12 @@
 /** Where `--before` stops in the backup of a cluster in which a slot moves from `a` to `b`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../../base/bytes.ts';
-import { encodeRequest } from '../../resp/request-writer.ts';
-import { backupFiles } from '../../services/backup/catalog.ts';
-import { changesName, slotsName, snapshotName } from '../../services/backup/names.ts';
-import { encodeChanges } from '../../services/backup/segment.ts';
-import type { BackupSource } from '../../services/backup/source.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
+import { encodeRequest } from '../../common/resp/request-writer.ts';
+import { backupFiles } from '../../server/services/backup/catalog.ts';
+import { changesName, slotsName, snapshotName } from '../../server/services/backup/names.ts';
+import { encodeChanges } from '../../server/services/backup/segment.ts';
+import type { BackupSource } from '../../server/services/backup/source.ts';
 import type { Context } from './context.ts';
 import { parseOptions } from './options.ts';
 import { searchAll } from './recovery.ts';

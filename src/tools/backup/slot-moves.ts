@@ -6,21 +6,25 @@
  * (2) In other clusters only the times show it. An atomic migration deletes the keys after the
  *     shard has lost their slot. MIGRATE deletes them earlier, when the target logs a RESTORE.
  */
-import { keySlot } from '../../base/crc16.ts';
-import { Failure } from '../../platform/failure.ts';
-import { parseJson } from '../../raft/json-checks.ts';
-import { type RestorePlan, recoveryPointMs } from '../../services/backup/catalog.ts';
-import { skewMsMax } from '../../services/backup/change-buffer.ts';
+import { keySlot } from '../../common/base/crc16.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import { type RestorePlan, recoveryPointMs } from '../../server/services/backup/catalog.ts';
+import { skewMsMax } from '../../server/services/backup/change-buffer.ts';
 import {
   type ChangeSearch,
   findChanges,
   type Matcher,
   type SectionStart,
-} from '../../services/backup/change-search.ts';
-import { OwnershipReader } from '../../services/backup/cluster/ownership.ts';
-import type { LoggedCommand } from '../../services/backup/segment.ts';
-import { type BackupSource, isRaftShard } from '../../services/backup/source.ts';
-import { isOwnership, type Ownership, ownershipMark } from '../../shards/map/shard-map.ts';
+} from '../../server/services/backup/change-search.ts';
+import { OwnershipReader } from '../../server/services/backup/cluster/ownership.ts';
+import type { LoggedCommand } from '../../server/services/backup/segment.ts';
+import { type BackupSource, isRaftShard } from '../../server/services/backup/source.ts';
+import { parseJson } from '../../topologies/raft/json-checks.ts';
+import {
+  isOwnership,
+  type Ownership,
+  ownershipMark,
+} from '../../topologies/shards/map/shard-map.ts';
 import { required } from '../client/refusal.ts';
 import { outcome } from './outcome.ts';
 import { type Claim, isShard, movesOf, readShard } from './shards.ts';

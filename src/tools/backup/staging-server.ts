@@ -7,12 +7,12 @@
  *     Valkey serialize them differently and refuse each other's format.
  */
 import { randomBytes } from 'node:crypto';
-import { latin1, latin1Bytes } from '../../base/bytes.ts';
-import { PayloadWriter } from '../../persistence/rdb/payload.ts';
-import { type RdbVersion, valueTypes } from '../../persistence/rdb/types.ts';
-import type { Reply } from '../../resp/reply.ts';
-import type { BackLengthForm } from '../../structures/listpack-boundary.ts';
-import { expiryOf, isNoEvict } from '../../values/value.ts';
+import { latin1, latin1Bytes } from '../../common/base/bytes.ts';
+import type { Reply } from '../../common/resp/reply.ts';
+import { PayloadWriter } from '../../database/persistence/rdb/payload.ts';
+import { type RdbVersion, valueTypes } from '../../database/persistence/rdb/types.ts';
+import type { BackLengthForm } from '../../storage/structures/listpack-boundary.ts';
+import { expiryOf, isNoEvict } from '../../storage/values/value.ts';
 import { replyText } from '../cli/format.ts';
 import { errorOf, NodeClient, numberOf, textsOf } from '../client/node-client.ts';
 import { refusal } from '../client/refusal.ts';

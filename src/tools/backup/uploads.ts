@@ -7,13 +7,13 @@
  *     cannot be told apart, so the user is told where the change log ends.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { Failure } from '../../platform/failure.ts';
-import { hasChangeLog } from '../../services/backup/catalog.ts';
-import type { ChangesFile } from '../../services/backup/names.ts';
-import { uploadIntervalOf } from '../../services/backup/segment.ts';
-import { type BackupSource, idleMsMax, secondText } from '../../services/backup/source.ts';
-import { targetSecond } from '../../services/backup/target-time.ts';
-import { readWholeFile } from '../../services/backup/whole-file.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import { hasChangeLog } from '../../server/services/backup/catalog.ts';
+import type { ChangesFile } from '../../server/services/backup/names.ts';
+import { uploadIntervalOf } from '../../server/services/backup/segment.ts';
+import { type BackupSource, idleMsMax, secondText } from '../../server/services/backup/source.ts';
+import { targetSecond } from '../../server/services/backup/target-time.ts';
+import { readWholeFile } from '../../server/services/backup/whole-file.ts';
 import { refusal, required } from '../client/refusal.ts';
 import { type Context, openSources } from './context.ts';
 import { outcome } from './outcome.ts';

@@ -8,8 +8,8 @@
  */
 
 import { performance } from 'node:perf_hooks';
-import type { Prng } from '../../base/prng.ts';
-import { encodeRequests } from '../../resp/request-writer.ts';
+import type { Prng } from '../../common/base/prng.ts';
+import { encodeRequests } from '../../common/resp/request-writer.ts';
 import { Exit, failure, print } from '../cli/output.ts';
 import { authCommand } from '../client/login.ts';
 import type { TlsOptions } from '../client/tls-options.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../base/prng.ts';
+import { Prng } from '../../common/base/prng.ts';
 import { Histogram } from './histogram.ts';
 
 test('percentiles are those of the sorted latencies, to three digits', () => {

@@ -1,8 +1,8 @@
 /** `starling-benchmark`: measures throughput and latency. It accepts redis-benchmark's options. */
 import { readFileSync } from 'node:fs';
-import { latin1Bytes } from '../../base/bytes.ts';
-import { Prng } from '../../base/prng.ts';
-import { encodeRequest } from '../../resp/request-writer.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
+import { Prng } from '../../common/base/prng.ts';
+import { encodeRequest } from '../../common/resp/request-writer.ts';
 import { exactWords } from '../cli/exact-words.ts';
 import { Exit, print, printError } from '../cli/output.ts';
 import { versionLine } from '../cli/usage.ts';

@@ -1,6 +1,6 @@
 /** The command line of `starling-benchmark`: redis-benchmark's options and an optional command. */
 
-import { splitOption } from '../../engine/config/split-args.ts';
+import { splitOption } from '../../database/engine/config/split-args.ts';
 import { UsageError } from '../cli/usage-error.ts';
 import { requireSocketOfDirectory } from '../client/database-directory.ts';
 import { defaultTlsOptions, type TlsOptions, tlsRows } from '../client/tls-options.ts';

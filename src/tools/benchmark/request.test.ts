@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../../base/bytes.ts';
-import { Prng } from '../../base/prng.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
+import { Prng } from '../../common/base/prng.ts';
 import { Request } from './request.ts';
 
 const one = latin1Bytes('k:{tag}:__rand_int__ ');

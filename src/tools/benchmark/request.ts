@@ -4,7 +4,7 @@
  *   __rand_int__   a new random number of 12 digits
  *   {tag}          a 3-character hash tag that maps the key to the target node
  */
-import type { Prng } from '../../base/prng.ts';
+import type { Prng } from '../../common/base/prng.ts';
 
 const numberMark = '__rand_int__';
 const tagMark = '{tag}';

@@ -3,8 +3,8 @@
  * finds hash tags that map to that primary's slots. It also reads the servers' configuration for
  * the report.
  */
-import { keySlot, slotCount } from '../../base/crc16.ts';
-import type { Reply } from '../../resp/reply.ts';
+import { keySlot, slotCount } from '../../common/base/crc16.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import { replyText } from '../cli/format.ts';
 import { failure, print, printError } from '../cli/output.ts';
 import { textToUtf8 } from '../cli/words.ts';

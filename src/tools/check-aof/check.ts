@@ -12,10 +12,10 @@
  */
 
 import { dirname } from 'node:path';
-import { likelyCause } from '../../persistence/aof/command-prefix.ts';
-import { errorLines } from '../../persistence/aof/directory.ts';
-import { type Manifest, parseManifest } from '../../persistence/aof/manifest.ts';
-import { signatures } from '../../persistence/rdb/types.ts';
+import { likelyCause } from '../../database/persistence/aof/command-prefix.ts';
+import { errorLines } from '../../database/persistence/aof/directory.ts';
+import { type Manifest, parseManifest } from '../../database/persistence/aof/manifest.ts';
+import { signatures } from '../../database/persistence/rdb/types.ts';
 import { RdbCheck } from '../check-rdb/check.ts';
 import { messageOf } from '../failure.ts';
 import { Input } from '../file-input.ts';

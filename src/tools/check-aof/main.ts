@@ -5,7 +5,7 @@
  */
 
 import { readSync } from 'node:fs';
-import { splitOption } from '../../engine/config/split-args.ts';
+import { splitOption } from '../../database/engine/config/split-args.ts';
 import { print } from '../cli/output.ts';
 import { answersQuestion } from '../cli/usage.ts';
 import { logMark } from '../log-time.ts';

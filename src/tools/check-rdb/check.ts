@@ -7,19 +7,19 @@
  * (1) Only one value is in memory at a time, so a file may be larger than memory.
  * (2) Listpacks are always checked for duplicates.
  */
-import { latin1 } from '../../base/bytes.ts';
-import { joinInt64 } from '../../base/number.ts';
-import { Prng } from '../../base/prng.ts';
-import { Keyspace } from '../../keyspace/keyspace.ts';
-import { Expansion, expansionBytesDefault } from '../../persistence/rdb/expansion.ts';
-import { readHeader } from '../../persistence/rdb/header.ts';
-import { readModuleId } from '../../persistence/rdb/module-codec.ts';
-import { SectionReader } from '../../persistence/rdb/section-reader.ts';
-import '../../types/registry.ts';
-import type { ModuleId } from '../../persistence/rdb/module-codec.ts';
-import { newerFile } from '../../persistence/rdb/newer.ts';
-import { report } from '../../persistence/rdb/rdb-error.ts';
-import { RdbString } from '../../persistence/rdb/rdb-input.ts';
+import { latin1 } from '../../common/base/bytes.ts';
+import { joinInt64 } from '../../common/base/number.ts';
+import { Prng } from '../../common/base/prng.ts';
+import { Expansion, expansionBytesDefault } from '../../database/persistence/rdb/expansion.ts';
+import { readHeader } from '../../database/persistence/rdb/header.ts';
+import { readModuleId } from '../../database/persistence/rdb/module-codec.ts';
+import { SectionReader } from '../../database/persistence/rdb/section-reader.ts';
+import { Keyspace } from '../../storage/keyspace/keyspace.ts';
+import '../../database/types/registry.ts';
+import type { ModuleId } from '../../database/persistence/rdb/module-codec.ts';
+import { newerFile } from '../../database/persistence/rdb/newer.ts';
+import { report } from '../../database/persistence/rdb/rdb-error.ts';
+import { RdbString } from '../../database/persistence/rdb/rdb-input.ts';
 import {
   checksumVersionMin,
   headerBytes,
@@ -31,11 +31,11 @@ import {
   rdbTypeNames,
   typeIn,
   valueTypes,
-} from '../../persistence/rdb/types.ts';
-import { empty, more } from '../../persistence/rdb/value-builder.ts';
-import { ValueReader } from '../../persistence/rdb/value-reader.ts';
-import { codecOfModule } from '../../persistence/type-codecs.ts';
-import { typeNames, typeOf } from '../../values/value.ts';
+} from '../../database/persistence/rdb/types.ts';
+import { empty, more } from '../../database/persistence/rdb/value-builder.ts';
+import { ValueReader } from '../../database/persistence/rdb/value-reader.ts';
+import { codecOfModule } from '../../database/persistence/type-codecs.ts';
+import { typeNames, typeOf } from '../../storage/values/value.ts';
 import type { Input } from '../file-input.ts';
 import { OtherValues } from './other-values.ts';
 import { Fault, RdbSource } from './source.ts';

@@ -3,7 +3,7 @@
  *
  *   starling-check-rdb FILE [--rdb-version-check relaxed] [--rdb-expansion-limit BYTES]
  */
-import { splitOption } from '../../engine/config/split-args.ts';
+import { splitOption } from '../../database/engine/config/split-args.ts';
 import { print, printError } from '../cli/output.ts';
 import { answersQuestion } from '../cli/usage.ts';
 import { Input } from '../file-input.ts';

@@ -2,11 +2,11 @@
  * Walks over streams and the values of unknown modules, checking their structure without building
  * them.
  */
-import { latin1 } from '../../base/bytes.ts';
-import { ModuleInput } from '../../persistence/rdb/module-codec.ts';
-import { type RdbInput, RdbString } from '../../persistence/rdb/rdb-input.ts';
-import { type RdbType, valueTypes } from '../../persistence/rdb/types.ts';
-import { acceptListpack } from '../../structures/listpack-check.ts';
+import { latin1 } from '../../common/base/bytes.ts';
+import { ModuleInput } from '../../database/persistence/rdb/module-codec.ts';
+import { type RdbInput, RdbString } from '../../database/persistence/rdb/rdb-input.ts';
+import { type RdbType, valueTypes } from '../../database/persistence/rdb/types.ts';
+import { acceptListpack } from '../../storage/structures/listpack-check.ts';
 import type { RdbSource } from './source.ts';
 
 const timeBytes = 8;

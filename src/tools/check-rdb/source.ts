@@ -3,11 +3,11 @@
  * length or a string. If the buffer holds only part of a unit, more of the file is loaded and the
  * unit is decoded again. A compressed file is decompressed as it is read.
  */
-import { Crc64 } from '../../base/crc64.ts';
-import { Decompressor } from '../../persistence/compression/decompressor.ts';
-import type { Expansion } from '../../persistence/rdb/expansion.ts';
-import { missing, RdbInput, tooLong } from '../../persistence/rdb/rdb-input.ts';
-import { compressedSignature } from '../../persistence/rdb/types.ts';
+import { Crc64 } from '../../common/base/crc64.ts';
+import { Decompressor } from '../../database/persistence/compression/decompressor.ts';
+import type { Expansion } from '../../database/persistence/rdb/expansion.ts';
+import { missing, RdbInput, tooLong } from '../../database/persistence/rdb/rdb-input.ts';
+import { compressedSignature } from '../../database/persistence/rdb/types.ts';
 import type { Input } from '../file-input.ts';
 
 /**

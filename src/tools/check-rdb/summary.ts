@@ -1,6 +1,6 @@
 /** Summarizes an RDB file: keys and bytes by type, and the largest keys. */
 
-import { quoteText } from '../../base/words.ts';
+import { quoteText } from '../../common/base/words.ts';
 import type { FoundKey } from './check.ts';
 
 /** The number of largest keys to report. */

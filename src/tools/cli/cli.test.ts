@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { latin1Bytes } from '../../base/bytes.ts';
-import { ReplyParser } from '../../resp/reply-parser.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
+import { ReplyParser } from '../../common/resp/reply-parser.ts';
 import { replyText } from './format.ts';
 
-const program = fileURLToPath(new URL('../../bin/starling-cli.js', import.meta.url));
+const program = fileURLToPath(new URL('../../apps/bin/starling-cli.js', import.meta.url));
 
 type Answer = (words: readonly string[], socket: Socket) => string | undefined;
 

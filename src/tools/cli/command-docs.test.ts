@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../../base/bytes.ts';
-import type { Reply } from '../../resp/reply.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import { readCommandDocs, readCommandTable } from './command-docs.ts';
 import { fallbackDocs } from './fallback-docs.ts';
 

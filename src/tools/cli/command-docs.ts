@@ -1,7 +1,7 @@
 /** Parses command names, summaries and arguments from the reply to COMMAND DOCS. */
 
-import { type DocArgument, describeArguments } from '../../base/argument-hints.ts';
-import type { Reply } from '../../resp/reply.ts';
+import { type DocArgument, describeArguments } from '../../common/base/argument-hints.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import { replyText } from './format.ts';
 
 export interface DocEntry {

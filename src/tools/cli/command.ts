@@ -10,7 +10,7 @@
  *     or the connection is lost.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Reply } from '../../resp/reply.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import { ConnectionLost } from '../client/connection.ts';
 import { formatRaw, formatReply, replyText } from './format.ts';
 import { Exit, print, printError } from './output.ts';

@@ -5,7 +5,7 @@
  *
  * In the `on` state the server replies with arrays of status lines, which are printed one by one.
  */
-import type { Reply } from '../../resp/reply.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import { formatRaw } from './format.ts';
 import type { Options } from './options.ts';
 

@@ -3,13 +3,13 @@
  * provide it.
  */
 
-import type { DocArgument } from '../../base/argument-hints.ts';
-import { describeArguments } from '../../base/argument-hints.ts';
-import { docs } from '../../commands/docs.ts';
-import { rows } from '../../commands/rows.ts';
-import type { CommandRows } from '../../engine/command.ts';
-import type { ArgumentDoc, CommandDoc } from '../../engine/command-doc.ts';
-import { registeredTypes, typeDocs } from '../../types/registry.ts';
+import type { DocArgument } from '../../common/base/argument-hints.ts';
+import { describeArguments } from '../../common/base/argument-hints.ts';
+import { docs } from '../../database/commands/docs.ts';
+import { rows } from '../../database/commands/rows.ts';
+import type { CommandRows } from '../../database/engine/command.ts';
+import type { ArgumentDoc, CommandDoc } from '../../database/engine/command-doc.ts';
+import { registeredTypes, typeDocs } from '../../database/types/registry.ts';
 import type { DocEntry } from './command-docs.ts';
 
 /** Returns one entry per command and subcommand, unsorted. */

@@ -1,9 +1,9 @@
 /** Each expectation was printed by redis-cli 7.2 for the same reply. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../../base/bytes.ts';
-import type { Reply } from '../../resp/reply.ts';
-import { ReplyParser } from '../../resp/reply-parser.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
+import type { Reply } from '../../common/resp/reply.ts';
+import { ReplyParser } from '../../common/resp/reply-parser.ts';
 import { formatReply } from './format.ts';
 import type { OutputFormat } from './options.ts';
 

@@ -10,10 +10,10 @@
  * (1) All functions return byte strings. In the standard format, every value ends with a newline.
  *     In the other formats, only `formatReply` adds the terminator that ends a reply.
  */
-import { unreachable } from '../../base/assert.ts';
-import { latin1 } from '../../base/bytes.ts';
-import { quoteText } from '../../base/words.ts';
-import type { Reply } from '../../resp/reply.ts';
+import { unreachable } from '../../common/base/assert.ts';
+import { latin1 } from '../../common/base/bytes.ts';
+import { quoteText } from '../../common/base/words.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import type { OutputFormat } from './options.ts';
 
 export interface Delimiters {

@@ -3,9 +3,9 @@
  * The data comes from the server's COMMAND DOCS, or from Starling's own tables if that fails.
  */
 
-import { describeRest } from '../../base/argument-hints.ts';
-import { isSpace, splitWords } from '../../base/words.ts';
-import type { Reply } from '../../resp/reply.ts';
+import { describeRest } from '../../common/base/argument-hints.ts';
+import { isSpace, splitWords } from '../../common/base/words.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import { ConnectionLost } from '../client/connection.ts';
 import { type DocEntry, readCommandDocs, readCommandTable, sortEntries } from './command-docs.ts';
 import { print } from './output.ts';

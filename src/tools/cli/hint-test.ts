@@ -4,7 +4,7 @@
  * has two quoted strings: the input and the expected hint. Lines that start with `#` are comments.
  */
 import { readFileSync } from 'node:fs';
-import { splitWords } from '../../base/words.ts';
+import { splitWords } from '../../common/base/words.ts';
 import { CommandHelp } from './help.ts';
 import type { Options } from './options.ts';
 import { print, printError } from './output.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DocArgument } from '../../base/argument-hints.ts';
-import { describeArguments } from '../../base/argument-hints.ts';
+import type { DocArgument } from '../../common/base/argument-hints.ts';
+import { describeArguments } from '../../common/base/argument-hints.ts';
 import { CommandHelp } from './help.ts';
 
 function argument(name: string, type: string, more: Partial<DocArgument> = {}): DocArgument {

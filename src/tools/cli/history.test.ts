@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { DirectiveRow } from '../../engine/config/directive.ts';
-import { directives } from '../../engine/config/directives/table.ts';
+import type { DirectiveRow } from '../../database/engine/config/directive.ts';
+import { directives } from '../../database/engine/config/directives/table.ts';
 import { History, isSensitive } from './history.ts';
 
 test('lines with a password are not saved in the history', () => {

@@ -5,7 +5,7 @@
  * (2) A line equal to the previous one is not added.
  */
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
-import { splitWords } from '../../base/words.ts';
+import { splitWords } from '../../common/base/words.ts';
 import { fileName } from './words.ts';
 
 const ownerOnly = 0o600;

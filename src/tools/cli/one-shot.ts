@@ -7,7 +7,7 @@
  *   starling-cli --eval file k1 k2 , a1   EVAL script 2 k1 k2 a1
  */
 import { readFileSync } from 'node:fs';
-import { unquoteWord } from '../../base/words.ts';
+import { unquoteWord } from '../../common/base/words.ts';
 import { messageOf } from '../failure.ts';
 import { issueCommand, readReply } from './command.ts';
 import type { Options } from './options.ts';

@@ -4,7 +4,7 @@
  * in table order and omits those that have no help text.
  */
 
-import { unquoteWord } from '../../base/words.ts';
+import { unquoteWord } from '../../common/base/words.ts';
 import { requireSocketOfDirectory } from '../client/database-directory.ts';
 import { tlsRows } from '../client/tls-options.ts';
 import { parseUri } from '../client/uri.ts';

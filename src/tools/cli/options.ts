@@ -15,7 +15,7 @@
  * No library is used, because none rejects forms such as `--port=6379` and `-xe`, as (1) requires.
  */
 
-import { splitOption } from '../../engine/config/split-args.ts';
+import { splitOption } from '../../database/engine/config/split-args.ts';
 import { defaultTlsOptions, type TlsOptions } from '../client/tls-options.ts';
 import { optionHint } from '../option-hint.ts';
 import { type ClusterOptions, defaultClusterOptions } from './cluster-options.ts';

@@ -4,7 +4,7 @@
  * command.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Reply } from '../../resp/reply.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import { ConnectionLost } from '../client/connection.ts';
 import { print } from './output.ts';
 import type { Session } from './session.ts';

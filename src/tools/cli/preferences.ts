@@ -1,6 +1,6 @@
 /** Preferences that the user sets with `:set`, at the prompt or in the preferences file. */
 import { readFileSync } from 'node:fs';
-import { splitWords } from '../../base/words.ts';
+import { splitWords } from '../../common/base/words.ts';
 import { cliVariable, exactVariable } from './exact-words.ts';
 import { print } from './output.ts';
 import { fileName } from './words.ts';

@@ -7,7 +7,7 @@
  *    └────── a key ◀── show messages ◀───────┴─ subscribed
  */
 import { isatty } from 'node:tty';
-import { splitWords } from '../../base/words.ts';
+import { splitWords } from '../../common/base/words.ts';
 import { issueCommand, readReply } from './command.ts';
 import { formatReply } from './format.ts';
 import type { LineSource } from './line-source.ts';

@@ -18,7 +18,7 @@
  * (3) `subscribed` and `inMulti` describe the connection, so they are reset when it is closed.
  */
 
-import type { Reply } from '../../resp/reply.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import { Connection, ConnectionLost } from '../client/connection.ts';
 import { authCommand } from '../client/login.ts';
 import { Debugging } from './debugging.ts';

@@ -1,7 +1,7 @@
 /** Tests the output lines of the statistics modes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Info } from '../../replies/info.ts';
+import { Info } from '../../common/replies/info.ts';
 import { addSample, type LatencySummary, latencyLine } from './modes/latency.ts';
 import { spectrumLine } from './modes/latency-spectrum.ts';
 import { humanBytes, statLine } from './modes/stat.ts';

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { unicodeText } from '../../base/byte-text.ts';
-import { privateName, toolOption } from '../../local-socket/address.ts';
+import { unicodeText } from '../../common/base/byte-text.ts';
+import { privateName, toolOption } from '../../platforms/local-socket/address.ts';
 import type { Options } from './options.ts';
 import { UsageError } from './usage-error.ts';
 

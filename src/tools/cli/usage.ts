@@ -2,7 +2,7 @@
  * The output of `--help` and `--version`. The list of options is generated from the option table.
  */
 
-import { buildName } from '../../engine/version.ts';
+import { buildName } from '../../database/engine/version.ts';
 import { optionRows } from './option-table.ts';
 import { print } from './output.ts';
 

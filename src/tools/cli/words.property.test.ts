@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fc } from '../../base/fast-check.conformance.ts';
-import { quoteText, splitWords } from '../../base/words.ts';
+import { fc } from '../../common/base/fast-check.conformance.ts';
+import { quoteText, splitWords } from '../../common/base/words.ts';
 import { textToUtf8, utf8ToText } from './words.ts';
 
 const byteString = fc

@@ -5,9 +5,9 @@
  *     that sent the reply.
  */
 
-import { slotCount } from '../../base/crc16.ts';
-import { SlotSet } from '../../cluster/slot-set.ts';
-import { readNodeLine } from '../../replies/cluster-nodes.ts';
+import { slotCount } from '../../common/base/crc16.ts';
+import { readNodeLine } from '../../common/replies/cluster-nodes.ts';
+import { SlotSet } from '../../topologies/cluster/slot-set.ts';
 import type { NodeAddress } from './address.ts';
 
 export interface ClusterNode extends NodeAddress {

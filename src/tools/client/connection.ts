@@ -12,9 +12,9 @@
  *     payload of a sync, which is not a RESP reply.
  */
 import { connect, type Socket } from 'node:net';
-import type { Reply } from '../../resp/reply.ts';
-import { ReplyParser } from '../../resp/reply-parser.ts';
-import { encodeRequest } from '../../resp/request-writer.ts';
+import type { Reply } from '../../common/resp/reply.ts';
+import { ReplyParser } from '../../common/resp/reply-parser.ts';
+import { encodeRequest } from '../../common/resp/request-writer.ts';
 import { textToUtf8 } from '../cli/words.ts';
 import type { TlsOptions } from './tls-options.ts';
 

@@ -6,10 +6,10 @@
  *     that of a view already seen.
  */
 
-import { slotsOfRanges } from '../../cluster/slot-migration/slot-ranges.ts';
-import { Failure } from '../../platform/failure.ts';
-import type { Info } from '../../replies/info.ts';
-import type { Reply } from '../../resp/reply.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import type { Info } from '../../common/replies/info.ts';
+import type { Reply } from '../../common/resp/reply.ts';
+import { slotsOfRanges } from '../../topologies/cluster/slot-migration/slot-ranges.ts';
 import { replyText } from '../cli/format.ts';
 import { addressFrom, addressText, type NodeAddress } from './address.ts';
 import { isPrimary, readNodes } from './cluster-node.ts';

@@ -6,7 +6,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
-import { byteText, unicodeText } from '../../base/byte-text.ts';
+import { byteText, unicodeText } from '../../common/base/byte-text.ts';
 import { UsageError } from '../cli/usage-error.ts';
 import { addressFrom, type NodeAddress } from './address.ts';
 import { socketOfDirectory } from './database-directory.ts';

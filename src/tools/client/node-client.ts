@@ -5,8 +5,8 @@
  * (1) A lost connection produces an error reply, so callers handle only one kind of failure.
  * (2) Queries about a node's state time out after `answerMsMax`. Other commands have no timeout.
  */
-import { Info } from '../../replies/info.ts';
-import type { Reply } from '../../resp/reply.ts';
+import { Info } from '../../common/replies/info.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import { replyText } from '../cli/format.ts';
 import type { NodeAddress } from './address.ts';
 import { targetOf } from './address.ts';

@@ -1,5 +1,5 @@
 /** The Failures that the tools throw. */
-import { Failure } from '../../platform/failure.ts';
+import { Failure } from '../../common/platform/failure.ts';
 
 export function required<Result>(result: Result | Failure): Result {
   if (result instanceof Failure) throw result;

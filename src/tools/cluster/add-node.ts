@@ -1,5 +1,5 @@
 /** `add-node` and `del-node`: add a node to a cluster, or remove one. */
-import type { Reply } from '../../resp/reply.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import { replyText } from '../cli/format.ts';
 import { isPrimary } from '../client/cluster-node.ts';
 import { errorOf, numberOf } from '../client/node-client.ts';

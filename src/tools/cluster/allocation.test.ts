@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../base/prng.ts';
+import { Prng } from '../../common/base/prng.ts';
 import type { NodeAddress } from '../client/address.ts';
 import { type Assignment, allocate, hostConflicts, separateHosts } from './allocation.ts';
 

@@ -15,8 +15,8 @@
  *     share the load if it fails.
  */
 
-import { slotCount } from '../../base/crc16.ts';
-import type { Prng } from '../../base/prng.ts';
+import { slotCount } from '../../common/base/crc16.ts';
+import type { Prng } from '../../common/base/prng.ts';
 import type { NodeAddress } from '../client/address.ts';
 
 export interface ZonedAddress extends NodeAddress {

@@ -3,7 +3,7 @@
  * verify that the nodes agree and that every slot is covered. `fix` also repairs the problems, as
  * planned by `repair.ts`.
  */
-import { slotCount } from '../../base/crc16.ts';
+import { slotCount } from '../../common/base/crc16.ts';
 import { errorOf, numberOf } from '../client/node-client.ts';
 import { address, describeNode } from './description.ts';
 import {

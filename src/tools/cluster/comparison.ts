@@ -3,7 +3,7 @@
  * command, and DUMP otherwise. Equal dumps prove that the values are equal. However, if the two
  * nodes encode the same value differently, the dumps differ and the key is reported as different.
  */
-import type { Reply } from '../../resp/reply.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import { replyText } from '../cli/format.ts';
 import { textsOf } from '../client/node-client.ts';
 import { type Member, succeeded } from './members.ts';

@@ -2,9 +2,9 @@
  * `create`: builds a cluster from empty nodes. It assigns the slots, sends CLUSTER MEET, waits
  * until the nodes agree, and then configures the replicas.
  */
-import { Prng } from '../../base/prng.ts';
-import { SlotSet } from '../../cluster/slot-set.ts';
-import { counted } from '../../replies/units.ts';
+import { Prng } from '../../common/base/prng.ts';
+import { counted } from '../../common/replies/units.ts';
+import { SlotSet } from '../../topologies/cluster/slot-set.ts';
 import { readAddress } from '../client/cluster-node.ts';
 import { errorOf } from '../client/node-client.ts';
 import {

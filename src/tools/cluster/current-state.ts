@@ -2,7 +2,7 @@
  * Prints the current state of each server after the event timeline of `--cluster journal`. The
  * state includes the server's role, its primary, and advice on writes that were lost in a failover.
  */
-import { Info } from '../../replies/info.ts';
+import { Info } from '../../common/replies/info.ts';
 import { replyText } from '../cli/format.ts';
 import type { NodeAddress } from '../client/address.ts';
 import type { Login } from '../client/login.ts';

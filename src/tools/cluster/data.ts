@@ -1,8 +1,8 @@
 /** `import` loads keys from a standalone server; `backup` saves the cluster's data to files. */
 import { writeFileSync } from 'node:fs';
-import { latin1Bytes } from '../../base/bytes.ts';
-import { keySlot } from '../../base/crc16.ts';
-import { Info } from '../../replies/info.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
+import { keySlot } from '../../common/base/crc16.ts';
+import { Info } from '../../common/replies/info.ts';
 import { askPassword } from '../cli/ask-password.ts';
 import { replyText } from '../cli/format.ts';
 import { saveDataSet } from '../cli/modes/rdb.ts';

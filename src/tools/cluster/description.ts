@@ -1,5 +1,5 @@
 /** Formats nodes and slots as redis-cli does in its output and backups. */
-import type { SlotSet } from '../../cluster/slot-set.ts';
+import type { SlotSet } from '../../topologies/cluster/slot-set.ts';
 import type { NodeAddress } from '../client/address.ts';
 import { type ClusterNode, isReplica } from '../client/cluster-node.ts';
 

@@ -1,6 +1,6 @@
 /** Reads the reply to JOURNAL, CLUSTER JOURNAL or SENTINEL JOURNAL, and prints a timeline. */
-import type { Reply } from '../../resp/reply.ts';
-import type { ObservedEvent } from '../../services/journal/timeline.ts';
+import type { Reply } from '../../common/resp/reply.ts';
+import type { ObservedEvent } from '../../server/services/journal/timeline.ts';
 import { replyText } from '../cli/format.ts';
 import { errorOf, numberOf } from '../client/node-client.ts';
 import { printLine } from './screen.ts';

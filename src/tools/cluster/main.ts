@@ -3,7 +3,7 @@
  * commands. The tool's messages match redis-cli's, because scripts depend on them. If a command
  * fails, the exit code is 1.
  */
-import { likelyName } from '../../base/likely-name.ts';
+import { likelyName } from '../../common/base/likely-name.ts';
 import type { ClusterOptions } from '../cli/cluster-options.ts';
 import { print, printError } from '../cli/output.ts';
 import type { Login } from '../client/login.ts';

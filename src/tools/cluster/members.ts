@@ -8,8 +8,8 @@
  *     as a replica.
  */
 
-import { Info } from '../../replies/info.ts';
-import type { Reply } from '../../resp/reply.ts';
+import { Info } from '../../common/replies/info.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import { replyText } from '../cli/format.ts';
 import { printError } from '../cli/output.ts';
 import type { NodeAddress } from '../client/address.ts';

@@ -8,7 +8,7 @@
  *     has passed. If the Sentinels mark the old primary as down afterwards, the timeline treats the
  *     hang and the down report as one fault.
  */
-import type { MergedEvent } from '../../services/journal/timeline.ts';
+import type { MergedEvent } from '../../server/services/journal/timeline.ts';
 
 const unanswered = 'no answer';
 /**

@@ -3,11 +3,11 @@
  * prints the state of the group as the given member sees it.
  */
 
-import { hostAndPort } from '../../raft/transport/address.ts';
-import type { Info } from '../../replies/info.ts';
-import type { Reply } from '../../resp/reply.ts';
-import { isFromFailoverJournal } from '../../services/journal/events.ts';
-import type { ObservedEvent } from '../../services/journal/timeline.ts';
+import type { Info } from '../../common/replies/info.ts';
+import type { Reply } from '../../common/resp/reply.ts';
+import { isFromFailoverJournal } from '../../server/services/journal/events.ts';
+import type { ObservedEvent } from '../../server/services/journal/timeline.ts';
+import { hostAndPort } from '../../topologies/raft/transport/address.ts';
 import type { Login } from '../client/login.ts';
 import { errorOf, NodeClient, textsOf } from '../client/node-client.ts';
 import { printEvents, readJournal } from './journal-reply.ts';

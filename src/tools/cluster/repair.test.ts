@@ -5,8 +5,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../base/prng.ts';
-import { slowTest } from '../../base/slow-test.conformance.ts';
+import { Prng } from '../../common/base/prng.ts';
+import { slowTest } from '../../common/base/slow-test.conformance.ts';
 import type { ClusterNode } from '../client/cluster-node.ts';
 import { coverSlots, type Holder, repairOpenSlot, type Step, takeSlot } from './repair.ts';
 import { nodeOf } from './testing.ts';

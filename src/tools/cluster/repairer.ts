@@ -1,6 +1,6 @@
 /** Executes the repair steps that `repair.ts` plans. */
 
-import { SlotSet } from '../../cluster/slot-set.ts';
+import { SlotSet } from '../../topologies/cluster/slot-set.ts';
 import { Exit } from '../cli/output.ts';
 import { errorOf, numberOf } from '../client/node-client.ts';
 import { address, slotText } from './description.ts';

@@ -1,8 +1,8 @@
 /** Tests how `create` and `add-node` place replicas in zones. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fc } from '../../base/fast-check.conformance.ts';
-import { Prng } from '../../base/prng.ts';
+import { fc } from '../../common/base/fast-check.conformance.ts';
+import { Prng } from '../../common/base/prng.ts';
 import { allocate, separateHosts } from './allocation.ts';
 import { primaryForZone } from './replica-placement.ts';
 import type { Location } from './zones.ts';

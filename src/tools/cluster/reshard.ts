@@ -1,5 +1,5 @@
 /** `reshard` and `rebalance`: migrate slots and their keys while the cluster serves clients. */
-import { slotCount } from '../../base/crc16.ts';
+import { slotCount } from '../../common/base/crc16.ts';
 import { print } from '../cli/output.ts';
 import { isReplica } from '../client/cluster-node.ts';
 import { checkCluster } from './check.ts';

@@ -4,8 +4,8 @@
  * (1) The choices match redis-cli's. The functions use single-precision arithmetic so that they
  *     round as redis-cli does.
  */
-import { slotCount } from '../../base/crc16.ts';
-import type { SlotSet } from '../../cluster/slot-set.ts';
+import { slotCount } from '../../common/base/crc16.ts';
+import type { SlotSet } from '../../topologies/cluster/slot-set.ts';
 
 export interface SlotHolder {
   readonly slots: SlotSet;

@@ -2,9 +2,12 @@
  * `--cluster journal` for Sentinels: fetches each Sentinel's journal, which is its event log of
  * failovers, and merges the journals into one timeline.
  */
-import type { Reply } from '../../resp/reply.ts';
-import { observedEvent, sentinelTimeline } from '../../services/journal/sentinel-timeline.ts';
-import type { ObservedEvent } from '../../services/journal/timeline.ts';
+import type { Reply } from '../../common/resp/reply.ts';
+import {
+  observedEvent,
+  sentinelTimeline,
+} from '../../server/services/journal/sentinel-timeline.ts';
+import type { ObservedEvent } from '../../server/services/journal/timeline.ts';
 import { replyText } from '../cli/format.ts';
 import type { NodeAddress } from '../client/address.ts';
 import type { Login } from '../client/login.ts';

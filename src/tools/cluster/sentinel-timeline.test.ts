@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sentinelTimeline } from '../../services/journal/sentinel-timeline.ts';
+import { sentinelTimeline } from '../../server/services/journal/sentinel-timeline.ts';
 import { timeline } from './timeline.ts';
 
 const [a, b] = ['a'.repeat(40), 'b'.repeat(40)];

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { Connection, ConnectionLost } from '../client/connection.ts';
 import { defaultTlsOptions } from '../client/tls-options.ts';
 
-const program = fileURLToPath(new URL('../../bin/starling-cli.js', import.meta.url));
+const program = fileURLToPath(new URL('../../apps/bin/starling-cli.js', import.meta.url));
 const [nearId, silentId] = ['a', 'b'].map((letter) => letter.repeat(40));
 
 async function listen(t: TestContext, answer: (request: string) => string): Promise<number> {

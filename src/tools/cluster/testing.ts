@@ -1,5 +1,5 @@
 /** Builds fake cluster nodes for the tests of the cluster tool. */
-import { SlotSet } from '../../cluster/slot-set.ts';
+import { SlotSet } from '../../topologies/cluster/slot-set.ts';
 import type { ClusterNode } from '../client/cluster-node.ts';
 
 export interface NodeState {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { journalEvents } from '../../cluster/journal.ts';
-import type { ObservedEvent } from '../../services/journal/timeline.ts';
+import type { ObservedEvent } from '../../server/services/journal/timeline.ts';
+import { journalEvents } from '../../topologies/cluster/journal.ts';
 import { timeline } from './timeline.ts';
 
 const ids = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(40));

@@ -11,7 +11,7 @@ import {
   type MergedEvent,
   mergeEvents,
   type ObservedEvent,
-} from '../../services/journal/timeline.ts';
+} from '../../server/services/journal/timeline.ts';
 import { withOutcomes } from './planned-failovers.ts';
 
 const repeated: ReadonlySet<string> = new Set(['reported', 'vote-received']);

@@ -4,7 +4,7 @@
  *   source: COUNTKEYSINSLOT … ▶ MIGRATESLOTS ▶ GETSLOTMIGRATIONS until it has ended
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Reply } from '../../resp/reply.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import { errorOf, numberOf, textsOf } from '../client/node-client.ts';
 import { type Member, succeeded } from './members.ts';
 

@@ -9,8 +9,8 @@
  * (1) The node that the tool contacted first may have been named by a host name, and the others are
  *     known by their IP addresses. A node's machine is therefore the host in its own CLUSTER NODES.
  */
-import { quoteText } from '../../base/words.ts';
-import { listed } from '../../replies/units.ts';
+import { quoteText } from '../../common/base/words.ts';
+import { listed } from '../../common/replies/units.ts';
 import { infoOf } from '../client/node-client.ts';
 import { address } from './description.ts';
 import type { Member } from './members.ts';

@@ -6,9 +6,9 @@
  *     and a new connection or a flush counts as a change of every key.
  * (2) If a server refuses tracking, any write to it counts as a change of every key.
  */
-import { Info } from '../../replies/info.ts';
-import { bytesOf, errorOf } from '../../replies/reply.ts';
-import type { Reply } from '../../resp/reply.ts';
+import { Info } from '../../common/replies/info.ts';
+import { bytesOf, errorOf } from '../../common/replies/reply.ts';
+import type { Reply } from '../../common/resp/reply.ts';
 import { textsOf } from '../client/node-client.ts';
 import { Pool } from '../client/pool.ts';
 import type { Client } from '../inspection/client.ts';

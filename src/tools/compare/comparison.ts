@@ -4,8 +4,8 @@
  *
  * (1) Memory does not depend on the number of keys: the scan waits while the suspects are full.
  */
-import { globMatch } from '../../base/glob.ts';
-import { shownText } from '../../replies/text.ts';
+import { globMatch } from '../../common/base/glob.ts';
+import { shownText } from '../../common/replies/text.ts';
 import { unreplicatedDetails } from './core-readers.ts';
 import { type DefinitionKind, everyName, readDefinitions } from './definitions.ts';
 import { absent, keyExists, type Mismatch, mismatchOf } from './reading.ts';

@@ -1,6 +1,13 @@
 /** Reads the core types in pieces, in a form that does not depend on their encoding. */
-import type { Info } from '../../replies/info.ts';
-import { bytesOf, fieldsOf, listOf, numberOf, pairsOf, type Reply } from '../../replies/reply.ts';
+import type { Info } from '../../common/replies/info.ts';
+import {
+  bytesOf,
+  fieldsOf,
+  listOf,
+  numberOf,
+  pairsOf,
+  type Reply,
+} from '../../common/replies/reply.ts';
 import type { Digest } from './digest.ts';
 import { registersOf } from './hyperloglog.ts';
 import {

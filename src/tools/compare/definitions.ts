@@ -1,6 +1,13 @@
 /** Reads the data that is not stored in keys: function libraries and search index definitions. */
-import { Info } from '../../replies/info.ts';
-import { bytesOf, errorOf, fieldsOf, listOf, pairsOf, type Reply } from '../../replies/reply.ts';
+import { Info } from '../../common/replies/info.ts';
+import {
+  bytesOf,
+  errorOf,
+  fieldsOf,
+  listOf,
+  pairsOf,
+  type Reply,
+} from '../../common/replies/reply.ts';
 import type { Words } from '../inspection/client.ts';
 import { Digest } from './digest.ts';
 import { absent, type Reading } from './reading.ts';

@@ -5,7 +5,7 @@
  *     a document differently, but the digest is the same.
  */
 import { createHash, type Hash } from 'node:crypto';
-import { bytesOf, listOf, numberOf, type Reply } from '../../replies/reply.ts';
+import { bytesOf, listOf, numberOf, type Reply } from '../../common/replies/reply.ts';
 import type { Digest } from './digest.ts';
 import { ask, checked, pieceBytes, Refused, type Steps } from './steps.ts';
 

@@ -1,6 +1,6 @@
 /** `starling compare`: its options, progress and output. */
-import { shownText } from '../../replies/text.ts';
-import { counted, grouped } from '../../replies/units.ts';
+import { shownText } from '../../common/replies/text.ts';
+import { counted, grouped } from '../../common/replies/units.ts';
 import { exactVariable } from '../cli/exact-words.ts';
 import { UsageError } from '../cli/usage-error.ts';
 import { type CommandLine, inspect, type Result } from '../inspection/command-line.ts';

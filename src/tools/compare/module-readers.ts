@@ -1,5 +1,12 @@
 /** Reads arrays and the types of the modules of Redis 8. */
-import { bytesOf, fieldsOf, listOf, numberOf, pairsOf, type Reply } from '../../replies/reply.ts';
+import {
+  bytesOf,
+  fieldsOf,
+  listOf,
+  numberOf,
+  pairsOf,
+  type Reply,
+} from '../../common/replies/reply.ts';
 import { readJson } from './json-reader.ts';
 import { addRange, ask, askIfKnown, canonicalNumber, checked, type Reader } from './steps.ts';
 

@@ -1,5 +1,5 @@
 /** What one side has under a key, and how two such readings differ. */
-import { bytesOf, numberOf } from '../../replies/reply.ts';
+import { bytesOf, numberOf } from '../../common/replies/reply.ts';
 import { coreReaders } from './core-readers.ts';
 import { Digest } from './digest.ts';
 import { moduleReaders, summaryReaders } from './module-readers.ts';

@@ -8,8 +8,8 @@
  * (2) A sample is proof if the key has not changed on either side since the horizon, or if both
  *     sides were read at the same replication offset.
  */
-import { Info } from '../../replies/info.ts';
-import { bytesOf } from '../../replies/reply.ts';
+import { Info } from '../../common/replies/info.ts';
+import { bytesOf } from '../../common/replies/reply.ts';
 import { Changes } from './changes.ts';
 import { absent, type Reading, readKey } from './reading.ts';
 import { onBoth, type Side } from './side.ts';

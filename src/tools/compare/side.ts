@@ -7,9 +7,9 @@
  * (2) A scan can continue on a new connection, but only in the same server process.
  */
 
-import { keySlot } from '../../base/crc16.ts';
-import { Info } from '../../replies/info.ts';
-import { bytesOf, errorOf, listOf, type Reply, redirectionOf } from '../../replies/reply.ts';
+import { keySlot } from '../../common/base/crc16.ts';
+import { Info } from '../../common/replies/info.ts';
+import { bytesOf, errorOf, listOf, type Reply, redirectionOf } from '../../common/replies/reply.ts';
 import { addressFrom, addressText } from '../client/address.ts';
 import { readNodes } from '../client/cluster-node.ts';
 import { Deployment, type Primary } from '../client/deployment.ts';

@@ -2,7 +2,7 @@
  * The building blocks of the value readers. A reader is a generator that yields commands and gets
  * their replies, so that the reads of many keys can share a pipeline.
  */
-import { errorOf, type Reply } from '../../replies/reply.ts';
+import { errorOf, type Reply } from '../../common/replies/reply.ts';
 import type { Words } from '../inspection/client.ts';
 import type { Digest } from './digest.ts';
 

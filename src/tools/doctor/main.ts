@@ -1,11 +1,12 @@
-/** `starling doctor`. Its discovery and rules are in `src/doctor/`. */
-import { diagnose } from '../../doctor/diagnosis.ts';
-import { type Rule, rules } from '../../doctor/report.ts';
-import { survey } from '../../doctor/survey.ts';
+/** `starling doctor`. Its discovery and rules are in `src/tools/doctor/rules/`. */
+
 import { UsageError } from '../cli/usage-error.ts';
 import { addressRows, type CommandLine, inspect, type Result } from '../inspection/command-line.ts';
 import { checkMigration } from './migration.ts';
 import { linesOf } from './report-text.ts';
+import { diagnose } from './rules/diagnosis.ts';
+import { type Rule, rules } from './rules/report.ts';
+import { survey } from './rules/survey.ts';
 import { stallNotes } from './stalls.ts';
 import { socketTransport } from './transport.ts';
 

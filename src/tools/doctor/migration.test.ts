@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readNode, type Transport } from '../../doctor/node.ts';
-import type { Reply } from '../../replies/reply.ts';
+import type { Reply } from '../../common/replies/reply.ts';
 import { checkMigration } from './migration.ts';
+import { readNode, type Transport } from './rules/node.ts';
 
 /** A Redis server with a module that Starling lacks. No such module is available to the tests. */
 const replies: Readonly<Record<string, Reply>> = {

@@ -2,7 +2,14 @@
  * Checks the directives, commands, modules and data types that a Redis or Valkey server uses
  * against Starling's own tables.
  */
-import { assert } from '../../base/assert.ts';
+import { assert } from '../../common/base/assert.ts';
+import { bytesOf, errorOf, listOf } from '../../common/replies/reply.ts';
+import { listed } from '../../common/replies/units.ts';
+import { Config } from '../../database/engine/config/config.ts';
+import { argumentsOf } from '../../database/engine/config/config-set.ts';
+import { moduleCommands } from '../../database/engine/modules.ts';
+import { registeredTypes } from '../../database/types/registry.ts';
+import { adminFamilies, families } from '../../server/families.ts';
 import {
   isSentinel,
   isStarling,
@@ -10,15 +17,8 @@ import {
   setting,
   type Transport,
   upstreamOf,
-} from '../../doctor/node.ts';
-import { merged, type Risk, type Unchecked } from '../../doctor/report.ts';
-import { Config } from '../../engine/config/config.ts';
-import { argumentsOf } from '../../engine/config/config-set.ts';
-import { moduleCommands } from '../../engine/modules.ts';
-import { bytesOf, errorOf, listOf } from '../../replies/reply.ts';
-import { listed } from '../../replies/units.ts';
-import { adminFamilies, families } from '../../server/families.ts';
-import { registeredTypes } from '../../types/registry.ts';
+} from './rules/node.ts';
+import { merged, type Risk, type Unchecked } from './rules/report.ts';
 
 export interface Migration {
   readonly findings: readonly Risk[];

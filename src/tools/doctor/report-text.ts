@@ -1,6 +1,7 @@
 /** The doctor's report as text. */
-import { conclusionOf, eventTitles, type Report } from '../../doctor/report.ts';
-import { listed } from '../../replies/units.ts';
+
+import { listed } from '../../common/replies/units.ts';
+import { conclusionOf, eventTitles, type Report } from './rules/report.ts';
 
 const namesMax = 8;
 

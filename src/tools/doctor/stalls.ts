@@ -1,8 +1,9 @@
 /** Lists the commands that have recently blocked a Starling server. They are not findings. */
-import { isSentinel, isStarling, type Node, type Transport } from '../../doctor/node.ts';
-import { bytesOf, fieldsOf, listOf, numberOf } from '../../replies/reply.ts';
-import { shownText } from '../../replies/text.ts';
-import { span } from '../../replies/units.ts';
+
+import { bytesOf, fieldsOf, listOf, numberOf } from '../../common/replies/reply.ts';
+import { shownText } from '../../common/replies/text.ts';
+import { span } from '../../common/replies/units.ts';
+import { isSentinel, isStarling, type Node, type Transport } from './rules/node.ts';
 
 const periodMs = 3_600_000;
 const notesPerNodeMax = 3;

@@ -2,11 +2,11 @@
 
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import type { Peer, Transport } from '../../doctor/node.ts';
-import { bytesOf, errorOf, listOf } from '../../replies/reply.ts';
+import { bytesOf, errorOf, listOf } from '../../common/replies/reply.ts';
 import { addressFrom } from '../client/address.ts';
 import type { Login, Role } from '../client/login.ts';
 import { Client } from '../inspection/client.ts';
+import type { Peer, Transport } from './rules/node.ts';
 
 const silenceMsMax = 5000;
 const messagesMax = 1000;

@@ -6,8 +6,8 @@
  * (2) The caller must wait for one call to finish before it makes the next.
  */
 
-import { errorOf, type Reply } from '../../replies/reply.ts';
-import type { Reply as WireReply } from '../../resp/reply.ts';
+import { errorOf, type Reply } from '../../common/replies/reply.ts';
+import type { Reply as WireReply } from '../../common/resp/reply.ts';
 import { addressFrom, targetOf } from '../client/address.ts';
 import { Connection, ConnectionLost } from '../client/connection.ts';
 import type { Login } from '../client/login.ts';

@@ -4,9 +4,9 @@
  * (1) No message quotes a URL or an option's value, because it may contain a password.
  */
 
-import { byteText } from '../../base/byte-text.ts';
-import { splitOption } from '../../engine/config/split-args.ts';
-import { Failure } from '../../platform/failure.ts';
+import { byteText } from '../../common/base/byte-text.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import { splitOption } from '../../database/engine/config/split-args.ts';
 import { cliVariable } from '../cli/exact-words.ts';
 import { Exit, print, printError } from '../cli/output.ts';
 import { answersQuestion } from '../cli/usage.ts';

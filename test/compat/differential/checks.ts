@@ -19,7 +19,7 @@
  *
  * An EXEC reply is compared element by element, using the check of each queued command.
  */
-import type { Reply } from '../../../src/resp/reply.ts';
+import type { Reply } from '../../../src/common/resp/reply.ts';
 import { clientsText, describedText, infoText, slowText } from './introspection.ts';
 import type { Received, Words } from './wire.ts';
 

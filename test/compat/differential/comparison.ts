@@ -6,7 +6,7 @@
  * (2) Elements that a command removes at random are immediately removed from both servers, which
  *     preserves (1).
  */
-import { Prng } from '../../../src/base/prng.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
 import {
   type Check,
   type Command,

@@ -1,8 +1,8 @@
 /** Checks that the differential test covers every command. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../../src/base/prng.ts';
-import type { Answer } from '../../../src/sim/answer.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
+import type { Answer } from '../../../src/platforms/sim/answer.ts';
 import { Stage } from '../../matrix/stage.ts';
 import { ownCommandTable } from './commands.ts';
 import { Generator } from './generator.ts';

@@ -1,5 +1,5 @@
 /** Reads all data from two servers and finds the first difference. */
-import type { Reply } from '../../../src/resp/reply.ts';
+import type { Reply } from '../../../src/common/resp/reply.ts';
 import { type Command, canonical, text } from './checks.ts';
 import type { Difference } from './comparison.ts';
 import { isAvoided, knownAs } from './differences.ts';

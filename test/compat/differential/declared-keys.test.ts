@@ -4,17 +4,17 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1, latin1Bytes } from '../../../src/base/bytes.ts';
-import { Prng } from '../../../src/base/prng.ts';
-import type { Command } from '../../../src/engine/command.ts';
+import { latin1, latin1Bytes } from '../../../src/common/base/bytes.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
+import type { Command } from '../../../src/database/engine/command.ts';
 import {
   findKeys,
   findRoutedKeys,
   KeyPositions,
   keyFlags,
-} from '../../../src/engine/registry/key-specs.ts';
-import { testEngine } from '../../../src/engine/testing.ts';
-import { dumpFamily } from '../../../src/persistence/dump-commands.ts';
+} from '../../../src/database/engine/registry/key-specs.ts';
+import { testEngine } from '../../../src/database/engine/testing.ts';
+import { dumpFamily } from '../../../src/database/persistence/dump-commands.ts';
 import { families } from '../../../src/server/families.ts';
 import { ownCommandTable } from './commands.ts';
 import { isHarmless } from './guards.ts';

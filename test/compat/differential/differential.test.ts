@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { extent } from '../../../src/base/extent.conformance.ts';
+import { extent } from '../../../src/common/base/extent.conformance.ts';
 import { differential } from './differential.ts';
 import { readOptions } from './options.ts';
 import type { Protocol } from './side.ts';

@@ -3,7 +3,7 @@
  * regardless of the replies. Some steps belong to a scenario, which is a scripted sequence that
  * tests one feature, such as blocking or WATCH.
  */
-import type { Prng } from '../../../src/base/prng.ts';
+import type { Prng } from '../../../src/common/base/prng.ts';
 import type { Check, Command } from './checks.ts';
 import { commandTable } from './commands.ts';
 import type { Row, Sampled } from './families/family.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../../src/base/prng.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
 import { Generator } from './generator.ts';
 import { isHarmless } from './guards.ts';
 

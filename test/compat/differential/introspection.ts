@@ -2,7 +2,7 @@
  * Canonical forms of introspection replies, without the values that always differ between servers,
  * such as addresses, times and memory usage.
  */
-import type { Reply } from '../../../src/resp/reply.ts';
+import type { Reply } from '../../../src/common/resp/reply.ts';
 import { observerAt } from './step.ts';
 
 /** The CLIENT LIST fields that are compared. */

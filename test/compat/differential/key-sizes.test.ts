@@ -4,14 +4,14 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../../src/base/prng.ts';
-import { testEngine } from '../../../src/engine/testing.ts';
-import type { Database } from '../../../src/keyspace/database.ts';
-import type { Keyspace } from '../../../src/keyspace/keyspace.ts';
-import { dumpFamily } from '../../../src/persistence/dump-commands.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
+import { testEngine } from '../../../src/database/engine/testing.ts';
+import { dumpFamily } from '../../../src/database/persistence/dump-commands.ts';
 import { families } from '../../../src/server/families.ts';
-import { listLength } from '../../../src/values/list.ts';
-import { typeOf, types, type ValueType } from '../../../src/values/value.ts';
+import type { Database } from '../../../src/storage/keyspace/database.ts';
+import type { Keyspace } from '../../../src/storage/keyspace/keyspace.ts';
+import { listLength } from '../../../src/storage/values/list.ts';
+import { typeOf, types, type ValueType } from '../../../src/storage/values/value.ts';
 import { ownCommandTable } from './commands.ts';
 import { isHarmless } from './guards.ts';
 import { pick } from './sources/draws.ts';

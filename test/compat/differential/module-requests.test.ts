@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../../src/base/prng.ts';
-import { Digester } from '../../../src/engine/digest.ts';
-import { testEngine } from '../../../src/engine/testing.ts';
-import { feedAll, saved, testReader } from '../../../src/persistence/rdb/testing.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
+import { Digester } from '../../../src/database/engine/digest.ts';
+import { testEngine } from '../../../src/database/engine/testing.ts';
+import { feedAll, saved, testReader } from '../../../src/database/persistence/rdb/testing.ts';
 import { families } from '../../../src/server/families.ts';
 import { moduleDraws } from './module-requests.ts';
 import { pick } from './sources/draws.ts';

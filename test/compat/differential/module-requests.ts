@@ -3,9 +3,9 @@
  * that Starling is compared with do not support them. The requests are built at random from the
  * argument descriptions in COMMAND DOCS, with some invalid values.
  */
-import type { Prng } from '../../../src/base/prng.ts';
-import type { ArgumentDoc } from '../../../src/engine/command-doc.ts';
-import { registeredTypes } from '../../../src/types/registry.ts';
+import type { Prng } from '../../../src/common/base/prng.ts';
+import type { ArgumentDoc } from '../../../src/database/engine/command-doc.ts';
+import { registeredTypes } from '../../../src/database/types/registry.ts';
 import { pick } from './sources/draws.ts';
 import type { Draw } from './template.ts';
 

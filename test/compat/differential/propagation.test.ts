@@ -9,8 +9,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { extent } from '../../../src/base/extent.conformance.ts';
-import { Prng } from '../../../src/base/prng.ts';
+import { extent } from '../../../src/common/base/extent.conformance.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
 import { freePort } from '../../system/ports.ts';
 import { scratchDirectory } from '../../system/program.ts';
 import { until } from '../../until.ts';

@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../../src/base/prng.ts';
-import { testEngine } from '../../../src/engine/testing.ts';
-import { dumpFamily } from '../../../src/persistence/dump-commands.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
+import { testEngine } from '../../../src/database/engine/testing.ts';
+import { dumpFamily } from '../../../src/database/persistence/dump-commands.ts';
 import { families } from '../../../src/server/families.ts';
 import { exceptionalForms, usualForms } from '../../../src/tools/backup/replicated-forms.ts';
 import { Generator } from './generator.ts';

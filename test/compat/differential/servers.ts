@@ -6,7 +6,7 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { shippedProgram } from '../../../scripts/bundle.ts';
-import type { Reply } from '../../../src/resp/reply.ts';
+import type { Reply } from '../../../src/common/resp/reply.ts';
 import { ServerProcess } from '../../server-process.ts';
 import { Wire } from './wire.ts';
 

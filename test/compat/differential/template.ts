@@ -8,7 +8,7 @@
  *     ( … | … )   one of the alternatives
  *     { … }       repeated one to four times
  */
-import type { Prng } from '../../../src/base/prng.ts';
+import type { Prng } from '../../../src/common/base/prng.ts';
 
 export type Draw = (prng: Prng) => readonly string[];
 export type Sources = Readonly<Record<string, Draw>>;

@@ -3,9 +3,9 @@
  * parsed tree, for sorting unordered replies.
  */
 import { connect, type Socket } from 'node:net';
-import type { Reply } from '../../../src/resp/reply.ts';
-import { ReplyParser } from '../../../src/resp/reply-parser.ts';
-import { encodeRequest } from '../../../src/resp/request-writer.ts';
+import type { Reply } from '../../../src/common/resp/reply.ts';
+import { ReplyParser } from '../../../src/common/resp/reply-parser.ts';
+import { encodeRequest } from '../../../src/common/resp/request-writer.ts';
 
 export interface Received {
   readonly reply: Reply;

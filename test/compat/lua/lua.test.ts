@@ -12,12 +12,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { repetitions } from '../../../src/base/extent.conformance.ts';
-import { Prng } from '../../../src/base/prng.ts';
-import { chunkName, nameLengthMax } from '../../../src/lua/chunk-name.ts';
-import { plain } from '../../../src/lua/library/arguments.ts';
-import { newLua, print, runModes } from '../../../src/lua/testing.ts';
-import type { Frame } from '../../../src/lua/trace.ts';
+import { repetitions } from '../../../src/common/base/extent.conformance.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
+import { chunkName, nameLengthMax } from '../../../src/database/lua/chunk-name.ts';
+import { plain } from '../../../src/database/lua/library/arguments.ts';
+import { newLua, print, runModes } from '../../../src/database/lua/testing.ts';
+import type { Frame } from '../../../src/database/lua/trace.ts';
 import { ProgramWriter } from './programs.ts';
 
 const functionsPerProgram = 500;

@@ -7,7 +7,7 @@
  * when a string grows long, because each iteration can double it. Repeat counts and table insertion
  * indexes are bounded too, because large ones take seconds.
  */
-import type { Prng } from '../../../src/base/prng.ts';
+import type { Prng } from '../../../src/common/base/prng.ts';
 
 export const prelude = `
 local shown = 0

@@ -7,9 +7,9 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { platformNames } from '../../../scripts/executables.ts';
-import { directives } from '../../../src/engine/config/directives/table.ts';
-import { parseServiceCommand } from '../../../src/services/windows-service/service-command.ts';
-import { accountId } from '../../../src/services/windows-service/task.ts';
+import { directives } from '../../../src/database/engine/config/directives/table.ts';
+import { parseServiceCommand } from '../../../src/server/services/windows-service/service-command.ts';
+import { accountId } from '../../../src/server/services/windows-service/task.ts';
 import { blocksFor, docs } from './blocks.ts';
 
 const blocksOf = (page: string): string[] =>

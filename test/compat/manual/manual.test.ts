@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { directives } from '../../../src/engine/config/directives/table.ts';
+import { directives } from '../../../src/database/engine/config/directives/table.ts';
 import { type Command, docs, outputPattern, type Step, sessionsOf, stepsOf } from './blocks.ts';
 import { Terminal } from './terminal.ts';
 

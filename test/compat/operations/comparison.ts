@@ -10,7 +10,11 @@
  *     The server then saves on both sides, so that neither keeps a later crash's data by chance.
  */
 import assert from 'node:assert/strict';
-import { driftOf, hasSavePoints, limitOf } from '../../../src/sim/operations/configuration.ts';
+import {
+  driftOf,
+  hasSavePoints,
+  limitOf,
+} from '../../../src/platforms/sim/operations/configuration.ts';
 import {
   canLack,
   canPrecede,
@@ -19,16 +23,16 @@ import {
   dataInSnapshot,
   describeData,
   isSameData,
-} from '../../../src/sim/operations/data.ts';
+} from '../../../src/platforms/sim/operations/data.ts';
 import {
   type Deployment,
   type Instance,
   isLinked,
-} from '../../../src/sim/operations/deployment.ts';
-import { failOver, isWithheld, repoint } from '../../../src/sim/operations/failover.ts';
-import { describeAction } from '../../../src/sim/operations/sequence.ts';
-import { settle } from '../../../src/sim/operations/settle.ts';
-import type { Task } from '../../../src/sim/operations/site.ts';
+} from '../../../src/platforms/sim/operations/deployment.ts';
+import { failOver, isWithheld, repoint } from '../../../src/platforms/sim/operations/failover.ts';
+import { describeAction } from '../../../src/platforms/sim/operations/sequence.ts';
+import { settle } from '../../../src/platforms/sim/operations/settle.ts';
+import type { Task } from '../../../src/platforms/sim/operations/site.ts';
 import type { Difference } from './differences.ts';
 import { HostOperator } from './host-operator.ts';
 import { serveNames } from './name-server.ts';

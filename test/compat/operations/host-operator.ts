@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Answer } from '../../../src/sim/answer.ts';
-import { password, primaryName } from '../../../src/sim/operations/configuration.ts';
-import { Deployment, type Instance } from '../../../src/sim/operations/deployment.ts';
-import { Operator } from '../../../src/sim/operations/operator.ts';
-import type { Settings } from '../../../src/sim/operations/sequence.ts';
-import type { Command, Task } from '../../../src/sim/operations/site.ts';
+import type { Answer } from '../../../src/platforms/sim/answer.ts';
+import { password, primaryName } from '../../../src/platforms/sim/operations/configuration.ts';
+import { Deployment, type Instance } from '../../../src/platforms/sim/operations/deployment.ts';
+import { Operator } from '../../../src/platforms/sim/operations/operator.ts';
+import type { Settings } from '../../../src/platforms/sim/operations/sequence.ts';
+import type { Command, Task } from '../../../src/platforms/sim/operations/site.ts';
 import {
   copyTools,
   directoryTools,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { shippedProgram } from '../../../scripts/bundle.ts';
-import { extent } from '../../../src/base/extent.conformance.ts';
+import { extent } from '../../../src/common/base/extent.conformance.ts';
 import { runSeed, whyImpossible } from './run-seed.ts';
 
 /**

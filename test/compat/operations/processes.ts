@@ -15,10 +15,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { type Answer, answerOf } from '../../../src/sim/answer.ts';
-import { loginLines } from '../../../src/sim/operations/configuration.ts';
-import type { Release, Settings } from '../../../src/sim/operations/sequence.ts';
-import type { Command, Site } from '../../../src/sim/operations/site.ts';
+import { type Answer, answerOf } from '../../../src/platforms/sim/answer.ts';
+import { loginLines } from '../../../src/platforms/sim/operations/configuration.ts';
+import type { Release, Settings } from '../../../src/platforms/sim/operations/sequence.ts';
+import type { Command, Site } from '../../../src/platforms/sim/operations/site.ts';
 import { Wire } from '../differential/wire.ts';
 import type { Zone } from './name-server.ts';
 

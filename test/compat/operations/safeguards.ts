@@ -3,9 +3,9 @@
  * on Redis, so the comparison alone would accept it.
  */
 import assert from 'node:assert/strict';
-import { type DataSet, describeData } from '../../../src/sim/operations/data.ts';
-import { type Instance, isLinked } from '../../../src/sim/operations/deployment.ts';
-import type { Task } from '../../../src/sim/operations/site.ts';
+import { type DataSet, describeData } from '../../../src/platforms/sim/operations/data.ts';
+import { type Instance, isLinked } from '../../../src/platforms/sim/operations/deployment.ts';
+import type { Task } from '../../../src/platforms/sim/operations/site.ts';
 import type { HostOperator } from './host-operator.ts';
 import type { Processes } from './processes.ts';
 import { type Traffic, trafficPrefix } from './traffic.ts';

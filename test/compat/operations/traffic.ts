@@ -4,9 +4,9 @@
  */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { answerOf } from '../../../src/sim/answer.ts';
-import { password } from '../../../src/sim/operations/configuration.ts';
-import { type Deployment, isLinked } from '../../../src/sim/operations/deployment.ts';
+import { answerOf } from '../../../src/platforms/sim/answer.ts';
+import { password } from '../../../src/platforms/sim/operations/configuration.ts';
+import { type Deployment, isLinked } from '../../../src/platforms/sim/operations/deployment.ts';
 import { Wire } from '../differential/wire.ts';
 
 export const trafficPrefix = 'traffic{k}';

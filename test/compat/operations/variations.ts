@@ -3,8 +3,12 @@
  * a missing quorum and a busy client. Each addition is drawn independently, wherever it is
  * possible.
  */
-import { Prng } from '../../../src/base/prng.ts';
-import { type Action, drawSequence, type Settings } from '../../../src/sim/operations/sequence.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
+import {
+  type Action,
+  drawSequence,
+  type Settings,
+} from '../../../src/platforms/sim/operations/sequence.ts';
 import { copyTools, directoryTools, type FileKind, touchTools } from './files.ts';
 import type { DnsState } from './name-server.ts';
 

@@ -5,7 +5,7 @@
  * (2) All reports of a data server are read in one transaction, so they describe the same moment.
  */
 import assert from 'node:assert/strict';
-import type { Reply } from '../../../src/resp/reply.ts';
+import type { Reply } from '../../../src/common/resp/reply.ts';
 import type { Client } from '../../system/program.ts';
 
 export type Words = readonly string[];

@@ -1,7 +1,7 @@
 /** Scenarios that take a single server through its states. They know nothing of the comparison. */
 import { mkdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { encodeRequest } from '../../../src/resp/request-writer.ts';
+import { encodeRequest } from '../../../src/common/resp/request-writer.ts';
 import { until } from '../../until.ts';
 import type { Words } from './reading.ts';
 import type { Node, Trial } from './trial.ts';

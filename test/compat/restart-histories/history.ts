@@ -1,10 +1,10 @@
 /**
  * Generates a deployment and a history of saves, crashes, shutdowns, AOF switches and restores from
- * a seed. Unlike the sequences in `src/sim/operations/`, a history need not be sensible: it only
- * has to reach many states of a data directory.
+ * a seed. Unlike the sequences in `src/platforms/sim/operations/`, a history need not be sensible:
+ * it only has to reach many states of a data directory.
  */
-import { Prng } from '../../../src/base/prng.ts';
-import type { Action, Settings } from '../../../src/sim/operations/sequence.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
+import type { Action, Settings } from '../../../src/platforms/sim/operations/sequence.ts';
 
 const fileSets = ['rdb', 'aof', 'directory'] as const;
 const copyTools = ['cp', 'cp -p', 'mv', 'cp -p, touch'] as const;

@@ -6,7 +6,7 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { Failure } from '../../../src/platform/failure.ts';
+import { Failure } from '../../../src/common/platform/failure.ts';
 import { start } from '../../../src/server/startup.ts';
 import { type Builds, play } from './play.ts';
 
@@ -32,7 +32,7 @@ if (positionals.length !== 1 || ![first, count].every((it) => Number.isSafeInteg
 const load = (path: string) => import(pathToFileURL(resolve(positionals[0], 'dist', path)).href);
 const other: typeof start = (await load('src/server/startup.js')).start;
 // Both builds run on this checkout's simulator, so each must recognize the other's failures.
-const failures = [Failure, (await load('src/platform/failure.js')).Failure];
+const failures = [Failure, (await load('src/common/platform/failure.js')).Failure];
 const isFailure = (it: object): boolean =>
   failures.some(({ prototype }) => Object.prototype.isPrototypeOf.call(prototype, it));
 for (const it of failures) Object.defineProperty(it, Symbol.hasInstance, { value: isFailure });

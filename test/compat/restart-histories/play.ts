@@ -2,13 +2,13 @@
  * Plays a history in the simulator, and returns all that the servers have sent, written and logged.
  */
 import { createHash } from 'node:crypto';
+import { Deployment } from '../../../src/platforms/sim/operations/deployment.ts';
+import { Machines } from '../../../src/platforms/sim/operations/machines.ts';
+import { Operator } from '../../../src/platforms/sim/operations/operator.ts';
+import { describeAction } from '../../../src/platforms/sim/operations/sequence.ts';
+import type { Task } from '../../../src/platforms/sim/operations/site.ts';
+import { World } from '../../../src/platforms/sim/world.ts';
 import type { start } from '../../../src/server/startup.ts';
-import { Deployment } from '../../../src/sim/operations/deployment.ts';
-import { Machines } from '../../../src/sim/operations/machines.ts';
-import { Operator } from '../../../src/sim/operations/operator.ts';
-import { describeAction } from '../../../src/sim/operations/sequence.ts';
-import type { Task } from '../../../src/sim/operations/site.ts';
-import { World } from '../../../src/sim/world.ts';
 import { drawHistory, type Step } from './history.ts';
 import { Volume } from './volume.ts';
 

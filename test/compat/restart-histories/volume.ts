@@ -1,10 +1,10 @@
 /** A server's simulated disk with the file times of a real one, and what an operator does to it. */
-import { latin1, latin1Bytes } from '../../../src/base/bytes.ts';
-import { Prng } from '../../../src/base/prng.ts';
-import { Failure } from '../../../src/platform/failure.ts';
-import type { Machine } from '../../../src/sim/machine.ts';
-import { SimDrive } from '../../../src/sim/platform/drive.ts';
-import type { Inode } from '../../../src/sim/platform/inode.ts';
+import { latin1, latin1Bytes } from '../../../src/common/base/bytes.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
+import { Failure } from '../../../src/common/platform/failure.ts';
+import type { Machine } from '../../../src/platforms/sim/machine.ts';
+import { SimDrive } from '../../../src/platforms/sim/platform/drive.ts';
+import type { Inode } from '../../../src/platforms/sim/platform/inode.ts';
 import type { CopyTool, FileSet, Mishap } from './history.ts';
 
 interface File {

@@ -1,11 +1,11 @@
 /** The simulated deployments of the permission tests, and the ways in which a user reaches them. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { type Post, poster } from '../../../src/platforms/sim/harness/http.ts';
 import { consoleHost } from '../../../src/server/http.ts';
-import { Console } from '../../../src/services/console/console.ts';
-import { serverSubject } from '../../../src/services/console/server-subject.ts';
-import { RestRoutes } from '../../../src/services/rest/routes.ts';
-import { type Post, poster } from '../../../src/sim/harness/http.ts';
+import { Console } from '../../../src/server/services/console/console.ts';
+import { serverSubject } from '../../../src/server/services/console/server-subject.ts';
+import { RestRoutes } from '../../../src/server/services/rest/routes.ts';
 import type { Words } from '../../compat/differential/wire.ts';
 import { raftGroup } from '../cluster-states.ts';
 import { slot, tag } from '../data.ts';

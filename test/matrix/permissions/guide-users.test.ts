@@ -1,9 +1,9 @@
 /** Runs each kind of deployment with the users of the security guide, which is read as it is. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../../../src/base/bytes.ts';
+import { latin1Bytes } from '../../../src/common/base/bytes.ts';
+import { putFile } from '../../../src/platforms/sim/testing.ts';
 import { start } from '../../../src/server/startup.ts';
-import { putFile } from '../../../src/sim/testing.ts';
 import { raftGroup } from '../cluster-states.ts';
 import { slot, tag } from '../data.ts';
 import { type Node, Stage } from '../stage.ts';

@@ -8,8 +8,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../../src/base/prng.ts';
-import { catalogOf } from '../../../src/types/search/catalog/catalog.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
+import { catalogOf } from '../../../src/database/types/search/catalog/catalog.ts';
 import type { Words } from '../../compat/differential/wire.ts';
 import { contentsOf } from '../contents.ts';
 import { commandsOf, schema, tag, valueOfKind } from '../data.ts';

@@ -1,7 +1,7 @@
 /** Revokes a user in each way, in each state of a session, on each surface. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PipelinedClient } from '../../../src/sim/pipelined-client.ts';
+import { PipelinedClient } from '../../../src/platforms/sim/pipelined-client.ts';
 import { commandsOf } from '../data.ts';
 import { consoleOf, type Deployment, deployments, restOf } from './deployments.ts';
 

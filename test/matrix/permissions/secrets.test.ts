@@ -1,11 +1,11 @@
 /** Plants a marker in every kind of secret, and searches the output of the servers for it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../../../src/base/bytes.ts';
-import { directives } from '../../../src/engine/config/directives/table.ts';
+import { latin1Bytes } from '../../../src/common/base/bytes.ts';
+import { directives } from '../../../src/database/engine/config/directives/table.ts';
+import { answerOf } from '../../../src/platforms/sim/answer.ts';
+import { putFile, SimServer } from '../../../src/platforms/sim/testing.ts';
 import { crashReport } from '../../../src/server/crash-report.ts';
-import { answerOf } from '../../../src/sim/answer.ts';
-import { putFile, SimServer } from '../../../src/sim/testing.ts';
 import { commandsOf } from '../data.ts';
 import { consoleOf, deployments, restOf } from './deployments.ts';
 

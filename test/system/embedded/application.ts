@@ -7,14 +7,16 @@ import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { bundleIfOld, shippedProgram } from '../../../scripts/bundle.ts';
-import type { OpenOptions } from '../../../src/embedded/index.ts';
+import type { OpenOptions } from '../../../src/api/embedded/index.ts';
 
 /** Inside the repository, the package can import itself by name. */
 export const root = fileURLToPath(new URL('../../../..', import.meta.url));
 
 await bundleIfOld();
 const entry: string = 'starling/embedded';
-export const { open } = (await import(entry)) as typeof import('../../../src/embedded/index.ts');
+export const { open } = (await import(
+  entry
+)) as typeof import('../../../src/api/embedded/index.ts');
 
 /** Opens a database on this thread, runs one command and closes the database. */
 export async function runOnce(

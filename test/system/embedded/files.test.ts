@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
-import type { OpenOptions } from '../../../src/embedded/index.ts';
+import type { OpenOptions } from '../../../src/api/embedded/index.ts';
 import { until } from '../../until.ts';
 import { scratchDirectory } from '../program.ts';
 import { Application, open, root, runOnce, tool } from './application.ts';

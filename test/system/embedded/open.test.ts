@@ -11,7 +11,7 @@ import { Queue } from 'bullmq';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { shippedProgram } from '../../../scripts/bundle.ts';
-import type { Database, OpenOptions } from '../../../src/embedded/index.ts';
+import type { Database, OpenOptions } from '../../../src/api/embedded/index.ts';
 import { until } from '../../until.ts';
 import { freePort } from '../ports.ts';
 import { Client, Program, scratchDirectory, startServer } from '../program.ts';

@@ -10,8 +10,8 @@ import assert from 'node:assert/strict';
 import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { extent } from '../../../src/base/extent.conformance.ts';
-import { Prng } from '../../../src/base/prng.ts';
+import { extent } from '../../../src/common/base/extent.conformance.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
 import { scratchDirectory } from '../program.ts';
 import { Application } from './application.ts';
 

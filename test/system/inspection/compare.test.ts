@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { startCluster, startRaft, startReplicas, startSentinel, startServer } from 'starling';
-import { extent } from '../../../src/base/extent.conformance.ts';
-import { errorOf, type Reply } from '../../../src/replies/reply.ts';
+import { extent } from '../../../src/common/base/extent.conformance.ts';
+import { errorOf, type Reply } from '../../../src/common/replies/reply.ts';
+import { registeredTypes } from '../../../src/database/types/registry.ts';
 import { Comparison } from '../../../src/tools/compare/comparison.ts';
 import { readKey } from '../../../src/tools/compare/reading.ts';
 import { Side } from '../../../src/tools/compare/side.ts';
 import { pieceBytes, sizeOf } from '../../../src/tools/compare/steps.ts';
 import { Client } from '../../../src/tools/inspection/client.ts';
-import { registeredTypes } from '../../../src/types/registry.ts';
 import { freePort } from '../ports.ts';
 import { compare, equal, runStarling, urlOf } from './program.ts';
 

@@ -5,12 +5,12 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { test } from 'node:test';
-import { Prng } from '../../../src/base/prng.ts';
-import { diagnose } from '../../../src/doctor/diagnosis.ts';
-import type { Report, Rule } from '../../../src/doctor/report.ts';
-import { survey } from '../../../src/doctor/survey.ts';
-import type { Reply } from '../../../src/replies/reply.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
+import type { Reply } from '../../../src/common/replies/reply.ts';
 import { linesOf } from '../../../src/tools/doctor/report-text.ts';
+import { diagnose } from '../../../src/tools/doctor/rules/diagnosis.ts';
+import type { Report, Rule } from '../../../src/tools/doctor/rules/report.ts';
+import { survey } from '../../../src/tools/doctor/rules/survey.ts';
 import { addressAt, password, Site } from './site.ts';
 
 const replica = 'replicaof 10.0.0.1 6379;';

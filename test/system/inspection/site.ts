@@ -2,19 +2,19 @@
  * Simulated machines with configuration files, on which a test runs the doctor and then a fault.
  */
 import assert from 'node:assert/strict';
-import { diagnose } from '../../../src/doctor/diagnosis.ts';
-import type { Transport } from '../../../src/doctor/node.ts';
-import type { Report } from '../../../src/doctor/report.ts';
-import { survey } from '../../../src/doctor/survey.ts';
-import type { Platform } from '../../../src/platform/platform.ts';
-import { Info } from '../../../src/replies/info.ts';
-import { bytesOf, listOf } from '../../../src/replies/reply.ts';
+import type { Platform } from '../../../src/common/platform/platform.ts';
+import { Info } from '../../../src/common/replies/info.ts';
+import { bytesOf, listOf } from '../../../src/common/replies/reply.ts';
+import type { Answer } from '../../../src/platforms/sim/answer.ts';
+import type { Machine } from '../../../src/platforms/sim/machine.ts';
+import { PipelinedClient } from '../../../src/platforms/sim/pipelined-client.ts';
+import { keepFile } from '../../../src/platforms/sim/sentinel/group.ts';
+import { World } from '../../../src/platforms/sim/world.ts';
 import { start } from '../../../src/server/startup.ts';
-import type { Answer } from '../../../src/sim/answer.ts';
-import type { Machine } from '../../../src/sim/machine.ts';
-import { PipelinedClient } from '../../../src/sim/pipelined-client.ts';
-import { keepFile } from '../../../src/sim/sentinel/group.ts';
-import { World } from '../../../src/sim/world.ts';
+import { diagnose } from '../../../src/tools/doctor/rules/diagnosis.ts';
+import type { Transport } from '../../../src/tools/doctor/rules/node.ts';
+import type { Report } from '../../../src/tools/doctor/rules/report.ts';
+import { survey } from '../../../src/tools/doctor/rules/survey.ts';
 
 export const password = 'top-secret';
 

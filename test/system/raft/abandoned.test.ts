@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { answerOf } from '../../../src/sim/answer.ts';
+import { answerOf } from '../../../src/platforms/sim/answer.ts';
 import { until } from '../../until.ts';
 import { type Site, testApart } from './apart.ts';
 import { ask, connectTo, type Daemon, infoOf, settled, startGroup } from './group.ts';

@@ -7,8 +7,8 @@
  * and STARLING_RAFT_SEED the order and the workload.
  */
 import assert from 'node:assert/strict';
-import { Prng } from '../../../src/base/prng.ts';
-import { answerOf } from '../../../src/sim/answer.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
+import { answerOf } from '../../../src/platforms/sim/answer.ts';
 import { until } from '../../until.ts';
 import { type Site, testApart } from './apart.ts';
 import {

@@ -1,12 +1,12 @@
 /**
- * A real follower serves every kind of client. src/sim/raft/follower-clients.test.ts has the
- * details; this test adds real sockets and HTTP, and a standalone server to compare with.
+ * A real follower serves every kind of client. src/platforms/sim/raft/follower-clients.test.ts has
+ * the details; this test adds real sockets and HTTP, and a standalone server to compare with.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { type Answer, answerOf } from '../../../src/sim/answer.ts';
+import { type Answer, answerOf } from '../../../src/platforms/sim/answer.ts';
 import type { Connection } from '../../../src/tools/client/connection.ts';
 import { until } from '../../until.ts';
 import { testApart } from './apart.ts';

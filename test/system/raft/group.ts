@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { shippedProgram } from '../../../scripts/bundle.ts';
-import { type Answer, answerOf } from '../../../src/sim/answer.ts';
+import { type Answer, answerOf } from '../../../src/platforms/sim/answer.ts';
 import { Connection } from '../../../src/tools/client/connection.ts';
 import type { TlsOptions } from '../../../src/tools/client/tls-options.ts';
 import { until } from '../../until.ts';

@@ -8,11 +8,15 @@
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Prng } from '../../../src/base/prng.ts';
-import { type Answer, answerOf } from '../../../src/sim/answer.ts';
-import { checkHistory, describeAnomaly } from '../../../src/sim/history/checker.ts';
-import type { Operation } from '../../../src/sim/history/operation.ts';
-import { commandsToSend, type Request, Workload } from '../../../src/sim/history/workload.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
+import { type Answer, answerOf } from '../../../src/platforms/sim/answer.ts';
+import { checkHistory, describeAnomaly } from '../../../src/platforms/sim/history/checker.ts';
+import type { Operation } from '../../../src/platforms/sim/history/operation.ts';
+import {
+  commandsToSend,
+  type Request,
+  Workload,
+} from '../../../src/platforms/sim/history/workload.ts';
 import { type Connection, ConnectionLost } from '../../../src/tools/client/connection.ts';
 import { connectTo, type Endpoint } from './group.ts';
 

@@ -2,7 +2,7 @@
 import { cpSync, lstatSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { answerOf } from '../../../src/sim/answer.ts';
+import { answerOf } from '../../../src/platforms/sim/answer.ts';
 import { Connection, type Target } from '../../../src/tools/client/connection.ts';
 import { until } from '../../until.ts';
 import { freePort } from '../ports.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { test } from 'node:test';
-import { answerOf } from '../../../src/sim/answer.ts';
+import { answerOf } from '../../../src/platforms/sim/answer.ts';
 import { until } from '../../until.ts';
 import { freePort } from '../ports.ts';
 import { ask, connectTo, type Daemon, settled, startGroup } from './group.ts';

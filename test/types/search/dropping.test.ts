@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { indexerOf } from '../../../src/database/types/search/catalog/indexer.ts';
 import { TestServer } from '../../../src/server/testing.ts';
-import { indexerOf } from '../../../src/types/search/catalog/indexer.ts';
 
 const count = 5000;
 const schema = 'SCHEMA t TEXT v VECTOR HNSW 8 TYPE INT8 DIM 4 DISTANCE_METRIC L2 EF_CONSTRUCTION 4';

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../../src/base/prng.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
 import { type TestClient, TestServer } from '../../../src/server/testing.ts';
 
 function start(directives: Record<string, string> = {}) {

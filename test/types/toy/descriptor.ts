@@ -3,24 +3,35 @@
  * The value is a list of doubles, with the commands TOY.ADD and TOY.LEN. It is stored in a single
  * memory block, the root block, which holds the count followed by the numbers.
  */
-import { latin1, latin1Bytes } from '../../../src/base/bytes.ts';
-import { slotCount } from '../../../src/base/crc16.ts';
-import type { Digest } from '../../../src/base/digest.ts';
-import { type CommandRows, family } from '../../../src/engine/command.ts';
-import type { Context } from '../../../src/engine/context.ts';
-import { fanOut } from '../../../src/engine/fan-out.ts';
-import { rowBuilder } from '../../../src/engine/registry/row-builder.ts';
-import type { AuxiliaryKind, AuxiliaryState, ModuleItem } from '../../../src/keyspace/auxiliary.ts';
-import { eventClasses } from '../../../src/keyspace/events.ts';
-import type { Arena } from '../../../src/memory/arena.ts';
-import type { Locator, Walk } from '../../../src/memory/relocator.ts';
-import type { View } from '../../../src/memory/view.ts';
-import type { ModuleInput, ModuleOutput } from '../../../src/persistence/rdb/module-codec.ts';
-import { more, type ValueBuilder, whole } from '../../../src/persistence/rdb/value-builder.ts';
-import type { TypeReader, TypeWriter } from '../../../src/persistence/type-codecs.ts';
-import { moduleTypeNumber, type TypeDescriptor } from '../../../src/types/descriptor.ts';
-import { type TypeStore, typeTag, typeTagsMax } from '../../../src/values/type-registry.ts';
-import { encodings, rootOf, setRoot } from '../../../src/values/value.ts';
+import { latin1, latin1Bytes } from '../../../src/common/base/bytes.ts';
+import { slotCount } from '../../../src/common/base/crc16.ts';
+import type { Digest } from '../../../src/common/base/digest.ts';
+import { type CommandRows, family } from '../../../src/database/engine/command.ts';
+import type { Context } from '../../../src/database/engine/context.ts';
+import { fanOut } from '../../../src/database/engine/fan-out.ts';
+import { rowBuilder } from '../../../src/database/engine/registry/row-builder.ts';
+import type {
+  ModuleInput,
+  ModuleOutput,
+} from '../../../src/database/persistence/rdb/module-codec.ts';
+import {
+  more,
+  type ValueBuilder,
+  whole,
+} from '../../../src/database/persistence/rdb/value-builder.ts';
+import type { TypeReader, TypeWriter } from '../../../src/database/persistence/type-codecs.ts';
+import { moduleTypeNumber, type TypeDescriptor } from '../../../src/database/types/descriptor.ts';
+import type {
+  AuxiliaryKind,
+  AuxiliaryState,
+  ModuleItem,
+} from '../../../src/storage/keyspace/auxiliary.ts';
+import { eventClasses } from '../../../src/storage/keyspace/events.ts';
+import type { Arena } from '../../../src/storage/memory/arena.ts';
+import type { Locator, Walk } from '../../../src/storage/memory/relocator.ts';
+import type { View } from '../../../src/storage/memory/view.ts';
+import { type TypeStore, typeTag, typeTagsMax } from '../../../src/storage/values/type-registry.ts';
+import { encodings, rootOf, setRoot } from '../../../src/storage/values/value.ts';
 
 const toyTag = typeTag<ToyStore>(typeTagsMax - 1);
 

@@ -2,12 +2,12 @@
 import './register.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../../src/base/prng.ts';
-import { textOf } from '../../../src/sim/answer.ts';
-import type { ClusterMember } from '../../../src/sim/cluster/member.ts';
-import { isPrimary, TestCluster } from '../../../src/sim/cluster/testing.ts';
-import { RequestClient } from '../../../src/sim/request-client.ts';
-import { serverPort } from '../../../src/sim/simulation.ts';
+import { Prng } from '../../../src/common/base/prng.ts';
+import { textOf } from '../../../src/platforms/sim/answer.ts';
+import type { ClusterMember } from '../../../src/platforms/sim/cluster/member.ts';
+import { isPrimary, TestCluster } from '../../../src/platforms/sim/cluster/testing.ts';
+import { RequestClient } from '../../../src/platforms/sim/request-client.ts';
+import { serverPort } from '../../../src/platforms/sim/simulation.ts';
 
 /** The tags are in slots 3300, 7365 and 15495: one for each shard. */
 const tags = ['b', 'c', 'a'];

@@ -3,15 +3,15 @@
  * Performs the steps that the cluster state machine requests and reports their results to it.
  */
 
-import type { ClusterNode } from '../../../cluster/node.ts';
-import type { MigrationEnds } from '../../../cluster/slot-migration/commands.ts';
-import type { SlotJob } from '../../../cluster/slot-migration/job.ts';
-import type { SlotMigrations } from '../../../cluster/slot-migration/migrations.ts';
-import { cleanSlots } from '../../../cluster/slot-migration/slot-cleaner.ts';
-import type { SlotRanges } from '../../../cluster/slot-migration/slot-ranges.ts';
-import type { MigrationStep } from '../../../cluster/slot-migration/step.ts';
-import type { Context } from '../../../engine/context.ts';
-import type { Session } from '../../../engine/session.ts';
+import type { Context } from '../../../database/engine/context.ts';
+import type { Session } from '../../../database/engine/session.ts';
+import type { ClusterNode } from '../../../topologies/cluster/node.ts';
+import type { MigrationEnds } from '../../../topologies/cluster/slot-migration/commands.ts';
+import type { SlotJob } from '../../../topologies/cluster/slot-migration/job.ts';
+import type { SlotMigrations } from '../../../topologies/cluster/slot-migration/migrations.ts';
+import { cleanSlots } from '../../../topologies/cluster/slot-migration/slot-cleaner.ts';
+import type { SlotRanges } from '../../../topologies/cluster/slot-migration/slot-ranges.ts';
+import type { MigrationStep } from '../../../topologies/cluster/slot-migration/step.ts';
 import type { Server } from '../../server.ts';
 import type { ClusterMode } from '../cluster-mode.ts';
 import { ExportEnd } from './export-end.ts';

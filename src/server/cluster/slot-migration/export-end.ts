@@ -10,19 +10,23 @@
  *     round-trip time measures the target's lag. Writes are paused only once the lag is short.
  *     Each mark also offers a longer life for the grant, and the echo says if the target accepts.
  */
-import { asciiLower } from '../../../base/ascii.ts';
-import { latin1 } from '../../../base/bytes.ts';
-import { grantMs, longGrant, type SlotJob } from '../../../cluster/slot-migration/job.ts';
-import { migrationLogin } from '../../../cluster/slot-migration/login.ts';
-import { SlotCopy } from '../../../cluster/slot-migration/slot-copy.ts';
-import { syncSlots } from '../../../cluster/slot-migration/step.ts';
-import { Failure } from '../../../platform/failure.ts';
-import type { Connecting, Connection } from '../../../platform/network.ts';
-import { newerTypesIn } from '../../../replication/primary/incompatible-replicas.ts';
-import type { Reply } from '../../../resp/reply.ts';
-import { ReplyParser } from '../../../resp/reply-parser.ts';
-import { encodeRequest } from '../../../resp/request-writer.ts';
-import { LinkedSlots } from '../../../shards/linked-slots.ts';
+import { asciiLower } from '../../../common/base/ascii.ts';
+import { latin1 } from '../../../common/base/bytes.ts';
+import { Failure } from '../../../common/platform/failure.ts';
+import type { Connecting, Connection } from '../../../common/platform/network.ts';
+import type { Reply } from '../../../common/resp/reply.ts';
+import { ReplyParser } from '../../../common/resp/reply-parser.ts';
+import { encodeRequest } from '../../../common/resp/request-writer.ts';
+import {
+  grantMs,
+  longGrant,
+  type SlotJob,
+} from '../../../topologies/cluster/slot-migration/job.ts';
+import { migrationLogin } from '../../../topologies/cluster/slot-migration/login.ts';
+import { SlotCopy } from '../../../topologies/cluster/slot-migration/slot-copy.ts';
+import { syncSlots } from '../../../topologies/cluster/slot-migration/step.ts';
+import { newerTypesIn } from '../../../topologies/replication/primary/incompatible-replicas.ts';
+import { LinkedSlots } from '../../../topologies/shards/linked-slots.ts';
 import type { Server } from '../../server.ts';
 
 /** The limit on changes buffered for the target. */

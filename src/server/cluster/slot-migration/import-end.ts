@@ -6,12 +6,17 @@
  *     migration protocol.
  * (2) While clients are paused, incoming data is buffered instead of applied.
  */
-import { grantMs, longGrant, type SlotJob } from '../../../cluster/slot-migration/job.ts';
-import { syncSlots } from '../../../cluster/slot-migration/step.ts';
-import type { Inflow, Session } from '../../../engine/session.ts';
-import { LinkCarrier } from '../../../replication/replica/link-carrier.ts';
-import { SlotIntake } from '../../../replication/slot-intake.ts';
-import { encodeRequest } from '../../../resp/request-writer.ts';
+
+import { encodeRequest } from '../../../common/resp/request-writer.ts';
+import type { Inflow, Session } from '../../../database/engine/session.ts';
+import {
+  grantMs,
+  longGrant,
+  type SlotJob,
+} from '../../../topologies/cluster/slot-migration/job.ts';
+import { syncSlots } from '../../../topologies/cluster/slot-migration/step.ts';
+import { LinkCarrier } from '../../../topologies/replication/replica/link-carrier.ts';
+import { SlotIntake } from '../../../topologies/replication/slot-intake.ts';
 import type { ClientConnection } from '../../clients/connection.ts';
 import type { Server } from '../../server.ts';
 

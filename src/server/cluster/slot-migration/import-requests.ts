@@ -3,12 +3,15 @@
  * migration starts, and then receives the migration's ID.
  */
 
-import type { SlotJob } from '../../../cluster/slot-migration/job.ts';
-import { migrationLogin } from '../../../cluster/slot-migration/login.ts';
-import { type SlotRanges, slotRangesText } from '../../../cluster/slot-migration/slot-ranges.ts';
-import type { Context } from '../../../engine/context.ts';
-import type { Session } from '../../../engine/session.ts';
-import { Link } from '../../../link/link.ts';
+import { Link } from '../../../common/link/link.ts';
+import type { Context } from '../../../database/engine/context.ts';
+import type { Session } from '../../../database/engine/session.ts';
+import type { SlotJob } from '../../../topologies/cluster/slot-migration/job.ts';
+import { migrationLogin } from '../../../topologies/cluster/slot-migration/login.ts';
+import {
+  type SlotRanges,
+  slotRangesText,
+} from '../../../topologies/cluster/slot-migration/slot-ranges.ts';
 import type { Server } from '../../server.ts';
 
 const sourceTimeoutMs = 5000;

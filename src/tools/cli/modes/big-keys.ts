@@ -3,8 +3,8 @@
  * elements or uses the most memory. Sends TYPE and one size command per key.
  */
 
-import { quoteText } from '../../../base/words.ts';
-import { registeredTypes } from '../../../types/registry.ts';
+import { quoteText } from '../../../common/base/words.ts';
+import { registeredTypes } from '../../../database/types/registry.ts';
 import { failure, print, printError } from '../output.ts';
 import { padFixed } from '../printf.ts';
 import type { Session } from '../session.ts';

@@ -4,7 +4,7 @@
  * error and the program exits.
  */
 
-import { quoteText } from '../../../base/words.ts';
+import { quoteText } from '../../../common/base/words.ts';
 import { failure, print, printError } from '../output.ts';
 import { padFixed } from '../printf.ts';
 import type { Session } from '../session.ts';

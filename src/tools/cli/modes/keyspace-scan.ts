@@ -3,8 +3,8 @@
  * 0 or the user presses Ctrl-C. A *page* is the list of keys in one SCAN reply.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { quoteText } from '../../../base/words.ts';
-import type { Reply } from '../../../resp/reply.ts';
+import { quoteText } from '../../../common/base/words.ts';
+import type { Reply } from '../../../common/resp/reply.ts';
 import { ConnectionLost } from '../../client/connection.ts';
 import { replyText } from '../format.ts';
 import { failure } from '../output.ts';

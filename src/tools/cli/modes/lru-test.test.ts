@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../../base/prng.ts';
+import { Prng } from '../../../common/base/prng.ts';
 import { lruLine, unevenNumber } from './lru-test.ts';
 
 test('a fifth of the keys gets four fifths of the requests', () => {

@@ -13,7 +13,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Readable } from 'node:stream';
-import { latin1, latin1Bytes } from '../../../base/bytes.ts';
+import { latin1, latin1Bytes } from '../../../common/base/bytes.ts';
 import { ConnectionLost } from '../../client/connection.ts';
 import { replyText } from '../format.ts';
 import { Exit, print, printError } from '../output.ts';

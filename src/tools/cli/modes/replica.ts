@@ -2,8 +2,8 @@
  * `--replica`, and the commands SYNC and PSYNC: connects as a replica and prints the replication
  * stream as CSV. The initial RDB payload is discarded.
  */
-import { trimEnds } from '../../../base/ascii.ts';
-import { latin1 } from '../../../base/bytes.ts';
+import { trimEnds } from '../../../common/base/ascii.ts';
+import { latin1 } from '../../../common/base/bytes.ts';
 import { type Connection, ConnectionLost } from '../../client/connection.ts';
 import { formatCsv } from '../format.ts';
 import { failure, print, printError } from '../output.ts';

@@ -1,6 +1,6 @@
 /** Scan mode: prints the keys, one per line. They are quoted if the output mode is `standard`. */
 
-import { quoteText } from '../../../base/words.ts';
+import { quoteText } from '../../../common/base/words.ts';
 import { print } from '../output.ts';
 import type { Session } from '../session.ts';
 import { KeyspaceScan } from './keyspace-scan.ts';

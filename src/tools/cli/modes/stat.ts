@@ -1,7 +1,7 @@
 /** Stat mode: prints one line of INFO statistics per interval, and a heading every 20 lines. */
 
 import { setTimeout as pause } from 'node:timers/promises';
-import { Info } from '../../../replies/info.ts';
+import { Info } from '../../../common/replies/info.ts';
 import { replyText } from '../format.ts';
 import { print, printError } from '../output.ts';
 import { persistentQuery } from '../persistent-query.ts';

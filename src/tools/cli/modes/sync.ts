@@ -4,7 +4,7 @@
  *
  *   REPLCONF capa eof ▶ … ▶ SYNC ▶ header ▶ payload ▶ replication stream
  */
-import { Transfer, type TransferSink } from '../../../replication/replica/transfer.ts';
+import { Transfer, type TransferSink } from '../../../topologies/replication/replica/transfer.ts';
 import { type Connection, ConnectionLost } from '../../client/connection.ts';
 import { failure, printError } from '../output.ts';
 import type { Session } from '../session.ts';

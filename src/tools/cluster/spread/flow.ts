@@ -5,7 +5,7 @@
  * (1) The cost of an arc's next unit must not fall as its flow grows. The residual network then has
  *     no negative cycle, so the search for a path ends.
  */
-import { assert } from '../../../base/assert.ts';
+import { assert } from '../../../common/base/assert.ts';
 
 export class Vertex {
   /** The arcs that begin or end here. */

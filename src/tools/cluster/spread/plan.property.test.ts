@@ -1,7 +1,7 @@
 /** Compares the planner of `spread` with an exhaustive search. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fc } from '../../../base/fast-check.conformance.ts';
+import { fc } from '../../../common/base/fast-check.conformance.ts';
 import type { ShardNodes } from '../members.ts';
 import type { Location } from '../zones.ts';
 import { planSpread, primariesAfter } from './plan.ts';

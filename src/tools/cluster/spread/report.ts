@@ -1,5 +1,5 @@
 /** Prints the plan of `spread`, and the risks that it cannot remove. */
-import { counted } from '../../../replies/units.ts';
+import { counted } from '../../../common/replies/units.ts';
 import { address } from '../description.ts';
 import type { ShardNodes } from '../members.ts';
 import { printLine } from '../screen.ts';

@@ -6,7 +6,7 @@
  *     useless or harmful, so the best subset of the remaining ones is planned.
  * (3) The command keeps no state. A repetition plans from the roles that it finds.
  */
-import { counted } from '../../../replies/units.ts';
+import { counted } from '../../../common/replies/units.ts';
 import { infoOf } from '../../client/node-client.ts';
 import { checkCluster } from '../check.ts';
 import { address } from '../description.ts';

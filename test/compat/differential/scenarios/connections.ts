@@ -1,5 +1,5 @@
 /** Scenarios on short-lived connections: authentication, disconnection and protocol errors. */
-import type { Prng } from '../../../../src/base/prng.ts';
+import type { Prng } from '../../../../src/common/base/prng.ts';
 import { choice, pick } from '../sources/draws.ts';
 import { sources } from '../sources.ts';
 import { idOf, type Step } from '../step.ts';

@@ -2,7 +2,7 @@
  * The random command generators that scenarios can use. A scenario is a sequence of test steps that
  * needs several connections or a specific order.
  */
-import type { Prng } from '../../../../src/base/prng.ts';
+import type { Prng } from '../../../../src/common/base/prng.ts';
 import type { Command } from '../checks.ts';
 import type { Protocol } from '../side.ts';
 import type { Batch, Listening, Step } from '../step.ts';

@@ -1,5 +1,5 @@
 /** Combinators for random generators. */
-import type { Prng } from '../../../../src/base/prng.ts';
+import type { Prng } from '../../../../src/common/base/prng.ts';
 import type { Draw } from '../template.ts';
 
 export function pick<T>(prng: Prng, from: readonly T[]): T {

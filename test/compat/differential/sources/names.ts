@@ -1,9 +1,9 @@
 /** Generators for database numbers, limits, and the names of channels, clients and commands. */
-import type { Prng } from '../../../../src/base/prng.ts';
-import { rows as dataRows } from '../../../../src/commands/rows.ts';
-import type { CommandRows } from '../../../../src/engine/command.ts';
-import { dumpRows } from '../../../../src/persistence/dump-rows.ts';
-import { replicationRows } from '../../../../src/replication/commands/rows.ts';
+import type { Prng } from '../../../../src/common/base/prng.ts';
+import { rows as dataRows } from '../../../../src/database/commands/rows.ts';
+import type { CommandRows } from '../../../../src/database/engine/command.ts';
+import { dumpRows } from '../../../../src/database/persistence/dump-rows.ts';
+import { replicationRows } from '../../../../src/topologies/replication/commands/rows.ts';
 import type { Draw, Sources } from '../template.ts';
 import { choice, pick } from './draws.ts';
 import { newestNames } from './newest-names.ts';

@@ -1,8 +1,8 @@
 /** Derives from the versions in the command table which commands a comparison server may lack. */
-import { rows } from '../../../../src/commands/rows.ts';
-import type { CommandRows } from '../../../../src/engine/command.ts';
-import { arrayRows } from '../../../../src/types/array/rows.ts';
-import { vectorSetRows } from '../../../../src/types/vector-set/rows.ts';
+import { rows } from '../../../../src/database/commands/rows.ts';
+import type { CommandRows } from '../../../../src/database/engine/command.ts';
+import { arrayRows } from '../../../../src/database/types/array/rows.ts';
+import { vectorSetRows } from '../../../../src/database/types/vector-set/rows.ts';
 
 const allRows: CommandRows = { ...rows, ...arrayRows, ...vectorSetRows };
 

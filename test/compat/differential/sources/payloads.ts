@@ -1,5 +1,5 @@
 /** RESTORE payloads created by Redis 7.0, which all newer servers can read. */
-import type { Prng } from '../../../../src/base/prng.ts';
+import type { Prng } from '../../../../src/common/base/prng.ts';
 import type { Sources } from '../template.ts';
 import { pick } from './draws.ts';
 

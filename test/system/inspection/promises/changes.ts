@@ -2,8 +2,8 @@
  * Random changes to a running deployment. They come from what an operator can do, not from what the
  * doctor checks: directives are drawn from CONFIG GET, and permissions from the users' own rules.
  */
-import type { Prng } from '../../../../src/base/prng.ts';
-import { bytesOf, listOf, pairsOf } from '../../../../src/replies/reply.ts';
+import type { Prng } from '../../../../src/common/base/prng.ts';
+import { bytesOf, listOf, pairsOf } from '../../../../src/common/replies/reply.ts';
 import { type Deployment, grants, type Member } from './deployment.ts';
 
 /** Returns a description, or undefined if the change does not apply or was refused. */

@@ -1,8 +1,8 @@
 /** Builds a sound deployment of a random shape, in the simulator or from real processes. */
 import assert from 'node:assert/strict';
-import type { Prng } from '../../../../src/base/prng.ts';
-import type { Transport } from '../../../../src/doctor/node.ts';
-import { errorOf, type Reply } from '../../../../src/replies/reply.ts';
+import type { Prng } from '../../../../src/common/base/prng.ts';
+import { errorOf, type Reply } from '../../../../src/common/replies/reply.ts';
+import type { Transport } from '../../../../src/tools/doctor/rules/node.ts';
 import { password } from '../site.ts';
 
 export interface Member {

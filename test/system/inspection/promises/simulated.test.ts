@@ -1,6 +1,6 @@
 /** The doctor's promises about Starling, on simulated machines. */
 import { test } from 'node:test';
-import { extent } from '../../../../src/base/extent.conformance.ts';
+import { extent } from '../../../../src/common/base/extent.conformance.ts';
 import { password, Site } from '../site.ts';
 import type { Hosts } from './deployment.ts';
 import { runTrial, seeds } from './trial.ts';

@@ -5,11 +5,11 @@
  * STARLING_SEED is the first seed, and STARLING_CASES the number of cases.
  */
 import assert from 'node:assert/strict';
-import { Prng } from '../../../../src/base/prng.ts';
-import { diagnose } from '../../../../src/doctor/diagnosis.ts';
-import type { Report } from '../../../../src/doctor/report.ts';
-import { survey } from '../../../../src/doctor/survey.ts';
+import { Prng } from '../../../../src/common/base/prng.ts';
 import { linesOf } from '../../../../src/tools/doctor/report-text.ts';
+import { diagnose } from '../../../../src/tools/doctor/rules/diagnosis.ts';
+import type { Report } from '../../../../src/tools/doctor/rules/report.ts';
+import { survey } from '../../../../src/tools/doctor/rules/survey.ts';
 import { changeSomething } from './changes.ts';
 import { Deployment, type Hosts, keys, type Member } from './deployment.ts';
 

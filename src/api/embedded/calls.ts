@@ -1,0 +1,420 @@
+/**
+ * The client behind `db.call`: one connection, over which commands are pipelined in order.
+ *
+ * (1) A command never runs twice. It is sent again only if the server has said that it did not run
+ *     (`server/farewell.ts`). If the connection is lost otherwise, the commands in flight reject,
+ *     and the next command opens a new one.
+ * (2) A new connection selects the same database. It cannot restore WATCH or MULTI, so the rest of
+ *     such a transaction rejects instead of running outside it.
+ * (3) The process stays alive while a reply is awaited.
+ * (4) Commands wait until the server has answered the greeting. A connection that a stopping server
+ *     never served is therefore replaced without doubt.
+ * (5) `transaction` sends MULTI, the commands and EXEC as one request, so nothing comes between
+ *     them, and (1) applies to the whole.
+ */
+import type { EventEmitter } from 'node:events';
+import { unicodeText } from '../../common/base/byte-text.ts';
+import { delayMsMax } from '../../common/platform/clock.ts';
+import type { Reply } from '../../common/resp/reply.ts';
+import { ReplyParser } from '../../common/resp/reply-parser.ts';
+import { clearTimeout, setTimeout } from '../../platforms/node/timers.ts';
+import { callsLibrary } from './messages.ts';
+
+/** A `net.Socket` or an `InProcessSocket`. */
+export interface Stream extends EventEmitter {
+  readonly destroyed: boolean;
+  write(data: string | Uint8Array): boolean;
+  unref(): unknown;
+  destroy(): unknown;
+}
+
+/** `failures` counts the connections in a row that were lost before they answered the greeting. */
+export type Connect = (failures: number) => Promise<Stream>;
+
+export class ReplyError extends Error {
+  override readonly name = 'ReplyError';
+}
+
+interface Pending {
+  readonly request: string | Uint8Array;
+  /** True if the command depends on an earlier WATCH or MULTI. */
+  readonly isInTransaction: boolean;
+  /** The number of replies before the one that counts: those to MULTI and to queued commands. */
+  readonly queued: number;
+  readonly isBinary: boolean;
+  resolve: (value: unknown) => void;
+  reject: (error: Error) => void;
+  next: Pending | undefined;
+}
+
+/** Commands after which replies no longer match requests one to one, or change their types. */
+const unsupported = /^(?:[ps]?(?:un)?subscribe|monitor|hello|p?sync|replconf|reset|quit)$/i;
+const stateful = /^(?:select|multi|watch|exec|discard|unwatch|client)$/i;
+const special = new RegExp(`${unsupported.source}|${stateful.source}`, 'i');
+/** Matches the encoded request of a command that may wait forever. */
+const blocking = /^\*\d+\s+\$\d+\s+(?:b[lrz]|wait|xread.*\nblock\r)/is;
+
+const aborted = 'The transaction was aborted by a restart';
+
+/** How long `drain` waits for a command that may block forever. */
+const blockedMsMax = 1000;
+/** It gives up on other commands, which a snapshot can slow, after this long without a reply. */
+const drainMsMax = 10_000;
+
+/** The start of a request that holds its command and options. */
+const headBytes = 65_536;
+
+const dollar = 36;
+const zero = 48;
+
+export class Calls {
+  /** Called when `call` sends MULTI or WATCH. */
+  onTransaction: (() => void) | undefined;
+  readonly #connect: Connect;
+  readonly #password: string;
+  readonly #hold = setTimeout(() => {}, delayMsMax).unref();
+  #stream: Stream | undefined;
+  #state: 'none' | 'greeting' | 'ready' = 'none';
+  /** The replies that the greeting still awaits: whether an error in each is fatal. */
+  #greeting: boolean[] = [];
+  #failures = 0;
+  #first: Pending | undefined;
+  #last: Pending | undefined;
+  #database: unknown;
+  #transaction: 'none' | 'watching' | 'queuing' | 'lost' = 'none';
+  #closed: Error | undefined;
+  #idle: (() => void) | undefined;
+  #drained: Promise<void> | undefined;
+  /** How many of the first request's `queued` replies have arrived, and the first error in them. */
+  #queued = 0;
+  #refusal: ReplyError | undefined;
+
+  constructor(connect: Connect, password: string) {
+    this.#connect = connect;
+    this.#password = password;
+  }
+
+  get isInTransaction(): boolean {
+    return this.#transaction !== 'none';
+  }
+
+  /** Returns another connection, which starts in the same logical database. */
+  duplicate(): Calls {
+    const other = new Calls(this.#connect, this.#password);
+    other.#database = this.#database;
+    if (this.#closed !== undefined) other.close(this.#closed);
+    return other;
+  }
+
+  call(words: readonly unknown[], isBinary: boolean): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      if (this.#closed !== undefined) throw this.#closed;
+      const [name] = words;
+      if (typeof name !== 'string')
+        throw new TypeError("call expects a command, as in call('PING')");
+      const request = encode(words);
+      const isSpecial = special.test(name) || this.#transaction === 'lost';
+      const { isInTransaction } = this;
+      const done = isSpecial ? this.#follow(name.toLowerCase(), words[1], resolve) : resolve;
+      this.#send({
+        request,
+        isInTransaction,
+        queued: 0,
+        isBinary,
+        resolve: done,
+        reject,
+        next: undefined,
+      });
+    });
+  }
+
+  /** See (5). Resolves to null if a watched key has changed. */
+  async transaction(commands: unknown, isBinary: boolean): Promise<unknown> {
+    if (this.#closed !== undefined) throw this.#closed;
+    const parts = [['MULTI'], ...checkedCommands(commands), ['EXEC']].map(encode);
+    const request = Buffer.concat(
+      parts.map((one) => (typeof one === 'string' ? Buffer.from(one) : one)),
+    );
+    const { isInTransaction } = this;
+    const state = this.#transaction;
+    if (state === 'queuing') throw new TypeError('transaction cannot be used after MULTI');
+    this.#transaction = 'none';
+    if (state === 'lost') throw new Error(aborted);
+    const queued = parts.length - 1;
+    const replies = await new Promise((resolve, reject) => {
+      this.#send({ request, isInTransaction, queued, isBinary, resolve, reject, next: undefined });
+    });
+    const failed = Array.isArray(replies) && replies.find((one) => one instanceof ReplyError);
+    if (failed) throw Object.assign(new ReplyError(failed.message), { replies });
+    return replies;
+  }
+
+  /** Resolves when the calls so far have ended, up to the first blocking command. */
+  settled(): Promise<void> {
+    let last: Pending | undefined;
+    for (let one = this.#first; one !== undefined && !mayBlock(one); one = one.next) last = one;
+    if (last === undefined) return Promise.resolve();
+    const pending = last;
+    const { reject, resolve } = pending;
+    return new Promise((done) => {
+      pending.resolve = (value) => done(resolve(value));
+      pending.reject = (error) => done(reject(error));
+    });
+  }
+
+  /** Resolves when every call has its reply, or after a timeout. Call it only before `close`. */
+  async drain(): Promise<void> {
+    if (this.#first === undefined) return;
+    this.#drained ??= new Promise((resolve) => {
+      const end = (): void => {
+        for (const timer of timers) clearTimeout(timer);
+        resolve();
+      };
+      const endIfStuck = (first: Pending | undefined): ReturnType<typeof setTimeout> =>
+        setTimeout(() => {
+          if (this.#first === first) end();
+          else timers.push(endIfStuck(this.#first));
+        }, drainMsMax);
+      const timers: ReturnType<typeof setTimeout>[] = [
+        setTimeout(() => void this.settled().then(end), blockedMsMax),
+        endIfStuck(this.#first),
+      ];
+      this.#idle = end;
+    });
+    await this.#drained;
+  }
+
+  /** Rejects all pending and later calls with `error`. */
+  close(error: Error): void {
+    this.#closed ??= error;
+    this.#lose(error);
+    clearTimeout(this.#hold);
+  }
+
+  /** Tracks the state of the connection; see (2). Returns the callback for the reply. */
+  #follow(name: string, argument: unknown, resolve: Pending['resolve']): Pending['resolve'] {
+    const state = this.#transaction;
+    if (unsupported.test(name) || (name === 'client' && /^reply$/i.test(String(argument)))) {
+      const what = name === 'client' ? 'CLIENT REPLY' : name.toUpperCase();
+      throw new TypeError(`call does not support ${what}. Use a client library`);
+    }
+    if (name === 'select' && state === 'queuing') {
+      throw new TypeError('call does not support SELECT in a transaction');
+    }
+    if (name === 'exec' || name === 'discard' || (name === 'unwatch' && state !== 'queuing')) {
+      this.#transaction = 'none';
+    }
+    if (state === 'lost') {
+      throw new Error(`${aborted}. End it with EXEC or DISCARD`);
+    }
+    if (name === 'multi' || name === 'watch') this.onTransaction?.();
+    if (name === 'multi') this.#transaction = 'queuing';
+    else if (name === 'watch' && state === 'none') this.#transaction = 'watching';
+    if (name !== 'select') return resolve;
+    return (value) => {
+      this.#database = argument;
+      resolve(value);
+    };
+  }
+
+  #send(pending: Pending): void {
+    if (this.#last === undefined) {
+      this.#first = pending;
+      this.#hold.ref();
+    } else this.#last.next = pending;
+    this.#last = pending;
+    if (this.#state === 'ready') this.#stream?.write(pending.request);
+    else if (this.#state === 'none') this.#open();
+  }
+
+  #open(): void {
+    this.#state = 'greeting';
+    this.#connect(this.#failures).then(
+      (stream) => this.#greet(stream),
+      (error: Error) => this.#lose(error),
+    );
+  }
+
+  #greet(stream: Stream): void {
+    this.#use(stream);
+    this.#stream = stream;
+    if (this.#closed !== undefined || stream.destroyed) {
+      this.#reopen();
+      return;
+    }
+    const commands = [
+      ...(this.#password === '' ? [] : [['AUTH', this.#password]]),
+      ['CLIENT', 'SETINFO', 'LIB-NAME', callsLibrary],
+      ...(this.#database === undefined ? [] : [['SELECT', this.#database]]),
+    ];
+    // CLIENT may be renamed or forbidden.
+    this.#greeting = commands.map(([name]) => name !== 'CLIENT');
+    for (const words of commands) stream.write(encode(words));
+  }
+
+  #greeted(reply: Reply): void {
+    const isFatal = this.#greeting.shift() === true;
+    if (reply.is === 'error' && (isFatal || reply.text.startsWith('ERR max number of clients'))) {
+      this.#lose(new ReplyError(unicodeText(reply.text)));
+    } else if (this.#greeting.length === 0) {
+      this.#state = 'ready';
+      this.#failures = 0;
+      for (let one = this.#first; one !== undefined; one = one.next) {
+        this.#stream?.write(one.request);
+      }
+    }
+  }
+
+  /** Moves to a new connection. None of the pending commands has run. */
+  #reopen(): void {
+    if (this.#state === 'greeting') this.#failures++;
+    this.#disconnect();
+    while (this.#first?.isInTransaction === true) this.#next()?.reject(new Error(aborted));
+    if (this.#first !== undefined) this.#open();
+    else if (this.#transaction !== 'none') this.#transaction = 'lost';
+  }
+
+  #disconnect(): void {
+    this.#stream?.destroy();
+    this.#stream = undefined;
+    this.#state = 'none';
+    this.#queued = 0;
+    this.#refusal = undefined;
+  }
+
+  #use(stream: Stream): void {
+    const parser = new ReplyParser();
+    let why = 'the server closed the connection';
+    stream.unref();
+    stream.on('error', (error: Error) => {
+      why = error.message;
+    });
+    stream.on('close', () => {
+      if (this.#stream !== stream) return;
+      if (this.#state === 'greeting') this.#reopen();
+      else this.#lose(new Error(`The command may or may not have run: ${why}`));
+    });
+    stream.on('data', (bytes: Buffer) => {
+      const isText = this.#first?.isBinary === false && this.#first.queued === 0;
+      const start = parser.isIdle && isText ? bulkStart(bytes) : -1;
+      if (start >= 0) {
+        this.#next()?.resolve(bytes.toString('utf8', start, bytes.length - 2));
+        return;
+      }
+      for (let at = 0; at < bytes.length && this.#stream === stream; at = parser.position) {
+        const reply = parser.next(bytes, at, bytes.length);
+        if (reply === undefined) return;
+        if (reply.is === 'broken') this.#lose(new Error(`Invalid reply: ${reply.reason}`));
+        else if (reply.is === 'push') this.#reopen();
+        else if (this.#state === 'greeting') this.#greeted(reply);
+        else this.#settle(reply);
+      }
+    });
+  }
+
+  #settle(reply: Reply): void {
+    const pending = this.#first;
+    if (pending === undefined) return;
+    const value = toValue(reply, pending.isBinary);
+    // The error of a queued command says more than the EXECABORT that follows it.
+    if (value instanceof ReplyError) this.#refusal ??= value;
+    if (this.#queued++ < pending.queued) return;
+    const refusal = this.#refusal;
+    this.#queued = 0;
+    this.#refusal = undefined;
+    this.#next();
+    if (refusal !== undefined) pending.reject(refusal);
+    else pending.resolve(value);
+  }
+
+  #next(): Pending | undefined {
+    const pending = this.#first;
+    this.#first = pending?.next;
+    if (this.#first === undefined) this.#rest();
+    return pending;
+  }
+
+  #rest(): void {
+    this.#first = this.#last = undefined;
+    this.#hold.unref();
+    this.#idle?.();
+  }
+
+  #lose(error: Error): void {
+    const first = this.#first;
+    this.#disconnect();
+    this.#failures = 0;
+    if (this.#transaction !== 'none') this.#transaction = 'lost';
+    this.#rest();
+    for (let pending = first; pending !== undefined; pending = pending.next) pending.reject(error);
+  }
+}
+
+function mayBlock({ request }: Pending): boolean {
+  if (typeof request === 'string') return blocking.test(request);
+  return blocking.test(decoder.decode(request.subarray(0, headBytes)));
+}
+
+function checkedCommands(commands: unknown): readonly (readonly unknown[])[] {
+  const usage = "transaction expects an array of commands, as in transaction([['INCR', 'a']])";
+  if (!Array.isArray(commands)) throw new TypeError(usage);
+  for (const words of commands) {
+    if (!Array.isArray(words) || typeof words[0] !== 'string') throw new TypeError(usage);
+    if (special.test(words[0])) {
+      throw new TypeError(`transaction does not support ${words[0].toUpperCase()}`);
+    }
+  }
+  return commands;
+}
+
+export function encode(words: readonly unknown[]): string | Uint8Array {
+  let text = `*${words.length}\r\n`;
+  let parts: Uint8Array[] | undefined;
+  for (const word of words) {
+    if (typeof word === 'string' || typeof word === 'number' || typeof word === 'bigint') {
+      const string = String(word);
+      text += `$${Buffer.byteLength(string)}\r\n${string}\r\n`;
+    } else if (ArrayBuffer.isView(word)) {
+      parts ??= [];
+      parts.push(Buffer.from(`${text}$${word.byteLength}\r\n`));
+      parts.push(new Uint8Array(word.buffer, word.byteOffset, word.byteLength));
+      text = '\r\n';
+    } else {
+      const type = word === null ? 'null' : typeof word;
+      throw new TypeError(`The arguments of call must be strings, numbers or bytes, got ${type}`);
+    }
+  }
+  return parts === undefined ? text : Buffer.concat([...parts, Buffer.from(text)]);
+}
+
+/**
+ * Returns where the text starts if `bytes` is exactly one bulk string, and otherwise -1. Decoding
+ * such a reply in place makes GET a third faster.
+ */
+function bulkStart(bytes: Buffer): number {
+  if (bytes[0] !== dollar) return -1;
+  let length = 0;
+  let at = 1;
+  for (; bytes[at] >= zero && bytes[at] <= zero + 9; at++) length = 10 * length + bytes[at] - zero;
+  return at > 1 && at + 4 + length === bytes.length ? at + 2 : -1;
+}
+
+/** The connection speaks RESP2, which has only these types. */
+function toValue(reply: Reply, isBinary: boolean): unknown {
+  switch (reply.is) {
+    case 'bulk':
+      return isBinary ? Buffer.from(reply.bytes) : decoder.decode(reply.bytes);
+    case 'simple':
+      return reply.text === 'OK' ? 'OK' : unicodeText(reply.text);
+    case 'integer':
+      return reply.value;
+    case 'error':
+      return new ReplyError(unicodeText(reply.text));
+    case 'array':
+      return reply.items.map((item) => toValue(item, isBinary));
+    default:
+      return null;
+  }
+}
+
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });

@@ -1,0 +1,369 @@
+/**
+ * An open database. It keeps this process in one of two roles (`roles.ts`) until it is closed, and
+ * reports what happens as events.
+ *
+ *   open ──▶ owner or follower ──▶ the server stops ──▶ owner or follower ──▶ … ──▶ close
+ *
+ * (1) A failure during `start` rejects it. A later failure is reported and retried with backoff.
+ * (2) A database whose data has been deleted closes for good. It neither starts again empty, nor
+ *     joins another database that has the same path.
+ */
+import { EventEmitter, once } from 'node:events';
+import { existsSync, writeSync } from 'node:fs';
+import { connect, type Socket } from 'node:net';
+import { join } from 'node:path';
+import { lacksAlias, socketAddress } from '../../platforms/local-socket/address.ts';
+import { attemptVoid } from '../../platforms/node/failures.ts';
+import { held } from '../../platforms/node/held.ts';
+import { socketOptionsFor } from '../../platforms/node/network/client-options.ts';
+import {
+  clearInterval,
+  monotonicMs,
+  setImmediate,
+  setInterval,
+} from '../../platforms/node/timers.ts';
+import type { Stream } from './calls.ts';
+import { Connections } from './connections.ts';
+import { connectorOf, type InlineSocket } from './connector.ts';
+import { copyData, layoutOf, makeCopy } from './copy.ts';
+import { DataDirectory, ignoreInGit, makePrivate, pathOf } from './data-directory.ts';
+import { DrainingSocket } from './draining-socket.ts';
+import type { Argument, Command, Connection, Database } from './index.ts';
+import type { FromServer } from './messages.ts';
+import { LatestModules } from './modules.ts';
+import { changedFilesWarning, Demand } from './owner-options.ts';
+import { onProcessEnd } from './process-end.ts';
+import { pause, type Role, takeRole } from './roles.ts';
+import type { Settings } from './settings.ts';
+import { snapshotOf } from './snapshot.ts';
+import { urlOf } from './url.ts';
+
+const backoffMsMin = 50;
+const backoffMsMax = 5000;
+/** A server that ran for this long is restarted without the backoff of earlier failures. */
+const stableMs = 10_000;
+/** How often the socket's alias is renewed, and checked; see `linkAlias`. */
+const renewalMs = 3_600_000;
+const aliasCheckMs = 1000;
+const reconnectMs = 5;
+
+export class OpenDatabase extends EventEmitter implements Database {
+  readonly directory: string;
+  /** The calls of `open` that `await using` has not ended. */
+  users = 1;
+  isClosing = false;
+  readonly #directory: DataDirectory;
+  readonly #settings: Settings;
+  readonly #modules: LatestModules;
+  readonly #warnings = new Set<string>();
+  readonly #forget: () => void;
+  readonly #address: string;
+  readonly #closing = new AbortController();
+  readonly #renewal: NodeJS.Timeout;
+  readonly #demand: Demand;
+  readonly #connections: Connections;
+  readonly #connector: object;
+  readonly #offProcessEnd: () => void;
+  #role: Role | undefined;
+  #endRoleNow: (() => string | undefined) | undefined;
+  /** Log lines from before the caller could add a listener. */
+  #earlyLines: string[] | undefined = [];
+  /** Resolves when the last role has ended, with the error that ended it, if any. */
+  #finished: Promise<Error | undefined> = Promise.resolve(undefined);
+  /** The AOF directory, once it is known to exist. */
+  #aofDirectory: string | undefined;
+  #renewedMs = monotonicMs();
+
+  /** `forget` is called when the database has closed or failed to open. */
+  constructor(directory: string, settings: Settings, forget: () => void) {
+    super();
+    makePrivate(directory);
+    ignoreInGit(directory);
+    this.directory = directory;
+    this.#settings = settings;
+    this.#modules = new LatestModules(settings.modules);
+    this.#forget = forget;
+    this.#address = socketAddress(directory);
+    this.#directory = new DataDirectory(directory, settings);
+    this.#demand = new Demand(settings.policy);
+    this.#connections = new Connections((failures) => this.#connect(failures), settings.password);
+    const Connector = connectorOf(() => this.#openSocket());
+    this.#connector = settings.isInline ? { Connector } : {};
+    this.#renewal = setInterval(() => this.#keepAlias(), aliasCheckMs);
+    if (!settings.keepsProcess) this.#renewal.unref();
+    this.#offProcessEnd = onProcessEnd({
+      beforeExit: () => this.#role?.server?.beforeExit?.(),
+      exit: () => this.#exit(),
+    });
+  }
+
+  get url(): string {
+    return urlOf(this.#address, this.#settings.password);
+  }
+
+  // Clients modify their options, so each call returns a new object.
+
+  get ioredis(): Database['ioredis'] {
+    return { path: this.#address, ...this.#login, ...this.#connector };
+  }
+
+  get nodeRedis(): Database['nodeRedis'] {
+    const inline = this.#settings.isInline ? socketOptionsFor(() => this.#openSocket()) : {};
+    return { socket: { path: this.#address, tls: false, ...inline }, ...this.#login };
+  }
+
+  get #login(): { password?: string } {
+    const { password } = this.#settings;
+    return password === '' ? {} : { password };
+  }
+
+  get isOwner(): boolean {
+    return this.#role?.server !== undefined;
+  }
+
+  /** See (2). */
+  get isDeleted(): boolean {
+    const aof = this.#aofDirectory;
+    return this.#directory.isReplaced || (aof !== undefined && !existsSync(aof));
+  }
+
+  declare listeners: Database['listeners'];
+  declare rawListeners: Database['rawListeners'];
+
+  call<Result>(...words: [string, ...Argument[]]): Promise<Result> {
+    return this.#connections.shared.call(words, false) as Promise<Result>;
+  }
+
+  callBuffer<Result>(...words: [string, ...Argument[]]): Promise<Result> {
+    return this.#connections.shared.call(words, true) as Promise<Result>;
+  }
+
+  transaction<Result>(commands: readonly Command[]): Promise<Result> {
+    return this.#connections.transaction(commands, false) as Promise<Result>;
+  }
+
+  transactionBuffer<Result>(commands: readonly Command[]): Promise<Result> {
+    return this.#connections.transaction(commands, true) as Promise<Result>;
+  }
+
+  connection(): Connection {
+    return this.#connections.open();
+  }
+
+  async copy(destination: string | URL): Promise<void> {
+    const { directory } = this;
+    const { isMemory, password } = this.#settings;
+    await makeCopy(pathOf(destination, 'copy'), async (copy) => {
+      await this.#connections.shared.settled();
+      const layout = await this.#connections.borrow(layoutOf);
+      const snapshot = () => snapshotOf(this.#address, password);
+      await copyData({ ...layout, directory, isMemory, snapshot }, copy);
+      if (this.isDeleted) throw this.#deletion;
+    });
+  }
+
+  async start(): Promise<void> {
+    const role = this.#takeRole();
+    this.#finished = role.then(
+      () => this.#keepRole(),
+      () => undefined,
+    );
+    this.#finished = this.#finished.finally(() => this.#release());
+    try {
+      const { shortfall } = await role;
+      if (shortfall !== undefined) throw shortfall;
+    } catch (error) {
+      this.#stop(error as Error);
+      await this.#finished;
+      throw error;
+    }
+    const aof = join(this.directory, this.#settings.aofDirectory);
+    if (existsSync(aof)) this.#aofDirectory = aof;
+    setImmediate(() => {
+      const lines = this.#earlyLines ?? [];
+      this.#earlyLines = undefined;
+      for (const line of lines) this.emit('log', line);
+    });
+  }
+
+  /**
+   * Called by each further `open` with its modules, which a development server may have reloaded.
+   */
+  updateModules(copies: Settings['modules']): void {
+    const stale = changedFilesWarning(this.directory, this.#settings);
+    if (stale !== undefined) this.#warnOnce(stale);
+    if (!this.#modules.take(copies)) return;
+    this.#role?.server?.replaceHandlers?.(this.#modules.current);
+    if (this.#role !== undefined && !this.isOwner) {
+      this.#warnOnce(
+        `Another process owns ${this.directory}, and runs its own copy of the modules. If you ` +
+          'have edited one, restart that process',
+      );
+    }
+  }
+
+  #warnOnce(text: string): void {
+    if (!this.#warnings.has(text)) process.emitWarning(text, 'StarlingWarning');
+    this.#warnings.add(text);
+  }
+
+  async close(): Promise<void> {
+    this.isClosing = true;
+    await this.#connections.drain();
+    this.#stop(new Error('The database is closed'));
+    const error = await held(this.#finished);
+    if (error !== undefined) throw error;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (--this.users <= 0) await this.close();
+  }
+
+  /** Closes a database whose data has been deleted. */
+  async abandon(): Promise<void> {
+    this.#stop(this.#deletion);
+    await held(this.#finished);
+  }
+
+  get #deletion(): Error {
+    return new Error(`The database in ${this.directory} was deleted or moved, and is closed`);
+  }
+
+  /** Waits for a close that has begun. Its timers may have ended with a test file's environment. */
+  async closed(timeoutMs: number): Promise<void> {
+    const done = new AbortController();
+    await held(Promise.race([this.#finished, pause(timeoutMs, done.signal)]));
+    done.abort();
+    this.#forget();
+  }
+
+  /** Later calls reject with `why`. */
+  #stop(why: Error): void {
+    this.isClosing = true;
+    this.#connections.close(why);
+    this.#closing.abort();
+    clearInterval(this.#renewal);
+  }
+
+  #release(): void {
+    this.#forget();
+    this.#offProcessEnd();
+    this.#demand.release();
+    this.#directory.close();
+  }
+
+  /** Events and warnings are no longer delivered, so a failure goes to standard error. */
+  #exit(): void {
+    const why = this.#endRoleNow?.();
+    if (why !== undefined && !this.isDeleted) {
+      attemptVoid(() => writeSync(2, `The database in ${this.directory} failed: ${why}\n`));
+    }
+    this.#release();
+  }
+
+  #keepAlias(): void {
+    if (monotonicMs() - this.#renewedMs < renewalMs && !lacksAlias(this.#address)) return;
+    this.#renewedMs = monotonicMs();
+    attemptVoid(() => socketAddress(this.directory));
+  }
+
+  #openSocket(): InlineSocket | Socket {
+    return this.#role?.server?.connect?.() ?? connect(this.#address);
+  }
+
+  /** Waits for a takeover, during which no server listens. */
+  async #connect(failures: number): Promise<Stream> {
+    const { signal } = this.#closing;
+    const deadlineMs = monotonicMs() + this.#settings.timeoutMs - failures * reconnectMs;
+    if (failures > 0) await pause(reconnectMs);
+    for (; !signal.aborted && monotonicMs() < deadlineMs; await pause(reconnectMs)) {
+      if (this.#directory.isReplaced) throw this.#deletion;
+      if (this.#role === undefined) continue;
+      const stream = this.#role.server?.connect?.() ?? new DrainingSocket().connect(this.#address);
+      if (await once(stream, 'connect').then(Boolean, () => false)) return stream;
+    }
+    throw new Error(`No server for ${this.directory} accepts connections`);
+  }
+
+  async #takeRole(): Promise<Role> {
+    makePrivate(this.directory);
+    this.#keepAlias();
+    await this.#demand.take(this.directory);
+    this.#role = await takeRole({
+      directory: this.#directory,
+      address: this.#address,
+      settings: this.#settings,
+      demand: this.#demand,
+      closing: this.#closing.signal,
+      receive: (message) => this.#receive(message),
+      onExit: (end) => {
+        this.#endRoleNow = end;
+      },
+    });
+    this.#role.server?.replaceHandlers?.(this.#modules.current);
+    return this.#role;
+  }
+
+  #receive(message: FromServer): void {
+    if (message.is === 'warning') process.emitWarning(message.text, 'StarlingWarning');
+    else if (message.is === 'problem') {
+      this.#report(new Error(`The database in ${this.directory} failed: ${message.why}`));
+    } else if (message.is === 'log') {
+      if (this.#earlyLines === undefined) this.emit('log', message.line);
+      else this.#earlyLines.push(message.line);
+    }
+  }
+
+  async #keepRole(): Promise<Error | undefined> {
+    const { signal } = this.#closing;
+    let backoffMs = backoffMsMin;
+    while (true) {
+      const beganMs = monotonicMs();
+      const error = await this.#serve();
+      if (this.isDeleted) {
+        if (!signal.aborted) this.#report(this.#deletion);
+        this.#stop(this.#deletion);
+        return undefined;
+      }
+      // A tool's server stops when an application wants to be the owner.
+      if (this.#settings.isTool) this.#stop(new Error('The database is closed'));
+      if (signal.aborted) return error;
+      if (monotonicMs() - beganMs >= stableMs) backoffMs = backoffMsMin;
+      if (error !== undefined) {
+        this.#report(error);
+        await pause(backoffMs, signal);
+        backoffMs = Math.min(2 * backoffMs, backoffMsMax);
+      } else if (monotonicMs() - beganMs < backoffMsMin) {
+        // The server closes connections at once, for example because of `maxclients`.
+        await pause(backoffMsMin, signal);
+      }
+    }
+  }
+
+  /** Takes a role unless the process has one, and waits for its end. */
+  async #serve(): Promise<Error | undefined> {
+    const { signal } = this.#closing;
+    let role = this.#role;
+    try {
+      if (role === undefined) {
+        if (signal.aborted || this.isDeleted) return undefined;
+        role = await this.#takeRole();
+        // A listener that throws must not interrupt `#keepRole`.
+        if (this.isOwner) setImmediate(() => this.emit('owner'));
+        if (role.shortfall !== undefined) this.#report(role.shortfall);
+      }
+    } catch (error) {
+      return signal.aborted ? undefined : (error as Error);
+    }
+    const error = await role.ended;
+    this.#role = undefined;
+    return error;
+  }
+
+  #report(error: Error): void {
+    setImmediate(() => {
+      if (this.listenerCount('error') > 0) this.emit('error', error);
+      else process.emitWarning(error.message, 'StarlingWarning');
+    });
+  }
+}

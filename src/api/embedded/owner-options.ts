@@ -1,0 +1,265 @@
+/**
+ * Gives every process the durability that it asked for, whichever process is the owner.
+ *
+ * (1) Each process holds a lock whose name states its `appendfsync`. A new owner starts with the
+ *     strictest policy of the locks that are held, so no write precedes it.
+ * (2) A process that finds a running owner raises that server's policy before `open` resolves.
+ * (3) The owner records its options, so that a follower with the same ones need not ask a server
+ *     that may be paused. A follower cannot open if it asked for a backup that the owner lacks.
+ * (4) Earlier releases saved an RDB file, which other programs may copy or load. A directory that
+ *     has such a file keeps the server's default save points, so that it does not go stale.
+ */
+import { existsSync, readdirSync } from 'node:fs';
+import { connect } from 'node:net';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { Failure } from '../../common/platform/failure.ts';
+import { holderText, type Lock, lockedCode } from '../../common/platform/locks.ts';
+import { privateName } from '../../platforms/local-socket/address.ts';
+import { clearTimeout, setTimeout } from '../../platforms/node/timers.ts';
+import { uniqueId } from '../../platforms/node/unique-id.ts';
+import { directiveArgument } from '../options/directives.ts';
+import { Calls, ReplyError } from './calls.ts';
+import { lockDetail, takeLock } from './data-directory.ts';
+import { hashOf, type Versions, versionsOf, warnOfOtherVersion } from './modules.ts';
+import { readRecord, writeRecord } from './records.ts';
+import type { Candidate } from './roles.ts';
+import type { Settings } from './settings.ts';
+
+interface OwnerRecord {
+  readonly holder: string;
+  /** True for a tool, which stops its server when an application opens the directory. */
+  readonly yields: boolean;
+  /** True if the server has its own thread, and so replies while its application is blocked. */
+  readonly threaded: boolean;
+  /** Without passwords and tokens. */
+  readonly directives: Readonly<Record<string, string>>;
+  /** The names of the modules that were passed as objects. */
+  readonly modules: readonly string[];
+  /** The versions of those modules, in the same order. Release 0.7.0 does not record them. */
+  readonly versions: readonly Versions[];
+  /** A hash of each file that `loadmodule` names, by its path. */
+  readonly moduleFiles: Readonly<Record<string, string>>;
+}
+
+const recordName = 'owner.json';
+const policies = ['no', 'everysec', 'always'];
+const demandName = /^(everysec|always)-[0-9a-f]+\.lock$/;
+const secretName = /pass|auth|token|secret|user/;
+/** A tool needs these to load the application's data, and to keep the files as it would. */
+const fileDirective =
+  /^(?:append(?:dirname|filename)|(?:auto-)?aof-.*|dbfilename|rdb.*|save|databases|loadmodule)$/;
+
+/** This process's lock; see (1). */
+export class Demand {
+  readonly name: string;
+  #lock: Lock | undefined;
+
+  constructor(policy: string) {
+    this.name = `${policy}-${uniqueId()}.lock`;
+  }
+
+  async take(directory: string): Promise<void> {
+    if (!demandName.test(this.name) || this.#lock?.isHeld() === true) return;
+    this.release();
+    const lock = await takeLock(directory, this.name);
+    if (lock instanceof Failure) throw new Error(`${directory} cannot be locked: ${lock.message}`);
+    this.#lock = lock;
+  }
+
+  release(): void {
+    this.#lock?.release();
+  }
+}
+
+/** Returns the arguments of this process's server, and records them. */
+export async function ownerArguments(candidate: Candidate): Promise<readonly string[]> {
+  const { demand, directory, settings } = candidate;
+  const { path } = directory;
+  const directives: Record<string, string> = { ...settings.directives };
+  const previous = recordOf(path)?.directives;
+  if (settings.isTool) {
+    for (const [name, arg] of Object.entries(previous ?? {})) {
+      // The data does not need the application's modules, and a data directory must not run code.
+      if (name === 'loadmodule' && /\.[cm]?[jt]s\b/i.test(String(arg))) continue;
+      if (fileDirective.test(name) && String(arg).startsWith(`--${name} `)) directives[name] = arg;
+    }
+  }
+  if (keepsRdb(candidate, previous)) delete directives.save;
+  let { policy } = settings;
+  let isAsked = false;
+  for (const name of readdirSync(join(path, privateName))) {
+    const wanted = demandName.exec(name)?.[1];
+    if (wanted === undefined || name === demand.name) continue;
+    const lock = await takeLock(path, name);
+    if (!(lock instanceof Failure)) lock.release();
+    else if (lock.code === lockedCode) {
+      if (isStricter(wanted, policy)) policy = wanted;
+      isAsked ||= wanted === 'always';
+    }
+  }
+  directives.appendfsync = directiveArgument('appendfsync', policy);
+  if (isAsked) delete directives['no-appendfsync-on-rewrite'];
+  const record: OwnerRecord = {
+    holder: holderText(process.pid, hostname(), lockDetail),
+    yields: settings.isTool,
+    threaded: !settings.isInline,
+    directives: Object.fromEntries(
+      Object.entries(directives).filter(([name]) => !secretName.test(name)),
+    ),
+    modules: settings.modules.map(({ name }) => name),
+    versions: settings.modules.map(versionsOf),
+    moduleFiles: Object.fromEntries(settings.moduleFiles.map((file) => [file, hashOf(file)])),
+  };
+  writeRecord(path, recordName, record);
+  return Object.values(directives);
+}
+
+/** See (4). `previous` is the directives of the last owner that recorded them. */
+function keepsRdb(
+  { directory, settings }: Candidate,
+  previous: OwnerRecord['directives'] | undefined,
+): boolean {
+  const has = (name: string): boolean => existsSync(join(directory.path, name));
+  if (settings.given.includes('save')) return false;
+  if (previous === undefined) return has(settings.rdbFile) && has(settings.aofDirectory);
+  // A tool does not know the file's name.
+  return previous?.save === undefined && (settings.isTool || has(settings.rdbFile));
+}
+
+export function isThreaded({ directory }: Candidate, holder: string): boolean {
+  const record = recordOf(directory.path);
+  return record?.holder === holder && record.threaded === true;
+}
+
+/** Returns true, and asks the owner to stop, if it is a tool and this process is not. */
+export async function yields(candidate: Candidate, holder: string): Promise<boolean> {
+  const record = recordOf(candidate.directory.path);
+  if (candidate.settings.isTool || record?.holder !== holder || record.yields !== true)
+    return false;
+  // The tool's server has a password only if the tool was given one.
+  for (const password of new Set(['', candidate.settings.password])) {
+    const stop = (calls: Calls) => calls.call(['SHUTDOWN'], false);
+    const error = await withOwner(candidate, password, stop).catch((why: unknown) => why);
+    if (!(error instanceof ReplyError)) break;
+  }
+  return true;
+}
+
+/** Returns what the owner lacks, if it cannot be given; see (2) and (3). */
+export async function agreeWithOwner(
+  candidate: Candidate,
+  holder: string,
+): Promise<Error | undefined> {
+  const { directory, receive, settings } = candidate;
+  const { backupTo, directives, policy } = settings;
+  const record = recordOf(directory.path);
+  // Earlier releases write no record.
+  const theirs = record?.holder === holder ? record.directives : undefined;
+  const owned = `${directory.path} is owned by ${holder}`;
+  const isMet = (one: string): boolean =>
+    theirs?.appendfsync === directiveArgument('appendfsync', one) && !isStricter(policy, one);
+  const skips = policy === 'always' && theirs?.['no-appendfsync-on-rewrite'] !== undefined;
+  const isSynced = theirs === undefined ? policy !== 'always' : policies.some(isMet) && !skips;
+  const isBackedUp = backupTo === '' || theirs?.['backup-to'] === directives['backup-to'];
+  const ignored = settings.given.filter(
+    (name) =>
+      !secretName.test(name) && name !== 'appendfsync' && theirs?.[name] !== directives[name],
+  );
+  const theirModules: readonly unknown[] = [record?.modules].flat();
+  if (settings.modules.some(({ name }) => !theirModules.includes(name))) ignored.push('modules');
+  if (theirs !== undefined && isBackedUp && ignored.length > 0) {
+    receive({
+      is: 'warning',
+      text: `${owned}, whose options apply instead: ${ignored.join(', ')}`,
+    });
+  }
+  if (theirs !== undefined && isBackedUp) warnOfOtherCode(candidate, record ?? {}, owned);
+  if (isSynced && isBackedUp) return undefined;
+  try {
+    const has = await withOwner(candidate, settings.password, (calls) => raise(calls, policy));
+    if (backupTo === '' || has === backupTo) return undefined;
+    return new Error(
+      `${owned}, which does not back up to ${backupTo}. Stop that process, or give it the same ` +
+        'backupTo option',
+    );
+  } catch (error) {
+    const why = `${owned}, whose durability cannot be confirmed: ${(error as Error).message}`;
+    // If the owner has stopped, the next one finds this process's lock.
+    return error instanceof ReplyError || error === timedOut ? new Error(why) : undefined;
+  }
+}
+
+/** The owner's handlers run this process's calls too. */
+function warnOfOtherCode(
+  { directory, receive, settings }: Candidate,
+  record: Partial<OwnerRecord>,
+  owned: string,
+): void {
+  const names = [record.modules].flat();
+  for (const module of settings.modules) {
+    warnOfOtherVersion(module, record.versions?.[names.indexOf(module.name)], owned);
+  }
+  const text = changedFilesWarning(directory.path, settings);
+  if (text !== undefined) receive({ is: 'warning', text });
+}
+
+/** Returns a warning if the file of a module has changed since the owner loaded it. */
+export function changedFilesWarning(
+  directory: string,
+  { moduleFiles }: Settings,
+): string | undefined {
+  if (moduleFiles.length === 0) return undefined;
+  const record = recordOf(directory);
+  const changed = moduleFiles.filter((file) => {
+    const loaded = record?.moduleFiles?.[file];
+    return loaded !== undefined && loaded !== hashOf(file);
+  });
+  if (changed.length === 0) return undefined;
+  return (
+    `${changed.join(', ')} has changed, but the database in ${directory} runs the earlier code ` +
+    `until you restart its owner, ${record?.holder}`
+  );
+}
+
+/** Returns the owner's `backup-to`. */
+async function raise(calls: Calls, policy: string): Promise<unknown> {
+  const config = (...words: string[]) => calls.call(['CONFIG', ...words], false);
+  const get = async (name: string): Promise<unknown> =>
+    ((await config('GET', name)) as string[])[1];
+  if (isStricter(policy, String(await get('appendfsync'))))
+    await config('SET', 'appendfsync', policy);
+  if (policy === 'always') await config('SET', 'no-appendfsync-on-rewrite', 'no');
+  return get('backup-to');
+}
+
+const timedOut = new Error('it does not reply');
+
+async function withOwner<Result>(
+  { address, settings }: Candidate,
+  password: string,
+  work: (calls: Calls) => Promise<Result>,
+): Promise<Result> {
+  let isUsed = false;
+  // This process may be the next owner, so it must not wait for one.
+  const calls = new Calls(async () => {
+    if (isUsed) throw new Error('it has stopped');
+    isUsed = true;
+    return connect(address);
+  }, password);
+  const timer = setTimeout(() => calls.close(timedOut), settings.timeoutMs);
+  try {
+    return await work(calls);
+  } finally {
+    clearTimeout(timer);
+    calls.close(timedOut);
+  }
+}
+
+function isStricter(policy: string, than: string): boolean {
+  return policies.indexOf(policy) > policies.indexOf(than);
+}
+
+function recordOf(directory: string): Partial<OwnerRecord> | undefined {
+  return readRecord(directory, recordName);
+}

@@ -1,0 +1,114 @@
+/**
+ * Ends a run so that it leaves a complete backup and a compact AOF, however short it was. A server
+ * that runs for long does both in the background.
+ *
+ *   the backup gets a snapshot, if it needs one ──▶ AOF rewrite, if due ──▶ shutdown
+ *
+ * (1) Clients are served until the shutdown, so that only the last changes delay a handover.
+ */
+import { smallBytesMax } from '../../../server/persistence/saving.ts';
+import type { Server } from '../../../server/server.ts';
+
+const pollMs = 2;
+/** How long the backup may delay the exit of the process, and `close`. */
+const exitingBackupMs = 10_000;
+const backupMsMax = 600_000;
+const silentMsMax = 10_000;
+/** A smaller AOF loads in less time than a rewrite takes. */
+const compactedBytesMin = 256 * 1024;
+/** Each interrupted rewrite leaves one more incremental file. */
+const incrementsMax = 2;
+
+interface Closing {
+  /** True if the process is exiting, and waits for nothing that can be left to the next run. */
+  readonly isExiting: boolean;
+  readonly compacted: () => void;
+}
+
+/** The server exits in the end. `failed` is called before that if the backup is incomplete. */
+export function closeServer(server: Server, closing: Closing, failed: (why: string) => void): void {
+  const { aof } = server;
+  awaitBackup(server, closing.isExiting ? exitingBackupMs : backupMsMax, (why) => {
+    if (why !== undefined) failed(`backup error: ${why}`);
+    if (!closing.isExiting && !isSmall(server) && isWasteful(server) && !aof.rewrite.isRunning) {
+      aof.rewrite.begin();
+    }
+    const isDone = (): boolean => closing.isExiting || !aof.rewrite.isRunning;
+    poll(server, isDone, () => {
+      if (!aof.log.isOurs()) return;
+      compactIfSmall(server);
+      closing.compacted();
+      shutDown(server, closing);
+    });
+  });
+}
+
+/** Brings the backup up to date without stopping the server. */
+export function finishBackup(server: Server, done: (why: string | undefined) => void): void {
+  awaitBackup(server, backupMsMax, (why) => {
+    server.backups.finish(() => done(why ?? server.backups.unsent));
+  });
+}
+
+/** Makes all writes durable, including those of an earlier run that was killed. */
+export function syncNow(server: Server): void {
+  const { log } = server.aof;
+  if (log.state === 'off' || !log.isOurs()) return;
+  compactIfSmall(server);
+  log.writer.flush(true);
+  log.writer.syncNow();
+}
+
+function awaitBackup(server: Server, limitMs: number, done: (why?: string) => void): void {
+  const { aof, backups, engine } = server;
+  const startUs = engine.monotonicUs();
+  let outcome: string | undefined;
+  backups.hurry();
+  const isOver = (): boolean => {
+    if (!backups.isOn || !aof.log.isOurs() || engine.gates.busy !== undefined) return true;
+    backups.tick();
+    if (backups.isCurrent) return true;
+    const waitedMs = (engine.monotonicUs() - startUs) / 1000;
+    // A destination that was silent earlier may be back.
+    const isSilent = Math.min(waitedMs, backups.probeSilenceMs()) >= silentMsMax;
+    outcome =
+      backups.snapshotter.error ??
+      (isSilent ? 'the destination is not responding' : undefined) ??
+      (waitedMs > limitMs ? 'the upload did not finish in time' : undefined);
+    return outcome !== undefined;
+  };
+  poll(server, isOver, () => done(outcome));
+}
+
+function poll(server: Server, isDone: () => boolean, done: () => void): void {
+  let isOver = false;
+  server.event(() => {
+    isOver = isDone();
+    if (isOver) done();
+  });
+  if (!isOver) server.platform.clock.after(pollMs, () => poll(server, isDone, done));
+}
+
+function isSmall({ engine }: Server): boolean {
+  return engine.keyspace.arena.usedBytes <= smallBytesMax;
+}
+
+function isWasteful({ aof, config, engine }: Server): boolean {
+  const { baseBytes, manifest, state, writer } = aof.log;
+  const percentage = config.integer('auto-aof-rewrite-percentage');
+  // A snapshot in the middle of a script would hold half of its writes.
+  if (state !== 'on' || percentage === 0 || engine.gates.busy !== undefined) return false;
+  const bytesMax = Math.max(compactedBytesMin, baseBytes * (1 + percentage / 100));
+  return writer.logBytes >= bytesMax || manifest.increments.length > incrementsMax;
+}
+
+function compactIfSmall(server: Server): void {
+  if (isSmall(server) && isWasteful(server)) server.aof.rewrite.runNow();
+}
+
+function shutDown({ engine, platform, shutdown }: Server, { isExiting }: Closing): void {
+  const isBusy = engine.gates.busy !== undefined;
+  const options = { force: true, nosave: isBusy || isExiting, now: isBusy, save: false };
+  shutdown.abort();
+  shutdown.run(options, () => platform.host.exit(1));
+}

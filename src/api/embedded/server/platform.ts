@@ -1,0 +1,138 @@
+/**
+ * The platform of an embedded server: the real one, without its effects on the process.
+ *
+ * (1) When the server's own thread exits, Node closes its sockets and files and stops its threads.
+ *     Direct sockets and I/O threads bypass that, so they are not used. On the application's
+ *     thread, `Resources` does the same.
+ */
+import { byteText, unicodeText } from '../../../common/base/byte-text.ts';
+import { type Done, Failure } from '../../../common/platform/failure.ts';
+import type { Host } from '../../../common/platform/host.ts';
+import type { Connection, Listening, Network } from '../../../common/platform/network.ts';
+import type { Platform } from '../../../common/platform/platform.ts';
+import { trimCHeap } from '../../../platforms/node/direct/system.ts';
+import { guestHost, guestLog } from '../../../platforms/node/guest/process.ts';
+import { Resources } from '../../../platforms/node/guest/resources.ts';
+import { releaseLocks } from '../../../platforms/node/locks/locks.ts';
+import { skipProbeIfTested } from '../../../platforms/node/network/socket-internals-probe.ts';
+import { nodePlatform } from '../../../platforms/node/platform.ts';
+import { guestDirectory } from '../../../platforms/node/working-directory.ts';
+import { SocketFile } from './socket-file.ts';
+
+export interface PlatformOptions {
+  /** The run queue of the application's thread; undefined if the server has its own thread. */
+  readonly soon: ((run: () => void) => void) | undefined;
+  log(line: string): void;
+  crashed(report: string): void;
+  exit(code: number): void;
+}
+
+export class EmbeddedPlatform {
+  readonly platform: Platform;
+  isOver = false;
+  /** Opens the Unix socket that the server believes to be open since its start. */
+  openSocket: (done: Done<undefined>) => void = () => {};
+  readonly #resources: Resources | undefined;
+  /** True while the server receives a request through the in-process transport. */
+  #isDirect = false;
+
+  constructor(options: PlatformOptions) {
+    const { soon } = options;
+    const real = nodePlatform(guestDirectory(), soon === undefined);
+    skipProbeIfTested();
+    trimCHeap();
+    const own = {
+      ...real,
+      network: this.#network(real),
+      log: guestLog(real.log, options.log),
+      host: hostOf(real.host, options),
+    };
+    if (soon === undefined) {
+      this.platform = own;
+      return;
+    }
+    // Other work that continues through `soon`, such as loading, must not starve the application.
+    const clock = {
+      ...real.clock,
+      soon: (run: () => void) => (this.#isDirect ? soon(run) : real.clock.soon(run)),
+    };
+    this.#resources = new Resources();
+    this.platform = this.#resources.track({ ...own, clock, beacon: undefined });
+  }
+
+  /** The requests of this connection are answered without an iteration of the event loop. */
+  accept(link: Connection, accept: () => void): void {
+    this.#resources?.keep(link);
+    accept();
+    const { handler } = link;
+    link.handler = {
+      received: (bytes, end) => {
+        this.#isDirect = true;
+        handler.received(bytes, end);
+        this.#isDirect = false;
+      },
+      drained: () => handler.drained(),
+      finished: () => (handler.finished === undefined ? link.end() : handler.finished()),
+      closed: (reason) => handler.closed(reason),
+    };
+  }
+
+  atExit(close: () => void): void {
+    this.#resources?.add(close);
+  }
+
+  /** Calls `stopped` when nothing of the server runs any longer. */
+  stop(stopped: () => void): void {
+    this.isOver = true;
+    if (this.#resources !== undefined) this.#resources.stop(stopped);
+    else {
+      releaseLocks();
+      stopped();
+    }
+  }
+
+  releaseLocks(): void {
+    this.#resources?.releaseLocks();
+  }
+
+  #network({ clock, network }: Platform): Network {
+    return {
+      listen: (at, accepted, done) => {
+        if (!('path' in at)) {
+          network.listen(at, accepted, done);
+          return;
+        }
+        let listening: Listening | undefined;
+        this.openSocket = (opened) => {
+          const file = new SocketFile(unicodeText(at.path));
+          network.listen({ ...at, path: byteText(file.boundPath) }, accepted, (result) => {
+            if (result instanceof Failure) opened(result);
+            else if (this.isOver) result.close();
+            else {
+              listening = result;
+              opened(file.publish());
+            }
+          });
+        };
+        clock.soon(() => done({ port: 0, close: () => listening?.close() }));
+      },
+      connect: (to, handler, done) => network.connect(to, handler, done),
+      resolve: (name, done) => network.resolve(name, done),
+      secure: (settings) => network.secure(settings),
+      batchWrites: (work) => network.batchWrites(work),
+    };
+  }
+}
+
+function hostOf(real: Host, options: PlatformOptions): Host {
+  return {
+    ...guestHost(real, options.soon === undefined ? 'process' : 'heap', options.exit),
+    onCrash: (run) => {
+      if (options.soon !== undefined) return;
+      real.onCrash((report) => {
+        options.crashed(report);
+        run(report);
+      });
+    },
+  };
+}

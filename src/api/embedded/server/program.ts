@@ -1,0 +1,229 @@
+/**
+ * The server of an embedded database: the same server as `starling-server`, on a platform without
+ * effects on the process (`platform.ts`). This directory is bundled separately, and runs either on
+ * its own thread or on the application's.
+ *
+ * (1) The socket opens only after the data is loaded. Clients that reconnect after a takeover keep
+ *     retrying until then, and never receive a LOADING error.
+ */
+import { parentPort, workerData } from 'node:worker_threads';
+import { byteText, unicodeText } from '../../../common/base/byte-text.ts';
+import type { Connection } from '../../../common/platform/network.ts';
+import { isInPlace } from '../../../platforms/node/locks/lock-directory.ts';
+import type { Server } from '../../../server/server.ts';
+import { start } from '../../../server/startup.ts';
+import { directiveArgument } from '../../options/directives.ts';
+import { type FromServer, type ServerStart, type ThreadStart, writeEnding } from '../messages.ts';
+import { closeServer, finishBackup, syncNow } from './closing.ts';
+import { DataFiles } from './data-files.ts';
+import { sayFarewell } from './farewell.ts';
+import { EmbeddedPlatform } from './platform.ts';
+import { offerConsole } from './private-console.ts';
+
+/** Lines beyond this number are dropped while the application's thread is blocked. */
+const unreadLinesMax = 10_000;
+/** How far the record of a killed run can lag behind its files. */
+const recordMs = 3000;
+
+export interface ServerEvents {
+  post(message: FromServer): void;
+  /** Called once, when the server no longer touches its files. */
+  exited(why: string | undefined): void;
+}
+
+export class EmbeddedServer {
+  readonly #start: ServerStart;
+  readonly #events: ServerEvents;
+  readonly #platform: EmbeddedPlatform;
+  #server: Server | undefined;
+  #files: DataFiles | undefined;
+  #isReady = false;
+  /** The last warnings, which explain an exit with an error. */
+  #warnings: readonly string[] = [];
+  #failure: string | undefined;
+  /** The number of changes that the backup had when `beforeExit` last finished it. */
+  #backedUp = -1;
+
+  /** With `soon`, the server shares the thread of the application, whose run queue that is. */
+  constructor(given: ServerStart, events: ServerEvents, soon?: (run: () => void) => void) {
+    const { address, args, directory, modules } = given;
+    this.#start = given;
+    this.#events = events;
+    this.#platform = new EmbeddedPlatform({
+      soon,
+      log: (line) => this.#log(line),
+      crashed: (report) => {
+        this.#failure ??= byteText(report);
+      },
+      exit: (code) => this.#exit(code),
+    });
+    if (!this.#hasDirectory()) return;
+    start({
+      platform: this.#platform.platform,
+      args: [
+        directiveArgument('dir', directory),
+        directiveArgument('unixsocket', address),
+        ...args,
+      ],
+      modules,
+      reportError: (text, reason = text) => {
+        this.#warnings = [reason];
+      },
+      prepared: (server) => this.#prepare(server),
+      started: (server) => this.#listen(server),
+    });
+    // The server has entered the directory, and from now on notices a replacement itself.
+    this.#hasDirectory();
+  }
+
+  /** Fails and returns false if the directory has been replaced. */
+  #hasDirectory(): boolean {
+    const isOurs = isInPlace(this.#start.directory, this.#start.inode);
+    if (!isOurs) this.#fail('the directory was deleted or moved');
+    return isOurs;
+  }
+
+  /** Serves a connection of the in-process transport. */
+  accept(link: Connection): void {
+    const server = this.#server;
+    if (server === undefined) link.destroy();
+    else this.#platform.accept(link, () => server.clients.accept(link));
+  }
+
+  /** `copies` are in the order of the modules that the server was started with. */
+  replaceHandlers(copies: ServerStart['modules']): void {
+    const objects = this.#server?.engine.registry.modules.filter(({ path }) => path === '') ?? [];
+    for (const [i, module] of objects.entries()) module.replaceHandlers(copies[i]);
+  }
+
+  /** Loading can be interrupted at any point, as by a crash. */
+  close(isExiting: boolean): void {
+    const server = this.#server;
+    if (server === undefined || !this.#isReady) this.#exit(1);
+    else {
+      closeServer(server, { isExiting, compacted: () => this.#files?.removeObsolete() }, (why) => {
+        this.#failure ??= why;
+      });
+    }
+  }
+
+  /** Ends the server without another turn of the event loop. Returns the failure, if any. */
+  closeNow(): string | undefined {
+    if (this.#server !== undefined && this.#isReady) {
+      syncNow(this.#server);
+      this.#files?.removeObsolete();
+    }
+    const why = this.#exit(0);
+    this.#platform.releaseLocks();
+    return why;
+  }
+
+  /**
+   * Uploads what the backup lacks while the server continues. Returns false if it lacks nothing.
+   */
+  beforeExit(done: (why: string | undefined) => void): boolean {
+    const server = this.#server;
+    if (server?.backups.isOn !== true || server.aof.log.loss !== undefined) return false;
+    if (server.engine.stats.dirty === this.#backedUp) return false;
+    this.#backedUp = server.engine.stats.dirty;
+    finishBackup(server, (why) => done(why && unicodeText(why)));
+    return true;
+  }
+
+  #log(line: string): void {
+    const warning = /^\d+:[A-Z] .{24} # (.*)/s.exec(line)?.[1];
+    if (warning !== undefined) this.#warnings = [...this.#warnings.slice(-1), warning];
+    this.#events.post({ is: 'log', line: unicodeText(line) });
+  }
+
+  #prepare(server: Server): void {
+    this.#server = server;
+    server.aof.acknowledgeOnlyWritten();
+    server.backups.isSole = true;
+    server.refusals.began = (refusal) => {
+      const { loss } = server.aof.log;
+      if (loss !== undefined) this.#fail(loss);
+      else this.#events.post({ is: 'problem', why: unicodeText(refusal) });
+    };
+    if (!server.config.bool('appendonly')) return;
+    try {
+      this.#files = new DataFiles(server, this.#start, (text) => {
+        this.#events.post({ is: 'warning', text });
+      });
+      this.#files.beforeLoad();
+    } catch (error) {
+      this.#fail(byteText((error as Error).message));
+    }
+  }
+
+  #listen(server: Server): void {
+    syncNow(server);
+    this.#files?.removeObsolete();
+    this.#files?.record();
+    if (!server.aof.log.isOurs()) return;
+    if (this.#files !== undefined) this.#keepRecord(server, this.#files);
+    this.#platform.openSocket((failed) => {
+      if (failed !== undefined) this.#fail(`Failed opening Unix socket: bind: ${failed.message}`);
+      else {
+        this.#platform.atExit(offerConsole(server, this.#start.consoleAddress));
+        this.#isReady = true;
+        this.#events.post({ is: 'ready' });
+      }
+    });
+  }
+
+  #keepRecord(server: Server, files: DataFiles): void {
+    server.platform.clock.after(recordMs, () => {
+      server.event(() => files.update());
+      this.#keepRecord(server, files);
+    });
+  }
+
+  #endRun(): void {
+    const server = this.#server as Server;
+    sayFarewell(server);
+    if (this.#files !== undefined && !server.config.bool('appendonly')) {
+      this.#failure ??= 'appendonly was turned off, and the writes since then are lost';
+    }
+  }
+
+  #fail(why: string): void {
+    this.#failure ??= why;
+    this.#exit(1);
+  }
+
+  #exit(code: number): string | undefined {
+    if (this.#platform.isOver) return undefined;
+    const { aof, backups } = this.#server ?? {};
+    const problem = aof?.log.writer.problem?.message ?? aof?.log.writer.unsynced?.message;
+    if (code !== 0) this.#failure ??= this.#warnings.join(' ');
+    else if (problem !== undefined) this.#failure = `AOF error: ${problem}`;
+    else if (this.#isReady) this.#files?.record();
+    if (code === 0 && problem === undefined && this.#isReady) this.#endRun();
+    if (backups?.unsent !== undefined) this.#failure ??= `backup error: ${backups.unsent}`;
+    const why = this.#failure === undefined ? undefined : unicodeText(this.#failure).trim();
+    this.#platform.stop(() => this.#events.exited(why));
+    return why;
+  }
+}
+
+/** The program of the server's own thread. `exiting` is called just before the thread ends. */
+export function serveThread(exiting: () => void = () => {}): void {
+  const { ending, unreadLines, ...given } = workerData as ThreadStart;
+  const server = new EmbeddedServer(given, {
+    post(message) {
+      if (message.is === 'log') {
+        if (Atomics.load(unreadLines, 0) >= unreadLinesMax) return;
+        Atomics.add(unreadLines, 0, 1);
+      }
+      parentPort?.postMessage(message);
+    },
+    exited(why) {
+      exiting();
+      writeEnding(ending, why);
+      // In a worker, this ends only the thread.
+      process.exit(0);
+    },
+  });
+  parentPort?.on('message', (isExiting: boolean) => server.close(isExiting));
+}

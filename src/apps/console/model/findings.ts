@@ -1,0 +1,87 @@
+/**
+ * Computes findings: the problems that an operator should look at, most severe first. Each finding
+ * quotes the relevant metric and links to the console view that has the details.
+ */
+
+import type { Info } from '../../../common/replies/info.ts';
+import { bytes, count, counted, micros } from '../../../common/replies/units.ts';
+import { backupFindings } from '../../../tools/doctor/rules/backup-findings.ts';
+import { type Finding, healthFindings } from '../../../tools/doctor/rules/health-findings.ts';
+import { shardBackupFindings } from './cluster-summary.ts';
+import type { History } from './history.ts';
+import type { SlowCommand } from './slow-log.ts';
+import type { Topology } from './topology.ts';
+import { topologyFindings } from './topology-findings.ts';
+
+export interface Observed {
+  readonly info: Info;
+  readonly history: History;
+  /** The slow commands of the last 5 minutes. */
+  readonly slow: readonly SlowCommand[];
+  readonly topology?: Topology | undefined;
+}
+
+/** A finding is reported when usage exceeds this fraction of its limit. */
+const nearly = 0.9;
+const slowMicros = 10_000;
+const rowsOfInterest = 30;
+
+export function findingsOf(observed: Observed): Finding[] {
+  const found = [
+    healthFindings(observed.info),
+    backupFindings(observed.info),
+    observed.topology?.kind === 'cluster' ? shardBackupFindings(observed.topology) : [],
+    observed.topology === undefined ? [] : topologyFindings(observed.topology),
+    limits(observed),
+    speed(observed),
+  ].flat();
+  return found.sort((a, b) => Number(b.level === 'bad') - Number(a.level === 'bad'));
+}
+
+function limits({ history, info }: Observed): Finding[] {
+  const found: Finding[] = [];
+  const used = info.number('used_memory') - (info.number('mem_not_counted_for_evict') || 0);
+  const limit = info.number('maxmemory');
+  const evicted = history.recent('evicted', rowsOfInterest);
+  if (limit > 0 && used > limit * nearly) {
+    const share = Math.round((used / limit) * 100);
+    const policy = info.text('maxmemory_policy');
+    const then = policy === 'noeviction' ? 'writes are rejected' : 'keys are evicted';
+    found.push({
+      level: policy === 'noeviction' ? 'bad' : 'warn',
+      text: `Memory usage is ${share}% of maxmemory (${bytes(limit)}). At the limit, ${then}.`,
+      view: 'keys?tab=large',
+    });
+  }
+  if (evicted > 0) {
+    found.push({ level: 'warn', text: `Keys are being evicted: ${count(evicted)} per second.` });
+  }
+  const clients = info.number('connected_clients');
+  const clientsMax = info.number('maxclients');
+  if (clients > clientsMax * nearly) {
+    const text = `${count(clients)} clients are connected; maxclients is ${count(clientsMax)}.`;
+    found.push({ level: 'bad', text, view: 'commands?tab=clients' });
+  }
+  return found;
+}
+
+function speed({ history, slow }: Observed): Finding[] {
+  const found: Finding[] = [];
+  const cpu = history.recent('cpu', rowsOfInterest);
+  if (cpu > nearly) {
+    const text = `The main thread is at ${Math.round(cpu * 100)}% CPU.`;
+    found.push({ level: 'warn', text, view: 'commands?tab=slow' });
+  }
+  const slowest = [...slow].sort((a, b) => b.micros - a.micros)[0];
+  if (slowest !== undefined && slowest.micros >= slowMicros) {
+    const often = counted(slow.length, 'slow command');
+    const name = slowest.words[0].toUpperCase();
+    const worst = `${name} blocked the server for ${micros(slowest.micros)}`;
+    found.push({
+      level: slowest.micros >= 10 * slowMicros ? 'bad' : 'warn',
+      text: `${often} in the last 5 minutes. ${worst}.`,
+      view: 'commands?tab=slow',
+    });
+  }
+  return found;
+}

@@ -1,0 +1,107 @@
+/**
+ * Input fields for byte strings. A value that contains bytes that cannot be typed is shown with
+ * escape sequences (see replies/text.ts). The user can also turn on escape sequences for any field.
+ */
+import type { VNode } from 'preact';
+import { useId, useState } from 'preact/hooks';
+import { quoteText } from '../../../common/base/words.ts';
+import { bytesOfDraft, type Draft, draftOf } from '../../../common/replies/text.ts';
+import { Action, Dialog } from './parts.tsx';
+
+export interface BytesFieldProps {
+  readonly name: string;
+  readonly draft: Draft;
+  readonly change: (draft: Draft) => void;
+  readonly isLong?: boolean;
+  readonly isFixed?: boolean;
+}
+
+export function BytesField({ change, draft, isFixed, isLong, name }: BytesFieldProps): VNode {
+  const { isEscaped, text } = draft;
+  const id = useId();
+  const common = {
+    value: text,
+    readOnly: isFixed === true,
+    spellcheck: false,
+    autocapitalize: 'none' as const,
+    onInput: (event: { currentTarget: { value: string } }) =>
+      change({ isEscaped, text: event.currentTarget.value }),
+  };
+  const isWrong = bytesOfDraft(draft) === undefined;
+  const swap = (): void => {
+    const bytes = bytesOfDraft(draft);
+    if (bytes === undefined) return;
+    change(isEscaped ? draftOf(bytes) : { isEscaped: true, text: quoteText(bytes).slice(1, -1) });
+  };
+  return (
+    <div class="field">
+      <label for={id}>{name}</label>
+      {isLong ? <textarea id={id} rows={12} {...common} /> : <input id={id} {...common} />}
+      {!isFixed && (
+        <label class="check">
+          <input type="checkbox" checked={isEscaped} onChange={swap} /> Use escape sequences (\n,
+          \x00)
+        </label>
+      )}
+      {isWrong && <p class="bad">Incomplete escape sequence.</p>}
+    </div>
+  );
+}
+
+export interface EditorProps {
+  readonly title: string;
+  /** The name and initial value of each field. */
+  readonly fields: readonly (readonly [string, string])[];
+  /** The names of a pair of fields that the user can add repeatedly. */
+  readonly more?: readonly [string, string];
+  readonly label: string;
+  readonly save: (values: readonly string[]) => Promise<unknown>;
+  readonly close: () => void;
+  readonly remove?: () => void;
+}
+
+export function Editor({ close, fields, label, more, remove, save, title }: EditorProps): VNode {
+  const [drafts, setDrafts] = useState(() => fields.map(([, bytes]) => draftOf(bytes)));
+  const values = drafts.map(bytesOfDraft);
+  const isWrong = values.includes(undefined);
+  const change = (at: number) => (draft: Draft) =>
+    setDrafts((old) => old.map((other, i) => (i === at ? draft : other)));
+  const nameOf = (at: number): string => fields[at]?.[0] ?? more?.[(at - fields.length) % 2] ?? '';
+  const store = async (): Promise<void> => {
+    await save(values.map((value) => value ?? ''));
+    close();
+  };
+  return (
+    <Dialog title={title} close={close}>
+      {drafts.map((draft, at) => (
+        <BytesField
+          key={at}
+          name={nameOf(at)}
+          draft={draft}
+          change={change(at)}
+          isLong={/value/i.test(nameOf(at))}
+        />
+      ))}
+      <footer>
+        {more && (
+          <button
+            type="button"
+            class="plain"
+            onClick={() => setDrafts([...drafts, draftOf(''), draftOf('')])}
+          >
+            Add {more[0].toLowerCase()}
+          </button>
+        )}
+        {remove && (
+          <button type="button" class="danger" onClick={remove}>
+            Remove…
+          </button>
+        )}
+        <button type="button" onClick={close}>
+          Cancel
+        </button>
+        <Action kind="main" label={label} isOff={isWrong} run={store} />
+      </footer>
+    </Dialog>
+  );
+}

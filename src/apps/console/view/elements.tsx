@@ -1,0 +1,245 @@
+/**
+ * Lists the elements of a collection, such as a hash, list, set or stream. The elements are loaded
+ * page by page as the user scrolls.
+ */
+import type { VNode } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { count } from '../../../common/replies/units.ts';
+import type { Container, Element, Page } from '../model/containers.ts';
+import type { Change } from '../model/edits.ts';
+import { run, runOne } from './api.ts';
+import { makeChange } from './changes.ts';
+import { Editor } from './editor.tsx';
+import { textOf } from './hooks.ts';
+import type { OpenKey } from './key.tsx';
+import { useMay } from './may.ts';
+import { Action, Bytes, Dialog, Empty, Failure } from './parts.tsx';
+import { type Column, Table } from './table.tsx';
+
+const pageElements = 200;
+
+export interface ElementsProps {
+  readonly keyed: OpenKey;
+  readonly container: Container;
+}
+
+type Open = { readonly is: 'new' } | { readonly is: 'old'; readonly element: Element };
+
+export function ElementsOf({ container, keyed }: ElementsProps): VNode {
+  const { elements, error, isDone, more } = useElements(container, keyed);
+  const [open, setOpen] = useState<Open>();
+  const may = useMay();
+  const mayWrite = may(container.writeCommand);
+  const make = async (change: Change): Promise<void> => {
+    await makeChange(keyed, change, may);
+    keyed.changed();
+  };
+  return (
+    <>
+      {mayWrite && (
+        <div class="bar">
+          <button type="button" onClick={() => setOpen({ is: 'new' })}>
+            Add {container.noun}…
+          </button>
+        </div>
+      )}
+      {error && <Failure text={error} again={more} />}
+      <Table
+        label="Elements"
+        rows={elements}
+        idOf={(element) => element.id}
+        columns={columnsOf(container, keyed.type)}
+        open={mayWrite ? (element: Element) => setOpen({ is: 'old', element }) : undefined}
+        seen={(rows) => {
+          if (rows.at(-1) === elements.at(-1)) more();
+        }}
+      />
+      <p class="status" role="status">
+        Showing {count(elements.length)} of {count(keyed.size)}.
+        {!isDone && elements.length > 0 && ' Scroll to load more.'}
+      </p>
+      {open?.is === 'new' && (
+        <NewElement
+          container={container}
+          make={make}
+          keyed={keyed}
+          close={() => setOpen(undefined)}
+        />
+      )}
+      {open?.is === 'old' && (
+        <OldElement
+          container={container}
+          element={open.element}
+          keyed={keyed}
+          make={make}
+          close={() => setOpen(undefined)}
+        />
+      )}
+    </>
+  );
+}
+
+interface Pages {
+  readonly elements: readonly Element[];
+  readonly error: string;
+  readonly isDone: boolean;
+  readonly more: () => void;
+}
+
+function useElements(container: Container, keyed: OpenKey): Pages {
+  const { name, target, revision } = keyed;
+  const [elements, setElements] = useState<readonly Element[]>([]);
+  const [error, setError] = useState('');
+  const next = useRef<string | undefined>(container.start);
+  const turn = useRef(0);
+  const isBusy = useRef(false);
+  const more = (): void => {
+    const at = next.current;
+    if (isBusy.current || at === undefined) return;
+    const mine = turn.current;
+    isBusy.current = true;
+    setError('');
+    readPage(container, keyed, at)
+      .then((page) => {
+        if (mine !== turn.current) return;
+        next.current = page.next;
+        isBusy.current = false;
+        // A scan may return an element more than once.
+        setElements((old) => {
+          const known = new Set(old.map((element) => element.id));
+          return [...old, ...page.elements.filter((element) => !known.has(element.id))];
+        });
+      })
+      .catch((reason: unknown) => {
+        if (mine === turn.current) {
+          isBusy.current = false;
+          setError(textOf(reason));
+        }
+      });
+  };
+  const reset = (): void => {
+    turn.current++;
+    isBusy.current = false;
+    next.current = container.start;
+    setElements([]);
+    more();
+  };
+  useEffect(() => {
+    reset();
+    return () => {
+      turn.current++;
+    };
+  }, [name, target.node, target.database, revision]);
+  return { elements, error, isDone: next.current === undefined, more };
+}
+
+async function readPage(
+  container: Container,
+  { name, target }: OpenKey,
+  at: string,
+): Promise<Page> {
+  const { details, pageSize = pageElements } = container;
+  const reply = await runOne(container.readPage(name, at, pageSize), target);
+  const page = container.page(reply, at, pageSize);
+  if (details === undefined || page.elements.length === 0) return page;
+  const replies = await run(details.read(name, page.elements), target);
+  const elements = page.elements.map(({ id, parts }, index) => ({
+    id,
+    parts: [...parts, ...details.parts(replies, index)],
+  }));
+  return { ...page, elements };
+}
+
+const widths: Readonly<Record<string, string>> = {
+  Score: '12rem',
+  Index: '6rem',
+  ID: '11rem',
+  Field: '34%',
+  TTL: '7rem',
+};
+
+function columnsOf({ columns }: Container, type: string): Column<Element>[] {
+  return columns.map((title, at) => ({
+    title,
+    isNumber: ['Score', 'Index', 'TTL'].includes(title),
+    ...(title in widths ? { width: widths[title] } : {}),
+    cell: (element) => {
+      if (type !== 'stream' || at === 0) return <Bytes of={element.parts[at]} />;
+      return element.parts.slice(1).map((part, i) => (
+        <span key={i}>
+          <Bytes of={part} max={100} />
+          {i % 2 === 0 ? <span class="quiet"> = </span> : <span class="quiet"> </span>}
+        </span>
+      ));
+    },
+  }));
+}
+
+interface NewProps {
+  readonly container: Container;
+  readonly keyed: OpenKey;
+  readonly make: (change: Change) => Promise<void>;
+  readonly close: () => void;
+}
+
+function NewElement({ close, container, keyed, make }: NewProps): VNode {
+  const isStream = keyed.type === 'stream';
+  const save = (values: readonly string[]): Promise<void> =>
+    make(container.add(keyed.name, values));
+  return (
+    <Editor
+      title={`Add ${container.noun}`}
+      fields={container.addFields.map((name) => [name, ''])}
+      {...(isStream ? { more: ['Field', 'Value'] as const } : {})}
+      label="Add"
+      save={save}
+      close={close}
+    />
+  );
+}
+
+function OldElement({
+  close,
+  container,
+  element,
+  keyed,
+  make,
+}: NewProps & { element: Element }): VNode {
+  const [isLeaving, setLeaving] = useState(false);
+  const { edit } = container;
+  const remove = (): Promise<void> => make(container.remove(keyed.name, element)).then(close);
+  if (isLeaving || edit === undefined) {
+    return (
+      <Dialog title={`Remove this ${container.noun}?`} close={close}>
+        {element.parts.length === 0 && <Empty>This entry is empty.</Empty>}
+        {element.parts.slice(0, keyed.type === 'stream' ? undefined : 2).map((part, i) => (
+          <p key={i}>
+            <Bytes of={part} max={4000} />
+          </p>
+        ))}
+        <footer>
+          <button type="button" onClick={close}>
+            Cancel
+          </button>
+          <Action kind="danger" label="Remove" run={remove} />
+        </footer>
+      </Dialog>
+    );
+  }
+  const fields = container.editFields.map((name): [string, string] => [
+    name,
+    element.parts[container.columns.indexOf(name)],
+  ]);
+  const save = (values: readonly string[]): Promise<void> =>
+    make(edit(keyed.name, element, values));
+  return (
+    <Editor
+      title={`Edit ${container.noun}`}
+      fields={fields}
+      label="Save"
+      save={save}
+      close={close}
+      remove={() => setLeaving(true)}
+    />
+  );
+}

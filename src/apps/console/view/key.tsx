@@ -1,0 +1,311 @@
+/** The panel for the selected key: its metadata, value and actions. */
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { bytesOf, fieldsOf, numberOf } from '../../../common/replies/reply.ts';
+import { promptCommand, shellCommand, shownText } from '../../../common/replies/text.ts';
+import { bytes, count, counted, span, unknown } from '../../../common/replies/units.ts';
+import { containers } from '../model/containers.ts';
+import { infoFacts, jsonType, moduleTypes, seriesType, typeLabel } from '../model/key-types.ts';
+import { type CommandTarget, run, runOne } from './api.ts';
+import { Editor } from './editor.tsx';
+import { ElementsOf } from './elements.tsx';
+import { useLoaded } from './hooks.ts';
+import { JsonTree } from './json-tree.tsx';
+import { useMay } from './may.ts';
+import { Action, Bytes, CopyButton, Dialog, Empty, Fact, Failure, Loading } from './parts.tsx';
+import { type FoundKey, sizeSamples } from './scan.ts';
+import { Series } from './series.tsx';
+import { StreamGroups } from './stream-groups.tsx';
+import { StringValue } from './string-value.tsx';
+
+export interface KeyPanelProps {
+  readonly found: FoundKey;
+  readonly database: number;
+  /** `host:port` of the node that holds the key. */
+  readonly address: string;
+  readonly close: () => void;
+  readonly renamed: (name: string) => void;
+}
+
+export interface OpenKey {
+  readonly name: string;
+  readonly target: CommandTarget;
+  readonly type: string;
+  readonly size: number;
+  /** A new object each time the key is read. Child components reload their data when it changes. */
+  readonly revision: object;
+  /** Reads the key again. */
+  readonly changed: () => void;
+}
+
+/** For each type, the command that reads the whole value. Used by the "Copy as command" button. */
+const readers: Readonly<Record<string, (name: string) => string[]>> = {
+  string: (name) => ['GET', name],
+  hash: (name) => ['HGETALL', name],
+  list: (name) => ['LRANGE', name, '0', '-1'],
+  set: (name) => ['SMEMBERS', name],
+  zset: (name) => ['ZRANGE', name, '0', '-1', 'WITHSCORES'],
+  stream: (name) => ['XRANGE', name, '-', '+'],
+  array: (name) => ['ARSCAN', name, '0', '18446744073709551614'],
+  vectorset: (name) => ['VRANGE', name, '-', '+'],
+  [jsonType]: (name) => ['JSON.GET', name],
+  [seriesType]: (name) => ['TS.RANGE', name, '-', '+'],
+};
+
+export function KeyPanel({ address, close, database, found, renamed }: KeyPanelProps): VNode {
+  const { name, node } = found;
+  const target = { node, database };
+  const { again, error, value } = useLoaded(() => readKey(name, target), [name, node, database]);
+  const header = (
+    <header class="bar">
+      <button type="button" class="plain back" onClick={close} aria-label="Close key">
+        ✕
+      </button>
+      <h2>
+        <Bytes of={name} />
+      </h2>
+      <CopyButton text={promptCommand([name])} label="Copy name" />
+    </header>
+  );
+  if (value === undefined || value.type === 'none') {
+    const isGone = value !== undefined;
+    return (
+      <>
+        {header}
+        {error && <Failure text={error} again={again} />}
+        {isGone && <Empty>This key does not exist. It may have expired or been deleted.</Empty>}
+        {!isGone && !error && <Loading what="the value" />}
+      </>
+    );
+  }
+  const key: OpenKey = {
+    name,
+    target,
+    type: value.type,
+    size: value.size,
+    revision: value,
+    changed: again,
+  };
+  const reader = readers[value.type]?.(name);
+  return (
+    <>
+      {header}
+      {error && <Failure text={error} again={again} />}
+      <dl class="facts">
+        <Fact name="Type">
+          {typeLabel(value.type)}{' '}
+          <span class="quiet">{moduleTypes.has(value.type) ? value.type : value.encoding}</span>
+        </Fact>
+        {value.type === 'string' && <Fact name="Length">{bytes(value.size)}</Fact>}
+        {value.type in containers && <Fact name="Elements">{count(value.size)}</Fact>}
+        <Fact name="Memory">{bytes(value.bytes)}</Fact>
+        <Fact name="TTL">{value.expiresMs < 0 ? 'none' : span(value.expiresMs / 1000)}</Fact>
+        <Fact name="Idle">{span(value.idle)}</Fact>
+        {value.type === 'vectorset' && <VectorFacts keyed={key} />}
+      </dl>
+      <KeyActions keyed={key} expiresMs={value.expiresMs} close={close} renamed={renamed}>
+        {reader && <CopyButton text={shellCommand(reader, address)} label="Copy as command" />}
+      </KeyActions>
+      {value.type === 'stream' && <StreamGroups keyed={key} />}
+      <ValueOf keyed={key} />
+    </>
+  );
+}
+
+function VectorFacts({ keyed: { name, target, revision } }: { keyed: OpenKey }): VNode {
+  const { value } = useLoaded(
+    async () => fieldsOf(await runOne(['VINFO', name], target)),
+    [revision],
+  );
+  return (
+    <>
+      <Fact name="Dimensions">{count(numberOf(value?.get('vector-dim')))}</Fact>
+      <Fact name="Quantization">{bytesOf(value?.get('quant-type')) || unknown}</Fact>
+    </>
+  );
+}
+
+function InfoFacts({ command, keyed }: { command: string; keyed: OpenKey }): VNode {
+  const { again, error, value } = useLoaded(
+    async () => infoFacts(await runOne([command, keyed.name], keyed.target)),
+    [keyed.revision],
+  );
+  if (error) return <Failure text={error} again={again} />;
+  if (value === undefined) return <Loading what="the value" />;
+  return (
+    <dl class="facts value words">
+      {value.map(([name, text]) => (
+        <Fact key={name} name={name}>
+          {text}
+        </Fact>
+      ))}
+    </dl>
+  );
+}
+
+function ValueOf({ keyed }: { keyed: OpenKey }): VNode {
+  if (keyed.type === 'string') return <StringValue keyed={keyed} />;
+  if (keyed.type === jsonType) return <JsonTree keyed={keyed} />;
+  if (keyed.type === seriesType) return <Series keyed={keyed} />;
+  const command = moduleTypes.get(keyed.type)?.infoCommand;
+  if (command !== undefined) return <InfoFacts key={command} keyed={keyed} command={command} />;
+  const container = containers[keyed.type];
+  if (container === undefined)
+    return <Empty>The console cannot display this type. Use the Commands view to read it.</Empty>;
+  return <ElementsOf key={keyed.type} keyed={keyed} container={container} />;
+}
+
+interface KeyFacts {
+  readonly type: string;
+  readonly encoding: string;
+  readonly size: number;
+  readonly bytes: number;
+  readonly expiresMs: number;
+  readonly idle: number;
+}
+
+async function readKey(name: string, target: CommandTarget): Promise<KeyFacts> {
+  const type = bytesOf(await runOne(['TYPE', name], target));
+  const sizeCommand = type === 'string' ? 'STRLEN' : containers[type]?.sizeCommand;
+  const replies = await run(
+    [
+      ['OBJECT', 'IDLETIME', name],
+      ['OBJECT', 'ENCODING', name],
+      ['MEMORY', 'USAGE', name, 'SAMPLES', sizeSamples],
+      ['PTTL', name],
+      ...(sizeCommand === undefined ? [] : [[sizeCommand, name]]),
+    ],
+    target,
+  );
+  const [idle, encoding, memory, expires, size] = replies;
+  return {
+    type,
+    encoding: bytesOf(encoding),
+    size: numberOf(size),
+    bytes: numberOf(memory),
+    expiresMs: numberOf(expires),
+    idle: numberOf(idle),
+  };
+}
+
+interface KeyActionsProps {
+  readonly keyed: OpenKey;
+  readonly expiresMs: number;
+  readonly close: () => void;
+  readonly renamed: (name: string) => void;
+  readonly children: VNode | undefined;
+}
+
+function KeyActions({ children, close, expiresMs, keyed, renamed }: KeyActionsProps): VNode {
+  const [asks, setAsks] = useState<'expire' | 'rename' | 'delete'>();
+  const may = useMay();
+  const { changed, name, target } = keyed;
+  const shut = (): void => setAsks(undefined);
+  const rename = async ([to]: readonly string[]): Promise<void> => {
+    const reply = await runOne(['RENAMENX', name, to], target);
+    if (numberOf(reply) === 0) throw new Error('A key with this name already exists.');
+    renamed(to);
+  };
+  return (
+    <div class="bar actions">
+      {may('expire') && (
+        <button type="button" onClick={() => setAsks('expire')}>
+          Set TTL…
+        </button>
+      )}
+      {may('renamenx') && (
+        <button type="button" onClick={() => setAsks('rename')}>
+          Rename…
+        </button>
+      )}
+      {may('unlink') && (
+        <button type="button" class="danger" onClick={() => setAsks('delete')}>
+          Delete…
+        </button>
+      )}
+      {children}
+      <button type="button" class="plain" onClick={changed}>
+        Refresh
+      </button>
+      {asks === 'expire' && <Expiry keyed={keyed} expiresMs={expiresMs} close={shut} />}
+      {asks === 'rename' && (
+        <Editor
+          title="Rename key"
+          fields={[['New name', name]]}
+          label="Rename"
+          save={rename}
+          close={shut}
+        />
+      )}
+      {asks === 'delete' && (
+        <Dialog title="Delete this key?" close={shut}>
+          <p>
+            <Bytes of={name} />
+          </p>
+          <p>
+            Type: {typeLabel(keyed.type)}
+            {keyed.type === 'string' && `, ${bytes(keyed.size)}`}
+            {keyed.type in containers && `, ${counted(keyed.size, 'element')}`}. This cannot be
+            undone.
+          </p>
+          <footer>
+            <button type="button" onClick={shut}>
+              Cancel
+            </button>
+            <Action
+              kind="danger"
+              label="Delete"
+              run={() => runOne(['UNLINK', name], target).then(close)}
+            />
+          </footer>
+        </Dialog>
+      )}
+    </div>
+  );
+}
+
+interface ExpiryProps {
+  readonly keyed: OpenKey;
+  readonly expiresMs: number;
+  readonly close: () => void;
+}
+
+function Expiry({ close, expiresMs, keyed }: ExpiryProps): VNode {
+  const { changed, name, target } = keyed;
+  const [seconds, setSeconds] = useState(
+    expiresMs >= 0 ? String(Math.ceil(expiresMs / 1000)) : '3600',
+  );
+  const isNumber = /^[1-9]\d{0,14}$/.test(seconds);
+  const done = (): void => {
+    changed();
+    close();
+  };
+  return (
+    <Dialog title={`TTL of ${shownText(name, 40)}`} close={close}>
+      <label>
+        Seconds from now
+        <input
+          inputMode="numeric"
+          value={seconds}
+          onInput={(event) => setSeconds(event.currentTarget.value.trim())}
+        />
+      </label>
+      <p class="quiet">
+        {isNumber
+          ? `The key will expire in ${span(Number(seconds))}.`
+          : 'Enter a positive integer.'}
+      </p>
+      <footer>
+        {expiresMs >= 0 && (
+          <Action label="Remove TTL" run={() => runOne(['PERSIST', name], target).then(done)} />
+        )}
+        <Action
+          kind="main"
+          label="Set"
+          isOff={!isNumber}
+          run={() => runOne(['EXPIRE', name, seconds], target).then(done)}
+        />
+      </footer>
+    </Dialog>
+  );
+}

@@ -1,0 +1,397 @@
+/** The Keys view: keys grouped by prefix, and the value of the selected key. */
+import type { VNode } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { byteText } from '../../../common/base/byte-text.ts';
+import { prefixPattern, shownText } from '../../../common/replies/text.ts';
+import { bytes, count, counted, micros } from '../../../common/replies/units.ts';
+import { containers } from '../model/containers.ts';
+import type { Group } from '../model/groups.ts';
+import { moduleTypes, typeLabel } from '../model/key-types.ts';
+import { readTopology } from './api.ts';
+import type { ViewProps } from './app.tsx';
+import { noteInLink, readRoute, useLoaded } from './hooks.ts';
+import { KeyPanel } from './key.tsx';
+import { BusyKeys, LargeKeys } from './large-keys.tsx';
+import { Memory } from './memory/memory.tsx';
+import { useAnalysis } from './memory/work.ts';
+import { Bytes, Empty, Failure, Incomplete, Loading, Prefixes, Tabs } from './parts.tsx';
+import {
+  type FoundKey,
+  type KeyDetails,
+  readDatabases,
+  readDetails,
+  type Scan,
+  useScan,
+} from './scan.ts';
+import { type Column, Table } from './table.tsx';
+
+const types = ['string', ...Object.keys(containers), ...moduleTypes.keys()];
+const nodesEveryMs = 5000;
+const typingMs = 250;
+const liveNote =
+  'Sizes are those of MEMORY USAGE with all elements counted. They leave out the overhead of the ' +
+  'server, such as client buffers and search indexes.';
+
+export interface KeyScope {
+  readonly database: number;
+  readonly nodes: readonly (string | undefined)[];
+  readonly hasTraffic: boolean;
+}
+
+export interface KeysProps extends ViewProps {
+  /** False if no application uses the server, which then has no hot keys. */
+  readonly hasTraffic?: boolean;
+  /** Says whose memory the Memory tab measures. */
+  readonly memoryNote?: string;
+}
+
+export function Keys({
+  hasTraffic = true,
+  memoryNote = liveNote,
+  query,
+  session,
+}: KeysProps): VNode {
+  const [tab, setTab] = useState(query.get('tab') ?? 'all');
+  const [database, setDatabase] = useState(Number(query.get('db') ?? 0));
+  const [open, setOpen] = useState<FoundKey | undefined>(keyOf(query));
+  // Following a link to another key changes the URL without remounting this view.
+  const linked = useRef(query);
+  useEffect(() => {
+    const key = keyOf(query);
+    if (key !== undefined && query !== linked.current) setOpen(key);
+  }, [query]);
+  const isCluster = session.kind === 'cluster';
+  const nodes = useNodes(isCluster);
+  const analysis = useAnalysis({ nodes: nodes.value ?? [], hasTraffic });
+  if (nodes.value === undefined) {
+    return nodes.error ? (
+      <Failure text={nodes.error} again={nodes.again} />
+    ) : (
+      <Loading what="keys" />
+    );
+  }
+  const target = { database, nodes: nodes.value, hasTraffic };
+  const show = (key: FoundKey | undefined, db = database): void => {
+    setOpen(key);
+    setDatabase(db);
+    changeLink({ db: db || '', key: key?.name ?? '', node: key?.node ?? '' });
+  };
+  const choose = (next: string): void => {
+    setTab(next);
+    changeLink({ tab: next });
+  };
+  const tabs = { all: 'All', memory: 'Memory', large: 'Largest' };
+  return (
+    <div class={`split tab-${tab}${open ? ' has-open' : ''}`}>
+      <section class="side" aria-label="Keys">
+        <div class="bar">
+          <Tabs
+            label="Key list"
+            tabs={hasTraffic ? { ...tabs, busy: 'Hot keys' } : tabs}
+            {...{ choose, chosen: tab }}
+          />
+          {!isCluster && tab !== 'memory' && <Databases chosen={database} choose={setDatabase} />}
+        </div>
+        {tab === 'all' && <KeyList target={target} query={query} open={open} show={show} />}
+        {tab === 'memory' && (
+          <Memory
+            state={analysis}
+            note={memoryNote}
+            openId={open && `${database} ${open.name}`}
+            show={(key) => show(key, key.database)}
+          />
+        )}
+        {tab === 'large' && <LargeKeys target={target} open={open} show={show} />}
+        {tab === 'busy' && <BusyKeys target={target} open={open} show={show} />}
+      </section>
+      <Detail {...{ database, open, show }} address={session.address} />
+    </div>
+  );
+}
+
+type DetailProps = Pick<ListProps, 'open' | 'show'> & {
+  readonly database: number;
+  readonly address: string;
+};
+
+function Detail({ address, database, open, show }: DetailProps): VNode {
+  return (
+    <section class="detail" aria-label="Key">
+      {open ? (
+        <KeyPanel
+          key={`${database} ${open.name}`}
+          found={open}
+          database={database}
+          address={open.node ?? address}
+          close={() => show(undefined)}
+          renamed={(name) => show({ ...open, name })}
+        />
+      ) : (
+        <Empty>Select a key to see its value.</Empty>
+      )}
+    </section>
+  );
+}
+
+function changeLink(changes: Readonly<Record<string, string | number>>): void {
+  noteInLink('keys', { ...Object.fromEntries(readRoute().query), ...changes });
+}
+
+function keyOf(query: URLSearchParams): FoundKey | undefined {
+  const name = query.get('key');
+  return name === null ? undefined : { name, node: query.get('node') ?? undefined };
+}
+
+/** Returns the nodes to scan. In a cluster, these are the primaries. */
+function useNodes(isCluster: boolean): ReturnType<typeof useLoaded<(string | undefined)[]>> {
+  return useLoaded(
+    async () => {
+      if (!isCluster) return [undefined];
+      const { nodes } = await readTopology();
+      // A failed primary that was replaced is still listed as a primary, but has no slots or keys.
+      // A new one has keys as soon as it imports its first slot.
+      return nodes
+        .filter(
+          ({ role, slots, state }) =>
+            role === 'primary' && (slots.length > 0 || state === 'online'),
+        )
+        .map((node) => node.address)
+        .sort();
+    },
+    [isCluster],
+    isCluster ? nodesEveryMs : 0,
+  );
+}
+
+interface DatabasesProps {
+  readonly chosen: number;
+  readonly choose: (database: number) => void;
+}
+
+export function Databases({ choose, chosen }: DatabasesProps): VNode {
+  const { value } = useLoaded(() => readDatabases(), []);
+  const empty = value === undefined ? Number.NaN : 0;
+  const known = new Map([[0, empty], [chosen, empty], ...(value ?? [])]);
+  return (
+    <label class="extra">
+      <span class="hidden">Database</span>
+      <select value={chosen} onChange={(event) => choose(Number(event.currentTarget.value))}>
+        {[...known].map(([id, keys]) => (
+          <option key={id} value={id}>
+            db {id} · {counted(keys, 'key')}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+interface ListProps {
+  readonly target: KeyScope;
+  readonly query: URLSearchParams;
+  readonly open: FoundKey | undefined;
+  readonly show: (key: FoundKey | undefined) => void;
+}
+
+function KeyList({ open, target, query, show }: ListProps): VNode {
+  const { choose, filter, text, typed } = useFilter(query);
+  const [type, setType] = useState(query.get('type') ?? '');
+  useEffect(() => {
+    changeLink({ db: target.database || '', prefix: '', pattern: '', ...filter, type });
+  }, [filter, type, target.database]);
+  const { pattern = '', prefix = '' } = filter;
+  const search = { pattern: pattern || prefixPattern(prefix), prefix, type, ...target };
+  const { more, scan, stop } = useScan(search);
+  const { rows } = scan;
+  const { details, seen } = useDetails(target.database);
+  const isComplete = scan.is === 'done' && scan.skipped.length === 0 && scan.earlier === 0;
+  return (
+    <>
+      <div class="bar">
+        <input
+          type="search"
+          class="wide"
+          placeholder="Prefix or pattern (*)"
+          aria-label="Key prefix or pattern"
+          spellcheck={false}
+          autocapitalize="none"
+          value={text}
+          onInput={(event) => typed(event.currentTarget.value)}
+        />
+        <TypeFilter type={type} setType={setType} />
+      </div>
+      <Prefixes prefix={prefix} choose={choose} />
+      {scan.error && <Failure text={scan.error} again={more} />}
+      <Incomplete skipped={scan.skipped} />
+      {rows.length === 0 && isComplete ? (
+        <Empty>{scan.total === 0 ? 'This database is empty.' : 'No keys match.'}</Empty>
+      ) : (
+        <Table
+          label="Keys"
+          rows={rows}
+          idOf={(row) => ('prefix' in row ? `group ${row.prefix}` : `key ${row.name}`)}
+          open={(row) => ('prefix' in row ? choose(row.prefix) : show(row))}
+          openId={open && `key ${open.name}`}
+          seen={seen}
+          columns={keyColumns(prefix, details, isComplete)}
+        />
+      )}
+      <ScanStatus scan={scan} more={more} stop={stop} />
+    </>
+  );
+}
+
+function ScanStatus({
+  more,
+  scan,
+  stop,
+}: {
+  scan: Scan;
+  more: () => void;
+  stop: () => void;
+}): VNode {
+  const { earlier, found, is, looked, total } = scan;
+  const label = { running: 'Stop', paused: 'Continue', full: 'Next keys', done: '', failed: '' }[
+    is
+  ];
+  return (
+    <p class="status" role="status">
+      {count(found)} found{earlier > 0 && ` after the first ${count(earlier)}`}
+      {total >= 0 && `; scanned ${count(looked)} of ${counted(total, 'key')}`}{' '}
+      {label !== '' && (
+        <button type="button" onClick={is === 'running' ? stop : more}>
+          {label}
+        </button>
+      )}
+    </p>
+  );
+}
+
+function TypeFilter({ setType, type }: { type: string; setType: (type: string) => void }): VNode {
+  return (
+    <select aria-label="Type" value={type} onChange={(event) => setType(event.currentTarget.value)}>
+      <option value="">All types</option>
+      {types.map((name) => (
+        <option key={name} value={name}>
+          {typeLabel(name)}
+        </option>
+      ))}
+    </select>
+  );
+}
+
+/** Either a prefix or a pattern, as a byte string. */
+interface Filter {
+  readonly prefix?: string;
+  readonly pattern?: string;
+}
+
+/**
+ * Holds the state of the key filter. Typed input is debounced. The filter is stored separately from
+ * the text of the input field, because a prefix chosen from the list may contain bytes that cannot
+ * be typed.
+ */
+function useFilter(query: URLSearchParams): {
+  text: string;
+  filter: Filter;
+  typed: (text: string) => void;
+  choose: (prefix: string) => void;
+} {
+  const [filter, setFilter] = useState<Filter>(() => {
+    const pattern = query.get('pattern');
+    return pattern ? { pattern } : { prefix: query.get('prefix') ?? '' };
+  });
+  const [text, setText] = useState(() => shownText(filter.pattern ?? filter.prefix ?? ''));
+  const timer = useRef(0);
+  const typed = (now: string): void => {
+    setText(now);
+    clearTimeout(timer.current);
+    const words = byteText(now);
+    const next = /[*?[]/.test(words) ? { pattern: words } : { prefix: words };
+    timer.current = window.setTimeout(() => setFilter(next), typingMs);
+  };
+  const choose = (prefix: string): void => {
+    clearTimeout(timer.current);
+    setText(shownText(prefix));
+    setFilter({ prefix });
+  };
+  return { text, filter, typed, choose };
+}
+
+type KeyRow = Group | FoundKey;
+
+function keyColumns(
+  prefix: string,
+  details: ReadonlyMap<string, KeyDetails>,
+  isAll: boolean,
+): Column<KeyRow>[] {
+  const detail = (row: KeyRow): KeyDetails | undefined =>
+    'prefix' in row ? undefined : details.get(row.name);
+  const start = prefix.slice(0, prefix.lastIndexOf(':') + 1);
+  return [
+    {
+      title: 'Key',
+      cell: (row) =>
+        'prefix' in row ? (
+          <>
+            <span class="quiet">▸ {start === '' ? '' : '…'}</span>
+            <Bytes of={row.prefix.slice(start.length)} max={160} />
+            <span class="quiet">
+              {' '}
+              {count(row.count)}
+              {isAll ? '' : ' or more'}
+            </span>
+          </>
+        ) : (
+          <Bytes of={row.name} max={160} />
+        ),
+    },
+    {
+      title: 'Type',
+      width: '7.4rem',
+      isExtra: true,
+      cell: (row) => typeLabel(detail(row)?.type ?? ''),
+    },
+    { title: 'Memory', width: '5.6rem', isNumber: true, cell: (row) => sizeOf(detail(row)) },
+    { title: 'TTL', width: '7.4rem', isNumber: true, cell: (row) => expiryOf(detail(row)) },
+  ];
+}
+
+export function sizeOf(details: KeyDetails | undefined): string {
+  return details === undefined ? '' : bytes(details.bytes);
+}
+
+export function expiryOf(details: KeyDetails | undefined): string {
+  if (details === undefined || details.expiresMs === -1) return '';
+  return details.expiresMs < 0 ? 'deleted' : micros(details.expiresMs * 1000);
+}
+
+/** Loads the type, TTL and memory usage of keys shortly after they scroll into view. */
+function useDetails(database: number): {
+  details: ReadonlyMap<string, KeyDetails>;
+  seen: (rows: readonly KeyRow[]) => void;
+} {
+  const [details, setDetails] = useState<ReadonlyMap<string, KeyDetails>>(new Map());
+  const timer = useRef(0);
+  const known = useRef(new Map<string, KeyDetails>());
+  useEffect(() => {
+    known.current = new Map();
+    setDetails(new Map());
+  }, [database]);
+  const seen = (rows: readonly KeyRow[]): void => {
+    clearTimeout(timer.current);
+    const keys = rows.filter((row): row is FoundKey => !('prefix' in row));
+    const missing = keys.filter(({ name }) => !known.current.has(name));
+    if (missing.length === 0) return;
+    timer.current = window.setTimeout(() => {
+      readDetails(missing, database).then(
+        (more) => {
+          for (const [name, row] of more) known.current.set(name, row);
+          setDetails(new Map(known.current));
+        },
+        () => {},
+      );
+    }, 80);
+  };
+  return { details, seen };
+}

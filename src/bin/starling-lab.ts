@@ -1,5 +1,0 @@
-#!/usr/bin/env node
-/** Runs local nodes with fault injection; see `src/testkit/program/lab-program.ts`. */
-import { runLab } from '../programs/main.ts';
-
-void runLab();

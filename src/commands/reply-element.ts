@@ -1,7 +1,0 @@
-/** Replies with one element of a collection as a bulk string. */
-import type { ReplyWriter } from '../resp/reply-writer.ts';
-import type { Element } from '../structures/element.ts';
-
-export function replyElement(reply: ReplyWriter, element: Element): void {
-  reply.bulk(element.bytes, element.start, element.end);
-}

@@ -1,0 +1,57 @@
+/**
+ * Refuses a command whose arguments, kept as objects, would not fit in the heap. The limit on
+ * client state is otherwise enforced between commands, which is too late if one command fills the
+ * heap.
+ */
+import type { HeapUse } from '../../../storage/keyspace/heap-use.ts';
+import { fail } from '../reply-error.ts';
+
+/** What `HeapUse` charges for one name, without its text. */
+const entryBytes = 512;
+/** Ordinary commands have fewer names, and keep working while others fill the heap. */
+const uncheckedCountMax = 1024;
+/** An upper estimate for one parsed argument of a definition, or one key of MIGRATE. */
+const parsedBytes = 576;
+const resultStepBytes = 1024 * 1024;
+const mergingShare = 1 / 16;
+
+/** Call it before keeping `count` names, such as channels or watched keys. */
+export function requireHeap(heap: HeapUse, count: number): void {
+  const countMax = Math.floor(heap.bytesMax / entryBytes);
+  if (count > countMax) {
+    fail(
+      `ERR too many arguments: the JavaScript heap has room for ${countMax} (raise --max-old-space-size)`,
+    );
+  }
+  if (count > uncheckedCountMax) requireHeapBytes(heap, count * entryBytes);
+}
+
+/**
+ * Like `requireHeap`, for names that are not client state and may use any free part of the heap.
+ */
+export function requireFreeHeap(heap: HeapUse, count: number): void {
+  requireHeapBytes(heap, count * parsedBytes);
+}
+
+export function requireHeapBytes(heap: HeapUse, bytes: number): void {
+  if (heap.admits(bytes)) return;
+  fail(
+    'ERR too many arguments: the JavaScript heap has no room for them (raise --max-old-space-size)',
+  );
+}
+
+/**
+ * Returns a function that announces each piece of one result, and fails if the heap is full. It
+ * leaves room for the arrays in which the pieces are then merged and sorted.
+ */
+export function resultMeter(heap: HeapUse): (bytes: number) => void {
+  let heldBytes = 0;
+  let allowedBytes = resultStepBytes;
+  return (bytes) => {
+    heldBytes += bytes;
+    if (heldBytes <= allowedBytes) return;
+    allowedBytes = heldBytes + resultStepBytes;
+    if (heap.admits(bytes + resultStepBytes + heldBytes * mergingShare)) return;
+    fail('ERR the JavaScript heap has no room for the result (raise --max-old-space-size)');
+  };
+}

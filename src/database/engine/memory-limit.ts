@@ -1,0 +1,176 @@
+/**
+ * Enforces `maxmemory`. Before a command that might allocate, keys are evicted until usage is
+ * within the limit or the time budget runs out. The scheduler then continues any remaining
+ * eviction.
+ *
+ * Usage comes from the memory account (`stats/memory-account.ts`).
+ *
+ * (1) Some memory is freed later than its key: large values that are freed lazily, and the postings
+ *     and vectors of deleted documents. That memory is reclaimed before another key is evicted.
+ *     Otherwise eviction would see no progress and empty the server.
+ */
+import type { EvictionPolicy } from '../../storage/keyspace/eviction.ts';
+import type { Config } from './config/config.ts';
+import type { Engine } from './engine.ts';
+import { LargeWrites } from './scheduling/large-writes.ts';
+
+type MemoryLimitEngine = Pick<
+  Engine,
+  | 'account'
+  | 'config'
+  | 'gates'
+  | 'isLoading'
+  | 'keyspace'
+  | 'latency'
+  | 'memoryLimit'
+  | 'monotonicUs'
+  | 'waits'
+>;
+
+/**
+ * `runs`: usage is over the limit, and eviction is in progress. `full`: usage is over the limit,
+ * and nothing can be evicted.
+ */
+export type MemoryState = 'fits' | 'runs' | 'full';
+
+/** The number of evictions or reclaiming steps between checks of the clock. */
+const stepsPerClockCheck = 16;
+/** The number of blocks that one step frees of the values that are queued for lazy freeing. */
+const blocksPerStep = 64;
+
+const policies: Readonly<Record<string, EvictionPolicy | undefined>> = {
+  'volatile-lru': { order: 'lru', isVolatile: true },
+  'volatile-lfu': { order: 'lfu', isVolatile: true },
+  'volatile-lrm': { order: 'lru', isVolatile: true },
+  'volatile-random': { order: 'random', isVolatile: true },
+  'volatile-ttl': { order: 'ttl', isVolatile: true },
+  'allkeys-lru': { order: 'lru', isVolatile: false },
+  'allkeys-lfu': { order: 'lfu', isVolatile: false },
+  'allkeys-lrm': { order: 'lru', isVolatile: false },
+  'allkeys-random': { order: 'random', isVolatile: false },
+  noeviction: undefined,
+};
+
+export class MemoryLimit {
+  readonly largeWrites: LargeWrites;
+  readonly #engine: MemoryLimitEngine;
+  /** 0 means no limit. */
+  limitBytes = 0;
+  #timeUsMax = 0;
+  #ignoredByReplicas = true;
+  /** Called when eviction must continue later. */
+  hasMore: (() => void) | undefined;
+  #exceededSinceUs = -1;
+  #exceededUs = 0;
+
+  constructor(engine: MemoryLimitEngine, config: Config) {
+    this.#engine = engine;
+    this.largeWrites = new LargeWrites(engine);
+    const { eviction } = engine.keyspace;
+    config.watch(['maxmemory'], () => {
+      this.limitBytes = config.integer('maxmemory');
+      engine.gates.set('memory', this.limitBytes > 0);
+      engine.gates.set('memoryQueue', this.limitBytes > 0);
+      if (this.limitBytes > 0) this.hasMore?.();
+    });
+    config.watch(['maxmemory-policy'], () => {
+      eviction.policy = policies[config.enumeration('maxmemory-policy')];
+    });
+    config.watch(['maxmemory-samples', 'maxmemory-eviction-tenacity'], () => {
+      eviction.samples = config.integer('maxmemory-samples');
+      this.#timeUsMax = timeOf(config.integer('maxmemory-eviction-tenacity'));
+    });
+    config.watch(['replica-ignore-maxmemory'], () => {
+      this.#ignoredByReplicas = config.bool('replica-ignore-maxmemory');
+    });
+  }
+
+  /** Bytes over the limit; 0 or negative if usage is within it. */
+  get excessBytes(): number {
+    const { account } = this.#engine;
+    return account.dataBytes + account.limitedBytes - this.limitBytes;
+  }
+
+  /** True if eviction is currently suspended, regardless of usage. */
+  get #isLeft(): boolean {
+    const { config, gates, isLoading, keyspace } = this.#engine;
+    if (isLoading || gates.busy !== undefined || !keyspace.deletesExpired) return true;
+    if (config.replicaOf() !== undefined) return this.#ignoredByReplicas;
+    // A Raft member that waits for another server's deletions must not make its own.
+    return keyspace.settings.imports || keyspace.settings.expiry === 'hide';
+  }
+
+  /** True if usage can fall without a client's command. */
+  get canFree(): boolean {
+    const { eviction, reclaimer } = this.#engine.keyspace;
+    return !reclaimer.isIdle || (!this.#isLeft && eviction.hasCandidates);
+  }
+
+  /** Evicts keys until usage is within the limit or the time budget runs out. */
+  keep(): MemoryState {
+    if (this.limitBytes === 0 || this.excessBytes <= 0 || this.#isLeft) return this.#is('fits');
+    const { account, keyspace, latency, monotonicUs } = this.#engine;
+    const wanted = this.limitBytes - account.limitedBytes;
+    const startUs = monotonicUs();
+    let state: MemoryState = 'fits';
+    for (let steps = 1; account.dataBytes > wanted && state === 'fits'; steps++) {
+      if (!this.#freeSome()) state = 'full';
+      else if (steps % stepsPerClockCheck === 0 && monotonicUs() - startUs > this.#timeUsMax) {
+        state = 'runs';
+      }
+    }
+    latency.sample('eviction-cycle', monotonicUs() - startUs, keyspace.nowMs);
+    if (state !== 'runs') return this.#is(state);
+    this.hasMore?.();
+    // Reclaiming alone may never reach the limit, so it does not admit more writes.
+    return this.#is(keyspace.eviction.hasCandidates ? 'runs' : 'full');
+  }
+
+  /** Like `keep`, but does not give up while memory is about to be freed. */
+  isFull(): boolean {
+    while (this.keep() === 'full') if (this.#engine.keyspace.reclaimer.isIdle) return true;
+    return false;
+  }
+
+  /**
+   * Reclaims some memory of deleted keys, or else evicts a key. Returns false if it can do neither.
+   */
+  #freeSome(): boolean {
+    const { auxiliary, eviction, observers, reclaimer } = this.#engine.keyspace;
+    if (!reclaimer.isIdle) {
+      reclaimer.slice(blocksPerStep);
+      return true;
+    }
+    if (auxiliary.reclaim()) return true;
+    if (!eviction.evict()) return false;
+    if (observers.isOn) observers.settle();
+    return true;
+  }
+
+  #is(state: MemoryState): MemoryState {
+    const isExceeded = state !== 'fits';
+    if (isExceeded === this.#exceededSinceUs >= 0) return state;
+    const nowUs = this.#engine.monotonicUs();
+    if (!isExceeded) this.#exceededUs += nowUs - this.#exceededSinceUs;
+    this.#exceededSinceUs = isExceeded ? nowUs : -1;
+    return state;
+  }
+
+  /** Microseconds spent over the limit: in total, and since usage last rose above the limit. */
+  get exceeded(): { readonly totalUs: number; readonly currentUs: number } {
+    const since = this.#exceededSinceUs;
+    const currentUs = since < 0 ? 0 : this.#engine.monotonicUs() - since;
+    return { totalUs: this.#exceededUs + currentUs, currentUs };
+  }
+
+  resetStats(): void {
+    this.#exceededUs = 0;
+    if (this.#exceededSinceUs >= 0) this.#exceededSinceUs = this.#engine.monotonicUs();
+  }
+}
+
+/** Returns the time budget of one eviction cycle in microseconds, for a tenacity of 0 to 100. */
+function timeOf(tenacity: number): number {
+  if (tenacity <= 10) return 50 * tenacity;
+  return tenacity < 100 ? 500 * 1.15 ** (tenacity - 10) : Number.POSITIVE_INFINITY;
+}

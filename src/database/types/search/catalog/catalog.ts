@@ -1,0 +1,299 @@
+/**
+ * The definitions, aliases and synonyms of all search indexes. These belong to the data set, so
+ * they are saved and replicated. An index's content (its searchable data structures) is derived
+ * from the keys by indexer.ts. A tool that only loads and saves the data never builds the content.
+ * `server.fork()`, which clones an embedded server, also copies this catalog by saving and loading
+ * it. The clone builds its own content.
+ *
+ * Indexes belong to a database. FLUSHDB drops them, and SWAPDB moves them with their keys.
+ */
+import { latin1, textBytesMax } from '../../../../common/base/bytes.ts';
+import { Checksum } from '../../../../common/base/checksum.ts';
+import {
+  type AuxiliaryKind,
+  type AuxiliaryState,
+  auxiliaryKind,
+  type DerivedIndex,
+  type ModuleItem,
+} from '../../../../storage/keyspace/auxiliary.ts';
+import type { Keyspace } from '../../../../storage/keyspace/keyspace.ts';
+import type { KeyObserver } from '../../../../storage/keyspace/observers.ts';
+import { type Cursors, cursorsOf } from '../aggregate/cursors.ts';
+import type { SearchIndex } from '../index/search-index.ts';
+import type { IndexDefinition } from '../schema/definition.ts';
+import { readIndexes } from '../storage/index-reader.ts';
+import { type StoredIndex, writeIndexes } from '../storage/index-writer.ts';
+import { commandsFor } from '../storage/rewrite.ts';
+import type { Purge } from './purge.ts';
+import type { Scan } from './scan.ts';
+import { subsetKeys } from './subset.ts';
+
+export interface IndexEntry extends StoredIndex {
+  definition: IndexDefinition;
+  database: number;
+  /** Undefined until the build starts. */
+  content: SearchIndex | undefined;
+  /**
+   * The running scan that indexes the existing keys. While it is set, the content is incomplete.
+   */
+  scan: Scan | undefined;
+  /**
+   * Set if the index leaves out the keys that existed before it (subset.ts). The array has the keys
+   * that belong in the index and may be missing from its content.
+   */
+  subset: string[] | undefined;
+  /**
+   * A background deletion of the index's documents, after which the index is dropped. Queries wait
+   * for the deletion to end.
+   */
+  purge: Purge | undefined;
+  /**
+   * The serialized state of field indexes, such as HNSW graphs, by field number. The state is
+   * loaded from a snapshot and kept until the build has finished.
+   */
+  readonly saved: Map<number, Uint8Array[]>;
+  uses: number;
+  /**
+   * The time of the last use, from which a TEMPORARY index counts its idle time. After an index is
+   * loaded, this field is undefined until the indexer or a command sets it.
+   */
+  usedMs: number | undefined;
+  indexingUs: number;
+}
+
+/** The estimated heap sizes of an empty index and of each of its fields. */
+const indexBytes = 8192;
+const fieldBytes = 512;
+/** The estimated heap size of a string, without its characters. */
+const stringBytes = 32;
+
+const definitionSizes = new WeakMap<IndexDefinition, number>();
+
+export function catalogOf({ auxiliary }: Keyspace): Catalog {
+  return auxiliary.of(auxiliaryKind('ft_index0') as AuxiliaryKind<Catalog>);
+}
+
+export class Catalog implements AuxiliaryState, KeyObserver {
+  /**
+   * The indexes of all databases. Adding or dropping an index replaces the array with a new one.
+   */
+  entries: readonly IndexEntry[] = [];
+  /**
+   * The version of the definitions. The nodes of a cluster compare their versions to find the
+   * newest definitions (cluster/stamp.ts). It is 0 on a standalone server.
+   */
+  version = 0;
+  readonly #keyspace: Keyspace;
+  readonly #cursors: Cursors;
+
+  constructor(keyspace: Keyspace) {
+    this.#keyspace = keyspace;
+    this.#cursors = cursorsOf(keyspace);
+  }
+
+  get heapBytes(): number {
+    let bytes = this.#cursors.bytes + this.textBytes;
+    for (const { aliases, content, definition, saved } of this.entries) {
+      bytes += indexBytes + fieldBytes * (definition.fields.length + aliases.size);
+      bytes += content?.bytes ?? 0;
+      for (const pieces of saved.values()) for (const piece of pieces) bytes += piece.length;
+    }
+    return bytes;
+  }
+
+  get cursorCount(): number {
+    return this.#cursors.count();
+  }
+
+  get spareBytes(): number {
+    return this.entries.reduce((sum, { content }) => sum + (content?.spareBytes ?? 0), 0);
+  }
+
+  reclaim(): boolean {
+    return this.entries.some(({ content }) => content?.reclaim() === true);
+  }
+
+  /** The memory of the strings in all definitions, aliases and synonyms. */
+  get textBytes(): number {
+    let bytes = 0;
+    for (const { aliases, definition, synonyms } of this.entries) {
+      bytes += definitionBytes(definition) + synonyms.bytes;
+      for (const alias of aliases) bytes += stringBytes + alias.length;
+    }
+    return bytes;
+  }
+
+  in(database: number): IndexEntry[] {
+    return this.entries.filter((entry) => entry.database === database);
+  }
+
+  named(database: number, name: string): IndexEntry | undefined {
+    return this.entries.find(
+      (entry) => entry.database === database && entry.definition.name === name,
+    );
+  }
+
+  aliased(database: number, alias: string): IndexEntry | undefined {
+    return this.entries.find((entry) => entry.database === database && entry.aliases.has(alias));
+  }
+
+  /** An index's name takes precedence over an alias. */
+  find(database: number, name: string): IndexEntry | undefined {
+    return this.named(database, name) ?? this.aliased(database, name);
+  }
+
+  add(database: number, stored: StoredIndex): IndexEntry {
+    const entry: IndexEntry = {
+      ...stored,
+      database,
+      content: undefined,
+      scan: undefined,
+      subset: undefined,
+      purge: undefined,
+      saved: new Map(),
+      uses: 0,
+      usedMs: undefined,
+      indexingUs: 0,
+    };
+    this.entries = [...this.entries, entry];
+    this.#keyspace.observers.add(this);
+    return entry;
+  }
+
+  drop(dropped: readonly IndexEntry[]): void {
+    for (const entry of dropped) {
+      entry.subset = undefined;
+      discardContent(entry);
+    }
+    this.entries = this.entries.filter((entry) => !dropped.includes(entry));
+    if (this.entries.length === 0) this.#keyspace.observers.remove(this);
+  }
+
+  /**
+   * Redis's format can hold only the indexes of database 0. storage/own-state.ts saves the others.
+   */
+  save(): ModuleItem[] {
+    const entries = this.in(0);
+    return entries.length === 0 ? [] : writeIndexes(entries);
+  }
+
+  load(items: readonly ModuleItem[], version: number, database = 0): string | undefined {
+    const indexes = readIndexes(items, version);
+    if (typeof indexes === 'string') return indexes;
+    this.flushing(database);
+    for (const stored of indexes) this.add(database, stored);
+    return undefined;
+  }
+
+  commands(): string[][] {
+    const commands: string[][] = [];
+    let selected = 0;
+    for (const entry of this.entries) {
+      if (entry.database !== selected) commands.push(['SELECT', String(entry.database)]);
+      selected = entry.database;
+      for (const command of commandsFor(entry)) commands.push(command);
+    }
+    if (selected !== 0) commands.push(['SELECT', '0']);
+    if (this.version > 0) commands.push(['FT._SYNC', 'VERSION', String(this.version)]);
+    return commands;
+  }
+
+  clear(): void {
+    this.drop(this.entries);
+    this.version = 0;
+  }
+
+  checksum(): number {
+    let total = 0;
+    for (const entry of this.entries) {
+      const sum = new Checksum().word(entry.database);
+      for (const item of writeIndexes([entry])) {
+        if (item instanceof Uint8Array) sum.bytes(item, 0, item.length);
+        else sum.number(Number(item));
+      }
+      total ^= sum.value;
+    }
+    return total;
+  }
+
+  indexes(database: number): DerivedIndex[] {
+    return this.in(database).map((entry) => ({
+      name: entry.definition.name,
+      covers: (key) => covers(entry, key, 0, key.length),
+      checksum(key) {
+        const { content, purge, scan } = entry;
+        const isBuilt = content !== undefined && scan === undefined && purge === undefined;
+        return isBuilt ? content.checksum(key) : 'building';
+      },
+    }));
+  }
+
+  /** Records the keys that join a subset before its build starts. The indexer does all else. */
+  changed(database: number, key: Uint8Array, start: number, end: number): void {
+    for (const entry of this.entries) {
+      if (entry.subset === undefined || entry.content !== undefined) continue;
+      if (entry.database === database && covers(entry, key, start, end)) {
+        entry.subset.push(latin1(key, start, end));
+      }
+    }
+  }
+
+  flushing(database: number): void {
+    this.drop(this.in(database));
+  }
+
+  swapping(database: number, other: number): void {
+    for (const entry of this.entries) {
+      if (entry.database === database) entry.database = other;
+      else if (entry.database === other) entry.database = database;
+    }
+  }
+
+  loaded(): void {
+    for (const entry of this.entries) discardContent(entry);
+  }
+}
+
+/**
+ * Returns the memory of a definition's strings. The result is cached, because the `maxmemory` check
+ * needs it often.
+ */
+function definitionBytes(definition: IndexDefinition): number {
+  let bytes = definitionSizes.get(definition);
+  if (bytes !== undefined) return bytes;
+  bytes = 0;
+  for (const part of [definition, ...definition.fields]) {
+    for (const value of Object.values(part).flat()) {
+      if (typeof value === 'string') bytes += stringBytes + value.length;
+    }
+  }
+  definitionSizes.set(definition, bytes);
+  return bytes;
+}
+
+/**
+ * Frees an index's content. If the index stays in the catalog, the content is rebuilt from the
+ * keys.
+ */
+export function discardContent(entry: IndexEntry): void {
+  if (entry.subset !== undefined) entry.subset = [...subsetKeys(entry)];
+  entry.content?.close();
+  entry.content = undefined;
+  entry.scan = undefined;
+  entry.purge = undefined;
+}
+
+/**
+ * Returns true if the key starts with one of the index's prefixes. Very long keys are never
+ * indexed.
+ */
+export function covers(entry: IndexEntry, key: Uint8Array, start: number, end: number): boolean {
+  if (end - start > textBytesMax) return false;
+  for (const prefix of entry.definition.prefixes) {
+    if (prefix.length > end - start) continue;
+    let i = 0;
+    while (i < prefix.length && prefix.charCodeAt(i) === key[start + i]) i++;
+    if (i === prefix.length) return true;
+  }
+  return false;
+}

@@ -1,0 +1,70 @@
+/**
+ * Node's clocks and timers, captured when this module loads. Fake timers that a test installs later
+ * (Vitest, Jest, Sinon) therefore do not affect the server.
+ *
+ * (1) `Date` may already be fake, as with Jest's `fakeTimers.enableGlobally`, which applies before
+ *     any module loads. In that case the real `Date` is taken from a new VM context.
+ */
+import { performance } from 'node:perf_hooks';
+import * as timers from 'node:timers';
+import { runInNewContext } from 'node:vm';
+import { delayMsMax, type Timer } from '../../common/platform/clock.ts';
+
+// These are copied to constants, because bundled code would look up an import on every call.
+export const setTimeout = original(timers.setTimeout, '_setTimeout');
+export const clearTimeout = original(timers.clearTimeout, '_clearTimeout');
+export const setInterval = original(timers.setInterval, '_setInterval');
+export const clearInterval = original(timers.clearInterval, '_clearInterval');
+export const setImmediate = original(timers.setImmediate, '_setImmediate');
+const nextTick = original(process.nextTick, '_nextTick');
+
+/** Resolves when no other promise job is left, and before any timer or I/O. */
+export async function afterPromiseJobs(): Promise<void> {
+  // Outside a promise job, the tick would come first.
+  await undefined;
+  await new Promise((resolve) => {
+    nextTick(resolve);
+    // `nextTick` may have been a mock when this module was loaded.
+    setImmediate(resolve);
+  });
+}
+
+/** Starts a timer that does not keep the process alive. */
+export function backgroundTimer(delayMs: number, run: () => void): Timer {
+  const timer = setTimeout(run, Math.min(delayMs, delayMsMax)).unref();
+  return { cancel: () => clearTimeout(timer) };
+}
+
+/** The system's `Date`; see (1). */
+export const SystemDate: DateConstructor = isNative(Date.now) ? Date : runInNewContext('Date');
+export const dateNow = SystemDate.now;
+
+const { now } = performance;
+
+/** Returns the monotonic time in milliseconds. */
+export function monotonicMs(): number {
+  return now.call(performance);
+}
+
+const hrtime = original(process.hrtime, '_hrtime');
+const [originSeconds] = hrtime();
+
+/**
+ * Returns the monotonic time in whole microseconds, from another origin than `monotonicMs`. It is
+ * read for every command, and on Node.js 20 `hrtime` is faster than `performance.now`.
+ */
+export function monotonicUs(): number {
+  const time = hrtime();
+  return (time[0] - originSeconds) * 1_000_000 + ((time[1] / 1000) | 0);
+}
+
+/** Returns true if a `now` function is built into the engine. */
+export function isNative(f: () => number): boolean {
+  // A bound function has the same source text.
+  return f.name === 'now' && Function.prototype.toString.call(f).includes('[native code]');
+}
+
+/** Sinon's fake timers, which Vitest uses, may be installed already. They keep the originals. */
+function original<Found extends object>(found: Found, keptAs: string): Found {
+  return (found as { clock?: Record<string, Found> }).clock?.[keptAs] ?? found;
+}

@@ -1,0 +1,97 @@
+/** `restore-if-empty`: one command line for the first start, restarts and the loss of the disk. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { rewriteConfig } from '../../../database/engine/config/rewrite.ts';
+import { SimBucket } from '../bucket.ts';
+import { SimServer } from '../testing.ts';
+
+const s3 = '--backup-s3-endpoint http://127.0.0.1:1 --backup-s3-access-key k';
+const access = `${s3} --backup-s3-secret-key s --backup-changes-every 1 --restore-if-empty yes`;
+
+function serviceOf(name: string, from = 's3://bucket'): string {
+  return `--backup-to s3://bucket --backup-name ${name} --restore-from ${from}`;
+}
+
+function start(bucket: SimBucket, args: string, server = new SimServer(1)): SimServer {
+  server.start(`${access} ${args}`.split(' '), (platform) => ({
+    ...platform,
+    web: bucket.web(platform.clock),
+  }));
+  return server;
+}
+
+function assertRefused(server: SimServer, why: RegExp): void {
+  server.advance(120_000);
+  assert(!server.isReady());
+  assert.match(server.machine.lines.join('\n'), why);
+}
+
+for (const appendonly of ['yes', 'no']) {
+  test(`a backup is restored only into an empty directory, with appendonly ${appendonly}`, () => {
+    const bucket = new SimBucket(1);
+    const args = `${serviceOf('one', 's3://bucket/one/')} --appendonly ${appendonly}`;
+    const first = start(bucket, args);
+    assert(first.isReady());
+    first.ask('SET', 'a', 'backed up');
+    first.advance(10_000);
+    first.machine.crash();
+    const second = start(bucket, args);
+    assert(second.isReady());
+    assert.equal(second.ask('GET', 'a'), 'backed up');
+    bucket.isUnreachable = true;
+    second.ask('SET', 'a', 'local');
+    second.ask('SAVE');
+    second.advance(3000);
+    second.machine.crash();
+    assert(start(bucket, args, second).isReady());
+    assert.equal(second.ask('GET', 'a'), 'local');
+  });
+}
+
+test('a server without persistence restores the newest backup at every start', () => {
+  for (const every of [0, 1]) {
+    const bucket = new SimBucket(1);
+    const server = new SimServer(1);
+    for (let run = 1; run <= 3; run++) {
+      assert(
+        start(bucket, `${serviceOf('one')} --backup-changes-every ${every}`, server).isReady(),
+      );
+      server.advance(5000);
+      assert.equal(server.ask('INCR', 'runs'), run);
+      if (every === 0) server.ask('BGBACKUP');
+      server.advance(10_000);
+      server.machine.stop();
+    }
+  }
+});
+
+test("another server's backup in the same destination is not restored", () => {
+  const bucket = new SimBucket(1);
+  const one = start(bucket, serviceOf('one'));
+  assert(one.isReady());
+  one.ask('SET', 'a', '1');
+  one.advance(10_000);
+  const two = start(bucket, serviceOf('two'));
+  assert(two.isReady());
+  assert.equal(two.ask('DBSIZE'), 0);
+  const node = '--backup-to s3://bucket --restore-from s3://bucket --cluster-enabled yes';
+  assertRefused(start(bucket, node), /must name one shard's directory/);
+});
+
+test('an empty server does not start unless it is sure that it has no backup', () => {
+  const bucket = new SimBucket(1);
+  assertRefused(start(bucket, '--backup-to s3://bucket'), /requires restore-from/);
+  assertRefused(start(bucket, serviceOf('one', 's3://bucket/typo')), /No backup was found/);
+  const unmounted = '--backup-to /mnt/b --backup-name one --restore-from /mnt/b/one';
+  assertRefused(start(bucket, unmounted), /Can't restore the backup: \/mnt\/b: No such file/);
+  bucket.isUnreachable = true;
+  assertRefused(start(bucket, serviceOf('one')), /Can't restore the backup: Request to/);
+});
+
+test('CONFIG REWRITE keeps the directives', () => {
+  const node = start(new SimBucket(1), serviceOf('one'));
+  assert(node.isReady() && node.server !== undefined);
+  const saved = rewriteConfig('', node.server.config, { providers: [], isForcingAll: false });
+  assert.match(saved, /^restore-from "?s3:\/\/bucket"?$/m);
+  assert.match(saved, /^restore-if-empty yes$/m);
+});

@@ -1,0 +1,216 @@
+/**
+ * Applies the retention policy to a destination. The work of a pass depends on what has been added
+ * and what has expired since the previous one, and not on the length of the history.
+ *
+ *   update the outline ──▶ remove expired change files, page by page ──▶ remove other files
+ *
+ * (1) The outline (`outline.ts`) is read whole at the first pass, and whenever another server or an
+ *     operator may have changed its older part.
+ * (2) The change files since the snapshot before the latest are not archived. Version 0.3.0 does
+ *     not know the archive, and needs them to stand by, to fill gaps and to restore the latest
+ *     data.
+ * (3) Version 0.3.0 prunes the first snapshot of a stream unless it sees a change file or a
+ *     handover file of that stream. A stream gets the latter before its last changes are archived.
+ */
+
+import { dayMs } from '../../../../common/base/calendar.ts';
+import { type Done, Failure } from '../../../../common/platform/failure.ts';
+import { forEachParallel } from '../../../../common/platform/parallel.ts';
+import { hasChangeLog } from '../catalog.ts';
+import { emptyRestarts, isWriteBefore, type SnapshotPair } from '../collapse.ts';
+import { outdatedSettings, settingsFiles } from '../group-files.ts';
+import { type BackupDirectory, changesUpTo, listSome, nameFrom } from '../listing.ts';
+import { type BackupFile, handoverName, parseName, stamp, timeOfName } from '../names.ts';
+import { archivedAgeMsMin, type Scan, type StoredFile } from '../store.ts';
+import { afterIndex, listOutline, periodsBetween, updateIndex } from './outline.ts';
+import { planPruning, type Retention } from './retention.ts';
+
+export interface PruningPass {
+  readonly retention: Retention;
+  readonly nowMs: number;
+  /** The snapshot that this server has just stored. */
+  readonly latest: string;
+}
+
+const removalsAtOnce = 4;
+/** Each update of the outline goes this far back, for files that arrived late. */
+const overlapMs = 120_000;
+
+export class Pruner {
+  readonly #where: BackupDirectory;
+  #outline: readonly StoredFile[] = [];
+  /** When the outline was last read whole; undefined if it must be. */
+  #readMs: number | undefined;
+  #updatedMs = 0;
+  /** The time from which the last pass kept all change files. */
+  #fromMs = 0;
+  #isArchiving = false;
+  /** Whether writes preceded each of the `emptyRestarts`, by the name of its first snapshot. */
+  #hadWrites = new Map<string, boolean>();
+
+  constructor(where: BackupDirectory) {
+    this.#where = where;
+  }
+
+  /** Stops at the first file that cannot be removed. Only one pass may run at a time. */
+  run(pass: PruningPass, done: Done<undefined>): void {
+    this.#update(pass, (unlisted) => {
+      if (unlisted !== undefined) {
+        done(unlisted);
+        return;
+      }
+      // A snapshot that has been added during the pass may yet fail its verification.
+      const untilMs = Math.max(pass.nowMs, timeOfName(pass.latest) ?? 0);
+      const files = parsed(this.#outline).filter(({ atMs }) => atMs <= untilMs);
+      const pruned: Done<undefined> = (failed) =>
+        this.#index(files, (unindexed) => done(failed ?? unindexed));
+      this.#inspect(files, (failed) => (failed ? done(failed) : this.#prune(files, pass, pruned)));
+    });
+  }
+
+  /** Follows a pass; see (2). It may take long, so it can overlap with later passes. */
+  archive(nowMs: number, failed: (failure: Failure) => void): void {
+    const { directory, store } = this.#where;
+    const oldMs = Math.min(nowMs, this.#updatedMs) - archivedAgeMsMin;
+    const base = parsed(this.#outline).findLast(
+      ({ atMs, is }) => is === 'snapshot' && atMs < oldMs,
+    );
+    if (store.archive === undefined || base === undefined || this.#isArchiving) return;
+    this.#isArchiving = true;
+    const ended: Done<undefined> = (failure) => {
+      this.#isArchiving = false;
+      if (failure !== undefined) failed(failure);
+    };
+    this.#markEndedStreams(base.atMs, (unmarked) => {
+      if (unmarked !== undefined) ended(unmarked);
+      else store.archive?.(directory, { beforeMs: base.atMs, expiredMs: this.#fromMs }, ended);
+    });
+  }
+
+  /** See (3). */
+  #markEndedStreams(beforeMs: number, done: Done<undefined>): void {
+    const { directory, store } = this.#where;
+    const files = parsed(this.#outline).filter(({ is }) => is !== 'slots');
+    const lastFiles = new Map(files.filter(hasChangeLog).map((file) => [file.stream, file]));
+    const unmarked = [...lastFiles.values()].filter(
+      ({ atMs, is }) => is === 'snapshot' && atMs >= this.#fromMs && atMs < beforeMs,
+    );
+    const run = ({ atMs, stream }: BackupFile, next: Done<undefined>): void => {
+      // The file is too old for the next update of the outline to find.
+      this.#readMs = undefined;
+      store.put(directory, handoverName({ atMs: atMs + 1, stream }), new Uint8Array(0), next);
+    };
+    const listed: Done<readonly StoredFile[]> = (recent) => {
+      if (recent instanceof Failure) {
+        done(recent);
+        return;
+      }
+      const changes = parsed(recent).filter(({ is }) => is === 'changes');
+      const active = new Set(changes.map(({ stream }) => stream));
+      const ended = unmarked.filter(({ stream }) => !active.has(stream));
+      forEachParallel(ended, { atOnce: 1, run }, done);
+    };
+    if (unmarked.length === 0) done(undefined);
+    else listSome(this.#where, { after: nameFrom(beforeMs) }, listed);
+  }
+
+  #index(files: readonly BackupFile[], done: Done<undefined>): void {
+    const kept = { fromMs: this.#fromMs, toMs: this.#updatedMs - overlapMs };
+    const hasChanges = files.some((file) => file.atMs >= kept.fromMs && hasChangeLog(file));
+    updateIndex(this.#where, hasChanges ? periodsBetween(this.#outline, kept) : [], done);
+  }
+
+  /** See (1). */
+  #update(pass: PruningPass, done: Done<undefined>): void {
+    const { latest, nowMs } = pass;
+    const isWhole = this.#readMs === undefined || Math.abs(nowMs - this.#readMs) > dayMs;
+    const latestMs = timeOfName(latest) ?? nowMs;
+    const after = isWhole ? '' : nameFrom(Math.min(this.#updatedMs, latestMs) - overlapMs);
+    const listed: Done<readonly StoredFile[]> = (files) => {
+      if (files instanceof Failure) {
+        done(files);
+        return;
+      }
+      const known = new Set([latest, ...this.#outline.map(({ name }) => name)]);
+      if (!isWhole && files.some(({ name }) => name.endsWith('.rdb') && !known.has(name))) {
+        this.#readMs = undefined;
+        this.#update(pass, done);
+        return;
+      }
+      this.#outline = [...this.#outline.filter(({ name }) => name <= after), ...files];
+      this.#updatedMs = latestMs;
+      if (isWhole) this.#readMs = nowMs;
+      done(undefined);
+    };
+    if (isWhole) listOutline(this.#where, Math.min(nowMs, latestMs) - overlapMs, listed);
+    else listSome(this.#where, { after, except: changesUpTo() }, listed);
+  }
+
+  #inspect(files: readonly BackupFile[], done: Done<undefined>): void {
+    const { directory, store } = this.#where;
+    const pairs = emptyRestarts(files);
+    const names = new Set(pairs.map(({ before }) => before.name));
+    this.#hadWrites = new Map([...this.#hadWrites].filter(([name]) => names.has(name)));
+    const run = (pair: SnapshotPair, next: Done<undefined>): void => {
+      let isFound = false;
+      const visit: Scan['visit'] = (page, more) => {
+        isFound ||= parsed(page).some((file) => isWriteBefore(file, pair));
+        more();
+      };
+      const scan = { after: stamp(pair.before.atMs), before: pair.after.name, visit };
+      store.scan(directory, scan, (failed) => {
+        if (failed === undefined) this.#hadWrites.set(pair.before.name, isFound);
+        next(failed);
+      });
+    };
+    const unknown = pairs.filter(({ before }) => !this.#hadWrites.has(before.name));
+    forEachParallel(unknown, { atOnce: 1, run }, done);
+  }
+
+  #prune(
+    files: readonly BackupFile[],
+    { nowMs, retention }: PruningPass,
+    done: Done<undefined>,
+  ): void {
+    const { directory, store } = this.#where;
+    const hadWrites = ({ name }: BackupFile): boolean => this.#hadWrites.get(name) === true;
+    const plan = planPruning(files, { retention, nowMs, hadWrites });
+    const { changes, oldestMs, others } = plan;
+    this.#fromMs = plan.fromMs;
+    const settings = outdatedSettings(settingsFiles(this.#outline), oldestMs);
+    const names = new Set([...others, ...settings].map(({ name }) => name));
+    const isOutdated = ({ name }: StoredFile): boolean =>
+      names.has(name) || (name.endsWith('.part') && (timeOfName(name) ?? nowMs) < nowMs - dayMs);
+    const visit: Scan['visit'] = (page, next) => this.#remove(changes.add(parsed(page)), next);
+    store.scan(
+      directory,
+      { after: afterIndex, before: stamp(changes.untilMs), visit },
+      (failed) => {
+        if (failed !== undefined) {
+          done(failed);
+          return;
+        }
+        this.#remove([...changes.end(), ...this.#outline.filter(isOutdated)], (unremoved) => {
+          if (unremoved !== undefined) this.#readMs = undefined;
+          else this.#outline = this.#outline.filter((file) => !isOutdated(file));
+          done(unremoved);
+        });
+      },
+    );
+  }
+
+  #remove(files: readonly StoredFile[], done: Done<undefined>): void {
+    const { directory, store } = this.#where;
+    const run = (file: StoredFile, next: Done<undefined>): void =>
+      store.remove(directory, file, next);
+    forEachParallel(files, { atOnce: removalsAtOnce, run }, done);
+  }
+}
+
+/** The results keep `isEncrypted`, which their removal needs. */
+function parsed(stored: readonly StoredFile[]): BackupFile[] {
+  return stored.flatMap((one) => {
+    const file = parseName(one.name, one.sizeBytes);
+    return file === undefined ? [] : Object.assign(file, one);
+  });
+}

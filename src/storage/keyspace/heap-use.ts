@@ -1,0 +1,155 @@
+/**
+ * The limit on the JavaScript heap, which all of its consumers share. A full heap would crash the
+ * process. The limit applies to the measured heap, so each consumer sees all others, and estimates
+ * only decide when to measure (docs/decisions/memory-account.md).
+ *
+ * Client state is also counted per client, so that `server/clients/clients.ts` can close the
+ * largest: watched keys, keys that clients are blocked on, subscriptions, queued commands and
+ * names.
+ *
+ * (1) `bytes` is the sum of `heapBytes` over all users. A user is a client that is charged for heap
+ *     memory, not an ACL user.
+ */
+import type { Host } from '../../common/platform/host.ts';
+
+type HeapHost = Pick<Host, 'memory' | 'releaseMemory'>;
+
+export interface HeapUser {
+  heapBytes: number;
+}
+
+/**
+ * The estimated size of one item's map entries, set entries and small objects. The item's string is
+ * counted separately. Measured values are 508 bytes for a subscription and 324 for a watched key.
+ */
+const entryBytes = 512;
+/** Scripts and the rows of queries grow fast, so they stop at this share of the heap. */
+const workShareMax = 0.75;
+/** Nothing is admitted beyond this share. */
+const fullShare = 0.85;
+/** An application can fill its own heap further. Its small scripts run up to this share. */
+const lastShare = 0.95;
+/** State that the server can discard must leave most of the heap to commands. */
+const discardableShareMax = 0.25;
+/** The heap is measured each time that client state has grown by this share. */
+const clientStepShare = 1 / 64;
+/**
+ * V8 ends the process after four collections in a row that free little and take most of the time.
+ * After this many that made no room, the next one waits for a multiple of their duration.
+ */
+const backoff = { failuresMin: 2, factor: 3 };
+const unmeasuredBytesMax = 256 * 1024;
+
+export class HeapUse {
+  bytes = 0;
+  limitBytes = Number.POSITIVE_INFINITY;
+  /** The most that client state, or a cache, may take even if the heap has room. */
+  bytesMax = Number.POSITIVE_INFINITY;
+  /** Frees the compiled code of scripts. Returns false if there is none to free. */
+  dropCode = (): boolean => false;
+  #host: HeapHost | undefined;
+  readonly #dropCache: (bytes: number) => boolean;
+  /** The lowest value of `bytes` since the heap was last measured for it. */
+  #measuredClientBytes = 0;
+  #unmeasuredBytes = 0;
+  #monotonicUs = (): number => 0;
+  #failures = 0;
+  #nextCollectionUs = 0;
+
+  constructor(dropCache: (bytes: number) => boolean) {
+    this.#dropCache = dropCache;
+  }
+
+  /** Until this is called, there are no limits. */
+  measureWith(host: HeapHost, monotonicUs = this.#monotonicUs): void {
+    this.#monotonicUs = monotonicUs;
+    this.#host = host;
+    this.limitBytes = host.memory().heapLimitBytes;
+    this.bytesMax = this.limitBytes * discardableShareMax;
+  }
+
+  /** What a script or a query can allocate without a garbage collection. */
+  get roomBytes(): number {
+    return Math.max(0, this.#bytesBelow(workShareMax));
+  }
+
+  /** Returns true if a script or a query may take `bytes` more. Frees memory if necessary. */
+  hasRoom(bytes: number): boolean {
+    return this.#obtains(bytes, workShareMax);
+  }
+
+  /** Like `roomBytes`, for a small script in an application's heap. */
+  get lastRoomBytes(): number {
+    return Math.max(0, this.#bytesBelow(lastShare));
+  }
+
+  /** Frees memory if `lastRoomBytes` is less than `bytes`. */
+  makeLastRoom(bytes: number): void {
+    this.#obtains(bytes, lastShare);
+  }
+
+  /** Like `hasRoom`, for all other consumers. It is cheap enough to call for each small object. */
+  admits(bytes: number): boolean {
+    if (this.#unmeasuredBytes + bytes < unmeasuredBytesMax) this.#unmeasuredBytes += bytes;
+    else if (this.#obtains(bytes, fullShare)) this.#unmeasuredBytes = 0;
+    else return false;
+    return true;
+  }
+
+  /** Returns the limit on `bytes`. If the heap is full, their latest growth must be undone. */
+  checkClients(): number {
+    const before = this.#measuredClientBytes;
+    const stepBytes = this.limitBytes * clientStepShare;
+    if (this.bytes < before) this.#measuredClientBytes = this.bytes;
+    if (this.bytes <= before + stepBytes) return this.bytesMax;
+    this.#measuredClientBytes = this.bytes;
+    if (this.#obtains(0, fullShare)) return this.bytesMax;
+    return Math.min(this.bytesMax, Math.max(before, stepBytes));
+  }
+
+  #bytesBelow(share: number): number {
+    return this.limitBytes * share - (this.#host?.memory().heapUsedBytes ?? 0);
+  }
+
+  #obtains(bytes: number, share: number): boolean {
+    if (bytes <= this.#bytesBelow(share)) return true;
+    if (bytes > this.limitBytes * share) return false;
+    const startUs = this.#monotonicUs();
+    if (startUs < this.#nextCollectionUs) return false;
+    const hasRoom = this.#makesRoom(bytes, share);
+    this.#failures = hasRoom ? 0 : this.#failures + 1;
+    if (this.#failures >= backoff.failuresMin) {
+      const endUs = this.#monotonicUs();
+      this.#nextCollectionUs = endUs + backoff.factor * (endUs - startUs);
+    }
+    return hasRoom;
+  }
+
+  #makesRoom(bytes: number, share: number): boolean {
+    for (;;) {
+      this.#host?.releaseMemory();
+      const missingBytes = bytes - this.#bytesBelow(share);
+      if (missingBytes <= 0) return true;
+      if (!this.dropCode() && !this.#dropCache(missingBytes)) return false;
+    }
+  }
+
+  /** Charges the user for `things` items whose strings total `textBytes`. */
+  keep(user: HeapUser, things: number, textBytes: number): void {
+    this.#add(user, things * entryBytes + textBytes);
+  }
+
+  drop(user: HeapUser, things: number, textBytes: number): void {
+    this.#add(user, -things * entryBytes - textBytes);
+  }
+
+  /** Releases everything charged to the user. */
+  forget(user: HeapUser): void {
+    this.#add(user, -user.heapBytes);
+  }
+
+  #add(user: HeapUser, bytes: number): void {
+    user.heapBytes += bytes;
+    this.bytes += bytes;
+  }
+}

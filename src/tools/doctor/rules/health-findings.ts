@@ -1,0 +1,70 @@
+/** The findings that the doctor and the console's Overview share. */
+import { diskFailures } from '../../../common/base/promotion.ts';
+import type { Info } from '../../../common/replies/info.ts';
+import { span } from '../../../common/replies/units.ts';
+
+export interface Finding {
+  readonly level: 'bad' | 'warn';
+  readonly text: string;
+  /** The console view that has the details, such as `commands?tab=slow`. */
+  readonly view?: string;
+}
+
+/** The failures that one node's INFO shows. */
+export function healthFindings(info: Info): Finding[] {
+  return [...data(info), ...link(info), ...memberFindings(info)];
+}
+
+function data(info: Info): Finding[] {
+  const found: Finding[] = [];
+  const bad = (text: string, view = 'events'): void => {
+    found.push({ level: 'bad', text, view });
+  };
+  if (info.text('loading') === '1')
+    bad('The server is loading its data set and rejects most commands.');
+  const failures = diskFailures((name) => info.text(name));
+  if (failures.includes('rdb_last_bgsave_status')) {
+    bad('The last RDB save failed. See the server log for the cause.');
+  }
+  if (info.text('aof_last_bgrewrite_status') === 'err') {
+    bad('The last AOF rewrite failed. See the server log for the cause.');
+  }
+  if (info.text('sentinel_tilt') === '1') bad('Sentinel is in TILT mode and starts no failovers.');
+  if (info.text('sentinel_last_save_status') === 'err') {
+    bad('Sentinel cannot write its configuration file, so it does not vote.');
+  }
+  if (failures.includes('aof_last_write_status')) {
+    bad('The append-only file cannot be written, so writes are rejected.');
+  }
+  if (info.text('cluster_state') === 'fail') {
+    bad('The cluster is down: some slots are not served by any node.', 'topology');
+  }
+  for (const [, group] of info.rows('master')) {
+    const [name, status] = [group.get('name'), group.get('status')];
+    const isDown = status !== undefined && status !== 'ok';
+    if (isDown) bad(`The primary of ${name} is not responding (${status}).`, 'topology');
+  }
+  return found;
+}
+
+function link(info: Info): Finding[] {
+  if (info.text('role') === 'slave' && info.text('master_link_status') === 'down') {
+    const seconds = info.number('master_link_down_since_seconds');
+    const since = seconds > 0 ? ` for ${span(seconds)}` : '';
+    const primary = `${info.text('master_host')}:${info.text('master_port')}`;
+    return [{ level: 'bad', text: `No link to the primary ${primary}${since}.`, view: 'topology' }];
+  }
+  const late = [...info.rows('slave')].filter(([, row]) => row.get('state') !== 'online');
+  return late.map(([, row]) => ({
+    level: 'warn',
+    text: `The replica ${row.get('ip')}:${row.get('port')} is not in sync yet.`,
+    view: 'topology',
+  }));
+}
+
+/** Returns the problems that this member's INFO shows. */
+function memberFindings(info: Info): Finding[] {
+  if (info.text('raft_disk_status') !== 'err') return [];
+  const text = 'This member cannot write its Raft log or snapshot. See the server log.';
+  return [{ level: 'bad', text, view: 'events' }];
+}

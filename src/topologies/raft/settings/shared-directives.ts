@@ -1,0 +1,54 @@
+/**
+ * The directives that are the same on all members, because they decide what commands do. All other
+ * directives describe one server, such as its ports, files and logs, and are local.
+ */
+
+import type { Config } from '../../../database/engine/config/config.ts';
+import { hasFeature } from '../features.ts';
+
+const names = new Set([
+  'acl-pubsub-default',
+  'busy-reply-threshold',
+  'client-output-buffer-limit',
+  'client-query-buffer-limit',
+  'hll-sparse-max-bytes',
+  'lfu-decay-time',
+  'lfu-log-factor',
+  'masterauth',
+  'masteruser',
+  'maxmemory',
+  'maxmemory-policy',
+  'maxmemory-samples',
+  'notify-keyspace-events',
+  'proto-max-bulk-len',
+  'raft-group-name',
+  'requirepass',
+  'timeout',
+  'tracking-table-max-keys',
+]);
+
+/** The limits of compact encodings, and the defaults of the data types. */
+const pattern = /^(array|bf|cf|hash|list|search|set|stream|ts|zset)-(?!proc-title)/;
+
+/** These include the logs of commands and denials, which the leader keeps for the whole group. */
+const logDirectives = /^(acllog|cluster-move|commandlog|slowlog)-/;
+
+/** True if the directive may decide what a write stores. */
+export function shapesData(name: string): boolean {
+  return pattern.test(name) || name === 'hll-sparse-max-bytes' || name === 'proto-max-bulk-len';
+}
+
+/** `name` may be an alias. `version` is the group's. */
+export function isSharedDirective(config: Config, name: string, version: number): boolean {
+  const slot = config.find(name)?.slot;
+  if (slot === undefined || slot.row.flags?.includes('immutable') === true) return false;
+  if (logDirectives.test(slot.name)) return hasFeature(version, 'sharedLogDirectives');
+  return names.has(slot.name) || pattern.test(slot.name);
+}
+
+export function sharedDirectives(config: Config, version: number): string[] {
+  return config
+    .slots()
+    .map(({ name }) => name)
+    .filter((name) => isSharedDirective(config, name, version));
+}

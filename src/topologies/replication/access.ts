@@ -1,0 +1,64 @@
+/**
+ * Builds the guard that tells a server which commands to refuse, and with which errors. The guard
+ * depends on the server's replication role and, on a replica, on the link to its primary.
+ */
+import type { Config } from '../../database/engine/config/config.ts';
+import type { RoleGuard } from '../../database/engine/engine.ts';
+import { replyErrors } from '../../database/engine/reply-error.ts';
+import type { GroupSource } from './group-source.ts';
+import type { LinkState } from './replica/link-state-machine.ts';
+import type { PrimaryAddress, Role } from './role.ts';
+
+const readOnly = "READONLY You can't write against a read only replica.";
+const noPrimary =
+  "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
+const tooFewReplicas = 'NOREPLICAS Not enough good replicas to write.';
+
+/** The directives that the guards depend on. */
+export const accessDirectives = [
+  'replica-read-only',
+  'replica-serve-stale-data',
+  'min-replicas-to-write',
+  'min-replicas-max-lag',
+] as const;
+
+/** Returns undefined if the role neither refuses nor redirects anything. */
+export function guardOf(
+  config: Config,
+  role: Role<PrimaryAddress & { readonly state: LinkState }>,
+  replicas: { readonly goodCount: number },
+): RoleGuard | undefined {
+  if (role.is === 'replica') return replicaGuard(config, role.link);
+  if (role.is !== 'follower') return primaryGuard(config, replicas);
+  return { primary: undefined, readRefusal: undefined, writeRefusal: readOnly };
+}
+
+/** Returns the guard of a Raft member whose group replicates from a source. */
+export function sourceGuard(source: GroupSource | undefined): RoleGuard | undefined {
+  if (source?.isFollowed !== true) return undefined;
+  const readRefusal = source.isPartial ? replyErrors.loading : undefined;
+  return { primary: undefined, readRefusal, writeRefusal: readOnly };
+}
+
+function primaryGuard(
+  config: Config,
+  replicas: { readonly goodCount: number },
+): RoleGuard | undefined {
+  const wanted = config.integer('min-replicas-to-write');
+  const isChecked = wanted > 0 && config.integer('min-replicas-max-lag') > 0;
+  if (!isChecked || replicas.goodCount >= wanted) return undefined;
+  return { primary: undefined, readRefusal: undefined, writeRefusal: tooFewReplicas };
+}
+
+function replicaGuard(
+  config: Config,
+  link: PrimaryAddress & { readonly state: LinkState },
+): RoleGuard | undefined {
+  const writeRefusal = config.bool('replica-read-only') ? readOnly : undefined;
+  const refusesReads = link.state !== 'connected' && !config.bool('replica-serve-stale-data');
+  const readRefusal = refusesReads ? noPrimary : undefined;
+  // In cluster mode the guard does not name the primary, because MOVED already redirects clients.
+  const primary = config.bool('cluster-enabled') ? undefined : `${link.host}:${link.port}`;
+  const isFree = [primary, readRefusal, writeRefusal].every((each) => each === undefined);
+  return isFree ? undefined : { primary, readRefusal, writeRefusal };
+}

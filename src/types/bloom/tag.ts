@@ -1,5 +1,0 @@
-/** The type tag of Bloom filters in key records. */
-import { typeTag } from '../../values/type-registry.ts';
-import type { BloomStore } from './store.ts';
-
-export const bloomTag = typeTag<BloomStore>(4);

@@ -1,5 +1,0 @@
-/** The type tag that marks a stored key as holding a time series. */
-import { typeTag } from '../../values/type-registry.ts';
-import type { TimeSeriesStore } from './store.ts';
-
-export const timeSeriesTag = typeTag<TimeSeriesStore>(3);
