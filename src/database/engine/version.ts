@@ -4,7 +4,7 @@
  * version in INFO and HELLO.
  */
 export const redisVersion = '8.8.0';
-export const starlingVersion = '0.8.0';
+export const starlingVersion = '0.9.0';
 
 /** Defined by the bundler; see `scripts/source-commit.ts`. */
 declare const STARLING_COMMIT: string | undefined;
