@@ -138,10 +138,10 @@ export abstract class Runtime {
       monotonicUs: () => clock.monotonicUs(),
       log: (level, message, topic) => this.log.write(level, message, topic),
     });
-    this.engine.deadlineSet = (atMs) => {
+    this.engine.deadlineSet.add((atMs) => {
       const delayMs = Math.min(Math.max(0, atMs - clock.nowMs()), delayMsMax);
       clock.after(delayMs, () => this.event(() => this.engine.expireWaits()));
-    };
+    });
     this.engine.scheduler.wake = () => clock.soon(this.#runSlice);
     this.engine.scheduler.resumeClients = () => this.resume();
     if (!this.engine.mode.isRaft) this.engine.freeing.barrier = this.barrier;

@@ -11,8 +11,8 @@ import type { Session } from './session.ts';
 /** Asks the server to wake the engine at the deadlines of a session that has just blocked. */
 export function setDeadlines(engine: Engine, session: Session): void {
   const { retryAtMs = 0, deadlineMs = 0 } = session.blocked ?? {};
-  if (deadlineMs > 0) engine.deadlineSet?.(deadlineMs);
-  if (retryAtMs > 0) engine.deadlineSet?.(retryAtMs);
+  if (deadlineMs > 0) engine.deadlineSet.notify(deadlineMs);
+  if (retryAtMs > 0) engine.deadlineSet.notify(retryAtMs);
 }
 
 export function blockWithoutKeys(
@@ -32,7 +32,7 @@ export function blockWithoutKeys(
     ended,
     ignoresClientUnblock,
   });
-  if (deadlineMs > 0) engine.deadlineSet?.(deadlineMs);
+  if (deadlineMs > 0) engine.deadlineSet.notify(deadlineMs);
 }
 
 export function unblock(engine: Engine, session: Session, error: string | undefined): boolean {

@@ -6,6 +6,7 @@
  * is a check, such as ACL or `maxmemory`, that can refuse or queue a command before it runs.
  */
 
+import { Listeners } from '../../common/base/listeners.ts';
 import { ReplyBuffers } from '../../common/resp/reply-buffers.ts';
 import { ReplyWriter } from '../../common/resp/reply-writer.ts';
 import type { Database } from '../../storage/keyspace/database.ts';
@@ -136,8 +137,8 @@ export class Engine implements KeyspaceListener {
   readonly log: EngineLog;
   /** The session whose command, transaction or script is running. */
   running: Session | undefined;
-  /** Asks the server to call `expireWaits` at the time `atMs`. */
-  deadlineSet: ((atMs: number) => void) | undefined;
+  /** Listeners that are told when `expireWaits` is next due. */
+  readonly deadlineSet = new Listeners<number>();
   /** Starts the background work of data types, such as indexing, before the next cron tick. */
   hasWork: (() => void) | undefined;
   /** Propagates changes to replicas and the AOF. Undefined if there are no consumers. */
@@ -150,8 +151,8 @@ export class Engine implements KeyspaceListener {
    * the PING should be propagated to this server's replicas and AOF.
    */
   onAnnotation: ((text: string) => boolean) | undefined;
-  /** Called with the session whose command was just propagated. */
-  fed: ((author: Session) => void) | undefined;
+  /** Listeners that get the session whose command was just propagated. */
+  readonly fed = new Listeners<Session>();
   /** The server-wide gates that are enabled. */
   readonly gates = new ServerGates();
   readonly moving: MovingKeys = new MovingKeys(this);

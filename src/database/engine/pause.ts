@@ -8,6 +8,7 @@
  *
  * A server that is saving before shutdown is frozen: all commands wait, regardless of other pauses.
  */
+import { Listeners } from '../../common/base/listeners.ts';
 
 /** `write` pauses only commands that may write or publish. */
 export type PauseScope = 'write' | 'all';
@@ -22,8 +23,8 @@ interface Period {
 }
 
 export class Pause {
-  /** Called when CLIENT PAUSE or CLIENT UNPAUSE has changed its pause. */
-  clientPauseChanged: ((period: Readonly<Period> | undefined) => void) | undefined;
+  /** Notified when CLIENT PAUSE or CLIENT UNPAUSE has changed its pause. */
+  readonly clientPauseChanged = new Listeners<Readonly<Period> | undefined>();
   /** The last ticket (waiting/arrivals.ts) from before `isLikeRedis` became true. */
   earlierTicket = 0;
   readonly #periods = new Map<PauseReason, Period>();
@@ -44,13 +45,13 @@ export class Pause {
       untilMs: Math.max(before?.untilMs ?? 0, untilMs),
     });
     this.#sum();
-    if (reason === 'client') this.clientPauseChanged?.(this.#periods.get(reason));
+    if (reason === 'client') this.clientPauseChanged.notify(this.#periods.get(reason));
   }
 
   end(reason: PauseReason): void {
     this.#periods.delete(reason);
     this.#sum();
-    if (reason === 'client') this.clientPauseChanged?.(undefined);
+    if (reason === 'client') this.clientPauseChanged.notify(undefined);
   }
 
   /** Removes expired pauses. Returns true if there were any. */

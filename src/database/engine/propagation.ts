@@ -64,6 +64,6 @@ export class Propagation {
   #endUnit(feed: Feed): void {
     const { command, session } = this.#engine.context;
     const hasFed = feed.unitEnds((command.flags & commandFlags.touchesArbitraryKeys) === 0);
-    if (hasFed) this.#engine.fed?.(session);
+    if (hasFed) this.#engine.fed.notify(session);
   }
 }

@@ -149,11 +149,9 @@ export class Raft implements LocalMember {
     engine.gates.raft = raftHooks(this);
     engine.pubsub.refusal = (args) => publishRefusal(args, engine.config.text('raft-group-name'));
     host.barrier.use(this.router, 'last');
-    const { fed } = engine;
-    engine.fed = (author) => {
-      fed?.(author);
+    engine.fed.add((author) => {
       this.leader?.wrote(author);
-    };
+    });
     config.watch(['raft-election-timeout'], () => {
       this.consensus.electionTimeoutMs = config.integer('raft-election-timeout');
       this.transport.aimBeacon();

@@ -103,10 +103,10 @@ export class Replication {
     this.ownFiles = new OwnFiles(server);
     this.startupData = new StartupData(server, this);
     this.rollback = new RollbackGuard(server);
-    engine.fed = (author) => {
+    engine.fed.add((author) => {
       author.writtenOffset = this.offset;
       author.loggedAt = server.aof.log.writer.endAt;
-    };
+    });
     config.watch(['repl-backlog-size'], () => {
       const { backlog } = this.history;
       if (backlog !== undefined) backlog.bytesWanted = this.backlogBytes;

@@ -104,9 +104,7 @@ export class ScopeClock implements TimeSource {
     this.#server = server;
     this.#place = place;
     const { engine } = server;
-    const { deadlineSet } = engine;
-    engine.deadlineSet = (atMs) => {
-      deadlineSet?.(atMs);
+    engine.deadlineSet.add((atMs) => {
       const { session } = engine.context;
       const { blocked } = session;
       this.#await(server, {
@@ -115,18 +113,16 @@ export class ScopeClock implements TimeSource {
         // The other kind of deadline is a time of day at which the command runs again.
         timeOut: () => atMs === blocked?.deadlineMs && engine.unblock(session, undefined),
       });
-    };
-    const { clientPauseChanged } = engine.pause;
+    });
     let latest: object | undefined;
-    engine.pause.clientPauseChanged = (period) => {
-      clientPauseChanged?.(period);
+    engine.pause.clientPauseChanged.add((period) => {
       latest = period;
       if (period === undefined) return;
       const isOver = (): boolean => latest !== period || engine.pause.untilMs === 0;
       const timeOut = (): void => engine.unpause('client');
       // Only a paused command keeps the process alive; see (3).
       unref(this.#await(server, { atMs: period.untilMs, isOver, timeOut }));
-    };
+    });
   }
 
   nowMs(): number {

@@ -93,7 +93,7 @@ test('a consumer blocked with CLAIM is served when an entry has been pending lon
   run('XREADGROUP', 'GROUP', 'g', 'old', 'STREAMS', 's', '>');
   const waiting = server.session();
   const deadlines: number[] = [];
-  engine.deadlineSet = (atMs) => deadlines.push(atMs);
+  engine.deadlineSet.add((atMs) => deadlines.push(atMs));
   waiting.send('XREADGROUP', 'GROUP', 'g', 'new', 'BLOCK', 0, 'CLAIM', 5000, 'STREAMS', 's', '>');
   assert.deepEqual(deadlines, [server.nowMs + 2000]);
   const pass = (ms: number): unknown[] => {

@@ -20,11 +20,11 @@ export class GroupPause implements SettingOwner {
   constructor(raft: ClientsHost) {
     this.#raft = raft;
     raft.settings.own(settingName, this);
-    raft.host.engine.pause.clientPauseChanged = (period) => {
+    raft.host.engine.pause.clientPauseChanged.add((period) => {
       if (!raft.isLeading || !hasFeature(raft.version, 'sharedPause')) return;
       this.#period = period;
       raft.settings.changed(settingName);
-    };
+    });
   }
 
   /** True during CLIENT PAUSE ALL. */

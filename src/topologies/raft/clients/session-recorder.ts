@@ -145,7 +145,7 @@ export function withDeadline(
   if (deadlineMs === 0 || session.blocked === undefined) return;
   if (session.commandsRun !== commandsRun || session.blocked.deadlineMs === 0) return;
   session.blocked = { ...session.blocked, deadlineMs };
-  engine.deadlineSet?.(deadlineMs);
+  engine.deadlineSet.notify(deadlineMs);
 }
 
 function transactionMode({ transaction }: Session): Modes['transaction'] {

@@ -125,7 +125,7 @@ export class SharedSettings {
     // Followers can change a directive only between two transactions.
     if (this.#raft.isLeading && shapesData(directive)) {
       const hasFed = replication.producer.stream.unitEnds(true);
-      if (hasFed && engine.running !== undefined) engine.fed?.(engine.running);
+      if (hasFed && engine.running !== undefined) engine.fed.notify(engine.running);
     }
     this.set(name, config.textOf(directive));
     if (name !== requirePass) return;

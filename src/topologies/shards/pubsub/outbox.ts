@@ -44,13 +44,11 @@ export class Outbox implements SettingOwner {
 
   constructor(shard: Shard) {
     const { engine } = shard.server;
-    const { fed } = engine;
     this.#shard = shard;
     shard.raft.settings.own(relaySetting, this);
-    engine.fed = (author) => {
-      fed?.(author);
+    engine.fed.add(() => {
       if (this.#unlogged.length > 0) this.#logged();
-    };
+    });
   }
 
   /** The number of the oldest message that this member has. */

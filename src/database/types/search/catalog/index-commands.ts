@@ -243,7 +243,7 @@ function purge(ctx: Context, entry: IndexEntry): boolean {
     ended(error) {
       if (session.blocked !== blocked) return;
       // A later WAIT or WAITAOF from this client must also wait for the deletions.
-      if (engine.feed !== undefined) engine.fed?.(session);
+      if (engine.feed !== undefined) engine.fed.notify(session);
       engine.unblock(session, error);
     },
   });
