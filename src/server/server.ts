@@ -20,7 +20,7 @@ import { GroupCommit } from '../database/persistence/group-commit.ts';
 import { Loading } from '../database/persistence/loading.ts';
 import type { RdbReceiver, RdbWriterOptions } from '../database/persistence/rdb/rdb-writer.ts';
 import { WriteRefusals } from '../database/persistence/refusals.ts';
-import { DataFiles } from '../database/persistence/restart/data-files.ts';
+import type { DataFiles } from '../database/persistence/restart/data-files.ts';
 import { snapshotThreads } from '../database/persistence/sliced-threads.ts';
 import { SnapshotJobs } from '../database/persistence/snapshot-jobs.ts';
 import type { Migration } from '../topologies/cluster/migrate.ts';
@@ -66,7 +66,6 @@ export class Server extends Runtime {
   readonly feed = new ChangeFeed();
   readonly saving: Saving;
   readonly directory: DataDirectory = new DataDirectory(this);
-  readonly dataFiles: DataFiles = new DataFiles(this);
   readonly previousData: PreviousData = new PreviousData(this);
   readonly replication: Replication;
   readonly shutdown: Shutdown;
@@ -132,6 +131,10 @@ export class Server extends Runtime {
       return this.scripting.functions.take(code, replaces);
     };
     engine.onAnnotation = (text) => this.#readAnnotation(text);
+  }
+
+  get dataFiles(): DataFiles {
+    return this.replication.ownFiles.data;
   }
 
   replicationInfo(): string {

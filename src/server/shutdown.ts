@@ -324,12 +324,9 @@ export class Shutdown {
   }
 
   #exit(how: ShutdownKind): void {
-    const { aof, dataFiles, log, platform, replication } = this.#server;
-    const { replicas } = replication;
+    const { aof, log, platform, replication } = this.#server;
     const hasAofFailed = aof.log.state === 'on' && aof.log.writer.problem !== undefined;
     replication.ownFiles.exiting(hasAofFailed && how !== 'nosave' ? 'aof-failed' : how);
-    if (replicas.hasReport) this.#server.sendBeforeExit((last) => replicas.sendStream(last));
-    dataFiles.markAof();
     replication.ledger.exiting();
     this.#removePidFile();
     this.#closeListeners();

@@ -219,7 +219,6 @@ class ServerLaunch extends Launch<Server> {
     if (!this.#usesFiles) return;
     this.log.write('notice', `The data directory is ${this.config.directory()}`);
     removeLeftovers(server.platform, server.engine.log);
-    server.dataFiles.ownRdb();
     server.replication.ownFiles.survey();
   }
 

@@ -11,14 +11,14 @@ import type { RequestBatch } from '../../database/engine/request-batch.ts';
 import type { Session } from '../../database/engine/session.ts';
 import type { AppendOnlyLog } from '../../database/persistence/aof/log.ts';
 import type { DataDirectory } from '../../database/persistence/directory/data-directory.ts';
-import type { Move } from '../../database/persistence/directory/publish.ts';
 import type { Loading } from '../../database/persistence/loading.ts';
 import type { RdbReceiver, RdbWriterOptions } from '../../database/persistence/rdb/rdb-writer.ts';
+import type { DataFiles, DataFilesHost } from '../../database/persistence/restart/data-files.ts';
 import type { SnapshotJobs } from '../../database/persistence/snapshot-jobs.ts';
 import type { FunctionRunner } from '../../database/scripting/function-runner.ts';
 import type { Replication } from './replication.ts';
 
-export interface ReplicationHost {
+export interface ReplicationHost extends DataFilesHost {
   readonly platform: Platform;
   readonly config: Config;
   readonly engine: Engine;
@@ -33,8 +33,8 @@ export interface ReplicationHost {
   readonly aof: HostAof;
   readonly saving: HostSaving;
   readonly directory: DataDirectory;
-  readonly dataFiles: HostDataFiles;
-  readonly previousData: HostPreviousData;
+  readonly dataFiles: DataFiles;
+  readonly previousData: HostPreviousData & DataFilesHost['previousData'];
   /** Undefined on a standalone server. */
   readonly cluster: HostCluster | undefined;
   readonly backups: { readonly isOn: boolean };
@@ -45,6 +45,8 @@ export interface ReplicationHost {
   readonly ownPort: number;
   /** Runs `work` as a separate event. */
   event(work: () => void): void;
+  /** Lets `send` flush connections when the turn will never end. */
+  sendBeforeExit(send: (end: TurnEnd) => void): void;
   /** Returns 40 random hexadecimal digits. */
   randomId(): string;
   /** Must be called when a consumer joins or leaves the change feed. */
@@ -81,16 +83,6 @@ interface HostAof {
   suspend(): void;
   /** Starts the AOF again if it is enabled. */
   restart(): void;
-}
-
-interface HostDataFiles {
-  readonly rdbPath: string;
-  /** Renames a snapshot of the current data to the server's RDB file. */
-  rdbMove(from: string, to: string): Move;
-  /** Has the file that start-up loaded kept as a copy when it is replaced. */
-  keepLoaded(): void;
-  /** Makes the RDB file differ from its backups, if a replica or the AOF could overrule it. */
-  markRdb(yieldsToReplica: boolean): void;
 }
 
 interface HostSaving {

@@ -45,7 +45,6 @@ export interface DataFilesHost {
     replaceFile(temporary: string, path: string): Failure | undefined;
     keepAof(manifest: Manifest): void;
   };
-  readonly replication: { readonly ownFiles: { rdbWritten(): void } };
   /** Set in Raft mode. */
   readonly raft: object | undefined;
 }
@@ -75,13 +74,16 @@ export class DataFiles {
   /** The fingerprint of an RDB file that the program around the server knows to be in the AOF. */
   loggedRdb: string | undefined;
   readonly #server: DataFilesHost;
+  readonly #rdbWritten: () => void;
   /** The fingerprints of the RDB files that may be overwritten, by path. */
   readonly #own = new Map<string, string>();
   #start: Start = { rdb: '', loads: 'rdb', isAofDisabled: false, isAofTaken: false };
   #descendsFromAof = true;
 
-  constructor(server: DataFilesHost) {
+  /** `rdbWritten` is called as soon as the server has replaced its RDB file. */
+  constructor(server: DataFilesHost, rdbWritten: () => void) {
     this.#server = server;
+    this.#rdbWritten = rdbWritten;
   }
 
   get rdbPath(): string {
@@ -204,7 +206,7 @@ export class DataFiles {
       : platform.disk.renameNow(temporary, path);
     if (failed !== undefined) return failed;
     this.ownRdb(path);
-    if (path === this.rdbPath) this.#server.replication.ownFiles.rdbWritten();
+    if (path === this.rdbPath) this.#rdbWritten();
     if (relation !== undefined && path === this.rdbPath) this.#record(relation);
     return undefined;
   }

@@ -3,8 +3,12 @@
  * start does not mistake a restore for a failure. It turns what happens in the server into the
  * events of `run.ts`, writes the resulting record, and reports its version to the replicas.
  * docs/internals/restart.md shows how the parts fit together.
+ *
+ * It owns `DataFiles`, whose marks change the stamps in this record. The steps of both at start-up
+ * and at shutdown are therefore ordered here, and nowhere else.
  */
 import type { Manifest } from '../../../database/persistence/aof/manifest.ts';
+import { DataFiles } from '../../../database/persistence/restart/data-files.ts';
 import type { ReplicationHost } from '../host.ts';
 import { formatDataPosition } from '../position/data-position.ts';
 import { formatFilesVersion, provesRestore } from './files-version.ts';
@@ -16,6 +20,7 @@ import { aofOf, isRecorded, rdbOf, takeSurvey } from './survey.ts';
 export class OwnFiles {
   /** The version of its files that this server's primary has last reported, or empty. */
   primaryVersion = '';
+  readonly data: DataFiles;
   readonly #server: ReplicationHost;
   #run = newRun;
   #file: RecordFile;
@@ -25,6 +30,7 @@ export class OwnFiles {
 
   constructor(server: ReplicationHost) {
     this.#server = server;
+    this.data = new DataFiles(server, () => this.#rdbWritten());
     this.#file = new RecordFile(server);
   }
 
@@ -34,6 +40,7 @@ export class OwnFiles {
 
   /** Called at start-up, before any data file is changed. */
   survey(): void {
+    this.data.ownRdb();
     if (hasStopped(this.#run)) return;
     const survey = takeSurvey(this.#server);
     this.#run = advance(this.#run, { is: 'surveyed', survey });
@@ -51,8 +58,7 @@ export class OwnFiles {
     return true;
   }
 
-  /** Called when the server has replaced its RDB file. */
-  rdbWritten(): void {
+  #rdbWritten(): void {
     this.#record({ is: 'rdb-written', rdb: rdbOf(this.#server).stamp });
   }
 
@@ -83,12 +89,18 @@ export class OwnFiles {
 
   /** Called just before the process exits. */
   exiting(how: ShutdownKind): void {
+    const { replicas } = this.#server.replication;
+    if (!hasStopped(this.#run)) this.#stop(how);
+    if (replicas.hasReport) this.#server.sendBeforeExit((last) => replicas.sendStream(last));
+    this.data.markAof();
+  }
+
+  #stop(how: ShutdownKind): void {
     const server = this.#server;
     const run = this.#run;
-    if (hasStopped(run)) return;
     const isOwn = isRecorded(rdbOf(server), run.record.rdb);
     const lacksWrites = how !== 'nosave' && wasJudged(run) && server.engine.stats.dirty > 0;
-    server.dataFiles.markRdb(isOwn && lacksWrites && this.#canBeReplaced(run.record.sentinels));
+    this.data.markRdb(isOwn && lacksWrites && this.#canBeReplaced(run.record.sentinels));
     // A mark changes the stamp.
     const rdb = isOwn ? rdbOf(server).stamp : run.record.rdb;
     this.#record({ is: 'stopping', how, rdb, primaryVersion: this.primaryVersion });
@@ -120,7 +132,7 @@ export class OwnFiles {
     }
     if (record.rdb !== undefined) return { rdb: record.rdb, restoredPosition };
     // The same backup may be restored again, and must then differ from the recorded file.
-    if (this.#canBeReplaced(sentinels)) server.dataFiles.markRdb(true);
+    if (this.#canBeReplaced(sentinels)) this.data.markRdb(true);
     return { rdb: rdbOf(server).stamp, restoredPosition };
   }
 
