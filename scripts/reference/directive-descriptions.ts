@@ -103,6 +103,8 @@ export const ownDirectives: Descriptions = {
     'The number of seconds that a Raft group waits, after all members have been upgraded, before it enables the new [group version](raft.md#group-versions). Until then, you can return to the previous release. With -1, the group waits until you run `RAFT UPGRADE`.',
   'raft-clone':
     'Starts an independent deployment, such as one for staging, from copies of the data directories of a Raft deployment. The value is a name of your choice. Set the same name on every member of the copy, and never on the original. See [Raft mode](../operations/raft.md).',
+  'raft-stale-reads':
+    'With `yes`, a follower answers the reads of `READONLY` clients from its own data, which may be stale. See [Reading from followers](../operations/raft-clients.md#reading-from-followers).',
   'raft-priority':
     'The member with the lowest number leads when it is up and in sync. A member with 0 does not lead. See [Priorities and zones](../operations/raft.md#priorities-and-zones).',
   'raft-tls':

@@ -159,9 +159,6 @@ testApart(
     const writers = new Writers();
     const first = await addShard(site, 3);
     await balanced(first, 1);
-    // If ioredis finds no primary, it repeats a read on a replica after READONLY, which permits a
-    // stale reply. A user without that command always reads from the leader.
-    await order(first[0], 'ACL', 'SETUSER', 'default', '-readonly');
     await writers.start(first[0]);
     await writers.progress(keys);
 

@@ -35,7 +35,7 @@ function mayBeSent(words: Words): boolean {
   return !unwanted.test(words.join(' '));
 }
 
-/** Sends a batch to a random member, sometimes as a READONLY client, and sometimes damaged. */
+/** Sends a batch to a random member, sometimes with stale reads, and sometimes damaged. */
 function sendBatch(group: Group, generator: Generator): Words[] {
   const { prng } = generator;
   const client = group.connect(prng.pick(group.members));
@@ -43,7 +43,7 @@ function sendBatch(group: Group, generator: Generator): Words[] {
     generator.batch().commands.map(({ words }) => {
       return words.map((word) => (word === 'DOCUMENT' ? prng.pick(documents) : word));
     });
-  const batch = [...(prng.chance(0.3) ? [['READONLY']] : []), ...draw()];
+  const batch = [...(prng.chance(0.3) ? [['RAFT', 'STALEREADS']] : []), ...draw()];
   const bytes = encodeRequests(batch);
   const isDamaged = prng.chance(0.1);
   const sent = isDamaged ? mutated(bytes, encodeRequests(draw()), prng) : bytes;

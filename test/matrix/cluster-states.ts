@@ -31,7 +31,9 @@ const probe = `EXISTS ${tag}`;
 /** Starts a group. The leader comes first in the result. */
 export function raftGroup(stage: Stage, names: readonly string[], ...args: string[]): Node[] {
   const addresses = names.map((name) => `${name}:6379`);
-  const members = names.map((name) => stage.add(name, ...args, '--raft-members', ...addresses));
+  const members = names.map((name) =>
+    stage.add(name, ...args, '--raft-stale-reads', 'yes', '--raft-members', ...addresses),
+  );
   for (const member of members) member.boot();
   for (const member of members) member.awaitRaft();
   const leaders = members.filter((member) => member.ask('INFO raft').includes('raft_role:leader'));

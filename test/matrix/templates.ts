@@ -18,6 +18,7 @@ export const exemptions: Readonly<Record<string, string>> = {
     'psync sync replconf shardlink shardscope cluster|syncslots ft._sync',
   'It carries an index definition that only Redis serializes': 'ft._restoreifnx _ft._restoreifnx',
   'It replaces the key with which members authenticate': 'raft|rekey',
+  'It only chooses the member that runs later reads': 'raft|stalereads',
   'It computes for seconds and uses no state': 'pfselftest',
 };
 

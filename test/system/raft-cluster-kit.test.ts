@@ -18,12 +18,9 @@ function clientOf(t: After, cluster: RunningRaftCluster): Cluster {
   return client;
 }
 
-testBoth('without READONLY, ioredis reads its writes on followers', async (t, { startRaft }) => {
+testBoth('ioredis reads its writes when it has only followers', async (t, { startRaft }) => {
   await using cluster = await startRaft({ shards: 1, members: 3 });
-  await clientOf(t, cluster).acl('SETUSER', 'app', 'on', '>secret', '~*', '+@all', '-readonly');
-  const redisOptions = { username: 'app', password: 'secret' };
-  const client = new Cluster(cluster.ioredis, { redisOptions }).on('error', () => {});
-  t.after(() => client.disconnect());
+  const client = clientOf(t, cluster);
   await client.set('key', 'first');
   await Promise.all([once(client, '-node'), client.nodes('master')[0].quit()]);
   for (let i = 0; i < 20; i++) {

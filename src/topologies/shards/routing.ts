@@ -3,7 +3,7 @@
  *
  * (1) Keys in slots that the shard does not own are hidden. They are being imported or deleted.
  * (2) A frozen slot may belong to the target already. The leader runs no command on it, and none
- *     that concerns all keys, until it knows. A follower answers READONLY clients as before.
+ *     that concerns all keys, until it knows. A follower answers stale reads as before.
  * (3) A write that names no key cannot be streamed to a target, so it aborts the moves. Search
  *     definitions reach the target in another way (definitions-copy.ts), and abort nothing.
  * (4) A removed shard would still admit a revoked password. It passes no query on

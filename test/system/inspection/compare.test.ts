@@ -253,6 +253,10 @@ test('a cluster, a Raft group and a Sentinel deployment are compared as a whole'
   assert.deepEqual(await compare(`${sentinel}/3`, node, '--match', 'a'), equal);
   await assert.rejects(compare(member, urlOf(raft.nodes[2])), /same data/);
   assert.deepEqual(await compare(member, urlOf(raft.nodes[2]), '--node'), equal);
+  for (const one of raft.nodes.slice(1)) {
+    const [own] = await send(one, 'INFO ALL');
+    assert.match(String(own), /cmdstat_scan:/, 'each member has read its own data');
+  }
   const [[, , [[, port]]]] = (await send(cluster.primaryOf('a'), 'ROLE')) as string[][][][];
   const shard = [urlOf(cluster.primaryOf('a')), urlOf({ port: Number(port) })];
   await assert.rejects(compare(...shard), /same data/);

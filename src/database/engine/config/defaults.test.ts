@@ -455,6 +455,7 @@ raft-election-timeout 600
 raft-group-name mymaster
 raft-log-size 67108864
 raft-priority 100
+raft-stale-reads no
 raft-tls auto
 raft-upgrade-delay 86400
 raft-wait-timeout 5000

@@ -166,7 +166,7 @@ test("a member with an odd leader's snapshot does not help to outvote the others
   assert.match(String(group.ask(copy, 'RAFT', 'COMPARE')), /key "key" .*no majority decides/);
   assert.equal(group.info(group.leader).raft_data_differs, '1');
   const client = group.connect(witness);
-  group.ask(client, 'READONLY');
+  group.ask(client, 'RAFT', 'STALEREADS');
   assert.equal(group.ask(client, 'GET', 'key'), 'right');
 });
 

@@ -88,11 +88,11 @@ test('a scan is complete if its cursor passes through a Lua number or a 32-bit i
   assert.equal(group.ask(client, 'SCAN', 2 ** 32 - 1), '-ERR invalid cursor');
 });
 
-test('a READONLY scan that changes members with each call is complete', () => {
+test('a scan of stale reads that changes members with each call is complete', () => {
   const group = new Group(2);
   group.ask(group.leader, 'SADD', 'set', ...names);
   group.settle();
-  const clients = group.members.map((member) => prepare(group, member, ['READONLY']));
+  const clients = group.members.map((member) => prepare(group, member, ['RAFT', 'STALEREADS']));
   assert.deepEqual(
     scanAll(group, ['SSCAN', 'set'], (call) => clients[call % 3]),
     names,
@@ -120,10 +120,10 @@ test('a page or a cursor that another leader cannot continue is refused', () => 
   for (const at of [0, 5]) assert.ok(Array.isArray(group.ask(restarting, ...search, at, 5)));
 });
 
-test('a READONLY client with tracking gets its invalidations', () => {
+test('a stale reader with tracking gets its invalidations', () => {
   const group = new Group(4);
   const track = ['CLIENT', 'TRACKING', 'ON'];
-  const client = prepare(group, group.followers[0], ['HELLO', 3], ['READONLY'], track, [
+  const client = prepare(group, group.followers[0], ['HELLO', 3], ['RAFT', 'STALEREADS'], track, [
     'GET',
     'k',
   ]);
@@ -132,10 +132,10 @@ test('a READONLY client with tracking gets its invalidations', () => {
   assert.deepEqual(client.take(), [['invalidate', ['k']]]);
 });
 
-test('a READONLY client reads what it watches from the leader', () => {
+test('a stale reader reads what it watches from the leader', () => {
   const group = new Group(5);
   const [follower] = group.followers;
-  const client = prepare(group, follower, ['READONLY']);
+  const client = prepare(group, follower, ['RAFT', 'STALEREADS']);
   // A follower learns that an entry is committed only from the leader's next message.
   for (let i = 1; i <= 5; i++) {
     group.ask(group.leader, 'INCR', 'n');
@@ -245,7 +245,7 @@ test('a client with HIMPORT field sets is closed when the leader changes', () =>
 
 test('the idle timeout counts the commands that a follower answers itself', () => {
   const group = new Group(12, { args: ['--timeout', '1'] });
-  const client = prepare(group, group.followers[0], ['READONLY'], ['SET', 'k', 1]);
+  const client = prepare(group, group.followers[0], ['RAFT', 'STALEREADS'], ['SET', 'k', 1]);
   for (let i = 0; i < 6; i++) {
     group.advance(800);
     assert.equal(group.ask(client, 'GET', 'k'), '1');
@@ -273,9 +273,9 @@ for (const how of ['a handover', 'a crash']) {
   });
 }
 
-test('CLIENT PAUSE ALL holds the READONLY reads of a follower until its deadline', () => {
+test('CLIENT PAUSE ALL holds the stale reads of a follower until its deadline', () => {
   const group = new Group(17);
-  const reader = prepare(group, group.followers[0], ['READONLY']);
+  const reader = prepare(group, group.followers[0], ['RAFT', 'STALEREADS']);
   group.ask(group.leader, 'CLIENT', 'PAUSE', 1000, 'ALL');
   group.advance(10);
   reader.send(['GET', 'k']);
@@ -295,7 +295,8 @@ function spin(group: Group, member: RaftMember): PipelinedClient {
   // A slice ends at its first look at the clock, so more iterations before that only cost time.
   scripting.runner.checksAlways = true;
   group.world.turnUs = 1000;
-  const client = prepare(group, member, ['READONLY']);
+  const client = prepare(group, member, ['RAFT', 'STALEREADS']);
+  group.ask(client, 'SCRIPT', 'LOAD', 'while true do end');
   client.send(['EVAL_RO', 'while true do end', 0]);
   group.until('the script is busy', () => engine.gates.busy !== undefined);
   return client;

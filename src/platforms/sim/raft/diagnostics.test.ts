@@ -23,6 +23,8 @@ test('reports about commands cover the commands that a follower has forwarded', 
   assert.match(ask('INFO', 'all'), /raft_role:follower.*raft_forwarded_commands:8\r/s);
   assert.doesNotMatch(ask('INFO', 'all'), /cmdstat_get:/);
   ask('READONLY');
+  assert.match(ask('SLOWLOG', 'GET'), /wanted/);
+  ask('RAFT', 'STALEREADS');
   assert.doesNotMatch(ask('SLOWLOG', 'GET'), /wanted/);
 });
 
@@ -30,7 +32,7 @@ test('CLIENT KILL finds a client that has only read from its follower', () => {
   const group = new Group(4);
   const [follower, other] = group.followers;
   const reader = group.connect(follower);
-  group.ask(reader, 'READONLY');
+  group.ask(reader, 'RAFT', 'STALEREADS');
   group.ask(reader, 'GET', 'k');
   assert.equal(group.ask(other, 'CLIENT', 'KILL', 'TYPE', 'normal'), 1);
   group.until('the reader is closed', () => reader.isLost);

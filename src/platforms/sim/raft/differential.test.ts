@@ -42,7 +42,7 @@ for (let seed = 1; seed <= repetitions(3); seed++) {
   test(`a follower and a standalone server answer a random session alike (seed ${seed})`, () => {
     const random = new Prng(seed);
     const user = ['--user', 'app', 'on', '>secret', '~a', '&*', '+@all'];
-    const group = new Group(seed, { args: [...args, ...user] });
+    const group = new Group(seed, { args: [...args, ...user, '--raft-stale-reads', 'yes'] });
     const standalone = new Outsider(group, 'standalone', [...args, ...user]);
     const [follower, other] = group.followers;
     const history: string[] = [];

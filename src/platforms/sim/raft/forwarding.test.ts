@@ -150,7 +150,7 @@ test('a pipeline that mixes local and forwarded commands is answered in order', 
     ['MULTI'],
     ['ROLE'],
     ['DISCARD'],
-    ['READONLY'],
+    ['RAFT', 'STALEREADS'],
     ['SELECT', 1],
     ['INCR', 'k'],
     ['QUIT'],
@@ -240,7 +240,12 @@ test("a client that closes its side during a follower's long read gets all its r
   group.ask(group.leader, 'RPUSH', 'k', ...elements);
   group.settle();
   const client = group.connect(follower);
-  client.send(['READONLY'], ['LRANGE', 'k', 0, -1], ['INCR', 'n'], ['LRANGE', 'k', 0, -1]);
+  client.send(
+    ['RAFT', 'STALEREADS'],
+    ['LRANGE', 'k', 0, -1],
+    ['INCR', 'n'],
+    ['LRANGE', 'k', 0, -1],
+  );
   (client.connection as SimConnection).halfClose();
   group.until('it is closed', () => client.isLost);
   assert.deepEqual(client.take(), ['OK', elements, 1, elements]);

@@ -94,7 +94,7 @@ const workloads = [
   ['SELECT 1', 'SET k v', 'GET k', 'CLIENT SETNAME x'],
   ['HELLO 3', 'CLIENT TRACKING ON BCAST PREFIX k', 'SUBSCRIBE news', 'INCR n'],
   ['WATCH k', 'MULTI', 'INCR n', 'PUBLISH news x'],
-  ['BLPOP list 0.1', 'READONLY', 'GET k', 'INCR n'],
+  ['BLPOP list 0.1', 'RAFT STALEREADS', 'GET k', 'INCR n'],
 ];
 
 for (let seed = 1; seed <= repetitions(3); seed++) {

@@ -73,7 +73,7 @@ test('nothing uncommitted is visible', () => {
       ['HELLO', 3],
       ['CLIENT', 'TRACKING', 'ON', 'BCAST'],
     ],
-    [['READONLY']],
+    [['RAFT', 'STALEREADS']],
     [['FT.CREATE', 'index', 'SCHEMA', 'text', 'TEXT']],
     [['PING']],
   ];
@@ -141,7 +141,7 @@ test('without a majority, commands fail after a bounded time and have no effect'
   assert.ok(group.world.nowUs - startUs < 5_100_000);
   assert.match(String(group.ask(survivor, 'INFO', 'raft')), /raft_has_majority:0/);
   const reader = group.connect(survivor);
-  reader.send(['READONLY'], ['GET', 'k']);
+  reader.send(['RAFT', 'STALEREADS'], ['GET', 'k']);
   assert.deepEqual(group.replies(reader, 2), ['OK', '1']);
   for (const member of lost) member.boot();
   group.settle();

@@ -211,7 +211,7 @@ test('a partial data set is neither served nor taken over, even by the next lead
   const first = group.leader;
   first.machine.crash();
   const reader = group.connect(group.followers[0]);
-  assert.equal(group.ask(reader, 'READONLY'), 'OK');
+  assert.equal(group.ask(reader, 'RAFT', 'STALEREADS'), 'OK');
   assert.match(String(group.ask(reader, 'GET', 'key:1')), /^-LOADING/);
   assert.match(String(group.ask(group.leader, 'DBSIZE')), /^-LOADING/);
   assert.match(String(group.ask(reader, 'REPLICAOF', 'NO', 'ONE')), /^-ERR .* only part/);

@@ -4,7 +4,7 @@
  *
  *   writers   append numbered tokens in pipelines, and in transactions that also publish them
  *   a worker  moves tokens from a queue with a blocking command
- *   watchers  subscribe, or read with READONLY
+ *   watchers  subscribe, or read stale data
  *   caches    read a tracked key, which must not change without an invalidation
  *   a scanner iterates over a set that never changes, and must find all of it
  *
@@ -57,12 +57,12 @@ export class SessionClients {
     const move: Request = [['BLMOVE', 'queue', 'done', 'LEFT', 'RIGHT', '2'], this.#onMoved];
     const read: Request = [['LRANGE', 'log', '-3', '-1'], (answer) => this.#saw(answer)];
     this.#connect([], () => () => [move]);
-    this.#connect([[['READONLY']]], () => () => [read]);
+    this.#connect([[['RAFT', 'STALEREADS']]], () => () => [read]);
     for (let i = 0; i < 4; i++)
       this.#connect([[['SUBSCRIBE', 'tokens']]], () => this.#subscriber());
     const track: Request[] = [[['HELLO', '3']], [['CLIENT', 'TRACKING', 'ON']]];
     this.#connect(track, () => this.#cache());
-    this.#connect([[['READONLY']], ...track], () => this.#cache());
+    this.#connect([[['RAFT', 'STALEREADS']], ...track], () => this.#cache());
     this.#connect([[['SADD', 'scanned', ...scannedNames]]], () => this.#scanner());
   }
 

@@ -68,7 +68,7 @@ for (const [name, [other, usual, write, read]] of Object.entries(replays)) {
     for (const line of [change, alone, undo]) runOn(group, leader, line);
     runOn(group, leader, change, piped, undo);
     runOn(group, leader, 'MULTI', before, change, queued, undo, after, 'EXEC');
-    const reads = ['READONLY', ...keys.map((key) => read.replace('KEY', key))];
+    const reads = ['RAFT STALEREADS', ...keys.map((key) => read.replace('KEY', key))];
     const expected = runOn(group, leader, ...reads);
     assert.notDeepEqual(expected[1], expected[5]);
     restart(group, followers[0]);
@@ -84,7 +84,7 @@ test('a restarted member indexes documents with the search-min-stem-len of the g
   for (const line of lines) runOn(group, leader, line);
   restart(group, followers[0]);
   for (const member of group.members) {
-    const replies = runOn(group, member, 'READONLY', 'FT.SEARCH i run|connect NOCONTENT');
+    const replies = runOn(group, member, 'RAFT STALEREADS', 'FT.SEARCH i run|connect NOCONTENT');
     assert.deepEqual(replies, ['OK', [1, 'stemmed']]);
   }
 });

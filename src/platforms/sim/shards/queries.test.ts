@@ -31,7 +31,7 @@ test('queries cover all shards for READONLY clients, through failovers, with com
   const [a, b] = cluster.groups;
   fill(cluster);
   const client = b.connect(b.followers[0]);
-  assert.equal(b.ask(client, 'READONLY'), 'OK');
+  assert.equal(b.ask(client, 'RAFT', 'STALEREADS'), 'OK');
   assert.deepEqual(keysOf(b.ask(client, ...listSeries)), series);
   const [, cursor] = b.ask(
     client,

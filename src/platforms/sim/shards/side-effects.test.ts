@@ -97,7 +97,7 @@ test('across a move, a cursor keeps its rows and a later page is refused', () =>
   for (let i = 0; i < 40; i++) cluster.ask('HSET', `doc:${i}`, 'n', i);
   const client = source.connect(source.followers[0]);
   const ask = (line: string) => source.ask(client, ...line.split(' '));
-  ask('READONLY');
+  ask('RAFT STALEREADS');
   const [, cursor] = ask('FT.AGGREGATE idx * LOAD 1 n WITHCURSOR COUNT 10') as Answer[];
   assert.ok(Array.isArray(ask('FT.SEARCH idx * LIMIT 10 10')));
   cluster.add({ size: 1 });

@@ -17,6 +17,8 @@ const help = [
   '    Fail if the group would have no majority without the member, by default this one.',
   'COMPARE',
   '    Compare the data and settings of all members. Fail if they differ.',
+  'STALEREADS',
+  "    Run this connection's reads on this member, even if its data is stale.",
   'TRANSFER [<member>]',
   '    Make another member the leader. A member is given by its ID or its address.',
   'ADD <host:port>',

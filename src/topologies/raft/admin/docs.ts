@@ -44,6 +44,10 @@ export const raftDocs: DocsOf<typeof raftRows> = {
         complexity: 'O(1)',
         arguments: [string('member')],
       },
+      stalereads: {
+        summary: "Run this connection's reads on this member, even if its data is stale",
+        complexity: 'O(1)',
+      },
       status: {
         summary: 'Describe the state of the group, and which members are safe to stop',
         complexity: perMember,

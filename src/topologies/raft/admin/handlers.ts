@@ -64,6 +64,13 @@ export const handlers = {
     comparison.requests.add(ctx, consensus.nowMs);
   },
 
+  stalereads({ reply, session }: Context, { router }: AdminHost): void {
+    const route = router.routeOf(session);
+    if (route !== undefined) route.acceptsStaleReads = true;
+    session.readsReplicas = true;
+    reply.ok();
+  },
+
   members({ reply }: Context, raft: AdminHost): void {
     const members = membersOf(raft);
     reply.array(members.length);

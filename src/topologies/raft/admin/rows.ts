@@ -23,6 +23,10 @@ export const raftRows = {
       recover: row(-2, 'admin noscript loading stale no_multi', { since: '0.2.0' }),
       rekey: row(2, 'admin noscript loading stale no_multi', { since: '0.3.0' }),
       remove: row(3, 'admin noscript loading stale no_multi', { since: '0.2.0' }),
+      stalereads: row(2, 'noscript loading stale no_multi', {
+        since: '0.9.0',
+        categories: 'connection',
+      }),
       status: row(2, 'admin noscript loading stale', {
         since: '0.2.0',
         tips: ['nondeterministic_output'],

@@ -3,10 +3,10 @@
  *
  *   member       on the client's own member: it is about that server, not the data
  *   group        where the client's commands run, because it reports on them: on the leader, unless
- *                there is none or the client has sent READONLY
+ *                there is none or the client may read stale data
  *   session      wherever the client's session is, so that a client can connect without a leader
  *   login        on the leader if there is one, which has the current users and lists the clients
- *   read         on the leader, unless the client has sent READONLY
+ *   read         on the leader, unless the client may read stale data
  *   foreignScan  a scan with another member's cursor: on the leader if there is one. A scan starts
  *                again where its cursor is foreign, and would never end if it kept changing members
  *   leader       on the leader
@@ -14,11 +14,13 @@
 
 import { asciiLower } from '../../../common/base/ascii.ts';
 import { latin1 } from '../../../common/base/bytes.ts';
+import { sha1OfText } from '../../../common/base/sha1.ts';
 import type { RequestParser } from '../../../common/resp/request-parser.ts';
 import { type Command, commandFlags } from '../../../database/engine/command.ts';
 import type { Engine } from '../../../database/engine/engine.ts';
 import type { Trait } from '../../../database/engine/registry/traits.ts';
 import { isForeignCursor } from '../../../storage/structures/scan-cursor.ts';
+import type { LocalMember } from '../local-member.ts';
 import { isSharedDirective } from '../settings/shared-directives.ts';
 
 type PlacementEngine = Pick<Engine, 'cluster' | 'config' | 'gates' | 'keyspace' | 'registry'>;
@@ -50,10 +52,10 @@ const nameBytesMax = 128;
 
 export class Placements {
   readonly #engine: PlacementEngine;
-  readonly #group: { readonly version: number };
+  readonly #group: Pick<LocalMember, 'host' | 'version'>;
   readonly #byId: Placement[] = [];
 
-  constructor(engine: PlacementEngine, group: { readonly version: number }) {
+  constructor(engine: PlacementEngine, group: Pick<LocalMember, 'host' | 'version'>) {
     this.#engine = engine;
     this.#group = group;
   }
@@ -86,6 +88,13 @@ export class Placements {
     if (name !== 'info') return 'member';
     for (let i = 1; i < count; i++) if (!commandSections.has(wordOf(parser, i))) return 'member';
     return 'group';
+  }
+
+  /** True for EVAL_RO with a new script, which only the leader can add to the group's cache. */
+  bringsScript(parser: RequestParser, count: number): boolean {
+    if (count < 2 || this.commandOf(parser, count)?.name !== 'eval_ro') return false;
+    const sha = sha1OfText(latin1(parser.source, parser.bounds[2], parser.bounds[3]));
+    return this.#group.host.scripting.scripts.cache.find(sha) === undefined;
   }
 
   of(command: Command): Placement {

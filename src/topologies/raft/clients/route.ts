@@ -69,6 +69,8 @@ export class ClientRoute implements InputRoute {
   writeIndexes: number[] = [];
   /** The replies to this client's writes up to this entry have been released. */
   answeredIndex = 0;
+  /** Set by RAFT STALEREADS. */
+  acceptsStaleReads = false;
   readonly #router: Router;
   readonly #connection: RoutedConnection;
   readonly #mirror: SessionMirror;
@@ -341,7 +343,10 @@ export class ClientRoute implements InputRoute {
     if (count === protocolError) return isIdle ? 'run' : 'wait';
     const command = router.placements.commandOf(parser, count);
     const placement = router.placements.ofRequest(command, parser, count);
-    if (needsLogin ? placement !== 'login' || !router.isAttached : this.#prefersHere(placement)) {
+    const isLocal = needsLogin
+      ? placement !== 'login' || !router.isAttached
+      : this.#prefersHere(placement, count);
+    if (isLocal) {
       if (!isIdle) return 'wait';
       const { isSubscribed, modes, settings } = this.#state;
       const isBound =
@@ -361,21 +366,28 @@ export class ClientRoute implements InputRoute {
     return isRefused && isIdle ? { command } : 'wait';
   }
 
-  #prefersHere(placement: Placement): boolean {
+  #prefersHere(placement: Placement, count: number): boolean {
     const router = this.#router;
     if (placement === 'leader') return false;
     if (placement === 'member') return true;
     if (placement === 'login') return !router.isAttached;
-    if (placement === 'group') return !router.isAttached || this.session.readsReplicas;
+    if (placement === 'group') return !router.isAttached || this.#readsHere;
     if (placement === 'session') {
       return !router.isAttached || (this.#phase.is === 'local' && !router.pause.holdsReads);
     }
     // Only the leader can track a key, and a stale read would defeat WATCH.
     const { isMonitor, isWatching, tracking } = this.#state.modes;
-    if (!this.session.readsReplicas || tracking !== undefined || isWatching || isMonitor)
-      return false;
-    if (placement === 'foreignScan' && router.isAttached) return false;
+    if (!this.#readsHere || tracking !== undefined || isWatching || isMonitor) return false;
+    const needsLeader =
+      placement === 'foreignScan' || router.placements.bringsScript(this.#input.parser, count);
+    if (needsLeader && router.isAttached) return false;
     return router.raft.applier.isReadable && !router.pause.holdsReads;
+  }
+
+  /** Cluster clients send READONLY unasked, so that command alone does not permit a stale read. */
+  get #readsHere(): boolean {
+    if (!this.session.readsReplicas) return false;
+    return this.acceptsStaleReads || this.#router.host.config.bool('raft-stale-reads');
   }
 
   #runHere(end: number): void {
