@@ -80,6 +80,8 @@ export class Applier {
 
   /** Called by the leader for an entry whose commands it has run. */
   executed(index: number): void {
+    assert(index >= this.appliedIndex, 'raft: only a reload takes the data set back');
+    assert(index <= this.#raft.log.lastIndex, 'raft: only entries of the log are executed');
     this.appliedIndex = index;
     this.dataIndex = index;
   }
@@ -142,7 +144,10 @@ export class Applier {
   }
 
   #apply(entry: Entry): boolean {
-    const { comparison, settings } = this.#raft;
+    const { comparison, consensus, settings } = this.#raft;
+    assert(this.state === 'ready', 'raft: entries are applied to a complete data set');
+    assert(entry.index === this.appliedIndex + 1, 'raft: entries are applied once, in order');
+    assert(entry.index <= consensus.commitIndex, 'raft: only committed entries are applied');
     if (entry.kind === 'unknown') return this.#stop(entry.index, 'its kind');
     if (entry.kind === 'data') {
       assert(this.#raft.leader === undefined, 'raft: a leader has run its own entries');
@@ -236,6 +241,7 @@ export class Applier {
     if (this.state !== 'ready') return;
     if (index <= this.dataIndex) this.rollBack();
     else this.appliedIndex = Math.min(this.appliedIndex, index - 1);
+    assert(this.dataIndex < index, 'raft: the changes of a replaced entry are rolled back');
   }
 
   rollBack(): void {

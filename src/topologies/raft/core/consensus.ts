@@ -16,6 +16,8 @@
  * (5) Time decides only when something is tried, never whether it is safe.
  * (6) Only the core changes the hard state, the commit index and the log's entries.
  * (7) No message makes an assertion fail. One that contradicts the protocol is refused.
+ *
+ * invariants.ts asserts (1) to (3) after every input.
  */
 
 import { assert } from '../../../common/base/assert.ts';
@@ -24,6 +26,7 @@ import { termLeapMax } from './contradictions.ts';
 import { Election } from './election.ts';
 import { ElectionTimer, type Latency } from './election-timer.ts';
 import { Following } from './following.ts';
+import { Invariants } from './invariants.ts';
 import type { CoreState, Leadership, LeadershipView } from './leadership.ts';
 import { type Integrity, type MemberId, type Membership, votersChanged } from './membership.ts';
 import type { CoreMessage, Effect, Entry, HardState, Log, LogBase, Why } from './protocol.ts';
@@ -46,6 +49,7 @@ export class Consensus {
   readonly #roles: Roles;
   readonly #election: Election;
   readonly #following: Following;
+  readonly #invariants: Invariants;
 
   constructor(options: ConsensusOptions) {
     const { commitIndex, id, log } = options;
@@ -57,7 +61,7 @@ export class Consensus {
     this.#roles = new Roles(this.#state, this.#timer);
     this.#election = new Election(this.#state, this.#roles, this.#timer);
     this.#following = new Following(this.#state, this.#roles, this.#timer);
-    assert(hardState.term >= log.lastTerm, 'raft: no entry is from a future term');
+    this.#invariants = new Invariants(this.#state, this.#roles);
   }
 
   get hardState(): Readonly<HardState> {
@@ -138,6 +142,13 @@ export class Consensus {
     return this.#roles.current.is === 'leader' ? this.#roles.current.state : undefined;
   }
 
+  /** Ends an input, and returns its effects. */
+  #end(): Effect[] {
+    const effects = this.#roles.take();
+    this.#invariants.check(effects);
+    return effects;
+  }
+
   // Inputs.
 
   tick(elapsedMs: number): Effect[] {
@@ -154,11 +165,12 @@ export class Consensus {
         because('the leader lost contact with the majority', 'lost_majority'),
       );
     }
-    return this.#roles.take();
+    return this.#end();
   }
 
   receive(from: MemberId, message: CoreMessage): Effect[] {
-    if (message.term > this.term + termLeapMax)
+    if (from === this.id) this.#roles.refuse(from, "it has this member's ID");
+    else if (message.term > this.term + termLeapMax)
       this.#roles.refuse(from, 'its term is out of range');
     else if (message.type === 'requestVote') this.#election.onRequestVote(from, message);
     else if (message.type === 'requestVoteReply') this.#election.onRequestVoteReply(from, message);
@@ -167,27 +179,27 @@ export class Consensus {
       if (message.type === 'appendEntriesReply') this.#leadership?.acknowledged(from, message);
       else this.#election.onTimeoutNow(from);
     }
-    return this.#roles.take();
+    return this.#end();
   }
 
   /** Sends what is due. Call it after entries were appended, and after each tick. */
   replicate(isForced = false): Effect[] {
     this.#leadership?.replicate(this.#roles.effects, isForced);
-    return this.#roles.take();
+    return this.#end();
   }
 
   /** Call when `log.durableIndex` has advanced. */
   synced(): Effect[] {
     this.#leadership?.advance();
     this.#following.synced();
-    return this.#roles.take();
+    return this.#end();
   }
 
   /** Call while a member is alive, but a long message or a long command delays its heartbeats. */
   receiving(from: MemberId): Effect[] {
     this.#following.receiving(from);
     this.#leadership?.receiving(from);
-    return this.#roles.take();
+    return this.#end();
   }
 
   /**
@@ -195,20 +207,22 @@ export class Consensus {
    */
   disconnected(from: MemberId): Effect[] {
     this.#election.disconnected(from);
-    return this.#roles.take();
+    return this.#end();
   }
 
   /** Appends a leader's entry, which must be the next one of its term. */
   propose(entry: Entry): void {
     const isOwn = this.#roles.current.is === 'leader' && entry.term === this.term;
     assert(isOwn, 'raft: only the leader of a term creates its entries');
+    assert(entry.kind === 'data', 'raft: only the core creates entries without data');
+    assert(entry.offset >= this.#state.log.lastOffset, 'raft: the offset never goes back');
     this.#state.log.append(entry);
   }
 
   /** Call before a snapshot from the leader is stored. The result is empty if it may be. */
   objectTo(from: MemberId, base: LogBase): Effect[] {
     this.#following.objectTo(from, base);
-    return this.#roles.take();
+    return this.#end();
   }
 
   /** Call when a snapshot has become durable. It holds only committed entries. */
@@ -216,26 +230,32 @@ export class Consensus {
     const state = this.#state;
     const role = this.#roles.current;
     state.log.rebase(base);
+    assert(state.log.termAt(base.index) === base.term, 'raft: the log continues its snapshot');
     const { lastIndex } = state.log;
     state.commitIndex = Math.min(Math.max(state.commitIndex, base.index), lastIndex);
     if (role.is === 'follower') role.matchIndex = Math.min(role.matchIndex, lastIndex);
     // The first snapshot of a group begins its first term.
     if (base.term > this.term) Object.assign(state.hardState, { term: base.term, votedFor: '' });
+    assert(state.commitIndex >= base.index, 'raft: a snapshot holds only committed entries');
+    this.#invariants.accept();
   }
 
   /** Call after `snapshotStored`, if the snapshot is from the leader. */
   installed(from: MemberId, index: number): Effect[] {
     this.#following.installed(from, index);
-    return this.#roles.take();
+    return this.#end();
   }
 
   /** Stops leading. A `successor` must have the whole log. */
   resign(reason: Why, successor?: MemberId): Effect[] {
     if (this.#roles.current.is !== 'leader') return [];
-    if (successor !== undefined)
+    if (successor !== undefined) {
+      const durableIndex = this.#leadership?.peers.get(successor)?.durableIndex;
+      assert(durableIndex === this.#state.log.lastIndex, 'raft: a successor has the whole log');
       this.#roles.send(successor, { type: 'timeoutNow', term: this.term });
+    }
     this.#roles.becomeFollower(undefined, reason);
-    return this.#roles.take();
+    return this.#end();
   }
 
   /**
@@ -244,8 +264,10 @@ export class Consensus {
    */
   join(save: (hardState: HardState) => boolean): boolean {
     const { hardState } = this.#state;
+    assert(this.role === 'follower', 'raft: a server without a group does not campaign');
     if (!save({ ...hardState, integrity: 'damaged' })) return false;
     hardState.integrity = 'damaged';
+    this.#invariants.accept();
     return true;
   }
 
@@ -256,6 +278,7 @@ export class Consensus {
   recover(membership: Membership, save: (hardState: HardState) => boolean): Effect[] | undefined {
     const { hardState, log } = this.#state;
     const next: HardState = { term: hardState.term + 1, votedFor: this.id, integrity: 'sound' };
+    assert(this.leader === undefined, 'raft: only a group without a leader is recovered');
     if (!save(next)) return undefined;
     Object.assign(hardState, next);
     log.appendControl(next.term, membership);
@@ -263,7 +286,8 @@ export class Consensus {
     this.#roles.reason = because('an operator recovered the group');
     this.#roles.becomeFollower(undefined, this.#roles.reason);
     this.#timer.campaignAtMs = this.nowMs;
-    return this.#roles.take();
+    this.#invariants.accept();
+    return this.#end();
   }
 
   /** Records that this member's directory lacks entries that it has acknowledged. */
@@ -271,7 +295,7 @@ export class Consensus {
     this.#state.hardState.integrity = 'damaged';
     this.#roles.effects.push({ do: 'save' });
     this.#roles.becomeFollower(undefined, because('the log of this member lacks entries'));
-    return this.#roles.take();
+    return this.#end();
   }
 
   /**
@@ -288,6 +312,7 @@ export class Consensus {
     assert(votersChanged(this.#state.log.membership, membership) <= 1, 'raft: one voter at a time');
     this.#state.log.appendControl(this.term, membership);
     this.#leadership?.trackMembers();
+    assert(this.#state.log.membershipIndex > this.commitIndex, 'raft: a change awaits its commit');
   }
 
   /** Call when the leader is established. The quorum that committed its entry has verified it. */
@@ -295,6 +320,7 @@ export class Consensus {
     assert(this.#leadership?.isEstablished === true, 'raft: only a quorum verifies a member');
     if (this.#state.hardState.integrity === 'sound') return [];
     this.#state.hardState.integrity = 'sound';
-    return [{ do: 'save' }];
+    this.#roles.effects.push({ do: 'save' });
+    return this.#end();
   }
 }

@@ -59,21 +59,26 @@ const anyMessage = fc.oneof(
 );
 
 test('no sequence of messages stops a member or changes a committed entry', () => {
-  const ids = fc.constantFrom('ab', 'ba', 'bc', 'ca', 'cb');
+  const ids = fc.constantFrom('aa', 'ab', 'ba', 'bb', 'bc', 'ca', 'cb');
   fc.assert(
-    fc.property(fc.array(fc.tuple(ids, anyMessage), { maxLength: 30, size: 'max' }), (letters) => {
-      const lab = new Lab(['a', 'b', 'c']);
-      lab.act('a', (core) => core.tick(1000));
-      while (lab.inFlight.length > 0) lab.deliver(lab.inFlight.splice(0, 1)[0]);
-      for (const [[from, to], message] of letters) {
-        const { core, log } = lab.get(to);
-        const committed = log.terms.slice(0, core.commitIndex + 1);
-        lab.deliver({ from, to, message });
-        assert.deepEqual(log.terms.slice(0, committed.length), committed);
-        assert.ok(core.commitIndex <= log.lastIndex && log.lastTerm <= core.term);
-        assert.ok(Number.isSafeInteger(core.term + 1));
-      }
-    }),
+    fc.property(
+      fc.array(fc.tuple(ids, anyMessage, fc.nat(3)), { maxLength: 30, size: 'max' }),
+      (letters) => {
+        const lab = new Lab(['a', 'b', 'c']);
+        lab.act('a', (core) => core.tick(1000));
+        while (lab.inFlight.length > 0) lab.deliver(lab.inFlight.splice(0, 1)[0]);
+        for (const [[from, to], message, next] of letters) {
+          const { core, log } = lab.get(to);
+          const committed = log.terms.slice(0, core.commitIndex + 1);
+          lab.deliver({ from, to, message });
+          if (next === 1) lab.act(to, (one) => one.tick(1000));
+          if (next === 2) for (const letter of lab.inFlight.splice(0)) lab.deliver(letter);
+          assert.deepEqual(log.terms.slice(0, committed.length), committed);
+          assert.ok(core.commitIndex <= log.lastIndex && log.lastTerm <= core.term);
+          assert.ok(Number.isSafeInteger(core.term + 1));
+        }
+      },
+    ),
     { numRuns: 1000 },
   );
 });

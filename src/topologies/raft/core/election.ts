@@ -87,6 +87,9 @@ export class Election {
       : vote.term === hardState.term && (hardState.votedFor === '' || hardState.votedFor === from);
     const isGranted = isHeard && isFree && lead >= 0;
     if (isGranted && !isPreVote) {
+      assert(this.#roles.current.is !== 'leader', 'raft: a leader votes for no other member');
+      assert(hardState.term === vote.term, 'raft: a vote belongs to the current term');
+      assert(vote.lastLogTerm >= log.lastTerm, 'raft: no vote goes to an older log');
       hardState.votedFor = from;
       this.#roles.effects.push({ do: 'save' });
       this.#timer.awaitOutcome(1, 1.5);
@@ -134,6 +137,7 @@ export class Election {
   }
 
   #count({ isPreVote, votes }: Candidate): void {
+    assert(votes.has(this.#state.id), 'raft: a candidate has its own vote');
     if (!isQuorum(this.#state.log.membership, (id) => votes.get(id))) return;
     if (isPreVote) this.#becomeCandidate('vote');
     else this.#becomeLeader();
@@ -145,6 +149,15 @@ export class Election {
     const votes = new Map([[id, hardState.integrity]]);
     const role: Candidate = { is: 'candidate', isPreVote, sinceMs: this.#state.nowMs, votes };
     const term = hardState.term + 1;
+    const before = this.#roles.current;
+    assert(before.is !== 'leader', 'raft: a leader does not campaign');
+    assert(hardState.integrity !== 'damaged', 'raft: a damaged member does not campaign');
+    if (how === 'vote') {
+      assert(before.is === 'candidate' && before.isPreVote, 'raft: a vote follows a pre-vote');
+    } else {
+      const hasLeader = this.#roles.leader !== undefined;
+      assert(hasLeader === (how === 'transfer'), 'raft: only a transfer deposes a known leader');
+    }
     this.#roles.current = role;
     if (isPreVote) {
       this.#timer.waitFor(0.1, 0.25);
@@ -166,10 +179,10 @@ export class Election {
   }
 
   #becomeLeader(): void {
-    assert(
-      this.#state.hardState.votedFor === this.#state.id,
-      'raft: a leader has voted for itself',
-    );
+    const { hardState, id } = this.#state;
+    const before = this.#roles.current;
+    assert(before.is === 'candidate' && !before.isPreVote, 'raft: a pre-vote elects no leader');
+    assert(hardState.votedFor === id, 'raft: a leader has voted for itself');
     this.#roles.conflictIndex = 0;
     this.#roles.current = { is: 'leader', state: new Leadership(this.#state) };
     this.#roles.announce(this.#roles.reason);

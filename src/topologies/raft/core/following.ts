@@ -2,6 +2,7 @@
  * The rules by which a member accepts a leader's entries and snapshots, and acknowledges them. They
  * keep invariant (3) of consensus.ts.
  */
+import { assert } from '../../../common/base/assert.ts';
 import {
   conflictWithEntries,
   conflictWithSnapshot,
@@ -40,7 +41,9 @@ export class Following {
     if (!this.#mayFollow(from, message)) return;
     if (this.#roles.leader !== from)
       this.#roles.becomeFollower(from, because('a leader was found'));
-    const role = this.#roles.current as Follower;
+    const role = this.#roles.current;
+    assert(role.is === 'follower' && role.leader === from, 'raft: only a follower takes entries');
+    assert(message.term === hardState.term, 'raft: entries come from the current term');
     const { entries, prevLogIndex } = message;
     const isNewRound = message.round > role.round;
     role.round = Math.max(role.round, message.round);
@@ -56,6 +59,7 @@ export class Following {
       if (entry.index <= this.#state.commitIndex || log.termAt(entry.index) === entry.term)
         continue;
       if (entry.index <= log.lastIndex) {
+        assert(entry.index > this.#fixedIndex, 'raft: a committed or matching entry stays');
         log.truncate(entry.index);
         this.#roles.effects.push({ do: 'truncated', index: entry.index });
       }
@@ -63,6 +67,7 @@ export class Following {
         this.#roles.refuse(from, `entry ${entry.index} has a wrong offset`);
         return;
       }
+      assert(entry.term <= hardState.term, 'raft: no entry is from a future term');
       log.append(entry);
     }
     role.matchIndex = Math.max(role.matchIndex, prevLogIndex + entries.length);
@@ -160,6 +165,11 @@ export class Following {
     else if (rejectedIndex > 0) {
       matchIndex = Math.max(this.#state.commitIndex, log.termStart(rejectedIndex) - 1);
     }
+    assert(
+      role.acknowledgedIndex <= log.durableIndex,
+      'raft: only fsynced entries are acknowledged',
+    );
+    assert(matchIndex <= log.lastIndex, 'raft: a member claims no entry that it lacks');
     this.#repliedMs = this.#state.nowMs;
     this.#roles.send(role.leader, {
       type: 'appendEntriesReply',

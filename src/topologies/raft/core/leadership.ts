@@ -94,6 +94,7 @@ export class Leadership {
   #wantedRound = 0;
 
   constructor(state: CoreState) {
+    assert(state.log.lastTerm < state.hardState.term, 'raft: a new term has no entries');
     this.#state = state;
     this.#committedMs = state.nowMs;
     this.firstIndex = state.log.lastIndex + 1;
@@ -133,6 +134,7 @@ export class Leadership {
 
   #track(id: MemberId): Progress {
     const { log, nowMs } = this.#state;
+    assert(id !== this.#state.id, 'raft: a leader is not its own follower');
     const progress: Progress = {
       mode: 'probing',
       nextIndex: log.lastIndex + 1,
@@ -211,6 +213,14 @@ export class Leadership {
     }
     if (message.rejectedIndex > 0) this.#rejected(progress, message);
     else if (message.matchIndex <= log.lastIndex) this.#accepted(progress, message);
+    assert(progress.durableIndex <= log.lastIndex, 'raft: only entries of the log are stored');
+    assert(progress.nextIndex >= 1, 'raft: the log begins at entry 1');
+    assert(progress.nextIndex <= log.lastIndex + 1, 'raft: no entry is skipped');
+    assert(progress.round <= this.#round, 'raft: only a round that has begun is acknowledged');
+    assert(
+      progress.inFlight.length > 0 || progress.inFlightBytes === 0,
+      'raft: acknowledged bytes leave the window',
+    );
     this.advance();
   }
 
@@ -249,6 +259,8 @@ export class Leadership {
       this.#committedMs = state.nowMs;
     }
     const wanted = this.#round;
+    assert(this.confirmedRound <= wanted, 'raft: only a round that has begun is confirmed');
+    assert(wanted <= this.confirmedRound + 1, 'raft: one round is in flight at a time');
     if (this.confirmedRound < wanted && this.#isQuorum(true, ({ round }) => round >= wanted)) {
       this.confirmedRound = wanted;
       for (const progress of this.peers.values()) progress.hasConfirmed = progress.round >= wanted;
@@ -261,6 +273,10 @@ export class Leadership {
     const isHere = state.log.durableIndex >= index;
     if (!this.#isQuorum(isHere, ({ durableIndex }) => durableIndex >= index)) return;
     assert(index <= state.log.lastIndex, 'raft: only entries of the log are committed');
+    assert(
+      state.log.termAt(index) === state.hardState.term,
+      'raft: a leader counts replicas only for entries of its own term',
+    );
     state.commitIndex = index;
   }
 
@@ -304,6 +320,7 @@ export class Leadership {
     ) {
       const entries = log.entries(progress.nextIndex, messageBytesMax);
       if (entries.length === 0) return;
+      assert(entries[0].index === progress.nextIndex, 'raft: entries are sent in order');
       this.#send(to, progress, entries, effects);
       let bytes = 0;
       for (const { record } of entries) bytes += record.length;
@@ -318,6 +335,11 @@ export class Leadership {
     const { durableIndex, verifyingIndex } = progress;
     // Index 0 matches every log, so a member that waits for a snapshot accepts its heartbeats.
     const prevLogIndex = progress.mode === 'snapshot' ? 0 : progress.nextIndex - 1;
+    assert(
+      prevLogIndex + entries.length <= log.lastIndex,
+      'raft: only entries of the log are sent',
+    );
+    assert(entries.length === 0 || progress.mode === 'streaming', 'raft: a probe has no entries');
     progress.sentMs = nowMs;
     progress.sentRound = this.#round;
     progress.sentCommitIndex = Math.min(commitIndex, prevLogIndex + entries.length);

@@ -2,6 +2,7 @@
  * A member's role in the current term, and the effects of the input that the core is handling.
  * Elections and the follower's rules both change the role through this class.
  */
+import { assert } from '../../../common/base/assert.ts';
 import type { ElectionTimer } from './election-timer.ts';
 import type { CoreState, Leadership } from './leadership.ts';
 import type { Integrity, MemberId } from './membership.ts';
@@ -68,6 +69,7 @@ export class Roles {
   }
 
   becomeFollower(leader: MemberId | undefined, reason: Why): void {
+    assert(leader === undefined || this.leader === undefined, 'raft: a term has one leader');
     if (this.leader !== undefined) this.reason = reason;
     this.current = follower(leader, this.#state.nowMs);
     this.#timer.waitFor(1, 1.5);
@@ -88,6 +90,7 @@ export class Roles {
   }
 
   send(to: MemberId, message: CoreMessage): void {
+    assert(to !== this.#state.id, 'raft: a member sends itself no message');
     this.effects.push({ do: 'send', to, message });
   }
 

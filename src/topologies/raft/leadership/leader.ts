@@ -55,6 +55,9 @@ export class Leader {
 
   constructor(raft: LeaderHost, leaderRole: LeaderRole, leadership: LeadershipView) {
     const { consensus, host, log } = raft;
+    assert(leadership === consensus.leadership, 'raft: a leader belongs to the current term');
+    assert(leadership.isEstablished, 'raft: a new leader has committed an entry of its term');
+    assert(raft.applier.isReadable, 'raft: a new leader has no uncommitted changes');
     this.#raft = raft;
     this.#leaderRole = leaderRole;
     this.leadership = leadership;
@@ -131,6 +134,10 @@ export class Leader {
     const caller = host.scripting.runner.run?.caller;
     if (this.hasChanges) {
       producer.flush();
+      assert(
+        this.#loggedOffset === log.lastOffset,
+        'raft: an entry begins where the last one ends',
+      );
       if (history.offset - this.#loggedOffset > payloadBytesMax - settings.changedBytes) {
         this.#raft.failLeader('the changes of one turn are too large for the log');
         return;
@@ -194,6 +201,10 @@ export class Leader {
     }
     if (count === 0) return;
     while (this.#awaiting[0]?.index <= consensus.commitIndex) this.#awaiting.shift()?.done();
+    assert(
+      turns[0].turn === this.#attachment.releasedTurn + 1,
+      'raft: turns are released in order',
+    );
     this.#attachment.releasedTurn = turns[count - 1].turn;
     turns.splice(0, count);
     host.barrier.advance();

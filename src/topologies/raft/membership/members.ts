@@ -11,7 +11,7 @@
  *
  * A server with an empty directory thus replaces its former self without an operator.
  */
-
+import { assert } from '../../../common/base/assert.ts';
 import {
   raftMembersMax as membersMax,
   parseMemberAddress,
@@ -219,6 +219,9 @@ export class Members {
   }
 
   #change(membership: Membership, text: string): void {
+    const { log } = this.#raft;
+    const isKnown = ({ id }: Member): boolean => memberOf(log.membership, id) !== undefined;
+    assert(votersOf(membership).every(isKnown), 'raft: a new member begins as a learner');
     this.#raft.host.log.write('notice', text);
     this.#raft.consensus.changeMembership(membership);
   }

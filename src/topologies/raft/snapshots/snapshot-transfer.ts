@@ -235,6 +235,8 @@ export class SnapshotTransfers {
 
   #install({ channel, file, snapshot }: Transfer): void {
     const { applier, consensus, host } = this.#raft;
+    assert(!this.#isInstalling, 'raft: one snapshot is installed at a time');
+    assert(consensus.leadership === undefined, 'raft: a leader installs no snapshot');
     this.#receiving = undefined;
     this.#isInstalling = true;
     file.close(() => {});

@@ -7,7 +7,7 @@
  * (2) The log is kept for a connected member that lags, but only up to twice that threshold. Disk
  *     use is therefore bounded while a member is slow or down.
  */
-
+import { assert } from '../../../common/base/assert.ts';
 import { Failure } from '../../../common/platform/failure.ts';
 import { formOf } from '../../../database/persistence/rdb-file.ts';
 import { saveJob, threadPlan } from '../../../database/persistence/save-job.ts';
@@ -107,13 +107,17 @@ export class Snapshots {
   #take(): void {
     const { applier, host, log, settings } = this.#raft;
     const index = applier.appliedIndex;
+    const term = log.termAt(index);
+    assert(!this.isTaking, 'raft: one snapshot is taken at a time');
+    assert(applier.state === 'ready', 'raft: a snapshot holds a complete data set');
+    assert(term !== undefined, 'raft: a snapshot ends at an entry of the log');
     const { appendedBytes } = log;
     const wantedIndex = this.#wantedIndex;
     const startMs = this.#raft.consensus.nowMs;
     if (this.backpressure.isOutOfSpace) log.files.seal();
     const info = {
       index,
-      term: log.termAt(index) as number,
+      term,
       offset: host.replication.offset,
       membership: log.membershipAt(index),
       database: host.replication.database,
@@ -143,7 +147,12 @@ export class Snapshots {
         return;
       }
       applier.whenCommitted(index, (isCommitted) => {
-        if (isCommitted && log.termAt(index) === info.term) this.publish(snapshot, ended);
+        const { commitIndex } = this.#raft.consensus;
+        assert(
+          !isCommitted || index <= commitIndex,
+          'raft: only a committed snapshot is published',
+        );
+        if (isCommitted && log.termAt(index) === term) this.publish(snapshot, ended);
         else {
           this.#store.discard(snapshot.name);
           ended(undefined);

@@ -144,11 +144,14 @@ export class LogFiles {
   }
 
   #write(): void {
+    assert(!this.isWriting, 'raft log: one write is in progress at a time');
+    assert(this.#unsynced[0].index === this.durableIndex + 1, 'raft log: writes leave no gap');
     const segment = this.#prepare();
     if (segment instanceof Failure) {
       this.problem = segment;
       return;
     }
+    assert(this.#staleFrom === Number.POSITIVE_INFINITY, 'raft log: removed entries go first');
     const buffer = this.#buffer;
     const start = segment.bytes;
     let lastIndex = this.durableIndex;
@@ -167,7 +170,9 @@ export class LogFiles {
       segment.shorten(failed === undefined ? end : start);
       const durableIndex = Math.min(lastIndex, this.#staleFrom - 1);
       if (failed !== undefined || durableIndex <= this.durableIndex) return;
-      this.#unsynced.splice(0, durableIndex - this.durableIndex);
+      const count = durableIndex - this.durableIndex;
+      assert(count <= this.#unsynced.length, 'raft log: only written entries become durable');
+      this.#unsynced.splice(0, count);
       this.durableIndex = durableIndex;
     };
     const failed = this.#writeBuffer();

@@ -85,6 +85,7 @@ export class RaftLog implements Log {
   /** At start-up, registers the next entry that the files hold. */
   found(entry: Entry): void {
     assert(entry.index === this.lastIndex + 1, 'raft log: entries are consecutive');
+    assert(entry.term >= this.lastTerm, 'raft log: terms do not decrease');
     const { index, term } = entry;
     if (term !== this.lastTerm) this.#terms.push({ index, term });
     if (entry.kind === 'membership') {
@@ -193,7 +194,6 @@ export class RaftLog implements Log {
   }
 
   append(entry: Entry): void {
-    assert(entry.term >= this.lastTerm, 'raft log: terms do not decrease');
     this.found(entry);
     this.files.append(entry);
     this.#cache.push(entry);
@@ -237,10 +237,12 @@ export class RaftLog implements Log {
       this.#cacheBytes -= cache[count++].record.length + entryOverheadBytes;
     }
     cache.splice(0, count);
+    assert(this.#cacheIndex <= this.durableIndex + 1, 'raft log: what is not durable is cached');
   }
 
   truncate(index: number): void {
     assert(index > this.#base.index, 'raft log: a snapshot holds only committed entries');
+    assert(index <= this.lastIndex, 'raft log: only existing entries are removed');
     const [previous] = this.entries(index - 1, 1);
     this.lastOffset = previous?.offset ?? this.#base.offset;
     for (const { record } of this.#cache.splice(Math.max(0, index - this.#cacheIndex))) {
@@ -253,9 +255,12 @@ export class RaftLog implements Log {
     this.lastIndex = index - 1;
     this.lastTerm = this.#terms[this.#terms.length - 1].term;
     this.files.truncate(index);
+    assert(this.durableIndex < index, 'raft log: a removed entry is not durable');
+    assert(this.membershipIndex < index, 'raft log: a removed membership does not apply');
   }
 
   rebase(base: LogBase): void {
+    assert(base.index >= this.#base.index, 'raft log: a snapshot never replaces a later one');
     if (this.termAt(base.index) === base.term) {
       this.#base = base;
       const [oldest] = this.termsUpTo(base.index);
@@ -267,6 +272,7 @@ export class RaftLog implements Log {
     }
     this.#begin(base);
     this.files.reset(base.index);
+    assert(this.durableIndex === this.lastIndex, 'raft log: a snapshot is durable');
   }
 
   /** Deletes the segments that hold only entries up to `index`, which a snapshot includes. */

@@ -108,6 +108,7 @@ class Scan {
         // The segment before this one may have ended with the entry that the snapshot replaced.
         this.isObsolete = record.index === base.index + 1 && record.term < base.term;
         if (this.isObsolete || record.index !== this.nextIndex) return false;
+        if (record.term < this.#log.lastTerm) return false;
         this.#log.found(record);
       } else if (record.index === base.index) {
         this.isObsolete = record.term !== base.term;
