@@ -43,15 +43,16 @@ export const layers: readonly Layer[] = [
   { layer: 10, directories: ['server/services'], pure: true },
   { layer: 11, directories: ['server'], pure: true },
   { layer: 12, directories: ['platforms/sim'], pure: true },
-  { layer: 12, directories: ['platforms/node', 'tools', 'api/options'], pure: false },
-  { layer: 1, directories: ['platforms/local-socket', 'platforms/in-process'], pure: false },
+  { layer: 12, directories: ['platforms/node'], pure: false },
+  { layer: 13, directories: ['host'], pure: false },
+  { layer: 14, directories: ['tools'], pure: false },
   // These run in a browser, so they have to stay below the engine.
   { layer: 1, directories: ['common/replies'], pure: false },
   { layer: 2, directories: ['tools/doctor/rules'], pure: false },
   { layer: 3, directories: ['apps/console'], pure: false },
-  { layer: 13, directories: ['api/testkit', 'api/embedded'], pure: false },
-  { layer: 14, directories: ['apps/programs', 'api/browser'], pure: false },
-  { layer: 15, directories: ['apps/bin', 'apps/playground'], pure: false },
+  { layer: 15, directories: ['api/testkit', 'api/embedded'], pure: false },
+  { layer: 16, directories: ['apps/programs', 'api/browser'], pure: false },
+  { layer: 17, directories: ['apps/bin', 'apps/playground'], pure: false },
 ];
 
 /** The libraries that each directory may import. They are bundled into the package. */

@@ -1,12 +1,13 @@
 /** The database that `open` returns: a `LocalServer`, and the embedded API's client for it. */
-import type { Stream } from '../embedded/calls.ts';
-import { Connections } from '../embedded/connections.ts';
+
 import {
   checkOptions,
   directivesByName,
   moduleObjects,
   type OptionTable,
-} from '../options/check.ts';
+} from '../../host/options/check.ts';
+import type { Stream } from '../embedded/calls.ts';
+import { Connections } from '../embedded/connections.ts';
 import type { BrowserDatabase, BrowserOptions, Bytes } from './index.ts';
 import { LocalServer } from './local-server.ts';
 import { withPlainBytes } from './plain-bytes.ts';

@@ -7,6 +7,7 @@
  * (3) A single-file AOF may begin with a complete RDB file, and only the commands after that tell
  *     them apart. If the loader leaves commands unread, the file is loaded again as an AOF.
  */
+
 import { assert } from '../../common/base/assert.ts';
 import { unicodeText } from '../../common/base/byte-text.ts';
 import { isAllocationFailure } from '../../common/base/system-memory.ts';
@@ -14,11 +15,12 @@ import { Failure } from '../../common/platform/failure.ts';
 import type { Platform } from '../../common/platform/platform.ts';
 import { useFallbackLoader } from '../../database/lua/code-loader.ts';
 import { LuaError } from '../../database/lua/error.ts';
+import { type Begin, launch } from '../../host/launch.ts';
+import { directiveArgument, hostedDirectives } from '../../host/options/directives.ts';
 import type { Machine } from '../../platforms/sim/machine.ts';
 import { OwnRequests } from '../../server/own-requests.ts';
 import type { Server } from '../../server/server.ts';
 import { start } from '../../server/startup.ts';
-import { directiveArgument } from '../options/directives.ts';
 import { EventLoop } from './event-loop.ts';
 import type { BrowserOptions } from './index.ts';
 import { browserMachine, browserPlatform } from './platform.ts';
@@ -40,11 +42,9 @@ const paths = { rdb: '/dump.rdb', aof: '/appendonly.aof' };
 const rdbBytesMax = 2000 * 1024 * 1024;
 const pieceBytes = 4 * 1024 * 1024;
 const progressEveryMs = 50;
-const warningsMax = 8;
 
 const defaults = {
-  bind: '127.0.0.1',
-  save: '',
+  ...hostedDirectives,
   'warm-up': false,
   // A page cannot draw during a slice of the load.
   'loading-process-events-interval-bytes': 256 * 1024,
@@ -65,8 +65,6 @@ export class LocalServer {
   readonly #options: LocalOptions;
   readonly #loop: EventLoop;
   readonly #machine: Machine;
-  /** The latest warnings of the log, which explain why the server could not start. */
-  #warnings: string[] = [];
   #server: Server | undefined;
   #ended: Error | undefined;
 
@@ -76,9 +74,10 @@ export class LocalServer {
     this.#loop = new EventLoop((error) => this.#failed(error), options.clockMs);
     this.#machine = browserMachine(this.#loop);
     const listener = {
-      logged: (line: string) => this.#logged(unicodeText(line)),
+      logged: (line: string) =>
+        options.log && queueMicrotask(() => options.log?.(unicodeText(line))),
       // The reply to an earlier command of the same pipeline is still on its way.
-      exited: () => this.#loop.soon(() => this.end(this.#exitError)),
+      exited: () => this.#loop.soon(() => this.end(new Error('The database was shut down'))),
     };
     this.platform = browserPlatform(this.#machine, this.#loop, listener);
   }
@@ -204,14 +203,18 @@ export class LocalServer {
     return new Promise((resolve, reject) => {
       this.onEnd = reject;
       const options = {
-        platform: this.platform,
         args,
         modules: modules ?? [],
         beginsEmpty: () => !rdb,
-        reportError: (text: string, reason = text) => this.#warnings.push(unicodeText(reason)),
         prepared: (server: Server) => {
           server.engine.time.isStopped = clockMs !== undefined;
           report(server);
+        },
+      };
+      const events = {
+        failed: (reason: string) => {
+          if (this.#server !== undefined) return;
+          reject(new Error(`The database could not be opened: ${reason}`));
         },
         started: (server: Server) => {
           if (clockMsAfterAof && this.file.format === 'aof') {
@@ -222,7 +225,8 @@ export class LocalServer {
           resolve();
         },
       };
-      this.#loop.soon(() => start(options));
+      const begin: Begin<Server> = (own, started) => start({ ...options, ...own, started });
+      this.#loop.soon(() => launch(this.platform, begin, events));
     });
   }
 
@@ -231,22 +235,6 @@ export class LocalServer {
     const { disk } = this.#machine;
     disk.unlink(path);
     disk.syncDirectory(disk.resolve(path, '..'));
-  }
-
-  #logged(line: string): void {
-    const { log } = this.#options;
-    if (log) queueMicrotask(() => log(line));
-    const warning = / # (.*)/s.exec(line)?.[1];
-    if (warning === undefined || /^(?:WARNING|Terminating server|Fatal error load)/.test(warning)) {
-      return;
-    }
-    this.#warnings = [...this.#warnings, warning].slice(-warningsMax);
-  }
-
-  get #exitError(): Error {
-    if (this.#server !== undefined) return new Error('The database was shut down');
-    const why = this.#warnings.map((text) => text.trim()).join('\n');
-    return new Error(`The database could not be opened: ${why}`);
   }
 
   #failed(cause: unknown): void {

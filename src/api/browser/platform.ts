@@ -6,7 +6,7 @@
 
 import type { Host } from '../../common/platform/host.ts';
 import type { Platform } from '../../common/platform/platform.ts';
-import { InProcessNetwork } from '../../platforms/in-process/network.ts';
+import { InProcessNetwork } from '../../host/in-process/network.ts';
 import type { SimEvent } from '../../platforms/sim/event-queue.ts';
 import type { Machine } from '../../platforms/sim/machine.ts';
 import { World } from '../../platforms/sim/world.ts';

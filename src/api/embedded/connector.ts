@@ -1,7 +1,7 @@
 /** Lets clients reach a server on the same thread without a socket. */
 import type { Socket } from 'node:net';
 import { delayMsMax } from '../../common/platform/clock.ts';
-import { InProcessSocket } from '../../platforms/in-process/socket.ts';
+import { InProcessSocket } from '../../host/in-process/socket.ts';
 import { clearTimeout, setTimeout } from '../../platforms/node/timers.ts';
 
 /** ioredis's default `disconnectTimeout`. */

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { byteText } from '../../common/base/byte-text.ts';
 import type { Failure } from '../../common/platform/failure.ts';
 import type { Lock } from '../../common/platform/locks.ts';
-import { canonicalPath, privateName, removeAlias } from '../../platforms/local-socket/address.ts';
+import { canonicalPath, privateName, removeAlias } from '../../host/local-socket.ts';
 import { nodeDisk } from '../../platforms/node/disk.ts';
 import { attemptVoid } from '../../platforms/node/failures.ts';
 import { isInPlace } from '../../platforms/node/locks/lock-directory.ts';

@@ -12,10 +12,10 @@ import { EventEmitter, once } from 'node:events';
 import { existsSync, writeSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { lacksAlias, socketAddress } from '../../platforms/local-socket/address.ts';
+import { socketOptionsFor } from '../../host/in-process/client-options.ts';
+import { lacksAlias, socketAddress } from '../../host/local-socket.ts';
 import { attemptVoid } from '../../platforms/node/failures.ts';
 import { held } from '../../platforms/node/held.ts';
-import { socketOptionsFor } from '../../platforms/node/network/client-options.ts';
 import {
   clearInterval,
   monotonicMs,

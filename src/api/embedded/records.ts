@@ -4,7 +4,7 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Failure } from '../../common/platform/failure.ts';
-import { privateName } from '../../platforms/local-socket/address.ts';
+import { privateName } from '../../host/local-socket.ts';
 import { attempt, attemptVoid } from '../../platforms/node/failures.ts';
 
 export function readRecord(directory: string, name: string): object | undefined {

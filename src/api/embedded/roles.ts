@@ -16,11 +16,7 @@ import { connect } from 'node:net';
 import { unicodeText } from '../../common/base/byte-text.ts';
 import { Failure } from '../../common/platform/failure.ts';
 import { type Lock, lockedCode } from '../../common/platform/locks.ts';
-import {
-  linkEarlierSocket,
-  removeSockets,
-  socketAddress,
-} from '../../platforms/local-socket/address.ts';
+import { linkEarlierSocket, removeSockets, socketAddress } from '../../host/local-socket.ts';
 import {
   clearInterval,
   clearTimeout,

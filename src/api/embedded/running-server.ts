@@ -1,10 +1,10 @@
 /** Starts, observes and stops the server, on its own thread or on the application's. */
 import type { WorkerOptions } from 'node:worker_threads';
-import { InProcessNetwork } from '../../platforms/in-process/network.ts';
+import { InProcessNetwork } from '../../host/in-process/network.ts';
+import { slicedQueue } from '../../host/in-process/sliced-queue.ts';
 import { oldGenerationBytesMax } from '../../platforms/node/heap-statistics.ts';
 import { held } from '../../platforms/node/held.ts';
 import { withoutNodeOptions } from '../../platforms/node/permissions.ts';
-import { slicedQueue } from '../../platforms/node/sliced-queue.ts';
 import { backgroundTimer } from '../../platforms/node/timers.ts';
 import { InlineSocket } from './connector.ts';
 import {

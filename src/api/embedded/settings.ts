@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { delayMsMax } from '../../common/platform/clock.ts';
 import { isModuleFile } from '../../common/platform/module-loader.ts';
-import { toolOption } from '../../platforms/local-socket/address.ts';
+import { toolOption } from '../../host/local-socket.ts';
 import {
   aBoolean,
   aText,
@@ -10,8 +10,8 @@ import {
   directivesByName,
   moduleObjects,
   type OptionTable,
-} from '../options/check.ts';
-import { directiveArgument, pathOf } from '../options/directives.ts';
+} from '../../host/options/check.ts';
+import { directiveArgument, hostedDirectives, pathOf } from '../../host/options/directives.ts';
 import type { OpenOptions } from './index.ts';
 
 export interface Settings {
@@ -90,12 +90,8 @@ export function settingsOf(unchecked: unknown, isMemory: boolean): Settings {
   }
   const { appendfsync, backupTo, port, restoreFrom } = options;
   const directives: Record<string, unknown> = {
-    bind: '127.0.0.1',
+    ...hostedDirectives,
     appendonly: !isMemory,
-    // The AOF has all the data, and the next start would ignore a snapshot.
-    save: '',
-    // `copy` may ask for a snapshot, and no other replica is likely to share it.
-    'repl-diskless-sync-delay': 0,
     // A call is answered without an iteration of the event loop.
     'scheduler-slice-us': 0,
     // The default name contains the host name, which a restore on a new machine would not find.

@@ -15,7 +15,7 @@
  * (3) By default a server leaves no files.
  */
 
-import { checkOptions } from '../options/check.ts';
+import { checkOptions } from '../../host/options/check.ts';
 import type { Data, DataOf } from './data/helpers.ts';
 import { clusterGroup } from './groups/cluster.ts';
 import { raftTopology } from './groups/raft-cluster.ts';

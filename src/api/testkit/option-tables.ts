@@ -13,7 +13,7 @@ import {
   moduleObjects,
   type OptionRows,
   type OptionTable,
-} from '../options/check.ts';
+} from '../../host/options/check.ts';
 import type {
   LoadOptions,
   RestartOptions,

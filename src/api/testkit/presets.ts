@@ -7,7 +7,7 @@
  *     server that the last test killed or paused.
  * (2) Concurrent tests share the server. It is reset only while no test is running.
  */
-import { moduleObjects } from '../options/check.ts';
+import { moduleObjects } from '../../host/options/check.ts';
 import type { DateScope } from './linked-date.ts';
 import { groupObserver, type ObservedGroup } from './live/group-host.ts';
 import type { ModuleObject } from './live/launch.ts';

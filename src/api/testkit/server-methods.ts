@@ -4,8 +4,8 @@
  * in-process node or the simulated node.
  */
 import type { Session } from '../../database/engine/session.ts';
+import { checkOptions } from '../../host/options/check.ts';
 import type { Server } from '../../server/server.ts';
-import { checkOptions } from '../options/check.ts';
 import { type Holder, refuseRaftMember, refuseReplica, type Turns } from './data/change.ts';
 import { copyTo, promote, resetServer, restoreTo, snapshotOf } from './data/fork.ts';
 import { failToSave, saveAgain } from './data/full-disk.ts';

@@ -1,20 +1,17 @@
 /** Starts the servers that `starling-backup` runs inside its own process. */
 
-import {
-  end,
-  live,
-  type NodeRun,
-  onFreePorts,
-  planOf,
-  shutDown,
-} from '../../api/testkit/live/launch.ts';
-import { World } from '../../api/testkit/live/world.ts';
 import { byteText, unicodeText } from '../../common/base/byte-text.ts';
 import { Failure } from '../../common/platform/failure.ts';
 import type { Network } from '../../common/platform/network.ts';
+import { guestPlatform } from '../../host/guest.ts';
+import { type Begin, closeConnections, launch, shutDown } from '../../host/launch.ts';
+import { directiveArgument, hostedDirectives } from '../../host/options/directives.ts';
+import { onFreePorts, startFailure } from '../../host/ports.ts';
+import { Resources } from '../../host/resources.ts';
 import { held } from '../../platforms/node/held.ts';
 import { Inbox } from '../../platforms/node/inbox.ts';
 import { TlsConnection } from '../../platforms/node/network/tls-connection.ts';
+import { guestDirectory } from '../../platforms/node/working-directory.ts';
 import type { Server } from '../../server/server.ts';
 import { start } from '../../server/startup.ts';
 import type { LocalServer, LocalServerPlan } from '../../tools/backup/context.ts';
@@ -23,21 +20,7 @@ import * as deferredTls from '../../tools/client/tls.ts';
 import type { TlsOptions } from '../../tools/client/tls-options.ts';
 
 export async function startLocalServer(plan: LocalServerPlan): Promise<LocalServer> {
-  const connect = plan.tls?.isOn === true ? tlsConnector(plan.tls) : undefined;
-  const startAt = async ([port]: readonly number[]): Promise<LocalServer> => {
-    const nodeRun = await launch(plan, port, connect);
-    return {
-      server: nodeRun.node,
-      port,
-      get isRunning() {
-        return !nodeRun.guest.isOver;
-      },
-      close: async () => {
-        if (!nodeRun.guest.isOver) shutDown(nodeRun.node, () => end(nodeRun));
-        await held(nodeRun.guest.left);
-      },
-    };
-  };
+  const startAt = ([port]: readonly number[]): Promise<LocalServer> => host(plan, port);
   try {
     return await (plan.listens ? onFreePorts(1, startAt) : startAt([0]));
   } catch (error) {
@@ -45,45 +28,70 @@ export async function startLocalServer(plan: LocalServerPlan): Promise<LocalServ
   }
 }
 
-function launch(
-  { directives, log, prepare }: LocalServerPlan,
-  port: number,
-  connect: Network['connect'] | undefined,
-): Promise<NodeRun> {
-  let hasStarted = false;
-  const values = Object.entries(directives).map(([name, value]) => [
+function host(plan: LocalServerPlan, port: number): Promise<LocalServer> {
+  const resources = new Resources();
+  let running: Server | undefined;
+  let end = (): void => {};
+  const left = new Promise<void>((resolve) => {
+    end = () => {
+      if (!resources.isOver) resources.stop(resolve);
+    };
+  });
+  const real = guestPlatform({
+    directory: guestDirectory(),
+    keepsProcess: true,
+    sharing: 'heap',
+    log: (line, isInFile) => {
+      if (running !== undefined && !isInFile) plan.log?.(line);
+    },
+    exit: end,
+  });
+  const connect = plan.tls?.isOn === true ? tlsConnector(plan.tls) : undefined;
+  const platform = resources.track({ ...real, network: outgoing(real.network, connect) });
+  const args = [`--port ${port}`, ...argumentsOf(plan)];
+  const begin: Begin<Server> = (options, started) => start({ ...options, args, started });
+  return new Promise((resolve, reject) => {
+    const started = (server: Server): void => {
+      running = server;
+      plan.prepare(server);
+      const abandon = (): void => {
+        closeConnections(server);
+        server.saving.abandon();
+        end();
+      };
+      resolve({
+        server,
+        port,
+        get isRunning() {
+          return !resources.isOver;
+        },
+        close: async () => {
+          if (!resources.isOver) shutDown(server, abandon);
+          await held(left);
+        },
+      });
+    };
+    launch(platform, begin, { started, failed: (reason) => reject(startFailure(reason)) });
+  });
+}
+
+function argumentsOf({ directives }: LocalServerPlan): string[] {
+  const given = Object.entries(directives).map(([name, value]) => [
     name,
     [value].flat().map(unicodeText),
   ]);
-  const plan = planOf({
-    directives: Object.fromEntries(values),
-    keepsProcess: true,
-    log: (line) => {
-      if (hasStarted) log?.(byteText(line));
-    },
-  });
-  return live<Server>(
-    plan,
-    { world: new World(true) },
-    (_guest, { reportError, platform }, started) =>
-      start({
-        reportError,
-        platform: { ...platform, network: outgoing(platform.network, connect) },
-        args: [`--port ${port}`, ...plan.args],
-        started: (server) => {
-          hasStarted = true;
-          prepare(server);
-          started(server);
-        },
-      }),
-  );
+  const all = { ...hostedDirectives, 'scheduler-slice-us': 0, ...Object.fromEntries(given) };
+  return Object.entries(all).map(([name, value]) => directiveArgument(name, value));
 }
 
 /** Lets the server replicate from a path (`socketOfAddress`), or through `connectTls`. */
 function outgoing(network: Network, connectTls: Network['connect'] | undefined): Network {
-  const connect = connectTls ?? network.connect;
+  const connect = connectTls ?? network.connect.bind(network);
   return {
-    ...network,
+    listen: (at, accepted, done) => network.listen(at, accepted, done),
+    resolve: (name, done) => network.resolve(name, done),
+    secure: (settings) => network.secure(settings),
+    batchWrites: (work) => network.batchWrites(work),
     connect: (to, handler, done) => {
       const path = 'host' in to ? socketOfAddress(to) : undefined;
       return connect(path === undefined ? to : { path }, handler, done);

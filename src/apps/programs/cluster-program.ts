@@ -1,12 +1,12 @@
 /** `starling-cluster`: runs a local cluster until the program exits. */
 
-import { optionsOf } from '../../api/options/command-line.ts';
 import {
   type RunningCluster,
   type StartClusterOptions,
   startCluster,
 } from '../../api/testkit/index.ts';
 import { buildName } from '../../database/engine/version.ts';
+import { optionsOf } from '../../host/options/command-line.ts';
 
 const defaultPort = 7000;
 

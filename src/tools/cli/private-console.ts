@@ -1,7 +1,7 @@
 /** `--console`: asks an embedded database for its web console, which stays open while this runs. */
 import { connect } from 'node:net';
 import { unicodeText } from '../../common/base/byte-text.ts';
-import { socketAddress } from '../../platforms/local-socket/address.ts';
+import { socketAddress } from '../../host/local-socket.ts';
 import { print, printError } from './output.ts';
 
 export function runConsole(directory: string): Promise<number> {

@@ -4,7 +4,7 @@ import { statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { unicodeText } from '../../common/base/byte-text.ts';
-import { privateName, toolOption } from '../../platforms/local-socket/address.ts';
+import { privateName, toolOption } from '../../host/local-socket.ts';
 import type { Options } from './options.ts';
 import { UsageError } from './usage-error.ts';
 

@@ -1,7 +1,7 @@
 /** Finds an embedded database for the tools. Strings hold one character per byte. */
 
 import { byteText, unicodeText } from '../../common/base/byte-text.ts';
-import { isDatabaseDirectory, socketAddress } from '../../platforms/local-socket/address.ts';
+import { isDatabaseDirectory, socketAddress } from '../../host/local-socket.ts';
 import { UsageError } from '../cli/usage-error.ts';
 
 /** Returns the socket of the database in a directory, or undefined if it has none for this user. */

@@ -5,7 +5,7 @@
  * (1) This directory is bundled separately (`scripts/bundle/browser.ts`), so that a page without
  *     ioredis does not download it. It must import only types from the server's code.
  */
-import { connectorFor } from '../../../platforms/node/network/client-options.ts';
+import { connectorFor } from '../../../host/in-process/client-options.ts';
 import { type ClientHost, dropInClass, type Package } from '../../testkit/drop-in/ioredis-class.ts';
 import { type Open, type PageOptions, PageServers } from './servers.ts';
 

@@ -9,9 +9,9 @@
 
 import type { Timer } from '../../../common/platform/clock.ts';
 import { failure } from '../../../common/platform/failure.ts';
-import type { InProcessConnection } from '../../../platforms/in-process/connection.ts';
-import type { InProcessNetwork } from '../../../platforms/in-process/network.ts';
-import { InProcessSocket, type SocketNetwork } from '../../../platforms/in-process/socket.ts';
+import type { InProcessConnection } from '../../../host/in-process/connection.ts';
+import type { InProcessNetwork } from '../../../host/in-process/network.ts';
+import { InProcessSocket, type SocketNetwork } from '../../../host/in-process/socket.ts';
 import { type Address, keyOf } from '../../testkit/drop-in/address.ts';
 import type { MockOptions } from '../../testkit/drop-in/mock-options.ts';
 import { CallOrder } from '../../testkit/live/call-order.ts';

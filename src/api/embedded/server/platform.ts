@@ -7,15 +7,13 @@
  */
 import { byteText, unicodeText } from '../../../common/base/byte-text.ts';
 import { type Done, Failure } from '../../../common/platform/failure.ts';
-import type { Host } from '../../../common/platform/host.ts';
 import type { Connection, Listening, Network } from '../../../common/platform/network.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
+import { guestPlatform } from '../../../host/guest.ts';
+import { Resources } from '../../../host/resources.ts';
 import { trimCHeap } from '../../../platforms/node/direct/system.ts';
-import { guestHost, guestLog } from '../../../platforms/node/guest/process.ts';
-import { Resources } from '../../../platforms/node/guest/resources.ts';
 import { releaseLocks } from '../../../platforms/node/locks/locks.ts';
 import { skipProbeIfTested } from '../../../platforms/node/network/socket-internals-probe.ts';
-import { nodePlatform } from '../../../platforms/node/platform.ts';
 import { guestDirectory } from '../../../platforms/node/working-directory.ts';
 import { SocketFile } from './socket-file.ts';
 
@@ -38,15 +36,21 @@ export class EmbeddedPlatform {
 
   constructor(options: PlatformOptions) {
     const { soon } = options;
-    const real = nodePlatform(guestDirectory(), soon === undefined);
+    const real = guestPlatform({
+      directory: guestDirectory(),
+      keepsProcess: soon === undefined,
+      sharing: soon === undefined ? 'process' : 'heap',
+      log: options.log,
+      exit: options.exit,
+    });
     skipProbeIfTested();
     trimCHeap();
-    const own = {
-      ...real,
-      network: this.#network(real),
-      log: guestLog(real.log, options.log),
-      host: hostOf(real.host, options),
-    };
+    const onCrash: typeof real.host.onCrash = (run) =>
+      real.host.onCrash((report) => {
+        options.crashed(report);
+        run(report);
+      });
+    const own = { ...real, network: this.#network(real), host: { ...real.host, onCrash } };
     if (soon === undefined) {
       this.platform = own;
       return;
@@ -57,7 +61,7 @@ export class EmbeddedPlatform {
       soon: (run: () => void) => (this.#isDirect ? soon(run) : real.clock.soon(run)),
     };
     this.#resources = new Resources();
-    this.platform = this.#resources.track({ ...own, clock, beacon: undefined });
+    this.platform = this.#resources.track({ ...own, clock });
   }
 
   /** The requests of this connection are answered without an iteration of the event loop. */
@@ -122,17 +126,4 @@ export class EmbeddedPlatform {
       batchWrites: (work) => network.batchWrites(work),
     };
   }
-}
-
-function hostOf(real: Host, options: PlatformOptions): Host {
-  return {
-    ...guestHost(real, options.soon === undefined ? 'process' : 'heap', options.exit),
-    onCrash: (run) => {
-      if (options.soon !== undefined) return;
-      real.onCrash((report) => {
-        options.crashed(report);
-        run(report);
-      });
-    },
-  };
 }

@@ -6,13 +6,15 @@
  * (1) The socket opens only after the data is loaded. Clients that reconnect after a takeover keep
  *     retrying until then, and never receive a LOADING error.
  */
+
 import { parentPort, workerData } from 'node:worker_threads';
 import { byteText, unicodeText } from '../../../common/base/byte-text.ts';
 import type { Connection } from '../../../common/platform/network.ts';
+import { launch } from '../../../host/launch.ts';
+import { directiveArgument } from '../../../host/options/directives.ts';
 import { isInPlace } from '../../../platforms/node/locks/lock-directory.ts';
 import type { Server } from '../../../server/server.ts';
 import { start } from '../../../server/startup.ts';
-import { directiveArgument } from '../../options/directives.ts';
 import { type FromServer, type ServerStart, type ThreadStart, writeEnding } from '../messages.ts';
 import { closeServer, finishBackup, syncNow } from './closing.ts';
 import { DataFiles } from './data-files.ts';
@@ -38,8 +40,6 @@ export class EmbeddedServer {
   #server: Server | undefined;
   #files: DataFiles | undefined;
   #isReady = false;
-  /** The last warnings, which explain an exit with an error. */
-  #warnings: readonly string[] = [];
   #failure: string | undefined;
   /** The number of changes that the backup had when `beforeExit` last finished it. */
   #backedUp = -1;
@@ -51,27 +51,26 @@ export class EmbeddedServer {
     this.#events = events;
     this.#platform = new EmbeddedPlatform({
       soon,
-      log: (line) => this.#log(line),
+      log: (line) => events.post({ is: 'log', line: unicodeText(line) }),
       crashed: (report) => {
         this.#failure ??= byteText(report);
       },
       exit: (code) => this.#exit(code),
     });
     if (!this.#hasDirectory()) return;
-    start({
-      platform: this.#platform.platform,
-      args: [
-        directiveArgument('dir', directory),
-        directiveArgument('unixsocket', address),
-        ...args,
-      ],
-      modules,
-      reportError: (text, reason = text) => {
-        this.#warnings = [reason];
+    const own = [directiveArgument('dir', directory), directiveArgument('unixsocket', address)];
+    const prepared = (server: Server): void => this.#prepare(server);
+    launch<Server>(
+      this.#platform.platform,
+      (options, started) =>
+        start({ ...options, args: [...own, ...args], modules, prepared, started }),
+      {
+        started: (server) => this.#listen(server),
+        failed: (reason) => {
+          this.#failure ??= byteText(reason);
+        },
       },
-      prepared: (server) => this.#prepare(server),
-      started: (server) => this.#listen(server),
-    });
+    );
     // The server has entered the directory, and from now on notices a replacement itself.
     this.#hasDirectory();
   }
@@ -128,12 +127,6 @@ export class EmbeddedServer {
     this.#backedUp = server.engine.stats.dirty;
     finishBackup(server, (why) => done(why && unicodeText(why)));
     return true;
-  }
-
-  #log(line: string): void {
-    const warning = /^\d+:[A-Z] .{24} # (.*)/s.exec(line)?.[1];
-    if (warning !== undefined) this.#warnings = [...this.#warnings.slice(-1), warning];
-    this.#events.post({ is: 'log', line: unicodeText(line) });
   }
 
   #prepare(server: Server): void {
@@ -196,7 +189,7 @@ export class EmbeddedServer {
     if (this.#platform.isOver) return undefined;
     const { aof, backups } = this.#server ?? {};
     const problem = aof?.log.writer.problem?.message ?? aof?.log.writer.unsynced?.message;
-    if (code !== 0) this.#failure ??= this.#warnings.join(' ');
+    if (code !== 0) this.#failure ??= 'it was closed while it was loading';
     else if (problem !== undefined) this.#failure = `AOF error: ${problem}`;
     else if (this.#isReady) this.#files?.record();
     if (code === 0 && problem === undefined && this.#isReady) this.#endRun();

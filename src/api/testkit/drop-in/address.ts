@@ -1,5 +1,5 @@
 /** Decides which addresses in the options of drop-in clients name the same server. */
-import type { socketOpener } from '../../../platforms/node/network/client-options.ts';
+import type { socketOpener } from '../../../host/in-process/client-options.ts';
 
 /** The address in a client's options. */
 export interface Address {

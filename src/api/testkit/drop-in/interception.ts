@@ -13,7 +13,7 @@
  *     empty one. A socket does not reveal its client, so (2) spares that server's address.
  */
 import { EventEmitter } from 'node:events';
-import { type RealRoute, routeSockets } from '../../../platforms/node/network/client-options.ts';
+import { type RealRoute, routeSockets } from '../../../host/in-process/client-options.ts';
 import type { Address } from './address.ts';
 import type { Servers } from './servers.ts';
 

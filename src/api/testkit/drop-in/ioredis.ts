@@ -1,5 +1,5 @@
 /** Builds `starling/ioredis` for Node.js, whose clients connect to the test kit's servers. */
-import { connectorFor } from '../../../platforms/node/network/client-options.ts';
+import { connectorFor } from '../../../host/in-process/client-options.ts';
 import { type Interceptor, ownerOf } from './interception.ts';
 import {
   type Client,

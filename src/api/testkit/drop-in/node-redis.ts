@@ -14,7 +14,7 @@ import {
   routeNextSocket,
   socketOpener,
   socketOptionsFor,
-} from '../../../platforms/node/network/client-options.ts';
+} from '../../../host/in-process/client-options.ts';
 import type { Address } from './address.ts';
 import { type Interceptor, ownerOf, warnOfRealConnection, watchEmitters } from './interception.ts';
 import { addedExports, realmOf, type TestScope } from './realm.ts';

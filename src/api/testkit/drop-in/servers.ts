@@ -9,14 +9,14 @@
  */
 import { resolve } from 'node:path';
 import { isModuleFile } from '../../../common/platform/module-loader.ts';
-import { InProcessNetwork } from '../../../platforms/in-process/network.ts';
-import { RunQueue } from '../../../platforms/in-process/run-queue.ts';
-import { InProcessSocket } from '../../../platforms/in-process/socket.ts';
-import { socketOpener } from '../../../platforms/node/network/client-options.ts';
+import { socketOpener } from '../../../host/in-process/client-options.ts';
+import { InProcessNetwork } from '../../../host/in-process/network.ts';
+import { RunQueue } from '../../../host/in-process/run-queue.ts';
+import { InProcessSocket } from '../../../host/in-process/socket.ts';
+import { moduleObjects } from '../../../host/options/check.ts';
 import { backgroundTimer, setImmediate } from '../../../platforms/node/timers.ts';
 import { OwnRequests } from '../../../server/own-requests.ts';
 import type { Server } from '../../../server/server.ts';
-import { moduleObjects } from '../../options/check.ts';
 import { inEvent } from '../data/change.ts';
 import { attemptNow, type ModuleObject, planOf } from '../live/launch.ts';
 import { MemoryTransport } from '../live/memory-transport.ts';

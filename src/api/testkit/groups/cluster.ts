@@ -1,9 +1,9 @@
 /** A cluster. Every node starts with a complete nodes.conf, so CLUSTER MEET is not needed. */
 
+import { checkNumber } from '../../../host/options/check.ts';
 import type { Server } from '../../../server/server.ts';
 import { allocate } from '../../../tools/cluster/allocation.ts';
 import { type InitialNode, initialNodesText } from '../../../topologies/cluster/initial-nodes.ts';
-import { checkNumber } from '../../options/check.ts';
 import type { RunningCluster, StartClusterOptions, WaitOptions } from '../index.ts';
 import { electionMs, Group, withPrimaryPassword } from './group.ts';
 import { busPortDistance, type GroupHost, type GroupServer, portMax } from './group-host.ts';

@@ -2,7 +2,7 @@
  * The base class of all topologies. The nodes of a group share a clock and a network, start and
  * close together, and can be partitioned from each other.
  */
-import { checkOptions } from '../../options/check.ts';
+import { checkOptions } from '../../../host/options/check.ts';
 import type {
   LoadOptions,
   LoadSource,

@@ -1,8 +1,8 @@
 /** A cluster of Raft groups. The shards join and share out the slots as servers do. */
 import { keySlot } from '../../../common/base/crc16.ts';
 import { raftMembersMax } from '../../../database/engine/config/directives/raft.ts';
+import { checkNumber } from '../../../host/options/check.ts';
 import { OwnRequests } from '../../../server/own-requests.ts';
-import { checkNumber } from '../../options/check.ts';
 import { inEvent } from '../data/change.ts';
 import type {
   LoadOptions,

@@ -1,6 +1,6 @@
 /** A Raft group behind a load balancer. The members form the group as servers do. */
 import { raftMembersMax } from '../../../database/engine/config/directives/raft.ts';
-import { checkNumber } from '../../options/check.ts';
+import { checkNumber } from '../../../host/options/check.ts';
 import type { IoredisOptions, RunningRaftGroup, StartRaftOptions, WaitOptions } from '../index.ts';
 import { Group } from './group.ts';
 import {

@@ -1,5 +1,5 @@
 /** A primary and its replicas. */
-import { checkNumber } from '../../options/check.ts';
+import { checkNumber } from '../../../host/options/check.ts';
 import type { RunningReplicas, StartReplicasOptions, WaitOptions } from '../index.ts';
 import { Group, withPrimaryPassword } from './group.ts';
 import { type GroupHost, type GroupServer, portMax } from './group-host.ts';

@@ -5,7 +5,7 @@
 import { byteText } from '../../../common/base/byte-text.ts';
 import { delayMsMax } from '../../../common/platform/clock.ts';
 import { quote } from '../../../database/engine/config/split-args.ts';
-import { checkNumber } from '../../options/check.ts';
+import { checkNumber } from '../../../host/options/check.ts';
 import type { RunningSentinelGroup, StartSentinelOptions } from '../index.ts';
 import { milliseconds } from '../test-clock.ts';
 import { electionMs } from './group.ts';

@@ -6,7 +6,12 @@
  *     ─▶ a summary, or the smallest set of faults that fails the test, with its event log
  */
 
-import { aNumber, checkNumber, checkOptions, type OptionTable } from '../../options/check.ts';
+import {
+  aNumber,
+  checkNumber,
+  checkOptions,
+  type OptionTable,
+} from '../../../host/options/check.ts';
 import type { WithNumericStrings } from '../index.ts';
 import { type Faults, faultKinds, type Workload } from './faults.ts';
 import { replaceGlobals } from './globals.ts';

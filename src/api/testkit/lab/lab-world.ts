@@ -1,7 +1,7 @@
 /** Implements `Lab`, the test's interface to its simulated run. */
 
 import type { Prng } from '../../../common/base/prng.ts';
-import { checkOptions, type OptionTable } from '../../options/check.ts';
+import { checkOptions, type OptionTable } from '../../../host/options/check.ts';
 import { clusterGroup } from '../groups/cluster.ts';
 import type { Group } from '../groups/group.ts';
 import type { GroupHost } from '../groups/group-host.ts';

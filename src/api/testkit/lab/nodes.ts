@@ -6,19 +6,19 @@
  *     therefore only those that client constructors read. Everything else is on the prototype.
  */
 
-import { unicodeText } from '../../../common/base/byte-text.ts';
 import type { Session } from '../../../database/engine/session.ts';
+import { launch } from '../../../host/launch.ts';
+import { checkOptions } from '../../../host/options/check.ts';
+import { startFailure } from '../../../host/ports.ts';
 import type { Machine } from '../../../platforms/sim/machine.ts';
 import { keepFile } from '../../../platforms/sim/sentinel/group.ts';
 import type { LaunchOptions } from '../../../server/launch.ts';
 import type { Runtime } from '../../../server/runtime.ts';
 import type { SentinelNode } from '../../../server/sentinel/node.ts';
 import { startSentinel } from '../../../server/sentinel/startup.ts';
-import { checkOptions } from '../../options/check.ts';
 import type { ResettableNode } from '../groups/group-reset.ts';
 import type { Fault, Member } from '../groups/members.ts';
 import type { RestartOptions, RunningNode } from '../index.ts';
-import { startFailure } from '../live/launch.ts';
 import { addMethodHints } from '../method-hints.ts';
 import { restartOptions } from '../option-tables.ts';
 import { delayMs } from '../test-clock.ts';
@@ -127,35 +127,25 @@ export abstract class SimNode<Node extends Runtime = Runtime>
     if (this.#isClosed) return;
     const platform = this.machine.boot();
     const { clock, log } = this.#home;
-    const { host } = platform;
-    const lines: string[] = [];
-    let errorText = '';
     this.#isStarted = false;
     this.#startError = undefined;
-    const exit = host.exit.bind(host);
-    host.exit = (code) => {
-      if (!this.#isStarted) this.#startError = startFailure(errorText, lines, code);
-      exit(code);
-    };
     const write = (line: string): void => {
-      if (!this.#isStarted) lines.push(line);
       platform.log.write(line);
       log(line);
     };
-    const launch: SimLaunch = {
-      platform: {
-        ...platform,
-        clock: clock.clockOf(platform.clock, this.hasSetDay),
-        log: { toFile: (path) => platform.log.toFile(path), write },
-      },
-      reportError: (text, reason = text) => {
-        errorText += unicodeText(reason);
-        write(text);
-      },
+    const own = {
+      ...platform,
+      clock: clock.clockOf(platform.clock, this.hasSetDay),
+      log: { toFile: (path: string) => platform.log.toFile(path), write },
     };
-    this.begin(launch, (node) => {
-      this.#node = node;
-      this.#isStarted = true;
+    launch<Node>(own, (options, started) => this.begin(options, started), {
+      started: (node) => {
+        this.#node = node;
+        this.#isStarted = true;
+      },
+      failed: (reason) => {
+        if (!this.#isStarted) this.#startError = startFailure(reason);
+      },
     });
   }
 

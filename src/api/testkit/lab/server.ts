@@ -1,6 +1,7 @@
 /** The simulated server object that a lab test receives. */
 
 import type { Session } from '../../../database/engine/session.ts';
+import { shutDown } from '../../../host/launch.ts';
 import { keepFile } from '../../../platforms/sim/sentinel/group.ts';
 import type { Server } from '../../../server/server.ts';
 import { start } from '../../../server/startup.ts';
@@ -10,7 +11,7 @@ import { type ArenaSource, newArenas } from '../data/spare-memory.ts';
 import type { Directives } from '../groups/group-host.ts';
 import { isFollower } from '../groups/raft-members.ts';
 import type { RunningServer, StartServerOptions } from '../index.ts';
-import { planOf, shutDown } from '../live/launch.ts';
+import { planOf } from '../live/launch.ts';
 import { withServerMethods } from '../server-methods.ts';
 import type { ExecutedCommand, Target } from './faults.ts';
 import { type Home, type SimLaunch, SimNode } from './nodes.ts';

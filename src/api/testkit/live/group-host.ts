@@ -1,5 +1,7 @@
 /** Runs the nodes of a group in this process, on loopback ports. */
+
 import { randomBytes } from 'node:crypto';
+import { freePorts, onFreePorts } from '../../../host/ports.ts';
 import { held } from '../../../platforms/node/held.ts';
 import type { Group } from '../groups/group.ts';
 import {
@@ -17,7 +19,7 @@ import { addressOf } from '../groups/state-text.ts';
 import type { RunningGroup, StartReplicasOptions } from '../index.ts';
 import type { WorldClock } from '../test-clock.ts';
 import { bothLoopbacks } from './ipv6-loopback.ts';
-import { attempt, freePorts, onFreePorts, type Plan, planOf } from './launch.ts';
+import { attempt, type Plan, planOf } from './launch.ts';
 import { openLoadBalancer } from './load-balancer.ts';
 import type { LiveNode } from './node.ts';
 import { startLiveSentinel } from './sentinel.ts';

@@ -1,5 +1,5 @@
 /**
- * The platform of a test's in-process server. `node/guest/` confines the server, and this file adds
+ * The platform of a test's in-process server. `src/host/` confines the server, and this file adds
  * what a test controls: the clock, pauses, and faults of the network and the disk.
  *
  * (1) An internal error in the guest is thrown in the application's process like any other error.
@@ -11,9 +11,8 @@ import type { Host } from '../../../common/platform/host.ts';
 import type { Network } from '../../../common/platform/network.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
 import type { Threads } from '../../../common/platform/threads.ts';
-import { guestHost, guestLog } from '../../../platforms/node/guest/process.ts';
-import { Resources } from '../../../platforms/node/guest/resources.ts';
-import { nodePlatform } from '../../../platforms/node/platform.ts';
+import { guestPlatform } from '../../../host/guest.ts';
+import { Resources } from '../../../host/resources.ts';
 import { monotonicMs } from '../../../platforms/node/timers.ts';
 import { guestDirectory } from '../../../platforms/node/working-directory.ts';
 import { GuestDisk } from './guest-disk.ts';
@@ -89,19 +88,27 @@ export class Guest {
       this.#left = resolve;
     });
     this.scratch = options.keepsFiles ? undefined : (options.scratch ?? new ScratchDirectory());
-    const system = nodePlatform(this.scratch ?? guestDirectory(), options.keepsProcess);
+    const system = guestPlatform({
+      directory: this.scratch ?? guestDirectory(),
+      keepsProcess: options.keepsProcess,
+      sharing: 'heap',
+      log: (line, isInFile) => {
+        if (!isInFile) options.log(unicodeText(line));
+      },
+      exit: (code) => {
+        if (this.isOver) return;
+        this.end();
+        options.exited(code);
+      },
+    });
     const real = options.world.memory?.platformOf(system) ?? system;
     const tracked = this.#resources.track({
       ...real,
-      beacon: undefined,
       // A test that moves the clock would make the calls to a helper process time out.
       mount: options.keepsProcess ? real.mount : undefined,
       clock: this.#clock(real.clock),
       network: this.#network(real.network),
       threads: this.#counted(real.threads),
-      log: guestLog(real.log, (line, isInFile) => {
-        if (!isInFile) options.log(unicodeText(line));
-      }),
       host: this.#host(real.host),
     });
     // These faults wrap the tracked platform, so that `end` never waits for a stalled callback.
@@ -197,13 +204,8 @@ export class Guest {
     };
   }
 
-  #host(real: Host): Host {
+  #host(host: Host): Host {
     const { world } = this.#options;
-    const host = guestHost(real, 'heap', (code) => {
-      if (this.isOver) return;
-      this.end();
-      this.#options.exited(code);
-    });
     return {
       ...host,
       releaseMemory: () => {

@@ -1,20 +1,19 @@
 /**
  * Validates the options of an in-process server, starts it or reports why it failed, and stops it.
  */
-import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
+
 import { resolve } from 'node:path';
 import { assert } from '../../../common/base/assert.ts';
-import { unicodeText } from '../../../common/base/byte-text.ts';
 import type { Config } from '../../../database/engine/config/config.ts';
-import type { RunQueue } from '../../../platforms/in-process/run-queue.ts';
-import { abandon } from '../../../platforms/node/guest/resources.ts';
+import type { RunQueue } from '../../../host/in-process/run-queue.ts';
+import { type Begin, closeConnections, launch } from '../../../host/launch.ts';
+import { directiveArgument, hostedDirectives } from '../../../host/options/directives.ts';
+import { startFailure } from '../../../host/ports.ts';
+import { abandon } from '../../../host/resources.ts';
 import { setImmediate } from '../../../platforms/node/timers.ts';
-import type { LaunchOptions } from '../../../server/launch.ts';
 import type { Runtime } from '../../../server/runtime.ts';
 import { Server } from '../../../server/server.ts';
 import { start } from '../../../server/startup.ts';
-import { directiveArgument } from '../../options/directives.ts';
 import { spareArenas } from '../data/spare-memory.ts';
 import type { StartServerOptions } from '../index.ts';
 import { Guest } from './guest.ts';
@@ -22,12 +21,9 @@ import type { ScratchDirectory } from './scratch-directory.ts';
 import type { NetworkHost } from './wires.ts';
 import type { World } from './world.ts';
 
-const portTriesMax = 10;
 /** Defaults that suit tests. */
 const usualDirectives = {
-  bind: '127.0.0.1',
-  save: '',
-  'repl-diskless-sync-delay': 0,
+  ...hostedDirectives,
   // The order of different clients' commands must not depend on the machine's speed.
   'scheduler-slice-us': 0,
 };
@@ -104,22 +100,6 @@ export interface NodeRun<Node extends Runtime = Server> {
   readonly node: Node;
 }
 
-/** Runs `work` with free ports, and retries with new ones if another program takes one first. */
-export async function onFreePorts<Result>(
-  count: number,
-  work: (ports: readonly number[]) => Promise<Result>,
-): Promise<Result> {
-  for (let tries = 1; ; tries++) {
-    try {
-      return await work(await freePorts(count));
-    } catch (error) {
-      if (tries === portTriesMax || !(error instanceof PortInUse)) throw error;
-    }
-  }
-}
-
-export class PortInUse extends Error {}
-
 /**
  * The environment that a node starts in: the clock and network that it shares with its group, its
  * files and its port.
@@ -144,7 +124,9 @@ export function attempt(
 /** Starts a server that needs no I/O for it, by draining the queue of its `soon` callbacks. */
 export function attemptNow(plan: Plan, environment: NodeEnvironment, queue: RunQueue): NodeRun {
   const results: (NodeRun | Error)[] = [];
-  launch(plan, environment, beginServer(plan, environment.port, false), (to) => results.push(to));
+  launchGuest(plan, environment, beginServer(plan, environment.port, false), (to) =>
+    results.push(to),
+  );
   queue.drain();
   const [result] = results;
   assert(result !== undefined, 'test kit: an empty server in memory starts without I/O');
@@ -158,8 +140,8 @@ function beginServer(plan: Plan, port: number, isAgain: boolean): Begin<Server> 
   // A server opens its AOF only when it loads its files.
   const beginsEmpty = (config: Config): boolean =>
     !keepsFiles && !isAgain && !config.bool('appendonly');
-  return (guest, options, started) => {
-    const { disk } = guest.platform;
+  return (options, started) => {
+    const { disk } = options.platform;
     if (!isAgain) {
       for (const [name, text] of Object.entries(files ?? {})) disk.replaceTextNow(name, text);
       if (configFile !== undefined) disk.replaceTextNow(configFile, linesOf(args));
@@ -181,12 +163,6 @@ function linesOf(args: readonly string[]): string {
   return args.map((arg) => `${arg.slice('--'.length)}\n`).join('');
 }
 
-type Begin<Node> = (
-  guest: Guest,
-  options: Pick<LaunchOptions, 'reportError' | 'platform'>,
-  started: (node: Node) => void,
-) => void;
-
 /** Starts a node and resolves when it accepts clients. */
 export function live<Node extends Runtime>(
   plan: Pick<Plan, 'keepsFiles' | 'keepsProcess' | 'log'>,
@@ -194,68 +170,45 @@ export function live<Node extends Runtime>(
   begin: Begin<Node>,
 ): Promise<NodeRun<Node>> {
   return new Promise((resolve, reject) => {
-    launch(plan, environment, begin, (result) =>
+    launchGuest(plan, environment, begin, (result) =>
       result instanceof Error ? reject(result) : resolve(result),
     );
   });
 }
 
-function launch<Node extends Runtime>(
+function launchGuest<Node extends Runtime>(
   { keepsFiles, keepsProcess, log }: Pick<Plan, 'keepsFiles' | 'keepsProcess' | 'log'>,
   environment: Omit<NodeEnvironment, 'port'>,
   begin: Begin<Node>,
   done: (result: NodeRun<Node> | Error) => void,
 ): void {
-  const lines: string[] = [];
-  let errorText = '';
   let node: Node | undefined;
   const guest = new Guest({
     ...environment,
     keepsFiles,
     keepsProcess,
-    log: (line) => {
-      if (node === undefined) lines.push(line);
-      log(line);
-    },
-    exited: (code) => {
-      if (node === undefined) done(startFailure(errorText, lines, code));
-      else closeAfterwards({ guest, node });
+    log,
+    exited: () => {
+      if (node !== undefined) closeAfterwards({ guest, node });
     },
   });
-  const reportError = (text: string, reason = text): void => {
-    errorText += unicodeText(reason);
-  };
-  begin(guest, { platform: guest.platform, reportError }, (running) => {
-    node = running;
-    done({ guest, node: running });
+  launch(guest.platform, begin, {
+    started: (running) => {
+      node = running;
+      done({ guest, node });
+    },
+    failed: (reason) => {
+      if (node === undefined) done(startFailure(reason));
+    },
   });
-}
-
-/** Builds the start-up error from the server's error output or its last warnings. */
-export function startFailure(errorText: string, lines: readonly string[], code: number): Error {
-  const warnings = lines.filter((line) => line.includes(' # ')).slice(-2);
-  const why = errorText.trim() || warnings.join('\n') || `it exited with code ${code}`;
-  const text = `the server could not start: ${why}`;
-  return why.includes('Address already in use') ? new PortInUse(text) : new Error(text);
 }
 
 /** Stops a node abruptly: closes its connections and listeners, and saves nothing. */
 export function end({ guest, node }: NodeRun<Runtime>): void {
   if (guest.isOver) return;
-  closeConnections({ guest, node });
+  disconnect({ guest, node });
   if (node instanceof Server) node.saving.abandon();
   guest.end();
-}
-
-/**
- * Shuts the server down as SHUTDOWN does, so that acknowledged writes reach its files. Does not
- * wait for replicas.
- */
-export function shutDown(node: Server, failed: () => void): void {
-  node.event(() => {
-    node.shutdown.abort();
-    node.shutdown.run({ force: true, nosave: false, now: true, save: false }, failed);
-  });
 }
 
 /**
@@ -263,20 +216,13 @@ export function shutDown(node: Server, failed: () => void): void {
  * until the command has returned.
  */
 function closeAfterwards(nodeRun: NodeRun<Runtime>): void {
-  setImmediate(() => closeConnections(nodeRun));
+  setImmediate(() => disconnect(nodeRun));
 }
 
-function closeConnections({ guest, node }: NodeRun<Runtime>): void {
+function disconnect({ guest, node }: NodeRun<Runtime>): void {
   // A Raft member would react to each lost connection, for example by saving a new term.
   if (node instanceof Server && node.raft !== undefined) guest.place.wires.forEach(abandon);
-  node.event(() => {
-    node.clients.closeAll();
-    node.http?.service.close();
-    if (node instanceof Server) {
-      node.replication.link?.drop();
-      node.cluster?.bus.closeAll();
-    }
-  });
+  closeConnections(node);
 }
 
 /**
@@ -286,16 +232,4 @@ export function turn(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(() => setImmediate(resolve));
   });
-}
-
-/**
- * Finds `count` free ports. Each port stays open until all have been found, so that no port is
- * returned twice.
- */
-export async function freePorts(count: number): Promise<readonly number[]> {
-  const probes = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(probes.map((probe) => once(probe, 'listening')));
-  const ports = probes.map((probe) => (probe.address() as AddressInfo).port);
-  await Promise.all(probes.map((probe) => once(probe.close(), 'close')));
-  return ports;
 }

@@ -4,9 +4,9 @@
  */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
+import { PortInUse } from '../../../host/ports.ts';
 import type { Endpoint } from '../groups/group-host.ts';
 import { alsoOnIpv6 } from './ipv6-loopback.ts';
-import { PortInUse } from './launch.ts';
 
 /** Listens at `at`, and calls `choose` for each connection. Returns a function that stops it. */
 export async function openLoadBalancer(

@@ -1,5 +1,5 @@
 /**
- * Connects one server to its clients in memory (`src/platforms/in-process/`).
+ * Connects one server to its clients in memory (`src/host/in-process/`).
  *
  * (1) Nothing leaves the process. The server's outgoing connections are refused, and its platform
  *     has no HTTP server, HTTP client or shell.
@@ -12,9 +12,9 @@ import type { Timer } from '../../../common/platform/clock.ts';
 import { failure } from '../../../common/platform/failure.ts';
 import type { Network } from '../../../common/platform/network.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
-import { InProcessNetwork } from '../../../platforms/in-process/network.ts';
-import { InProcessSocket } from '../../../platforms/in-process/socket.ts';
-import { slicedQueue } from '../../../platforms/node/sliced-queue.ts';
+import { InProcessNetwork } from '../../../host/in-process/network.ts';
+import { slicedQueue } from '../../../host/in-process/sliced-queue.ts';
+import { InProcessSocket } from '../../../host/in-process/socket.ts';
 import { backgroundTimer } from '../../../platforms/node/timers.ts';
 import { CallOrder } from './call-order.ts';
 import { ScopeClock, type TimerScope } from './scope-clock.ts';

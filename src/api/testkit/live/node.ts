@@ -8,15 +8,16 @@
  * (3) Kills, restarts and the final close run in the order in which they were called.
  */
 
-import { held } from '../../../platforms/node/held.ts';
 import {
   connectorFor,
   type OpenSocket,
   socketOptionsFor,
-} from '../../../platforms/node/network/client-options.ts';
+} from '../../../host/in-process/client-options.ts';
+import { checkOptions } from '../../../host/options/check.ts';
+import { onFreePorts } from '../../../host/ports.ts';
+import { held } from '../../../platforms/node/held.ts';
 import { holdPort } from '../../../platforms/node/network/port-hold.ts';
 import type { Runtime } from '../../../server/runtime.ts';
-import { checkOptions } from '../../options/check.ts';
 import type { ResettableNode } from '../groups/group-reset.ts';
 import type { Fault, Member } from '../groups/members.ts';
 import type { RestartOptions, RestOptions, RunningNode } from '../index.ts';
@@ -25,7 +26,7 @@ import { restartOptions } from '../option-tables.ts';
 import { delayMs, type WorldClock } from '../test-clock.ts';
 import { ConsoleLink } from './console-link.ts';
 import type { GuestDisk } from './guest-disk.ts';
-import { end, type NodeEnvironment, type NodeRun, onFreePorts, turn } from './launch.ts';
+import { end, type NodeEnvironment, type NodeRun, turn } from './launch.ts';
 import { RestEndpoint, throwRestDisabled } from './rest-endpoint.ts';
 import type { NetworkHost } from './wires.ts';
 import type { World } from './world.ts';

@@ -2,9 +2,9 @@
  * The REST API of a server in this process. Its address and tokens stay the same after a restart.
  */
 import { randomBytes } from 'node:crypto';
+import { PortInUse } from '../../../host/ports.ts';
 import type { Runtime } from '../../../server/runtime.ts';
 import type { RestOptions, RunningServer } from '../index.ts';
-import { PortInUse } from './launch.ts';
 
 const host = '127.0.0.1';
 

@@ -20,8 +20,8 @@ export async function startLiveSentinel(
 ): Promise<LiveNode<SentinelNode>> {
   // A jump in the time of day would put a Sentinel into TILT mode for 30 s.
   const begin: Begin = (environment, isAgain) =>
-    live<SentinelNode>(plan, { ...environment, hasEvenDay: true }, (guest, options, started) => {
-      if (!isAgain) guest.platform.disk.replaceTextNow(configFile, `${lines.join('\n')}\n`);
+    live<SentinelNode>(plan, { ...environment, hasEvenDay: true }, (options, started) => {
+      if (!isAgain) options.platform.disk.replaceTextNow(configFile, `${lines.join('\n')}\n`);
       startSentinel({ ...options, args: [configFile, '--sentinel'] }, started);
     });
   return new LiveSentinel(world, await begin({ world }, false), begin);

@@ -1,6 +1,9 @@
 /** The in-process server object that `startServer` returns. */
+
 import { existsSync } from 'node:fs';
 import type { Session } from '../../../database/engine/session.ts';
+import { shutDown } from '../../../host/launch.ts';
+import { onFreePorts } from '../../../host/ports.ts';
 import { held } from '../../../platforms/node/held.ts';
 import type { Server } from '../../../server/server.ts';
 import { nodeTurns, type Turns } from '../data/change.ts';
@@ -13,10 +16,8 @@ import {
   end as endRun,
   type NodeEnvironment,
   type NodeRun,
-  onFreePorts,
   type Plan,
   planOf,
-  shutDown,
 } from './launch.ts';
 import { MemoryTransport } from './memory-transport.ts';
 import { type Disk, type End, LiveNode } from './node.ts';

@@ -12,9 +12,9 @@
 import { dirname, join } from 'node:path';
 import { isUint8Array } from 'node:util/types';
 import { parentPort, Worker, workerData } from 'node:worker_threads';
+import { checkOptions } from '../../../host/options/check.ts';
 import { held } from '../../../platforms/node/held.ts';
 import { dateNow } from '../../../platforms/node/timers.ts';
-import { checkOptions } from '../../options/check.ts';
 import { rdbOf } from '../data/values.ts';
 import type {
   Data,

@@ -3,8 +3,8 @@
  * Sentinel group, a Raft group or a cluster.
  */
 
-import { checkNumber } from '../../options/check.ts';
-import { optionsOf } from '../../options/command-line.ts';
+import { checkNumber } from '../../../host/options/check.ts';
+import { optionsOf } from '../../../host/options/command-line.ts';
 import { portMax } from '../groups/group-host.ts';
 import type {
   RunningCluster,

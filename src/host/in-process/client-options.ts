@@ -4,9 +4,10 @@
  * (1) As on a network, a connection is never established during a chain of promise jobs. A
  *     framework may create a client, and listen for `ready` many `await`s later.
  */
-import type { InProcessSocket } from '../../in-process/socket.ts';
-import { builtin } from '../builtin.ts';
-import { afterPromiseJobs, setImmediate } from '../timers.ts';
+
+import { builtin } from '../../platforms/node/builtin.ts';
+import { afterPromiseJobs, setImmediate } from '../../platforms/node/timers.ts';
+import type { InProcessSocket } from './socket.ts';
 
 export type OpenSocket<Options> = (options: Options, start?: Promise<unknown>) => InProcessSocket;
 

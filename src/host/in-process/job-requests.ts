@@ -1,6 +1,6 @@
 /**
  * Notices the requests with which workers take their jobs: scripts, pops and reads of a stream.
- * Callers await these, so they are where the transport can yield unnoticed (node/sliced-queue.ts).
+ * Callers await these, so they are where the transport can yield unnoticed (sliced-queue.ts).
  */
 import { latin1 } from '../../common/base/bytes.ts';
 

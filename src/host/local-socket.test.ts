@@ -4,7 +4,7 @@ import { chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { linkAlias } from './address.ts';
+import { linkAlias } from './local-socket.ts';
 
 const skip = process.platform === 'win32' && 'Windows uses named pipes';
 

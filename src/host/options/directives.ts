@@ -5,6 +5,14 @@ import { byteText } from '../../common/base/byte-text.ts';
 import { isModuleFile } from '../../common/platform/module-loader.ts';
 import { quote } from '../../database/engine/config/split-args.ts';
 
+/** What a server inside another program starts with, unless it is given other values. */
+export const hostedDirectives = {
+  bind: '127.0.0.1',
+  save: '',
+  // No other replica is likely to share a full sync.
+  'repl-diskless-sync-delay': 0,
+} as const;
+
 /** Directives that can be turned on only if the server has a process of its own. */
 const processDirectives = new Set(['daemonize', 'supervised']);
 

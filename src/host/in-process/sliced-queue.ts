@@ -12,8 +12,15 @@
  * (3) Under fake timers there is no slice. They cannot starve, and the replies that a test sees
  *     after it has advanced them must not depend on the machine's speed.
  */
-import { RunQueue } from '../in-process/run-queue.ts';
-import { clearTimeout, isNative, monotonicMs, setImmediate, setTimeout } from './timers.ts';
+
+import {
+  clearTimeout,
+  isNative,
+  monotonicMs,
+  setImmediate,
+  setTimeout,
+} from '../../platforms/node/timers.ts';
+import { RunQueue } from './run-queue.ts';
 
 const sliceMs = 45;
 /** A step is the time from one request for a job to the next. This much of it does not count. */

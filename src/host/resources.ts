@@ -1,20 +1,19 @@
 /**
- * Ends a server that shares the application's thread, as the exit of a thread would. The test kit
- * and `open` both use it.
+ * Ends a server that shares the application's thread, as the exit of a thread would.
  *
  * (1) After `stop`, no timer, job or disk callback of the server runs, and it starts no disk
  *     operation.
  * (2) Its locks are released only when its jobs and disk operations have ended.
  */
 
-import type { Clock } from '../../../common/platform/clock.ts';
-import type { Disk, File } from '../../../common/platform/disk.ts';
-import { type Done, Failure, failure } from '../../../common/platform/failure.ts';
-import type { Lock, Locks } from '../../../common/platform/locks.ts';
-import type { Mount } from '../../../common/platform/mount.ts';
-import type { Connection, Listening, Network } from '../../../common/platform/network.ts';
-import type { Platform } from '../../../common/platform/platform.ts';
-import type { Threads } from '../../../common/platform/threads.ts';
+import type { Clock } from '../common/platform/clock.ts';
+import type { Disk, File } from '../common/platform/disk.ts';
+import { type Done, Failure, failure } from '../common/platform/failure.ts';
+import type { Lock, Locks } from '../common/platform/locks.ts';
+import type { Mount } from '../common/platform/mount.ts';
+import type { Connection, Listening, Network } from '../common/platform/network.ts';
+import type { Platform } from '../common/platform/platform.ts';
+import type { Threads } from '../common/platform/threads.ts';
 
 type Method = (...args: unknown[]) => unknown;
 
@@ -201,7 +200,9 @@ export class Resources {
 
   #network(real: Network): Network {
     return {
-      ...real,
+      resolve: (name, done) => real.resolve(name, done),
+      secure: (settings) => real.secure(settings),
+      batchWrites: (work) => real.batchWrites(work),
       listen: (at, accepted, done) => {
         const accept = (connection: Connection): void => {
           this.keep(connection);
