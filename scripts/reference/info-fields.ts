@@ -159,6 +159,11 @@ const backups: Field[] = [
 const stats: Field[] = [
   ['postponed_commands', 'Commands that waited because expensive commands had used up a slice'],
   ['waiting_clients', 'Clients whose command waits for the server, and not for other clients'],
+  ['read_refusal', 'The error that reads get now, such as `CLUSTERDOWN` or `LOADING`, or `none`'],
+  [
+    'write_refusal',
+    "The error that writes get now, such as `OOM` or `NOREPLICAS`, or `none`. A replica's `READONLY` is not reported",
+  ],
   ['sliced_reads', 'Reads that continued in slices while other clients were served'],
   [
     'sliced_reads_forced',
@@ -302,6 +307,8 @@ export const textFields: readonly string[] = [
   'shard_id',
   'starling_version',
   'node_version',
+  'read_refusal',
+  'write_refusal',
   'backup_error',
   'backup_role',
   'sync_reasons',

@@ -38,4 +38,5 @@ test('a shard shows the progress of moves and the keys of all shards', { skip },
   for (const key of ['foo', 'bar']) await page.getByText(key, { exact: true }).waitFor();
   await page.goto(`${url}#/overview`);
   await page.getByText('2 in 2 shards').waitFor();
+  assert.equal(await page.getByText(/are refused|No node serves/).count(), 0);
 });

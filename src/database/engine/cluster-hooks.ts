@@ -11,6 +11,8 @@ export interface ClusterHooks {
    * command's arguments are read from the engine's `Context`.
    */
   redirect(session: Session, command: Command): string | undefined;
+  /** Returns the error for reads or writes while the cluster, or a part of this shard, is down. */
+  standingRefusal(isWrite: boolean): string | undefined;
   /** Returns the slot of the command's keys, or -1 if it has no keys. */
   slotOf(command: Command): number;
   /** Returns true if this node serves the slot or is importing it. */

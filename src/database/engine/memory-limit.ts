@@ -106,6 +106,11 @@ export class MemoryLimit {
     return !reclaimer.isIdle || (!this.#isLeft && eviction.hasCandidates);
   }
 
+  /** True if usage is over the limit, and stays there until a client deletes data. */
+  get isStuck(): boolean {
+    return this.limitBytes > 0 && this.excessBytes > 0 && !this.#isLeft && !this.canFree;
+  }
+
   /** Evicts keys until usage is within the limit or the time budget runs out. */
   keep(): MemoryState {
     if (this.limitBytes === 0 || this.excessBytes <= 0 || this.#isLeft) return this.#is('fits');

@@ -127,6 +127,7 @@ export class ClusterMode implements ClusterService {
     const { engine } = this.#server;
     engine.cluster = {
       redirect: (session, command) => this.#redirects.refusalOf(session, command),
+      standingRefusal: (isWrite) => this.#redirects.standingRefusal(isWrite),
       slotOf: (command) => this.#redirects.slotOf(command),
       isSlotOpen: (command) => this.#redirects.isSlotOpen(command),
       needsSlot: (slot) => {

@@ -1,5 +1,6 @@
 /** The Clients section of INFO. */
 import type { Engine } from '../../database/engine/engine.ts';
+import { standingRefusal } from '../../database/engine/gates/standing.ts';
 import type { InfoField, InfoSection } from '../../database/engine/info/info.ts';
 import type { PauseReason } from '../../database/engine/pause.ts';
 import type { Runtime } from '../runtime.ts';
@@ -53,9 +54,19 @@ export function clientsSection(node: Runtime): InfoSection {
         ['total_blocking_keys_on_nokey', blocking.neededKeyCount],
         ...pauseFields(engine),
         ['waiting_clients', waits.count('waiting')],
+        ['read_refusal', refusalText(standingRefusal(engine, false))],
+        ['write_refusal', refusalText(standingRefusal(engine, true))],
       ];
     },
   };
+}
+
+/** Returns the first sentence. Clients read a value with `,` or `=` as a list. */
+function refusalText(error = 'none'): string {
+  return error
+    .split(/\.(?: |$)/)[0]
+    .replaceAll(',', ';')
+    .replace(/[^ -<>-~]/g, '?');
 }
 
 /** Valkey's pause fields. */

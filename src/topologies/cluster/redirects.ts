@@ -89,6 +89,13 @@ export class Redirects {
     return this.#judge(session, command, summary, isAsking);
   }
 
+  /** Returns the error that reads or writes of any key get while the cluster is down. */
+  standingRefusal(isWrite: boolean): string | undefined {
+    if (this.#cluster.health.isOk) return undefined;
+    if (!this.#settings.readsWhenDown) return down;
+    return isWrite ? onlyReads : undefined;
+  }
+
   /** Returns the slot of the first key of the engine's current request, or -1 if it has no keys. */
   slotOf(command: Command): number {
     const { args } = this.#engine.context;

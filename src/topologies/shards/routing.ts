@@ -69,6 +69,10 @@ export class Routing implements ClusterReader, Handovers {
     });
     this.#hooks = {
       redirect: (session, command) => this.#refusalOf(session, command),
+      standingRefusal: (isWrite) => {
+        if (shard.admission.isClosed) return unverified;
+        return this.isOverdue ? overdue : this.redirects.standingRefusal(isWrite);
+      },
       slotOf: (command) => this.redirects.slotOf(command),
       isSlotOpen: () => false,
       needsSlot: (slot) => this.owns(slot) || shard.leader?.imports.has(slot) === true,

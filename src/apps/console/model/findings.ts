@@ -6,12 +6,16 @@
 import type { Info } from '../../../common/replies/info.ts';
 import { bytes, count, counted, micros } from '../../../common/replies/units.ts';
 import { backupFindings } from '../../../tools/doctor/rules/backup-findings.ts';
-import { type Finding, healthFindings } from '../../../tools/doctor/rules/health-findings.ts';
+import {
+  type Finding,
+  healthFindings,
+  refusalFindings,
+} from '../../../tools/doctor/rules/health-findings.ts';
 import { shardBackupFindings } from './cluster-summary.ts';
 import type { History } from './history.ts';
 import type { SlowCommand } from './slow-log.ts';
 import type { Topology } from './topology.ts';
-import { topologyFindings } from './topology-findings.ts';
+import { reportedFindings, slotFindings, topologyFindings } from './topology-findings.ts';
 
 export interface Observed {
   readonly info: Info;
@@ -27,11 +31,15 @@ const slowMicros = 10_000;
 const rowsOfInterest = 30;
 
 export function findingsOf(observed: Observed): Finding[] {
+  const { topology } = observed;
   const found = [
+    refusalFindings(observed.info),
     healthFindings(observed.info),
     backupFindings(observed.info),
-    observed.topology?.kind === 'cluster' ? shardBackupFindings(observed.topology) : [],
-    observed.topology === undefined ? [] : topologyFindings(observed.topology),
+    topology?.kind === 'cluster' ? shardBackupFindings(topology) : [],
+    topology === undefined
+      ? []
+      : [...slotFindings(topology), ...topologyFindings(topology), ...reportedFindings(topology)],
     limits(observed),
     speed(observed),
   ].flat();

@@ -23,7 +23,7 @@ export interface TopologyNode {
   readonly requestsPerSecond: number | null;
   readonly version: string | null;
   readonly isHere: boolean;
-  /** Another node's INFO fields about its keys and backups. Absent until it has replied. */
+  /** Another node's INFO fields about its keys and health. Absent until it has replied. */
   readonly data?: string;
   /** Set in a Raft group. `stopRisk` says why the member is not safe to stop. */
   readonly member?: { readonly role: string; readonly stopRisk: string | null };

@@ -24,6 +24,7 @@ import { History, secondsMs } from '../model/history.ts';
 import { memberFacts } from '../model/raft.ts';
 import { readSlowLog, type SlowCommand } from '../model/slow-log.ts';
 import type { Topology } from '../model/topology.ts';
+import { isSurveyed } from '../model/topology-findings.ts';
 import { readHistory, readTopology, run } from './api.ts';
 import type { ViewProps } from './app.tsx';
 import { Chart } from './chart.tsx';
@@ -59,7 +60,11 @@ export function Overview({ query }: ViewProps): VNode {
     [current, history.value, topology.value],
   );
   const cluster = topology.value?.kind === 'cluster' ? topology.value : undefined;
-  const isKnown = failure === undefined && current !== undefined && topology.value !== undefined;
+  const isKnown =
+    failure === undefined &&
+    current !== undefined &&
+    topology.value !== undefined &&
+    isSurveyed(topology.value);
   return (
     <>
       {failure !== undefined && <Failure text={`Cannot read the server's status: ${failure}`} />}

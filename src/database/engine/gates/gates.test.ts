@@ -4,6 +4,7 @@ import { family } from '../command.ts';
 import { TestEngine } from '../testing.ts';
 import { Transaction } from '../transaction.ts';
 import { gateBits, gatesOf } from './gates.ts';
+import { standingRefusal } from './standing.ts';
 
 const common = { group: 'string', categories: 'string', since: '1.0.0' } as const;
 const commands = family(
@@ -38,6 +39,27 @@ test('a command meets only the gates that are on and concern it', () => {
   assert.equal(set.gates & engine.gates.bits, gateBits.disk);
   assert.equal(info.gates & gateBits.loading, 0);
   assert.equal(gatesOf(get) & gateBits.loading, gateBits.loading);
+});
+
+test('the standing refusal is the error that a read or a write gets', () => {
+  const states: readonly ((engine: TestEngine['engine']) => unknown)[] = [
+    () => {},
+    ({ gates }) => gates.set('arena', true),
+    (engine) => Object.assign(engine, { writeRefusal: disk.error }),
+    (engine) => Object.assign(engine, { isLoading: true }),
+    (engine) => Object.assign(engine, { role: { writeRefusal: 'NOREPLICAS no' } }),
+    (engine) => Object.assign(engine, { role: { readRefusal: 'MASTERDOWN no' } }),
+    ({ gates }) => Object.assign(gates, { noSpace: 'MISCONF no space' }),
+    ({ gates }) => Object.assign(gates, { busy: 'BUSY no' }),
+  ];
+  for (const [i, enter] of states.entries()) {
+    const { engine, run } = made();
+    enter(engine);
+    const errors = [false, true].map((isWrite) => standingRefusal(engine, isWrite));
+    assert.equal(errors[1] !== undefined, i > 0);
+    const replies = [run('GET'), run('SET')].map((reply) => (reply as { error?: string }).error);
+    assert.deepEqual(errors, replies);
+  }
 });
 
 describe('of several reasons, the first in the list is reported', () => {

@@ -1,5 +1,5 @@
 /**
- * Polls the other nodes for their memory use, load, version, keys and backups. Primaries also
+ * Polls the other nodes for their memory use, load, version, keys and health. Primaries also
  * report their replicas.
  *
  * (1) At most `askedMax` nodes are polled at once, and a node is polled again only after `freshMs`.
@@ -32,7 +32,10 @@ interface Row extends NodeReport {
   readonly isInProgress: boolean;
 }
 
-const sections = ['INFO', 'server', 'memory', 'stats', 'replication', 'persistence', 'keyspace'];
+const sections = [
+  ...['INFO', 'server', 'clients', 'memory', 'stats', 'replication', 'persistence', 'keyspace'],
+  ...['raft', 'sentinel'],
+];
 const migrations = ['CLUSTER', 'GETSLOTMIGRATIONS'];
 const over: ReadonlySet<Json | undefined> = new Set(['success', 'cancelled', 'failed']);
 

@@ -110,12 +110,18 @@ function metricsOf(report: NodeReport | undefined): { readonly [name: string]: J
   };
 }
 
-/** The INFO fields from which the overview of a cluster sums up the keys and the backups. */
+/** The INFO fields from which the overview sums up the keys and judges a node's health. */
+const dataNames = new RegExp(
+  [
+    '^(db\\d+|loading|role|raft_role|backup_(health|error|safe_\\w+)|\\w+_(status|refusal)',
+    'paused_(actions|reason)|master_(host|port|link_down_since_seconds)|sentinel_tilt',
+    'raft_enabled|connected_slaves|sync_writes_(state|replicas))$',
+  ].join('|'),
+);
+
 function dataFields(fields: NodeReport['fields']): string {
   return [...fields]
-    .filter(([name]) =>
-      /^(db\d+|loading|backup_(health|error|safe_\w+|last_\w+_status))$/.test(name),
-    )
+    .filter(([name]) => dataNames.test(name))
     .map(([name, value]) => `${name}:${value}`)
     .join('\n');
 }

@@ -15,6 +15,39 @@ export function healthFindings(info: Info): Finding[] {
   return [...data(info), ...link(info), ...memberFindings(info)];
 }
 
+/** The states in which a node refuses or holds back commands. The doctor tries a write instead. */
+export function refusalFindings(info: Info): Finding[] {
+  const found: Finding[] = [];
+  const [read, write] = [refusalOf(info, 'read_refusal'), refusalOf(info, 'write_refusal')];
+  const refusal = read ?? write;
+  if (refusal !== undefined) {
+    const what = read === undefined ? 'Writes' : 'Reads and writes';
+    const view = refusal.startsWith('OOM') ? 'keys?tab=memory' : 'events';
+    found.push({ level: 'bad', text: `${what} are refused: ${refusal}.`, view });
+  }
+  if (!['', 'none'].includes(info.text('paused_actions'))) {
+    found.push({ level: 'bad', text: `Writes are paused (${info.text('paused_reason')}).` });
+  }
+  const waits = info.text('raft_enabled') === '1' ? '' : info.text('sync_writes_state');
+  if (waits === 'on' && info.number('connected_slaves') < info.number('sync_writes_replicas')) {
+    const text = 'Writes are not confirmed: fewer replicas than repl-sync-replicas are connected.';
+    found.push({ level: 'bad', text, view: 'topology' });
+  }
+  if (waits === 'fallback') {
+    found.push({ level: 'warn', text: 'Writes no longer wait for replicas.', view: 'topology' });
+  }
+  if (info.text('raft_role') === 'leader' && info.text('role') === 'slave') {
+    found.push({ level: 'warn', text: 'Writes are refused while the Raft group imports data.' });
+  }
+  return found;
+}
+
+/** Only Starling has these fields. */
+export function refusalOf(info: Info, field: 'read_refusal' | 'write_refusal'): string | undefined {
+  const text = info.text(field);
+  return text === '' || text === 'none' ? undefined : text;
+}
+
 function data(info: Info): Finding[] {
   const found: Finding[] = [];
   const bad = (text: string, view = 'events'): void => {
@@ -35,9 +68,6 @@ function data(info: Info): Finding[] {
   }
   if (failures.includes('aof_last_write_status')) {
     bad('The append-only file cannot be written, so writes are rejected.');
-  }
-  if (info.text('cluster_state') === 'fail') {
-    bad('The cluster is down: some slots are not served by any node.', 'topology');
   }
   for (const [, group] of info.rows('master')) {
     const [name, status] = [group.get('name'), group.get('status')];

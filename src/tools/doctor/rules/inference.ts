@@ -3,6 +3,7 @@
  * or ACL DRYRUN. The permissions that 0.4.0 documented must stay enough for a healthy deployment.
  */
 import { diskFailures } from '../../../common/base/promotion.ts';
+import { refusalOf } from './health-findings.ts';
 import { type Evidence, hasRun, type Node, setting, type User, upstreamOf } from './node.ts';
 
 /** Returns undefined if only a trial write could decide. */
@@ -22,6 +23,8 @@ export function inferredWrites(node: Node): Evidence | undefined {
 
 function refusalInInfo(node: Node): string | undefined {
   const { info } = node;
+  const reported = refusalOf(info, 'write_refusal');
+  if (reported !== undefined) return reported;
   if (info.text('cluster_state') === 'fail') return 'CLUSTERDOWN The cluster is down';
   if (info.number('min_slaves_good_slaves') < Number(setting(node, 'min-replicas-to-write')))
     return 'NOREPLICAS Not enough good replicas to write';

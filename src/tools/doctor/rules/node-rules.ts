@@ -42,7 +42,11 @@ export function nodeRisks(survey: Survey): Risk[] {
       return adopt('health', [{ level: 'warn', text: `Node ${address} is not responding.` }], fix);
     }
     return [
-      ...adopt('health', healthFindings(info), 'If this persists, read the log of that node.'),
+      ...adopt(
+        'health',
+        [...healthFindings(info), ...clusterFindings(node)],
+        'If this persists, read the log of that node.',
+      ),
       ...adopt(
         'backups',
         backupFindings(info),
@@ -61,6 +65,12 @@ export function nodeRisks(survey: Survey): Risk[] {
     ...roleRisks(survey),
     ...saveMemoryRisks(survey.nodes),
   ];
+}
+
+/** The doctor adds the fields of CLUSTER INFO to a node's `info`. */
+function clusterFindings({ info }: Node): Finding[] {
+  if (info.text('cluster_state') !== 'fail') return [];
+  return [{ level: 'bad', text: 'The cluster is down: some slots are not served by any node.' }];
 }
 
 function lagRisks({ at, nodes }: Survey): Risk[] {
