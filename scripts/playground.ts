@@ -58,6 +58,7 @@ export async function playgroundFiles(): Promise<PlaygroundFiles> {
     minify: true,
     format: 'esm',
     target: browserTargets,
+    inject: [join(root, 'src', 'api', 'browser', 'stand-ins', 'globals.ts')],
     jsx: 'automatic',
     jsxImportSource: 'preact',
     tsconfigRaw: {},

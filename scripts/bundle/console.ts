@@ -42,6 +42,7 @@ async function consoleFiles(root: string): Promise<(readonly [name: string, Uint
     platform: 'browser',
     format: 'esm',
     target: ['chrome111', 'firefox114', 'safari16.4'],
+    inject: [join(root, 'src', 'api', 'browser', 'stand-ins', 'globals.ts')],
     jsx: 'automatic',
     jsxImportSource: 'preact',
     tsconfigRaw: {},

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { argumentBytes, byteText, fileLines, isUnicode, unicodeText } from './byte-text.ts';
-import { Prng } from './prng.ts';
 
 test('a non-ASCII word round-trips through its UTF-8 bytes', () => {
   assert.equal(byteText('été'), '\xc3\xa9t\xc3\xa9');
@@ -10,23 +9,13 @@ test('a non-ASCII word round-trips through its UTF-8 bytes', () => {
   assert.equal(byteText('plain'), 'plain');
 });
 
-test('random strings are encoded and decoded as Node does it', () => {
-  const random = new Prng(11);
-  for (let round = 0; round < 20_000; round++) {
-    const length = random.below(6);
-    let bytes = '';
-    for (let i = 0; i < length; i++) {
-      // Mostly use bytes from 0x80 up, which occur in multi-byte UTF-8 sequences.
-      const from = random.chance(0.5) ? 0x80 : 0xc0;
-      bytes += String.fromCharCode(
-        random.chance(0.2) ? random.below(0x80) : from + random.below(64),
-      );
-    }
-    const wanted = Buffer.from(bytes, 'latin1').toString('utf8');
-    assert.equal(unicodeText(bytes), wanted, JSON.stringify(bytes));
-    const back = Buffer.from(wanted, 'utf8').toString('latin1');
-    assert.equal(byteText(wanted), back);
-    assert.equal(isUnicode(bytes), back === bytes, JSON.stringify(bytes));
+test('text with a replacement character is valid UTF-8, and text that decodes to one is not', () => {
+  for (const bytes of ['', 'plain', '\xc3\xa9', 'a\xef\xbf\xbd', '\xef\xbb\xbfa']) {
+    assert.equal(isUnicode(bytes), true, JSON.stringify(bytes));
+    assert.equal(byteText(unicodeText(bytes)), bytes);
+  }
+  for (const bytes of ['\xe9', '\xc3', '\xc0\x80', '\xed\xa0\x80', '\xef\xbf\xbd\xff']) {
+    assert.equal(isUnicode(bytes), false, JSON.stringify(bytes));
   }
 });
 

@@ -3,8 +3,7 @@
  * other byte becomes a lone surrogate from U+DC80 to U+DCFF, which valid UTF-8 never yields. This
  * is the scheme of Python's `surrogateescape`.
  */
-import { sequenceLength } from './byte-text.ts';
-import { latin1 } from './bytes.ts';
+import { sequenceBytes } from './characters.ts';
 import { readUtf8, utf8Bytes } from './native-text.ts';
 
 const escapeBase = 0xdc00;
@@ -28,7 +27,7 @@ export function readEscaped(bytes: Uint8Array, start: number, end: number): stri
     const native = readUtf8(bytes, start, end);
     if (!native.includes('\ufffd')) return native;
   }
-  const source = latin1(bytes, start, end);
+  const source = bytes.subarray(start, end);
   const units: number[] = [];
   let text = '';
   for (let at = 0; at < source.length; ) {
@@ -39,7 +38,7 @@ export function readEscaped(bytes: Uint8Array, start: number, end: number): stri
       // A byte with no continuation byte after it stands alone. Whether it is ASCII is computed
       // rather than tested, because the processor cannot predict that in binary data.
       const isAlone = at === source.length || (bytes[start + at] & 0xc0) !== 0x80;
-      const length = isAlone ? 1 : sequenceLength(source, at - 1);
+      const length = isAlone ? 1 : sequenceBytes(source, at - 1);
       if (length <= 1) code += escapeBase * (code >> 7);
       else code &= 0x7f >> length;
       for (let i = 1; i < length; i++) code = (code << 6) | (bytes[start + at++] & 0x3f);

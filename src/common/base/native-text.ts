@@ -13,7 +13,7 @@ declare const Buffer: {
     readonly latin1Write: (this: Uint8Array, text: string, at: number, length: number) => number;
   };
   from(source: Uint8Array | string): Uint8Array;
-  from(buffer: ArrayBufferLike, at: number, length: number): { toString(): string };
+  from(buffer: ArrayBufferLike, at: number, length: number): { toString(as?: 'base64'): string };
 };
 
 const { latin1Slice, latin1Write } = Buffer.prototype;
@@ -31,6 +31,10 @@ export function writeNatively(text: string, target: Uint8Array, at: number): voi
 /** Invalid sequences become U+FFFD. */
 export function readUtf8(bytes: Uint8Array, start: number, end: number): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString();
+}
+
+export function readBase64(bytes: Uint8Array, start: number, end: number): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString('base64');
 }
 
 export function utf8Bytes(text: string): Uint8Array {

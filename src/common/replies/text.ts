@@ -9,7 +9,7 @@
  * (3) A copied command represents the same bytes wherever it is pasted, and is always a single
  *     command.
  */
-import { byteText, isUnicode, unicodeText, utf8Of } from '../base/byte-text.ts';
+import { byteText, isUnicode, unicodeText } from '../base/byte-text.ts';
 import { quoteText, unquoteWord } from '../base/words.ts';
 
 export interface Piece {
@@ -41,7 +41,7 @@ export function piecesOf(bytes: string): Piece[] {
   let at = 0;
   for (const match of text.matchAll(isText ? unseen : notPlain)) {
     if (match.index > at) pieces.push({ text: text.slice(at, match.index), isEscape: false });
-    const escaped = isText ? bytesOfLetter(match[0]) : match[0];
+    const escaped = isText ? byteText(match[0]) : match[0];
     pieces.push({ text: quoteText(escaped).slice(1, -1), isEscape: true });
     at = match.index + match[0].length;
   }
@@ -66,10 +66,6 @@ export function shownText(bytes: string, lettersMax = 200): string {
     .map((piece) => piece.text)
     .join('');
   return bytes.length > lettersMax ? `${text}…` : text;
-}
-
-function bytesOfLetter(letter: string): string {
-  return utf8Of(letter.codePointAt(0) ?? 0);
 }
 
 /** Removes an incomplete UTF-8 sequence from the end of a truncated string. */

@@ -3,11 +3,12 @@
  * finds hash tags that map to that primary's slots. It also reads the servers' configuration for
  * the report.
  */
+
+import { unicodeText } from '../../common/base/byte-text.ts';
 import { keySlot, slotCount } from '../../common/base/crc16.ts';
 import type { Reply } from '../../common/resp/reply.ts';
 import { replyText } from '../cli/format.ts';
 import { failure, print, printError } from '../cli/output.ts';
-import { textToUtf8 } from '../cli/words.ts';
 import { errorOf, NodeClient } from '../client/node-client.ts';
 import { address } from '../cluster/description.ts';
 import { findMembers, type Member, primariesOf } from '../cluster/members.ts';
@@ -32,9 +33,9 @@ export async function findTargets(options: BenchmarkOptions): Promise<Targets> {
   const settings = await askSettings(link);
   link.close();
   if (settings === undefined) printError('WARNING: Could not fetch server CONFIG');
-  const target = socketPath === undefined ? { host: textToUtf8(host), port } : undefined;
+  const target = socketPath === undefined ? { host: unicodeText(host), port } : undefined;
   return {
-    all: [target ?? { path: textToUtf8(socketPath ?? '') }],
+    all: [target ?? { path: unicodeText(socketPath ?? '') }],
     tags: [[]],
     description: (settings ?? []).map(([name, value]) => `host configuration "${name}": ${value}`),
   };
@@ -55,7 +56,7 @@ async function findPrimaries(options: BenchmarkOptions): Promise<Targets> {
   }
   for (const { link } of members.all) link.close();
   return {
-    all: primaries.map(({ host, port }) => ({ host: textToUtf8(host), port })),
+    all: primaries.map(({ host, port }) => ({ host: unicodeText(host), port })),
     tags: tagsOf(primaries),
     description,
   };

@@ -3,9 +3,9 @@
  * is not a terminal, its first line is the password.
  */
 import { isatty } from 'node:tty';
+import { byteText } from '../../common/base/byte-text.ts';
 import { Exit, print } from './output.ts';
 import { PipedLines } from './piped-lines.ts';
-import { utf8ToText } from './words.ts';
 
 const controlC = '\x03';
 const controlD = '\x04';
@@ -17,7 +17,7 @@ export async function askPassword(question: string): Promise<string> {
   print(question);
   process.stdin.setRawMode(true);
   try {
-    return utf8ToText(await readHidden());
+    return byteText(await readHidden());
   } finally {
     process.stdin.setRawMode(false);
     process.stdin.pause();

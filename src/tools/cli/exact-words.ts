@@ -4,7 +4,7 @@
  * U+FFFD, its original bytes are read from /proc, which only Linux provides.
  */
 import { readFileSync } from 'node:fs';
-import { utf8ToText } from './words.ts';
+import { byteText } from '../../common/base/byte-text.ts';
 
 const replacement = '\ufffd';
 
@@ -15,7 +15,7 @@ export function exactWords(words: readonly string[]): string[] {
     const exact = kernelWords('cmdline')?.slice(-words.length - 1, -1);
     if (exact !== undefined) return exact;
   }
-  return words.map(utf8ToText);
+  return words.map(byteText);
 }
 
 /**
@@ -29,10 +29,10 @@ export function cliVariable(name: 'AUTH' | 'HISTFILE' | 'RCFILE'): string | unde
 /** Returns an environment variable as a byte string. */
 export function exactVariable(name: string): string | undefined {
   const value = process.env[name];
-  if (value?.includes(replacement) !== true) return value && utf8ToText(value);
+  if (value?.includes(replacement) !== true) return value && byteText(value);
   const start = `${name}=`;
   const exact = kernelWords('environ')?.find((word) => word.startsWith(start));
-  return exact?.slice(start.length) ?? utf8ToText(value);
+  return exact?.slice(start.length) ?? byteText(value);
 }
 
 function kernelWords(list: 'cmdline' | 'environ'): string[] | undefined {

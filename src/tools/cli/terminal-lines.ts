@@ -15,11 +15,11 @@
  *     character.
  */
 import { createInterface, type Interface } from 'node:readline';
+import { byteText, unicodeText } from '../../common/base/byte-text.ts';
 import { Completion } from './completion.ts';
 import type { History } from './history.ts';
 import type { LineSource } from './line-source.ts';
 import { print } from './output.ts';
-import { textToUtf8, utf8ToText } from './words.ts';
 
 export interface LineHelpers {
   /** Returns the hint to show after the line. */
@@ -112,11 +112,11 @@ export class TerminalLines implements LineSource {
         this.#isCompleting = true;
         return [[], line];
       },
-      history: this.#history.newestFirst.map(textToUtf8),
+      history: this.#history.newestFirst.map(unicodeText),
       historySize: this.#history.linesMax,
     });
     editor.on('line', (line) => {
-      this.#lines.push(utf8ToText(line));
+      this.#lines.push(byteText(line));
       this.#wakeUp();
     });
     editor.on('history', (lines) => this.#syncHistory(lines));
@@ -130,11 +130,11 @@ export class TerminalLines implements LineSource {
   /** If `History` rejects the newest line, removes that line from readline's history; see (2). */
   #syncHistory(lines: string[]): void {
     const newest = lines[0];
-    if (newest !== undefined && !this.#history.accepts(utf8ToText(newest))) lines.shift();
+    if (newest !== undefined && !this.#history.accepts(byteText(newest))) lines.shift();
   }
 
   #completions(line: string): string[] {
-    return this.#assistance.complete(utf8ToText(line)).map(textToUtf8);
+    return this.#assistance.complete(byteText(line)).map(unicodeText);
   }
 
   #complete(editor: Interface): void {
@@ -206,7 +206,7 @@ export class TerminalLines implements LineSource {
     if (editor.cursor !== editor.line.length) return;
     const { rows, cols } = editor.getCursorPos();
     const room = process.stdout.columns - cols - 1;
-    const hint = this.#assistance.hint(utf8ToText(editor.line));
+    const hint = this.#assistance.hint(byteText(editor.line));
     if (hint === undefined || hint === '' || rows > 0 || room <= 0) return;
     const gap = editor.line.endsWith(' ') ? '' : ' ';
     const shown = `${gap}${hint}`.slice(0, room);

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import {} from '../../common/base/byte-text.ts';
 import { fc } from '../../common/base/fast-check.conformance.ts';
 import { quoteText, splitWords } from '../../common/base/words.ts';
-import { textToUtf8, utf8ToText } from './words.ts';
+import { byteText, unicodeText } from './words.ts';
 
 const byteString = fc
   .uint8Array({ maxLength: 40 })
@@ -28,7 +29,7 @@ test('no line makes the reader fail or loop', () => {
 test('text that Node can represent round-trips', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), (text) => {
-      assert.equal(textToUtf8(utf8ToText(text)), text);
+      assert.equal(unicodeText(byteText(text)), text);
     }),
   );
 });

@@ -12,10 +12,10 @@
  *     payload of a sync, which is not a RESP reply.
  */
 import { connect, type Socket } from 'node:net';
+import { unicodeText } from '../../common/base/byte-text.ts';
 import type { Reply } from '../../common/resp/reply.ts';
 import { ReplyParser } from '../../common/resp/reply-parser.ts';
 import { encodeRequest } from '../../common/resp/request-writer.ts';
-import { textToUtf8 } from '../cli/words.ts';
 import type { TlsOptions } from './tls-options.ts';
 
 /**
@@ -76,8 +76,8 @@ export class Connection {
    */
   static async open(target: Target, limitMs?: number): Promise<Connection> {
     const { port, tls } = target;
-    const host = textToUtf8(target.host);
-    const path = target.socketPath === undefined ? undefined : textToUtf8(target.socketPath);
+    const host = unicodeText(target.host);
+    const path = target.socketPath === undefined ? undefined : unicodeText(target.socketPath);
     const at = path === undefined ? { host, port } : { path };
     const isTls = tls?.isOn === true;
     const socket = isTls ? (await import('./tls.ts')).connectTls(tls, at) : connect(at);

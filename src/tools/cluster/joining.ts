@@ -1,8 +1,8 @@
 /** The steps of joining a cluster: CLUSTER MEET, waiting for gossip, and CLUSTER REPLICATE. */
 import { lookup } from 'node:dns/promises';
 import { setTimeout as pause } from 'node:timers/promises';
+import { unicodeText } from '../../common/base/byte-text.ts';
 import { print } from '../cli/output.ts';
-import { textToUtf8 } from '../cli/words.ts';
 import type { NodeAddress } from '../client/address.ts';
 import type { ClusterNode } from '../client/cluster-node.ts';
 import { errorOf, infoOf } from '../client/node-client.ts';
@@ -30,7 +30,7 @@ export async function meet(node: Member, member: Member): Promise<boolean> {
 
 async function resolve({ host }: NodeAddress): Promise<string> {
   try {
-    return (await lookup(textToUtf8(host))).address;
+    return (await lookup(unicodeText(host))).address;
   } catch {
     throw stop(`Invalid IP address or hostname specified: ${host}`);
   }

@@ -16,9 +16,13 @@ declare const WebAssembly: {
  * Browsers hide `SharedArrayBuffer` unless the page is cross-origin isolated, but a shared
  * WebAssembly memory still has one. Isolation is needed only to pass it to another thread.
  */
-const Shared =
-  globalThis.SharedArrayBuffer ??
-  new WebAssembly.Memory({ initial: 0, maximum: 0, shared: true }).buffer.constructor;
+function sharedClass(): unknown {
+  const limits = { initial: 0, maximum: 0, shared: true } as const;
+  return globalThis.SharedArrayBuffer ?? new WebAssembly.Memory(limits).buffer.constructor;
+}
+
+// The annotation keeps WebAssembly out of the pages that need only `Buffer`.
+const Shared = /* @__PURE__ */ sharedClass();
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
@@ -28,7 +32,12 @@ const callBytesMax = 8192;
 /** The part of Node's `Buffer` that the server and the embedded API's client need. */
 class Bytes extends Uint8Array {
   static override from(source: unknown, at?: unknown, length?: unknown): Bytes {
-    if (typeof source === 'string') return new Bytes(encoder.encode(source).buffer);
+    if (typeof source === 'string') {
+      if (at !== 'latin1') return new Bytes(encoder.encode(source).buffer);
+      const bytes = new Bytes(source.length);
+      bytes.latin1Write(source, 0, source.length);
+      return bytes;
+    }
     if (ArrayBuffer.isView(source)) return new Bytes(source as Uint8Array);
     return new Bytes(source as ArrayBuffer, at as number, length as number);
   }

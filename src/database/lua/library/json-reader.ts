@@ -3,7 +3,7 @@
  * any form that C's strtod accepts. The reader does not recurse, because a script can raise the
  * limit on nesting.
  */
-import { utf8Of } from '../../../common/base/byte-text.ts';
+import { utf8Of } from '../../../common/base/characters.ts';
 import { LuaError } from '../error.ts';
 import type { Heap } from '../heap.ts';
 import { parseNumber, shortDecimal } from '../number-text.ts';

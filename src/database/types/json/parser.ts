@@ -8,14 +8,14 @@
  * output buffer, and the remaining parts are rewritten.
  */
 import { hexDigit } from '../../../common/base/binary-float.ts';
-import { utf8Of } from '../../../common/base/byte-text.ts';
 import { latin1, sourceView } from '../../../common/base/bytes.ts';
+import { sequenceBytes, utf8Of } from '../../../common/base/characters.ts';
 import type { Hasher } from '../../../storage/structures/hasher.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { floatText, isFloatMark } from './floats.ts';
 import { depthMax, documentBytesMax, limitErrors, loadedDepthMax } from './limits.ts';
 import { MemberNames } from './member-names.ts';
-import { encodeByte, type JsonText, notUtf8, sequenceBytes, unescapedByte } from './text.ts';
+import { encodeByte, type JsonText, notUtf8, unescapedByte } from './text.ts';
 import { reusedBytes, TextBuffer } from './text-buffer.ts';
 
 export interface ParsedText extends JsonText {

@@ -9,6 +9,7 @@
  * floating-point format of an array (floats.ts).
  */
 import { hexDigit } from '../../../common/base/binary-float.ts';
+import { sequenceBytes } from '../../../common/base/characters.ts';
 import type { TextBuffer } from './text-buffer.ts';
 
 export const chars = {
@@ -132,19 +133,6 @@ export function encodeByte(byte: number, out: TextBuffer): void {
   }
   const index = escaped.indexOf(String.fromCharCode(byte));
   out.ascii(index < 0 ? `\\u${byte.toString(16).padStart(4, '0')}` : `\\${escapeLetters[index]}`);
-}
-
-/** Returns the length of the multi-byte UTF-8 sequence at `at`, or 0 if it is invalid. */
-export function sequenceBytes(bytes: Uint8Array, at: number): number {
-  const first = bytes[at];
-  const second = bytes[at + 1];
-  if (first < 0xc2 || first > 0xf4 || (second & 0xc0) !== 0x80) return 0;
-  if (first < 0xe0) return 2;
-  if ((bytes[at + 2] & 0xc0) !== 0x80) return 0;
-  if (first === 0xe0 ? second < 0xa0 : first === 0xed && second > 0x9f) return 0;
-  if (first < 0xf0) return 3;
-  if (first === 0xf0 ? second < 0x90 : first === 0xf4 && second > 0x8f) return 0;
-  return (bytes[at + 3] & 0xc0) === 0x80 ? 4 : 0;
 }
 
 export function isUtf8(bytes: Uint8Array): boolean {

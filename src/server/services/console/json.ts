@@ -4,6 +4,7 @@
  */
 import { unicodeText } from '../../../common/base/byte-text.ts';
 import { latin1 } from '../../../common/base/bytes.ts';
+import { utf8Bytes } from '../../../common/base/native-text.ts';
 import type { Reply } from '../../../common/resp/reply.ts';
 
 export type Json =
@@ -36,46 +37,16 @@ export function fieldsOf(reply: Json): ReadonlyMap<string, Json> {
 }
 
 export function jsonBytes(value: Json): Uint8Array {
-  const text = JSON.stringify(value);
-  const bytes = new Uint8Array(2 * text.length);
-  let end = 0;
-  for (let i = 0; i < text.length; i++) {
-    const code = text.charCodeAt(i) & 0xff;
-    if (code < 0x80) bytes[end++] = code;
-    else {
-      bytes[end++] = 0xc0 | (code >> 6);
-      bytes[end++] = 0x80 | (code & 0x3f);
-    }
-  }
-  return bytes.subarray(0, end);
+  return utf8Bytes(JSON.stringify(value));
 }
 
 /** Parses a UTF-8 request body given as a Latin-1 string. Returns undefined for invalid JSON. */
 export function parsedJson(content: string): unknown {
   try {
-    return JSON.parse(latinText(content) ?? unicodeText(content));
+    return JSON.parse(unicodeText(content));
   } catch {
     return undefined;
   }
-}
-
-/**
- * A fast UTF-8 decoder, so that a 2 MiB request body does not stall the server. Returns undefined
- * unless all characters are at most U+00FF.
- */
-function latinText(content: string): string | undefined {
-  const bytes = new Uint8Array(content.length);
-  let end = 0;
-  for (let i = 0; i < content.length; i++) {
-    const code = content.charCodeAt(i);
-    if (code < 0x80) bytes[end++] = code;
-    else {
-      const next = content.charCodeAt(++i);
-      if ((code !== 0xc2 && code !== 0xc3) || (next & 0xc0) !== 0x80) return undefined;
-      bytes[end++] = ((code & 3) << 6) | (next & 0x3f);
-    }
-  }
-  return latin1(bytes, 0, end);
 }
 
 /** Converts a RESP reply to the JSON that the page receives. */

@@ -7,7 +7,6 @@
  *   record   word 1: score (f32) | 2: bytes of the folded text | 3: characters | 4: payload bytes
  *            key: the case-folded text, a zero byte, the text | the payload
  */
-import { sequenceLength } from '../../../../common/base/byte-text.ts';
 import { latin1 } from '../../../../common/base/bytes.ts';
 import type { View } from '../../../../storage/memory/view.ts';
 import { keyAt, keyLength } from '../../../../storage/structures/record.ts';
@@ -62,9 +61,12 @@ export function suggestionOf(view: View, record: number): Suggestion {
   };
 }
 
+const multiByte = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}/y;
+
 /** The end of the UTF-8 character at `at`. An invalid byte counts as a character. */
 export function characterEnd(text: string, at: number): number {
-  return at + (text.charCodeAt(at) < 0x80 ? 1 : Math.max(1, sequenceLength(text, at)));
+  multiByte.lastIndex = at;
+  return text.charCodeAt(at) >= 0x80 && multiByte.test(text) ? multiByte.lastIndex : at + 1;
 }
 
 export function characterCount(text: string): number {
