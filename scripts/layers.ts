@@ -57,6 +57,11 @@ export const layers: readonly Layer[] = [
 
 /** The libraries that each directory may import. They are bundled into the package. */
 export const bundledLibraries: Readonly<Record<string, readonly string[]>> = {
+  'api/browser': ['@noble/hashes'],
+  'common/base': ['@noble/hashes', 'ipaddr.js'],
+  'platforms/node': ['@scure/base'],
+  server: ['@noble/hashes'],
+  'server/services': ['@noble/hashes', '@rgrove/parse-xml'],
   'apps/console': ['preact', 'uplot'],
   'database/persistence': ['fzstd'],
   'apps/playground': ['preact'],
@@ -102,6 +107,16 @@ export const exceptions: readonly Exception[] = [
     rule: 'purity',
     path: 'src/storage/memory/chunk-holders.ts',
     reason: 'the list must not keep its objects alive, and affects only what can be collected',
+  },
+  {
+    rule: 'purity',
+    path: 'src/common/base/calendar.ts',
+    reason: 'it uses the calendar of `Date`, and neither its clock nor its time zone',
+  },
+  {
+    rule: 'purity',
+    path: 'src/common/base/byte-text.ts',
+    reason: 'the native conversions have no side effects',
   },
   {
     rule: 'purity',

@@ -17,6 +17,7 @@
  *     the turn's replies reach the commit barrier, which may hold them longer.
  */
 
+import { bytesToHex } from '@noble/hashes/utils.js';
 import { Prng } from '../common/base/prng.ts';
 import { objectArray } from '../common/base/shapes.ts';
 import { delayMsMax } from '../common/platform/clock.ts';
@@ -406,7 +407,7 @@ export abstract class Runtime {
 
   /** Returns 40 random hexadecimal digits. */
   randomId(): string {
-    return hex(this.platform.random.bytes(20));
+    return bytesToHex(this.platform.random.bytes(20));
   }
 
   needsFlush(connection: ClientConnection): void {
@@ -416,8 +417,4 @@ export abstract class Runtime {
   needsResume(connection: ClientConnection): void {
     this.#resuming.push(connection);
   }
-}
-
-function hex(bytes: Uint8Array): string {
-  return [...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('');
 }

@@ -2,15 +2,13 @@
  * A SHA-1 accumulator like the one that Redis uses for DEBUG DIGEST. Use `xor` to add data whose
  * order does not matter, and `mix` to add data whose order matters.
  */
-import { latin1, latin1Bytes } from './bytes.ts';
-import { Sha1, sha1Bytes } from './sha1.ts';
+import { bytesToHex } from '@noble/hashes/utils.js';
+import { sha1Of } from './sha1.ts';
 
-const hexDigits = latin1Bytes('0123456789abcdef');
+const sha1Bytes = 20;
 
 export class Digest {
-  readonly #sum = new Uint8Array(sha1Bytes);
-  readonly #hash = new Uint8Array(sha1Bytes);
-  readonly #sha1 = new Sha1();
+  readonly #sum = new Uint8Array(new ArrayBuffer(sha1Bytes));
 
   reset(): void {
     this.#sum.fill(0);
@@ -18,10 +16,7 @@ export class Digest {
 
   xor(bytes: Uint8Array, start: number, end: number): void {
     const sum = this.#sum;
-    const hash = this.#hash;
-    this.#sha1.reset();
-    this.#sha1.update(bytes, start, end);
-    this.#sha1.finish(hash, 0);
+    const hash = sha1Of(bytes, start, end);
     for (let i = 0; i < sha1Bytes; i++) sum[i] ^= hash[i];
   }
 
@@ -31,9 +26,7 @@ export class Digest {
 
   mix(bytes: Uint8Array, start: number, end: number): void {
     this.xor(bytes, start, end);
-    this.#sha1.reset();
-    this.#sha1.update(this.#sum, 0, sha1Bytes);
-    this.#sha1.finish(this.#sum, 0);
+    this.#sum.set(sha1Of(this.#sum, 0, sha1Bytes));
   }
 
   mixWord(value: number): void {
@@ -42,11 +35,6 @@ export class Digest {
 
   /** The digest as 40 hexadecimal digits. */
   get hex(): string {
-    const text = new Uint8Array(2 * sha1Bytes);
-    this.#sum.forEach((byte, i) => {
-      text[2 * i] = hexDigits[byte >> 4];
-      text[2 * i + 1] = hexDigits[byte & 15];
-    });
-    return latin1(text, 0, text.length);
+    return bytesToHex(this.#sum);
   }
 }

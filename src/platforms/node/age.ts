@@ -8,6 +8,7 @@
  *   nonce, then chunks of 64 KiB, each with its authentication tag
  */
 import type { KeyObject } from 'node:crypto';
+import { bech32 } from '@scure/base';
 import {
   authTagBytes,
   type Decryptor,
@@ -25,8 +26,6 @@ const keyBytes = 32;
 const fileKeyBytes = 16;
 const nonceBytes = 16;
 const pieceNonceBytes = 12;
-const letters = 'qpzry9x8gf2tvdw0s3jn54khce6mua7l';
-const generators = [0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd, 0x2a1462b3];
 /** The DER prefixes that Node requires before raw keys (RFC 8410). */
 const publicPrefix = Buffer.from('302a300506032b656e032100', 'hex');
 const secretPrefix = Buffer.from('302e020100300506032b656e04220420', 'hex');
@@ -40,7 +39,7 @@ export const nodeEncryption: Encryption = {
   encrypt(recipients) {
     const keys: Buffer[] = [];
     for (const recipient of recipients) {
-      const key = bech32(recipient, 'age');
+      const key = keyOf(recipient, 'age');
       if (key === undefined) return invalidRecipient(recipient);
       keys.push(key);
     }
@@ -50,7 +49,7 @@ export const nodeEncryption: Encryption = {
     const secrets: Buffer[] = [];
     const usable = identities.filter((identity) => !unsupportedIdentity.test(identity));
     for (const identity of usable) {
-      const key = bech32(identity.toLowerCase(), 'age-secret-key-');
+      const key = keyOf(identity.toLowerCase(), 'age-secret-key-');
       if (key === undefined)
         return new Failure('EINVAL', 'The identity file has a line that is not an age secret key');
       secrets.push(key);
@@ -217,32 +216,9 @@ function base64(bytes: Buffer): string {
   return bytes.toString('base64').replace(/=+$/, '');
 }
 
-/** Decodes a 32-byte Bech32 key (BIP 173). Returns undefined if it is invalid. */
-function bech32(text: string, prefix: string): Buffer | undefined {
-  if (!text.startsWith(`${prefix}1`)) return undefined;
-  const values = [...text.slice(prefix.length + 1)].map((letter) => letters.indexOf(letter));
-  const codes = [...prefix].map((letter) => letter.charCodeAt(0));
-  const expanded = [...codes.map((code) => code >> 5), 0, ...codes.map((code) => code & 31)];
-  if (values.includes(-1) || checksum([...expanded, ...values]) !== 1) return undefined;
-  const bytes: number[] = [];
-  let bits = 0;
-  let held = 0;
-  for (const value of values.slice(0, -6)) {
-    held = ((held << 5) | value) & 0xfff;
-    bits += 5;
-    if (bits < 8) continue;
-    bits -= 8;
-    bytes.push((held >> bits) & 0xff);
-  }
-  return bytes.length === keyBytes ? Buffer.from(bytes) : undefined;
-}
-
-function checksum(values: readonly number[]): number {
-  let sum = 1;
-  for (const value of values) {
-    const top = sum >>> 25;
-    sum = ((sum & 0x1ffffff) << 5) ^ value;
-    for (const [i, generator] of generators.entries()) if ((top >> i) & 1) sum ^= generator;
-  }
-  return sum;
+/** Decodes a key in Bech32. Returns undefined if it is invalid. */
+function keyOf(text: string, prefix: string): Buffer | undefined {
+  const decoded = attempt(() => bech32.decodeToBytes(text));
+  if (decoded instanceof Failure || decoded.prefix !== prefix) return undefined;
+  return decoded.bytes.length === keyBytes ? Buffer.from(decoded.bytes) : undefined;
 }

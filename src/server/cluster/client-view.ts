@@ -1,7 +1,7 @@
 /** Finds out which of the nodes' addresses a client should be given. */
 
+import { addressBytes } from '../../common/base/ip-address.ts';
 import type { Session } from '../../database/engine/session.ts';
-import { addressBytes } from '../../topologies/cluster/host-address.ts';
 import type { ClientView, EndpointType } from '../../topologies/cluster/topology.ts';
 import { addressFor } from '../../topologies/cluster/views.ts';
 import type { Server } from '../server.ts';

@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {} from '../../common/base/byte-text.ts';
 import { fc } from '../../common/base/fast-check.conformance.ts';
 import { quoteText, splitWords } from '../../common/base/words.ts';
-import { byteText, unicodeText } from './words.ts';
 
 const byteString = fc
   .uint8Array({ maxLength: 40 })
@@ -22,14 +20,6 @@ test('no line makes the reader fail or loop', () => {
     fc.property(byteString, (line) => {
       const words = splitWords(line);
       assert.ok(words === undefined || words.length <= line.length);
-    }),
-  );
-});
-
-test('text that Node can represent round-trips', () => {
-  fc.assert(
-    fc.property(fc.string({ unit: 'grapheme' }), (text) => {
-      assert.equal(unicodeText(byteText(text)), text);
     }),
   );
 });

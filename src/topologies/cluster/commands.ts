@@ -1,5 +1,6 @@
 /** Cluster command handlers. They parse the arguments and pass the request to the state machine. */
 import { keySlot, slotCount } from '../../common/base/crc16.ts';
+import { normalAddress } from '../../common/base/ip-address.ts';
 import { replyHelp } from '../../database/commands/help.ts';
 import { wrongSubcommand } from '../../database/commands/wrong-subcommand.ts';
 import { type CommandDefinition, family, type Handler } from '../../database/engine/command.ts';
@@ -11,7 +12,6 @@ import type { Cluster } from './cluster.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { FanOut } from './fan-out/fan-out.ts';
 import { helpLines } from './help.ts';
-import { normalAddress } from './host-address.ts';
 import type { BusLink } from './node.ts';
 import type { Operator, SlotOrder } from './operator.ts';
 import { clusterRows } from './rows.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addressBytes } from './host-address.ts';
+import { addressBytes } from '../../common/base/ip-address.ts';
 import { ClusterNode } from './node.ts';
 import { Lab, type LabNode } from './testing.ts';
 import { type EndpointType, preferredHost } from './topology.ts';

@@ -10,7 +10,7 @@
  * (2) A view takes precedence over the node's announced host name, because that name might not
  *     resolve in the client's network.
  */
-import { addressBytes } from './host-address.ts';
+import { addressBytes } from '../../common/base/ip-address.ts';
 import type { NodeAddress } from './node.ts';
 import type { ClientEndpoint } from './nodes-file.ts';
 

@@ -12,13 +12,7 @@ export interface Address {
   readonly port: number;
 }
 
-const ipv4 = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)\.){3}(?:25[0-5]|2[0-4]\d|1?\d?\d)$/;
-const ipv6 = /^[0-9a-f:]*:[0-9a-f:]*(?:\d+\.\d+\.\d+\.\d+)?$/i;
 const hostBytesMax = 255;
-
-export function isIp(text: string): boolean {
-  return ipv4.test(text) || (text.length <= 45 && text.length > 1 && ipv6.test(text));
-}
 
 /** Returns true if `text` is safe to use as a host in hello messages and sentinel.conf. */
 export function isHost(text: string): boolean {

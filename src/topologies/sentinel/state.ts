@@ -8,9 +8,10 @@
  * (2) All times use the monotonic clock `nowMs`.
  */
 import { asciiLower } from '../../common/base/ascii.ts';
+import { isIp } from '../../common/base/ip-address.ts';
 import { Journal } from '../../common/base/journal.ts';
 import type { RequestWord } from '../../common/resp/request-writer.ts';
-import { type Address, isIp } from './address.ts';
+import type { Address } from './address.ts';
 import type { Effect, Level, Question } from './effects.ts';
 import { Scripts } from './scripts.ts';
 import type { AnyWatched, Primary } from './watched.ts';

@@ -1,11 +1,13 @@
 /** The rules that compare a primary with the replicas that could replace it. */
+
+import { latin1Bytes } from '../../../common/base/bytes.ts';
 import {
   admitsTooFewClients,
   lacksAof,
   memoryShortfall,
   missingUsers,
 } from '../../../common/base/promotion.ts';
-import { messageBytes, sha256Hex } from '../../../common/base/sha256.ts';
+import { sha256Hex } from '../../../common/base/sha256.ts';
 import { shownText } from '../../../common/replies/text.ts';
 import { bytes, listed, span } from '../../../common/replies/units.ts';
 import { type Node, replicationUser, setting, type User } from './node.ts';
@@ -73,9 +75,7 @@ function loginFailure(replica: Node, primary: Node): string | undefined {
     return isOpen || takesCertificates ? undefined : 'it has no masterauth';
   }
   // AUTH without a user name is an error if the default user needs no password.
-  const isAccepted = isOpen
-    ? name !== ''
-    : user?.hashes.includes(sha256Hex(messageBytes(password)));
+  const isAccepted = isOpen ? name !== '' : user?.hashes.includes(sha256Hex(latin1Bytes(password)));
   return isAccepted ? undefined : `${primary.address} would refuse its masterauth`;
 }
 

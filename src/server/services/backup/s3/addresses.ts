@@ -1,6 +1,7 @@
 /** Computes the URL of a bucket, and selects a proxy for it from the environment variables. */
 
 import { asciiLower } from '../../../../common/base/ascii.ts';
+import { isInNetwork } from '../../../../common/base/ip-address.ts';
 import { Failure } from '../../../../common/platform/failure.ts';
 import type { Environment } from './profiles.ts';
 import type { S3Settings } from './settings.ts';
@@ -69,24 +70,14 @@ export function proxyFor({ host, scheme }: Address, variable: Environment): stri
 }
 
 /**
- * Returns true if an entry of `NO_PROXY` matches the host. An entry is `*`, an IPv4 range, or a
+ * Returns true if an entry of `NO_PROXY` matches the host. An entry is `*`, a range, or a
  * domain or IP address. A domain or IP address can have a port.
  */
 function excludes(entry: string, name: string, port: string): boolean {
   if (entry === '*') return true;
-  const [network, bits] = entry.split('/');
-  if (bits !== undefined) {
-    const size = 2 ** (32 - Number(bits));
-    return Math.floor(ipv4Number(network) / size) === Math.floor(ipv4Number(name) / size);
-  }
+  if (entry.includes('/')) return isInNetwork(name, entry);
   const [domain, wantedPort = port] = splitPort(entry.replace(/^\*?\./, ''));
   return wantedPort === port && (name === domain || name.endsWith(`.${domain}`));
-}
-
-/** NaN for anything but an IPv4 address. */
-function ipv4Number(text: string): number {
-  if (!/^\d+(?:\.\d+){3}$/.test(text)) return Number.NaN;
-  return text.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
 }
 
 function splitPort(host: string): readonly [string, string | undefined] {

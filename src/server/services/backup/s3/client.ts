@@ -9,7 +9,7 @@
  *     never followed.
  */
 
-import { momentOf } from '../../../../common/base/calendar.ts';
+import { httpMomentOf } from '../../../../common/base/calendar.ts';
 import { type Done, Failure } from '../../../../common/platform/failure.ts';
 import type { Platform } from '../../../../common/platform/platform.ts';
 import type { WebAnswer, WebRequest } from '../../../../common/platform/web.ts';
@@ -47,7 +47,6 @@ interface Call extends S3Request {
   retries: number;
 }
 
-const months = 'JanFebMarAprMayJunJulAugSepOctNovDec';
 /**
  * For a body larger than this, the event loop runs between computing the MD5 and computing the
  * SHA-256, so that clients are blocked only briefly.
@@ -163,12 +162,8 @@ export class S3Client {
     else clock.after(delayMs, () => this.#attempt(call));
   }
 
-  /** Reads the response's date: `Mon, 21 Dec 2026 14:02:59 GMT`. */
   #adoptClock({ headers }: WebAnswer): void {
-    const found = /(\d\d) (\w{3}) (\d{4}) (\d\d:\d\d:\d\d) GMT/.exec(headers.date ?? '');
-    if (found === null) return;
-    const month = String(months.indexOf(found[2]) / 3 + 1).padStart(2, '0');
-    const serverMs = momentOf(`${found[3]}-${month}-${found[1]} ${found[4]}`);
+    const serverMs = httpMomentOf(headers.date ?? '');
     if (serverMs !== undefined) this.#skewMs = serverMs - this.#platform.clock.nowMs();
   }
 }

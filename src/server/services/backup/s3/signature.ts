@@ -3,10 +3,11 @@
  *
  *   request ──▶ canonical request ──▶ its hash, the time and the region ──▶ HMAC with a daily key
  */
+import { hexToBytes } from '@noble/hashes/utils.js';
 import { asciiUpper } from '../../../../common/base/ascii.ts';
 import { latin1Bytes } from '../../../../common/base/bytes.ts';
 import { isoText } from '../../../../common/base/calendar.ts';
-import { digestBytes, hmacSha256Hex, sha256Hex } from '../../../../common/base/sha256.ts';
+import { hmacSha256Hex, sha256Hex } from '../../../../common/base/sha256.ts';
 
 export interface S3Credentials {
   readonly accessKey: string;
@@ -66,8 +67,9 @@ export function signedHeaders(
   const scope = `${day}/${region}/${service}/aws4_request`;
   const text = [algorithm, time, scope, sha256Hex(latin1Bytes(canonical))].join('\n');
   let key = latin1Bytes(`AWS4${credentials.secretKey}`);
-  for (const part of [day, region, service, 'aws4_request']) key = hmac(key, part);
-  const signature = hexOf(hmac(key, text));
+  for (const part of [day, region, service, 'aws4_request'])
+    key = hexToBytes(hmacSha256Hex(key, part));
+  const signature = hmacSha256Hex(key, text);
   const proof = [
     `Credential=${credentials.accessKey}/${scope}`,
     `SignedHeaders=${signedNames}`,
@@ -89,12 +91,4 @@ export function escaped(text: string): string {
   return text.replace(/[^A-Za-z0-9\-._~]/g, (letter) => {
     return `%${asciiUpper(letter.charCodeAt(0).toString(16)).padStart(2, '0')}`;
   });
-}
-
-function hmac(key: Uint8Array, text: string): Uint8Array {
-  return digestBytes(hmacSha256Hex(key, text));
-}
-
-function hexOf(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
