@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bitLength } from './binary-float.ts';
 import { latin1Bytes } from './bytes.ts';
+import { bitLength } from './digits/binary-float.ts';
 import { fc } from './fast-check.conformance.ts';
 import {
   addLongDouble,

@@ -9,6 +9,7 @@
  * (4) Input is limited to `longDoubleTextMax` bytes, which bounds the CPU time spent on one number.
  */
 import { asciiLower } from './ascii.ts';
+import { latin1 } from './bytes.ts';
 import {
   type BinaryFloat,
   bitLength,
@@ -18,8 +19,7 @@ import {
   parseHexFloat,
   roundToFormat,
   shiftRounding,
-} from './binary-float.ts';
-import { latin1 } from './bytes.ts';
+} from './digits/binary-float.ts';
 
 /** sign × mantissa × 2^exponent; an infinite value has 'infinite' true and mantissa 0. */
 export interface LongDouble {

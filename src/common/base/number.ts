@@ -19,6 +19,7 @@
  * signed or unsigned.
  */
 import { asciiLower } from './ascii.ts';
+import { latin1, writeLatin1 } from './bytes.ts';
 import {
   doubleFormat,
   hexDigit,
@@ -26,11 +27,10 @@ import {
   parseHexFloat,
   roundToFormat,
   toDouble,
-} from './binary-float.ts';
-import { latin1, writeLatin1 } from './bytes.ts';
+} from './digits/binary-float.ts';
 import { exactTens, quickDigits, quotientOfDigits, roundedDigits } from './digits/double-digits.ts';
+import { formatGeneral } from './digits/general-text.ts';
 import { shortDigits, shortDigitsMax } from './digits/grisu.ts';
-import { formatGeneral } from './general-text.ts';
 
 const minus = 0x2d;
 const zero = 0x30;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatGeneral } from '../../common/base/decimal.ts';
+import { formatGeneral } from '../../common/base/digits/decimal.ts';
 import { Prng } from '../../common/base/prng.ts';
 import { Heap } from './heap.ts';
 import { JsonSettings } from './library/json.ts';

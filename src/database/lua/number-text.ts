@@ -3,7 +3,7 @@
  * whole string is a number.
  */
 import { latin1, writeLatin1 } from '../../common/base/bytes.ts';
-import { formatGeneral, placePoint } from '../../common/base/decimal.ts';
+import { formatGeneral, placePoint } from '../../common/base/digits/decimal.ts';
 import { integerLength, writeInteger } from '../../common/base/number.ts';
 
 const precision = 14;

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../bytes.ts';
 import { repetitions } from '../extent.conformance.ts';
-import { formatGeneral } from '../general-text.ts';
 import { doubleBytesMax, parseDouble, writeGeneral } from '../number.ts';
 import { Prng } from '../prng.ts';
 import { quickDigits, writeDecimals } from './double-digits.ts';
+import { formatGeneral } from './general-text.ts';
 import { shortDigits } from './grisu.ts';
 
 const rounds = repetitions(20_000);

@@ -16,7 +16,7 @@
  * 2^32, high word first. Unlike BigInt, this allocates nothing.
  */
 import { assert } from '../assert.ts';
-import { bitLength } from '../binary-float.ts';
+import { bitLength } from './binary-float.ts';
 
 const twoTo32 = 0x1_0000_0000;
 const hiddenBit = 2 ** 52;

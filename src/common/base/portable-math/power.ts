@@ -3,7 +3,7 @@
  * depends on the CPU and on the version of Node.js. This one is computed in fixed point and rounded
  * to the nearest double, which glibc's `pow` nearly always returns too.
  */
-import { doubleFormat, roundToFormat, shiftRounding } from '../binary-float.ts';
+import { doubleFormat, roundToFormat, shiftRounding } from '../digits/binary-float.ts';
 import { exponentOf, log2, scaled } from './logarithms.ts';
 
 const fractionBits = 160;

@@ -1,6 +1,6 @@
 /** Parsing and formatting of coordinates, units and distances for the geo commands. */
 import { writeLatin1 } from '../../../common/base/bytes.ts';
-import { formatFixed } from '../../../common/base/decimal.ts';
+import { formatFixed } from '../../../common/base/digits/decimal.ts';
 import { writeDecimals } from '../../../common/base/digits/double-digits.ts';
 import { writeInteger } from '../../../common/base/number.ts';
 import type { ReplyWriter } from '../../../common/resp/reply-writer.ts';

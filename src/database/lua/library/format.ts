@@ -2,7 +2,7 @@
  * `string.format`: C's printf, with 64-bit integers.
  */
 import { asciiLower, asciiUpper } from '../../../common/base/ascii.ts';
-import { formatExponent, formatFixed, formatGeneral } from '../../../common/base/decimal.ts';
+import { formatExponent, formatFixed, formatGeneral } from '../../../common/base/digits/decimal.ts';
 import { LuaError } from '../error.ts';
 import type { Heap } from '../heap.ts';
 import { TextBuilder } from '../text-builder.ts';

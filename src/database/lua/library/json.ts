@@ -2,7 +2,7 @@
  * The encoder and settings of `cjson`, compatible with lua-cjson 2.1. The decoder is in
  * `json-reader.ts`.
  */
-import { formatGeneral } from '../../../common/base/decimal.ts';
+import { formatGeneral } from '../../../common/base/digits/decimal.ts';
 import { ByteBuilder } from '../byte-builder.ts';
 import { LuaError } from '../error.ts';
 import type { Heap } from '../heap.ts';

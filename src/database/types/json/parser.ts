@@ -7,9 +7,10 @@
  * validated without a second copy. For other text, the parts that are canonical are copied to an
  * output buffer, and the remaining parts are rewritten.
  */
-import { hexDigit } from '../../../common/base/binary-float.ts';
+
 import { latin1, sourceView } from '../../../common/base/bytes.ts';
 import { sequenceBytes, utf8Of } from '../../../common/base/characters.ts';
+import { hexDigit } from '../../../common/base/digits/binary-float.ts';
 import type { Hasher } from '../../../storage/structures/hasher.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { floatText, isFloatMark } from './floats.ts';

@@ -8,8 +8,9 @@
  * value in another block (layout.ts). The second is a float array mark, which gives the
  * floating-point format of an array (floats.ts).
  */
-import { hexDigit } from '../../../common/base/binary-float.ts';
+
 import { sequenceBytes } from '../../../common/base/characters.ts';
+import { hexDigit } from '../../../common/base/digits/binary-float.ts';
 import type { TextBuffer } from './text-buffer.ts';
 
 export const chars = {

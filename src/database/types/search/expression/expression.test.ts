@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatGeneral } from '../../../../common/base/decimal.ts';
+import { formatGeneral } from '../../../../common/base/digits/decimal.ts';
 import { fc } from '../../../../common/base/fast-check.conformance.ts';
 import { ReplyError } from '../../../engine/reply-error.ts';
 import { Expression } from './expression.ts';

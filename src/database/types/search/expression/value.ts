@@ -3,7 +3,7 @@
  * are byte strings. `null` is a value, but `undefined` is not: it marks a missing field.
  */
 import { latin1Bytes } from '../../../../common/base/bytes.ts';
-import { formatGeneral, placePoint } from '../../../../common/base/decimal.ts';
+import { formatGeneral, placePoint } from '../../../../common/base/digits/decimal.ts';
 import { parseDoubleLoosely } from '../../../../common/base/number.ts';
 
 export type Value = string | number | null | readonly Value[];

@@ -4,7 +4,7 @@
  */
 
 import { asciiUpper } from '../../../../common/base/ascii.ts';
-import { formatGeneral } from '../../../../common/base/decimal.ts';
+import { formatGeneral } from '../../../../common/base/digits/decimal.ts';
 import { checkSize } from '../query/limits.ts';
 import { fixedText } from '../query/numbers.ts';
 import {

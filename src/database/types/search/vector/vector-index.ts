@@ -12,7 +12,7 @@
  *     the background. Queries pass through marked nodes but never return them.
  * (3) Each insertion also unlinks a marked node, so marked nodes never make the graph grow.
  */
-import { formatGeneral } from '../../../../common/base/decimal.ts';
+import { formatGeneral } from '../../../../common/base/digits/decimal.ts';
 import { grown } from '../../../../storage/memory/word-arrays.ts';
 import {
   graphRootBytes,
