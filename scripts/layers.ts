@@ -59,7 +59,16 @@ export const layers: readonly Layer[] = [
 export const bundledLibraries: Readonly<Record<string, readonly string[]>> = {
   'api/browser': ['@noble/hashes'],
   'common/base': ['@noble/hashes', 'ipaddr.js'],
-  'platforms/node': ['@scure/base'],
+  'platforms/node': [
+    '@aws-sdk/client-s3',
+    '@aws-sdk/credential-provider-env',
+    '@aws-sdk/credential-provider-http',
+    '@aws-sdk/credential-provider-ini',
+    '@aws-sdk/credential-provider-web-identity',
+    '@scure/base',
+    '@smithy/core',
+    '@smithy/credential-provider-imds',
+  ],
   server: ['@noble/hashes'],
   'server/services': ['@noble/hashes', '@rgrove/parse-xml'],
   'apps/console': ['preact', 'uplot'],

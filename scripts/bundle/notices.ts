@@ -51,6 +51,9 @@ export function noticeOf(directory: string): string {
   const files = readdirSync(directory).filter((file) =>
     /^(?:licen[cs]e|copying|notice)/i.test(file),
   );
+  if (files.length === 0 && license === 'Apache-2.0' && name.startsWith('@aws-sdk/')) {
+    return `${name} ${version} (${license})\n\nSee the license of @aws-sdk/client-s3.\n`;
+  }
   if (files.length === 0) throw new Error(`${name} is bundled but has no license file`);
   const texts = files.sort().map((file) => read(file).trim());
   return `${name} ${version} (${license})\n\n${texts.join('\n\n')}\n`;

@@ -32,11 +32,12 @@ const processBootstrap =
 export async function threadPrograms(compiled: string, options: BuildOptions): Promise<Plugin> {
   const packed = (entry: string, plugins: Plugin[] = []): Promise<string> =>
     pack({ ...options, entryPoints: [join(compiled, 'platforms', 'node', entry)], plugins });
-  const [worker, io, beacon, helper] = await Promise.all([
+  const [worker, io, beacon, helper, aws] = await Promise.all([
     packed('worker.js', withJobs(compiled)),
     packed('io-threads/thread-main.js'),
     packed('beacon/beacon-thread.js'),
     packed('mount/helper-main.js'),
+    packed('aws/thread-main.js'),
   ]);
   // The code cache would hold a second copy of a literal at the top level.
   return replacement(`
@@ -48,6 +49,7 @@ export async function threadPrograms(compiled: string, options: BuildOptions): P
     export const mountHelperArguments = () => ['-e', "${processBootstrap}", '${helper}'];
     export const startWorker = (options) => start(options, '${worker}');
     export const startIoThread = (options) => start(options, '${io}');
+    export const startAwsThread = (options) => start(options, '${aws}');
     export const startBeacon = (options) => start(options, '${beacon}');`);
 }
 
@@ -79,6 +81,9 @@ async function pack(options: BuildOptions): Promise<string> {
     write: false,
     format: 'cjs',
     minify: true,
+    // Unused code can be left out only from a library's ES modules.
+    mainFields: ['module', 'main'],
+    conditions: ['module'],
     banner: { js: '"use strict";(function(require){const module={};' },
     footer: { js: '})' },
     supported: { 'dynamic-import': false },

@@ -15,8 +15,6 @@ import { nodePlatform } from '../../src/platforms/node/platform.ts';
 import { certificate } from '../../src/platforms/node/tls.testing.ts';
 import { changesName, snapshotName, stamp } from '../../src/server/services/backup/names.ts';
 import { S3Client, type S3Request } from '../../src/server/services/backup/s3/client.ts';
-import { elements, textOf } from '../../src/server/services/backup/s3/responses.ts';
-import { s3Settings } from '../../src/server/services/backup/s3/settings.ts';
 import { freePort } from '../system/ports.ts';
 import { Client, Program, scratchDirectory, startServer } from '../system/program.ts';
 import { until } from '../until.ts';
@@ -69,15 +67,14 @@ async function startMinio(t: TestContext): Promise<Bucket> {
   program = new Program(t, args, { peer: minio, directory: home, environment });
   const endpoint = `https://${address}`;
   const directives: Variables = { endpoint, region, 'access-key': user, 'secret-key': password };
-  const platform = nodePlatform();
-  const settings = { ...s3Settings(platform, (name) => directives[name] ?? ''), caBundle };
-  const client = new S3Client(platform, settings, 'backups');
+  process.env.AWS_CA_BUNDLE = caBundle;
+  const client = new S3Client(nodePlatform(), (name) => directives[name] ?? '', 'backups');
   const send = (request: S3Request): Promise<string> =>
     new Promise((resolve, reject) =>
       client.send(request, (response) =>
         response instanceof Failure
           ? reject(new Error(response.message))
-          : resolve(textOf(response)),
+          : resolve(Buffer.from(response.body).toString()),
       ),
     );
   const isUp = (error: Error): boolean => /NoSuchBucket/.test(error.message);
@@ -156,7 +153,7 @@ async function abandonedUploads(t: TestContext, { environment, send }: Bucket): 
   const options = { environment: { ...environment, ...rootKeys } };
   await (await startServer(t, backingUp('cut'), options)).program.line('Backup done');
   const uploads = await send({ method: 'GET', key: '', query: { uploads: '' } });
-  assert.deepEqual(elements(uploads, 'Key'), ['cut/other/a.rdb']);
+  assert.deepEqual(uploads.match(/(?<=<Key>)[^<]*/g), ['cut/other/a.rdb']);
 }
 
 async function assumedRole(t: TestContext, bucket: Bucket): Promise<void> {

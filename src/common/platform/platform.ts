@@ -21,7 +21,6 @@ import type { Mount } from './mount.ts';
 import type { Network } from './network.ts';
 import type { PackageFiles } from './package-files.ts';
 import type { Random } from './random.ts';
-import type { Shell } from './shell.ts';
 import type { Threads } from './threads.ts';
 import type { Web } from './web.ts';
 
@@ -43,7 +42,6 @@ export interface Platform {
   readonly encryption?: Encryption;
   /** Serves `http-port`. The simulator has none: its tests call the routes directly. */
   readonly http?: Http;
-  readonly shell?: Shell;
   readonly loadModule?: ModuleLoader;
   /** Warns a module's author, who may not see the log of an embedded server. */
   readonly warn?: (message: string) => void;

@@ -5,6 +5,7 @@
  *     HTTP status. A Failure means that no response arrived, so it is unknown whether the request
  *     was executed.
  * (2) Requests are not retried, and redirects are not followed.
+ * (3) A request goes through the proxy that the environment selects, and its Failure names both.
  */
 import type { Done } from './failure.ts';
 
@@ -14,8 +15,6 @@ export interface WebRequest {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
-  /** The URL of an HTTP or HTTPS proxy, which may contain a user and a password. */
-  readonly proxy?: string | undefined;
   /** PEM certificates to trust instead of the runtime's own. */
   readonly ca?: string | undefined;
 }
@@ -27,8 +26,47 @@ export interface WebAnswer {
   readonly body: Uint8Array;
 }
 
+/** The settings that take precedence over AWS's variables and files. Empty ones do not apply. */
+export interface BucketQuery {
+  readonly bucket: string;
+  readonly endpoint: string;
+  readonly region: string;
+  /** `path` or `virtual`. */
+  readonly addressingStyle: string;
+  /** The metadata service that has a role's credentials: a URL, `ec2` or `container`. */
+  readonly roleFrom: string;
+  /** False if the caller has access keys of its own. */
+  readonly needsCredentials: boolean;
+}
+
+export interface S3Credentials {
+  readonly accessKey: string;
+  readonly secretKey: string;
+  /** Empty for keys that do not expire. */
+  readonly sessionToken: string;
+}
+
+export interface BucketAccess {
+  /** The scheme, the host and the port. */
+  readonly origin: string;
+  /** The path to which object keys are appended. It does not end with a slash. */
+  readonly path: string;
+  /** The region for which requests are signed. */
+  readonly region: string;
+  /** PEM certificates to trust instead of the runtime's own. */
+  readonly ca: string | undefined;
+  readonly credentials: S3Credentials | undefined;
+  /** When the credentials expire; infinite if they do not. */
+  readonly expiresMs: number;
+}
+
 export interface Web {
   request(request: WebRequest, done: Done<WebAnswer>): void;
+  /**
+   * Finds a bucket's address and credentials as AWS's tools do, with their retries. It contacts a
+   * metadata service only if the query or the AWS profile names one.
+   */
+  findBucket(query: BucketQuery, done: Done<BucketAccess>): void;
   /**
    * Returns the SHA-256 digest as 64 hexadecimal digits, using the platform's fast implementation.
    */

@@ -48,6 +48,8 @@ test('pieces are encrypted in order, and modified or truncated data is refused',
 
 test('an invalid key, an invalid file or the wrong key gives a Failure', () => {
   const [key] = publicKeys;
+  const zero = `age1${'q'.repeat(52)}5cu47z`;
+  assert.match((nodeEncryption.encrypt([zero]) as Failure).message, /^Can't encrypt/);
   for (const wrong of ['', 'age1', `${key}q`, key.replace(/.$/, 'b')]) {
     assert(nodeEncryption.encrypt([wrong]) instanceof Failure, wrong);
   }

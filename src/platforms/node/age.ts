@@ -43,7 +43,10 @@ export const nodeEncryption: Encryption = {
       if (key === undefined) return invalidRecipient(recipient);
       keys.push(key);
     }
-    return new AgeEncryptor(keys);
+    // Node throws for a key such as zero, with which every shared secret would be the same.
+    const encryptor = attempt(() => new AgeEncryptor(keys));
+    if (!(encryptor instanceof Failure)) return encryptor;
+    return new Failure('EINVAL', `Can't encrypt to these age public keys: ${encryptor.message}`);
   },
   decrypt(identities, head) {
     const secrets: Buffer[] = [];

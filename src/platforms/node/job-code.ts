@@ -22,6 +22,11 @@ export function startBeacon(options: WorkerOptions): Worker {
   return new Worker(new URL('./beacon/beacon-thread.js', import.meta.url), options);
 }
 
+/** Starts a thread that runs `aws/thread-main.ts`. */
+export function startAwsThread(options: WorkerOptions): Worker {
+  return new Worker(new URL('./aws/thread-main.js', import.meta.url), options);
+}
+
 /** Returns the arguments with which Node runs `mount/helper-main.ts`. */
 export function mountHelperArguments(): string[] {
   return [fileURLToPath(new URL('./mount/helper-main.js', import.meta.url))];

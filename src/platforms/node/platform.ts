@@ -5,6 +5,7 @@ import { compileFunction } from 'node:vm';
 import type { Platform } from '../../common/platform/platform.ts';
 import { useFallbackLoader } from '../../database/lua/code-loader.ts';
 import { nodeEncryption } from './age.ts';
+import { findBucket } from './aws/lookup.ts';
 import { NodeBeacon } from './beacon/beacon.ts';
 import { nodeClock } from './clock.ts';
 import { nodeDisk } from './disk.ts';
@@ -22,7 +23,6 @@ import { findSocketInternals, type SocketInternals } from './network/socket-inte
 import type { Tls } from './network/tls.ts';
 import { nodePackageFiles } from './package-files.ts';
 import { nodeRandom } from './random.ts';
-import { nodeShell } from './shell.ts';
 import { nodeThreads } from './threads.ts';
 import { Turn } from './turn.ts';
 import { nodeWeb } from './web.ts';
@@ -71,8 +71,7 @@ export function nodePlatform(
     log: nodeLog(directory),
     host: nodeHost(directory),
     beacon,
-    web: nodeWeb,
-    shell: nodeShell,
+    web: { ...nodeWeb, findBucket },
     loadModule: (path) => deferredLoader.nodeModuleLoader(path),
     warn: (message) => process.emitWarning(message, 'StarlingWarning'),
     encryption: nodeEncryption,

@@ -5,9 +5,9 @@ import { createServer as createTlsServer } from 'node:https';
 import { type AddressInfo, connect } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { Failure } from '../../common/platform/failure.ts';
-import type { WebAnswer, WebRequest } from '../../common/platform/web.ts';
+import type { WebAnswer } from '../../common/platform/web.ts';
 import { certificate } from './tls.testing.ts';
-import { nodeWeb } from './web.ts';
+import { nodeWeb, sendVia } from './web.ts';
 
 function ask(url: string, body = ''): Promise<WebAnswer | Failure> {
   const request = { method: 'PUT', url, headers: { 'x-a': '1' }, body: Buffer.from(body) } as const;
@@ -62,10 +62,10 @@ async function listen(t: TestContext, server: Server): Promise<number> {
 }
 
 /** The body of the response, or the message of the Failure. */
-function get(url: string, options: Pick<WebRequest, 'ca' | 'proxy'>): Promise<string> {
-  const request = { method: 'GET', url, headers: {}, body: Buffer.alloc(0), ...options } as const;
+function get(url: string, { ca, proxy }: { ca?: string; proxy?: string }): Promise<string> {
+  const request = { method: 'GET', url, headers: {}, body: Buffer.alloc(0), ca } as const;
   return new Promise((resolve) =>
-    nodeWeb.request(request, (answer) =>
+    sendVia(proxy, request, (answer) =>
       resolve(answer instanceof Failure ? answer.message : Buffer.from(answer.body).toString()),
     ),
   );
@@ -98,7 +98,8 @@ test('HTTPS trusts the given certificates, directly and through a proxy', async 
   const proxy = `http://user:p%40ss@${address}`;
   assert.equal(await get(url, { ca, proxy }), '/a undefined');
   assert.deepEqual(tunnels, [`127.0.0.1:${port}`]);
-  assert.match(await get(url, { proxy }), /certificate/);
+  const named = `Request to https://127.0.0.1:${port} through proxy http://${address} failed: `;
+  assert.match(await get(url, { proxy }), new RegExp(`^${named}.*certificate`));
   assert.match(await get(url, { ca, proxy: `http://${address}` }), /status 407/);
   assert.match(await get(url, { ca, proxy: `socks5://${address}` }), /Only HTTP and HTTPS/);
 });

@@ -2,7 +2,7 @@
  * Implements `Web` on Node's HTTP client, which is loaded on first use because most servers never
  * send a request.
  */
-import type { ClientRequest, IncomingMessage } from 'node:http';
+import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { type Done, Failure, failure } from '../../common/platform/failure.ts';
@@ -10,15 +10,21 @@ import type { Web, WebAnswer, WebRequest } from '../../common/platform/web.ts';
 import { builtin } from './builtin.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { connectDefaults } from './network/addresses.ts';
+import { proxyFor } from './proxies.ts';
 
 const answerBytesMax = 64 * 1024 * 1024;
 /** The timeout when no data moves in either direction. */
 const silenceMsMax = 30_000;
 
-export const nodeWeb: Web = {
+/** With `NODE_USE_ENV_PROXY`, Node's global agents would apply a proxy that was not selected. */
+const agents = new Map<string, Agent>();
+
+export const nodeWeb: Omit<Web, 'findBucket'> = {
   request(request, done) {
-    const started = attempt(() => start(request, done));
-    if (started instanceof Failure) setImmediate(done, started);
+    const proxy = URL.canParse(request.url)
+      ? proxyFor(new URL(request.url), process.env)
+      : undefined;
+    sendVia(proxy, request, done);
   },
   digest(bytes) {
     const crypto = builtin('node:crypto');
@@ -31,8 +37,31 @@ export const nodeWeb: Web = {
   },
 };
 
-function start(request: WebRequest, done: Done<WebAnswer>): Failure | undefined {
-  const { body, ca, method, proxy, url } = request;
+/** `proxy` is a URL, which may contain a user and a password. */
+export function sendVia(
+  proxy: string | undefined,
+  request: WebRequest,
+  done: Done<WebAnswer>,
+): void {
+  const end: Done<WebAnswer> = (answer) => {
+    if (!(answer instanceof Failure)) {
+      done(answer);
+      return;
+    }
+    const origin = request.url.split('/', 3).join('/');
+    const via = proxy === undefined ? '' : ` through proxy ${proxy.replace(/\/\/.*@/, '//')}`;
+    done(new Failure(answer.code, `Request to ${origin}${via} failed: ${answer.message}`));
+  };
+  const started = attempt(() => start(proxy, request, end));
+  if (started instanceof Failure) setImmediate(end, started);
+}
+
+function start(
+  proxy: string | undefined,
+  request: WebRequest,
+  done: Done<WebAnswer>,
+): Failure | undefined {
+  const { body, ca, method, url } = request;
   const target = new URL(url);
   let isOver = false;
   const end = (answer: WebAnswer | Failure): void => {
@@ -78,10 +107,13 @@ function start(request: WebRequest, done: Done<WebAnswer>): Failure | undefined 
 
 function open(url: URL, options: RequestOptions, end: (failure: Failure) => void): ClientRequest {
   const client = builtin(url.protocol === 'https:' ? 'node:https' : 'node:http');
+  const agent = agents.get(url.protocol) ?? new client.Agent({ keepAlive: true, timeout: 5000 });
+  agents.set(url.protocol, agent);
   // Without `servername`, Node would check the certificate against the Host header. That header
   // names the wrong host when the connection goes to a proxy.
   const sent = client.request(url, {
     ...connectDefaults(),
+    ...(options.createConnection === undefined ? { agent } : {}),
     ...options,
     servername: sniOf(url),
     timeout: silenceMsMax,

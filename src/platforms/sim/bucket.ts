@@ -33,6 +33,10 @@ export class SimBucket {
   skewMs = 0;
   /** The valid session token, or empty to accept any. */
   token = '';
+  /** How long the credentials last that a lookup returns. */
+  credentialsMs = Number.POSITIVE_INFINITY;
+  /** The number of lookups so far. */
+  lookups = 0;
   /** If true, objects can be listed but not read, as in an archive storage class. */
   isArchive = false;
   /** If true, every request fails with ECONNREFUSED. */
@@ -56,6 +60,21 @@ export class SimBucket {
     return {
       digest: sha256Hex,
       md5: () => undefined,
+      findBucket: ({ bucket, needsCredentials, region }, done) => {
+        this.lookups++;
+        const credentials = { accessKey: 'role', secretKey: 's', sessionToken: this.token };
+        const access = {
+          origin: 'http://127.0.0.1:1',
+          path: `/${bucket}`,
+          region: region || 'us-east-1',
+          ca: undefined,
+          credentials: needsCredentials ? credentials : undefined,
+          expiresMs: needsCredentials
+            ? clock.nowMs() + this.credentialsMs
+            : Number.POSITIVE_INFINITY,
+        };
+        clock.soon(() => done(access));
+      },
       request: (request, done) => {
         if (this.isUnreachable) {
           clock.after(1, () => done(failure('ECONNREFUSED')));
@@ -145,7 +164,7 @@ export class SimBucket {
     const all = [...this.uploads].map(([id, { key }]) => {
       return `<Upload><Key>${key}</Key><UploadId>${id}</UploadId></Upload>`;
     });
-    return good(all.join(''));
+    return result('ListMultipartUploadsResult', all.join(''));
   }
 
   #part({ body, method }: WebRequest, key: string, query: ReadonlyMap<string, string>): WebAnswer {

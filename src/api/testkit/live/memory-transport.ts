@@ -38,7 +38,7 @@ export class MemoryTransport {
     this.clock = new ScopeClock(scope);
   }
 
-  platformOf({ http: _http, shell: _shell, web: _web, ...real }: Platform): Platform {
+  platformOf({ http: _http, web: _web, ...real }: Platform): Platform {
     const { soon } = this.queue;
     const own = this.network;
     const network: Network = {

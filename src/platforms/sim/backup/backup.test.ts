@@ -8,7 +8,6 @@ import { latin1, latin1Bytes } from '../../../common/base/bytes.ts';
 import { repetitions } from '../../../common/base/extent.conformance.ts';
 import { Prng } from '../../../common/base/prng.ts';
 import { Failure } from '../../../common/platform/failure.ts';
-import type { Web, WebAnswer } from '../../../common/platform/web.ts';
 import { backupFiles, lastSecond, spansOf } from '../../../server/services/backup/catalog.ts';
 import {
   changeAt,
@@ -308,60 +307,6 @@ test('a full destination is reported, and used again once it has space', () => {
   const other = new SimServer(1);
   startWith(other, bucket, '--restore-from', 's3://bucket');
   assert.equal(digestOf(other), digest);
-});
-
-test("a role's credentials are renewed repeatedly, and used only if it is configured", () => {
-  const bucket = new SimBucket(1);
-  const server = new SimServer(1);
-  const asked: string[] = [];
-  const answer = (text: string): WebAnswer => ({
-    status: 200,
-    headers: {},
-    body: latin1Bytes(text),
-  });
-  const start = (...args: string[]): void => {
-    server.start(
-      [...debug, '--backup-to', 's3://bucket', ...s3.slice(0, 2), ...args],
-      (platform) => {
-        const { clock } = platform;
-        const web = bucket.web(clock);
-        const request: Web['request'] = (wanted, done) => {
-          const [, path] = wanted.url.split('http://127.0.0.1:2');
-          if (path === undefined) {
-            web.request(wanted, done);
-            return;
-          }
-          asked.push(`${wanted.method} ${path}`);
-          // Each set of credentials is valid for 10 minutes.
-          bucket.token = `token ${asked.length}`;
-          const Expiration = new Date(clock.nowMs() + 600_000).toISOString();
-          const keys = { AccessKeyId: 'a', SecretAccessKey: 's', Token: bucket.token, Expiration };
-          const text = path.endsWith('/') ? 'backup\n' : JSON.stringify(keys);
-          clock.after(5, () => done(answer(path.endsWith('token') ? 'secret' : text)));
-        };
-        return { ...platform, web: { ...web, request } };
-      },
-    );
-    assert(server.isReady());
-  };
-  start();
-  server.advance(20_000);
-  assert.deepEqual([asked.length, bucket.files.size], [0, 0]);
-  server.machine.stop();
-  start('--backup-s3-role-from', 'http://127.0.0.1:2', '--backup-schedule', '5m');
-  server.advance(20_000);
-  const role = '/latest/meta-data/iam/security-credentials/';
-  assert.deepEqual(asked, ['PUT /latest/api/token', `GET ${role}`, `GET ${role}backup`]);
-  assert.equal(bucket.files.size, 1);
-  for (let i = 0; i < 2; i++) server.advance(500_000);
-  assert.equal(bucket.files.size, 4, 'with later keys');
-  assert(asked.length >= 6);
-  server.machine.stop();
-  asked.length = 0;
-  start('--backup-s3-role-from', 'http://127.0.0.1:2/keys/of/container');
-  for (let i = 0; i < 8; i++) server.advance(500_000);
-  assert.deepEqual(new Set(asked), new Set(['GET /keys/of/container']));
-  assert.match(String(server.ask('INFO', 'persistence')), /backup_last_status:ok\r/);
 });
 
 test('a backup damaged in the store is detected, removed and replaced', () => {

@@ -9,7 +9,7 @@ import type { Platform } from '../../../common/platform/platform.ts';
 import type { Config } from '../../../database/engine/config/config.ts';
 import { DirectoryStore } from './directory/store.ts';
 import { EncryptedStore } from './encrypted-store.ts';
-import { type S3Directive, s3Settings } from './s3/settings.ts';
+import type { S3Directive } from './s3/settings.ts';
 import { S3Store } from './s3/store.ts';
 import type { BackupStore } from './store.ts';
 
@@ -40,7 +40,7 @@ export function openStore(
   const { clock, disk, host, encryption, mount = new DiskMount(disk) } = platform;
   const root = absolutePath(host.currentDirectory(), destination);
   const store = destination.startsWith(scheme)
-    ? new S3Store(platform, s3Settings(platform, directive), destination.slice(scheme.length))
+    ? new S3Store(platform, directive, destination.slice(scheme.length))
     : new DirectoryStore({ mount, clock, root, syncsOften });
   if (encryption === undefined) return store;
   return new EncryptedStore({ store, disk, encryption, recipients, identities });

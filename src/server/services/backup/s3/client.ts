@@ -14,19 +14,23 @@ import { type Done, Failure } from '../../../../common/platform/failure.ts';
 import type { Platform } from '../../../../common/platform/platform.ts';
 import type { WebAnswer, WebRequest } from '../../../../common/platform/web.ts';
 import { Silence } from '../transfer/silence.ts';
-import { bucketAddress } from './addresses.ts';
-import { CredentialChain } from './credentials.ts';
+import { type Access, AccessCache } from './access.ts';
 import {
   backoffBeforeRetry,
+  documentOf,
   element,
-  refusal,
-  textOf,
+  Refusal,
   type Verdict,
   verdictOf,
+  type Xml,
 } from './responses.ts';
-import type { S3Settings } from './settings.ts';
-import { escaped, queryText, type S3Credentials, signedHeaders } from './signature.ts';
-import { misconfigured, noBody, Transport } from './transport.ts';
+import type { S3Directive } from './settings.ts';
+import { escaped, queryText, signedHeaders } from './signature.ts';
+
+export interface S3Answer extends WebAnswer {
+  /** Present if the request names a `result`. */
+  readonly xml: Xml | undefined;
+}
 
 export interface S3Request {
   readonly method: WebRequest['method'];
@@ -35,14 +39,14 @@ export interface S3Request {
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
-  /** The XML element that a successful response must contain in full. */
+  /** The root element of a successful response, which must be a complete XML document. */
   readonly result?: string;
 }
 
 /** A request with the state of its retries. */
 interface Call extends S3Request {
   readonly bodyDigest: string;
-  readonly done: Done<WebAnswer>;
+  readonly done: Done<S3Answer>;
   readonly corrected: Set<Verdict>;
   retries: number;
 }
@@ -52,32 +56,24 @@ interface Call extends S3Request {
  * SHA-256, so that clients are blocked only briefly.
  */
 const hashedAtOnceBytesMax = 1024 * 1024;
-const errorBytesMax = 65_536;
+const noBody = new Uint8Array(0);
 
 export class S3Client {
   readonly silence: Silence;
   readonly #platform: Platform;
-  readonly #settings: S3Settings;
-  readonly #bucket: string;
-  readonly #transport: Transport;
-  readonly #credentials: CredentialChain;
-  #region: string;
+  readonly #access: AccessCache | undefined;
   /** The S3 server's clock minus the local clock. */
   #skewMs = 0;
 
-  constructor(platform: Platform, settings: S3Settings, bucket: string) {
-    const transport = new Transport(platform, settings.caBundle);
+  constructor(platform: Platform, directive: S3Directive, bucket: string) {
+    const { clock, web } = platform;
     this.#platform = platform;
-    this.#settings = settings;
-    this.#bucket = bucket;
-    this.silence = new Silence(platform.clock);
-    this.#transport = transport;
-    this.#credentials = new CredentialChain({ platform, settings, transport });
-    this.#region = settings.region;
+    this.silence = new Silence(clock);
+    this.#access = web && new AccessCache({ bucket, clock, directive, web });
   }
 
   /** Calls `done` with a successful response, or with the last failure. */
-  send(request: S3Request, done: Done<WebAnswer>): void {
+  send(request: S3Request, done: Done<S3Answer>): void {
     const { clock, web } = this.#platform;
     const { body = noBody, method } = request;
     // Buckets with Object Lock refuse uploads without Content-MD5.
@@ -92,65 +88,61 @@ export class S3Client {
   }
 
   #attempt(call: Call): void {
-    this.#credentials.get((credentials) => {
-      if (credentials instanceof Failure) call.done(credentials);
-      else this.#sendSigned(call, credentials);
+    if (this.#access === undefined) {
+      const none = new Failure('ENOSYS', 'This platform has no HTTP client');
+      this.#platform.clock.soon(() => call.done(none));
+      return;
+    }
+    this.#access.get((access) => {
+      if (access instanceof Failure) call.done(access);
+      else this.#sendSigned(call, access);
     });
   }
 
-  #sendSigned(call: Call, credentials: S3Credentials): void {
-    const { clock } = this.#platform;
+  #sendSigned(call: Call, access: Access): void {
+    const { clock, web } = this.#platform;
     const { body = noBody, bodyDigest, key, method, query = {} } = call;
-    const region = this.#region;
-    const bucket = bucketAddress(this.#settings, this.#bucket, region);
-    if (bucket instanceof Failure) {
-      clock.soon(() => call.done(bucket));
-      return;
-    }
+    const { ca, credentials, origin, region } = access;
     const object = key === '' ? '' : `/${key.split('/').map(escaped).join('/')}`;
-    const path = bucket.path + object || '/';
+    const path = access.path + object || '/';
+    const host = origin.slice(origin.indexOf('//') + 2);
     const headers = signedHeaders(
-      { method, host: bucket.host, path, query, headers: call.headers ?? {}, bodyDigest },
+      { method, host, path, query, headers: call.headers ?? {}, bodyDigest },
       { credentials, region, nowMs: clock.nowMs() + this.#skewMs },
     );
-    const request = {
-      method,
-      address: { ...bucket, path },
-      query: queryText(query),
-      headers,
-      body,
-    };
+    const parameters = queryText(query);
+    const url = `${origin}${path}${parameters && `?${parameters}`}`;
     const received = this.silence.awaiting<WebAnswer>((response) => {
-      if (!(response instanceof Failure)) this.#received(call, response, region);
-      else if (response.code === misconfigured) call.done(response);
-      else this.#retry(call, response);
+      if (response instanceof Failure) this.#retry(call, response);
+      else this.#received(call, response, region);
     });
-    this.#transport.send(request, received);
+    web?.request({ method, url, headers, body, ca }, received);
   }
 
   #received(call: Call, response: WebAnswer, signedRegion: string): void {
     const { headers, status } = response;
+    const { result } = call;
+    const xml = status >= 300 || result !== undefined ? documentOf(response) : undefined;
     // Completing a multipart upload can fail with status 200.
-    const text = status >= 300 || call.method === 'POST' ? textOf(response, errorBytesMax) : '';
-    const error = text.includes('<Error>') ? text : '';
+    const error = status >= 300 || xml?.name === 'Error' ? xml : undefined;
     const region = headers['x-amz-bucket-region'] || element(error, 'Region');
     const isElsewhere = status >= 300 && region !== signedRegion && /^[\w-]{1,40}$/.test(region);
     const verdict = isElsewhere ? 'region' : verdictOf(status, element(error, 'Code'));
     if (verdict === 'good') {
-      const { result } = call;
-      if (result === undefined || textOf(response).includes(`</${result}>`)) call.done(response);
+      if (result === undefined || xml?.name === result) call.done({ ...response, xml });
       else
         this.#retry(call, new Failure('EPROTO', `S3 returned status ${status} without ${result}`));
       return;
     }
-    const failure = refusal('S3', status, error);
+    const failure = new Refusal(status, error);
+    if (status === 401 || status === 403) this.#access?.doubt();
     if (verdict === 'again') this.#retry(call, failure);
     else if (verdict === 'bad' || call.corrected.has(verdict)) call.done(failure);
     else {
       call.corrected.add(verdict);
-      if (verdict === 'keys') this.#credentials.forget();
+      if (verdict === 'keys') this.#access?.forget();
       if (verdict === 'clock') this.#adoptClock(response);
-      if (verdict === 'region') this.#region = region;
+      if (verdict === 'region') this.#access?.forget(region);
       this.#attempt(call);
     }
   }

@@ -1,55 +1,42 @@
-/** Reads the few XML elements that are needed from S3's responses, and decides whether to retry. */
+/** Reads S3's responses, and decides whether to retry. */
 
-import { latin1 } from '../../../../common/base/bytes.ts';
+import { byteText } from '../../../../common/base/byte-text.ts';
 import { Failure } from '../../../../common/platform/failure.ts';
 import type { WebAnswer } from '../../../../common/platform/web.ts';
+import * as deferred from './xml.ts';
+
+export type Xml = deferred.XmlElement;
 
 const messageLengthMax = 500;
 
-const entities: Readonly<Record<string, string>> = {
-  amp: '&',
-  lt: '<',
-  gt: '>',
-  quot: '"',
-  apos: "'",
-};
+/** Returns the root element of a response, or undefined if it is not a complete XML document. */
+export function documentOf({ body }: WebAnswer): Xml | undefined {
+  return deferred.rootOf(body);
+}
 
-/** Returns the contents of all elements with this name. They must not be nested. */
-export function elements(xml: string, name: string): string[] {
-  const found: string[] = [];
-  const begin = `<${name}>`;
-  const finish = `</${name}>`;
-  for (let at = xml.indexOf(begin); at >= 0; at = xml.indexOf(begin, at)) {
-    const end = xml.indexOf(finish, at);
-    if (end < 0) break;
-    found.push(xml.slice(at + begin.length, end));
-    at = end;
+/** Returns the children with this name. */
+export function elements(parent: Xml | undefined, name: string): Xml[] {
+  const children = parent?.children ?? [];
+  return children.filter((child): child is Xml => 'children' in child && child.name === name);
+}
+
+/** Returns the text of the first child with this name as a byte string, or an empty string. */
+export function element(parent: Xml | undefined, name: string): string {
+  return byteText(elements(parent, name)[0]?.text ?? '');
+}
+
+/** An error response. Its message goes to the log, so it is kept to one line. */
+export class Refusal extends Failure {
+  readonly status: number;
+
+  constructor(status: number, error: Xml | undefined) {
+    const code = element(error, 'Code');
+    const why = element(error, 'Message') || 'no reason was given';
+    const message = `S3 says ${code || status}: ${why}`;
+    const line = message.slice(0, messageLengthMax).replace(/[^ -~\x80-\xff]/g, ' ');
+    super(code || `HTTP${status}`, line);
+    this.status = status;
   }
-  return found;
-}
-
-/** Returns the decoded text of the first element with this name, or an empty string. */
-export function element(xml: string, name: string): string {
-  const [text = ''] = elements(xml, name);
-  if (!text.includes('&')) return text;
-  return text.replace(/&(?:#(\d+)|#x([0-9a-fA-F]+)|([a-z]+));/g, (whole, decimal, hex, word) => {
-    if (decimal !== undefined) return String.fromCharCode(Number(decimal));
-    if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16));
-    return entities[word] ?? whole;
-  });
-}
-
-export function textOf({ body }: WebAnswer, bytesMax = body.length): string {
-  return latin1(body, 0, Math.min(body.length, bytesMax));
-}
-
-/** The Failure for an error response. Its message goes to the log, so it is kept to one line. */
-export function refusal(service: 'S3' | 'STS', status: number, xml: string): Failure {
-  const code = element(xml, 'Code');
-  const why = element(xml, 'Message') || 'no reason was given';
-  const message = `${service} says ${code || status}: ${why}`;
-  const line = message.slice(0, messageLengthMax).replace(/[^ -~\x80-\xff]/g, ' ');
-  return new Failure(code || `HTTP${status}`, line);
 }
 
 /**

@@ -13,12 +13,12 @@ import { byName } from '../listing.ts';
 import { stamp, timeOfName } from '../names.ts';
 import { type Scan, type StoredFile, unsorted } from '../store.ts';
 import type { S3Client } from './client.ts';
-import { element, elements, textOf } from './responses.ts';
+import { element, elements, type Xml } from './responses.ts';
 
 type Query = Readonly<Record<string, string>>;
 
 interface Page {
-  readonly xml: string;
+  readonly xml: Xml | undefined;
   /** The query for the next page, unless this is the last. */
   readonly following: Query | undefined;
 }
@@ -53,7 +53,7 @@ export function listPage(client: S3Client, query: Query, done: Done<Page>): void
       done(answer);
       return;
     }
-    const xml = textOf(answer);
+    const { xml } = answer;
     const token = element(xml, 'NextContinuationToken');
     if (element(xml, 'IsTruncated') !== 'true') done({ xml, following: undefined });
     else if (token === '' || token === query['continuation-token']) {
@@ -152,7 +152,7 @@ function firstPageLimit({ after, before = '' }: NameRange): Query {
 
 /** Returns the page's files that are in the range, and its first and last name. Applies (2). */
 function readPage(
-  xml: string,
+  xml: Xml | undefined,
   { order, prefix }: Bucket,
   { previous, range }: { readonly previous: string; readonly range: NameRange },
 ): { files: StoredFile[]; count: number; first: string; last: string } {

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { createHash, createHmac } from 'node:crypto';
 import { test } from 'node:test';
-import { backoffBeforeRetry, element, elements, partBytesOf, verdictOf } from './responses.ts';
+import {
+  backoffBeforeRetry,
+  documentOf,
+  element,
+  elements,
+  partBytesOf,
+  verdictOf,
+} from './responses.ts';
 import { escaped, queryText, signedHeaders } from './signature.ts';
 
 const nowMs = Date.UTC(2026, 11, 21, 14, 2, 59);
@@ -35,8 +42,15 @@ test('a signature matches the documented steps computed with independent hashes'
 });
 
 test('responses are parsed, and determine whether to retry', () => {
-  assert.deepEqual(elements('<A><B>1</B></A><A>2</A><A>', 'A'), ['<B>1</B>', '2']);
-  assert.equal(element('<K>a&amp;b&#x2F;&#47;&no;</K>', 'K'), 'a&b//&no;');
+  const parse = (text: string) => documentOf({ status: 200, headers: {}, body: Buffer.from(text) });
+  const xml = parse(' <?xml version="1.0"?><R xmlns="a"><A/><A><![CDATA[<]]>&amp;&#233;é</A></R>');
+  assert.deepEqual(
+    elements(xml, 'A').map(({ text }) => text),
+    ['', '<&éé'],
+  );
+  assert.equal(element(parse('<R><K>é</K></R>'), 'K'), '\xc3\xa9');
+  for (const text of ['', '<R><A>1</A>', '<A>'.repeat(100_000)])
+    assert.equal(parse(text), undefined);
   assert.deepEqual(
     [
       verdictOf(200, ''),

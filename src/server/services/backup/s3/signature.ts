@@ -1,5 +1,5 @@
 /**
- * AWS Signature Version 4, which authenticates requests to S3 and STS.
+ * AWS Signature Version 4, which authenticates requests to S3.
  *
  *   request ──▶ canonical request ──▶ its hash, the time and the region ──▶ HMAC with a daily key
  */
@@ -8,13 +8,7 @@ import { asciiUpper } from '../../../../common/base/ascii.ts';
 import { latin1Bytes } from '../../../../common/base/bytes.ts';
 import { isoText } from '../../../../common/base/calendar.ts';
 import { hmacSha256Hex, sha256Hex } from '../../../../common/base/sha256.ts';
-
-export interface S3Credentials {
-  readonly accessKey: string;
-  readonly secretKey: string;
-  /** Empty for keys that do not expire. */
-  readonly sessionToken: string;
-}
+import type { S3Credentials } from '../../../../common/platform/web.ts';
 
 export interface UnsignedRequest {
   readonly method: string;
@@ -32,7 +26,6 @@ export interface Signer {
   readonly credentials: S3Credentials;
   readonly region: string;
   readonly nowMs: number;
-  readonly service?: 's3' | 'sts';
 }
 
 const algorithm = 'AWS4-HMAC-SHA256';
@@ -40,7 +33,7 @@ const algorithm = 'AWS4-HMAC-SHA256';
 /** Returns all headers of the request, including `authorization`. */
 export function signedHeaders(
   { bodyDigest, headers, host, method, path, query }: UnsignedRequest,
-  { credentials, nowMs, region, service = 's3' }: Signer,
+  { credentials, nowMs, region }: Signer,
 ): Readonly<Record<string, string>> {
   const time = `${isoText(nowMs).slice(0, 19).replace(/[-:]/g, '')}Z`;
   const day = time.slice(0, 8);
@@ -64,10 +57,10 @@ export function signedHeaders(
     signedNames,
     bodyDigest,
   ].join('\n');
-  const scope = `${day}/${region}/${service}/aws4_request`;
+  const scope = `${day}/${region}/s3/aws4_request`;
   const text = [algorithm, time, scope, sha256Hex(latin1Bytes(canonical))].join('\n');
   let key = latin1Bytes(`AWS4${credentials.secretKey}`);
-  for (const part of [day, region, service, 'aws4_request'])
+  for (const part of [day, region, 's3', 'aws4_request'])
     key = hexToBytes(hmacSha256Hex(key, part));
   const signature = hmacSha256Hex(key, text);
   const proof = [

@@ -8,6 +8,8 @@
  *     confirmed with a listing, which needs no permission to read objects and works for archived
  *     objects.
  * (3) A backup that was copied from a directory has its old change files in subdirectories.
+ * (4) A write-once bucket refuses an upload that is repeated after its response was lost. Files
+ *     never change, so a refused upload succeeds if an object has its name and size.
  */
 
 import { latin1Bytes } from '../../../../common/base/bytes.ts';
@@ -17,9 +19,9 @@ import type { Platform } from '../../../../common/platform/platform.ts';
 import { archivedName } from '../directory/archive.ts';
 import type { BackupStore, Scan, StoredFile } from '../store.ts';
 import { S3Client } from './client.ts';
-import { element, elements, partBytesOf, textOf } from './responses.ts';
+import { element, elements, partBytesOf, Refusal, type Xml } from './responses.ts';
 import { type ListingOrder, listPage, scanBucket } from './scan.ts';
-import type { S3Settings } from './settings.ts';
+import type { S3Directive } from './settings.ts';
 
 interface Upload {
   readonly key: string;
@@ -41,7 +43,7 @@ const confirmDelayMs = 1000;
 export class S3Store implements BackupStore {
   readonly #client: S3Client;
   readonly #platform: Platform;
-  readonly #settings: S3Settings;
+  readonly #directive: S3Directive;
   /** The prefix of all object keys. It is either empty or ends with a slash. */
   readonly #prefix: string;
   /** The usual keys of the files that were listed for reading in a subdirectory; see (3). */
@@ -49,11 +51,11 @@ export class S3Store implements BackupStore {
   readonly #order: ListingOrder = { is: 'unknown', names: 0 };
 
   /** `destination` is the part of the URL after `s3://`. */
-  constructor(platform: Platform, settings: S3Settings, destination: string) {
+  constructor(platform: Platform, directive: S3Directive, destination: string) {
     const [bucket, ...parts] = destination.split('/').filter((part) => part !== '');
     this.#platform = platform;
-    this.#settings = settings;
-    this.#client = new S3Client(platform, settings, bucket ?? '');
+    this.#directive = directive;
+    this.#client = new S3Client(platform, directive, bucket ?? '');
     this.#prefix = parts.map((part) => `${part}/`).join('');
   }
 
@@ -92,12 +94,8 @@ export class S3Store implements BackupStore {
   }
 
   /** Collects the elements with this name from all pages of a listing. */
-  #pages(
-    query: Readonly<Record<string, string>>,
-    name: string,
-    done: Done<readonly string[]>,
-  ): void {
-    const found: string[] = [];
+  #pages(query: Readonly<Record<string, string>>, name: string, done: Done<readonly Xml[]>): void {
+    const found: Xml[] = [];
     const next = (pageQuery: typeof query): void =>
       listPage(this.#client, pageQuery, (page) => {
         if (page instanceof Failure) {
@@ -113,23 +111,27 @@ export class S3Store implements BackupStore {
 
   tidy(directory: string, done: Done<undefined>): void {
     const prefix = this.#key(directory, '');
-    const abortAll = (uploads: readonly string[]): void => {
+    const abortAll = (uploads: readonly Xml[]): void => {
       const [upload, ...rest] = uploads;
       if (upload === undefined) done(undefined);
       else this.#abort(element(upload, 'Key'), element(upload, 'UploadId'), () => abortAll(rest));
     };
+    const result = 'ListMultipartUploadsResult';
     const list = (filter: { readonly prefix?: string }): void =>
-      this.#client.send({ method: 'GET', key: '', query: { uploads: '', ...filter } }, (answer) => {
-        if (answer instanceof Failure) {
-          done(answer);
-          return;
-        }
-        const all = elements(textOf(answer), 'Upload');
-        const own = all.filter((upload) => element(upload, 'Key').startsWith(prefix));
-        // MinIO treats the prefix as a complete key, so retry without a prefix.
-        if (own.length === 0 && filter.prefix !== undefined) list({});
-        else abortAll(own);
-      });
+      this.#client.send(
+        { method: 'GET', key: '', query: { uploads: '', ...filter }, result },
+        (answer) => {
+          if (answer instanceof Failure) {
+            done(answer);
+            return;
+          }
+          const all = elements(answer.xml, 'Upload');
+          const own = all.filter((upload) => element(upload, 'Key').startsWith(prefix));
+          // MinIO treats the prefix as a complete key, so retry without a prefix.
+          if (own.length === 0 && filter.prefix !== undefined) list({});
+          else abortAll(own);
+        },
+      );
     list({ prefix });
   }
 
@@ -140,10 +142,28 @@ export class S3Store implements BackupStore {
   put(directory: string, name: string, body: Uint8Array, done: Done<undefined>): void {
     const key = this.#key(directory, name);
     this.#client.send({ method: 'PUT', key, headers: this.#headers(), body }, (answer) => {
-      if (answer instanceof Failure) done(answer);
+      if (answer instanceof Failure)
+        this.#failedToStore(answer, { key, sizeBytes: body.length }, done);
       // An ETag in the response confirms that S3 has stored a body that matches our digests.
       else if (answer.headers.etag !== undefined) done(undefined);
       else this.#confirm(key, body.length, done);
+    });
+  }
+
+  /** See (4). */
+  #failedToStore(
+    failed: Failure,
+    { key, sizeBytes }: Pick<Upload, 'key' | 'sizeBytes'>,
+    done: Done<undefined>,
+  ): void {
+    if (!(failed instanceof Refusal) || failed.status >= 500) {
+      done(failed);
+      return;
+    }
+    this.#pages({ prefix: key }, 'Contents', (found) => {
+      const isIt = (xml: Xml): boolean =>
+        element(xml, 'Key') === key && element(xml, 'Size') === String(sizeBytes);
+      done(!(found instanceof Failure) && found.some(isIt) ? undefined : failed);
     });
   }
 
@@ -156,7 +176,7 @@ export class S3Store implements BackupStore {
           return;
         }
         const object = found.find((xml) => element(xml, 'Key') === key);
-        const storedBytes = Number(element(object ?? '', 'Size'));
+        const storedBytes = Number(element(object, 'Size'));
         const fail = (why: string): void =>
           done(new Failure('EIO', `S3 accepted the upload of ${key}, but ${why}`));
         if (object === undefined) {
@@ -187,8 +207,9 @@ export class S3Store implements BackupStore {
         file.close(() => {
           // NoSuchUpload may mean that the upload was completed, but the response was lost and the
           // retry found no upload in progress. So check whether the object exists.
-          if (failed !== undefined && failed.code !== 'NoSuchUpload') done(failed);
-          else this.#confirm(key, sizeBytes, done);
+          if (failed === undefined || failed.code === 'NoSuchUpload')
+            this.#confirm(key, sizeBytes, done);
+          else this.#failedToStore(failed, { key, sizeBytes }, done);
         });
       if (sizeBytes > partBytes) {
         this.#begin({ key, file, sizeBytes, partBytes }, closed);
@@ -215,7 +236,7 @@ export class S3Store implements BackupStore {
         done(answer);
         return;
       }
-      const upload: Upload = { ...what, id: element(textOf(answer), 'UploadId'), tags: [] };
+      const upload: Upload = { ...what, id: element(answer.xml, 'UploadId'), tags: [] };
       this.#nextPart(upload, (failed) => {
         if (failed === undefined) done(undefined);
         else this.#abort(key, upload.id, () => done(failed));
@@ -263,7 +284,10 @@ export class S3Store implements BackupStore {
 
   /** Returns the storage class and encryption headers for new objects. */
   #headers(): Readonly<Record<string, string>> {
-    const { encryption, storageClass } = this.#settings;
+    const [encryption, storageClass] = [
+      this.#directive('encryption'),
+      this.#directive('storage-class'),
+    ];
     const headers: Record<string, string> = {};
     if (storageClass !== '') headers['x-amz-storage-class'] = storageClass;
     const key = encryption.startsWith('aws:kms:') ? encryption.slice('aws:kms:'.length) : '';
@@ -295,9 +319,12 @@ export class S3Store implements BackupStore {
   }
 
   remove(directory: string, { name }: StoredFile, done: Done<undefined>): void {
-    this.#client.send({ method: 'DELETE', key: this.#key(directory, name) }, (answer) =>
-      done(answer instanceof Failure ? answer : undefined),
-    );
+    this.#client.send({ method: 'DELETE', key: this.#key(directory, name) }, (answer) => {
+      // Unlike Amazon, Google refuses to delete an object that is already gone.
+      const isGone =
+        answer instanceof Refusal && answer.status === 404 && answer.code !== 'NoSuchBucket';
+      done(answer instanceof Failure && !isGone ? answer : undefined);
+    });
   }
 
   #key(directory: string, name: string): string {
