@@ -9,6 +9,7 @@
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
+import { until } from '../until.ts';
 
 const portMin = 18_000;
 const blockSize = 50;
@@ -31,6 +32,13 @@ export async function freePort(count = 1): Promise<number> {
     const ports = unused.splice(0, count);
     if (await areFree(ports)) return ports[0];
   }
+}
+
+/** Returns the ports that the files in `test/golden` contain, once no other process uses them. */
+export async function fixedPorts(): Promise<number[]> {
+  const first = portMin - blockSize;
+  await until('the fixed ports are free', () => reserve(first));
+  return [first, first + 1, first + 2];
 }
 
 /** Returns true if nothing listens on these ports or on their cluster bus ports. */

@@ -20,15 +20,18 @@ const S3rver = require('@20minutes/s3rver') as new (options: object) => S3Server
 
 interface Store {
   readonly http: Server;
+  /** The directory in which s3rver keeps the objects. */
+  readonly bucketPath: string;
   readonly environment: Readonly<Record<string, string>>;
 }
 
 export async function startStore(t: TestContext): Promise<Store> {
+  const directory = join(scratchDirectory(t), 'buckets');
   const store = new S3rver({
     address: '127.0.0.1',
     port: 0,
     silent: true,
-    directory: join(scratchDirectory(t), 'buckets'),
+    directory,
     configureBuckets: [{ name: 'backups' }],
   });
   const { port } = await store.run();
@@ -38,5 +41,5 @@ export async function startStore(t: TestContext): Promise<Store> {
     AWS_ACCESS_KEY_ID: 'S3RVER',
     AWS_SECRET_ACCESS_KEY: 'S3RVER',
   };
-  return { http: store.httpServer, environment };
+  return { http: store.httpServer, bucketPath: join(directory, 'backups'), environment };
 }
