@@ -4,7 +4,7 @@
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -21,7 +21,6 @@ const script = (name: string, ...args: string[]) => ['npm', 'run', '-s', name, '
 /** The command of each step. */
 const steps: Readonly<Record<string, readonly string[]>> = {
   occasional: [join(options.cwd, '.ci/run'), '--occasional'],
-  'previous-tests': script('previous-tests'),
   frameworks: script('test', '--frameworks'),
   operations: script('operations', '--seeds', '40'),
   'generated-tests': script('generated-tests'),
@@ -33,12 +32,10 @@ const steps: Readonly<Record<string, readonly string[]>> = {
 /** Builds and downloads the servers to compare with, unless the environment names them. */
 function provideServers(directory: string): void {
   const { env } = process;
-  const releases = readFileSync(join(options.cwd, '.ci/releases.tsv'), 'utf8');
-  for (const [, name, commit] of releases.matchAll(/^(\w+)\t(\w+)/gm)) {
-    if (env[name]) continue;
-    const builder = join(options.cwd, '.ci/build-released.sh');
-    execFileSync(builder, [join(directory, name), commit], options);
-    env[name] = join(directory, name, 'dist/package/bin/starling-server.js');
+  if (!env.STARLING_RELEASED) {
+    const release = join(directory, 'release');
+    execFileSync(join(options.cwd, '.ci/build-released.sh'), [release], options);
+    env.STARLING_RELEASED = join(release, 'dist/package/bin/starling-server.js');
   }
   if (env.STARLING_REDIS_LATEST && env.STARLING_REDIS && env.STARLING_VALKEY) return;
   execFileSync(join(options.cwd, '.ci/get-peers.sh'), [directory], options);

@@ -168,9 +168,9 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     paths: below('test/package', 'install runners'),
     repeats: true,
   },
-  'old-releases': {
-    about: 'Upgrades of Raft groups from older releases, and of a cluster that loses a zone',
-    paths: below('test/compat', 'cluster-upgrade raft-old-releases raft-upgrade'),
+  'cluster-upgrade': {
+    about: 'The rolling upgrade of a cluster that loses a zone',
+    paths: ['test/compat/cluster-upgrade'],
     repeats: true,
   },
   operations: {

@@ -81,10 +81,7 @@ test('other servers load the file of a BGSAVE', async (t) => {
   await ours.run(...dataSet(6), ...compressible, ['SET', 'long', json(20_000)], ['BGSAVE']);
   while ((await ours.text('INFO', 'persistence')).includes('rdb_bgsave_in_progress:1'));
   const digest = await ours.text('DEBUG', 'DIGEST');
-  const releases = ['', '_0_6', '_0_5', '_0_4', '_0_3', '_0_2'].map(
-    (suffix) => `STARLING_RELEASED${suffix}`,
-  );
-  for (const name of ['STARLING_REDIS_LATEST', 'STARLING_VALKEY', ...releases]) {
+  for (const name of ['STARLING_REDIS_LATEST', 'STARLING_VALKEY', 'STARLING_RELEASED']) {
     const program = process.env[name] ?? '';
     await t.test(name, { skip: program === '' && `${name} is not set` }, async (t) => {
       const own = scratchDirectory(t);

@@ -312,24 +312,19 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     assert.match(await info(third, 'db0'), /^keys=2,/);
   });
 
-  for (const [release, kind] of Object.entries({
-    '0.3.0': process.env.STARLING_RELEASED_0_3,
-    '0.4.0': process.env.STARLING_RELEASED_0_4,
-    '0.5.0': process.env.STARLING_RELEASED_0_5,
-    '0.6.0': process.env.STARLING_RELEASED_0_6,
-    'the last release': process.env.STARLING_RELEASED,
-  })) {
-    test(`an AOF that CONFIG SET enabled in ${release} is loaded`, { skip: !kind }, async (t) => {
-      for (const command of ['PING', 'SAVE']) {
-        const node = await nodeOf(t, kind ?? '');
-        await node.peer.run([command], ['CONFIG', 'SET', 'appendonly', 'yes'], ['SET', 'k', '1']);
-        await node.peer.end();
-        shell(node, 'chown -R $(id -u) .');
-        const { peer } = await started(t, { ...node, kind: starling });
-        assert.equal(await peer.text('DBSIZE'), '1');
-      }
-    });
-  }
+  const released = process.env.STARLING_RELEASED;
+  test('an AOF that CONFIG SET enabled in the last release is loaded', {
+    skip: !released,
+  }, async (t) => {
+    for (const command of ['PING', 'SAVE']) {
+      const node = await nodeOf(t, released ?? '');
+      await node.peer.run([command], ['CONFIG', 'SET', 'appendonly', 'yes'], ['SET', 'k', '1']);
+      await node.peer.end();
+      shell(node, 'chown -R $(id -u) .');
+      const { peer } = await started(t, { ...node, kind: starling });
+      assert.equal(await peer.text('DBSIZE'), '1');
+    }
+  });
 
   test('an AOF that CONFIG SET enables after each restart is loaded each time', async (t) => {
     let node = await nodeOf(t, starling);

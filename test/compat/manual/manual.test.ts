@@ -1,10 +1,12 @@
 /** The shell sessions and code samples of the operator's manual work as they are printed. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { directives } from '../../../src/database/engine/config/directives/table.ts';
 import { type Command, docs, outputPattern, type Step, sessionsOf, stepsOf } from './blocks.ts';
 import { Terminal } from './terminal.ts';
+import { upgradeSteps } from './upgrade-steps.ts';
 
 /** Lines of a configuration file that are not in the table of directives. */
 const otherDirectives = ['user'];
@@ -23,21 +25,24 @@ async function runSteps(terminal: Terminal, steps: readonly Step[]): Promise<voi
   }
 }
 
-// Most of the time is spent waiting for syncs, gossip and uploads, so pages run concurrently.
-test('the samples of the manual run as they are printed', { concurrency: 4 }, async (t) => {
+/** Returns the text of each page with samples, by its path in `root`. */
+function pagesIn(root: URL): Map<string, string> {
   const guides = ['operations', 'data-types', 'testing'].flatMap((directory) =>
-    readdirSync(new URL(directory, docs)).map((name) => `${directory}/${name}`),
+    readdirSync(new URL(directory, root)).map((name) => `${directory}/${name}`),
   );
   const pages = ['getting-started.md', ...guides.filter((it) => it.endsWith('.md'))];
-  const runs = pages.flatMap((page) => {
-    const text = readFileSync(new URL(page, docs), 'utf8');
+  return new Map(pages.map((page) => [page, readFileSync(new URL(page, root), 'utf8')]));
+}
+
+async function runPages(t: TestContext, pages: Map<string, string>, root: URL): Promise<void> {
+  const runs = [...pages].flatMap(([page, text]) => {
     if (page.startsWith('testing/') && sessionsOf(text).length === 0) return [];
     return t.test(page, async (t) => {
       const steps = page.startsWith('testing/') ? sessionsOf(text) : stepsOf(text);
       for (const step of steps) {
         if (step.kind === 'not run') t.diagnostic(`not run: ${step.reason}`);
         if (step.kind !== 'tested in') continue;
-        const source = readFileSync(new URL(`../${step.path}`, docs), 'utf8');
+        const source = readFileSync(new URL(`../${step.path}`, root), 'utf8');
         assert.ok(source.includes(`'${page}'`), `${step.path} does not read this page`);
       }
       const terminal = await Terminal.open();
@@ -45,6 +50,28 @@ test('the samples of the manual run as they are printed', { concurrency: 4 }, as
     });
   });
   await Promise.all(runs);
+}
+
+// Most of the time is spent waiting for syncs, gossip and uploads, so pages run concurrently.
+const concurrency = 4;
+const released = process.env.STARLING_RELEASED;
+
+test('the samples of the manual run as they are printed', { concurrency }, (t) =>
+  runPages(t, pagesIn(docs), docs),
+);
+
+test("the samples of the previous release's manual run after the upgrade steps", {
+  concurrency,
+  skip: !released && 'STARLING_RELEASED is not set',
+}, (t) => {
+  const root = new URL('../../../docs/', pathToFileURL(released ?? ''));
+  const pages = pagesIn(root);
+  for (const { after, before, page } of upgradeSteps) {
+    const text = pages.get(page) ?? '';
+    assert.ok(text.includes(before), `${page} does not contain ${before}`);
+    pages.set(page, text.split(before).join(after));
+  }
+  return runPages(t, pages, root);
 });
 
 test("Starling's own commands reply as the command reference shows", async () => {

@@ -19,44 +19,30 @@ const worker = fileURLToPath(new URL('worker.js', import.meta.url));
 
 /** Returns why the comparison cannot run here, or false if it can. */
 export function whyImpossible(): string | false {
-  const variables = [
-    'STARLING_REDIS_LATEST',
-    'STARLING_RELEASED',
-    'STARLING_RELEASED_0_6',
-    'STARLING_RELEASED_0_5',
-    'STARLING_RELEASED_0_4',
-    'STARLING_RELEASED_0_3',
-    'STARLING_RELEASED_0_2',
-  ];
+  const variables = ['STARLING_REDIS_LATEST', 'STARLING_RELEASED'];
   const missing = variables.find((name) => !process.env[name]);
   if (missing !== undefined) return `${missing} is not set`;
   const { status } = spawnSync('unshare', [...isolated, 'ip', 'link']);
   return status !== 0 && 'Linux namespaces and the ip command are required';
 }
 
-/** `server` is the path of a `starling-server.js`. An unexpected verdict keeps the logs. */
+/** `server` is the path of a `starling-server.js`. A seed that does not pass keeps the logs. */
 export async function runSeed(
   seed: number,
   server: string,
-  expected: Result['verdict'] = 'passed',
 ): Promise<Result & { readonly report: string }> {
   const directory = mkdtempSync(join(tmpdir(), `operations-${seed}-`));
   const paths: Paths = {
     directory,
     redis: redisLatest,
     current: server,
-    '0.2': process.env.STARLING_RELEASED_0_2 ?? '',
-    '0.3': process.env.STARLING_RELEASED_0_3 ?? '',
-    '0.4': process.env.STARLING_RELEASED_0_4 ?? '',
-    '0.5': process.env.STARLING_RELEASED_0_5 ?? '',
-    '0.6': process.env.STARLING_RELEASED_0_6 ?? '',
-    '0.7': process.env.STARLING_RELEASED ?? '',
+    previous: process.env.STARLING_RELEASED ?? '',
   };
   const node = [process.execPath, '--no-concurrent-recompilation'];
   const words = [...isolated, ...node, worker, `${seed}`, JSON.stringify(paths)];
   const result: Result = JSON.parse((await promisify(execFile)('unshare', words)).stdout);
   const { problem, steps, verdict } = result;
-  if (verdict === expected) rmSync(directory, { recursive: true });
+  if (verdict === 'passed') rmSync(directory, { recursive: true });
   const { hasTraffic, settings } = drawPlan(seed);
   const report = [
     `seed ${seed} ${verdict} at step ${steps.length}: ${problem}`,

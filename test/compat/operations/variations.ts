@@ -45,13 +45,8 @@ export interface Plan {
 
 /** Lower seeds mean the same as in the simulator. */
 const variedSeedMin = 100_000;
-/** Lower seeds keep the meaning that they had when they found the faults of 0.4.0. */
+/** Lower seeds restore no whole directory. */
 const directorySeedMin = 200_000;
-/** The first seed that can start from each later release. Lower seeds keep their meaning. */
-const releaseSeedMins = [
-  ['0.6', 300_000],
-  ['0.7', 400_000],
-] as const;
 /** Lower seeds restore files without the `touch` that the manual asks for. */
 export const touchSeedMin = 400_000;
 const dnsStates = ['healthy', 'slow', 'failing'] as const;
@@ -63,7 +58,6 @@ export function drawPlan(seed: number): Plan {
   const { layout, release } = plain.settings;
   const settings: Settings = {
     ...plain.settings,
-    release: release === '0.2' && random.chance(0.7) ? '0.4' : release,
     usesNames: layout !== 'sentinel' && layout !== 'cluster' && random.chance(0.5),
   };
   // Short sequences try more deployments in the same CPU time.
@@ -78,10 +72,7 @@ export function drawPlan(seed: number): Plan {
   const steps = actions.flatMap((action) => vary(action, settings, random));
   const plan = { settings, steps, hasTraffic: random.chance(0.5) };
   if (seed < directorySeedMin) return plan;
-  let varied = withDirectoryRestore(plan, random);
-  for (const [later, seedMin] of releaseSeedMins) {
-    if (seed >= seedMin) varied = withRelease(varied, later, random);
-  }
+  const varied = withDirectoryRestore(plan, random);
   return seed < touchSeedMin ? varied : withTouch(varied);
 }
 
@@ -93,20 +84,13 @@ function withTouch(plan: Plan): Plan {
   return { ...plan, steps };
 }
 
-/** Makes half of the upgrades start from `release`. */
-function withRelease(plan: Plan, release: Settings['release'], random: Prng): Plan {
-  if (plan.settings.release === 'current' || random.chance(0.5)) return plan;
-  return { ...plan, settings: { ...plan.settings, release } };
-}
-
-/** Also draws the file system, and upgrades from 0.5.0. */
+/** Also draws the file system. */
 function withDirectoryRestore(plan: Plan, random: Prng): Plan {
-  const { release, volume } = plan.settings;
+  const { volume } = plan.settings;
   // A ramfs has no size limit.
   const hasRoom = volume === undefined;
   const settings: Settings = {
     ...plan.settings,
-    release: release !== 'current' && random.chance(0.6) ? '0.5' : release,
     lacksBirthTimes: hasRoom && random.chance(0.4),
   };
   const tools = Object.keys(directoryTools) as (keyof typeof directoryTools)[];
@@ -124,7 +108,7 @@ function withDirectoryRestore(plan: Plan, random: Prng): Plan {
 }
 
 function vary(action: Action, settings: Settings, random: Prng): Step[] {
-  const { hasAof, release, sentinels, servers, usesNames, volume } = settings;
+  const { hasAof, sentinels, servers, usesNames, volume } = settings;
   const maybe = (chance: number, ...steps: Step[]): Step[] => (random.chance(chance) ? steps : []);
   const keyOf = <T extends object>(table: T) => random.pick(Object.keys(table)) as keyof T;
   const hasRoom = volume === undefined;
@@ -134,7 +118,7 @@ function vary(action: Action, settings: Settings, random: Prng): Step[] {
   const switchAof = { is: 'switch-aof', rank, isKept: false } as const;
   switch (action.is) {
     case 'upgrade': {
-      const chance = hasRoom && release !== '0.2' ? 0.6 / servers : 0;
+      const chance = hasRoom ? 0.6 / servers : 0;
       return [...maybe(chance, switchAof, write), action];
     }
     case 'stop':

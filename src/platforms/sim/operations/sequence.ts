@@ -6,13 +6,13 @@
  *     kinds of action and favors others, which makes long combinations of a few kinds likely.
  * (2) An action names a server by its *rank*. The primary has rank 0, and exchanges ranks with its
  *     successor, so the actions still make sense after a failover that nobody asked for.
- * (3) An earlier release has faults of its own, so an upgrade comes before any failure.
+ * (3) The previous release has faults of its own, so an upgrade comes before any failure.
  */
 import { Prng } from '../../../common/base/prng.ts';
 
 export const layouts = ['single', 'replicas', 'chain', 'sentinel', 'cluster'] as const;
 export type Layout = (typeof layouts)[number];
-export type Release = '0.2' | '0.3' | '0.4' | '0.5' | '0.6' | '0.7' | 'current';
+export type Release = 'previous' | 'current';
 /** The ways in which one server can be configured differently from the others. */
 type Drift = 'no-masterauth' | 'no-user' | 'limit' | 'backlog' | 'no-persistence';
 
@@ -110,7 +110,8 @@ function drawSettings(random: Prng, layout: Layout): Settings {
     login,
     ...(!isSingle && random.chance(0.35) && { drift: { server, is } }),
     ...(random.chance(0.2) && { volume: random.pick([hasAof ? 3.6 : 2.6, 4.6]) }),
-    release: random.chance(0.2) ? random.pick(['0.2', '0.3'] as const) : 'current',
+    // Recorded seeds depend on the second draw.
+    release: random.chance(0.2) ? random.pick(['previous', 'previous'] as const) : 'current',
   };
 }
 
