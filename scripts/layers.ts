@@ -102,7 +102,7 @@ export const exceptions: readonly Exception[] = [
     path: 'src/platforms/sim/main.ts',
     reason: 'the simulator program reads its command line',
   },
-  ...['client', 'senders', 'typed-call', 'typed-reply'].map((name) => ({
+  ...['client', 'senders', 'typed-reply'].map((name) => ({
     rule: 'purity' as const,
     path: `src/common/module-api/${name}.ts`,
     reason: 'the typed client runs in the application, not in the server',

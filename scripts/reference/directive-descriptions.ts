@@ -141,7 +141,6 @@ export const ownDirectives: Descriptions = {
     'The shortest slice, in microseconds, for which a long read or background work runs before other clients are served. Slices are longer under load, and some commands cannot be interrupted. 0 runs each command to its end, as Redis does. See [slow commands](../operations/slow-commands.md).',
   'scheduler-slice-elements':
     'For tests. If it is not 0, a long read is interrupted after this many elements, and every command that is not constant-time counts as a whole slice.',
-  'warm-up-ms': 'This directive is accepted for compatibility with earlier releases of Starling.',
 };
 
 /** Notes on Redis directives whose entry in the reference would otherwise mislead a Redis user. */

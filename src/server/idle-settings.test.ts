@@ -48,14 +48,14 @@ test('a Valkey 8 file starts a server, which logs the settings without effect', 
   assert.doesNotMatch(String(server.ask('INFO', 'server')), /availability_zone/);
 });
 
-test('retired and obsolete directives are logged too', () => {
+test('obsolete directives are logged too, and cannot be set at run time', () => {
   const server = new SimServer(1);
   server.start(['--warm-up-ms', '5', '--lua-replicate-commands', 'yes']);
   assert(server.isReady());
-  assert.deepEqual(reported(server), ['warm-up-ms']);
-  assert(
-    server.machine.lines.some((line) => line.includes("'lua-replicate-commands' is obsolete")),
-  );
+  for (const name of ['warm-up-ms', 'lua-replicate-commands']) {
+    assert(server.machine.lines.some((line) => line.includes(`'${name}' is obsolete`)));
+    assert.match(String(server.ask('CONFIG', 'SET', name, '1')), /^-ERR Unknown option/);
+  }
 });
 
 test('every command of Redis 7.2 can be disabled', () => {

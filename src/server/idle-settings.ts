@@ -14,7 +14,6 @@ import type { LogLines } from './log-lines.ts';
 type Rows = Readonly<Partial<Record<DirectiveName, readonly DirectiveName[]>>>;
 
 const rows: Rows = {
-  'warm-up-ms': [],
   'tls-session-cache-size': [],
   'repl-disable-tcp-nodelay': [],
   'replica-ignore-disk-write-errors': [],

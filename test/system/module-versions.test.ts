@@ -116,9 +116,9 @@ test('versions on the same side of a change are compatible, also through a Raft 
     assert.equal(await call(moduleOf(version, marked), redis), 'ran');
   assert.match(String(await call(moduleOf(1, {}), redis)), /^WRONGVERSION/);
   assert.match(String(await call(moduleOf(4, { compatibleSince: 4 }), redis)), /in version 4/);
-  await assert.rejects(redis.call('m.c:typed'), /the caller has an unknown version/);
   for (const suffix of [
     ':',
+    ':typed',
     ':typed:',
     ':typed:m:1:1:0:x1',
     `:typed:m:3:2:0:${'s1'.repeat(3000)}`,

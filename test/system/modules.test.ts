@@ -132,13 +132,13 @@ test('a command can take a number of keys, and optional arguments', async (t) =>
   const app = await connect(t, port);
   await app('AUTH', 'app', 'any');
   await like(
-    app('t.many:typed', '2', 'a', 'secret', 's'),
+    app('t.many:typed:t:7:1:n2:s1', '2', 'a', 'secret', 's'),
     /^-NOPERM No permissions to access a key/,
   );
-  await like(app('t.read:typed', 'a', ''), /^-NOPERM .* 't.read' command/);
-  for (const line of ['MULTI', 'T.MANY:TYPED 1 a s 7']) await app(...line.split(' '));
+  await like(app('t.read:typed:t:7:1:1:s1', 'a', ''), /^-NOPERM .* 't.read' command/);
+  for (const line of ['MULTI', 'T.MANY:TYPED:T:7:1:N1:S1I1 1 a s 7']) await app(...line.split(' '));
   assert.deepEqual(await app('EXEC'), [[['j"a"'], ['j"s"', 'n7']]]);
-  await like(ask('t.read:typed', 'k', 'return [NaN]'), /NaN cannot be/);
+  await like(ask('t.read:typed:t:7:1:1:s1', 'k', 'return [NaN]'), /NaN cannot be/);
   for (const line of ['COMMAND LIST', 'INFO commandstats']) {
     assert.doesNotMatch(String(await ask(...line.split(' '))), /:typed/);
   }
@@ -350,7 +350,7 @@ test('in a cluster, declared and nested keys must share a slot', async (t) => {
   await like(ask('t.write', 'b', `redis.call('INCR', 'f')`), /do not hash to the same slot/);
   await like(ask('t.write', 'b', `redis.call('INCR', 'a')`), /non local key/);
   await like(ask('t.many', '2', 'b', 'f', 's'), /^-CROSSSLOT/);
-  await like(ask('t.many:typed', '1', 'a', 's'), /^-MOVED/);
+  await like(ask('t.many:typed:t:7:1:n1:s1', '1', 'a', 's'), /^-MOVED/);
 });
 
 test('a Raft group runs a command through any member, and other servers do not have it', async (t) => {
@@ -361,7 +361,8 @@ test('a Raft group runs a command through any member, and other servers do not h
   for (const ask of asks) await like(ask('t.write', 'k', body), /Error: late/);
   for (const ask of asks)
     assert.equal(await ask('t.read', 'k', `return redis.call('GET', key)`), '6');
-  for (const ask of asks) assert.equal(await ask('t.read:typed', 'k', 'return 1.5'), 'n1.5');
+  for (const ask of asks)
+    assert.equal(await ask('t.read:typed:t:7:1:1:s1', 'k', 'return 1.5'), 'n1.5');
   const plain = await startInProcess();
   t.after(() => plain.close());
   await like((await connect(t, plain.port))('t.async'), /^-ERR unknown command/);

@@ -1,9 +1,10 @@
 /** The typed client: one method for each command of a module, on top of a client library. */
 import type { Declaration, KeysOf, Module, Result, Values, WithBytes } from './definition.ts';
 import { ReplyError } from './definition.ts';
-import { isClusterClient, type Request, senderOf, type Word } from './senders.ts';
-import { sendTyped } from './typed-call.ts';
+import { type Request, senderOf, type Word } from './senders.ts';
 import { signedSuffix } from './typed-name.ts';
+import { resultOf, serverVersionOf } from './typed-reply.ts';
+import { warnOfVersion } from './version-warning.ts';
 
 /**
  * A client, cluster, pool or Sentinel client of ioredis, iovalkey or node-redis, or a database or
@@ -78,13 +79,7 @@ export function commandsOf<Defined extends { readonly name: string; readonly com
     throw new TypeError('commandsOf: the first argument must be a result of defineModule');
   }
   const { version = 1 } = module as { readonly version?: number };
-  const caller = {
-    client,
-    send: senderOf(client),
-    isCluster: isClusterClient(client),
-    module: module.name,
-    version,
-  };
+  const send = senderOf(client);
   const prefix = `${module.name}.`;
   const methods = Object.entries(module.commands).map(([name, declaration]) => {
     const method = async (keys: unknown = [], args: unknown = []): Promise<unknown> => {
@@ -96,7 +91,11 @@ export function commandsOf<Defined extends { readonly name: string; readonly com
       if (suffix === undefined) {
         throw new ReplyError(`ERR wrong number of arguments for '${name.toLowerCase()}' command`);
       }
-      return sendTyped(caller, { request, suffix, hasChanged: declaration.compatibleSince > 1 });
+      const reply = await send({ ...request, name: name + suffix });
+      const other = serverVersionOf(reply);
+      if (other === undefined) return resultOf(reply);
+      warnOfVersion(module.name, [version, other]);
+      return resultOf((reply as unknown[])[1]);
     };
     return [name, method] as const;
   });

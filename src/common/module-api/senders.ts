@@ -53,7 +53,7 @@ export function senderOf(client: object): Send {
   );
 }
 
-export function isClusterClient(client: object): boolean {
+function isClusterClient(client: object): boolean {
   return 'getSlotMaster' in client || Reflect.get(client, 'isCluster') === true;
 }
 

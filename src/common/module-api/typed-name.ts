@@ -9,14 +9,8 @@
  * the arguments that this call has, each as its initial and a count.
  *
  * (1) The name of a module command cannot contain a colon, so these names collide with none.
- * (2) Release 0.7.0 knows only `NAME:typed`, in any case. A client that has met such a server
- *     sends `NAME:Typed`, which later servers refuse. It thereby notices an upgrade or a failover.
  */
 import type { Declaration } from './definition.ts';
-
-export const typedSuffix = ':typed';
-export const uncheckedSuffix = ':Typed';
-export const uncheckedRefusal = 'WRONGVERSION the call must state its version';
 
 export interface Versioned {
   readonly version: number;
@@ -44,7 +38,7 @@ export function signedSuffix(
   const runs =
     types.map((type) => `${type[0]}1`).join('') + (surplus ? `${rest?.[0]}${surplus}` : '');
   const keys = `${restKeys === undefined ? '' : 'n'}${counts.keys}`;
-  return [typedSuffix, module.name, module.version ?? 1, compatibleSince, keys, runs].join(':');
+  return [':typed', module.name, module.version ?? 1, compatibleSince, keys, runs].join(':');
 }
 
 const signed = /^:typed:([^:]*):(\d{1,10}):(\d{1,10}):(n?)(\d{1,10}):((?:[sbin]\d{1,10})*)$/;

@@ -538,37 +538,16 @@ test('what the user may not read is reported as not checked', async () => {
   assert.match(predicted(report, 1), /not checked/);
 });
 
-/** The permissions that 0.4.0 documented. */
-const oldUser =
-  'doctor on >old +info +config|get +acl|list +cluster|nodes +cluster|info +pubsub|numsub ' +
-  '+subscribe &__sentinel__:hello';
-
-function asOldUser(site: Site): Promise<Report> {
-  site.login = ['doctor', 'old'];
-  return site.doctor(1);
-}
-
-test('the permissions of 0.4.0 pass a healthy deployment, but not a broken ACL', async () => {
-  const lines = (replicaRule = '', sentinelRule = ''): string =>
-    `user ${oldUser}; masteruser replica; user app on >app ~* &* +@all -@admin;
-     user replica on >${password} +ping +replconf +psync +info ${replicaRule};
-     user watcher on >${password} &* +@all ${sentinelRule};`;
-  const watch = `${sentinel()} sentinel auth-user orders watcher;
-    user doctor on >old +info +sentinel|masters +sentinel|replicas +sentinel|sentinels`;
-  assertFinds(await asOldUser(cluster(3, () => lines())), {});
-  assertFinds(await asOldUser(new Site(lines(), replica + lines('-@admin'))), {
-    'replication-login': /PSYNC, REPLCONF/,
-    users: /replica/,
-  });
-  for (const rule of ['', '-slaveof']) {
-    const report = await asOldUser(watched(lines('', rule), lines('', rule), watch));
-    assert.deepEqual([report.now.status, report.findings], ['working', []]);
-    assert.equal(
-      report.notChecked.every(({ isOptional }) => isOptional),
-      rule === '',
-    );
-    assert.match(predicted(report, 1), /may take over/);
-  }
+test('a user who may not try a write or run ACL DRYRUN gets no pass', async () => {
+  const user = 'user doctor on >secret ~* &* +@all -setrange -acl|dryrun;';
+  const site = watched(user, user, `${sentinel()} ${user}`);
+  site.login = ['doctor', 'secret'];
+  const { notChecked } = await site.doctor(1);
+  const required = notChecked.filter(({ isOptional }) => !isOptional);
+  assert.deepEqual(
+    new Set(required.flatMap(({ rules }) => rules)),
+    new Set(['writes', 'sentinel']),
+  );
 });
 
 for (const [make, reason] of [
@@ -580,13 +559,10 @@ for (const [make, reason] of [
   [() => after(new Site(''), 1, 'CLIENT PAUSE 100000 WRITE'), /paused/],
 ] as const) {
   test(`the report begins with writes that fail: ${reason.source}`, async () => {
-    const site = make();
-    site.ask(1, `ACL SETUSER ${oldUser}`);
-    for (const report of [await site.doctor(1), await asOldUser(site)]) {
-      assert.equal(report.findings[0].rule, 'writes');
-      assert.match(report.findings[0].text, reason);
-      assert.match(linesOf(report, [])[0], /does not work now: writes fail on 10.0.0.1:6379/);
-    }
+    const report = await make().doctor(1);
+    assert.equal(report.findings[0].rule, 'writes');
+    assert.match(report.findings[0].text, reason);
+    assert.match(linesOf(report, [])[0], /does not work now: writes fail on 10.0.0.1:6379/);
   });
 }
 

@@ -469,7 +469,6 @@ reported-redis-version ${redisVersion}
 scheduler-slice-us 1000
 snapshot-write-pacing yes
 warm-up yes
-warm-up-ms 0
 `;
 
 function linesOf(pairs: readonly (readonly [string, string])[]): string[] {

@@ -12,6 +12,8 @@ export const obsoleteDirectives: ReadonlySet<string> = new Set([
   'list-max-ziplist-entries',
   'list-max-ziplist-value',
   'lua-replicate-commands',
+  // CONFIG REWRITE of earlier releases has written it.
+  'warm-up-ms',
 ]);
 
 /**

@@ -12,9 +12,6 @@ import {
   breakBetween,
   type Signature,
   signatureOf,
-  typedSuffix,
-  uncheckedRefusal,
-  uncheckedSuffix,
 } from '../../../common/module-api/typed-name.ts';
 import type { DerivedNames } from '../../engine/registry/registry.ts';
 import type { DeclaredCommand, DeclaredModule } from './declarations.ts';
@@ -52,32 +49,30 @@ export class TypedNames implements DerivedNames {
   #judge(sent: string): Verdict {
     const colonAt = sent.indexOf(':');
     const name = asciiLower(sent.slice(0, colonAt));
-    const suffix = asciiLower(sent.slice(colonAt));
-    const signature = signatureOf(suffix);
-    if (signature === undefined && suffix !== typedSuffix) return {};
+    const signature = signatureOf(asciiLower(sent.slice(colonAt)));
+    if (signature === undefined) return {};
     for (const module of this.modules) {
       const command = module.commands.find((one) => one.name === name);
       if (command === undefined) continue;
-      if (sent.endsWith(uncheckedSuffix)) return { command: name, refusal: uncheckedRefusal };
       const refusal = (cause: string): string =>
         `WRONGVERSION '${name}' ${cause}: ${versionsOf(signature, module)}`;
-      if (signature !== undefined && !haveSameKeys(signature, command)) {
+      if (!haveSameKeys(signature, command)) {
         return { refusal: refusal('is declared with other keys') };
       }
       const cause = causeOfMismatch(signature, command, module.version);
       if (cause !== undefined) return { command: name, refusal: refusal(cause) };
-      const isSame = signature === undefined || signature.version === module.version;
+      const isSame = signature.version === module.version;
       return isSame ? { command: name } : { command: name, version: module.version };
     }
-    const module = this.modules.find((one) => asciiLower(one.name) === signature?.module);
+    const module = this.modules.find((one) => asciiLower(one.name) === signature.module);
     if (module === undefined || !/^[\w.-]{1,64}$/.test(name)) return {};
     return { refusal: `ERR unknown command '${name}': ${versionsOf(signature, module)}` };
   }
 }
 
-function versionsOf(caller: Signature | undefined, { name, version }: DeclaredModule): string {
-  const theirs = caller === undefined ? 'an unknown version' : `version ${caller.version}`;
-  return `the caller has ${theirs} of the module '${name}', and the server has version ${version}`;
+function versionsOf(caller: Signature, { name, version }: DeclaredModule): string {
+  const expected = `the caller has version ${caller.version} of the module '${name}'`;
+  return `${expected}, and the server has version ${version}`;
 }
 
 function haveSameKeys(
@@ -88,19 +83,14 @@ function haveSameKeys(
   return isCounted ? keyCount >= keys.length : keyCount === keys.length;
 }
 
-/** `caller` is undefined for the client of 0.7.0, which does not know `compatibleSince`. */
 function causeOfMismatch(
-  caller: Signature | undefined,
+  caller: Signature,
   command: DeclaredCommand,
   version: number,
 ): string | undefined {
   const { compatibleSince = 1 } = command;
-  const since = breakBetween(caller ?? { version: 1, compatibleSince: 1 }, {
-    version,
-    compatibleSince,
-  });
+  const since = breakBetween(caller, { version, compatibleSince });
   if (since !== undefined) return `changed incompatibly in version ${since}`;
-  if (caller === undefined) return undefined;
   const surplus = caller.args.reduce((sum, [, count]) => sum + count, 0) - command.args.length;
   if (surplus < -(command.optionalCount ?? 0) || (surplus > 0 && command.rest === undefined)) {
     return 'was called with the wrong number of arguments for this server';

@@ -125,12 +125,7 @@ function openQuestions({ address, obeys, syncs, writes }: Node): Unchecked[] {
   const open = (rule: Rule, answers: Iterable<Evidence> = []): Unchecked[] =>
     [...answers]
       .filter(({ is }) => is === 'unknown')
-      .map(({ isOptional, reason }) => ({
-        rules: [rule],
-        nodes: [address],
-        reason,
-        ...(isOptional && { isOptional }),
-      }));
+      .map(({ reason }) => ({ rules: [rule], nodes: [address], reason }));
   return [
     ...open('writes', writes && [writes]),
     ...open('sentinel', obeys?.values()),

@@ -232,10 +232,7 @@ function sizingRisks(node: Node): Risk[] {
   const clients = info.number('connected_clients');
   // One client sends such a value while a snapshot reads another.
   const transitBytes = 2 * info.number('client_recent_max_input_buffer');
-  // Up to 0.5.0, a server does not report this, but direct sockets prove that it has FFI.
-  const discards = info.text('allocator_discards_pages');
-  const copiesChunks =
-    discards === '' ? info.text('multiplexing_api') === 'libuv' : discards === '0';
+  const copiesChunks = info.text('allocator_discards_pages') === '0';
   const bufferPeakBytes = info.number('mem_not_counted_for_evict_peak') || 0;
   const hasStream =
     isRaftMember(node) ||

@@ -69,8 +69,6 @@ export interface User extends AclUser {
 export interface Evidence {
   readonly is: 'yes' | 'no' | 'unknown';
   readonly reason: string;
-  /** For `unknown`; see `Unchecked`. */
-  readonly isOptional?: boolean;
 }
 
 /** An optional field is undefined if it does not apply, or if the node refused the command. */

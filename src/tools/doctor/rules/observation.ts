@@ -6,7 +6,6 @@ import { keySlot } from '../../../common/base/crc16.ts';
 import { Info } from '../../../common/replies/info.ts';
 import { bytesOf, errorOf } from '../../../common/replies/reply.ts';
 import { DoubtfulLinks } from './doubtful-links.ts';
-import { inferredWrites } from './inference.ts';
 import {
   addressOf,
   type Evidence,
@@ -146,8 +145,6 @@ async function tryWrite(
   if (replies === undefined) return { is: 'no', reason: 'writes are paused, or it has stalled' };
   const error = replies.map(errorOf).find((one) => one !== undefined);
   if (error === undefined) return { is: 'yes', reason: '' };
-  const inferred = /^(?:NOPERM|ERR unknown)/.test(error) ? inferredWrites(node) : undefined;
-  if (inferred !== undefined) return inferred;
   if (/^(?:NOPERM|NOAUTH|WRONG|MOVED|ASK|TRYAGAIN|ERR unknown|ERR max number)/.test(error)) {
     const names = commands.map(([name]) => name).join(' or ');
     return { is: 'unknown', reason: `${names} was refused (${error.split(' ')[0]}).` };

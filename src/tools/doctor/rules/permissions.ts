@@ -4,7 +4,6 @@
  */
 import { bytesOf, errorOf, type Reply } from '../../../common/replies/reply.ts';
 import { shownText } from '../../../common/replies/text.ts';
-import { mayRun } from './inference.ts';
 import {
   addressOf,
   type Evidence,
@@ -63,7 +62,7 @@ export async function readPermissions(
   const names = new Set(others.map(replicationUser));
   for (const { commands, name } of node.users ?? []) {
     if (names.has(name) && commands !== '+@all') {
-      node.syncs.set(name, await dryRun(ask, { node, user: name }, replication));
+      node.syncs.set(name, await dryRun(ask, name, replication));
     }
   }
 }
@@ -87,31 +86,19 @@ async function obedience(ask: Ask, node: Node, user: string | undefined): Promis
     const reason =
       "A Sentinel's user is unknown. The doctor needs CLIENT LIST and SENTINEL MYID for that, " +
       'and Sentinel needs CLIENT SETNAME.';
-    return { is: 'unknown', reason, isOptional: isSentinel(node) || hasSoundUsers(node) };
+    return { is: 'unknown', reason };
   }
-  if (isSentinel(node)) return dryRun(ask, { node, user }, election);
+  if (isSentinel(node)) return dryRun(ask, user, election);
   // A disabled user keeps its connections, but a promotion closes them.
   if (node.users?.every(({ name }) => name !== user)) {
     return { is: 'no', reason: `the user ${shownText(user)} is disabled` };
   }
-  const allowed = await dryRun(ask, { node, user }, promotion);
+  const allowed = await dryRun(ask, user, promotion);
   if (allowed.is !== 'yes' || !mayHaveNewPassword(node, user)) return allowed;
   const reason =
     "Sentinel's password may have changed since it connected. Run CLIENT KILL with the ID of " +
     "each Sentinel's connection, and then CONFIG RESETSTAT.";
   return { is: 'unknown', reason };
-}
-
-/** True if some users look like a Sentinel's, and each of them could run a promotion. */
-function hasSoundUsers({ users = [] }: Node): boolean {
-  const likely = users.filter(
-    (user) =>
-      mayRun(user, 'SUBSCRIBE') &&
-      ['SLAVEOF', 'CONFIG REWRITE', 'CLIENT KILL'].some((name) => mayRun(user, name)),
-  );
-  return (
-    likely.length > 0 && likely.every((user) => promotion.every(([name]) => mayRun(user, name)))
-  );
 }
 
 function mayHaveNewPassword(node: Node, user: string): boolean {
@@ -122,11 +109,7 @@ function mayHaveNewPassword(node: Node, user: string): boolean {
   return commands.some((command) => hasRun(node, command));
 }
 
-async function dryRun(
-  ask: Ask,
-  { node, user }: { node: Node; user: string },
-  commands: Commands,
-): Promise<Evidence> {
+async function dryRun(ask: Ask, user: string, commands: Commands): Promise<Evidence> {
   const names = commands.map(([name]) => name);
   const replies = await ask(
     commands.map(([name, ...args]) => ['ACL', 'DRYRUN', user, ...name.split(' '), ...args]),
@@ -135,20 +118,13 @@ async function dryRun(
   const having = (pattern: RegExp): string =>
     names.filter((_, i) => pattern.test(texts[i])).join(', ');
   if (texts.every((text) => text === 'OK')) return { is: 'yes', reason: '' };
-  // Redis 6 lacks the command.
-  const isRefused = /^NOPERM|^ERR unknown/i.test(texts[0]);
-  const listed = isRefused ? node.users?.find(({ name }) => name === user) : undefined;
-  const denied =
-    listed === undefined
-      ? having(/^(?:This user|User) .*no permissions/)
-      : names.filter((name) => !mayRun(listed, name)).join(', ');
+  const denied = having(/^(?:This user|User) .*no permissions/);
   if (denied !== '')
     return { is: 'no', reason: `the user ${shownText(user)} may not run ${denied}` };
-  if (listed !== undefined) return { is: 'yes', reason: '' };
   const renamed = having(/^ERR Command .* not found/);
   const reason =
     renamed === ''
       ? 'ACL DRYRUN was refused.'
       : `A failover needs ${renamed}, which was renamed. Sentinel must know the new name.`;
-  return { is: 'unknown', reason, isOptional: isRefused && isSentinel(node) };
+  return { is: 'unknown', reason };
 }

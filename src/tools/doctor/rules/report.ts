@@ -23,9 +23,8 @@ export interface Risk extends Pick<Finding, 'level' | 'text'> {
 
 export interface Unchecked {
   /**
-   * The check needs more than the permissions of 0.4.0, or more than the server reports, and
-   * nothing suggests a present problem. It can withdraw promises, but does not change the exit
-   * code.
+   * The server reports too little, and nothing suggests a present problem. It does not change the
+   * exit code.
    */
   readonly isOptional?: boolean;
   /** Empty if no rule could be checked. */

@@ -26,8 +26,8 @@ export type EndState = 'success' | 'cancelled' | 'failed';
 export type JobState = ExportState | ImportState | EndState;
 
 /**
- * How long after the target's request a grant is valid (exports.ts). Release 0.7.0 and earlier rely
- * on `short`, so `long` applies only if both nodes have announced `longGrant`.
+ * How long after the target's request a grant is valid (exports.ts). `long` applies only if
+ * both nodes have announced `longGrant`, which Valkey does not.
  */
 export const grantMs = { short: 1000, long: 5000 } as const;
 export const longGrant = 'long-grant';

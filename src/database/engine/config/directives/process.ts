@@ -29,8 +29,6 @@ function checkOrigins(list: string): string | undefined {
 }
 
 export const processDirectives = {
-  /** Has no effect. Accepted for compatibility with existing configuration files. */
-  'warm-up-ms': { kind: 'integer', default: 0, max: 10_000 },
   daemonize: { kind: 'bool', default: false, flags: ['immutable'] },
   supervised: {
     kind: 'enum',

@@ -3,7 +3,6 @@
  * aliases, synonyms and dictionaries).
  */
 
-import { latin1Bytes } from '../../../../common/base/bytes.ts';
 import { type Invocation, keyRightsOf } from '../../../engine/acl/key-rights.ts';
 import { access } from '../../../engine/acl/selector.ts';
 import { joinRequest } from '../../../engine/args.ts';
@@ -44,7 +43,7 @@ export function syncCommand(ctx: Context): void {
       adopt(ctx, snapshot, keywordAt(args, 3) === 'SKIPINITIALSCAN');
     }
     reply.ok();
-  } else if ((action === 'CHECK' || action === 'PURGE') && args.count >= 3) {
+  } else if ((action === 'CHECK' || action === 'PURGE') && [3, 6].includes(args.count)) {
     purge(ctx, action === 'PURGE');
   } else fail(syntaxError);
 }
@@ -66,7 +65,7 @@ function repeat(ctx: Context, action: string): void {
 }
 
 /**
- * FT._SYNC <CHECK | PURGE> index [user [command name]]. Both check that the user may delete
+ * FT._SYNC <CHECK | PURGE> index [user command name]. Both check that the user may delete
  * the index's documents on this shard, and PURGE then deletes the documents. A missing index is not
  * an error here, because the command that drops the index reports that error.
  */
@@ -92,10 +91,9 @@ function purge(ctx: Context, deletes: boolean): void {
   ctx.reply.integer(indexer.deleteKeys(db.index, deleted));
 }
 
-/** The client's command, which nodes of release 0.4 and earlier do not send. */
+/** The client's command and its first argument. */
 function dropOf({ args, engine }: Context): Invocation {
-  const words =
-    args.count > 5 ? [args.slice(4), args.slice(5)] : [latin1Bytes('ft.dropindex'), args.slice(2)];
+  const words = [args.slice(4), args.slice(5)];
   const command = engine.registry.findOriginal(words[0], 0, words[0].length) ?? fail(syntaxError);
   return { command, args: joinRequest(words) };
 }
