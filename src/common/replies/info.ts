@@ -1,20 +1,18 @@
-/** Parses the reply to INFO. */
+/** Parses the reply to INFO. The pure layers use it too. */
 
 export class Info {
-  readonly #fields: ReadonlyMap<string, string>;
+  readonly fields: ReadonlyMap<string, string>;
 
   constructor(text: string) {
-    const lines = text.split(/\r?\n/).filter((line) => line !== '' && !line.startsWith('#'));
-    this.#fields = new Map(
-      lines.map((line) => {
-        const colon = line.indexOf(':');
-        return [line.slice(0, colon), line.slice(colon + 1)];
-      }),
-    );
+    const fields = new Map<string, string>();
+    for (const [, name, value] of text.matchAll(/(?:^|\n)([^#:\r\n][^:\r\n]*):([^\r\n]*)/g)) {
+      fields.set(name, value);
+    }
+    this.fields = fields;
   }
 
   text(name: string): string {
-    return this.#fields.get(name) ?? '';
+    return this.fields.get(name) ?? '';
   }
 
   /** Returns NaN if the field is missing or not a number. */
@@ -35,7 +33,7 @@ export class Info {
    */
   rows(prefix: string): Map<string, ReadonlyMap<string, string>> {
     const rows = new Map<string, ReadonlyMap<string, string>>();
-    for (const [name, value] of this.#fields) {
+    for (const [name, value] of this.fields) {
       if (!name.startsWith(prefix) || !value.includes('=')) continue;
       const parts = value.split(',').map((part): [string, string] => {
         const sign = part.indexOf('=');

@@ -8,7 +8,9 @@
  * Every Redis since 4.0 reports these IDs in INFO. The replica's handshake sends INFO before PSYNC,
  * so the primary's IDs might have changed by the time it replies to PSYNC.
  */
+
 import { asciiLower } from '../../common/base/ascii.ts';
+import { Info } from '../../common/replies/info.ts';
 import { type History, noId } from './history.ts';
 import { readAncestors } from './lost-writes/ancestors.ts';
 import { type StartupReport, startupOf } from './restart/startup-report.ts';
@@ -75,9 +77,10 @@ const bytesMax = 64 * 1024 * 1024;
 const keptBytesMax = 256 * 1024;
 const lineEndBytes = 2;
 
-/** Parses the reply to INFO, line by line. */
+/** Reads the reply to INFO, line by line. */
 export class LineageReader {
-  readonly #fields = new Map<string, string>();
+  readonly #lines: string[] = [];
+  #fields: ReadonlyMap<string, string> = new Map();
   /**
    * The number of bytes left in the reply, including the final CRLF. Negative until the header is
    * read.
@@ -94,11 +97,11 @@ export class LineageReader {
       return !isText;
     }
     this.#leftBytes -= line.length + lineEndBytes;
-    const colon = line.indexOf(':');
     this.#takenBytes += line.length;
-    if (colon > 0 && this.#takenBytes <= keptBytesMax)
-      this.#fields.set(line.slice(0, colon), line.slice(colon + 1));
-    return this.#leftBytes <= 0;
+    if (this.#takenBytes <= keptBytesMax) this.#lines.push(line);
+    if (this.#leftBytes > 0) return false;
+    this.#fields = new Info(this.#lines.splice(0).join('\n')).fields;
+    return true;
   }
 
   /** True if the server supports REPLICATION REPLAY, which reapplies writes lost in a failover. */

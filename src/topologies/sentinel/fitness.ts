@@ -6,11 +6,11 @@ import { latin1 } from '../../common/base/bytes.ts';
 import {
   admitsTooFewClients,
   diskFailures,
-  type InfoNumbers,
   lacksAof,
   memoryShortfall,
   missingUsers,
 } from '../../common/base/promotion.ts';
+import { Info } from '../../common/replies/info.ts';
 import type { Reply } from '../../common/resp/reply.ts';
 import type { State } from './state.ts';
 import { type Primary, type Replica, takesCommands } from './watched.ts';
@@ -39,7 +39,7 @@ export function warnIfUnfit(state: State, replica: Replica): void {
 function problemsOf(replica: Replica): string[] {
   const { primary } = replica;
   const problems: string[] = [];
-  const [ofPrimary, ofReplica] = [primary, replica].map(numbersOf);
+  const [ofPrimary, ofReplica] = [primary, replica].map(({ info = '' }) => new Info(info));
   const memory = memoryShortfall(ofPrimary, ofReplica);
   if (memory !== undefined && primary.info !== undefined) {
     problems.push(
@@ -55,18 +55,10 @@ function problemsOf(replica: Replica): string[] {
     problems.push(`has maxclients ${limit}, but the master has ${clients} clients`);
   }
   if (lacksAof(ofPrimary, ofReplica)) problems.push('has appendonly disabled, unlike the master');
-  for (const name of diskFailures((field) => fieldOf(replica, field))) {
+  for (const name of diskFailures((field) => ofReplica.text(field))) {
     problems.push(`may refuse writes: its ${name} is err`);
   }
   const missing = primary.users && replica.users ? missingUsers(primary.users, replica.users) : [];
   if (missing.length > 0) problems.push(`lacks ACL users of the master: ${missing.join(', ')}`);
   return problems;
-}
-
-function numbersOf(server: Primary | Replica): InfoNumbers {
-  return { number: (name) => Number(fieldOf(server, name)) };
-}
-
-function fieldOf({ info = '' }: Primary | Replica, name: string): string | undefined {
-  return new RegExp(`^${name}:(.*)`, 'm').exec(info)?.[1];
 }

@@ -1,4 +1,5 @@
 /** Parses the fields that a Sentinel needs from a server's INFO reply. */
+import { Info } from '../../common/replies/info.ts';
 
 export interface Report {
   readonly runId: string;
@@ -70,16 +71,12 @@ export interface ReplicationPosition {
 const runIdLength = 40;
 const formerIdsMax = 16;
 const idle = 'no-failover';
-/** Matches only the few lines that a Sentinel needs. An INFO reply has about 200 lines. */
-const wantedLines =
-  /(?:^|\r\n)((?:run_id|role|raft_enabled|master_|slave|replica_|lost_writes_|starling_|server_|sync_w|second_|former_)[^:\r]*):([^\r]*)/g;
 
 export function readInfo(text: string): Report {
-  const fields = new Map<string, string>();
+  const { fields } = new Info(text);
   const replicas: { host: string; port: number }[] = [];
-  for (const [, name, value] of text.matchAll(wantedLines)) {
+  for (const [name, value] of fields) {
     if (/^slave\d/.test(name)) replicas.push(...replicaOf(value));
-    else fields.set(name, value);
   }
   const role = fields.get('role');
   const linkStatus = fields.get('master_link_status');

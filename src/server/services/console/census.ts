@@ -8,6 +8,7 @@
  *     their own timeouts pass. It is reported as silent once a poll has waited for `lateMs`.
  */
 
+import { Info } from '../../../common/replies/info.ts';
 import { readSlotRanges } from '../../../topologies/cluster/slot-migration/slot-ranges.ts';
 import type { ConsoleHost } from './host.ts';
 import { fieldOf, fieldsOf, itemsOf, type Json } from './json.ts';
@@ -105,14 +106,6 @@ function moveOf(reply: Json): SlotMove[] {
 }
 
 function reportOf(reply: Json): Pick<NodeReport, 'fields' | 'why'> {
-  if (typeof reply === 'string') return { fields: infoFields(reply), why: undefined };
+  if (typeof reply === 'string') return { fields: new Info(reply).fields, why: undefined };
   return { fields: nothing.fields, why: String(fieldOf(reply, 'error')).replace(/^ERR /, '') };
-}
-
-function infoFields(text: string): ReadonlyMap<string, string> {
-  const pairs = text.split('\r\n').map((line) => {
-    const colon = line.indexOf(':');
-    return [line.slice(0, colon), line.slice(colon + 1)] as const;
-  });
-  return new Map(pairs);
 }

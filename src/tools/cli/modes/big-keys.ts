@@ -5,6 +5,7 @@
 
 import { quoteText } from '../../../common/base/words.ts';
 import { registeredTypes } from '../../../database/types/registry.ts';
+import { infoOf } from '../../client/node-client.ts';
 import { failure, print, printError } from '../output.ts';
 import { padFixed } from '../printf.ts';
 import type { Session } from '../session.ts';
@@ -73,8 +74,7 @@ async function samplesOption(session: Session): Promise<string[]> {
   const { memorySamples, mode } = session.options;
   if (mode !== 'memkeys') return [];
   if (memorySamples !== 0) return ['SAMPLES', String(memorySamples)];
-  const reply = await session.query('INFO', 'server');
-  const isStarling = 'bytes' in reply && Buffer.from(reply.bytes).includes('starling_version:');
+  const isStarling = infoOf(await session.query('INFO', 'server')).fields.has('starling_version');
   return isStarling ? ['SAMPLES', '0'] : [];
 }
 
