@@ -12,7 +12,8 @@
  *     `greeting` option. Requests that were queued while connecting are sent after those.
  * (3) A peer cannot make the link's memory grow without bound: a reply is limited to
  *     `replyBytesMax`, and a protocol error closes the connection.
- * (4) Subscriptions must use `subscribe`, with one channel per request.
+ * (4) Subscriptions must use `subscribe`, with one channel per request unless the listener takes
+ *     `unrequested` replies.
  */
 import { asciiLower } from '../base/ascii.ts';
 import { joinBytes, latin1 } from '../base/bytes.ts';
@@ -34,6 +35,8 @@ export interface LinkListener {
   opened?(): void;
   /** A Pub/Sub message or another RESP3 push. */
   pushed?(items: readonly Reply[]): void;
+  /** A reply that no request awaits, such as a line of MONITOR. By default it closes the link. */
+  unrequested?(reply: Reply): void;
   /** The connection is lost, or could not be made. Not called for `close`. */
   lost?(reason: string): void;
 }
@@ -274,7 +277,9 @@ export class Link {
     }
     const first = this.#pending.shift();
     if (first === undefined) {
-      this.#lost('received a reply without a pending request');
+      const { listener } = this.#options;
+      if (listener.unrequested !== undefined) listener.unrequested(reply);
+      else this.#lost('received a reply without a pending request');
       return;
     }
     if (this.#connection?.pendingBytes === 0) this.#spare = first.large;

@@ -11,19 +11,20 @@
 import type { SimNode } from '../../../api/testkit/lab/nodes.ts';
 import { byteText } from '../../../common/base/byte-text.ts';
 import { splitWords } from '../../../common/base/words.ts';
-import { Link } from '../../../common/link/link.ts';
+import { Link, type LinkListener } from '../../../common/link/link.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
-import type { Reply } from '../../../common/replies/reply.ts';
+import { errorOf, type Reply } from '../../../common/replies/reply.ts';
+import type { Reply as WireReply } from '../../../common/resp/reply.ts';
 import { replyJson } from '../../../server/services/console/json.ts';
 import { helpFor } from '../model/help.ts';
 import type { Exchange } from '../model/messages.ts';
-import { Feed } from './feed.ts';
 
 type Sender = 'visitor' | 'guide';
 
 const exchangesMax = 100;
 const limits = { connectMsMax: 2000, replyMsMax: 10_000, replyBytesMax: 1024 * 1024 };
 const feedCommands = { subscriptions: /^[ps]?(?:un)?subscribe$/i, MONITOR: /^monitor$/i };
+const closed = (purpose: string): Reply => ({ error: `The connection for ${purpose} was closed` });
 
 export class Operator {
   /** A new array after each change. */
@@ -31,7 +32,7 @@ export class Operator {
   readonly #platform: Platform;
   /** Both are keyed by the node's name and the connection's purpose. */
   readonly #links = new Map<string, Link>();
-  readonly #feeds = new Map<string, { feed: Feed; waiting: ((reply: Reply) => void)[] }>();
+  readonly #feeds = new Map<string, Link>();
   #count = 0;
 
   constructor(platform: Platform) {
@@ -43,7 +44,7 @@ export class Operator {
   }
 
   get isListening(): boolean {
-    return [...this.#feeds.values()].some(({ feed }) => !feed.isClosed);
+    return [...this.#feeds.values()].some((feed) => !feed.isClosed);
   }
 
   /** Returns a function that returns the reply once it has arrived. */
@@ -60,17 +61,16 @@ export class Operator {
     if (words.length === 0) replied({ error: 'Invalid command line' });
     else if (help !== undefined) replied(help);
     else if (purpose !== undefined) {
-      const { feed, waiting } = this.#feedOf(node, purpose);
+      const feed = this.#feedOf(node, purpose);
+      const wasOpen = !feed.isClosed;
+      feed.open();
       // Redis does not reply to a second MONITOR.
-      if (purpose === 'MONITOR' && feed.requests > 0) replied({ status: 'OK' });
-      else waiting.push(replied);
-      feed.send(words);
+      if (purpose === 'MONITOR' && wasOpen) replied({ status: 'OK' });
+      else feed.subscribe(words, (reply) => replied(jsonOf(reply, closed(purpose))));
     } else {
       if (/^(?:reset|quit)$/i.test(words[0])) this.#closeFeeds(node);
       const silence = { error: `No reply from ${sent.prompt}` };
-      this.#linkTo(node, sender).send(words, (reply) =>
-        replied(reply ? (replyJson(reply) as Reply) : silence),
-      );
+      this.#linkTo(node, sender).send(words, (reply) => replied(jsonOf(reply, silence)));
     }
     return () => received;
   }
@@ -91,27 +91,31 @@ export class Operator {
     return link;
   }
 
-  #feedOf(node: SimNode, purpose: string): { feed: Feed; waiting: ((reply: Reply) => void)[] } {
+  /** A connection on which the node sends more than replies. */
+  #feedOf(node: SimNode, purpose: string): Link {
     const { host, machine, port } = node;
     const id = `${machine.name} ${purpose}`;
-    const known = this.#feeds.get(id);
-    if (known !== undefined && !known.feed.isClosed) return known;
-    const waiting: ((reply: Reply) => void)[] = [];
-    const show = (reply: Reply): unknown => this.#add(node, '', reply);
-    const feed = new Feed(this.#platform.network, { host, port }, (reply) => {
-      if (reply !== undefined) (waiting.shift() ?? show)(replyJson(reply) as Reply);
-      else {
-        const error = `The connection for ${purpose} was closed`;
-        for (const replied of waiting.length === 0 ? [show] : waiting) replied({ error });
-      }
-    });
-    this.#feeds.set(id, { feed, waiting });
-    return { feed, waiting };
+    const show = (reply?: WireReply): unknown =>
+      this.#add(node, '', jsonOf(reply, closed(purpose)));
+    const listener: LinkListener = {
+      pushed: (items) => show({ is: 'array', items }),
+      unrequested: show,
+      // A request that was waiting has already shown the error.
+      lost: () => errorOf(this.exchanges.at(-1)?.reply) === errorOf(closed(purpose)) || show(),
+    };
+    const feed =
+      this.#feeds.get(id) ?? new Link({ platform: this.#platform, to: { host, port }, listener });
+    this.#feeds.set(id, feed);
+    return feed;
   }
 
   #closeFeeds({ machine }: SimNode): void {
     for (const purpose of Object.keys(feedCommands)) {
-      this.#feeds.get(`${machine.name} ${purpose}`)?.feed.close();
+      this.#feeds.get(`${machine.name} ${purpose}`)?.close();
     }
   }
+}
+
+function jsonOf(reply: WireReply | undefined, otherwise: Reply): Reply {
+  return reply === undefined ? otherwise : (replyJson(reply) as Reply);
 }
