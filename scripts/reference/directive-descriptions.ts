@@ -99,8 +99,6 @@ export const ownDirectives: Descriptions = {
     'How long a follower waits for a heartbeat before it starts an election, in milliseconds. The actual wait is between 1 and 1.5 times this value, and grows automatically on slow links and disks.',
   'raft-wait-timeout':
     'How long a command waits for a leader before it fails with `NOLEADER`, in milliseconds.',
-  'raft-upgrade-delay':
-    'The number of seconds that a Raft group waits, after all members have been upgraded, before it enables the new [group version](raft.md#group-versions). Until then, you can return to the previous release. With -1, the group waits until you run `RAFT UPGRADE`.',
   'raft-clone':
     'Starts an independent deployment, such as one for staging, from copies of the data directories of a Raft deployment. The value is a name of your choice. Set the same name on every member of the copy, and never on the original. See [Raft mode](../operations/raft.md).',
   'raft-stale-reads':

@@ -11,8 +11,7 @@ export const raftFields: Field[] = [
   ['raft_id', "This member's ID"],
   ['raft_address', "This member's address"],
   ['raft_group_id', "The group's ID, which is also its replication ID"],
-  ['raft_version', 'The version of the protocol that the members use with each other'],
-  ['raft_version_possible', 'The version to which RAFT UPGRADE would move the group'],
+  ['raft_version', 'The format version of the Raft log'],
   ['raft_has_majority', '1 if this member is in contact with enough voters to elect a leader'],
   ['raft_safe_to_stop', '1 if the group keeps a majority that is in sync without this member'],
   [

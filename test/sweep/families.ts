@@ -36,7 +36,7 @@ export const exemptions: Readonly<Record<string, string>> = {
     cluster|links cluster|meet cluster|myid cluster|myshardid cluster|nodes cluster|replicas
     cluster|replicate cluster|reset cluster|saveconfig cluster|set-config-epoch cluster|shards
     cluster|slaves cluster|slots raft|add raft|canstop raft|compare raft|elections raft|members
-    raft|recover raft|remove raft|status raft|transfer raft|upgrade raft|rekey raft|stalereads`,
+    raft|recover raft|remove raft|status raft|transfer raft|rekey raft|stalereads`,
   'is an internal variant of a search command that has an input': `_ft._aliasaddifnx
     _ft._aliasdelifx _ft._alterifnx _ft._createifnx _ft._dropifx _ft._dropindexifx
     _ft._restoreifnx _ft.aliasupdate _ft.dictadd _ft.dictdel _ft.synupdate ft._aliasaddifnx

@@ -1,7 +1,7 @@
 /**
  * A 32-bit checksum of a sequence of values, with which servers compare their data. It is the same
  * in every process, and much faster than the SHA-1 of `Digest`. The members of a Raft group
- * exchange these checksums, so a change to them needs a new group version.
+ * exchange these checksums, so they must be those of the previous release.
  */
 import { halfSipHash } from './half-siphash.ts';
 

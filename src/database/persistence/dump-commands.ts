@@ -23,7 +23,6 @@ import {
 } from '../../storage/values/value.ts';
 import { type CommandDefinition, family } from '../engine/command.ts';
 import type { Context } from '../engine/context.ts';
-import { hasOlderReplicas, requireCurrentReplicas } from '../engine/gates/older-replicas.ts';
 import { RequestBuilder } from '../engine/large-requests/request-builder.ts';
 import { fail, replyErrors } from '../engine/reply-error.ts';
 import { backLengthSetting } from './back-length.ts';
@@ -45,8 +44,6 @@ interface RestoreOptions {
 interface Restored {
   readonly atMs: bigint;
   readonly isFromNow: boolean;
-  /** The payload for replicas that cannot read the client's. */
-  readonly rewritten: Uint8Array | undefined;
 }
 
 class Dumps {
@@ -106,7 +103,6 @@ class Dumps {
     }
     const made = this.#read(ctx);
     refuseCrossSlotLink(ctx, made);
-    const rewritten = hasOlderReplicas(ctx) ? payloadForVersion1(ctx, made) : undefined;
     const isTypeChanged = had !== 0 && typeOf(keyspace.arena, had) !== typeOf(keyspace.arena, made);
     if (had !== 0 && isNoEvict(keyspace.arena, had)) setNoEvict(keyspace.arena, made, true);
     if (had !== 0) keyspace.remove(db, had, false);
@@ -119,7 +115,7 @@ class Dumps {
     db.add(made);
     let ref = made;
     if (ttl !== 0n) ref = db.setExpiryHalves(ref, loOfBigint(atMs), hiOfBigint(atMs));
-    if (ctx.isFed) propagateRestore(ctx, { atMs, isFromNow, rewritten });
+    if (ctx.isFed) propagateRestore(ctx, { atMs, isFromNow });
     setClock(keyspace, ref, options);
     ctx.changed(1, eventClasses.generic, 'restore');
     if (had !== 0) {
@@ -222,29 +218,14 @@ function announceLoss(ctx: Context): void {
 }
 
 /**
- * Encodes a restored value again, because the client's payload may use an encoding that Starling
- * 0.2.0 cannot read. If the value has no other encoding, frees it and fails.
- */
-function payloadForVersion1(ctx: Context, ref: number): Uint8Array {
-  const writer = new PayloadWriter(ctx.keyspace, rdbVersions.redis72, 'long');
-  writer.write(ref, true, false);
-  if (writer.hasLaterEncoding) {
-    ctx.keyspace.values.free(ref);
-    requireCurrentReplicas(ctx, 'This payload');
-  }
-  return writer.bytes.subarray(0, writer.length);
-}
-
-/**
  * Replaces the request in the stream if replicas need another payload, or an absolute expiry time
  * so that they and the AOF use the same deadline.
  */
-function propagateRestore(ctx: Context, { atMs, isFromNow, rewritten }: Restored): void {
+function propagateRestore(ctx: Context, { atMs, isFromNow }: Restored): void {
   const { args } = ctx;
-  const lowers = rewritten === undefined && canLowerVersion(args.bytes, args.start(3), args.end(3));
-  if (!isFromNow && !lowers && rewritten === undefined) return;
-  const payload = rewritten ?? args.slice(3);
-  const request = RequestBuilder.of(args.slice(0), args.slice(1), atMs.toString(), payload)
+  const lowers = canLowerVersion(args.bytes, args.start(3), args.end(3));
+  if (!isFromNow && !lowers) return;
+  const request = RequestBuilder.of(args.slice(0), args.slice(1), atMs.toString(), args.slice(3))
     .addRange(args, 4)
     .add('ABSTTL');
   if (lowers) lowerVersion(request.bytes, request.start(3), request.end(3));

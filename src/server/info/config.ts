@@ -120,7 +120,7 @@ function comesFromConfiguration({ config, engine, raft }: Runtime, name: string)
   if (name.startsWith('restore-')) return false;
   if (raft === undefined) return true;
   const isIgnored = ['appendonly', 'save', 'raft-members'].includes(name);
-  return !isIgnored && !isSharedDirective(config, name, raft.version);
+  return !isIgnored && !isSharedDirective(config, name);
 }
 
 /** Returns undefined if the users cannot be loaded. */

@@ -12,7 +12,6 @@ import type { StatusHost } from './admin/status.ts';
 import { pageRefusal } from './clients/paging.ts';
 import { imitatesEvent } from './discovery/events.ts';
 import { replicaFields, replyRole, sentinelSections } from './discovery/sentinel-port.ts';
-import { hasFeature } from './features.ts';
 import type { Import } from './import/import.ts';
 import { isSharedDirective } from './settings/shared-directives.ts';
 
@@ -26,8 +25,6 @@ export function raftHooks(raft: StatusHost & { readonly import: Import }): RaftH
   return {
     refusal: (session, command) => refusal(raft, session, command),
     intercept: (session, command) => raft.sharding?.leader?.changes.intercept(session, command),
-    hasOlderReplicas: (session) =>
-      !hasFeature(raft.version, 'newCommands') && session !== applier.session,
     replyRole: (session, reply) =>
       (!session.isSentinelClient && raft.import.replyRole(reply)) ||
       replyRole(raft, session, reply),
@@ -93,7 +90,7 @@ function configRefusal(raft: StatusHost, session: Session, args: Args): string |
     const isOff = ['no', '0', ''].includes(args.word(i + 1));
     if (name === 'appendonly' && !isOff) return refused('the Raft log replaces the AOF');
     if (name === 'repl-sync-replicas' && !isOff) return refused('writes wait for a majority');
-    if (name !== undefined) shared.add(isSharedDirective(config, name, raft.version));
+    if (name !== undefined) shared.add(isSharedDirective(config, name));
   }
   // A forwarded command would change the local directives of the wrong server.
   const isForwarded = raft.router.routeOf(session) === undefined;

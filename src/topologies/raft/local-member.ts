@@ -12,15 +12,10 @@ import type { Storage } from './storage/storage.ts';
 
 export interface LocalMember {
   readonly host: RaftHost;
-  readonly storage: Pick<
-    Storage,
-    'createFirstSegment' | 'save' | 'snapshots' | 'supportedVersion' | 'unsaved'
-  >;
+  readonly storage: Pick<Storage, 'createFirstSegment' | 'save' | 'snapshots' | 'unsaved'>;
   readonly state: MemberState;
   readonly log: LogReader;
   readonly consensus: Consensus;
-  /** The group's version as of the applied entries. Nothing later may be written or sent. */
-  readonly version: number;
   /** True while this member serves clients as the leader. */
   readonly isLeading: boolean;
   /** Returns the member's address, or its ID if that is unknown. */

@@ -32,7 +32,6 @@ import { Consensus } from './core/consensus.ts';
 import { type MemberId, memberOf } from './core/membership.ts';
 import { because, type CoreMessage, type Effect, type RoleChange } from './core/protocol.ts';
 import { Discovery } from './discovery/discovery.ts';
-import { hasFeature } from './features.ts';
 import { publishRefusal, raftHooks } from './guard.ts';
 import type { InitialData, RaftHost, Sharding } from './host.ts';
 import { Import } from './import/import.ts';
@@ -41,9 +40,7 @@ import { LeaderRole } from './leadership/leader-role.ts';
 import type { LocalMember } from './local-member.ts';
 import { Members } from './membership/members.ts';
 import { ReadReports } from './read-reports.ts';
-import { versionSetting } from './settings/names.ts';
 import { SharedSettings } from './settings/shared-settings.ts';
-import { free } from './snapshots/backpressure.ts';
 import { Snapshots } from './snapshots/snapshots.ts';
 import { FieldReader, Malformed } from './storage/fields.ts';
 import type { LogReader } from './storage/log.ts';
@@ -182,10 +179,6 @@ export class Raft implements LocalMember {
     this.newConnections.classify(connection, this.host.platform.clock, { asClient, asMember });
   }
 
-  get version(): number {
-    return Number(this.settings.get(versionSetting) ?? 1);
-  }
-
   get leader(): Leader | undefined {
     return this.leaderRole.leader;
   }
@@ -254,12 +247,11 @@ export class Raft implements LocalMember {
   // Messages.
 
   announcement(channel: Channel): Announcement {
-    const { leaderRole, members, snapshots, state } = this;
+    const { leaderRole, members, snapshots } = this;
     return {
-      readyVersion: members.upgrade.ready,
       priority: leaderRole.preference.announced,
       zone: members.zones.announced,
-      pressure: hasFeature(state.version, 'backpressure') ? snapshots.backpressure.own : free,
+      pressure: snapshots.backpressure.own,
       keyProof: members.key.proofOn(channel),
       endpoints: this.sharding?.announced ?? '',
     };
@@ -308,8 +300,6 @@ export class Raft implements LocalMember {
     appendEntriesReply: this.#toCore,
     timeoutNow: this.#toCore,
     ping: (channel, ping) => {
-      this.members.upgrade.pinged(channel, ping);
-      if (channel.isClosed) return;
       this.members.key.pinged(channel, ping.keyProof);
       this.transport.pinged(channel, ping);
     },
@@ -471,7 +461,6 @@ export class Raft implements LocalMember {
     if (applier.state === 'broken' && !isDelayed) {
       channel?.send({ type: 'wantSnapshot', index: applier.neededIndex });
     }
-    this.members.upgrade.tick();
     this.members.key.tick();
     this.settings.backup.tick();
     this.settings.ownConfiguration.tick();

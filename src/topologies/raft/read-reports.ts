@@ -15,7 +15,6 @@ import type { Database } from '../../storage/keyspace/database.ts';
 import { Element } from '../../storage/structures/element.ts';
 import { readKey } from '../../storage/structures/record.ts';
 import { accessClock, setAccessClock } from '../../storage/values/value.ts';
-import { hasFeature } from './features.ts';
 import type { LocalMember } from './local-member.ts';
 import { FieldReader, FieldWriter, unlessMalformed } from './storage/fields.ts';
 import type { Transport } from './transport/transport.ts';
@@ -64,9 +63,7 @@ export class ReadReports {
     const report = this.#report;
     if (report.length === 0) return;
     const keys = report.bytes.subarray(0, report.length);
-    for (const { id } of hasFeature(this.#raft.version, 'readReports')
-      ? log.membership.members
-      : []) {
+    for (const { id } of log.membership.members) {
       if (transport.isResponsive(id)) transport.outbound(id)?.send({ type: 'keysRead', keys });
     }
     report.clear();

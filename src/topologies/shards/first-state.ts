@@ -6,7 +6,6 @@
 
 import { searchDefinitions } from '../../database/types/search/descriptor.ts';
 import { auxiliaryKind } from '../../storage/keyspace/auxiliary.ts';
-import { hasFeature } from '../raft/features.ts';
 import { cloned } from '../raft/membership/clone.ts';
 import { newKey } from '../raft/membership/group-key.ts';
 import { printable } from '../raft/settings/names.ts';
@@ -35,8 +34,7 @@ export function foundingRefusal({ kind, server }: Shard): string | undefined {
 
 /** Returns why a group that is serving cannot become a shard now. */
 export function conversionRefusal(shard: Shard, linked: LinkedSlots): string | undefined {
-  const { import: source, log, state, transport, version } = shard.raft;
-  if (!hasFeature(version, 'shards')) return 'the group needs RAFT UPGRADE';
+  const { import: source, log, state, transport } = shard.raft;
   if (source.isFollowed) return 'the group replicates from another server';
   for (const { address, id } of log.membership.members) {
     const kind = id === state.id ? shard.kind : transport.outbound(id)?.peer?.sharding;

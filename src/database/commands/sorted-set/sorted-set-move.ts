@@ -10,8 +10,6 @@ import { isInt64 } from '../../../common/base/number.ts';
 import { eventClasses } from '../../../storage/keyspace/events.ts';
 import { types } from '../../../storage/values/value.ts';
 import type { Context } from '../../engine/context.ts';
-import { hasOlderReplicas } from '../../engine/gates/older-replicas.ts';
-import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import type { FieldRange } from '../element-arguments.ts';
 import { timeoutArgument } from '../timeout-argument.ts';
@@ -80,11 +78,6 @@ export function zmovemember(ctx: Context): void {
     if (zsets.find(move.source, member, 0, member.length)) move.member(member, zsets.score);
   }
   move.end('zrem');
-  if (move.isEmpty || !ctx.isFed || !hasOlderReplicas(ctx)) return;
-  const request = RequestBuilder.of('ZMOVEMEMBER', args.slice(1), args.slice(2), end - first);
-  request.addRange(args, first, end);
-  if (condition !== undefined) request.add(condition);
-  request.propagate(ctx);
 }
 
 /**

@@ -15,7 +15,6 @@ import { deliveriesMax, isKeeper } from '../../../storage/values/stream/stream-g
 import { streamIdText } from '../../../storage/values/stream/stream-id.ts';
 import { types } from '../../../storage/values/value.ts';
 import type { Context } from '../../engine/context.ts';
-import { hasOlderReplicas, requireCurrentReplicas } from '../../engine/gates/older-replicas.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { idArgument } from './stream-arguments.ts';
 import { claimRequest, deliveriesText, groupIn, noGroup, shown } from './stream-consumer.ts';
@@ -41,12 +40,6 @@ export function xnack(ctx: Context): void {
   const ref = ctx.writeType(1, types.stream);
   const group = groupIn(ctx, ref, 2) || noGroup(ctx, '');
   const release = readRelease(ctx);
-  const isDeleted = (id: Id): boolean =>
-    groups.findPending(group, id) !== 0 && !streams.has(ref, id);
-  if (hasOlderReplicas(ctx)) {
-    for (const id of release.ids)
-      if (isDeleted(id)) requireCurrentReplicas(ctx, 'XNACK of a deleted entry');
-  }
   let released = 0;
   let keeper = 0;
   let position = 0;

@@ -457,7 +457,6 @@ raft-log-size 67108864
 raft-priority 100
 raft-stale-reads no
 raft-tls auto
-raft-upgrade-delay 86400
 raft-wait-timeout 5000
 repl-spill auto
 repl-spill-max-size 4294967296

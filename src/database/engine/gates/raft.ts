@@ -11,10 +11,6 @@ export interface RaftHooks {
   refusal(session: Session, command: Command): string | undefined;
   /** Like `Gate.stop`, for a command that may change the settings of a whole cluster. */
   intercept(session: Session, command: Command): string | undefined;
-  /**
-   * True if the session's writes enter a log that a member of group version 1 may have to apply.
-   */
-  hasOlderReplicas(session: Session): boolean;
   /** Replies to ROLE and returns true, unless ROLE has its usual reply. */
   replyRole(session: Session, reply: ReplyWriter): boolean;
   /**

@@ -7,9 +7,8 @@ import { Crc64 } from '../../../common/base/crc64.ts';
 import type { Keyspace } from '../../../storage/keyspace/keyspace.ts';
 import type { View } from '../../../storage/memory/view.ts';
 import { rootOf, typeOf, types } from '../../../storage/values/value.ts';
-import { codecOfModule, codecOfRdbType } from '../type-codecs.ts';
+import { codecOfRdbType } from '../type-codecs.ts';
 import { Expansion, expansionBytesDefault } from './expansion.ts';
-import { readModuleId } from './module-codec.ts';
 import { report } from './rdb-error.ts';
 import { broken, RdbInput } from './rdb-input.ts';
 import { RdbOutput } from './rdb-output.ts';
@@ -115,16 +114,6 @@ export class PayloadWriter {
       this.backLength,
     );
     return this.#redis88Values;
-  }
-
-  /** True if the payload is a module value in a later encoding than its type usually has. */
-  get hasLaterEncoding(): boolean {
-    const input = new RdbInput();
-    input.begin(this.bytes, 0, this.length);
-    const id = input.byte() === valueTypes.module ? readModuleId(input) : broken;
-    if (typeof id === 'number') return false;
-    const rdb = codecOfModule(id)?.rdb;
-    return rdb !== undefined && 'module' in rdb && rdb.module.version < id.version;
   }
 
   #append(bytes: Uint8Array, start: number, end: number): void {

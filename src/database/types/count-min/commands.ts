@@ -4,7 +4,6 @@ import { hiOf, hiOfBigint, loOf, loOfBigint } from '../../../common/base/number.
 import { log2 } from '../../../common/base/portable-math/logarithms.ts';
 import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
-import { requireCurrentReplicas } from '../../engine/gates/older-replicas.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { withKeyAccess } from '../key-access.ts';
 import {
@@ -77,7 +76,6 @@ function cellSizeOption({ args }: Context): number {
 
 function create(ctx: Context, width: number, depth: number): void {
   const size = cellSizeOption(ctx);
-  if (ctx.args.count > 4) requireCurrentReplicas(ctx, 'CELL_SIZE');
   const bytes = width * depth * size;
   if (bytes > sketchBytesMax || depth > depthMax) {
     fail('CMS: the sketch would exceed the limit of 500 MiB or 65536 rows');
@@ -95,10 +93,7 @@ function incrementBy(ctx: Context): void {
   const { args, reply } = ctx;
   if (args.count % 2 === 1) failArity(ctx);
   const root = requireRoot(ctx, ctx.writeType(1, countMinTag), noKey);
-  for (let i = 3; i < args.count; i += 2) {
-    if (args.integer(i, 'CMS: Cannot parse number') < 0)
-      requireCurrentReplicas(ctx, 'A negative increment');
-  }
+  for (let i = 3; i < args.count; i += 2) args.integer(i, 'CMS: Cannot parse number');
   const isUsual = cellBytes(ctx.keyspace.arena, root) === usualCellBytes;
   const store = storeOf(ctx);
   reply.array(args.count / 2 - 1);

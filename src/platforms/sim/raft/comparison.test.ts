@@ -438,15 +438,11 @@ test('a round is small whatever the size of the data, and adds nothing to the lo
   assert(leader.raft!.log.lastIndex - lastIndex <= 1, 'the log has only the periodic PING');
 });
 
-test('RAFT COMPARE fails if a member is down, and a group of version 1 is not compared', () => {
+test('RAFT COMPARE fails if a member is down', () => {
   const group = new Group(10);
   const [down, other] = group.followers;
   down.machine.stop();
   assert.match(String(group.ask(other, 'RAFT', 'COMPARE')), new RegExp(`Can't .* ${down.address}`));
   group.leader.machine.stop();
   assert.match(String(group.ask(other, 'RAFT', 'COMPARE')), /there is no leader/);
-  const old = new Group(10, { version: 1 });
-  old.advance(3000);
-  assert.equal(old.info(old.leader).raft_comparisons, '0');
-  assert.match(String(old.ask(old.leader, 'RAFT', 'COMPARE')), /needs RAFT UPGRADE/);
 });

@@ -251,13 +251,6 @@ test('with raft-sentinel-port, ROLE agrees with discovery, and followers still f
   assert.equal(group.ask(follower, 'SET', 'k', 'v'), 'OK');
 });
 
-test('a group of version 1 does not exchange its Sentinel ports', () => {
-  const group = new Group(16, { ...withPort, version: 1 });
-  group.advance(500);
-  const client = group.connect(group.leader, sentinelPort);
-  assert.deepEqual(group.ask(client, 'SENTINEL', 'SENTINELS', 'mymaster'), []);
-});
-
 test("a deleted user's connection to a follower's raft-sentinel-port is closed", () => {
   const group = new Group(17, { args: [...withPort.args, '--user', 'app', 'on', '>pw', '+@all'] });
   const client = group.connect(group.followers[0], sentinelPort);

@@ -14,8 +14,6 @@ export interface GroupOptions {
   readonly args?: readonly string[];
   /** False to leave starting the members to the test. */
   readonly starts?: boolean;
-  /** The highest group version that the members support at first. */
-  readonly version?: number;
   /** What the machines' names begin with. */
   readonly prefix?: string;
 }
@@ -27,13 +25,12 @@ export class Group {
 
   /** Takes the seed of a new world, or a world that has other groups. */
   constructor(seed: number | World, options: GroupOptions = {}) {
-    const { args = [], prefix = 'm', size = 3, starts = true, version } = options;
+    const { args = [], prefix = 'm', size = 3, starts = true } = options;
     const names = Array.from({ length: size }, (_, i) => `${prefix}${i + 1}`);
     this.world = seed instanceof World ? seed : new World(seed);
     this.world.isHashing = false;
     this.members = names.map((name) => new RaftMember(this.world.addMachine(name), names, args));
     this.#clients = this.world.addMachine(prefix === 'm' ? 'clients' : `${prefix}-clients`).boot();
-    for (const member of this.members) member.version = version;
     if (!starts) return;
     for (const member of this.members) member.boot();
     this.settle();

@@ -21,12 +21,7 @@ export const raftDeployment: DeploymentKind = {
     'subject: SIGTERM',
     'primary: SIGTERM',
   ],
-  minorOrders: [
-    'subject: BGSAVE',
-    'primary: BGSAVE',
-    'subject: RAFT RECOVER',
-    'subject: RAFT UPGRADE',
-  ],
+  minorOrders: ['subject: BGSAVE', 'primary: BGSAVE', 'subject: RAFT RECOVER'],
   create(scenario) {
     const world = worldOf(scenario);
     const names = Array.from({ length: founders + 1 }, (_, i) => `m${i + 1}`);

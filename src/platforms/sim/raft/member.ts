@@ -19,8 +19,6 @@ export class RaftMember extends ServerMember {
   equip = (platform: Platform): Platform => platform;
   /** Called before each disk operation. It may inject a fault, or stop the machine. */
   faultOf: FaultOf | undefined;
-  /** If set, the next run behaves as a release that supports only this group version. */
-  version: number | undefined;
   #directory = '';
 
   /** `names` are the machines in `raft-members`. */
@@ -44,13 +42,7 @@ export class RaftMember extends ServerMember {
       return isFailing ? { failure: failure('EIO'), doneBytes: 0 } : this.faultOf?.(call, path);
     });
     this.#directory = this.machine.disk.resolve(platform.host.currentDirectory(), 'raft');
-    const limited = (server: Server): void => {
-      const { raft } = server;
-      if (raft !== undefined && this.version !== undefined)
-        raft.storage.supportedVersion = this.version;
-      started(server);
-    };
-    startServer(this.equip({ ...platform, disk }), limited, this.args);
+    startServer(this.equip({ ...platform, disk }), started, this.args);
   }
 
   /** Returns the files of the Raft directory by name. */

@@ -154,8 +154,10 @@ test('a server that lists only itself neither joins nor replaces a group that li
 });
 
 test('a member that has missed its removal gets nothing from the leader', () => {
-  const group = new Group(10, { size: 4, version: 1 });
+  const group = new Group(10, { size: 4 });
   const { leader } = group;
+  // The removed member can connect only until the key has been replaced.
+  (leader.raft as Raft).members.key.tick = () => {};
   const [removed] = group.followers;
   removed.machine.stop();
   assert.equal(group.ask(leader, 'RAFT', 'REMOVE', removed.address), 'OK');

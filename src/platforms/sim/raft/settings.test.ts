@@ -198,8 +198,9 @@ test('every ACL rule that is accepted reaches all members', () => {
 });
 
 test('a rule with a space that version 1 has logged is dropped, and later changes apply', () => {
-  const group = new Group(6, { version: 1 });
+  const group = new Group(6);
   const { followers } = group;
+  plant(group, 'version', '1');
   plant(
     group,
     'user app',
@@ -335,19 +336,18 @@ test('a deposed leader undoes the settings that the group did not commit', () =>
   assert.deepEqual(runOn(group, old, 'CONFIG GET maxmemory'), [['maxmemory', '0']]);
 });
 
-test('the limits of the command logs are local until the group has moved up', () => {
-  const group = new Group(14, { version: 1 });
-  const limits = (): unknown[] =>
-    group.members.map(({ server }) => server?.config.textOf('slowlog-max-len'));
-  runOn(group, group.members[0], 'CONFIG SET slowlog-max-len 5');
-  assert.deepEqual(limits(), ['5', '128', '128']);
-  for (const member of group.members) {
-    member.version = undefined;
-    restart(group, member);
-  }
-  runOn(group, group.members[0], 'RAFT UPGRADE');
-  group.advance(1000);
-  runOn(group, group.members[0], 'CONFIG SET slowlog-max-len 7');
-  group.settle();
-  assert.deepEqual(limits(), ['7', '7', '7']);
+test('a log of version 1 moves up under its next leader, with the directives that it lacked', () => {
+  const group = new Group(14);
+  const raft = group.leader.raft as Raft;
+  const valuesOf = (name: string): unknown[] =>
+    group.members.map((member) => member.raft?.settings.get(name));
+  raft.event(() => {
+    for (const name of ['version', 'config slowlog-max-len']) raft.settings.set(name, undefined);
+  });
+  group.advance(300);
+  assert.equal(group.info(group.followers[0]).raft_version, '1');
+  runOn(group, group.leader, 'RAFT TRANSFER');
+  group.advance(300);
+  assert.deepEqual(valuesOf('version'), ['2', '2', '2']);
+  assert.deepEqual(valuesOf('config slowlog-max-len'), ['128', '128', '128']);
 });

@@ -1,96 +1,37 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1 } from '../../../common/base/bytes.ts';
 import { Crc64 } from '../../../common/base/crc64.ts';
+import { previousRelease, starlingVersion } from '../../../database/engine/version.ts';
 import type { Raft } from '../../../topologies/raft/raft.ts';
 import { dataEntry } from '../../../topologies/raft/storage/record.ts';
 import { Group } from './group.ts';
 import type { RaftMember } from './member.ts';
 
-function restart(group: Group, member: RaftMember, version: number | undefined): void {
-  member.machine.stop();
-  member.version = version;
-  member.boot();
-  group.settle();
+/** Makes the member's handshakes state a release. */
+function pose(member: RaftMember, release: string): void {
+  const { transport } = member.raft as Raft;
+  const credentials = transport.credentials.bind(transport);
+  transport.credentials = (isLocal) => {
+    const own = credentials(isLocal);
+    return { ...own, identity: { ...own.identity, release } };
+  };
+  transport.peers.reconnect();
 }
 
-const versionsOf = (group: Group): string[] =>
-  group.members.map((member) => group.info(member).raft_version);
-
-function headingOf(member: RaftMember): string {
-  const bytes = member.files().get('state') as Uint8Array;
-  return latin1(bytes, 0, bytes.length).split('\n')[0];
-}
-
-test('a new group starts at the highest version that all its founders support', () => {
-  const group = new Group(1);
-  assert.deepEqual(versionsOf(group), ['2', '2', '2']);
-  assert.deepEqual(group.members.map(headingOf), Array(3).fill('starling-raft 2'));
-  for (const old of [0, 1, 2]) {
-    const mixed = new Group(1, { starts: false });
-    mixed.members[old].version = 1;
-    for (const member of mixed.members) member.boot();
-    mixed.settle();
-    assert.deepEqual(versionsOf(mixed), ['1', '1', '1']);
+test('a member runs beside the previous release, and refuses an older one', () => {
+  const group = new Group(1, { args: ['--requirepass', 'secret'] });
+  const { followers, leader } = group;
+  const isConnected = (release: string): boolean => {
+    pose(followers[0], release);
+    group.advance(1000);
+    return leader.raft?.transport.isResponsive(followers[0].raft?.state.id ?? '') === true;
+  };
+  for (const release of ['', previousRelease, '0.10.0']) assert.ok(isConnected(release), release);
+  assert.ok(!isConnected('0.7.0'));
+  const line = `0.7.0 cannot run beside ${starlingVersion}. Upgrade through ${previousRelease}`;
+  for (const { machine } of [leader, followers[0]]) {
+    assert.ok(machine.lines.some((one) => one.includes(line)));
   }
-});
-
-test('RAFT UPGRADE needs all members up and upgraded, and then keeps earlier releases out', () => {
-  const group = new Group(2, { version: 1 });
-  const [a, b, c] = group.members;
-  for (const member of [a, b]) restart(group, member, undefined);
-  assert.match(String(group.ask(a, 'RAFT', 'UPGRADE')), /m3:6379 runs an earlier release/);
-  c.machine.stop();
-  group.advance(2000);
-  assert.match(String(group.ask(a, 'RAFT', 'UPGRADE')), /m3:6379 is down/);
-  restart(group, c, undefined);
-  group.advance(5000);
-  assert.equal(group.info(a).raft_version_possible, '2');
-  assert.deepEqual(group.members.map(headingOf), Array(3).fill('starling-raft 1'));
-  assert.equal(group.ask(group.followers[0], 'RAFT', 'UPGRADE'), 'OK');
-  assert.equal(group.info(group.followers[0]).raft_version, '2');
-  group.until('the group has moved up', () => versionsOf(group).join() === '2,2,2');
-  assert.deepEqual(group.members.map(headingOf), Array(3).fill('starling-raft 2'));
-  c.machine.stop();
-  c.restore(new Map());
-  c.version = 1;
-  c.boot();
-  group.advance(3000);
-  assert.match(String(c.raft?.whyUnavailable), /has version 2, and one server runs an earlier/);
-});
-
-test('a group moves up when every member has waited for its raft-upgrade-delay', () => {
-  const group = new Group(3, { version: 1, args: ['--raft-upgrade-delay', '10'] });
-  for (const member of group.members) restart(group, member, undefined);
-  const [held] = group.followers;
-  group.advance(5000);
-  assert.equal(group.ask(held, 'CONFIG', 'SET', 'raft-upgrade-delay', '-1'), 'OK');
-  group.advance(10_000);
-  assert.deepEqual(group.members.map(headingOf), Array(3).fill('starling-raft 1'));
-  assert.equal(group.ask(held, 'CONFIG', 'SET', 'raft-upgrade-delay', '10'), 'OK');
-  group.until('the group has moved up', () => versionsOf(group).join() === '2,2,2');
-});
-
-test('writes that the previous release cannot apply are refused until the group moves up', () => {
-  const group = new Group(5, { version: 1 });
-  const ask = (line: string): string => String(group.ask(group.leader, ...line.split(' ')));
-  const setup = ['CMS.INITBYDIM c 9 2', 'CMS.INCRBY c a 5', 'XADD s 1 f v', 'XGROUP CREATE s g 0'];
-  for (const line of [...setup, 'XREADGROUP GROUP g c STREAMS s >', 'XDEL s 1']) ask(line);
-  const writes = [
-    'CMS.INITBYDIM d 9 2 CELL_SIZE 1',
-    'CMS.INITBYPROB p 0.1 0.1 CELL_SIZE 4',
-    'CMS.INCRBY c a 1 a -2',
-    'XNACK s g FAIL IDS 1 1-0',
-    "EVAL return(redis.call('CMS.INCRBY','c','a',-1)) 0",
-  ];
-  for (const line of writes) assert.match(ask(line), /needs RAFT UPGRADE first/, line);
-  assert.equal(ask('CMS.QUERY c a'), '5');
-  for (const member of group.members) restart(group, member, undefined);
-  group.advance(2000);
-  assert.equal(ask('RAFT UPGRADE'), 'OK');
-  for (const line of writes) assert.doesNotMatch(ask(line), /^-/, line);
-  assert.equal(ask('CMS.QUERY c a'), '3');
-  assert.equal(ask('RAFT COMPARE'), '4');
 });
 
 for (const [what, kind, settings] of [

@@ -27,8 +27,6 @@ const help = [
   '    Remove a member.',
   'REKEY',
   '    Replace the keys with which members and shards authenticate to each other.',
-  'UPGRADE',
-  '    Move the group to the newest version. No member can be downgraded afterwards.',
   'RECOVER [FORCE]',
   '    Say what is lost if this member becomes a new group. With FORCE, make it one.',
 ];

@@ -57,10 +57,6 @@ export const raftDocs: DocsOf<typeof raftRows> = {
         complexity: 'O(1)',
         arguments: [optional(string('member'))],
       },
-      upgrade: {
-        summary: 'Move the group to the newest version, after which no member can be downgraded',
-        complexity: perMember,
-      },
     },
   },
 };

@@ -7,7 +7,6 @@ import type { Context } from '../../../database/engine/context.ts';
 import { fail, replyErrors } from '../../../database/engine/reply-error.ts';
 import { replyFields } from '../../cluster/topology.ts';
 import type { MemberId } from '../core/membership.ts';
-import { hasFeature } from '../features.ts';
 import { recover, recoveryRefusal, recoveryReport } from '../membership/recover.ts';
 import type { Orders } from './orders.ts';
 import { isServing, membersOf, type StatusHost, stopRisk, whyUnready } from './status.ts';
@@ -37,16 +36,7 @@ export const handlers = {
     else raft.orders.give(ctx, { kind: 'leave', subject: leader });
   },
 
-  upgrade(ctx: Context, raft: AdminHost): void {
-    const refusal = raft.withinEvent(() => raft.members.upgrade.begin());
-    if (refusal !== undefined) fail(`ERR Can't upgrade: ${refusal}`);
-    if (raft.members.upgrade.isNewest) ctx.reply.ok();
-    else raft.orders.give(ctx, { kind: 'upgrade', subject: '' });
-  },
-
   rekey(ctx: Context, raft: AdminHost): void {
-    if (!hasFeature(raft.version, 'keyRotation'))
-      fail("ERR Can't rekey: the group needs RAFT UPGRADE first");
     // A member that lags could take an earlier replacement for this one.
     const unready = whyUnready(raft);
     if (unready !== undefined) fail(`ERR Can't rekey: ${unready}`);
@@ -60,7 +50,6 @@ export const handlers = {
   },
 
   compare(ctx: Context, { comparison, consensus }: AdminHost): void {
-    if (!comparison.isSupported) fail("ERR Can't compare: the group needs RAFT UPGRADE first");
     comparison.requests.add(ctx, consensus.nowMs);
   },
 

@@ -1,8 +1,7 @@
 /**
  * Operators' commands that the leader carries out: RAFT ADD, REMOVE, TRANSFER and REKEY. An order
  * names a goal, so it can be repeated. The member that received the command repeats it to each
- * leader, and replies when it sees that the goal is reached. RAFT UPGRADE only waits here, because
- * pings carry it to the leader.
+ * leader, and replies when it sees that the goal is reached.
  */
 
 import type { Context } from '../../../database/engine/context.ts';
@@ -17,7 +16,7 @@ const timeoutSecondsMin = 10;
 const exchangesMax = 15;
 const repeatMs = 200;
 const hints: Readonly<Record<string, string>> = {
-  rekey: 'all members and shards must be up, and run this release',
+  rekey: 'all members and shards must be up',
 };
 
 /**
@@ -25,7 +24,7 @@ const hints: Readonly<Record<string, string>> = {
  * `leave` hands over from that one.
  */
 export interface Order {
-  readonly kind: 'add' | 'remove' | 'transfer' | 'leave' | 'upgrade' | 'rekey';
+  readonly kind: 'add' | 'remove' | 'transfer' | 'leave' | 'rekey';
   readonly subject: string;
 }
 
@@ -56,7 +55,6 @@ export class Orders {
       else if (this.#isDone(order)) this.#finish(order, undefined);
       else if (consensus.nowMs - order.sinceMs > 1000 * this.#timeoutSeconds)
         this.#finish(order, this.#lateText(order));
-      else if (kind === 'upgrade') continue;
       else if (consensus.leader !== undefined && consensus.nowMs - order.sentMs >= repeatMs) {
         order.sentMs = consensus.nowMs;
         transport.inbound(consensus.leader)?.send({ type: 'order', kind, subject });
@@ -74,7 +72,6 @@ export class Orders {
   #isDone({ kind, subject }: Order): boolean {
     const { consensus, log, router } = this.#raft;
     const membership = log.membershipAt(consensus.commitIndex);
-    if (kind === 'upgrade') return this.#raft.members.upgrade.isNewest;
     if (kind === 'rekey') {
       const { formerKeys, keyGeneration = '' } = this.#raft.state;
       return (

@@ -32,7 +32,6 @@ export const raftRows = {
         tips: ['nondeterministic_output'],
       }),
       transfer: row(-2, 'admin noscript loading stale no_multi', { since: '0.2.0' }),
-      upgrade: row(2, 'admin noscript loading stale no_multi', { since: '0.2.0' }),
     },
   },
 } satisfies CommandRows;

@@ -37,8 +37,7 @@ export class AclFiles {
     const { config, platform } = this.#raft.host;
     const channel = this.#raft.leader?.remote.clientOf(session)?.gateway.channel;
     if (channel === undefined) return ownAclFile(config, platform.disk);
-    const error = 'this member runs an earlier release. Use ACL LOAD on the leader';
-    return this.received.get(channel) ?? { path: 'aclfile', text: '', error };
+    return this.received.get(channel) ?? { path: '', text: '', error: '' };
   }
 }
 

@@ -7,7 +7,6 @@
  */
 
 import type { PauseScope } from '../../../database/engine/pause.ts';
-import { hasFeature } from '../features.ts';
 import type { SettingOwner } from '../settings/shared-settings.ts';
 import type { ClientsHost } from './host.ts';
 
@@ -21,7 +20,7 @@ export class GroupPause implements SettingOwner {
     this.#raft = raft;
     raft.settings.own(settingName, this);
     raft.host.engine.pause.clientPauseChanged.add((period) => {
-      if (!raft.isLeading || !hasFeature(raft.version, 'sharedPause')) return;
+      if (!raft.isLeading) return;
       this.#period = period;
       raft.settings.changed(settingName);
     });

@@ -20,7 +20,7 @@ import { type Command, commandFlags } from '../../../database/engine/command.ts'
 import type { Engine } from '../../../database/engine/engine.ts';
 import type { Trait } from '../../../database/engine/registry/traits.ts';
 import { isForeignCursor } from '../../../storage/structures/scan-cursor.ts';
-import type { LocalMember } from '../local-member.ts';
+import type { RaftHost } from '../host.ts';
 import { isSharedDirective } from '../settings/shared-directives.ts';
 
 type PlacementEngine = Pick<Engine, 'cluster' | 'config' | 'gates' | 'keyspace' | 'registry'>;
@@ -52,12 +52,12 @@ const nameBytesMax = 128;
 
 export class Placements {
   readonly #engine: PlacementEngine;
-  readonly #group: Pick<LocalMember, 'host' | 'version'>;
+  readonly #host: RaftHost;
   readonly #byId: Placement[] = [];
 
-  constructor(engine: PlacementEngine, group: Pick<LocalMember, 'host' | 'version'>) {
-    this.#engine = engine;
-    this.#group = group;
+  constructor(host: RaftHost) {
+    this.#engine = host.engine;
+    this.#host = host;
   }
 
   /** Returns the command of the request that the parser holds, or undefined if it is unknown. */
@@ -83,7 +83,7 @@ export class Placements {
     if (placement !== 'member' || count === 1) return placement;
     if (name === 'debug') return wordOf(parser, 1) === 'populate' ? 'leader' : 'member';
     for (let i = 2; name === 'config|set' && i < count; i += 2) {
-      if (isSharedDirective(config, wordOf(parser, i), this.#group.version)) return 'leader';
+      if (isSharedDirective(config, wordOf(parser, i))) return 'leader';
     }
     if (name !== 'info') return 'member';
     for (let i = 1; i < count; i++) if (!commandSections.has(wordOf(parser, i))) return 'member';
@@ -94,7 +94,7 @@ export class Placements {
   bringsScript(parser: RequestParser, count: number): boolean {
     if (count < 2 || this.commandOf(parser, count)?.name !== 'eval_ro') return false;
     const sha = sha1OfText(latin1(parser.source, parser.bounds[2], parser.bounds[3]));
-    return this.#group.host.scripting.scripts.cache.find(sha) === undefined;
+    return this.#host.scripting.scripts.cache.find(sha) === undefined;
   }
 
   of(command: Command): Placement {

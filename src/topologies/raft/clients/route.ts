@@ -558,8 +558,6 @@ export class ClientRoute implements InputRoute {
     this.#flow.isOutputPaused = false;
     this.#input.markSent(0);
     state.blocked = undefined;
-    // A leader of an earlier release would never clear `awaitsWork`.
-    state.modes = { ...state.modes, awaitsWork: false };
     this.#connection.wake();
     if (hasLostReply || blocked?.words.length === 0) {
       this.#router.abandoned++;

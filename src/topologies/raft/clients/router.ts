@@ -93,7 +93,7 @@ export class Router implements CommitPolicy {
   constructor(raft: ClientsHost) {
     this.raft = raft;
     this.host = raft.host;
-    this.placements = new Placements(raft.host.engine, raft);
+    this.placements = new Placements(raft.host);
     this.pause = new GroupPause(raft);
     this.aclFiles = new AclFiles(raft);
     raft.host.engine.pubsub.changed = (session, kind, name, isOn) => {

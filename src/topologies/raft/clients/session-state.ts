@@ -37,8 +37,8 @@ type SessionStateEngine = Pick<
 export type Settings = Checked<typeof isSettings>;
 export const isSettings = shape({
   user: isText,
-  /** Tells the user from an earlier one of the same name. Members of version 1 omit it. */
-  incarnation: optional(isText),
+  /** Tells the user from an earlier one of the same name. */
+  incarnation: isText,
   isAuthenticated: isFlag,
   /**
    * The user's credentials when a follower authenticated the client, or empty if a leader did. The
@@ -57,9 +57,8 @@ export const isSettings = shape({
   readsReplicas: isFlag,
   /** True for a REST request with a read-only token, whose scripts are restricted. */
   hasReadOnlyToken: isFlag,
-  /** Members of group version 1 may omit the optional fields, here and in `Modes`. */
-  takesRedirects: optional(isFlag),
-  pagedOn: optional(isText),
+  takesRedirects: isFlag,
+  pagedOn: isText,
 });
 
 const isTracking = shape({
@@ -329,8 +328,7 @@ export function settingsOf(session: Session, credentials = ''): Settings {
 export function hasSettings(session: Session, settings: Settings): boolean {
   return (
     (session.user?.name ?? '') === settings.user &&
-    (settings.incarnation === undefined ||
-      settings.incarnation === (session.user?.incarnation ?? '')) &&
+    settings.incarnation === (session.user?.incarnation ?? '') &&
     session.isAuthenticated === settings.isAuthenticated &&
     session.database === settings.database &&
     session.protocol === settings.protocol &&
@@ -342,8 +340,8 @@ export function hasSettings(session: Session, settings: Settings): boolean {
     session.noTouch === settings.noTouch &&
     session.isImportSource === settings.isImportSource &&
     session.readsReplicas === settings.readsReplicas &&
-    session.takesRedirects === (settings.takesRedirects ?? false) &&
-    session.pagedOn === (settings.pagedOn ?? '') &&
+    session.takesRedirects === settings.takesRedirects &&
+    session.pagedOn === settings.pagedOn &&
     (session.scriptRestriction !== undefined) === settings.hasReadOnlyToken
   );
 }
@@ -375,7 +373,7 @@ export function applySettings(
   const { acl, heapUse, keyspace } = engine;
   const user = acl.users.get(settings.user);
   if (user === undefined || !(settings.database < keyspace.databases.length)) return false;
-  if (user.incarnation !== (settings.incarnation ?? user.incarnation)) return false;
+  if (user.incarnation !== settings.incarnation) return false;
   session.user = user;
   session.isAuthenticated = settings.isAuthenticated;
   if (isLeader) recheckLogin(engine, session, settings);
@@ -389,8 +387,8 @@ export function applySettings(
   session.noTouch = settings.noTouch;
   session.isImportSource = settings.isImportSource;
   session.readsReplicas = settings.readsReplicas;
-  session.takesRedirects = settings.takesRedirects ?? false;
-  session.pagedOn = settings.pagedOn ?? '';
+  session.takesRedirects = settings.takesRedirects;
+  session.pagedOn = settings.pagedOn;
   if (settings.hasReadOnlyToken) session.scriptRestriction = readOnlyRefusal;
   return true;
 }

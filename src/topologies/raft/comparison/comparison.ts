@@ -11,7 +11,6 @@
 import { replyErrors } from '../../../database/engine/reply-error.ts';
 import type { StreamRefusal } from '../../replication/replica/stream.ts';
 import type { MemberId } from '../core/membership.ts';
-import { hasFeature } from '../features.ts';
 import { requirePass } from '../settings/names.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { MessageOf } from '../transport/messages.ts';
@@ -46,10 +45,6 @@ export class Comparison {
     this.repair = new Repair(raft);
   }
 
-  get isSupported(): boolean {
-    return hasFeature(this.#raft.version, 'comparison');
-  }
-
   /** True if this member awaits its repair, or leads and knows of an unresolved difference. */
   get isAlarmed(): boolean {
     return this.repair.obstacle !== undefined || this.#rounds?.isUnresolved === true;
@@ -80,7 +75,7 @@ export class Comparison {
   /** Called when a command of the log fails. It succeeded on the leader, with other data. */
   refused(index: number, { command, text }: StreamRefusal): void {
     if (command === undefined || text === replyErrors.arenaFull) return;
-    if (hasFeature(this.#raft.state.version, 'comparison')) this.repair.refusedIndex = index;
+    this.repair.refusedIndex = index;
     this.#diverged([`${command.name} at entry ${index} fails with ${text.split(' ', 1)}`], false);
   }
 
@@ -106,7 +101,7 @@ export class Comparison {
     const { host, leader } = this.#raft;
     if (leader?.isServing !== true || leader.hasChanges || host.engine.gates.busy !== undefined)
       return;
-    if (this.isSupported && this.repair.obstacle === undefined) this.#rounds?.advance();
+    if (this.repair.obstacle === undefined) this.#rounds?.advance();
   }
 
   /** Called for a member that differs from the majority, with the lines of a report. */

@@ -7,7 +7,6 @@
  */
 
 import type { MemberId } from '../core/membership.ts';
-import { hasFeature } from '../features.ts';
 import type { LocalMember } from '../local-member.ts';
 import type { Snapshot } from '../storage/snapshot-store.ts';
 
@@ -15,7 +14,7 @@ import type { Snapshot } from '../storage/snapshot-store.ts';
 export function recordCopy(raft: LocalMember, source: MemberId, snapshot: Snapshot): void {
   const { index, membership } = snapshot;
   // The founder's data is right by definition.
-  if (!hasFeature(raft.state.version, 'comparison') || membership.awaited.length > 0) return;
+  if (membership.awaited.length > 0) return;
   raft.state.copy = { source, index };
   raft.saveState();
 }

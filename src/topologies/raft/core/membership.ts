@@ -28,7 +28,7 @@ export interface Membership {
  * How far a member's directory can be trusted to hold what the member has promised.
  *
  *   sound       nothing is known to be wrong with it
- *   unverified  it has no log file, or the previous release has recognized it as a copy
+ *   unverified  it has no log file
  *   damaged     it is known to lack entries
  */
 export type Integrity = 'sound' | 'unverified' | 'damaged';

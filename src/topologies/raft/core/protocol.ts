@@ -56,7 +56,7 @@ export interface LogBase {
   readonly term: number;
   readonly offset: number;
   readonly membership: Membership;
-  /** The latest terms up to `index`, in order. Absent in a group of version 1. */
+  /** The latest terms up to `index`, in order. Absent in a snapshot of version 1. */
   readonly terms?: readonly TermStart[] | undefined;
 }
 

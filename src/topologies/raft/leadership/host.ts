@@ -14,7 +14,7 @@ import type { Transport } from '../transport/transport.ts';
 export interface LeaderHost extends LocalMember {
   readonly applier: Applier;
   readonly transport: Transport;
-  readonly settings: Pick<SharedSettings, 'changedBytes' | 'hasChanges' | 'takeChanges'>;
+  readonly settings: Pick<SharedSettings, 'changedBytes' | 'hasChanges' | 'moveUp' | 'takeChanges'>;
   readonly snapshots: Pick<Snapshots, 'backpressure' | 'transfers'>;
   readonly router: Router;
   readonly comparison: Pick<Comparison, 'repair'>;

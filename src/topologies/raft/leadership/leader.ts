@@ -91,6 +91,7 @@ export class Leader {
     const waitMs = gatheringMsMax + 2 * consensus.latency.roundTripMs;
     if (isAwaited && consensus.nowMs - this.#sinceMs < waitMs) return;
     this.isServing = true;
+    this.#raft.settings.moveUp();
     this.#raft.discovery.events.announce(this.#leaderRole.elections.previousAddress);
     this.#flushCaches();
     router.resumeAll();

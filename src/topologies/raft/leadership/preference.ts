@@ -8,7 +8,6 @@
  */
 
 import { type MemberId, votersOf } from '../core/membership.ts';
-import { hasFeature } from '../features.ts';
 import { full } from '../snapshots/backpressure.ts';
 import type { LeaderHost } from './host.ts';
 import type { LeaderRole } from './leader-role.ts';
@@ -30,16 +29,15 @@ export class Preference {
     this.#leaderRole = leaderRole;
   }
 
-  /** In a ping, 0 means that the sender has no priority. */
+  /** A ping carries the priority plus one. */
   get announced(): number {
-    const { host, state } = this.#raft;
-    return hasFeature(state.version, 'priorities') ? host.config.integer('raft-priority') + 1 : 0;
+    return this.#raft.host.config.integer('raft-priority') + 1;
   }
 
   priorityOf(id: MemberId): number {
     const { consensus, transport } = this.#raft;
     const announced = id === consensus.id ? this.announced : transport.of(id)?.ping.priority;
-    return announced === undefined || announced === 0 ? defaultPriority : announced - 1;
+    return announced === undefined ? defaultPriority : announced - 1;
   }
 
   /** The other voters that are up, able and willing to lead. The best is first. */

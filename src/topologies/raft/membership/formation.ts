@@ -9,19 +9,19 @@
  * (3) A server joins only a group that it finds at a listed address, or that names it in RAFT ADD.
  *     Another group may still list this server's address from an earlier use.
  */
+
 import { assert } from '../../../common/base/assert.ts';
-import { hasFeature } from '../features.ts';
 import type { InitialData } from '../host.ts';
 import { versionSetting } from '../settings/names.ts';
 import type { SettingChange } from '../storage/record.ts';
 import type { MemberState } from '../storage/state-file.ts';
+import { formatVersion } from '../storage/state-file.ts';
 import { listedAddresses } from '../transport/address.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { Identity, MessageOf } from '../transport/messages.ts';
 import { newKey } from './group-key.ts';
 import type { MembersHost } from './host.ts';
 import type { Members } from './members.ts';
-import { versionOf } from './version.ts';
 
 const joinPeriodMs = 500;
 /** A lone server waits this long for an existing group that may still count it as a member. */
@@ -142,10 +142,6 @@ export class Formation {
       awaited: listedAddresses(host.config).filter((other) => other !== address),
       removed: [],
     };
-    const version = Math.min(
-      this.#raft.storage.supportedVersion,
-      ...this.#listedPeers.map(versionOf),
-    );
     const failed = (why: unknown): void => {
       host.log.write('warning', `Can't found the Raft group: ${String(why)}. Exiting.`);
       host.platform.host.exit(1);
@@ -160,9 +156,8 @@ export class Formation {
       return;
     }
     initial.load(() => {
-      const settings: SettingChange[] = [...this.#raft.settings.configuration(version)];
-      if (hasFeature(version, 'backupOrigin'))
-        settings.push([versionSetting, String(version)], backup.newOrigin());
+      const settings: SettingChange[] = [...this.#raft.settings.configuration()];
+      settings.push([versionSetting, String(formatVersion)], backup.newOrigin());
       // A shard records the group's ID in its first snapshot.
       const group = host.randomId();
       const shard = this.#raft.sharding?.found(group);
@@ -179,7 +174,6 @@ export class Formation {
           return;
         }
         snapshots.publish(written, (snapshot) => {
-          state.version = version;
           const uncreated = this.#raft.storage.createFirstSegment();
           if (typeof snapshot !== 'object') failed(snapshot);
           else if (uncreated !== undefined) failed(uncreated.message);

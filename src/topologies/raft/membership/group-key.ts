@@ -1,6 +1,6 @@
 /**
  * Replaces the group's key after a member has been removed, or on RAFT REKEY, so that the copies
- * in other directories become worthless. Needs version 2.
+ * in other directories become worthless.
  *
  *   the leader logs a new key ──▶ members accept both ──▶ all have the new one: the old one ends
  *
@@ -13,7 +13,6 @@
 import { latin1Bytes } from '../../../common/base/bytes.ts';
 import { hmacSha256Hex, sha256Hex } from '../../../common/base/sha256.ts';
 import { memberOf } from '../core/membership.ts';
-import { hasFeature } from '../features.ts';
 import type { LocalMember } from '../local-member.ts';
 import type { SettingOwner } from '../settings/shared-settings.ts';
 import type { Channel } from '../transport/channel.ts';
@@ -89,12 +88,7 @@ export class GroupKey implements SettingOwner {
     const { consensus, log, settings, state } = this.#raft;
     const { membership } = log;
     const { removed } = membership;
-    if (
-      !this.#raft.isLeading ||
-      !hasFeature(this.#raft.version, 'keyRotation') ||
-      !consensus.mayChangeMembership
-    )
-      return;
+    if (!this.#raft.isLeading || !consensus.mayChangeMembership) return;
     const digest = sha256Hex(latin1Bytes(removed.join())).slice(0, 16);
     const readers = [state.id, ...(consensus.leadership?.peers.keys() ?? [])];
     const hasRemoved = lastRemoved === undefined ? removed.length > 0 : digest !== lastRemoved;

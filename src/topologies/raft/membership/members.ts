@@ -1,5 +1,5 @@
 /**
- * The owner of this server's place in a group, and of the group's key and version.
+ * The owner of this server's place in a group, and of the group's key.
  *
  * The leader compares the membership with the servers that it
  * reaches, and makes one change at a time:
@@ -29,7 +29,6 @@ import type { Channel } from '../transport/channel.ts';
 import { Formation } from './formation.ts';
 import { GroupKey } from './group-key.ts';
 import type { MembersHost } from './host.ts';
-import { Upgrade } from './version.ts';
 import { Zones } from './zones.ts';
 
 const invitationMs = 5000;
@@ -40,7 +39,6 @@ const lagMs = 100;
 export class Members {
   readonly formation: Formation;
   readonly key: GroupKey;
-  readonly upgrade: Upgrade;
   readonly zones: Zones;
   readonly #raft: MembersHost;
   /** `isOrdered`: an operator has asked, so even a removed member is accepted. */
@@ -53,7 +51,6 @@ export class Members {
     this.#raft = raft;
     this.formation = new Formation(raft, this);
     this.key = new GroupKey(raft);
-    this.upgrade = new Upgrade(raft);
     this.zones = new Zones(raft);
   }
 

@@ -1,7 +1,6 @@
 /** Warns if one `availability-zone` holds so many voters that its failure would stop the group. */
 
 import { type MemberId, votersOf } from '../core/membership.ts';
-import { hasFeature } from '../features.ts';
 import type { MembersHost } from './host.ts';
 
 const nameLengthMax = 64;
@@ -16,10 +15,7 @@ export class Zones {
   }
 
   get announced(): string {
-    const { host, state } = this.#raft;
-    return hasFeature(state.version, 'zones')
-      ? host.config.text('availability-zone').slice(0, nameLengthMax)
-      : '';
+    return this.#raft.host.config.text('availability-zone').slice(0, nameLengthMax);
   }
 
   /** Returns the member's zone in a form that is safe in INFO, or empty if it has none. */

@@ -5,7 +5,7 @@
  *
  * (1) Changes are applied one by one, so deleting a user closes its connections even if the user is
  *     created again at once.
- * (2) From version 2 on, each new user gets a new `incarnation`. It does the same for a member that
+ * (2) Each new user gets a new `incarnation`. It does the same for a member that
  *     skips entries, and lets the leader refuse a session that a lagging member still has.
  * (3) A line that cannot be applied removes the permissions of its user or role.
  * (4) A deleted user leaves a tombstone instead of its incarnation; see own-configuration.ts.
@@ -13,7 +13,6 @@
  */
 
 import { ruleErrors } from '../../../database/engine/acl/rule-errors.ts';
-import { hasFeature } from '../features.ts';
 import type { SettingChange } from '../storage/record.ts';
 import { entriesBetween } from './change-log.ts';
 import type { SettingsHost } from './host.ts';
@@ -76,8 +75,7 @@ export class Access {
   /** Called when a user or role has been created or deleted; see (2). */
   #incarnate(name: string): SettingChange[] {
     const { host } = this.#raft;
-    if (!name.startsWith(userPrefix) || !hasFeature(this.#raft.version, 'userIncarnations'))
-      return [];
+    if (!name.startsWith(userPrefix)) return [];
     const user = host.engine.acl.users.get(subjectOf(name));
     if (user !== undefined) user.incarnation = this.#newMark();
     return [this.note([createdPrefix + subjectOf(name), user?.incarnation ?? tombstone])];
@@ -85,9 +83,9 @@ export class Access {
 
   /** Returns the changes for (5). They also remove the records of users that no longer exist. */
   takeKill(name: string): SettingChange[] {
-    const { host, isLeading, version } = this.#raft;
+    const { host, isLeading } = this.#raft;
     const { lastKills, users } = host.engine.acl;
-    if (!isLeading || !hasFeature(version, 'userIncarnations')) return [];
+    if (!isLeading) return [];
     const deleted = [...lastKills.keys()].filter((one) => users.get(one) === undefined);
     return [
       ...deleted.map((one) => this.note([killedPrefix + one, undefined])),

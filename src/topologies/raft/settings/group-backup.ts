@@ -13,9 +13,9 @@
 
 import { Failure } from '../../../common/platform/failure.ts';
 import { pathIn } from '../../../database/persistence/rdb-file.ts';
-import { hasFeature, newestVersion } from '../features.ts';
 import { type Checked, isCount, isText, parseJson, record, shape } from '../json-checks.ts';
 import type { SettingChange } from '../storage/record.ts';
+import { formatVersion } from '../storage/state-file.ts';
 import type { SettingsHost } from './host.ts';
 import { configPrefix, isAcl, isConfiguration, requirePass } from './names.ts';
 import { isSharedDirective } from './shared-directives.ts';
@@ -59,7 +59,7 @@ export class GroupBackup implements SettingOwner {
     return this.#settings.get(setting)?.slice(0, tagDigits);
   }
 
-  /** Undefined in version 1. */
+  /** Undefined until a log of version 1 has moved up. */
   get origin(): { tag: string; foundedMs: number; source: string } | undefined {
     const [tag, foundedMs, source] = this.#ownOrigin(this.#settings.get(setting))?.split(' ') ?? [];
     return tag === undefined ? undefined : { tag, foundedMs: Number(foundedMs), source };
@@ -90,12 +90,12 @@ export class GroupBackup implements SettingOwner {
   }
 
   get settingsText(): string {
-    const { host, state, version } = this.#raft;
+    const { host, state } = this.#raft;
     const isSecret = (name: string): boolean =>
       !isAcl(name) && host.config.isSensitive(name.slice(configPrefix.length));
     const kept = this.#settings.all.filter(([name]) => isConfiguration(name) && !isSecret(name));
     const saved: Saved = {
-      version,
+      version: formatVersion,
       settings: Object.fromEntries(kept.map(([name, value = '']) => [name, value])),
       configured: state.configured,
       written: state.written ?? {},
@@ -106,7 +106,7 @@ export class GroupBackup implements SettingOwner {
   /** Gives an origin to a group that has moved up from version 1, or was cloned or recovered. */
   tick(): void {
     const { state } = this.#raft;
-    if (!this.#raft.isLeading || !hasFeature(this.#raft.version, 'backupOrigin')) return;
+    if (!this.#raft.isLeading) return;
     const text = this.#ownOrigin(this.text ?? `${state.group.slice(0, tagDigits)} 0 data`);
     if (text === this.text) return;
     this.text = text;
@@ -163,7 +163,7 @@ export class GroupBackup implements SettingOwner {
     if (!text) return undefined;
     const saved = parseJson(text, isSaved);
     if (saved === undefined) return "the group's settings are damaged";
-    if (saved.version > newestVersion) return "the group's settings are from a later release";
+    if (saved.version > formatVersion) return "the group's settings are from a later release";
     return this.#apply(saved);
   }
 
@@ -175,10 +175,7 @@ export class GroupBackup implements SettingOwner {
     const users = acl.users.read(lines.join(''), "the backup's users");
     if (typeof users === 'string') return users;
     const unknown = all.find(([name]) => {
-      return (
-        !isAcl(name) &&
-        !isSharedDirective(host.config, name.slice(configPrefix.length), newestVersion)
-      );
+      return !isAcl(name) && !isSharedDirective(host.config, name.slice(configPrefix.length));
     });
     if (unknown !== undefined) return "the group's settings have an unknown directive";
     const error = this.#settings.setDirectives(all);

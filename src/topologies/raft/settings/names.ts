@@ -6,7 +6,7 @@ export const scriptPrefix = 'script ';
 export const userPrefix = 'user ';
 export const rolePrefix = 'role ';
 export const createdPrefix = 'created ';
-/** No user name has a space, so release 0.4.0 stores these settings and ignores them. */
+/** No user name has a space, so these names are not those of incarnations. */
 export const killedPrefix = `${createdPrefix}kill `;
 /** The value of `created NAME` after the user was deleted. */
 export const tombstone = 'deleted';

@@ -4,7 +4,6 @@
  */
 
 import type { Config } from '../../../database/engine/config/config.ts';
-import { hasFeature } from '../features.ts';
 
 const names = new Set([
   'acl-pubsub-default',
@@ -38,17 +37,16 @@ export function shapesData(name: string): boolean {
   return pattern.test(name) || name === 'hll-sparse-max-bytes' || name === 'proto-max-bulk-len';
 }
 
-/** `name` may be an alias. `version` is the group's. */
-export function isSharedDirective(config: Config, name: string, version: number): boolean {
+/** `name` may be an alias. */
+export function isSharedDirective(config: Config, name: string): boolean {
   const slot = config.find(name)?.slot;
   if (slot === undefined || slot.row.flags?.includes('immutable') === true) return false;
-  if (logDirectives.test(slot.name)) return hasFeature(version, 'sharedLogDirectives');
-  return names.has(slot.name) || pattern.test(slot.name);
+  return names.has(slot.name) || pattern.test(slot.name) || logDirectives.test(slot.name);
 }
 
-export function sharedDirectives(config: Config, version: number): string[] {
+export function sharedDirectives(config: Config): string[] {
   return config
     .slots()
     .map(({ name }) => name)
-    .filter((name) => isSharedDirective(config, name, version));
+    .filter((name) => isSharedDirective(config, name));
 }

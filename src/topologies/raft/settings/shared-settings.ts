@@ -15,8 +15,8 @@
 import { assert } from '../../../common/base/assert.ts';
 import type { DirectiveName } from '../../../database/engine/config/directives/table.ts';
 import { ReplyError } from '../../../database/engine/reply-error.ts';
-import { hasFeature, newestVersion } from '../features.ts';
 import type { SettingChange } from '../storage/record.ts';
+import { formatVersion } from '../storage/state-file.ts';
 import { Access } from './access.ts';
 import { logChanges } from './change-log.ts';
 import { GroupBackup } from './group-backup.ts';
@@ -78,7 +78,7 @@ export class SharedSettings {
       for (const [name, value] of this.access.takeKill(user)) this.set(name, value);
     };
     scripting.scripts.cache.changed = (sha) => this.changed(scriptPrefix + sha);
-    for (const name of sharedDirectives(config, newestVersion)) {
+    for (const name of sharedDirectives(config)) {
       config.onApply([name as DirectiveName], () => {
         this.#directiveChanged(name);
         return undefined;
@@ -92,9 +92,9 @@ export class SharedSettings {
   }
 
   /** Returns the directives and users as the server has them now. */
-  configuration(version = newestVersion): Map<string, string> {
+  configuration(): Map<string, string> {
     const { config } = this.#raft.host;
-    const directives = sharedDirectives(config, version);
+    const directives = sharedDirectives(config);
     return new Map([
       ...directives.map((name) => [configPrefix + name, config.textOf(name)] as const),
       ...this.access.lines,
@@ -103,6 +103,11 @@ export class SharedSettings {
 
   get(name: string): string | undefined {
     return this.#values.get(name);
+  }
+
+  /** The log's format version as of the applied entries. */
+  get version(): number {
+    return Number(this.get(versionSetting) ?? 1);
   }
 
   get all(): SettingChange[] {
@@ -121,7 +126,7 @@ export class SharedSettings {
   #directiveChanged(directive: string): void {
     const { config, engine, replication } = this.#raft.host;
     const name = configPrefix + directive;
-    if (this.#isApplying || !isSharedDirective(config, directive, this.#raft.version)) return;
+    if (this.#isApplying) return;
     // Followers can change a directive only between two transactions.
     if (this.#raft.isLeading && shapesData(directive)) {
       const hasFed = replication.producer.stream.unitEnds(true);
@@ -174,11 +179,7 @@ export class SharedSettings {
   /** Returns the changes that commands have made, and records them. */
   takeChanges(): SettingChange[] {
     const { log } = this.#raft;
-    const pending = this.#pending.splice(0);
-    const changes = pending.map(
-      (change): SettingChange =>
-        !hasFeature(this.#raft.version, 'settingRecords') ? [change[0], change[1]] : change,
-    );
+    const changes = this.#pending.splice(0);
     for (const name of this.#differing) {
       const value = this.#current(name);
       if (value !== this.#values.get(name)) changes.push([name, value]);
@@ -196,7 +197,7 @@ export class SharedSettings {
       const directive = name.slice(configPrefix.length);
       if (value === undefined || !isConfiguration(name)) return undefined;
       if (isAcl(name)) return this.access.put(name, value);
-      if (!isSharedDirective(host.config, directive, this.#raft.version)) return undefined;
+      if (!isSharedDirective(host.config, directive)) return undefined;
       return host.config.set([[directive, value]], caller);
     };
     const errors = this.onBehalfOf(origin, () => changes.map(apply));
@@ -223,10 +224,11 @@ export class SharedSettings {
     return this.#applying(() => this.access.take(changes));
   }
 
-  /** Moves the group up. The directives that the version adds get this member's values. */
-  setVersion(version: number): void {
-    this.set(versionSetting, String(version));
-    for (const [name, value] of this.configuration(version)) {
+  /** Moves a log of version 1 up. The directives that it lacks get this member's values. */
+  moveUp(): void {
+    if (this.version === formatVersion) return;
+    this.set(versionSetting, String(formatVersion));
+    for (const [name, value] of this.configuration()) {
       if (!isAcl(name) && !this.#values.has(name)) this.set(name, value);
     }
   }
@@ -242,15 +244,12 @@ export class SharedSettings {
 
   /** Returns the first of an entry's or a snapshot's settings that is from a later release. */
   unknownIn(changes: readonly SettingChange[], isSnapshot = false): string | undefined {
-    const { storage } = this.#raft;
     const stated = changes.findLast(([name]) => name === versionSetting)?.[1];
-    const current = stated === undefined ? (isSnapshot ? 1 : this.#raft.version) : Number(stated);
-    if (!(current >= 1 && current <= storage.supportedVersion))
+    const current = stated === undefined ? (isSnapshot ? 1 : this.version) : Number(stated);
+    if (!(current >= 1 && current <= formatVersion))
       return `version ${labelOf(stated ?? '', this.#raft.host.engine)}`;
     // In version 1, a line break in an ACL rule made the rest of the line look like a setting.
-    const unknown = hasFeature(current, 'settingRecords')
-      ? changes.find(([name]) => !this.#isKnown(name))
-      : undefined;
+    const unknown = current > 1 ? changes.find(([name]) => !this.#isKnown(name)) : undefined;
     return unknown && `'${labelOf(unknown[0], this.#raft.host.engine)}'`;
   }
 
@@ -281,7 +280,7 @@ export class SharedSettings {
     for (const [name, value] of changes) {
       const directive = name.slice(configPrefix.length);
       if (!name.startsWith(configPrefix) || name === requirePass || value === undefined) continue;
-      if (isSharedDirective(config, directive, newestVersion)) values.set(directive, value);
+      if (isSharedDirective(config, directive)) values.set(directive, value);
     }
     const pairs = [...values].filter(([directive, value]) => config.textOf(directive) !== value);
     return pairs.length === 0 ? undefined : this.#applying(() => config.set(pairs, caller));

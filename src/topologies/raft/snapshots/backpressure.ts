@@ -14,7 +14,6 @@
  */
 
 import { isQuorum, type MemberId } from '../core/membership.ts';
-import { hasFeature } from '../features.ts';
 import { isLackOfSpace, Reserve } from '../storage/reserve.ts';
 import { GarbageLimit } from './garbage-limit.ts';
 import type { SnapshotsHost } from './host.ts';
@@ -166,16 +165,11 @@ export class Backpressure {
   }
 
   #watchSpace(): void {
-    const { consensus, host, log, state, storage } = this.#raft;
+    const { consensus, host, log, storage } = this.#raft;
     const { unsaved } = storage;
     const problem = (log.files.problem ?? unsaved)?.message ?? this.#snapshots.problem;
     if (isLackOfSpace(problem)) this.#ranOut();
-    if (
-      problem !== '' ||
-      !hasFeature(state.version, 'backpressure') ||
-      consensus.nowMs < this.#refillAtMs
-    )
-      return;
+    if (problem !== '' || consensus.nowMs < this.#refillAtMs) return;
     const wanted = Math.max(
       host.config.integer('raft-log-size') / 256,
       (storage.snapshots.current?.bytes ?? 0) / 16,
@@ -191,8 +185,8 @@ export class Backpressure {
   }
 
   #ranOut(): void {
-    const { consensus, host, log, state } = this.#raft;
-    if (this.isOutOfSpace || !hasFeature(state.version, 'backpressure')) return;
+    const { consensus, host, log } = this.#raft;
+    if (this.isOutOfSpace) return;
     this.isOutOfSpace = true;
     this.#refillAtMs = consensus.nowMs + refillPeriodMs;
     this.#reserve.release();

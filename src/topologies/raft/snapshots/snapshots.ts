@@ -12,7 +12,6 @@ import { Failure } from '../../../common/platform/failure.ts';
 import { formOf } from '../../../database/persistence/rdb-file.ts';
 import { saveJob, threadPlan } from '../../../database/persistence/save-job.ts';
 import { rootsOf } from '../../../database/persistence/snapshot-jobs.ts';
-import { hasFeature } from '../features.ts';
 import { isLackOfSpace } from '../storage/reserve.ts';
 import { type Snapshot, type SnapshotInfo, SnapshotStore } from '../storage/snapshot-store.ts';
 import { Backpressure, free, full } from './backpressure.ts';
@@ -122,7 +121,7 @@ export class Snapshots {
       membership: log.membershipAt(index),
       database: host.replication.database,
       settings: settings.all,
-      terms: hasFeature(this.#raft.version, 'termHistory') ? log.termsUpTo(index) : undefined,
+      terms: log.termsUpTo(index),
     };
     const ended = (result: Snapshot | string | undefined): void => {
       this.isTaking = false;

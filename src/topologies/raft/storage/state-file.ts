@@ -9,15 +9,17 @@ import type { Disk } from '../../../common/platform/disk.ts';
 import { Failure } from '../../../common/platform/failure.ts';
 import type { MemberId } from '../core/membership.ts';
 import type { HardState } from '../core/protocol.ts';
-import { newestVersion } from '../features.ts';
 
+/**
+ * The version of the directory and the log. A file of version 1 moves up when it is next saved,
+ * which is at start-up, and a log when its next leader begins to serve.
+ */
+export const formatVersion = 2;
 const heading = 'starling-raft';
 
 /** What the file holds besides the core's hard state. */
 export interface MemberState {
   readonly id: MemberId;
-  /** The version of the whole directory's format. It is stored in the file's first line. */
-  version: number;
   /** The group's ID, which is also its replication ID. */
   group: string;
   /** The secret with which members authenticate to each other. */
@@ -40,8 +42,8 @@ export interface MemberState {
 export type StoredState = MemberState & HardState;
 
 export function saveState(disk: Disk, directory: string, state: StoredState): Failure | undefined {
-  const { integrity, version, ...rest } = state;
-  const body = `${heading} ${version}\n${JSON.stringify({ ...rest, standing: integrity })}\n`;
+  const { integrity, ...rest } = state;
+  const body = `${heading} ${formatVersion}\n${JSON.stringify({ ...rest, standing: integrity })}\n`;
   return disk.replaceTextNow(`${directory}/state`, `${body}${digestOf(body)}\n`);
 }
 
@@ -52,14 +54,14 @@ export function loadState(disk: Disk, directory: string): StoredState | Failure 
   if (text instanceof Failure) return text.code === 'ENOENT' ? undefined : text;
   const [first, json, digest] = text.split(/\r?\n/);
   const [word, version] = first.split(' ');
-  if (word === heading && Number(version) > newestVersion) {
+  if (word === heading && Number(version) > formatVersion) {
     return new Failure('EINVAL', `${path} has format version ${version}; upgrade Starling`);
   }
   if (digest !== digestOf(`${first}\n${json}\n`)) {
     return new Failure('EINVAL', `${path} is corrupt`);
   }
   const { standing, ...rest } = JSON.parse(json);
-  return { ...rest, integrity: standing, version: Number(version) };
+  return { ...rest, integrity: standing };
 }
 
 function digestOf(text: string): string {

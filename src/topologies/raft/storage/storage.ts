@@ -3,7 +3,6 @@
 import type { Disk } from '../../../common/platform/disk.ts';
 import { Failure } from '../../../common/platform/failure.ts';
 import type { HardState } from '../core/protocol.ts';
-import { newestVersion } from '../features.ts';
 import { noBase, RaftLog } from './log.ts';
 import type { LogFilesHost } from './log-files.ts';
 import { recoverLog } from './recovery.ts';
@@ -37,8 +36,6 @@ export class Storage {
   readonly snapshots: SnapshotStore;
   /** What the directory held at start-up. The consensus core has the current values. */
   readonly recovered: { readonly hardState: HardState; readonly commitIndex: number };
-  /** The highest version that this server supports. The simulator lowers it. */
-  supportedVersion = newestVersion;
   /** The error of the latest attempt to save the state, if it failed. */
   unsaved: Failure | undefined;
   readonly #host: StorageHost;
@@ -128,7 +125,7 @@ function openEmpty(host: StorageHost, store: SnapshotStore): Storage | Failure {
   const failed = store.open();
   if (failed instanceof Failure) return failed;
   const hardState = { term: 0, votedFor: '', integrity: 'sound' } as const;
-  const state = { id: host.newId(), group: '', key: '', configured: {}, version: 1, ...hardState };
+  const state = { id: host.newId(), group: '', key: '', configured: {}, ...hardState };
   return new Storage(host, state, { store, log: new RaftLog(host, noBase), commitIndex: 0 });
 }
 

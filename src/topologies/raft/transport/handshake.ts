@@ -16,8 +16,8 @@
 
 import { bytesEqual, latin1Bytes } from '../../../common/base/bytes.ts';
 import { hmacSha256Hex } from '../../../common/base/sha256.ts';
-import { hasFeature } from '../features.ts';
 import type { Identity, Message, MessageOf } from './messages.ts';
+import { releaseRefusal } from './releases.ts';
 
 export const greeting = latin1Bytes('RAFT LINK 1\r\n');
 
@@ -31,6 +31,8 @@ export interface Credentials {
   readonly keys: readonly string[];
   /** The digests of the passwords that admit a new member. '' stands for no password. */
   readonly passwords: readonly string[];
+  /** True if a server of the same group that has missed a new key may prove a password instead. */
+  readonly readmits: boolean;
 }
 
 export type HandshakeStep =
@@ -120,18 +122,18 @@ export class Handshake {
   #finish(welcome: MessageOf<'welcome'>): HandshakeStep {
     const secret = this.#secretOf([welcome.proof], 'acceptor', welcome);
     if (secret === undefined) return { is: 'failed', reason: wrongSecret };
-    const reason = this.#versionMismatch(welcome);
+    const reason = releaseRefusal(welcome.release);
     if (reason !== undefined) return { is: 'failed', reason };
     return { is: 'done', peer: welcome, isMember: this.#isMember };
   }
 
   /** Returns a reason if the servers cannot talk to each other. */
   #chooseSecrets(nonce: string, group: string): string | undefined {
-    const { identity, keys, passwords } = this.#own;
+    const { identity, keys, passwords, readmits } = this.#own;
     this.#theirNonce = `:${nonce}`;
     this.#isSameGroup = group !== '' && identity.group !== '';
     if (this.#isSameGroup && group !== identity.group) return otherGroup;
-    const fallBack = hasFeature(identity.markedVersion, 'keyRotation') ? passwords : [];
+    const fallBack = readmits ? passwords : [];
     this.#secrets = this.#isSameGroup ? [...keys, ...fallBack] : passwords;
     return undefined;
   }
@@ -140,14 +142,7 @@ export class Handshake {
     const { databases, id, runId } = this.#own.identity;
     if (peer.databases !== databases) return "the 'databases' directive is different";
     const isClone = peer.id === id && peer.runId !== runId;
-    return isClone ? sameDirectory : this.#versionMismatch(peer);
-  }
-
-  #versionMismatch(peer: Identity): string | undefined {
-    const own = this.#own.identity;
-    const needed = Math.max(own.markedVersion, peer.markedVersion);
-    if (needed <= Math.max(1, Math.min(own.version, peer.version))) return undefined;
-    return `the Raft group has version ${needed}, and one server runs an earlier release`;
+    return isClone ? sameDirectory : releaseRefusal(peer.release);
   }
 
   #secretOf(proofs: readonly string[], side: string, peer: Identity): string | undefined {

@@ -64,7 +64,6 @@ export class Latencies {
 
   /** Pings that arrive in the same `tick` were queued, and count as one. */
   pinged(channel: Channel, { echoMs, sentMs, syncMs }: Timing, tick: number): void {
-    if (sentMs === 0) return;
     const nowMs = this.#nowMs();
     const before = this.#channels.get(channel);
     const sample = echoMs > 0 && before?.tick !== tick ? [Math.max(0, nowMs - echoMs)] : [];

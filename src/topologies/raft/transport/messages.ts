@@ -4,7 +4,7 @@
  *
  * For compatibility between releases, messages and fields are only ever appended. Unknown messages
  * and trailing fields are skipped. The kind of an appended field ends in `?`: if the sender does
- * not know the field, it reads as zero, false or empty.
+ * not know the field, it reads as zero or empty.
  */
 
 import { type Integrity, integrities } from '../core/membership.ts';
@@ -17,11 +17,10 @@ interface FieldTypes extends CoreFields {
   /** In a received message, valid only while the message is being handled. */
   readonly bytes: Uint8Array;
   readonly 'number?': number;
-  readonly 'flag?': boolean;
   readonly 'text?': string;
 }
 
-const absent = { number: 0, flag: false, text: '' };
+const absent = { number: 0, text: '' };
 
 const identity = {
   id: 'text',
@@ -31,11 +30,13 @@ const identity = {
   listed: 'text',
   hasData: 'flag',
   databases: 'number',
-  /** The highest version that the server supports, and the one that its directory requires. */
+  /** The format version, twice. Release 0.8.0 refuses a peer that states an earlier one. */
   version: 'number?',
   markedVersion: 'number?',
   /** `Sharding.kind`, or empty without `cluster-enabled`. */
   sharding: 'text?',
+  /** Empty up to release 0.8.0; see releases.ts. */
+  release: 'text?',
 } as const;
 
 const schemas = {
@@ -47,7 +48,7 @@ const schemas = {
   // Joining and liveness.
   join: { address: 'text' },
   /** `isOrdered`: an operator has named the receiver in RAFT ADD. */
-  adopt: { group: 'text', sealedKey: 'text', keyGeneration: 'text?', isOrdered: 'flag?' },
+  adopt: { group: 'text', sealedKey: 'text', keyGeneration: 'text', isOrdered: 'flag' },
   ping: {
     /** The sender has committed entries up to here on its disk. */
     ownIndex: 'number',
@@ -59,26 +60,26 @@ const schemas = {
     mayLead: 'flag',
     integrity: 'integrity',
     address: 'text',
-    // See membership/version.ts.
-    markedVersion: 'number?',
-    readyVersion: 'number?',
+    // The format version, twice. It makes a member of release 0.8.0 move its directory up.
+    markedVersion: 'number',
+    readyVersion: 'number',
     // See leadership/preference.ts, membership/zones.ts and snapshots/backpressure.ts.
-    priority: 'number?',
-    zone: 'text?',
-    pressure: 'number?',
+    priority: 'number',
+    zone: 'text',
+    pressure: 'number',
     /** See membership/group-key.ts. */
-    keyProof: 'text?',
+    keyProof: 'text',
     /** The sender's `raft-sentinel-port`. */
-    sentinelPort: 'number?',
+    sentinelPort: 'number',
     /** `Sharding.announced`. */
-    endpoints: 'text?',
+    endpoints: 'text',
     /** The sender's monotonic clock; see latencies.ts. */
-    sentMs: 'number?',
+    sentMs: 'number',
     /** The latest `sentMs` from the receiver, plus the time since it arrived. */
-    echoMs: 'number?',
-    syncMs: 'number?',
+    echoMs: 'number',
+    syncMs: 'number',
     /** The sender's term if it leads or follows the receiver, and otherwise 0. */
-    ledTerm: 'number?',
+    ledTerm: 'number',
   },
   ...coreSchemas,
   // Snapshots (snapshot-transfer.ts) and shared settings.
@@ -116,7 +117,7 @@ const schemas = {
   busy: { token: 'text', term: 'number' },
   // A follower's file for ACL LOAD (acl-files.ts).
   aclFile: { path: 'text', text: 'text', error: 'text' },
-  // The comparison of the members (comparison/), from version 2 on.
+  // The comparison of the members (comparison/).
   compare: {
     term: 'number',
     round: 'number',
@@ -133,14 +134,14 @@ const schemas = {
     sums: 'bytes',
     source: 'text',
     /** The entry that the sender could not run, while it awaits the verdict. Otherwise 0. */
-    refusedIndex: 'number?',
+    refusedIndex: 'number',
   },
   diverged: { term: 'number', report: 'text' },
   compareAll: { request: 'number' },
   compareAllReply: { request: 'number', keys: 'number', problem: 'text' },
-  // Hints for eviction (read-reports.ts), from version 2 on.
+  // Hints for eviction (read-reports.ts).
   keysRead: { keys: 'bytes' },
-  /** A forwarded client has closed its side. An older leader skips this message. */
+  /** A forwarded client has closed its side. */
   finished: { client: 'number' },
 } as const satisfies Record<string, Record<string, keyof FieldTypes>>;
 

@@ -252,7 +252,8 @@ export class Peers implements ChannelOwner {
 
   #admit({ dialed }: Channel, step: HandshakeStep): HandshakeStep {
     if (step.is !== 'done' || this.#isOwn(step.peer)) return step;
-    const reason = this.#transport.copies.refusal(step.peer, dialed);
+    const { copies, releases } = this.#transport;
+    const reason = releases.refusal(step.peer) ?? copies.refusal(step.peer, dialed);
     if (reason === undefined) return step;
     return {
       is: 'failed',

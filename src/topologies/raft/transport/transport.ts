@@ -17,12 +17,13 @@ import type { User } from '../../../database/engine/acl/user.ts';
 import { Args, joinRequest } from '../../../database/engine/args.ts';
 import { parseMemberAddress } from '../../../database/engine/config/directives/raft.ts';
 import type { Engine } from '../../../database/engine/engine.ts';
+import { starlingVersion } from '../../../database/engine/version.ts';
 import { type MemberId, memberOf, votersOf } from '../core/membership.ts';
-import { hasFeature } from '../features.ts';
 import type { Sharding } from '../host.ts';
 import type { LocalMember } from '../local-member.ts';
 import { applyClone } from '../membership/clone.ts';
 import type { Members } from '../membership/members.ts';
+import { formatVersion } from '../storage/state-file.ts';
 import { listedAddresses, type TlsPolicy, tlsPolicyOf } from './address.ts';
 import type { Channel } from './channel.ts';
 import { Copies } from './copies.ts';
@@ -31,6 +32,7 @@ import type { Credentials } from './handshake.ts';
 import { Latencies } from './latencies.ts';
 import type { Message, MessageOf } from './messages.ts';
 import { Peers } from './peers.ts';
+import { Releases } from './releases.ts';
 
 const passwordsMax = 8;
 const pingsPerTimeout = 5;
@@ -53,7 +55,7 @@ export interface Contact {
 /** The fields of a ping that other owners supply. */
 export type Announcement = Pick<
   MessageOf<'ping'>,
-  'endpoints' | 'keyProof' | 'pressure' | 'priority' | 'readyVersion' | 'zone'
+  'endpoints' | 'keyProof' | 'pressure' | 'priority' | 'zone'
 >;
 
 export interface TransportHost extends LocalMember {
@@ -68,6 +70,7 @@ export class Transport {
   readonly dialer: Dialer;
   readonly copies: Copies;
   readonly peers: Peers;
+  readonly releases: Releases;
   readonly latencies = new Latencies(() => this.#raft.host.engine.monotonicUs());
   readonly #raft: TransportHost;
   readonly #contacts = new Map<MemberId, Contact>();
@@ -84,6 +87,7 @@ export class Transport {
     this.copies = new Copies(raft, this);
     this.dialer = new Dialer(raft.host.config);
     this.peers = new Peers(raft, this);
+    this.releases = new Releases(raft, this);
     this.#firstPasswords = this.#passwords();
   }
 
@@ -141,8 +145,8 @@ export class Transport {
 
   tick(pressure: number): void {
     this.copies.tick();
-    const { consensus, log, state } = this.#raft;
-    const announced = [consensus.mayLead, consensus.integrity, state.version, pressure].join();
+    const { consensus, log } = this.#raft;
+    const announced = [consensus.mayLead, consensus.integrity, pressure].join();
     const isDue = consensus.nowMs - this.#pingedMs >= heartbeatsPerPing * consensus.heartbeatMs;
     if (!isDue && announced === this.#announced) return;
     this.#announced = announced;
@@ -178,10 +182,9 @@ export class Transport {
       mayLead: consensus.mayLead,
       integrity: consensus.integrity,
       address: this.ownAddress,
-      markedVersion: this.#raft.state.version,
-      sentinelPort: hasFeature(this.#raft.state.version, 'sentinelPort')
-        ? host.config.integer('raft-sentinel-port')
-        : 0,
+      markedVersion: formatVersion,
+      readyVersion: formatVersion,
+      sentinelPort: host.config.integer('raft-sentinel-port'),
       ledTerm: isLed && storage.unsaved === undefined ? consensus.term : 0,
       ...this.latencies.timingFor(channel),
       ...this.#raft.announcement(channel),
@@ -259,8 +262,9 @@ export class Transport {
       listed: listedAddresses(config).sort().join(' '),
       hasData: this.#raft.members.formation.hasData,
       databases: config.integer('databases'),
-      version: this.#raft.storage.supportedVersion,
-      markedVersion: state.version,
+      version: formatVersion,
+      markedVersion: formatVersion,
+      release: starlingVersion,
       sharding: this.#raft.sharding?.kind ?? '',
     };
     const isProtected = config.bool('protected-mode') && !isLocal;
@@ -268,7 +272,7 @@ export class Transport {
     const isForming = state.group === '' || this.#raft.log.membership.awaited.length > 0;
     const known = new Set([...(isForming ? this.#firstPasswords : []), ...this.#passwords()]);
     const passwords = [...known].filter((digest) => digest !== '' || !isProtected);
-    return { identity, keys: this.#raft.members.key.accepted, passwords };
+    return { identity, keys: this.#raft.members.key.accepted, passwords, readmits: true };
   }
 
   /** A user who may run RAFT ADD may also add a member by starting it. */
@@ -306,6 +310,7 @@ export class Transport {
     const { dialed, id } = channel;
     this.#ping(channel);
     if (dialed === undefined) return;
+    this.releases.ask(channel);
     this.aimBeacon();
     this.#raft.event(() => consensus.leadership?.reconnected(id));
   }

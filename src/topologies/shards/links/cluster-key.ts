@@ -11,7 +11,7 @@
  *     replacement proves a password, like a new one.
  * (3) A removed shard passes on messages while its clients leave. A new version of the settings
  *     makes it refuse them before its key ends.
- * (4) An earlier release knows only `state.key`, which differs between shards while they retire.
+ * (4) A former key is void only when every shard has retired it.
  */
 
 import type { Reply } from '../../../common/resp/reply.ts';

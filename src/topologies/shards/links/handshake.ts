@@ -31,7 +31,7 @@ export function newHandshake(shard: Shard, side: 'acceptor' | 'dialer' | 'guest'
   const keys = key === '' ? [] : [...next, key];
   const guestSecrets = [...passwords, ...(side === 'acceptor' ? retired : keys)];
   return new Handshake(
-    { identity: own, keys, passwords: guestSecrets },
+    { identity: own, keys, passwords: guestSecrets, readmits: false },
     server.randomId(),
     side !== 'acceptor',
   );

@@ -15,6 +15,7 @@ import type { Reply } from '../../../common/resp/reply.ts';
 import { parseMemberAddress } from '../../../database/engine/config/directives/raft.ts';
 import type { Handshake } from '../../raft/transport/handshake.ts';
 import type { Identity } from '../../raft/transport/messages.ts';
+import { releaseIn, releaseRefusal } from '../../raft/transport/releases.ts';
 import type { ShardId } from '../map/shard-map.ts';
 import type { ShardLeader } from '../shard-leader.ts';
 import {
@@ -189,12 +190,31 @@ export class ShardLink {
         this.#shakeHands(link, ['SHARDLINK', 'HELLO', bytesOf(step.send)], failed);
       } else if (!this.#options.isGuest && !(step.isMember && this.#isWanted(step.peer))) {
         failed('it belongs to another shard');
-      } else {
-        this.#isReady = true;
-        this.rejection = undefined;
-        for (const request of this.#waiting.splice(0)) this.#send(request);
-      }
+      } else if (step.isMember && step.peer.release === '') {
+        this.#askRelease(link, step.peer.id, failed);
+      } else this.#open();
     });
+  }
+
+  #askRelease(link: Link, id: ShardId, failed: (why: string) => void): void {
+    link.send(['INFO', 'server'], (reply) => {
+      if (reply === undefined || this.#link !== link) return;
+      const release = releaseIn(reply);
+      const refusal = releaseRefusal(release);
+      const { releases } = this.#leader.identity;
+      if (refusal !== undefined && releases.get(id) !== release) {
+        this.#leader.log('warning', `Refusing shard ${id}: ${refusal}`);
+      }
+      releases.set(id, release);
+      if (refusal === undefined) this.#open();
+      else failed(refusal);
+    });
+  }
+
+  #open(): void {
+    this.#isReady = true;
+    this.rejection = undefined;
+    for (const request of this.#waiting.splice(0)) this.#send(request);
   }
 
   /** `cluster-join` may name a former machine, or a removed shard whose claims are void. */

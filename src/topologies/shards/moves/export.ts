@@ -132,7 +132,6 @@ export class Export {
         leader.after(askPeriodMs, () => this.#ask());
       else if (reply.is !== 'simple') this.end(problemOf(reply));
       else {
-        // An earlier release names no limit. The smallest window fits any query buffer.
         this.window.limitBytes = Number(reply.text.split(' ')[1]) || 0;
         this.window.open(this.link.roundTripMs);
         this.#step({ is: 'accepted', hasKeys: this.#hasKeys });

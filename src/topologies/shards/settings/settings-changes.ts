@@ -77,14 +77,14 @@ export class SettingsChanges {
   }
 
   #scopeOf(name: string, args: Args): 'local' | 'cluster' | 'mixed' {
-    const { raft, server } = this.#leader.shard;
+    const { server } = this.#leader.shard;
     if (name === 'ft.config') return args.count > 1 && args.is(1, 'set') ? 'cluster' : 'local';
     if (name !== 'config|set') return 'cluster';
     const scopes = new Set<boolean>();
     for (let i = 2; i < args.count; i += 2) {
       const directive = args.length(i) > wordBytesMax ? '' : args.word(i);
       if (server.config.find(directive) === undefined) return 'local';
-      scopes.add(isClusterDirective(server.config, directive, raft.version));
+      scopes.add(isClusterDirective(server.config, directive));
     }
     return scopes.size > 1 ? 'mixed' : scopes.has(true) ? 'cluster' : 'local';
   }

@@ -42,14 +42,14 @@ function ownSettings(shard: Shard): Map<string, string> {
   return new Map(all.filter(([name]) => isClusterSetting(shard, name)));
 }
 
-export function isClusterSetting({ raft, server }: Shard, name: string): boolean {
+export function isClusterSetting({ server }: Shard, name: string): boolean {
   if (!name.startsWith(configPrefix)) return isAcl(name) || name.startsWith(createdPrefix);
-  return isClusterDirective(server.config, name.slice(configPrefix.length), raft.version);
+  return isClusterDirective(server.config, name.slice(configPrefix.length));
 }
 
 /** Each shard keeps its own name for Sentinel-aware clients. */
-export function isClusterDirective(config: Config, name: string, version: number): boolean {
-  return isSharedDirective(config, name, version) && name !== 'raft-group-name';
+export function isClusterDirective(config: Config, name: string): boolean {
+  return isSharedDirective(config, name) && name !== 'raft-group-name';
 }
 
 /** On the leader, replaces the group's settings. Returns an error message on failure. */

@@ -76,7 +76,6 @@ export const raftDirectives = {
   },
   'raft-election-timeout': { kind: 'integer', default: 600, min: 200, max: 60_000 },
   'raft-wait-timeout': { kind: 'integer', default: 5000, min: 100, max: 3_600_000 },
-  'raft-upgrade-delay': { kind: 'integer', default: 86_400, min: -1, max: 2 ** 31 - 1 },
   'raft-priority': { kind: 'integer', default: 100, min: 0, max: 1000 },
   'raft-stale-reads': { kind: 'bool', default: false },
   'raft-tls': { kind: 'enum', default: 'auto', choices: ['auto', 'yes', 'optional', 'no'] },
