@@ -63,7 +63,9 @@ function endpoints(count: number): Endpoint[] {
 async function addShard(size: number, seed?: Endpoint): Promise<Daemon> {
   const members = startShard(endpoints(size), seed);
   running.push(...members);
-  return await settled(members);
+  const leader = await settled(members);
+  if (seed === undefined) await ask(leader, 'SHARD', 'CREATE');
+  return leader;
 }
 
 async function set({ port }: Endpoint, count: number, ...args: readonly string[]): Promise<void> {
@@ -142,6 +144,7 @@ async function cpu(): Promise<void> {
   const groups = [startGroup(endpoints(3)), startShard(endpoints(3), undefined)];
   running.push(...groups.flat());
   const leaders = await Promise.all(groups.map(settled));
+  await ask(leaders[1], 'SHARD', 'CREATE');
   const secondsOf = async (members: readonly Daemon[]): Promise<number> => {
     const infos = await Promise.all(members.map((member) => infoOf(member, 'cpu')));
     return infos.reduce(

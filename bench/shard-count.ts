@@ -92,6 +92,7 @@ function unite(): void {
 
 for (const { members } of groups) for (const member of members) member.boot();
 for (const group of groups) group.settle();
+for (const group of groups) group.ask(group.leader, 'SHARD', 'CREATE');
 world.advance(500);
 unite();
 world.advance(1000);

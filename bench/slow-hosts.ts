@@ -171,6 +171,7 @@ async function shardMove(hosts: Hosts): Promise<string> {
   const [one, other] = hosts.all;
   const args = ['--cluster-enabled', 'yes'];
   const source = await settled([startServer(one, [...args, ...membersOption([one])])]);
+  await ask(source, 'SHARD', 'CREATE');
   await until('the first shard', () => raft.put(source, 'key', 1));
   await fill(raft, source, 60 * scale);
   hosts.shape(150, 1000);

@@ -78,7 +78,8 @@ export async function startRaftCluster({ program, shardCount }: ClusterSpec): Pr
     if (shards.length > 0) words.push('--cluster-join', `127.0.0.1:${shards[0][0].port}`);
     shards.push(ports.map((port, zone) => startNode(words, { port, zone }, temporaryDirectory())));
     // Each slot moves only once if all shards have joined first.
-    if (shards.length === 1) await untilReply(shards[0][0], 'SHARD PAUSE', (text) => text === 'OK');
+    for (const order of shards.length === 1 ? ['SHARD CREATE', 'SHARD PAUSE'] : [])
+      await untilReply(shards[0][0], order, (text) => text === 'OK');
   }
   const [[first]] = shards;
   await until('all shards have joined', async () => (await shardsOf(first)).length === shardCount);

@@ -158,6 +158,7 @@ testApart(
   async (site) => {
     const writers = new Writers();
     const first = await addShard(site, 3);
+    await order(first[0], 'SHARD', 'CREATE');
     await balanced(first, 1);
     await writers.start(first[0]);
     await writers.progress(keys);

@@ -78,6 +78,7 @@ const raft: ClusterKind = {
   form(stage) {
     const args = ['--cluster-enabled', 'yes'];
     const source = raftGroup(stage, ['a1', 'a2'], ...args);
+    source[0].await('SHARD CREATE', /OK/);
     source[0].await('SHARD PAUSE', /OK/);
     const target = raftGroup(stage, ['b1', 'b2'], ...args, '--cluster-join', 'a1:6379');
     target[0].await(probe, /MOVED/);

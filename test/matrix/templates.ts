@@ -9,7 +9,7 @@ import { schema, slot, tag } from './data.ts';
 export const exemptions: Readonly<Record<string, string>> = {
   'It changes the topology, which is the other dimension':
     'failover replicaof slaveof client|pause client|unpause replication|fence raft|add ' +
-    'raft|recover raft|remove raft|transfer shard|keep shard|pause shard|recover ' +
+    'raft|recover raft|remove raft|transfer shard|create shard|keep shard|pause shard|recover ' +
     'shard|remove shard|resume cluster|addslots cluster|addslotsrange cluster|bumpepoch ' +
     'cluster|cancelslotmigrations cluster|delslots cluster|delslotsrange cluster|failover ' +
     'cluster|flushslots cluster|forget cluster|meet cluster|migrateslots cluster|replicate ' +

@@ -33,6 +33,7 @@ export const modes = {
   raft: async (options) => (await group(options, [])).reverse(),
   async shards(options) {
     const servers = await group(options, ['--cluster-enabled', 'yes']);
+    await allReply(servers, 'SHARD CREATE', /OK/);
     await allReply(servers, 'CLUSTER INFO', /state:ok/);
     return servers;
   },

@@ -14,6 +14,7 @@ export class ShardBackup {
 
   get isOutside(): boolean {
     const { kind, server, state } = this.#shard;
+    if (state?.group === '') return true;
     if (state !== undefined) return state.map === undefined || state.isSuperseded === true;
     // A group with keys will not join. It keeps serving, and so must keep its backup.
     return kind === 'joining' && server.engine.keyspace.databases.every(({ size }) => size === 0);

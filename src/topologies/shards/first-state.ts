@@ -1,7 +1,8 @@
 /**
  * How a group becomes a shard: when it is founded, or later, once all its members have
  * `cluster-enabled`. Without `cluster-join` it is the first shard of a new cluster, and owns all
- * slots. Any other shard begins with none, so a slot never has a second owner.
+ * slots. Any other shard begins with none, so a slot never has a second owner. A group that is
+ * founded as the first shard serves only once the cluster is created; see `Shard.awaitsCreation`.
  */
 
 import { searchDefinitions } from '../../database/types/search/descriptor.ts';
@@ -14,6 +15,10 @@ import type { LinkedSlots } from './linked-slots.ts';
 import { firstMap, shardIdDigits } from './map/shard-map.ts';
 import type { ShardState } from './map/shard-state.ts';
 import type { Shard } from './shard.ts';
+
+export const uncreated =
+  'the cluster has not been created. If it is new, run SHARD CREATE. If this shard has lost its ' +
+  'data, start it again with empty directories and cluster-join';
 
 export function firstState({ kind, raft, server }: Shard, group: string): ShardState {
   const cluster = server.randomId();

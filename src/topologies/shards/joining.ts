@@ -11,6 +11,7 @@ import type { ShardLeader } from './shard-leader.ts';
 
 const periodMs = 500;
 const replyMsMax = 10_000;
+export const stillStarting = 'it is still starting';
 
 export class Joining {
   /** Why the latest attempt failed. */
@@ -48,13 +49,14 @@ export class Joining {
       this.#failed('cluster-join names a removed shard. Trying its last known controller');
     } else if (key === undefined || map === undefined) this.#failed(problemOf(reply));
     // With a map that lists no member, this shard could never announce itself.
-    else if (Object.keys(map.rosters).length === 0) this.#failed('it is still starting');
+    else if (Object.keys(map.rosters).length === 0) this.#failed(stillStarting);
     else if (map.plan.shards.length >= shardsMax) this.#failed(`it has ${shardsMax} shards`);
     else shard.change({ ...state, cluster, key, map, joinedAt });
   }
 
   #failed(problem: string): void {
-    if (problem !== this.problem) this.#leader.log('warning', `Can't join the cluster: ${problem}`);
+    const level = problem === stillStarting ? 'notice' : 'warning';
+    if (problem !== this.problem) this.#leader.log(level, `Can't join the cluster: ${problem}`);
     this.problem = problem;
     this.#dueMs = this.#leader.nowMs + periodMs;
   }

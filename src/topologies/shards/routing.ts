@@ -9,6 +9,7 @@
  * (4) A removed shard would still admit a revoked password. It passes no query on
  *     (query-peers.ts), and messages only until it learns that the cluster's settings have changed.
  */
+
 import { slotCount } from '../../common/base/crc16.ts';
 import type { Args } from '../../database/engine/args.ts';
 import type { ClusterHooks } from '../../database/engine/cluster-hooks.ts';
@@ -23,6 +24,7 @@ import { overdue, Redirects } from '../cluster/redirects.ts';
 import { slotsOfRanges } from '../cluster/slot-migration/slot-ranges.ts';
 import { SlotSet } from '../cluster/slot-set.ts';
 import type { ClientView } from '../cluster/topology.ts';
+import { uncreated } from './first-state.ts';
 import { queryPeers } from './links/query-peers.ts';
 import { MapView } from './map/map-view.ts';
 import { isRemoved } from './map/shard-state.ts';
@@ -134,7 +136,9 @@ export class Routing implements ClusterReader, Handovers {
   #refusalOf(session: Session, command: Command): string | undefined {
     const { flags, keySpecs, name } = command;
     const { admission, leader } = this.#shard;
-    if (admission.isClosed && !admission.allows(command)) return unverified;
+    if (admission.isClosed && !admission.allows(command)) {
+      return this.#shard.awaitsCreation ? `CLUSTERDOWN Not serving: ${uncreated}` : unverified;
+    }
     if (this.#isOutdated && keySpecs.length === 0 && !admission.allows(command)) return outdated;
     // A script's commands pass no other gate.
     if (session.isScript && command.has('settings'))

@@ -6,7 +6,7 @@
 import { assert } from '../../common/base/assert.ts';
 import { releaseSlots } from '../cluster/slot-migration/slot-data.ts';
 import { SlotSet } from '../cluster/slot-set.ts';
-import { clonedState, conversionRefusal, firstState } from './first-state.ts';
+import { clonedState, conversionRefusal, firstState, uncreated } from './first-state.ts';
 import type { ShardGroup, ShardHost } from './host.ts';
 import { Joining } from './joining.ts';
 import { LinkedSlots } from './linked-slots.ts';
@@ -126,8 +126,15 @@ export class ShardLeader {
    */
   #speaksForShard(): boolean {
     const { gossip, map, shard, state } = this;
-    this.obstacle = state.group === '' ? 'another cluster expects its shard here; see the log' : '';
-    if (this.obstacle !== '') return false;
+    if (state.group === '') {
+      const why = shard.awaitsCreation
+        ? uncreated
+        : 'another cluster expects its shard here; see the log';
+      if (shard.awaitsCreation && why !== this.obstacle) this.log('notice', `Not serving: ${why}`);
+      this.obstacle = why;
+      return false;
+    }
+    this.obstacle = '';
     if (shard.phase !== 'recovering' || gossip.others.length === 0) return true;
     this.#survey ??= new Survey(this, state.id);
     this.#survey.advance();
@@ -163,6 +170,15 @@ export class ShardLeader {
     this.#survey ??= new Survey(this, this.state.id);
     const isHeard = this.#survey.advance() && this.nowMs - this.#survey.sinceMs >= msMin;
     if (isHeard && !this.settings.lags) this.trustState();
+  }
+
+  /** Makes a new first shard a cluster. */
+  create(): void {
+    assert(this.shard.awaitsCreation, 'shard: a cluster is created once');
+    this.shard.change({ ...this.state, group: this.raft.state.group });
+    this.obstacle = '';
+    this.log('notice', `Created the cluster ${this.state.cluster}`);
+    this.#updateMemberList();
   }
 
   /** Lets a recovered shard serve. */

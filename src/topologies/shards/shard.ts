@@ -53,9 +53,14 @@ export class Shard implements Sharding, SettingOwner {
     raft.settings.own(shardSetting, this);
   }
 
-  /** False after RAFT RECOVER, until the shard has heard from all others. */
+  /** False in a new first shard, and after RAFT RECOVER until it has heard from all others. */
   get isVerified(): boolean {
     return this.state === undefined || this.state.group === this.raft.state.group;
+  }
+
+  /** True in a new first shard until SHARD CREATE, or until another new shard asks to join. */
+  get awaitsCreation(): boolean {
+    return this.state?.group === '' && this.state.expectedBy === undefined;
   }
 
   get phase(): ShardPhase {
@@ -139,12 +144,9 @@ export class Shard implements Sharding, SettingOwner {
 
   found(group: string): SettingChange | string {
     const foundedMs = this.server.engine.keyspace.nowMs;
-    return (
-      foundingRefusal(this) ?? [
-        shardSetting,
-        JSON.stringify({ ...firstState(this, group), foundedMs }),
-      ]
-    );
+    // A first shard that has lost its directories looks like a new one, so it must not serve yet.
+    const state = firstState(this, this.kind === 'first' ? '' : group);
+    return foundingRefusal(this) ?? [shardSetting, JSON.stringify({ ...state, foundedMs })];
   }
 
   leaderChanged(): void {

@@ -229,6 +229,13 @@ async function addShard(site: Machines, directive: string): Promise<void> {
     `sed -i '/^raft-sentinel-port/d; s/^raft-members.*/raft-members ${members}/' ${config}
     printf 'cluster-enabled yes\\ncluster-node-timeout 5000\\n${directive}\\n' >> ${config}`,
   );
+  if (directive === '') {
+    await site.run(
+      site.all,
+      'chown -R starling /etc/starling; systemctl enable --now starling@server',
+    );
+    await site.until([1], 'starling-cli -e SHARD CREATE');
+  }
   await site.follow('deployment/raft.md', 'Start');
 }
 

@@ -84,6 +84,12 @@ class RaftCluster extends SeededGroup implements RunningRaftCluster {
   }
 
   protected get isFormed(): boolean {
+    const first = this.nodes.find(
+      ({ server }) => server.shard?.awaitsCreation && server.raft?.isLeading,
+    );
+    if (first !== undefined) {
+      inEvent(first.server, () => new OwnRequests(first.server).run('SHARD', 'CREATE'));
+    }
     return isClusterWhole(this.nodes);
   }
 

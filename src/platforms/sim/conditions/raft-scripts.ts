@@ -112,6 +112,7 @@ export const raftScripts = {
     const source = stage.startGroup(names.slice(0, size), args);
     const leader = settle(stage, source, founding);
     stage.within('founding the cluster', founding, () => imbalanceOf(source) === undefined);
+    leader.raft?.event(() => leader.server?.shard?.leader?.create());
     const bytes = bulkBytes(stage);
     const keys = stage.fill(leader, bytes);
     const join = ['--cluster-join', source[0].address];

@@ -45,6 +45,7 @@ class BackedUp extends ShardedCluster {
     const [{ machine }] = group.members;
     group.settle();
     assert.ok(machine.isRunning, machine.lines.join('\n'));
+    this.create(group);
     if (this.#backsUp)
       group.until('it has a backup', () => machine.lines.some((line) => /Backup done/.test(line)));
     return group;

@@ -31,8 +31,18 @@ export class ShardedCluster {
     const more = [...(this.#options.args ?? []), ...(options.args ?? [])];
     const args = ['--cluster-enabled', 'yes', ...join, ...more];
     const prefix = groups.length < 26 ? (10 + groups.length).toString(36) : `s${groups.length}-`;
-    groups.push(new Group(this.world, { ...this.#options, ...options, args, prefix }));
-    return groups[groups.length - 1];
+    const group = new Group(this.world, { ...this.#options, ...options, args, prefix });
+    groups.push(group);
+    if (group.members[0].raft !== undefined) this.create(group);
+    return group;
+  }
+
+  /** Does what SHARD CREATE does, if the group is a new first shard. */
+  create(group: Group): void {
+    const { raft, server } = group.leader;
+    if (server?.shard?.awaitsCreation !== true) return;
+    raft?.event(() => server.shard?.leader?.create());
+    group.settle();
   }
 
   /** The shard as its leader has it. Waits until there is a leader. */

@@ -106,11 +106,41 @@ test('a first shard that restarts empty serves nothing, and can be replaced', ()
   a.members[0].restore(new Map());
   boot(a);
   assert.match(ask(a, 'SET', low, '2', 'NX'), /CLUSTERDOWN/);
+  b.advance(1500);
   assert.match(ask(b, 'GET', low), /CLUSTERDOWN/);
   b.advance(4000);
   assert.equal(ask(b, 'SHARD', 'REMOVE', id, 'FORCE'), 'OK');
   assert.equal(ask(b, 'SET', low, '2'), 'OK');
   assert.match(ask(a, 'GET', low), /CLUSTERDOWN/);
+});
+
+test('a first shard that restarts empty serves nothing, however long the others are away', () => {
+  const [a, b] = clusterOf(2).groups;
+  stop(a, b);
+  a.members[0].restore(new Map());
+  boot(a);
+  a.advance(20_000);
+  for (const key of [low, high]) assert.match(ask(a, 'SET', key, '2'), /CLUSTERDOWN.*SHARD CREATE/);
+  assert.match(ask(a, 'DBSIZE'), /CLUSTERDOWN/);
+  assert.match(ask(a, 'CLUSTER', 'INFO'), /cluster_state:fail/);
+  boot(b);
+  a.advance(4000);
+  assert.match(ask(a, 'SHARD', 'CREATE'), /one exists already/);
+});
+
+test('a new cluster is created by SHARD CREATE or by its second shard, and stays so', () => {
+  for (const size of [1, 2]) {
+    const cluster = new ShardedCluster(size, 0, { size: 1, starts: false });
+    const first = cluster.add();
+    if (size > 1) cluster.add({ args: ['--cluster-join', first.members[0].address] });
+    boot(...cluster.groups);
+    if (size === 1) assert.equal(ask(first, 'SHARD', 'CREATE'), 'OK');
+    else cluster.balance();
+    assert.equal(ask(first, 'SET', low, '1'), 'OK');
+    stop(first);
+    boot(first);
+    assert.deepEqual([ask(first, 'GET', low), ask(first, 'SHARD', 'CREATE')], ['1', 'OK']);
+  }
 });
 
 test('two lost shards are removed together, and take no write when they return', () => {

@@ -107,7 +107,8 @@ class ShardsStage extends Stage<ShardsScenario, RaftMember> {
     for (const member of first) member.boot();
     this.expect('L', () => imbalanceOf(first), settleUsMax, 20_000);
     // Probes need a cluster that serves. The other profiles also inject faults during its founding.
-    if (this.#victim !== undefined) this.#awaitFounding(first);
+    if (this.#victim === undefined) this.#order('CREATE');
+    else this.#awaitFounding(first);
     this.#probes = new Probes(this.#setting);
     this.#keepers = new Keepers(this, this.#setting, this.scenario.troubleMs);
     this.#chasers = new Chasers(this, this.#setting);
@@ -115,6 +116,7 @@ class ShardsStage extends Stage<ShardsScenario, RaftMember> {
 
   #awaitFounding(group: Group): void {
     this.expect('L', () => (leaderOf(group) ? undefined : 'there is no leader'), settleUsMax);
+    this.#order('CREATE');
     this.expect('V', () => holdOf(group), foundingUsMax);
   }
 
@@ -336,6 +338,6 @@ function leaderOf(group: Group): RaftMember | undefined {
 }
 
 function holdOf(group: Group): string | undefined {
-  const isStarting = leaderOf(group)?.server?.shard?.leader?.identity.isStarting ?? true;
-  return isStarting ? 'the new cluster still holds its clients' : undefined;
+  const isCreated = !!leaderOf(group)?.server?.shard?.committed?.group;
+  return isCreated ? undefined : 'the cluster has not been created';
 }

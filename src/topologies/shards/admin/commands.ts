@@ -10,6 +10,8 @@ import { shardLinkRows, shardRows } from './rows.ts';
 import * as deferredStatus from './status.ts';
 
 const help = [
+  'CREATE',
+  '    Make this new first shard a cluster.',
   'STATUS',
   '    Describe the shards and the progress of slot moves.',
   'LIST',

@@ -15,6 +15,7 @@ export const shardDocs: DocsOf<typeof shardRows> = {
     summary: 'Inspect and manage a cluster of Raft groups',
     complexity: 'Depends on the subcommand',
     subcommands: {
+      create: { summary: 'Make this new first shard a cluster', complexity: 'O(1)' },
       help: { summary: 'List the subcommands', complexity: 'O(1)' },
       keep: { summary: 'Cancel the removal of a shard', complexity, arguments: [string('shard')] },
       list: { summary: 'List the shards with their states and slots', complexity },

@@ -6,6 +6,7 @@
 import type { Context } from '../../../database/engine/context.ts';
 import { fail, replyErrors } from '../../../database/engine/reply-error.ts';
 import { block } from '../../raft/admin/subcommands.ts';
+import { uncreated } from '../first-state.ts';
 import {
   applyOrder,
   controllerChanging,
@@ -26,6 +27,14 @@ const attemptsMax = 10;
 const surveyPeriodMs = 50;
 
 export const orders = {
+  create({ reply }: Context, shard: Shard): void {
+    const leader = leaderOf(shard);
+    if (shard.awaitsCreation) leader.create();
+    if (!shard.isVerified)
+      fail("ERR Can't create the cluster: one exists already; see SHARD STATUS");
+    reply.ok();
+  },
+
   pause: (ctx: Context, shard: Shard) => give(ctx, leaderOf(shard), { kind: 'pause', subject: '' }),
   resume: (ctx: Context, shard: Shard) =>
     give(ctx, leaderOf(shard), { kind: 'resume', subject: '' }),
@@ -80,7 +89,8 @@ function give(ctx: Context, leader: ShardLeader, order: Order): void {
   const { gossip, map, shard, state } = leader;
   const { controller } = map.plan;
   const refused = (why: string): string => `ERR Can't change the plan: ${why}`;
-  if (!shard.isVerified) fail(refused('this shard is recovering'));
+  if (!shard.isVerified)
+    fail(refused(shard.awaitsCreation ? uncreated : 'this shard is recovering'));
   const apply = (): string | undefined => {
     const outcome = applyOrder(leader.map, order);
     if (typeof outcome === 'string') return refused(outcome);

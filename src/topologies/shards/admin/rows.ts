@@ -11,6 +11,7 @@ export const shardRows = {
   shard: {
     ...row(-2, '', { since: '0.3.0', traits: 'repairs' }),
     subcommands: {
+      create: row(2, 'admin noscript no_multi', { since: '0.9.0' }),
       help: row(2, 'loading stale', { since: '0.3.0', traits: 'on_member' }),
       keep: row(3, 'admin noscript no_multi', { since: '0.3.0' }),
       list: row(2, 'admin noscript loading stale', {

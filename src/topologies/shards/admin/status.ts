@@ -5,6 +5,7 @@ import type { InfoField } from '../../../database/engine/info/info.ts';
 import { slotsOfRanges } from '../../cluster/slot-migration/slot-ranges.ts';
 import { replyFields } from '../../cluster/topology.ts';
 import { tableLines } from '../../raft/admin/subcommands.ts';
+import { uncreated } from '../first-state.ts';
 import { notAccepted } from '../links/identity.ts';
 import { countOf, misplacedSlots, type ShardId, type ShardMap } from '../map/shard-map.ts';
 import { isRemoved, type ShardState } from '../map/shard-state.ts';
@@ -38,7 +39,7 @@ export function infoFields({ moveTotals, state }: Shard): InfoField[] {
   if (state?.map === undefined) return [['shard_in_cluster', 0]];
   const { frozen, id, map, unreachable } = state;
   return [
-    ['shard_in_cluster', Number(map.plan.shards.includes(id))],
+    ['shard_in_cluster', Number(state.group !== '' && map.plan.shards.includes(id))],
     ['shard_id', id],
     ['shard_count', map.plan.shards.length],
     ['shard_unreachable_count', unreachable.length],
@@ -69,7 +70,8 @@ function shardsOf(
   });
 }
 
-function statusLines({ leader, state }: Shard): string[] {
+function statusLines({ awaitsCreation, leader, state }: Shard): string[] {
+  if (awaitsCreation) return [`This group does not serve: ${uncreated}.`];
   if (state?.map === undefined) {
     const why = state === undefined ? leader?.obstacle : leader?.joining.problem;
     const unknown = leader === undefined ? '; its leader knows why' : ': it is trying to join';

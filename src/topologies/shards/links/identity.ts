@@ -9,8 +9,10 @@
  *     or the other group may have lost its directories and founded a new cluster.
  * (4) A group whose members have all restarted may have been replaced or removed meanwhile. It
  *     serves once all other shards have accepted it, or one that serves has and none objects. At
- *     first its clients wait for that. A new cluster waits for the shards of an earlier one.
+ *     first its clients wait for that.
  * (5) A shard stops serving when it is told that other members answer for it.
+ * (6) A new shard's request to join creates the cluster, but only after the shards of an earlier
+ *     cluster have had time to object.
  */
 
 import { RecentMap } from '../../raft/membership/recent-map.ts';
@@ -26,8 +28,7 @@ import { digestOf } from './gossip.ts';
 import { addressesOf, otherMembers, unconfirmed } from './handshake.ts';
 import { problemOf, type Rejection, ShardLink } from './shard-link.ts';
 
-/** The limits of (4): for a new cluster, and otherwise in election timeouts. */
-const foundingMs = 1500;
+/** The limit of (4) and (6), in election timeouts. */
 const startTimeoutsMax = 2.5;
 /** For this long a cluster counts as new, even if it restarts. */
 const newMs = 600_000;
@@ -68,7 +69,7 @@ export class ShardIdentity {
     this.#seed = new ShardLink(leader, { peer: undefined });
     const isFirst =
       shard.phase === 'serving' && !this.#runs.some((run) => leader.state.runs?.includes(run));
-    this.isStarting = isFirst && (gossip.others.length > 0 || this.#isNewCluster);
+    this.isStarting = isFirst && gossip.others.length > 0;
     this.#isAccepted = !this.isStarting && shard.state?.isSuperseded !== true;
   }
 
@@ -90,6 +91,12 @@ export class ShardIdentity {
     return this.#isAccepted && this.#leader.shard.phase === 'serving';
   }
 
+  /** True once the other shards have had time to get in touch; see (4) and (6). */
+  get isOverdue(): boolean {
+    const { nowMs, raft } = this.#leader;
+    return nowMs - this.#sinceMs >= startTimeoutsMax * raft.consensus.electionTimeoutMs;
+  }
+
   get #reachesAll(): boolean {
     return this.#leader.gossip.others.every((id) => this.#hasAnswered.get(id));
   }
@@ -109,7 +116,7 @@ export class ShardIdentity {
   get #isNewCluster(): boolean {
     const { map, server, shard, state } = this.#leader;
     const isRecent = server.engine.keyspace.nowMs - (state.foundedMs ?? 0) < newMs;
-    return (shard.hasStartedEmpty || isRecent) && map.plan.version === 1;
+    return (shard.awaitsCreation || shard.hasStartedEmpty || isRecent) && map.plan.version === 1;
   }
 
   tick(): void {
@@ -155,12 +162,11 @@ export class ShardIdentity {
 
   /** See (4) and (5). */
   #review(): void {
-    const { gossip, nowMs, shard } = this.#leader;
+    const { gossip, shard } = this.#leader;
     const { others } = gossip;
     const rejections = others.map((id) => this.#rejections.get(id));
     const hasAsked = others.length > 0 && others.every((id) => this.#hasAnswered.has(id));
-    const answerMs = startTimeoutsMax * shard.raft.consensus.electionTimeoutMs;
-    const isOverdue = nowMs - this.#sinceMs >= (others.length > 0 ? answerMs : foundingMs);
+    const { isOverdue } = this;
     if (shard.phase === 'removed') this.#isAccepted = true;
     else if (rejections.includes('members')) this.#isAccepted = this.#isVouchedFor = false;
     else if ((hasAsked || isOverdue) && !rejections.includes('unconfirmed'))
@@ -278,9 +284,9 @@ export class ShardIdentity {
     shard.change({ ...state, group: '', expectedBy: cluster });
     this.#leader.log(
       'warning',
-      'This group has founded a new cluster at the address of a shard of another one, so it does not ' +
+      'This group is new, and has the address of a shard of an existing cluster, so it does not ' +
         'serve. Run SHARD REMOVE with FORCE in that cluster, and start this group with empty ' +
-        'directories and cluster-join. To keep the new cluster instead, run SHARD RECOVER FORCE here.',
+        'directories and cluster-join. To make it a new cluster instead, run SHARD RECOVER FORCE here.',
     );
   }
 

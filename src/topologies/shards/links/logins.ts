@@ -11,6 +11,7 @@ import type { Context } from '../../../database/engine/context.ts';
 import { fail } from '../../../database/engine/reply-error.ts';
 import type { Session } from '../../../database/engine/session.ts';
 import { type Handshake, wrongSecret } from '../../raft/transport/handshake.ts';
+import { stillStarting } from '../joining.ts';
 import type { ShardId } from '../map/shard-map.ts';
 import type { ShardLeader } from '../shard-leader.ts';
 import { bytesOf, newHandshake, otherCluster, takeBytes } from './handshake.ts';
@@ -77,15 +78,20 @@ export class Logins {
   join({ args, reply, session }: Context): void {
     const login = this.#logins.get(session);
     if (login?.is !== 'joiner') fail('NOPERM Only a new shard may run this command');
-    const { identity, map, settings, shard, state } = this.#leader;
+    const { identity, settings, shard, state } = this.#leader;
     const { cluster } = state;
-    const isOut = map.plan.removed.includes(login.peer);
+    const isOut = this.#leader.map.plan.removed.includes(login.peer);
     const { passwords } = shard.raft.transport.credentials(true);
     if (!isOut && !login.handshake.provesOneOf(passwords)) fail(`ERR ${wrongSecret}`);
     if (args.count > 2 && (args.length(2) !== cluster.length || args.text(2) !== cluster)) {
       if (args.length(2) === cluster.length) identity.expected(args.text(2));
       fail(`ERR ${otherCluster}`);
     }
+    if (args.count === 2 && shard.awaitsCreation) {
+      if (!identity.isOverdue) fail(`TRYAGAIN ${stillStarting}`);
+      this.#leader.create();
+    }
+    const { map } = this.#leader;
     // A removed shard gets no more settings, so it redirects new shards as it does clients.
     if (args.count === 2 && settings.lags && shard.phase === 'removed') {
       const members = map.rosters[map.plan.controller]?.members ?? [];

@@ -19,7 +19,8 @@ export interface ShardState {
   readonly edited?: readonly string[];
   /**
    * The ID of the Raft group that has kept this state. After RAFT RECOVER it is
-   * the former group's, and the shard may have forgotten a handover.
+   * the former group's, and the shard may have forgotten a handover. It is empty in a first shard
+   * whose cluster has not been created yet.
    */
   readonly group: string;
   /** Slots that the target may have taken. Only its answer, or its removal, ends this. */
@@ -82,8 +83,9 @@ export function withMap(state: ShardState, other: ShardMap): ShardState {
  *   group ──▶ joining ──▶ syncing ──▶ serving ◀──▶ recovering
  *                            └───────────┴─────────────┴──▶ removed
  *
- * The first shard of a cluster goes from `group` to `serving`. A shard is `syncing` until it has
- * the cluster's settings, and `recovering` from RAFT RECOVER until it has heard from the others.
+ * A group that becomes the first shard goes from `group` to `serving`, and one that is founded as
+ * such begins as `recovering`. A shard is `syncing` until it has the cluster's settings, and
+ * `recovering` from RAFT RECOVER until it has heard from the others.
  */
 export type ShardPhase = 'group' | 'joining' | 'syncing' | 'serving' | 'recovering' | 'removed';
 
