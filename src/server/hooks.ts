@@ -2,7 +2,7 @@
  * CONFIG SET hooks for settings, such as the process title, that must be applied when they change
  * rather than read on demand. Some hooks can reject the new value.
  */
-import { busProtectionNames, unprotectedBus } from '../database/engine/config/bus-protection.ts';
+import { busError, busRuleNames } from '../database/engine/config/bus-rules.ts';
 import { expandProcTitle } from '../database/engine/config/proc-title.ts';
 import { applyTlsConfig, tlsNames } from './clients/tls.ts';
 import { warnOfIgnoredSettings } from './idle-settings.ts';
@@ -40,7 +40,7 @@ export function installHooks(server: Server): void {
     server.aof.log.deleteHistory();
     return undefined;
   });
-  config.onApply(busProtectionNames, () => unprotectedBus(config));
+  config.onApply(busRuleNames, () => busError(config));
   config.onApply(tlsNames, () => applyTlsConfig(server));
   config.onApply(['maxmemory'], () => {
     warnOfMemory(server);

@@ -17,7 +17,6 @@ import {
   type PacketType,
 } from '../../topologies/cluster/bus/packet.ts';
 import { BusLink } from '../../topologies/cluster/node.ts';
-import { busPort } from '../../topologies/cluster/settings.ts';
 import { Listeners } from '../clients/listeners.ts';
 import type { Server } from '../server.ts';
 import { BusConnection, type BusOwner } from './bus-connection.ts';
@@ -72,7 +71,7 @@ export class Bus implements BusOwner {
   /** Opens the bus port. On failure, logs the reason and passes false to `done`. */
   listen(done: (isOpen: boolean) => void): void {
     const { config, log } = this.#server;
-    const port = busPort(config);
+    const port = this.#mode.settings.listeningPort;
     if (port > busPortMax) {
       log.write(
         'warning',

@@ -23,7 +23,7 @@ import { type BusLink, nodeFlags } from '../../topologies/cluster/node.ts';
 import { readNodes, writeNodes } from '../../topologies/cluster/nodes-file.ts';
 import { NodesStore } from '../../topologies/cluster/nodes-store.ts';
 import { Redirects } from '../../topologies/cluster/redirects.ts';
-import { ClusterSettings } from '../../topologies/cluster/settings.ts';
+import { busPort, ClusterSettings } from '../../topologies/cluster/settings.ts';
 import { releaseSlots, removeSlots } from '../../topologies/cluster/slot-migration/slot-data.ts';
 import {
   compactRangesText,
@@ -52,6 +52,7 @@ const announced = [
 
 export class ClusterMode implements ClusterService {
   readonly cluster: Cluster;
+  readonly settings: ClusterSettings;
   readonly bus: Bus;
   readonly dataState: ServerDataState;
   readonly ends: SlotEnds;
@@ -74,8 +75,9 @@ export class ClusterMode implements ClusterService {
     this.#file = new NodesStore(server.directory.disk, config.text('cluster-config-file'));
     this.#baseMs = platform.clock.nowMs() - Math.floor(platform.clock.monotonicUs() / 1000);
     this.dataState = new ServerDataState(server);
+    this.settings = new ClusterSettings(config);
     this.cluster = new Cluster({
-      settings: new ClusterSettings(config),
+      settings: this.settings,
       dataState: this.dataState,
       random: platform.random,
       nowMs: this.nowMs,
@@ -90,6 +92,9 @@ export class ClusterMode implements ClusterService {
     this.#listenToLoading(server);
     config.watch(announced, () => {
       if (this.bus.isStarted) this.run(() => this.cluster.ticks.introduce());
+    });
+    config.watch(['tls-cluster'], () => {
+      if (this.bus.isStarted) this.bus.listen(() => {});
     });
   }
 
@@ -187,6 +192,7 @@ export class ClusterMode implements ClusterService {
       return false;
     }
     log.write('notice', `Node configuration loaded, I'm ${this.cluster.myself.id}`);
+    this.settings.listeningPort = busPort(config, this.cluster.myself.address.busPort);
     // The file holds the values that the previous run announced. Replace them with the values from
     // the current configuration.
     this.run(() => this.cluster.ticks.introduce());

@@ -7,17 +7,25 @@ import type { Settings } from './effect.ts';
 const busPortDistance = 10_000;
 const secondMs = 1000;
 
-/** Returns the port on which the cluster bus listens. */
-export function busPort(config: Config): number {
-  const port = config.integer('port') || config.integer('tls-port');
+/**
+ * Returns the port on which the cluster bus listens after a start. A node that has both client
+ * ports keeps the `saved` bus port that belongs to either, because the other nodes know only that.
+ */
+export function busPort(config: Config, saved = 0): number {
+  const ports = [config.integer('port'), config.integer('tls-port')].filter((port) => port !== 0);
+  if (config.bool('tls-cluster')) ports.reverse();
+  const port = ports.find((one) => one + busPortDistance === saved) ?? ports.at(0) ?? 0;
   return config.integer('cluster-port') || port + busPortDistance;
 }
 
 export class ClusterSettings implements Settings {
+  /** The port of the bus, which stays when CONFIG SET changes a client port. */
+  listeningPort: number;
   readonly #config: Config;
 
   constructor(config: Config) {
     this.#config = config;
+    this.listeningPort = busPort(config);
   }
 
   get nodeTimeoutMs(): number {
@@ -81,7 +89,7 @@ export class ClusterSettings implements Settings {
   }
 
   get busPort(): number {
-    return this.#config.integer('cluster-announce-bus-port') || busPort(this.#config);
+    return this.#config.integer('cluster-announce-bus-port') || this.listeningPort;
   }
 
   get hostname(): string {

@@ -9,7 +9,7 @@
  */
 import { asciiLower } from '../../common/base/ascii.ts';
 import { quoteIfNeeded } from '../../database/engine/config/split-args.ts';
-import { type Address, isSameAddress } from './address.ts';
+import { type Address, isHost, isSameAddress } from './address.ts';
 import { isEpoch } from './hello.ts';
 import { addPeer, addPrimary, addReplica, memberErrors } from './members.ts';
 import { otherSettingNames, primarySettings, settingOf } from './primary-settings.ts';
@@ -42,7 +42,11 @@ const ownLines: ReadonlyMap<string, ReadLine> = new Map<string, ReadLine>([
       return undefined;
     },
   ],
-  ['announce-ip', (state, [, host]) => keep(() => (state.announceIp = host))],
+  [
+    'announce-ip',
+    (state, [, host]) =>
+      host === '' || isHost(host) ? keep(() => (state.announceIp = host)) : memberErrors.host,
+  ],
   ['announce-port', (state, [, port]) => keep(() => (state.announcePort = Number(port) || 0))],
   ['sentinel-user', (state, [, user]) => keep(() => (state.authUser = user))],
   ['sentinel-pass', (state, [, password]) => keep(() => (state.authPass = password))],

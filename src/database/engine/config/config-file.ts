@@ -15,7 +15,7 @@
  */
 
 import { asciiLower } from '../../../common/base/ascii.ts';
-import { unprotectedBus } from './bus-protection.ts';
+import { busError } from './bus-rules.ts';
 import type { Config, Entry } from './config.ts';
 import { likelyDirective, obsoleteDirectives, portDirectives } from './likely-directive.ts';
 import { modeOf } from './mode.ts';
@@ -199,7 +199,7 @@ class Loader {
     this.#origin = 'command';
     // Without the bad lines, the settings are not the intended ones.
     if (failures.length > 0) return;
-    const wrong = this.#checkAll() ?? (depth === 0 ? unprotectedBus(this.#config) : undefined);
+    const wrong = this.#checkAll() ?? (depth === 0 ? busError(this.#config) : undefined);
     if (wrong !== undefined) failures.push({ stderr: this.#fatal(wrong), reason: wrong });
   }
 

@@ -43,7 +43,7 @@ function isHostnameCharacter(letter: string): boolean {
   );
 }
 
-export const checkHostname: Check<string> = (name) => {
+export function checkHostname(name: string): string | undefined {
   if (name.length > hostnameLengthMax) return 'Hostnames must be less than 256 characters';
   for (const letter of name) {
     if (!isHostnameCharacter(letter)) {
@@ -51,7 +51,17 @@ export const checkHostname: Check<string> = (name) => {
     }
   }
   return undefined;
-};
+}
+
+const ipv6 = /^(?:[\da-f]{0,4}:){2,7}[\da-f.]*$/i;
+
+/** Unlike Redis, this allows underscores, which the names of containers often have. */
+export const checkAnnouncedHost: Check<string> = (host) =>
+  ipv6.test(host) ? undefined : checkHostname(host.replaceAll('_', '-'));
+
+/** The address becomes a field of INFO, from which Sentinels read it. */
+export const checkReplicaHost: Check<string> = (host) =>
+  /^[!-+\--~]{0,255}$/.test(host) ? undefined : 'argument must be an IP address or a host name';
 
 /** Characters that are, or may become, field separators in nodes.conf. */
 const nodeNameForbids = '!#$%&()*+:;<>?@[]^{|}~';

@@ -1,6 +1,6 @@
 /** The configuration directives for cluster mode. */
 import { type DirectiveTable, int64Max, uint64Max } from '../directive.ts';
-import { checkHostname, checkNodeName, checkViews } from './checks.ts';
+import { checkAnnouncedHost, checkHostname, checkNodeName, checkViews } from './checks.ts';
 
 export const clusterDirectives = {
   'cluster-enabled': { kind: 'bool', default: false, flags: ['immutable'] },
@@ -52,7 +52,12 @@ export const clusterDirectives = {
     default: 'ip',
     choices: ['ip', 'hostname', 'unknown-endpoint'],
   },
-  'cluster-announce-ip': { kind: 'text', default: '', emptyIsUnset: true },
+  'cluster-announce-ip': {
+    kind: 'text',
+    default: '',
+    emptyIsUnset: true,
+    check: checkAnnouncedHost,
+  },
   'cluster-announce-port': { kind: 'integer', default: 0, max: 65535 },
   'cluster-announce-tls-port': { kind: 'integer', default: 0, max: 65535 },
   'cluster-announce-bus-port': { kind: 'integer', default: 0, max: 65535 },

@@ -1,5 +1,6 @@
 /** Directives: replication. The aliases are the names used before Redis 5. */
 import { type DirectiveTable, int64Max } from '../directive.ts';
+import { checkReplicaHost } from './checks.ts';
 
 export const replicationDirectives = {
   replicaof: { kind: 'special', alias: 'slaveof', flags: ['immutable', 'multi'] },
@@ -33,6 +34,7 @@ export const replicationDirectives = {
   'replica-announce-ip': {
     kind: 'text',
     alias: 'slave-announce-ip',
+    check: checkReplicaHost,
     default: '',
     emptyIsUnset: true,
   },
