@@ -30,6 +30,13 @@ export function isRoleName(text: string): boolean {
   return !hasSpaces(text) && /^[^"'\\,]+$/.test(text);
 }
 
+/** False for a word that may be a password without its `>`, or the rest of one with a space. */
+export function resemblesRule(word: string): boolean {
+  return /^(?:[-+~%&()><#!]|(?:all|no|reset|clear|skip|sanit|role|db)[a-z=-]|o(?:n|ff)$)/i.test(
+    word,
+  );
+}
+
 /** Returns a rule for an error message. A password or digest is redacted. */
 export function shownRule(rule: string): string {
   return rule.replace(/(>|(?<=^|[ (])[#<!]).*/s, '$1(redacted)');

@@ -3,6 +3,7 @@
  * to the terminal and the system journal.
  */
 import { asciiLower } from '../../../common/base/ascii.ts';
+import { resemblesRule } from '../acl/rule-errors.ts';
 import { likelyDirective } from './likely-directive.ts';
 
 const redacted = '(redacted)';
@@ -20,7 +21,10 @@ export function shownLine(line: string, isSensitive: (name: string) => boolean):
   const name = asciiLower(first.replace(/["']/g, ''));
   if (name === 'user' || name === 'role') {
     // A quoted password can contain spaces, so a line with quotes has all its arguments redacted.
-    return /["']/.test(line) ? `${first} ${redacted}` : line.replace(secretRule, `$1${redacted}`);
+    if (/["']/.test(line)) return `${first} ${redacted}`;
+    const words = line.split(/[ \t-\r]+/);
+    const shown = words.map((word, i) => (i < 2 || resemblesRule(word) ? word : redacted));
+    return shown.join(' ').replace(secretRule, `$1${redacted}`);
   }
   const meant = name === 'sentinel' ? name : likelyDirective(name);
   const mayBeSecret =
