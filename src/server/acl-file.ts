@@ -3,8 +3,19 @@
 import { fileLines } from '../common/base/byte-text.ts';
 import type { Disk } from '../common/platform/disk.ts';
 import type { AclMachine } from '../database/commands/acl/acl.ts';
-import type { AclFile } from '../database/engine/acl/users.ts';
-import type { LoadedLines } from '../database/engine/config/config-file.ts';
+import {
+  type AclFile,
+  defaultName,
+  passwordConflict,
+  type Users,
+} from '../database/engine/acl/users.ts';
+import type { Config } from '../database/engine/config/config.ts';
+import {
+  type FileText,
+  type Line,
+  type LoadedLines,
+  placeOf,
+} from '../database/engine/config/config-file.ts';
 import type { Context } from '../database/engine/context.ts';
 import { type AclFileText, ownAclFile } from '../topologies/raft/clients/acl-files.ts';
 import type { Runtime } from './runtime.ts';
@@ -47,7 +58,7 @@ export class ServerAcl implements AclMachine {
     const { config, engine, log, raft } = this.#server();
     const failed = this.#disk().replaceTextNow(config.text('aclfile'), engine.acl.users.text);
     if (failed === undefined) {
-      raft?.settings.ownConfiguration.written({ directives: false, users: true });
+      raft?.settings.ownConfiguration.written({ users: engine.acl.users });
       return true;
     }
     log.write('warning', `Writing ACL file for ACL SAVE: ${failed.message}`);
@@ -56,45 +67,68 @@ export class ServerAcl implements AclMachine {
 }
 
 function readUsers({ engine }: Runtime, { error, path, text }: AclFileText): AclFile | string {
-  if (error !== '') return `Error loading ACLs, opening file '${path}': ${error}`;
-  return engine.acl.users.read(fileLines(text), path);
+  return error !== '' ? unreadable(path, error) : engine.acl.users.readFile(fileLines(text), path);
+}
+
+function unreadable(path: string, why: string): string {
+  return `Error loading ACLs, opening file '${path}': ${why}`;
+}
+
+interface UserSources {
+  readonly lines: LoadedLines;
+  readonly all: readonly Line[];
+  readonly aclFile: FileText | undefined;
 }
 
 /** Loads the configured roles and users. Returns false if the server must not start. */
-export function loadUsers(
-  server: Runtime,
-  { roles, users: lines }: Pick<LoadedLines, 'roles' | 'users'>,
-): boolean {
-  const { config, engine, log } = server;
+export function loadUsers({ config, engine, log }: Runtime, sources: UserSources): boolean {
   const { users } = engine.acl;
-  const hasFile = config.text('aclfile') !== '';
-  if (hasFile && lines.length + roles.length > 0) {
-    log.write('warning', bothGiven);
+  const declared = declareUsers(users, config, sources);
+  if ('errors' in declared) {
+    for (const error of declared.errors) log.write('warning', error);
     return false;
   }
-  for (const [i, line] of [...roles, ...lines].entries()) {
-    const isRole = i < roles.length;
-    const wrong = isRole ? users.roles.declare(line) : users.load(line);
-    if (wrong !== undefined) {
-      log.write('warning', wrong);
-      log.write('warning', 'Critical error while loading ACLs. Exiting.');
-      return false;
-    }
-    if (isRole || users.get(line[0])?.isEnabled === true) continue;
+  engine.acl.isDefaultUserDeclared = declared.hasDefault;
+  for (const [name] of sources.lines.users) {
+    if (users.get(name)?.isEnabled === true) continue;
     log.write(
       'notice',
-      `The user '${line[0]}' is disabled (there is no 'on' modifier in the user description). ` +
+      `The user '${name}' is disabled (there is no 'on' modifier in the user description). ` +
         'Make sure this is not a configuration error.',
     );
   }
-  engine.acl.isDefaultUserDeclared = lines.some(([name]) => name === 'default');
-  if (!hasFile) return true;
-  const read = readUsers(server, ownAclFile(config, server.platform.disk));
-  if (typeof read === 'string') {
-    log.write('warning', `Aborting Redis startup because of ACL errors: ${read}`);
-    return false;
-  }
-  engine.acl.isDefaultUserDeclared = read.users.has('default');
-  users.replaceAll(read);
   return true;
+}
+
+/** Adds the configured roles and users to `users`, which has only applied `requirepass` so far. */
+export function declareUsers(
+  users: Users,
+  config: Config,
+  { aclFile, all, lines }: UserSources,
+): { readonly hasDefault: boolean } | { readonly errors: readonly string[] } {
+  const passwordLine = all.findLast(({ name }) => name === 'requirepass');
+  const passwordPlace = passwordLine && placeOf(passwordLine);
+  if (aclFile !== undefined) {
+    if (lines.users.length + lines.roles.length > 0) return { errors: [bothGiven] };
+    const path = config.text('aclfile');
+    const read =
+      'text' in aclFile
+        ? users.readFile(aclFile.text, path, passwordPlace)
+        : unreadable(path, aclFile.failure);
+    if (typeof read === 'string') {
+      return { errors: [`Aborting Redis startup because of ACL errors: ${read}`] };
+    }
+    users.replaceAll(read);
+    return { hasDefault: read.users.has(defaultName) };
+  }
+  for (const [i, line] of [...lines.roles, ...lines.users].entries()) {
+    const wrong = i < lines.roles.length ? users.roles.declare(line) : users.load(line);
+    if (wrong !== undefined)
+      return { errors: [wrong, 'Critical error while loading ACLs. Exiting.'] };
+  }
+  const userLine = all.find(({ args, name }) => name === 'user' && args[0] === defaultName);
+  if (userLine === undefined || users.default.require(config.text('requirepass'))) {
+    return { hasDefault: userLine !== undefined };
+  }
+  return { errors: [passwordConflict(placeOf(userLine), passwordPlace)] };
 }

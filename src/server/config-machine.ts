@@ -1,12 +1,10 @@
 /** The server side of CONFIG: changing listeners, REWRITE and RESETSTAT. */
 
-import { Failure } from '../common/platform/failure.ts';
 import type { ConfigMachine } from '../database/commands/server/config.ts';
 import { type Caller, failed, type Pairs, tryAll } from '../database/engine/config/config-set.ts';
-import { rewriteConfig, userLines } from '../database/engine/config/rewrite.ts';
 import type { ListenPlan } from './clients/listeners.ts';
+import { saveConfiguration } from './config/save.ts';
 import type { Server } from './server.ts';
-import { oldConfiguration } from './startup-config.ts';
 
 const listenTexts = new Map([
   ['port', 'Unable to listen on this port. Check server logs.'],
@@ -43,20 +41,12 @@ export class ServerConfig implements ConfigMachine {
   }
 
   rewrite(): string | undefined {
-    const { config, configFile, directory, engine, log, raft } = this.#server();
+    const { configFile, directory, engine, log } = this.#server();
     engine.stats.hasRewriteFailed = true;
     if (configFile === '') return 'ERR The server is running without a config file';
-    const { disk } = directory;
-    const old = oldConfiguration(disk, configFile);
-    const users = config.text('aclfile') === '' ? engine.acl.users.lines : [];
-    const options = { providers: [userLines(users)], isForcingAll: false };
-    const failure =
-      old instanceof Failure
-        ? old
-        : disk.replaceTextNow(configFile, rewriteConfig(old, config, options));
+    const failure = saveConfiguration(this.#server(), { disk: directory.disk });
     if (failure === undefined) {
       engine.stats.hasRewriteFailed = false;
-      raft?.settings.ownConfiguration.written({ directives: true, users: users.length > 0 });
       log.write('notice', 'CONFIG REWRITE executed with success.');
       return undefined;
     }

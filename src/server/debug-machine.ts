@@ -3,13 +3,11 @@
  * commands are created before the server exists.
  */
 import { Bug } from '../common/base/assert.ts';
-import { Failure } from '../common/platform/failure.ts';
 import type { Crash, DebugMachine } from '../database/commands/server/debug.ts';
-import { rewriteConfig } from '../database/engine/config/rewrite.ts';
 import { guruLines } from '../database/engine/unexpected-error.ts';
 import { redisVersion } from '../database/engine/version.ts';
+import { saveConfiguration } from './config/save.ts';
 import type { Server } from './server.ts';
-import { oldConfiguration } from './startup-config.ts';
 
 const reasons: Record<Crash, string> = {
   assert: 'DEBUG ASSERT',
@@ -43,16 +41,9 @@ export class ServerDebug implements DebugMachine {
   }
 
   rewriteWholeConfig(): string | undefined {
-    const { config, configFile, platform } = this.#server();
-    if (configFile === '') return 'The server is running without a config file';
-    const { disk } = platform;
-    const old = oldConfiguration(disk, configFile);
-    if (old instanceof Failure) return old.message;
-    const text = rewriteConfig(old, config, {
-      providers: [],
-      isForcingAll: true,
-    });
-    return disk.replaceTextNow(configFile, text)?.message;
+    const server = this.#server();
+    if (server.configFile === '') return 'The server is running without a config file';
+    return saveConfiguration(server, { disk: server.platform.disk, isForcingAll: true })?.message;
   }
 }
 

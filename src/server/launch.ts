@@ -61,13 +61,10 @@ export abstract class Launch<Node extends Runtime> {
   protected readonly config: Config;
   readonly #registry: Registry;
   #configFile = '';
-  #reread: StartConfiguration['reread'] | undefined;
-  #users: Pick<LoadedLines, 'roles' | 'users'> = { roles: [], users: [] };
+  #read: (StartConfiguration & { readonly lines: LoadedLines }) | undefined;
   #supervisor: Supervisor = 'no';
   #isBackground = false;
   #node: Node | undefined;
-  /** The configuration from standard input, which a daemon inherits. */
-  #input = '';
 
   constructor(options: LaunchOptions, isSentinel: boolean) {
     const { clock, host, log } = options.platform;
@@ -98,6 +95,11 @@ export abstract class Launch<Node extends Runtime> {
     return this.#reach();
   }
 
+  get #configuration(): StartConfiguration & { readonly lines: LoadedLines } {
+    assert(this.#read !== undefined, 'launch: the configuration is read first');
+    return this.#read;
+  }
+
   run(): void {
     if (this.options.args.includes(checkOption)) this.#checkOnly();
     else runSteps(this.steps(), (failure) => this.abort(failure));
@@ -119,7 +121,7 @@ export abstract class Launch<Node extends Runtime> {
     this.config.decide('backup-to', '');
     const node = this.#newNode();
     this.log.level = 'warning';
-    const hasUsers = loadUsers(node, this.#users);
+    const hasUsers = loadUsers(node, this.#configuration);
     return applyTlsConfig(node) === undefined && hasUsers ? undefined : alreadyLogged;
   }
 
@@ -182,9 +184,7 @@ export abstract class Launch<Node extends Runtime> {
       isForeignCommand: (name) => this.isForeignCommand(name),
     });
     this.#configFile = read.configFile;
-    this.#reread = read.reread;
     const { lines } = read;
-    if (!isLoadFailure(lines)) this.#users = lines;
     const wrong = isLoadFailure(lines) ? lines : this.check(lines);
     if (wrong !== undefined || isLoadFailure(lines)) {
       if (wrong !== undefined && 'log' in wrong) return fatal(wrong.log);
@@ -200,7 +200,7 @@ export abstract class Launch<Node extends Runtime> {
       this.log.level = this.config.enumeration('loglevel');
     });
     warnOfSystem(host, (text) => this.log.write('warning', text));
-    this.#input = read.input;
+    this.#read = { ...read, lines };
     return undefined;
   }
 
@@ -218,7 +218,7 @@ export abstract class Launch<Node extends Runtime> {
       done(undefined);
       return;
     }
-    host.daemonize(this.#input, (failure) => {
+    host.daemonize(this.#configuration.handover, (failure) => {
       if (failure === undefined) host.exit(0);
       else {
         this.options.reportError(`Can't daemonize: ${failure.message}\n`);
@@ -242,9 +242,9 @@ export abstract class Launch<Node extends Runtime> {
     const node = this.#newNode();
     warnOfMaxmemory(node);
     node.configFile = this.#configFile;
-    node.rereadConfiguration = this.#reread;
+    node.rereadConfiguration = this.#configuration.reread;
     node.supervisor = this.#supervisor;
-    return loadUsers(node, this.#users) ? undefined : alreadyLogged;
+    return loadUsers(node, this.#configuration) ? undefined : alreadyLogged;
   }
 
   #newNode(): Node {

@@ -1,5 +1,11 @@
-/** Reads the start-up configuration from the command line, a file and standard input. */
+/**
+ * Reads the start-up configuration from the command line, files and standard input.
+ *
+ * (1) A pipe can be read only once, and a path such as /dev/stdin means something else in another
+ *     process. A daemon therefore gets the texts that its launcher read.
+ */
 
+import { assert } from '../common/base/assert.ts';
 import { fileLines } from '../common/base/byte-text.ts';
 import { latin1Bytes } from '../common/base/bytes.ts';
 import { absolutePath, isWindowsPath } from '../common/base/paths.ts';
@@ -12,6 +18,7 @@ import { readCommandLine } from '../database/engine/config/command-line.ts';
 import { Config } from '../database/engine/config/config.ts';
 import {
   type FileText,
+  type Line,
   type LoadOptions,
   type LoadResult,
   loadConfig,
@@ -23,14 +30,24 @@ export interface StartConfiguration {
   readonly lines: LoadResult;
   /** An absolute path, or empty if there is no file. */
   readonly configFile: string;
-  /** What was read from standard input. */
-  readonly input: string;
-  /** Loads the same sources into a new `Config`, as a restart would. It has no side effects. */
-  readonly reread: () => {
-    readonly config: Config;
-    readonly lines: LoadResult;
-    readonly startDirectory: string;
-  };
+  /** Every line that was read, even if the configuration is invalid. */
+  readonly all: readonly Line[];
+  /** Undefined without `aclfile`. */
+  readonly aclFile: FileText | undefined;
+  /** The standard input of a daemon; see (1). */
+  readonly handover: string;
+  /**
+   * Loads the same sources into a new `Config`, as a restart would. It has no side effects. `text`
+   * replaces the contents of the configuration file.
+   */
+  readonly reread: (text?: string) => Reread;
+}
+
+type Loaded = Pick<StartConfiguration, 'lines' | 'all' | 'aclFile'>;
+
+export interface Reread extends Loaded {
+  readonly config: Config;
+  readonly startDirectory: string;
 }
 
 export interface ConfigurationOptions {
@@ -60,85 +77,112 @@ export function readConfiguration(
   // Resolve the path before the `dir` directive changes the working directory.
   const startDirectory = host.currentDirectory();
   const configFile = absolutePath(startDirectory, written);
-  const read = readsStandardInput ? host.readInputNow() : '';
-  const input = read instanceof Failure ? '' : fileLines(read);
-  const standardInput = readsStandardInput ? input : undefined;
-  const load = (into: Config, files: Files): LoadResult => {
+  const texts = new Map<string, FileText>(host.isDaemon ? JSON.parse(inputOf(host)) : []);
+  const once = (key: string, read: () => FileText): FileText => {
+    const file = texts.get(key) ?? read();
+    texts.set(key, file);
+    return file;
+  };
+  const input = readsStandardInput ? once('-', () => fileTextOf(host.readInputNow())) : undefined;
+  const load = (into: Config, files: Files): Loaded => {
+    const all: Line[] = [];
+    if (input !== undefined && 'failure' in input) {
+      const log = `Fatal error, can't read config from stdin: ${input.failure}`;
+      return { lines: { log }, all, aclFile: undefined };
+    }
     // The container image sets this variable. It changes only the default, so any configuration can
     // override it. If the image passed a command-line argument instead, a configuration file could
     // not override that argument.
     if (host.environment('STARLING_PROTECTED_MODE_DEFAULT') === 'no') {
       into.changeDefault('protected-mode', false);
     }
-    return loadConfig(
+    const lines = loadConfig(
       into,
-      { configFile, standardInput, options },
+      { configFile, standardInput: input?.text, options },
       {
         ...files,
         version: redisVersion,
         hasBackslashes: isWindowsPath(startDirectory),
         isCommand: (name) => isCommand(registry, name),
         isForeignCommand,
+        onLine: (line) => all.push(line),
         checkUser: userCheck(registry),
       },
     );
+    const path = into.text('aclfile');
+    return { lines, all, aclFile: path === '' ? undefined : files.readFile(path) };
   };
-  const reread: StartConfiguration['reread'] = () => {
-    const resolved = (path: string): string => absolutePath(next.directory(), path);
-    const next: Config = new Config({
-      directory: startDirectory,
-      memoryLimitBytes: () => host.memoryLimitBytes(),
-      changeDirectory: (path) => ({ path: resolved(path) }),
-      log: () => {},
-    });
-    const lines = load(next, {
-      readFile: (path) => rereadFile(disk, resolved(path)),
-      listDirectory: (path) => namesIn(disk, resolved(path)),
-    });
-    return { config: next, lines, startDirectory };
-  };
-  const lines = load(config, {
-    readFile: (path) => readFile(disk, path),
+  const loaded = load(config, {
+    readFile: (path) =>
+      once(absolutePath(config.directory(), path), () => fileTextOf(disk.loadTextNow(path))),
     listDirectory: (path) => namesIn(disk, path),
     tryLogFile: (path) =>
       args.includes(checkOption) ? missingDirectory(disk, path) : log.toFile(path)?.message,
   });
-  return { lines, configFile, input, reread };
+  const reread = (text?: string): Reread => {
+    const { config: next, resolved } = detachedConfig(platform, startDirectory, config.isSentinel);
+    const readFile = (path: string): FileText => {
+      if (path === configFile && text !== undefined) return { text };
+      return (isDescriptor(path) ? texts.get(path) : undefined) ?? rereadFile(disk, resolved(path));
+    };
+    const listDirectory: Files['listDirectory'] = (path) => namesIn(disk, resolved(path));
+    return { ...load(next, { readFile, listDirectory }), config: next, startDirectory };
+  };
+  return { ...loaded, configFile, handover: JSON.stringify([...texts]), reread };
 }
 
 type Files = Pick<LoadOptions, 'readFile' | 'listDirectory' | 'tryLogFile'>;
 
-function readFile(disk: Disk, path: string): FileText {
-  const text = disk.loadTextNow(path);
-  return text instanceof Failure ? { failure: text.message } : { text: fileLines(text) };
+/** Returns a `Config` that does not change the working directory, and that logs nothing. */
+function detachedConfig({ disk, host }: Platform, directory: string, isSentinel: boolean) {
+  const resolved = (path: string): string => absolutePath(config.directory(), path);
+  const config: Config = new Config({
+    directory,
+    memoryLimitBytes: () => host.memoryLimitBytes(),
+    changeDirectory(path) {
+      const found = disk.statNow(resolved(path));
+      return found instanceof Failure ? { failure: found.message } : { path: resolved(path) };
+    },
+    log: () => {},
+    isSentinel,
+  });
+  return { config, resolved };
+}
+
+/** True for a path such as /dev/stdin, or the one that a shell gives for `<(command)`. */
+export function isDescriptor(path: string): boolean {
+  return /^\/(?:dev|proc)\/(?:stdin$|(?:\w+\/)?fd\/)/.test(path);
+}
+
+function inputOf(host: Platform['host']): string {
+  const input = host.readInputNow();
+  assert(typeof input === 'string', 'daemon: the launcher passes on its configuration');
+  return input;
+}
+
+function fileTextOf(read: string | Failure): FileText {
+  return read instanceof Failure ? { failure: read.message } : { text: fileLines(read) };
 }
 
 /** Reads a file on a running server, which a pipe or a device could block. */
 export function rereadFile(disk: Disk, path: string): FileText {
   const stat = disk.statNow(path);
   if (stat instanceof Failure) return { failure: stat.message };
-  return stat.kind === 'file' ? readFile(disk, path) : { failure: 'Not a regular file' };
+  if (stat.kind !== 'file') return { failure: 'Not a regular file' };
+  return fileTextOf(disk.loadTextNow(path));
 }
 
-function namesIn(disk: Disk, path: string): readonly string[] {
+/** A directory that cannot be listed may hold the file with the password, so it is an error. */
+function namesIn(disk: Disk, path: string): ReturnType<Files['listDirectory']> {
   const names = disk.readDirectoryNow(path);
-  return names instanceof Failure ? [] : names;
+  if (!(names instanceof Failure)) return names;
+  return ['ENOENT', 'ENOTDIR'].includes(names.code) ? undefined : { failure: names.message };
 }
 
 /** A check does not open the log: one that it created as root would be closed to the server. */
 export function missingDirectory(disk: Disk, file: string): string | undefined {
   const found = disk.statNow(file.replace(/[^\\/]*$/, '.'));
   return found instanceof Failure ? found.message : undefined;
-}
-
-/**
- * Reads the existing file for CONFIG REWRITE. A missing file counts as empty. Any other failure is
- * returned, so that an unreadable file is not overwritten.
- */
-export function oldConfiguration(disk: Disk, path: string): string | Failure {
-  const text = disk.loadTextNow(path);
-  if (!(text instanceof Failure)) return fileLines(text);
-  return text.code === 'ENOENT' ? '' : text;
 }
 
 /** Returns a validator for `user` lines. Each user may be declared only once. */

@@ -115,3 +115,20 @@ test('a daemon whose bus port is in use says so, and writes no PID file', async 
   assert.match(launcher.complaints, new RegExp(`Can't daemonize: .*${busPort}`));
   assert.ok(!existsSync(join(directory, 'pid')));
 });
+
+test('a daemon gets the files that its launcher has read from pipes', async (t) => {
+  const directory = scratchDirectory(t);
+  const port = await freePort();
+  const script =
+    'p=$1; shift; echo "user app on >b" | "$0" "$p" <(echo requirepass a) "$@" --aclfile /dev/stdin';
+  const args = ['--port', `${port}`, '--bind', '127.0.0.1', ...daemonArgs];
+  const launcher = new Program(t, args, { directory, launcher: ['bash', '-c', script] });
+  assert.equal((await launcher.end()).code, 0, launcher.log);
+  const pid = Number(readFileSync(join(directory, 'pid'), 'latin1'));
+  t.after(() => process.kill(pid, 'SIGKILL'));
+  const client = await Client.connect(t, port);
+  assert.match(await client.run('PING'), /^-NOAUTH/);
+  assert.equal(await client.run('AUTH', 'app', 'b'), 'OK');
+  assert.equal(await client.run('AUTH', 'a'), 'OK');
+  assert.match(await client.run('CONFIG', 'REWRITE'), /Not a regular file/);
+});

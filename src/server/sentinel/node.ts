@@ -14,6 +14,7 @@ import type { SentinelMachine } from '../../topologies/sentinel/machine.ts';
 import type { ScriptEnd } from '../../topologies/sentinel/scripts.ts';
 import type { Sentinel } from '../../topologies/sentinel/sentinel.ts';
 import { ownPort } from '../clients/tls.ts';
+import { Incomplete } from '../config/save.ts';
 import { onOtherSignals } from '../other-signals.ts';
 import { type Peers, Runtime, type RuntimeOptions } from '../runtime.ts';
 import { ctime } from './ctime.ts';
@@ -41,6 +42,7 @@ export class SentinelNode extends Runtime implements SentinelMachine {
    */
   #nextWarningMs = 0;
   #hasSaveFailed = false;
+  unsaved: string | undefined;
   /** True once a signal has requested shutdown. */
   #ends = false;
 
@@ -127,7 +129,11 @@ export class SentinelNode extends Runtime implements SentinelMachine {
   /** Writes the state to the configuration file. Returns false on failure. */
   save(): boolean {
     const { state } = this.sentinel;
-    const failure = saveState(this);
+    const outcome = saveState(this);
+    const unsaved = outcome instanceof Incomplete ? outcome.message : undefined;
+    if (unsaved !== undefined && unsaved !== this.unsaved) this.log.write('warning', unsaved);
+    this.unsaved = unsaved;
+    const failure = unsaved === undefined ? outcome : undefined;
     this.#hasSaveFailed = failure !== undefined;
     state.isChanged = this.#hasSaveFailed;
     if (failure === undefined) {

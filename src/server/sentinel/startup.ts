@@ -6,9 +6,9 @@ import { Failure } from '../../common/platform/failure.ts';
 import type { CommandDefinition } from '../../database/engine/command.ts';
 import {
   joinFailures,
+  type Line,
   type LoadedLines,
   type LoadFailure,
-  type SentinelLine,
 } from '../../database/engine/config/config-file.ts';
 import { shownLine } from '../../database/engine/config/shown-line.ts';
 import { redisVersion } from '../../database/engine/version.ts';
@@ -23,6 +23,7 @@ import { addSentinelMetrics } from '../services/http/sentinel-metrics.ts';
 import { always, type Step } from '../steps.ts';
 import { sectionsOf, sentinelFamilies } from './families.ts';
 import { SentinelNode } from './node.ts';
+import { currentLines } from './state-file.ts';
 import { type Watch, watchOn } from './watch.ts';
 
 const portDefault = '26379';
@@ -82,7 +83,7 @@ class SentinelLaunch extends Launch<SentinelNode> {
   protected check({ sentinel }: LoadedLines): LoadFailure | undefined {
     const { state } = this.#watch.sentinel;
     const ordered = [0, 1, 2].flatMap((order) =>
-      sentinel.filter(({ args }) => readingOrder(args) === order),
+      currentLines(sentinel).filter(({ args }) => readingOrder(args) === order),
     );
     const failures = ordered.flatMap((line) => {
       const wrong = readLine(state, line.args);
@@ -149,10 +150,10 @@ class SentinelLaunch extends Launch<SentinelNode> {
   }
 }
 
-function fatalText({ line, lineNumber }: SentinelLine, wrong: string): string {
-  const shown = shownLine(line, () => false);
+function fatalText({ number, text }: Line, wrong: string): string {
+  const shown = shownLine(text, () => false);
   return (
     `\n*** FATAL CONFIG FILE ERROR (Redis ${redisVersion}) ***\n` +
-    `Reading the configuration file, at line ${lineNumber}\n>>> '${shown}'\n${wrong}\n`
+    `Reading the configuration file, at line ${number}\n>>> '${shown}'\n${wrong}\n`
   );
 }

@@ -21,7 +21,13 @@ import { startFailover } from './failover.ts';
 import { type Field, fieldsOf } from './fields.ts';
 import { helloChannel, isEpoch } from './hello.ts';
 import { sentinelHelp } from './help.ts';
-import { notSaved, primaryArgument, type SentinelMachine, saveAndReply } from './machine.ts';
+import {
+  flushConfig,
+  notSaved,
+  primaryArgument,
+  type SentinelMachine,
+  saveAndReply,
+} from './machine.ts';
 import { addPrimary, type PrimaryPlan, removePrimary, resetPrimary } from './members.ts';
 import { checkQuorum } from './quorum-check.ts';
 import { sentinelRoleRow, sentinelRows } from './rows.ts';
@@ -45,7 +51,7 @@ export function sentinelFamily(machine: () => SentinelMachine): CommandDefinitio
         config: on(configCommand),
         debug: on(debugCommand),
         failover: on(failOver),
-        flushconfig: on(saveAndReply),
+        flushconfig: on(flushConfig),
         'get-master-addr-by-name': on(addressByName),
         'get-primary-addr-by-name': on(addressByName),
         help: (ctx) => replyHelp(ctx, sentinelHelp),

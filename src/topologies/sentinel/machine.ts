@@ -8,6 +8,8 @@ export interface SentinelMachine {
   readonly sentinel: Sentinel;
   /** Writes the state to the configuration file. Returns false on failure. */
   save(): boolean;
+  /** Why a restart would not have the settings of the latest save, if so. */
+  readonly unsaved?: string | undefined;
   /** Resolves a host name. `done` runs later, in a separate event. */
   lookUp(host: string, done: (isFound: boolean) => void): void;
 }
@@ -16,6 +18,12 @@ export const notSaved = 'Failed to save config file. Check server logs.';
 
 export function saveAndReply({ reply }: Context, machine: SentinelMachine): void {
   if (!machine.save()) fail(`ERR ${notSaved}`);
+  reply.ok();
+}
+
+export function flushConfig({ reply }: Context, machine: SentinelMachine): void {
+  if (!machine.save()) fail(`ERR ${notSaved}`);
+  if (machine.unsaved !== undefined) fail(`ERR ${machine.unsaved}`);
   reply.ok();
 }
 

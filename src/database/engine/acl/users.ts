@@ -4,13 +4,16 @@
  *
  * (1) Rules are applied to a copy of the user first, so the user is unchanged if any rule is
  *     invalid.
+ * (2) `requirepass` is never ignored. If a file declares the default user without a password, that
+ *     user gets it. If the user has only other passwords, nothing tells which line is outdated, so
+ *     the file is refused. A disabled user admits no client, and needs no such check.
  */
 import { trimEnds } from '../../../common/base/ascii.ts';
 import { untilNul } from '../config/c-text.ts';
 import type { Registry } from '../registry/registry.ts';
 import { mergeSelectors, Unclosed } from './permissions.ts';
 import { Roles } from './roles.ts';
-import { hasSpaces, type RuleError, ruleErrors, shownRule } from './rule-errors.ts';
+import { hasSpaces, type RuleError, resemblesRule, ruleErrors, shownRule } from './rule-errors.ts';
 import { Selector } from './selector.ts';
 import { User, type UserHost } from './user.ts';
 
@@ -32,6 +35,7 @@ export class Users implements UserHost {
   readonly roles: Roles;
   readonly #users = new Map<string, User>();
   readonly default: User;
+  #requiredPassword = '';
 
   constructor(registry: Registry, defaults: UserDefaults) {
     this.newSelector = () => new Selector(registry, defaults.hasAllChannels);
@@ -43,6 +47,7 @@ export class Users implements UserHost {
   #freeUser(): User {
     const user = this.#new(defaultName);
     for (const rule of ['+@all', '~*', '&*', 'on', 'nopass']) user.set(rule);
+    user.require(this.#requiredPassword);
     return user;
   }
 
@@ -74,7 +79,7 @@ export class Users implements UserHost {
   changed(name: string, rules: readonly string[]): User | string {
     const merged = mergeSelectors(rules);
     if (merged instanceof Unclosed) {
-      return `Unmatched parenthesis in acl selector starting at '${untilNul(merged.rule)}'.`;
+      return `Unmatched parenthesis in acl selector starting at '${shownRule(untilNul(merged.rule))}'.`;
     }
     const user = this.#new(name);
     const present = this.#users.get(name);
@@ -82,7 +87,7 @@ export class Users implements UserHost {
     for (const rule of merged) {
       const wrong = applyRule(user, rule, this.roles);
       if (wrong === undefined) continue;
-      return `Error in ACL SETUSER modifier '${untilNul(rule)}': ${ruleErrors[wrong]}`;
+      return `Error in ACL SETUSER modifier '${shownRule(untilNul(rule))}': ${ruleErrors[wrong]}`;
     }
     return user;
   }
@@ -97,8 +102,21 @@ export class Users implements UserHost {
 
   /** Applies `requirepass`. */
   setDefaultPassword(password: string): void {
+    this.#requiredPassword = password;
     this.default.set('resetpass');
     this.default.set(password === '' ? 'nopass' : `>${password}`);
+  }
+
+  /** True if ACL rules have since taken the password of `requirepass` from the default user. */
+  get hasReplacedPassword(): boolean {
+    const user = this.#new(defaultName);
+    user.become(this.default);
+    return !user.require(this.#requiredPassword) || user.text !== this.default.text;
+  }
+
+  /** True if the default user is the one that `requirepass` gives without a `user` line. */
+  get hasImpliedDefault(): boolean {
+    return this.default.text === this.#freeUser().text;
   }
 
   /**
@@ -114,7 +132,7 @@ export class Users implements UserHost {
     for (const rule of merged) {
       const wrong = user.set(rule);
       if (wrong === undefined || wrong === 'unknown') continue;
-      return told(shownRule(rule), ruleErrors[wrong]);
+      return told(resemblesRule(rule) ? shownRule(rule) : '(redacted)', ruleErrors[wrong]);
     }
     return undefined;
   }
@@ -146,12 +164,19 @@ export class Users implements UserHost {
     return `${this.lines.join('\n')}\n`;
   }
 
-  /** Parses an ACL file. Returns its contents, or a message that lists all errors. */
+  /** Like `read`, for the file that `aclfile` names; see (2). */
+  readFile(text: string, path: string, passwordPlace?: string): AclFile | string {
+    const file = this.read(text, path);
+    if (typeof file === 'string' || this.hasReplacedPassword) return file;
+    if (file.users.get(defaultName)?.require(this.#requiredPassword) !== false) return file;
+    const at = wordsOf(text).findIndex(([word, name]) => word === 'user' && name === defaultName);
+    return passwordConflict(`${path}:${at + 1}`, passwordPlace);
+  }
+
+  /** Parses the lines of an ACL file. Returns its contents, or a message that lists all errors. */
   read(text: string, path: string): AclFile | string {
     const file: AclFile = { users: new Map(), roles: new Roles(this.newSelector) };
-    const lines = text
-      .split(text.includes('\n') ? '\n' : '\r')
-      .map((line) => trimEnds(line, ' \t\r\n').split(' '));
+    const lines = wordsOf(text);
     let errors = '';
     // Roles are read first, because a user may refer to a role that follows it.
     for (const [i, [keyword, ...words]] of lines.entries()) {
@@ -180,7 +205,8 @@ export class Users implements UserHost {
     if (keyword !== 'user' || name === undefined) {
       return `${place} should start with user keyword followed by the username. `;
     }
-    if (hasSpaces(name)) return `'${place}: username '${name}' contains invalid characters. `;
+    if (hasSpaces(name))
+      return `'${place}: username '${shownRule(name)}' contains invalid characters. `;
     if (users.has(name)) return `WARNING: Duplicate user '${name}' found on line ${line}. `;
     const user = this.#new(name);
     users.set(name, user);
@@ -193,7 +219,7 @@ export class Users implements UserHost {
     for (const rule of merged) {
       const wrong = applyRule(user, trimEnds(rule, '\t\r\n'), roles);
       if (wrong === 'unknown') {
-        errors += `${place}: Error in applying operation '${rule}': ${ruleErrors[wrong]}. `;
+        errors += `${place}: Error in applying operation '${shownRule(rule)}': ${ruleErrors[wrong]}. `;
       } else if (wrong !== undefined && !hasOther) {
         errors += `${place}: ${ruleErrors[wrong]}. `;
         hasOther = true;
@@ -217,6 +243,20 @@ export class Users implements UserHost {
     for (const user of users.values()) if (user.name !== defaultName) this.put(user);
     return gone;
   }
+}
+
+function wordsOf(text: string): string[][] {
+  const lines = text.split(text.includes('\n') ? '\n' : '\r');
+  return lines.map((line) => trimEnds(line, ' \t\r\n').split(' '));
+}
+
+/** The error for (2). The arguments say where the two lines are. */
+export function passwordConflict(userPlace: string, passwordPlace?: string): string {
+  const directive = passwordPlace === undefined ? 'requirepass' : `requirepass (${passwordPlace})`;
+  return (
+    `${directive} and 'user default' (${userPlace}) set different passwords. ` +
+    'Remove the outdated one, or give both the same password.'
+  );
 }
 
 /** Applies a rule to a user. The roles that it names must be among `roles`. */

@@ -130,10 +130,10 @@ test('an included file is read at once, and its failures name its own lines', ()
   assert.equal(complaint('port 1\n\ninclude bad.conf', { files }), fatal(2, 'port x', wrong));
 });
 
-test('after an include, a save line replaces the earlier ones', () => {
+test('save lines accumulate in and after an include', () => {
   const files = { 'i.conf': 'save 1 1\nsave 2 2' };
   const outcome = good('include i.conf\nsave 3 3\nsave 4 4', { files });
-  assert.equal(value(outcome, 'save'), '4 4');
+  assert.equal(value(outcome, 'save'), '1 1 2 2 3 3 4 4');
 });
 
 test('an include with wildcards reads the matches in order, and no match is no error', () => {
@@ -141,6 +141,13 @@ test('an include with wildcards reads the matches in order, and no match is no e
   const outcome = good('include d/*.conf\ninclude none/*.conf', { files });
   assert.equal(value(outcome, 'port'), '3');
   assert.equal(value(outcome, 'hz'), '20');
+});
+
+test('the last line of one source does not continue in the next', () => {
+  const files = { 'd/a.conf': '# no line break', 'd/b.conf': 'requirepass x' };
+  assert.equal(value(good('include d/*.conf', { files }), 'requirepass'), 'x');
+  const world = { args: ['-'], standardInput: 'requirepass x' };
+  assert.equal(value(good('# no line break', world), 'requirepass'), 'x');
 });
 
 test('a file that cannot be opened is logged', () => {
@@ -252,7 +259,8 @@ test('a sentinel keeps its lines with their numbers', () => {
   const { lines } = good(text, { isSentinel: true });
   const line = 'sentinel monitor m 127.0.0.1 1 2';
   const args = ['monitor', 'm', '127.0.0.1', '1', '2'];
-  assert.deepEqual(lines.sentinel, [{ args, lineNumber: 2, line }]);
+  const source = { kind: 'file', name: 'main.conf' };
+  assert.deepEqual(lines.sentinel, [{ args, name: 'sentinel', number: 2, source, text: line }]);
 });
 
 test('a renamed command leaves its name free and takes the new one', () => {

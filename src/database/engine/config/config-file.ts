@@ -1,6 +1,6 @@
 /**
  * Loads the start-up configuration: the file with its includes, standard input and the command
- * line, as one text from top to bottom. The last line for a directive wins, except that `save`,
+ * line, in that order. The last line for a directive wins, except that `save`,
  * `client-output-buffer-limit`, `user`, `loadmodule`, `rename-command` and module settings
  * accumulate.
  *
@@ -19,9 +19,9 @@ import { busError } from './bus-rules.ts';
 import type { Config, Entry } from './config.ts';
 import { likelyDirective, obsoleteDirectives, portDirectives } from './likely-directive.ts';
 import { modeOf } from './mode.ts';
-import { hasWildcard, type ListDirectory, matchingPaths } from './path-pattern.ts';
+import { hasWildcard, matchingPaths } from './path-pattern.ts';
 import { shownLine, shownName } from './shown-line.ts';
-import type { Origin, SetOutcome } from './slots/slot.ts';
+import type { SetOutcome } from './slots/slot.ts';
 import { splitArgs } from './split-args.ts';
 
 /** A file's contents as Latin-1, or the operating system's error message. */
@@ -32,7 +32,10 @@ export interface LoadOptions {
   readonly version: string;
   /** Paths are relative to the working directory, which an earlier `dir` may have changed. */
   readonly readFile: (path: string) => FileText;
-  readonly listDirectory: ListDirectory;
+  /** Returns undefined if there is no such directory. */
+  readonly listDirectory: (
+    path: string,
+  ) => readonly string[] | { readonly failure: string } | undefined;
   /** Whether a backslash is a path separator, as on Windows. */
   readonly hasBackslashes?: boolean;
   /**
@@ -44,6 +47,7 @@ export interface LoadOptions {
   readonly isCommand: (name: string) => boolean;
   /** Returns true for a command of another kind of node. Renaming it has no effect. */
   readonly isForeignCommand?: (name: string) => boolean;
+  readonly onLine?: (line: Line) => void;
   /** Validates the arguments of a `user` line. Returns the ACL error message, if any. */
   readonly checkUser?: (args: readonly string[]) => string | undefined;
 }
@@ -54,10 +58,26 @@ export interface Rename {
   readonly to: string;
 }
 
-export interface SentinelLine {
+/** A line of the configuration that is neither empty nor a comment. */
+export interface Line {
+  readonly source: Source;
+  readonly number: number;
+  readonly text: string;
+  /** The first word in lower case. For an alias, it is the directive's own name. */
+  readonly name: string;
   readonly args: readonly string[];
-  readonly lineNumber: number;
-  readonly line: string;
+}
+
+interface Source {
+  /** CONFIG REWRITE can change only the `file`. Standard input counts as `arguments`. */
+  readonly kind: 'file' | 'include' | 'arguments';
+  /** The path, or a description. */
+  readonly name: string;
+}
+
+/** Says where a line is, without showing it. */
+export function placeOf({ number, source }: Line): string {
+  return source.kind === 'arguments' ? source.name : `${source.name}:${number}`;
 }
 
 /** The lines that the directive table does not cover, collected in order for the caller. */
@@ -70,7 +90,7 @@ export interface LoadedLines {
   /** Path and arguments of each module. */
   readonly modules: (readonly string[])[];
   readonly moduleSettings: Map<string, string>;
-  readonly sentinel: SentinelLine[];
+  readonly sentinel: Line[];
 }
 
 /** The message to print or log before exiting. */
@@ -99,17 +119,13 @@ export function isLoadFailure(result: LoadResult): result is LoadFailure {
 /** Loads a configuration into `config`. After a failure, it has the settings of the good lines. */
 export function loadConfig(config: Config, texts: StartupTexts, options: LoadOptions): LoadResult {
   const loader = new Loader(config, options);
-  let text = '';
-  if (texts.configFile !== '') {
-    const file = loader.fileText(texts.configFile);
-    if ('log' in file) return file;
-    text = file.text;
-  }
+  if (texts.configFile !== '') loader.loadFiles(texts.configFile, 'file', 0);
   if (texts.standardInput !== undefined) {
     config.log('notice', 'Reading config from stdin');
-    text += texts.standardInput;
+    loader.load(texts.standardInput, { kind: 'arguments', name: 'standard input' }, 0);
   }
-  loader.load(`${text}\n${texts.options}`, 0);
+  loader.load(texts.options, { kind: 'arguments', name: 'the command line' }, 0);
+  loader.finish();
   return joinFailures(loader.failures) ?? loader.lines;
 }
 
@@ -130,20 +146,6 @@ const includeDepthMax = 100;
 
 const badDirective = 'Bad directive or wrong number of arguments';
 
-/**
- * Undefined if the line is valid, or an error message if it is not. For an `include` line, the
- * outcome can also be the failure to open the included file.
- */
-type LineOutcome = undefined | string | LoadFailure;
-
-interface Line {
-  readonly number: number;
-  readonly text: string;
-  /** The first word of the line, in lower case. */
-  readonly name: string;
-  readonly args: readonly string[];
-}
-
 class Loader {
   readonly lines: LoadedLines = {
     renames: [],
@@ -155,52 +157,60 @@ class Loader {
   };
   readonly failures: LoadFailure[] = [];
   #isTooDeep = false;
+  /** The number of lines so far, without those of included files. */
+  #ownLines = 0;
   readonly #config: Config;
   readonly #options: LoadOptions;
   /** Lower-case names affected by `rename-command`, and whether each still names a command. */
   readonly #renamed = new Map<string, boolean>();
-  /**
-   * After an include, Redis treats the rest of the outer file like CONFIG SET, so `save` replaces
-   * instead of accumulating.
-   */
-  #origin: Origin = 'file';
 
   constructor(config: Config, options: LoadOptions) {
     this.#config = config;
     this.#options = options;
   }
 
-  /** Reads a file. If the path has a wildcard, joins all matching files without a separator. */
-  fileText(path: string): { readonly text: string } | { readonly log: string } {
+  /** Loads a file, or each file that matches a wildcard. */
+  loadFiles(path: string, kind: Source['kind'], depth: number): void {
     const { hasBackslashes, listDirectory, readFile } = this.#options;
+    const fail = (name: string, why: string): void => {
+      this.failures.push({ log: `Fatal error, can't open config file '${name}': ${why}` });
+    };
     const pattern = hasBackslashes === true ? path.replaceAll('\\', '/') : path;
-    const paths = hasWildcard(path) ? matchingPaths(pattern, listDirectory) : [path];
-    let text = '';
-    for (const found of paths) {
-      const file = readFile(found);
-      if ('failure' in file) {
-        return { log: `Fatal error, can't open config file '${found}': ${file.failure}` };
-      }
-      text += file.text;
+    const list = (directory: string): readonly string[] => {
+      const names = listDirectory(directory) ?? [];
+      if (!('failure' in names)) return names;
+      fail(path, names.failure);
+      return [];
+    };
+    const matches = hasWildcard(path) ? matchingPaths(pattern, list) : [];
+    // A pattern without matches may be an ordinary path with brackets.
+    const isOptional = matches.length === 0 && hasWildcard(path) && kind === 'include';
+    for (const name of matches.length > 0 ? matches : [path]) {
+      const file = readFile(name);
+      if ('text' in file) this.load(file.text, { kind, name }, depth);
+      else if (!isOptional) fail(name, file.failure);
     }
-    return { text };
   }
 
-  load(text: string, depth: number): void {
+  load(text: string, source: Source, depth: number): void {
     const { failures } = this;
-    this.#origin = 'file';
-    for (const [i, raw] of text.split('\n').entries()) {
+    const lines = text.split('\n');
+    // As in Redis, the numbers of the arguments continue after those of the file.
+    const first = source.kind === 'arguments' ? this.#ownLines + 1 : 1;
+    if (depth === 0) this.#ownLines += lines.length;
+    for (const [i, raw] of lines.entries()) {
       if (this.#isTooDeep || failures.length >= failuresMax) return;
       const line = trimLine(raw);
-      const wrong = this.#line(line, i + 1, depth);
-      if (wrong === undefined) continue;
-      failures.push(typeof wrong === 'string' ? this.#badLine(line, i + 1, wrong) : wrong);
+      const wrong = this.#line({ source, number: first + i, text: line }, depth);
+      if (wrong !== undefined) failures.push(this.#badLine(line, first + i, wrong));
     }
-    this.#origin = 'command';
+  }
+
+  finish(): void {
     // Without the bad lines, the settings are not the intended ones.
-    if (failures.length > 0) return;
-    const wrong = this.#checkAll() ?? (depth === 0 ? busError(this.#config) : undefined);
-    if (wrong !== undefined) failures.push({ stderr: this.#fatal(wrong), reason: wrong });
+    if (this.failures.length > 0) return;
+    const wrong = this.#checkAll() ?? busError(this.#config);
+    if (wrong !== undefined) this.failures.push({ stderr: this.#fatal(wrong), reason: wrong });
   }
 
   #badLine(line: string, number: number, wrong: string): LoadFailure {
@@ -223,7 +233,9 @@ class Loader {
     return `\n*** FATAL CONFIG FILE ERROR (Redis ${this.#options.version}) ***\n${text}\n`;
   }
 
-  #line(text: string, number: number, depth: number): LineOutcome {
+  /** Returns an error message if the line is invalid. */
+  #line(at: Omit<Line, 'name' | 'args'>, depth: number): string | undefined {
+    const { text } = at;
     if (text === '' || text.startsWith('#')) return undefined;
     const words = splitArgs(text);
     if (words === undefined) return 'Unbalanced quotes in configuration line';
@@ -231,6 +243,8 @@ class Loader {
     const name = asciiLower(words[0]);
     const args = words.slice(1);
     const entry = this.#config.find(name);
+    const line = { ...at, name: entry?.slot.name ?? name, args };
+    this.#options.onLine?.(line);
     if (entry !== undefined) return errorOf(this.#directive(entry, args));
     if (obsoleteDirectives.has(name) && args.length === 1) {
       this.#config.log('notice', `'${name}' is obsolete and has no effect.`);
@@ -242,7 +256,7 @@ class Loader {
       return undefined;
     }
     if (name === 'persistence-available' && args.length === 1) return this.#persistence(args[0]);
-    return this.#other({ number, text, name, args }, depth);
+    return this.#other(line, depth);
   }
 
   #directive(entry: Entry, args: readonly string[]): SetOutcome {
@@ -251,11 +265,11 @@ class Loader {
     // A single quoted argument may hold several values, as in --save "3600 1".
     const isPacked = isMulti && args.length === 1 && args[0] !== '';
     const given = isPacked ? (splitArgs(args[0]) ?? []) : args;
-    return this.#config.give(entry.slot, given, this.#origin);
+    return this.#config.give(entry.slot, given, 'file');
   }
 
   /** From the legacy Windows ports: `persistence-available no` disables automatic saving. */
-  #persistence(isAvailable: string): LineOutcome {
+  #persistence(isAvailable: string): string | undefined {
     const value = asciiLower(isAvailable);
     if (value === 'yes') return undefined;
     if (value !== 'no') return "argument must be 'yes' or 'no'";
@@ -263,7 +277,7 @@ class Loader {
     return save === undefined ? badDirective : errorOf(this.#directive(save, ['']));
   }
 
-  #other(line: Line, depth: number): LineOutcome {
+  #other(line: Line, depth: number): string | undefined {
     const { name, args } = line;
     if (name === 'include' && args.length === 1) return this.#include(args[0], depth);
     if (name === 'rename-command' && args.length === 2) return this.#rename(args[0], args[1]);
@@ -276,12 +290,10 @@ class Loader {
     return name === 'sentinel' ? this.#sentinel(line) : badDirective;
   }
 
-  #include(path: string, depth: number): LineOutcome {
+  #include(path: string, depth: number): string | undefined {
     this.#isTooDeep = depth === includeDepthMax;
     if (this.#isTooDeep) return 'Too many levels of include';
-    const file = this.fileText(path);
-    if ('log' in file) return file;
-    this.load(file.text, depth + 1);
+    this.loadFiles(path, 'include', depth + 1);
     return undefined;
   }
 
@@ -319,17 +331,14 @@ class Loader {
    * Collects a `sentinel` line. A line without arguments is ignored: it comes from `--sentinel`,
    * which has already selected Sentinel mode before any file is read.
    */
-  #sentinel({ args, number, text }: Line): string | undefined {
-    if (args.length === 0) return undefined;
+  #sentinel(line: Line): string | undefined {
+    if (line.args.length === 0) return undefined;
     if (!this.#config.isSentinel) return 'sentinel directive while not in sentinel mode';
-    this.lines.sentinel.push({ args, lineNumber: number, line: text });
+    this.lines.sentinel.push(line);
     return undefined;
   }
 
-  /**
-   * Checks the constraints that do not depend on line order. It runs after each included file, and
-   * after the whole configuration.
-   */
+  /** Checks the constraints that do not depend on line order. */
   #checkAll(): string | undefined {
     const config = this.#config;
     const logFile = config.text('logfile');

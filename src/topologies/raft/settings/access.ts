@@ -13,6 +13,7 @@
  */
 
 import { ruleErrors } from '../../../database/engine/acl/rule-errors.ts';
+import type { Users } from '../../../database/engine/acl/users.ts';
 import type { SettingChange } from '../storage/record.ts';
 import { entriesBetween } from './change-log.ts';
 import type { SettingsHost } from './host.ts';
@@ -46,8 +47,7 @@ export class Access {
 
   /** The server's roles and users, by the names of their settings. */
   get lines(): Map<string, string> {
-    const { lines } = this.#raft.host.engine.acl.users;
-    return new Map(lines.map((line) => [line.split(' ', 2).join(' '), line]));
+    return linesOf(this.#raft.host.engine.acl.users);
   }
 
   // On the leader.
@@ -217,6 +217,10 @@ export class Access {
   }
 }
 
-function subjectOf(name: string): string {
+export function linesOf({ lines }: Users): Map<string, string> {
+  return new Map(lines.map((line) => [line.split(' ', 2).join(' '), line]));
+}
+
+export function subjectOf(name: string): string {
   return name.slice(name.indexOf(' ') + 1);
 }

@@ -11,11 +11,14 @@
 
 import { latin1Bytes } from '../../../common/base/bytes.ts';
 import { sha256Hex } from '../../../common/base/sha256.ts';
+import type { Users } from '../../../database/engine/acl/users.ts';
+import type { Config } from '../../../database/engine/config/config.ts';
 import type { DirectiveName } from '../../../database/engine/config/directives/table.ts';
 import { isVoter, type MemberId } from '../core/membership.ts';
 import { FieldWriter } from '../storage/fields.ts';
 import { type SettingChange, writeSettings } from '../storage/record.ts';
 import type { MemberState } from '../storage/state-file.ts';
+import { linesOf, subjectOf } from './access.ts';
 import type { SettingsHost } from './host.ts';
 import {
   configPrefix,
@@ -63,11 +66,13 @@ export class OwnConfiguration {
     return digestsOf(this.#initial);
   }
 
-  /** Called when the server has written these settings to its files; see (2). */
-  written({ directives, users }: { readonly directives: boolean; readonly users: boolean }): void {
+  /** Called when the server has written its files, with what a restart would read; see (2). */
+  written({ config, users }: { readonly config?: Config; readonly users?: Users }): void {
     const { state } = this.#raft;
-    const current = [...this.#settings.configuration()];
-    const saved = new Map(current.filter(([name]) => (isAcl(name) ? users : directives)));
+    const saved = users === undefined ? new Map<string, string>() : linesOf(users);
+    for (const name of this.#initial.keys()) {
+      if (config !== undefined && !isAcl(name)) saved.set(name, config.textOf(subjectOf(name)));
+    }
     state.written = { ...state.written, ...digestsOf(saved) };
     this.#hasWritten = true;
     this.revision++;
@@ -119,7 +124,14 @@ export class OwnConfiguration {
       const isEdited = ![configured[name], written[name]].includes(digestOf(value));
       if (isShared && isEdited && settings.get(name) !== value) edits.set(name, value);
     }
-    if (edits.has(requirePass) && !edits.has(defaultUser)) {
+    // Release 0.8.0 stored `requirepass` without applying it if the member had an ACL file.
+    const isIgnored =
+      this.#raft.host.config.text('aclfile') !== '' &&
+      Boolean(this.#stated.get(requirePass)) &&
+      this.#stated.get(requirePass) === settings.get(requirePass) &&
+      !this.#stated.has(defaultUser) &&
+      / nopass /.test(settings.get(defaultUser) ?? '');
+    if ((edits.has(requirePass) || isIgnored) && !edits.has(defaultUser)) {
       edits.set(defaultUser, this.#defaultUserLine);
     }
     // An edited user may need a role that the group has deleted.
@@ -131,10 +143,9 @@ export class OwnConfiguration {
 
   /** The group's default user after an edit of `requirepass`, which changes only its passwords. */
   get #defaultUserLine(): string {
-    const { config, engine } = this.#raft.host;
-    const { users } = engine.acl;
+    const { users } = this.#raft.host.engine.acl;
     const password = this.#stated.get(requirePass);
-    const isOverridden = this.#stated.has(defaultUser) || config.text('aclfile') !== '';
+    const isOverridden = this.#stated.has(defaultUser);
     const rules = isOverridden ? [] : ['resetpass', password === '' ? 'nopass' : `>${password}`];
     const user = users.changed('default', rules);
     return `${defaultUser} ${(typeof user === 'string' ? users.default : user).text}`;

@@ -1,0 +1,116 @@
+/** CONFIG REWRITE beside included files and a command line: what it saves, and what it refuses. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Disk } from '../../../common/platform/disk.ts';
+import { Failure } from '../../../common/platform/failure.ts';
+import { ConfiguredNode, mainFile } from './testing.ts';
+
+const included = '/etc/other.conf';
+
+function started(main: string, other: string, args: readonly string[] = []): ConfiguredNode {
+  const files = { [mainFile]: `protected-mode no\nport 6379\n${main}`, [included]: other };
+  const node = new ConfiguredNode({ ...files, '/etc/data/file': '' }, args);
+  assert.ok(node.start(), node.output);
+  return node;
+}
+
+function rewriteAndRestart(node: ConfiguredNode): void {
+  assert.equal(node.ask('CONFIG', 'REWRITE'), 'OK');
+  assert.ok(node.start(), node.output);
+}
+
+function setting(node: ConfiguredNode, name: string): unknown {
+  return (node.ask('CONFIG', 'GET', name) as string[])[1];
+}
+
+test('a promoted server stays a primary, although an included file has replicaof', () => {
+  const node = started(`include ${included}\n`, 'replicaof 10.9.9.9 6379');
+  assert.equal(node.ask('REPLICAOF', 'NO', 'ONE'), 'OK');
+  rewriteAndRestart(node);
+  rewriteAndRestart(node);
+  assert.match(String(node.ask('ROLE')), /^master/);
+  assert.equal(node.file().match(/replicaof/g)?.length, 1);
+});
+
+test('users of included files and of the command line are not declared a second time', () => {
+  const node = started(`include ${included}\n`, 'user a on', ['--user', 'b', 'on']);
+  rewriteAndRestart(node);
+  assert.deepEqual(node.ask('ACL', 'USERS'), ['a', 'b', 'default']);
+  assert.equal(node.ask('ACL', 'DELUSER', 'a'), 1);
+  assert.match(String(node.ask('CONFIG', 'REWRITE')), /^-ERR .* overrides user a\./);
+});
+
+test('a rewrite names what the command line overrides, and saves the rest', () => {
+  const node = started('', '', ['--hz', '20']);
+  rewriteAndRestart(node);
+  assert.equal(node.ask('CONFIG', 'SET', 'hz', '30', 'timeout', '99'), 'OK');
+  assert.match(String(node.ask('CONFIG', 'REWRITE')), /^-ERR .* overrides hz\./);
+  node.args = [mainFile];
+  assert.ok(node.start());
+  assert.deepEqual([setting(node, 'hz'), setting(node, 'timeout')], ['30', '99']);
+});
+
+test('relative paths lead to the same places after a rewrite', () => {
+  for (const node of [
+    started('dir /etc\ninclude other.conf\ndir data\n', 'hz 20'),
+    started('dir /etc\nhz 20\n', '', ['--dir', 'data']),
+  ]) {
+    rewriteAndRestart(node);
+    assert.deepEqual([setting(node, 'dir'), setting(node, 'hz')], ['/etc/data', '20']);
+  }
+});
+
+test('settings with which the server would not start are not saved', () => {
+  const node = started('', '');
+  const before = node.file();
+  assert.equal(node.ask('CONFIG', 'SET', 'port', '0'), 'OK');
+  assert.match(String(node.ask('CONFIG', 'REWRITE')), /^-ERR .* would not start .* not listen/);
+  assert.equal(node.file(), before);
+});
+
+test('a wildcard does not hide a missing file or an unreadable directory', () => {
+  const node = new ConfiguredNode({ [mainFile]: 'include /etc/d/*.conf' });
+  const readDirectoryNow = () => new Failure('EACCES', 'Permission denied');
+  const denying = (disk: Disk): Disk =>
+    new Proxy(disk, {
+      get: (_, name) =>
+        name === 'readDirectoryNow' ? readDirectoryNow : Reflect.get(disk, name).bind(disk),
+    });
+  const isUp = node.start((platform) => ({ ...platform, disk: denying(platform.disk) }));
+  assert.equal(isUp, false);
+  assert.match(node.output, /can't open config file '\/etc\/d\/\*.conf': Permission denied/);
+  node.args = ['/etc/*.cfg'];
+  assert.equal(node.start(), false);
+});
+
+test('a Sentinel restarts with the primaries of an included file, and with their changes', () => {
+  const lines = 'sentinel monitor m 10.9.9.9 6379 2\nsentinel parallel-syncs m 5\n';
+  const node = started(`include ${included}\n`, lines, ['--sentinel']);
+  assert.ok(node.start(), node.output);
+  assert.equal(node.ask('SENTINEL', 'SET', 'm', 'quorum', '3', 'parallel-syncs', '7'), 'OK');
+  assert.ok(node.start(), node.output);
+  assert.match(String(node.ask('SENTINEL', 'MASTER', 'm')), /quorum,3,.*parallel-syncs,7/);
+  assert.equal(node.ask('SENTINEL', 'REMOVE', 'm'), 'OK');
+  assert.match(String(node.ask('SENTINEL', 'FLUSHCONFIG')), /overrides sentinel monitor/);
+});
+
+test('an announced address that would break nodes.conf or INFO is refused', () => {
+  const node = started('cluster-enabled yes\n', '');
+  for (const name of ['cluster-announce-ip', 'replica-announce-ip']) {
+    for (const host of ['10.0.0.1 ', 'a,b', 'a\nb', 'a'.repeat(256)]) {
+      assert.match(String(node.ask('CONFIG', 'SET', name, host)), /^-ERR CONFIG SET failed/);
+    }
+    for (const host of ['10.0.0.1', 'fd00::1', '::ffff:10.0.0.1', 'redis_1.example', '']) {
+      assert.equal(node.ask('CONFIG', 'SET', name, host), 'OK');
+    }
+  }
+  const long = node.ask('CONFIG', 'SET', 'cluster-announce-ip', 'a'.repeat(46));
+  assert.match(String(long), /less than 46 characters/);
+});
+
+test('after CONFIG SET port, a node announces the port on which its bus listens', () => {
+  const node = started('cluster-enabled yes\n', '');
+  assert.equal(node.ask('CONFIG', 'SET', 'port', '7000'), 'OK');
+  node.world.advance(500);
+  assert.match(String(node.ask('CLUSTER', 'NODES')), /:7000@16379/);
+});

@@ -1,0 +1,165 @@
+/**
+ * Saves the running configuration to its file, for CONFIG REWRITE and for a Sentinel's state. The
+ * new text is loaded as a restart would load it, so that success means the same settings then.
+ *
+ * (1) Included files are never changed. Lines at the end of the file override their directives.
+ * (2) Nothing overrides the command line, or a user that another source declares. Everything else
+ *     is saved then, and the failure names what is not.
+ * (3) A file with which the server starts is not replaced by one with which it does not.
+ * (4) The password is in one place if possible, so that editing `requirepass` changes it. The line
+ *     of the default user is omitted if `requirepass` implies it, and `requirepass` is omitted if
+ *     ACL rules have replaced its password.
+ */
+import { fileLines } from '../../common/base/byte-text.ts';
+import type { Disk } from '../../common/platform/disk.ts';
+import { Failure } from '../../common/platform/failure.ts';
+import type { User } from '../../database/engine/acl/user.ts';
+import { Users } from '../../database/engine/acl/users.ts';
+import type { Line } from '../../database/engine/config/config-file.ts';
+import { rewriteConfig, userLines, withOverrides } from '../../database/engine/config/rewrite.ts';
+import type { RewriteLines } from '../../database/engine/config/slots/slot.ts';
+import { checkListeners } from '../clients/listener-check.ts';
+import { raftConflict } from '../raft-mode.ts';
+import type { Runtime } from '../runtime.ts';
+import { isDescriptor } from '../startup-config.ts';
+import {
+  type NextStart,
+  nextStart,
+  reread,
+  unsavedDirectives,
+  unsavedUsers,
+} from './next-start.ts';
+
+export interface SaveOptions {
+  readonly disk: Disk;
+  readonly isForcingAll?: boolean;
+  /** Writes a Sentinel's state, which is saved despite (3). */
+  readonly sentinelLines?: (lines: RewriteLines, others: readonly Line[]) => void;
+  /** Returns the parts of that state that the other sources would undo. */
+  readonly overridden?: (others: readonly Line[]) => readonly string[];
+}
+
+export function saveConfiguration(node: Runtime, options: SaveOptions): Failure | undefined {
+  const { config, configFile, engine, raft } = node;
+  const { disk, sentinelLines } = options;
+  const old = oldText(disk, configFile);
+  if (old instanceof Failure) return old;
+  const { all } = reread(node, old);
+  if (all.some(({ source }) => source.kind === 'file' && source.name !== configFile)) {
+    return refusal('Its path has a wildcard');
+  }
+  const others = all.filter(({ source }) => source.kind !== 'file');
+  const password = config.text('requirepass');
+  const aclFailure = savePassword(node, disk, old);
+  if (aclFailure !== undefined && sentinelLines === undefined) return aclFailure;
+  const isDropped = aclFailure === undefined && engine.acl.users.hasReplacedPassword;
+  if (isDropped) config.decide('requirepass', '');
+  const { next, text } = rewritten(node, { old, others }, options);
+  if (isDropped) config.decide('requirepass', password);
+  const obstacle = obstacleOf(node, next);
+  const isHarmful = obstacle !== undefined && obstacleOf(node, nextStart(node, old)) === undefined;
+  if (isHarmful && sentinelLines === undefined) {
+    return refusal(`The server would not start with these settings: ${obstacle}`);
+  }
+  const failure = disk.replaceTextNow(configFile, text);
+  if (failure !== undefined) return failure;
+  if (typeof next === 'string') return new Incomplete(`the next start fails: ${next}`);
+  const hasAclFile = config.text('aclfile') !== '';
+  raft?.settings.ownConfiguration.written({
+    config: next.config,
+    ...(!hasAclFile && { users: next.users }),
+  });
+  if (obstacle !== undefined) return new Incomplete(`the next start fails: ${obstacle}`);
+  const unsaved = [
+    ...(options.overridden?.(others) ?? []),
+    ...unsavedDirectives(node, next),
+    ...(hasAclFile ? [] : unsavedUsers(node, next)),
+  ].join(', ');
+  return unsaved === '' ? undefined : new Incomplete(`the next start overrides ${unsaved}`);
+}
+
+/** The file was saved, but a restart would not have the same settings; see (2). */
+export class Incomplete extends Failure {
+  constructor(why: string) {
+    const advice = 'Check the command line and the included files';
+    super('EINVAL', refusal(`The file is saved, but ${why.replace(/\.$/, '')}. ${advice}`).message);
+  }
+}
+
+function refusal(message: string): Failure {
+  return new Failure('EINVAL', message.replace(/[\r\n]/g, ' '));
+}
+
+/** A missing file counts as empty. An unreadable one is not overwritten, and a pipe could block. */
+function oldText(disk: Disk, path: string): string | Failure {
+  const notRegular = refusal('Not a regular file');
+  const stat = isDescriptor(path) ? notRegular : disk.statNow(path);
+  if (stat instanceof Failure) return stat.code === 'ENOENT' ? '' : stat;
+  const text = stat.kind === 'file' ? disk.loadTextNow(path) : notRegular;
+  return text instanceof Failure ? text : fileLines(text);
+}
+
+function rewritten(
+  node: Runtime,
+  { old, others }: { readonly old: string; readonly others: readonly Line[] },
+  { isForcingAll = false, sentinelLines }: SaveOptions,
+): { readonly text: string; readonly next: NextStart | string } {
+  const { config, engine } = node;
+  const { users } = engine.acl;
+  const omitted = new Set(others.map(({ args, name }) => `${name} ${args[0]}`));
+  if (users.hasImpliedDefault) omitted.add('user default');
+  const listed = config.text('aclfile') === '' ? users.lines : [];
+  const providers = [
+    userLines(listed.filter((line) => !omitted.has(line.split(' ', 2).join(' ')))),
+    (lines: RewriteLines) => sentinelLines?.(lines, others),
+  ];
+  const plain = rewriteConfig(old, config, { providers, isForcingAll, others });
+  const hasIncludes = /^include/im.test(plain) || others.some(({ name }) => name === 'dir');
+  const stated = new Set(others.map(({ name }) => name));
+  const outdated = hasIncludes ? unsavedDirectives(node, reread(node, plain)) : [];
+  const names = outdated.filter((name) => stated.has(name) || name === 'dir');
+  const text = names.length === 0 ? plain : withOverrides(plain, config, names);
+  return { text, next: nextStart(node, text) };
+}
+
+function obstacleOf({ platform }: Runtime, next: NextStart | string): string | undefined {
+  if (typeof next === 'string') return next;
+  if (next.config.isSentinel) return undefined;
+  return raftConflict(next.config) ?? checkListeners(next.config, platform.disk)?.message;
+}
+
+/**
+ * `requirepass` and the ACL file decide the default user's passwords together. If the directive is
+ * in use and they have changed, this updates that user's line, and leaves the others to ACL SAVE.
+ */
+function savePassword(node: Runtime, disk: Disk, old: string): Failure | undefined {
+  const { config, engine, raft } = node;
+  const path = config.text('aclfile');
+  const isInUse = config.text('requirepass') !== '' || config.changes.has('requirepass');
+  if (path === '' || !isInUse) return undefined;
+  const { aclFile } = reread(node, old);
+  if (aclFile === undefined || 'failure' in aclFile) return undefined;
+  const { users } = engine.acl;
+  const password = users.hasReplacedPassword ? '' : config.text('requirepass');
+  const trial = new Users(engine.registry, engine.acl);
+  trial.setDefaultPassword(password);
+  const read = trial.readFile(aclFile.text, path);
+  if (typeof read !== 'string') trial.replaceAll(read);
+  if (typeof read !== 'string' && loginOf(trial.default) === loginOf(users.default))
+    return undefined;
+  const line = `user default ${users.default.text}`;
+  const declaration = /^[ \t]*user default(?![^ \r\n])[^\r\n]*/m;
+  const text = declaration.test(aclFile.text)
+    ? aclFile.text.replace(declaration, () => line)
+    : `${line}\n${aclFile.text}`;
+  const wrong = trial.readFile(text, path);
+  const failure = typeof wrong === 'string' ? refusal(wrong) : disk.replaceTextNow(path, text);
+  if (failure !== undefined)
+    return refusal(`Can't save the password in ${path}: ${failure.message}`);
+  raft?.settings.ownConfiguration.written({ users });
+  return undefined;
+}
+
+function loginOf({ needsNoPassword, passwords }: User): string {
+  return needsNoPassword ? 'nopass' : [...passwords].sort().join();
+}
