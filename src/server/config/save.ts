@@ -152,11 +152,13 @@ function savePassword(node: Runtime, disk: Disk, old: string): Failure | undefin
   const text = declaration.test(aclFile.text)
     ? aclFile.text.replace(declaration, () => line)
     : `${line}\n${aclFile.text}`;
-  const wrong = trial.readFile(text, path);
-  const failure = typeof wrong === 'string' ? refusal(wrong) : disk.replaceTextNow(path, text);
-  if (failure !== undefined)
-    return refusal(`Can't save the password in ${path}: ${failure.message}`);
-  raft?.settings.ownConfiguration.written({ users });
+  const saved = trial.readFile(text, path);
+  const unsaved = (why: string): Failure => refusal(`Can't save the password in ${path}: ${why}`);
+  if (typeof saved === 'string') return unsaved(saved);
+  const failure = disk.replaceTextNow(path, text);
+  if (failure !== undefined) return unsaved(failure.message);
+  trial.replaceAll(saved);
+  raft?.settings.ownConfiguration.written({ users: trial });
   return undefined;
 }
 

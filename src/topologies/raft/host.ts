@@ -76,6 +76,8 @@ interface ClusterSettingsHooks {
   intercept(session: Session, command: Command): string | undefined;
   /** Returns true if a member's edited settings go to the cluster instead of this group alone. */
   takesEdits(edits: readonly SettingChange[], origin: string, runId: string): boolean;
+  /** Reports the cluster's settings among these to the controller, and returns the others. */
+  passOnRemovals(dropped: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
 }
 
 /** The data that a server has before it founds a group: its RDB file, its AOF or a backup. */

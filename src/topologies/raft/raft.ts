@@ -309,7 +309,7 @@ export class Raft implements LocalMember {
     installSnapshotReply: ({ id }, reply) => this.snapshots.transfers.stored(id, reply),
     wantSnapshot: ({ id }, { index }) => this.snapshots.transfers.repair(id, index),
     configure: ({ id }, { settings }) =>
-      this.settings.ownConfiguration.accept(id, readSettings(new FieldReader(settings))),
+      this.settings.received(id, readSettings(new FieldReader(settings))),
     aclFile: (channel, file) => this.router.aclFiles.received.set(channel, file),
     order: (channel, order) => this.orders.received(channel, order),
     orderRefused: (_, refusal) => this.orders.refused(refusal),

@@ -247,6 +247,60 @@ test('what a configuration omits is not an edit, and neither is stating it again
   assert.doesNotMatch(usersOf(group.leader), /user app/);
 });
 
+test('what no configuration states any longer is removed, except for passwords', () => {
+  const app = ['--role', 'r', '+get', '--user', 'app', 'on', '>a', 'role=r'];
+  const args = ['--requirepass', 'pw', '--maxmemory', '1gb', '--timeout', '900', ...app];
+  const group = new Group(8, { args });
+  const ask = (line: string): string => {
+    group.advance(4000);
+    return String(runOn(group, group.leader, 'AUTH pw', line));
+  };
+  assert.equal(ask('ACL SETUSER other on'), 'OK,OK');
+  assert.equal(ask('CONFIG SET timeout 800'), 'OK,OK');
+  const [last, ...others] = group.members;
+  for (const member of others) restart(group, member, []);
+  assert.equal(ask('ACL USERS'), 'OK,app,default,other');
+  last.machine.stop();
+  group.advance(10_000);
+  assert.equal(ask('ACL USERS'), 'OK,app,default,other');
+  last.args = last.args.slice(-4);
+  last.boot();
+  group.settle();
+  assert.equal(ask('ACL USERS'), 'OK,default,other');
+  assert.equal(ask('CONFIG GET maxmemory'), 'OK,maxmemory,0');
+  assert.equal(ask('CONFIG GET timeout'), 'OK,timeout,800');
+  assert.doesNotMatch(usersOf(group.leader), /role r/);
+  assertSameUsers(group);
+
+  restart(group, last, ['--maxmemory', '1gb', ...app]);
+  assert.equal(ask('ACL USERS'), 'OK,app,default,other');
+  assert.equal(ask('CONFIG GET maxmemory'), `OK,maxmemory,${2 ** 30}`);
+});
+
+for (const command of ['ACL SAVE', 'ACL LOAD']) {
+  test(`a user that one member's file got with ${command} is removed with its line`, () => {
+    const group = new Group(11, { args: ['--aclfile', '/users.acl'], starts: false });
+    for (const member of group.members) {
+      writeAclFile(member, '');
+      member.boot();
+    }
+    group.settle();
+    const [member] = group.followers;
+    writeAclFile(member, 'user app on nopass\n');
+    runOn(group, member, 'ACL SETUSER app on nopass', command, 'ACL SETUSER other on');
+    group.advance(4000);
+    assert.deepEqual(group.ask(group.leader, 'ACL', 'USERS'), ['app', 'default', 'other']);
+    writeAclFile(member, '');
+    restart(group, member);
+    group.advance(4000);
+    assert.deepEqual(group.ask(group.leader, 'ACL', 'USERS'), ['default', 'other']);
+    runOn(group, member, 'ACL SETUSER app on nopass');
+    restart(group, member);
+    group.advance(4000);
+    assert.deepEqual(group.ask(group.leader, 'ACL', 'USERS'), ['app', 'default', 'other']);
+  });
+}
+
 test("an edited requirepass changes only the default user's password", () => {
   const group = new Group(9, { args: ['--requirepass', 'old'] });
   runOn(group, group.leader, 'AUTH old', 'ACL SETUSER default -flushall');

@@ -260,6 +260,20 @@ test("a member's ACL file and edited configuration change the whole cluster", ()
   assertAll(cluster.groups, 'CONFIG GET timeout', 'timeout,800');
 });
 
+test('a user is removed once the members of all shards have dropped its line', () => {
+  const app = ['--user', 'app', 'on'];
+  const cluster = new ShardedCluster(9, 2, { size: 1, args: [...args, ...app] });
+  for (const { members } of cluster.groups) {
+    const [member] = members;
+    assertAll(cluster.groups, 'ACL USERS', 'app,default');
+    member.machine.crash();
+    member.args = member.args.toSpliced(member.args.indexOf('--user'), app.length);
+    member.boot();
+    cluster.groups[0].advance(8000);
+  }
+  assertAll(cluster.groups, 'ACL USERS', 'default');
+});
+
 test('a line that a later member adds does not revive a deleted user', () => {
   const cluster = new ShardedCluster(9, 1, small);
   assert.equal(cluster.ask('ACL', 'SETUSER', 'ann'), 'OK');

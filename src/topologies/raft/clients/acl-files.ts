@@ -3,6 +3,7 @@
  * ACL SAVE writes. The command runs on the leader, so a follower sends its file ahead of it.
  */
 
+import { fileLines } from '../../../common/base/byte-text.ts';
 import type { Disk } from '../../../common/platform/disk.ts';
 import { Failure } from '../../../common/platform/failure.ts';
 import type { Config } from '../../../database/engine/config/config.ts';
@@ -25,8 +26,7 @@ export class AclFiles {
 
   /** Called before ACL LOAD is forwarded on the channel. */
   send(channel: Channel | undefined): void {
-    const { config, platform } = this.#raft.host;
-    const { error, path, text } = ownAclFile(config, platform.disk);
+    const { error, path, text } = this.#own();
     if (channel === undefined || this.#sent.get(channel) === `${error}\n${text}`) return;
     this.#sent.set(channel, `${error}\n${text}`);
     channel.send({ type: 'aclFile', path, text, error });
@@ -34,10 +34,16 @@ export class AclFiles {
 
   /** Returns the file of the client's member. */
   of(session: Session): AclFileText {
-    const { config, platform } = this.#raft.host;
     const channel = this.#raft.leader?.remote.clientOf(session)?.gateway.channel;
-    if (channel === undefined) return ownAclFile(config, platform.disk);
+    if (channel === undefined) return this.#own();
     return this.received.get(channel) ?? { path: '', text: '', error: '' };
+  }
+
+  #own(): AclFileText {
+    const { host, settings } = this.#raft;
+    const file = ownAclFile(host.config, host.platform.disk);
+    settings.removals.loading(fileLines(file.text));
+    return file;
   }
 }
 

@@ -8,7 +8,7 @@ import type { Transport } from '../transport/transport.ts';
 export interface ClientsHost extends LocalMember {
   readonly applier: Pick<Applier, 'appliedIndex' | 'isReadable'>;
   readonly transport: Pick<Transport, 'inbound' | 'peers'>;
-  readonly settings: Pick<SharedSettings, 'changed' | 'own'>;
+  readonly settings: Pick<SharedSettings, 'changed' | 'own' | 'removals'>;
   readonly leader: Pick<Leader, 'currentTurn' | 'remote' | 'restored'> | undefined;
   readonly whyUnavailable: string;
   /** True if full disks keep the group from electing a leader. */

@@ -2,8 +2,8 @@
  * The shared settings in this member's own configuration. The group's settings override them,
  * except that a setting which an operator has edited since the last start becomes the group's.
  *
- * (1) Only what the configuration states can be an edit. A directive or a user that it omits stays
- *     as it is, and stating it again with its earlier value is no edit either.
+ * (1) Only what the configuration states can be an edit; removals.ts deals with omissions. Stating
+ *     a setting again with its earlier value is no edit, unless the group has removed it.
  * (2) What CONFIG REWRITE or ACL SAVE wrote is not an edit. Otherwise a restart would undo the
  *     group's later changes, and could bring back a deleted user.
  * (3) Neither is a line for a user that the group has deleted. It may have the revoked password.
@@ -18,6 +18,7 @@ import { isVoter, type MemberId } from '../core/membership.ts';
 import { FieldWriter } from '../storage/fields.ts';
 import { type SettingChange, writeSettings } from '../storage/record.ts';
 import type { MemberState } from '../storage/state-file.ts';
+import type { Channel } from '../transport/channel.ts';
 import { linesOf, subjectOf } from './access.ts';
 import type { SettingsHost } from './host.ts';
 import {
@@ -41,9 +42,9 @@ export class OwnConfiguration {
   /** Counts the changes of this member's digests. */
   revision = 0;
   /** The settings with which the server started, including the defaults. */
-  readonly #initial: ReadonlyMap<string, string>;
+  readonly initial: ReadonlyMap<string, string>;
   /** Those that the configuration states. */
-  readonly #stated: ReadonlyMap<string, string>;
+  readonly stated: ReadonlyMap<string, string>;
   readonly #raft: SettingsHost;
   readonly #settings: SharedSettings;
   #mayHaveEdits = true;
@@ -58,22 +59,28 @@ export class OwnConfiguration {
     };
     this.#raft = raft;
     this.#settings = settings;
-    this.#initial = settings.configuration();
-    this.#stated = new Map([...this.#initial].filter(([name]) => isStated(name)));
+    this.initial = settings.configuration();
+    this.stated = new Map([...this.initial].filter(([name]) => isStated(name)));
   }
 
   get digests(): Record<string, string> {
-    return digestsOf(this.#initial);
+    return digestsOf(this.initial);
   }
 
   /** Called when the server has written its files, with what a restart would read; see (2). */
   written({ config, users }: { readonly config?: Config; readonly users?: Users }): void {
     const { state } = this.#raft;
     const saved = users === undefined ? new Map<string, string>() : linesOf(users);
-    for (const name of this.#initial.keys()) {
+    for (const name of this.initial.keys()) {
       if (config !== undefined && !isAcl(name)) saved.set(name, config.textOf(subjectOf(name)));
     }
     state.written = { ...state.written, ...digestsOf(saved) };
+    const isStated = (name: string): boolean => {
+      if (isAcl(name)) return name !== defaultUser || users?.hasImpliedDefault === false;
+      return config?.isConfigured(subjectOf(name) as DirectiveName) === true;
+    };
+    const isWritten = (name: string): boolean => (isAcl(name) ? users : config) !== undefined;
+    this.#settings.removals.written([...saved.keys()].filter(isStated), isWritten);
     this.#hasWritten = true;
     this.revision++;
     if (state.group !== '') this.#raft.saveState();
@@ -82,21 +89,17 @@ export class OwnConfiguration {
   /** Passes on the edits, until the group has them. */
   tick(): void {
     const { applier, consensus, log, router, state, transport } = this.#raft;
-    if (!this.#mayHaveEdits || !isVoter(log.membership, state.id)) return;
     const isCurrent = applier.isReadable && applier.appliedIndex >= consensus.commitIndex;
     if (!isCurrent || !(this.#raft.isLeading || router.isCurrent) || this.#raft.hasChanges) return;
+    this.#settings.removals.tick();
+    if (!this.#mayHaveEdits || !isVoter(log.membership, state.id) || this.#raft.hasChanges) return;
     // A directive that the group's version does not share has no value in the group.
     const edits = this.editsSince(state, this.#settings).filter(([name]) => {
       return isAcl(name) || this.#settings.get(name) !== undefined;
     });
     if (edits.length === 0 || this.#raft.sharding?.hasTakenEdits) this.#settle();
     else if (this.#raft.isLeading) this.accept(state.id, edits);
-    else {
-      const writer = new FieldWriter();
-      writeSettings(writer, edits);
-      const bytes = writer.bytes.subarray(0, writer.length);
-      transport.inbound(consensus.leader ?? '')?.send({ type: 'configure', settings: bytes });
-    }
+    else sendSettings(transport.inbound(consensus.leader ?? ''), edits);
   }
 
   /** On the leader, makes a member's edits the group's. */
@@ -117,7 +120,7 @@ export class OwnConfiguration {
     settings: { get(name: string): string | undefined },
   ): SettingChange[] {
     const edits = new Map<string, string>();
-    for (const [name, value] of this.#stated) {
+    for (const [name, value] of this.stated) {
       if (isDeleted(name, settings)) continue;
       // A directive that only one of two releases shares was not edited.
       const isShared = isAcl(name) || name in configured;
@@ -127,9 +130,9 @@ export class OwnConfiguration {
     // Release 0.8.0 stored `requirepass` without applying it if the member had an ACL file.
     const isIgnored =
       this.#raft.host.config.text('aclfile') !== '' &&
-      Boolean(this.#stated.get(requirePass)) &&
-      this.#stated.get(requirePass) === settings.get(requirePass) &&
-      !this.#stated.has(defaultUser) &&
+      Boolean(this.stated.get(requirePass)) &&
+      this.stated.get(requirePass) === settings.get(requirePass) &&
+      !this.stated.has(defaultUser) &&
       / nopass /.test(settings.get(defaultUser) ?? '');
     if ((edits.has(requirePass) || isIgnored) && !edits.has(defaultUser)) {
       edits.set(defaultUser, this.#defaultUserLine);
@@ -138,14 +141,14 @@ export class OwnConfiguration {
     const lines = [...edits].filter(([name]) => isAcl(name)).map(([, line]) => line);
     const roles = lines.flatMap((line) => / role=([^ ]+)$/.exec(line)?.[1].split(',') ?? []);
     const lacking = roles.map((role) => rolePrefix + role).filter((name) => !settings.get(name));
-    return [...lacking.map((name): SettingChange => [name, this.#stated.get(name)]), ...edits];
+    return [...lacking.map((name): SettingChange => [name, this.stated.get(name)]), ...edits];
   }
 
   /** The group's default user after an edit of `requirepass`, which changes only its passwords. */
   get #defaultUserLine(): string {
     const { users } = this.#raft.host.engine.acl;
-    const password = this.#stated.get(requirePass);
-    const isOverridden = this.#stated.has(defaultUser);
+    const password = this.stated.get(requirePass);
+    const isOverridden = this.stated.has(defaultUser);
     const rules = isOverridden ? [] : ['resetpass', password === '' ? 'nopass' : `>${password}`];
     const user = users.changed('default', rules);
     return `${defaultUser} ${(typeof user === 'string' ? users.default : user).text}`;
@@ -155,29 +158,35 @@ export class OwnConfiguration {
   #settle(): void {
     const { host, state } = this.#raft;
     const before = JSON.stringify(state);
-    const defaults = new Map([...this.#initial].filter(([name]) => !isAcl(name)));
+    const defaults = new Map([...this.initial].filter(([name]) => !isAcl(name)));
     this.#mayHaveEdits = false;
-    for (const name of this.#stated.keys()) {
+    for (const name of this.stated.keys()) {
       if (!isDeleted(name, this.#settings)) continue;
       const why = 'the Raft group has deleted it. ACL SETUSER creates it again';
       host.log.write('warning', `Ignoring the configured ${labelOf(name, host.engine)}: ${why}`);
     }
-    state.configured = { ...digestsOf(defaults), ...state.configured, ...digestsOf(this.#stated) };
+    state.configured = { ...digestsOf(defaults), ...state.configured, ...digestsOf(this.stated) };
     const written = Object.entries(state.written ?? {});
     state.written = Object.fromEntries(
-      written.filter(([name]) => this.#hasWritten || !this.#stated.has(name)),
+      written.filter(([name]) => this.#hasWritten || !this.stated.has(name)),
     );
     if (JSON.stringify(state) !== before) {
       this.revision++;
       this.#raft.saveState();
     }
-    const overridden = [...this.#initial].filter(([name, value]) => {
+    const overridden = [...this.initial].filter(([name, value]) => {
       return (this.#settings.get(name) ?? (isAcl(name) ? '' : value)) !== value;
     });
     if (overridden.length === 0) return;
     const list = overridden.map(([name]) => labelOf(name, host.engine)).join(', ');
     host.log.write('notice', `The Raft group overrides this server's settings: ${list}`);
   }
+}
+
+export function sendSettings(to: Channel | undefined, settings: readonly SettingChange[]): void {
+  const writer = new FieldWriter();
+  writeSettings(writer, settings);
+  to?.send({ type: 'configure', settings: writer.bytes.subarray(0, writer.length) });
 }
 
 function isDeleted(name: string, settings: Pick<SharedSettings, 'get'>): boolean {
@@ -189,6 +198,6 @@ function digestsOf(settings: ReadonlyMap<string, string>): Record<string, string
   return Object.fromEntries([...settings].map(([name, value]) => [name, digestOf(value)]));
 }
 
-function digestOf(value: string): string {
+export function digestOf(value: string): string {
   return sha256Hex(latin1Bytes(value)).slice(0, 16);
 }

@@ -15,6 +15,7 @@
 import { assert } from '../../../common/base/assert.ts';
 import type { DirectiveName } from '../../../database/engine/config/directives/table.ts';
 import { ReplyError } from '../../../database/engine/reply-error.ts';
+import type { MemberId } from '../core/membership.ts';
 import type { SettingChange } from '../storage/record.ts';
 import { formatVersion } from '../storage/state-file.ts';
 import { Access } from './access.ts';
@@ -33,6 +34,7 @@ import {
   withoutBrokenRules,
 } from './names.ts';
 import { OwnConfiguration } from './own-configuration.ts';
+import { Removals, reportName } from './removals.ts';
 import { isSharedDirective, shapesData, sharedDirectives } from './shared-directives.ts';
 
 /** The part of the server that keeps one setting. It calls `changed` when the leader changes it. */
@@ -50,6 +52,7 @@ const caller = { isLocal: true, isLoading: false };
 export class SharedSettings {
   readonly access: Access;
   readonly ownConfiguration: OwnConfiguration;
+  readonly removals: Removals;
   readonly backup: GroupBackup;
   /** Counts the changes of users, roles and directives in the map. */
   revision = 0;
@@ -72,6 +75,7 @@ export class SharedSettings {
     this.access = new Access(raft);
     this.#loggedIndex = raft.consensus.commitIndex;
     this.ownConfiguration = new OwnConfiguration(raft, this);
+    this.removals = new Removals(raft, this);
     this.backup = new GroupBackup(raft, this);
     engine.acl.changed = (name) => this.#aclChanged(name);
     engine.acl.killed = (user) => {
@@ -112,6 +116,12 @@ export class SharedSettings {
 
   get all(): SettingChange[] {
     return [...this.#values];
+  }
+
+  /** Takes a `configure` message. */
+  received(from: MemberId, settings: readonly SettingChange[]): void {
+    if (settings[0]?.[0] === reportName) this.removals.received(from, settings[0][1]);
+    else this.ownConfiguration.accept(from, settings);
   }
 
   // Changes of the server.

@@ -35,6 +35,8 @@ export interface MemberState {
   configured: Readonly<Record<string, string>>;
   /** The same for the settings that CONFIG REWRITE or ACL SAVE has written since. */
   written?: Readonly<Record<string, string>>;
+  /** The settings that the configuration states, or has dropped; see settings/removals.ts. */
+  stated?: readonly string[];
   /** The leader's snapshot that the data stems from; see comparison/provenance.ts. */
   copy?: { readonly source: MemberId; readonly index: number };
 }

@@ -15,6 +15,7 @@ import { raftMembersMax } from '../../../database/engine/config/directives/raft.
 import { kept } from '../../../database/engine/gates/gate.ts';
 import type { Session } from '../../../database/engine/session.ts';
 import { isAccess, printable } from '../../raft/settings/names.ts';
+import { type Dropped, reportName } from '../../raft/settings/removals.ts';
 import type { SettingChange } from '../../raft/storage/record.ts';
 import { eraOf, type ShardId } from '../map/shard-map.ts';
 import type { ShardLeader } from '../shard-leader.ts';
@@ -169,6 +170,20 @@ export class SettingsChanges {
     const mayRevoke = others.some(([name]) => isAccess(name));
     this.#add({ kind: 'edits', words, origin, mayRevoke, done });
     return true;
+  }
+
+  passOnRemovals(dropped: Dropped): Dropped {
+    const { shard } = this.#leader;
+    if (shard.state?.map === undefined) return {};
+    const entries = Object.entries(dropped);
+    const shared = entries.filter(([name]) => isClusterSetting(shard, name));
+    const isMember = !shard.admission.isClosed && shard.phase !== 'removed';
+    if (shared.length > 0 && isMember && this.#jobs.length === 0) {
+      const report = { shard: shard.state.id, dropped: Object.fromEntries(shared) };
+      const words = [JSON.stringify([[reportName, JSON.stringify(report)]])];
+      this.#add({ kind: 'edits', words, origin: reportName, mayRevoke: false, done() {} });
+    }
+    return Object.fromEntries(entries.filter((entry) => !shared.includes(entry)));
   }
 
   #add(job: Omit<Job, 'deadlineMs'>): void {

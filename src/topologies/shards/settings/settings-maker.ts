@@ -12,7 +12,15 @@ import { latin1Bytes } from '../../../common/base/bytes.ts';
 import { sha256Hex } from '../../../common/base/sha256.ts';
 import { ReplyError } from '../../../database/engine/reply-error.ts';
 import { decodeLibraries } from '../../../database/persistence/rdb/library-payload.ts';
+import { isText, parseJson, shape } from '../../raft/json-checks.ts';
 import { printable } from '../../raft/settings/names.ts';
+import {
+  type Dropped,
+  isDropped,
+  reportName,
+  reportPeriodMs,
+} from '../../raft/settings/removals.ts';
+import type { ShardId } from '../map/shard-map.ts';
 import type { ShardLeader } from '../shard-leader.ts';
 import { commandNamed, errorOf, parsePairs, runCommand, settingsText } from './settings-copy.ts';
 
@@ -29,11 +37,14 @@ export interface Change {
 
 const ok = '+OK\r\n';
 const resultsMax = 256;
+const reportMsMax = 5 * reportPeriodMs;
+const isReport = shape({ shard: isText, dropped: isDropped });
 
 export class SettingsMaker {
   readonly #leader: ShardLeader;
   /** The rules that the latest ACL SETUSER and SETROLE requests have led to, by their digests. */
   readonly #results = new Map<string, string | undefined>();
+  readonly #reports = new Map<ShardId, { readonly dropped: Dropped; readonly atMs: number }>();
 
   constructor(leader: ShardLeader) {
     this.#leader = leader;
@@ -60,7 +71,9 @@ export class SettingsMaker {
     const { raft, server } = this.#leader.shard;
     const failed = (why: string): string => `-ERR ${why.replace(/[\r\n]/g, ' ')}\r\n`;
     if (kind === 'edits') {
-      const error = raft.settings.configure(parsePairs(words[0]) ?? [], printable(origin));
+      const edits = parsePairs(words[0]) ?? [];
+      if (edits[0]?.[0] === reportName) return this.#remove(edits[0][1]);
+      const error = raft.settings.configure(edits, printable(origin));
       return error === undefined ? ok : failed(error.replace(/^ERR /, ''));
     }
     if (!commandNamed(server, kind)?.has('settings') || words.length < 2)
@@ -70,6 +83,25 @@ export class SettingsMaker {
     const users = server.engine.acl.users.readFile(fileLines(words[1]), words[0]);
     if (typeof users === 'string') return failed(users);
     server.engine.acl.replaceAll(server.engine.sessions, users, raft.applier.session);
+    return ok;
+  }
+
+  /** Removes what every shard has lately reported as dropped; see raft/settings/removals.ts. */
+  #remove(text: string): string {
+    const { map, nowMs, shard } = this.#leader;
+    const { shards } = map.plan;
+    const report = parseJson(text, isReport);
+    if (report === undefined || !shards.includes(report.shard)) return ok;
+    this.#reports.set(report.shard, { dropped: report.dropped, atMs: nowMs });
+    for (const [id, { atMs }] of this.#reports) {
+      if (nowMs - atMs > reportMsMax) this.#reports.delete(id);
+    }
+    const agreed = Object.entries(report.dropped).filter(([name]) =>
+      shards.every((id) => this.#reports.get(id)?.dropped[name] !== undefined),
+    );
+    if (agreed.length === 0) return ok;
+    this.#reports.clear();
+    shard.raft.settings.removals.apply(Object.fromEntries(agreed));
     return ok;
   }
 
