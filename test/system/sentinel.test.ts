@@ -111,7 +111,7 @@ test('a manual failover succeeds while the primary hangs, which later becomes a 
   await primary.line(`REPLICAOF 127.0.0.1:${ports[1]} enabled`);
   const timeline = await journalOf(sentinels[0].port);
   assert.match(timeline, / asks .* for a failover of mymaster /);
-  assert.match(timeline, / DID NOT HAND OVER: no answer within 750 ms; /);
+  assert.match(timeline, / DID NOT HAND OVER: it is marked as down; /);
   assert.doesNotMatch(timeline, /ELECTION/);
 });
 

@@ -4,13 +4,12 @@
  *
  * (1) Failover requests that are sent to several Sentinels result in one failover. The timeline
  *     must still show an outcome for each request.
- * (2) If a primary hangs during a planned failover, it is replaced before `down-after-milliseconds`
- *     has passed. If the Sentinels mark the old primary as down afterwards, the timeline treats the
- *     hang and the down report as one fault.
+ * (2) If a primary fails during a planned failover, one Sentinel replaces it. If the Sentinels mark
+ *     the old primary as down afterwards, the timeline treats both reports as one fault.
  */
 import type { MergedEvent } from '../../server/services/journal/timeline.ts';
 
-const unanswered = 'no answer';
+const unanswered = /^it (?:is marked as down|refuses connections)/;
 /**
  * If a node is reported as down more than this long after it hung, the report counts as a new
  * fault, because the node may have recovered unnoticed in between.
@@ -52,7 +51,7 @@ function withSilence(moments: readonly MergedEvent[]): MergedEvent[] {
   const hanging = new Map<string, number>();
   return moments.map((moment) => {
     const { atMs, detail, event, node } = moment;
-    if (event === 'handover-missed' && detail.startsWith(unanswered)) {
+    if (event === 'handover-missed' && unanswered.test(detail)) {
       hanging.set(node.slice(node.lastIndexOf('(') + 1, -1), atMs);
     }
     const sinceMs = hanging.get(node) ?? Number.NEGATIVE_INFINITY;

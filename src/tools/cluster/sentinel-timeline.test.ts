@@ -48,14 +48,14 @@ test('Sentinel events become the timeline of a failover', () => {
 test('a planned failover shows who requested it, why there was no handover, and the loss', () => {
   const events: EventText = [
     [a, '+failover-requested', 'master shop 10.0.0.1 6379 by 10.0.0.9:5000'],
-    [a, '+failover-without-handover', 'master shop 10.0.0.1 6379 no answer within 750 ms'],
+    [a, '+failover-without-handover', 'master shop 10.0.0.1 6379 it is marked as down'],
     [a, '+switch-master', 'shop 10.0.0.1 6379 10.0.0.2 6379'],
     [b, '+unsaved-writes', 'slave 10.0.0.1:6379 10.0.0.1 6379 @ shop 10.0.0.2 6379 commands 40'],
     [b, '+lost-writes', 'slave 10.0.0.1:6379 10.0.0.1 6379 @ shop 10.0.0.2 6379 commands 40'],
   ];
   assert.deepEqual(timelineOf(events), [
     '10.0.0.9:5000 asks one for a failover of shop (10.0.0.1:6379)',
-    'shop (10.0.0.1:6379) DID NOT HAND OVER: no answer within 750 ms; forcing the failover',
+    'shop (10.0.0.1:6379) DID NOT HAND OVER: it is marked as down; forcing the failover',
     'shop MOVES 10.0.0.1:6379 -> 10.0.0.2:6379',
     '10.0.0.1:6379 CANNOT SAVE writes that no other node has; replication is suspended (40 commands)',
     '10.0.0.1:6379 HAS WRITES that the new primary lacks; they may have been acknowledged to clients (40 commands)',
@@ -130,7 +130,7 @@ test('a handover soon after another is reported, even with the same successor', 
 test('a primary that hung in a planned failover is no new fault when it is marked down', () => {
   const old = 'slave 10.0.0.1:6379 10.0.0.1 6379 @ shop 10.0.0.2 6379';
   const missed: EventText = [
-    [a, '+failover-without-handover', 'master shop 10.0.0.1 6379 no answer within 750 ms'],
+    [a, '+failover-without-handover', 'master shop 10.0.0.1 6379 it is marked as down'],
     [a, '+switch-master', 'shop 10.0.0.1 6379 10.0.0.2 6379'],
   ];
   assert.equal(

@@ -363,7 +363,6 @@ function perform(state: State, primary: Primary, step: HandoverStep): void {
     case 'wait':
       return;
     case 'failed':
-      if (step.isStuck) state.ask(primary, 'none', 'FAILOVER', 'ABORT');
       primary.refusal = step.reason;
       primary.refusedMs = state.nowMs;
       perform(state, primary, { do: 'reselect' });

@@ -10,12 +10,12 @@
  *    │ └─ refused or failed ─┘                 │
  *    └──▶ paused ──────────────────────────────┘
  *
- * (1) While the primary answers, no replica is promoted until it has all writes, unless the primary
+ * (1) While the primary is up, no replica is promoted until it has all writes, unless the primary
  *     can use neither method. If no replica is in sync within the time limit, the failover is
  *     aborted. The limit is `down-after-milliseconds`, bounded by `timeoutMs`.
- * (2) A hung primary delays the failover by at most `silenceMsMax`. Our request carries this
- *     deadline, expressed on the primary's own clock. If the primary reads the request after the
- *     deadline, it refuses to hand over.
+ * (2) A silent primary may be running a script, whose writes it will acknowledge. We therefore wait
+ *     until it answers, is marked as down or refuses connections. Our request carries a deadline,
+ *     expressed on the primary's own clock, so that it does not hand over after we have given up.
  * (3) If another failover is already in progress on the primary, this Sentinel adopts the result of
  *     that failover.
  * (4) FAILOVER ABORT can arrive after the handover has completed. A promised handover that takes
@@ -29,18 +29,13 @@ import { reportedPrimary, swappedPrimary } from './successor.ts';
 import type { Primary, Replica } from './watched.ts';
 import { followsStream, hasCaughtUp } from './write-pause.ts';
 
-/** A primary that is silent for this long is considered hung. */
+/** A server that has not answered for this long is busy or hung. */
 const silenceMsMax = 750;
 /** Polling interval during a handover. */
 const askMs = 100;
 /** How long to wait for fresh INFO replies before selecting a replica. */
 export const freshInfoMsMax = 300;
-/**
- * How long a primary may take to ask its responsive successor to take over. Releases up to 0.3.0
- * retry forever if they cannot connect or log in.
- */
-const takeOverMsMax = 3000;
-/** FAILOVER errors that may be transient. */
+/** Errors of FAILOVER or CLIENT PAUSE that may be transient. */
 const refusedForNow =
   /^(?:ERR FAILOVER (?:already|is not valid|requires connected|target|came too late)|LOADING|BUSY)/;
 
@@ -48,8 +43,8 @@ export type HandoverStep =
   | { readonly do: 'wait' }
   /** The primary has refused; try again. */
   | { readonly do: 'reselect' }
-  /** The primary has agreed, but cannot use its successor. */
-  | { readonly do: 'failed'; readonly reason: string; readonly isStuck: boolean }
+  /** The primary could not hand over; try again after a delay, or with the other method. */
+  | { readonly do: 'failed'; readonly reason: string }
   /** Pause the primary until this replica has caught up. */
   | { readonly do: 'pause'; readonly successor: Replica }
   /** The replica has caught up with the paused primary. */
@@ -92,13 +87,13 @@ export function beginHandover(state: State, primary: Primary): void {
 
 /** Returns the next step if the primary has not yet been asked to hand over, or has refused. */
 export function seekHandover(state: State, primary: Primary): HandoverStep {
+  askAgain(state, primary);
   const silence = silenceOf(state, primary);
   if (silence !== undefined) return silence;
-  askAgain(state, primary);
-  const { refusal } = primary;
+  const { attemptSinceMs, refusal, refusedMs, silentMs } = primary;
   if (!hasAnswered(primary)) return wait;
   const hasFailed = refusal !== '' && !refusedForNow.test(refusal);
-  const sinceMs = state.nowMs - (hasFailed ? primary.refusedMs : primary.attemptSinceMs);
+  const sinceMs = state.nowMs - Math.max(hasFailed ? refusedMs : attemptSinceMs, silentMs);
   const isLate = sinceMs > timeoutMs(state, primary);
   const report = readInfo(primary.info ?? '');
   if (report.isFailingOver) return isLate ? { do: 'abort', reason: 'other-failover' } : wait;
@@ -106,7 +101,7 @@ export function seekHandover(state: State, primary: Primary): HandoverStep {
     const join = joinSuccessor(state, primary);
     return join ?? (isLate ? { do: 'skipHandover', reason: 'it is a replica itself' } : wait);
   }
-  if (state.nowMs - primary.refusedMs < askMs) return wait;
+  if (state.nowMs - refusedMs < askMs) return wait;
   if (awaitsReplicas(state, primary)) return wait;
   const pauses = hasFailed || !primary.isStarling;
   const suits = (one: Replica): boolean => (pauses ? followsStream(one) : isSynced(state, one));
@@ -120,7 +115,6 @@ export function seekHandover(state: State, primary: Primary): HandoverStep {
     if (hasReported(successor)) return { do: 'pause', successor };
     if (!isLate) return wait;
   }
-  if (!primary.isStarling) return { do: 'skipHandover', reason: 'no replica is in sync' };
   return isLate ? { do: 'abort', reason: 'no-good-slave' } : wait;
 }
 
@@ -156,12 +150,12 @@ function hasReported({ infoMs, primary }: Replica): boolean {
 /** Returns the next step while `successor` catches up with the paused primary. */
 export function watchCatchUp(state: State, primary: Primary, successor: Replica): HandoverStep {
   const isLate = state.nowMs - primary.failoverStateMs > handoverMsMax(state, primary);
-  // As with Redis Sentinel, a slow replica does not prevent the failover of a Redis primary.
-  if (isLate && !primary.isStarling) return { do: 'skipHandover', reason: 'the replica is slow' };
   if (isLate || successor.isDown) return { do: 'abort', reason: 'slave-timeout' };
   const silence = silenceOf(state, primary);
-  if (silence !== undefined) return silence;
-  if (primary.pause?.error) return { do: 'skipHandover', reason: primary.pause.error };
+  // The pause may expire before a busy primary has read its renewal.
+  if (silence !== undefined) return silence === wait ? { do: 'reselect' } : silence;
+  const error = primary.pause?.error;
+  if (error) return { do: refusedForNow.test(error) ? 'failed' : 'skipHandover', reason: error };
   // In the next two cases, another Sentinel is ahead of us; see (3).
   if (primary.role === 'slave') return { do: 'reselect' };
   if (successor.role === 'master' || hasCaughtUp(successor)) return { do: 'promote', successor };
@@ -172,9 +166,9 @@ export function watchCatchUp(state: State, primary: Primary, successor: Replica)
 /** Returns the next step after the primary has been asked to hand over. */
 export function watchHandover(state: State, primary: Primary): HandoverStep {
   const { promoted } = primary;
+  askAgain(state, primary);
   const silence = silenceOf(state, primary);
   if (silence !== undefined) return silence;
-  askAgain(state, primary);
   if (primary.handover === 'wanted') return { do: 'reselect' };
   if (primary.handover !== 'promised' || promoted === undefined) return wait;
   const { failoverStateMs } = primary;
@@ -187,11 +181,7 @@ export function watchHandover(state: State, primary: Primary): HandoverStep {
   if (isSilent || isLate) return { do: 'cancel' };
   if (!isFresh(primary)) return wait;
   const { failoverError, isFailingOver, role } = readInfo(primary.info ?? '');
-  if (failoverError !== undefined) return { do: 'failed', reason: failoverError, isStuck: false };
-  if (isFailingOver && role === 'slave' && promoted.infoMs - primary.roleSinceMs > takeOverMsMax) {
-    const reason = 'it cannot connect or log in to the replica; check its masterauth';
-    return { do: 'failed', reason, isStuck: true };
-  }
+  if (failoverError !== undefined) return { do: 'failed', reason: failoverError };
   const hasAborted = role === 'master' && !isFailingOver;
   return hasAborted ? { do: 'abort', reason: 'slave-timeout' } : wait;
 }
@@ -207,9 +197,7 @@ export function takeHandoverReply(state: State, primary: Primary, refusal?: stri
   }
   primary.handover = 'wanted';
   primary.refusedMs = state.nowMs;
-  const isOld = refusal.startsWith('ERR syntax') && !primary.lacksBeforeOption;
-  if (isOld) primary.lacksBeforeOption = true;
-  else primary.refusal = refusal;
+  primary.refusal = refusal;
 }
 
 /**
@@ -233,7 +221,6 @@ export function handoverRequest(
   );
   const { host, port } = listed ?? { host: state.shown(address), port: address.port };
   const words = ['FAILOVER', 'TO', host, port, 'TIMEOUT', handoverMsMax(state, primary)];
-  if (primary.lacksBeforeOption) return words;
   return [...words, 'BEFORE', Math.ceil(state.nowMs + primary.clockAheadMs + silenceMsMax)];
 }
 
@@ -250,10 +237,14 @@ function silentLeader(state: State, primary: Primary): Replica | undefined {
   return state.nowMs - heardMs > silenceMsMax ? leader : undefined;
 }
 
+/** Returns the next step if the primary does not answer; see (2). */
 function silenceOf({ nowMs, resumedMs }: State, primary: Primary): HandoverStep | undefined {
+  if (primary.isDown) return { do: 'skipHandover', reason: 'it is marked as down' };
   const heardMs = Math.max(primary.attemptSinceMs, primary.promisedMs, primary.infoMs, resumedMs);
-  if (nowMs - heardMs <= silenceMsMax && !primary.isDown) return undefined;
-  return { do: 'skipHandover', reason: `no answer within ${silenceMsMax} ms` };
+  if (nowMs - heardMs <= silenceMsMax) return undefined;
+  if (primary.contact.isRefused) return { do: 'skipHandover', reason: 'it refuses connections' };
+  primary.silentMs = nowMs;
+  return wait;
 }
 
 /** Returns true if the latest INFO was requested after the agreement or its cancellation. */
@@ -269,7 +260,9 @@ function hasAnswered({ attemptSinceMs, infoAskedMs, infoMs }: Primary): boolean 
 function askAgain(state: State, primary: Primary): void {
   for (const server of [primary, ...primary.replicas.values()]) {
     const { contact, infoAskedMs, infoMs } = server;
-    const isDue = state.nowMs - infoAskedMs >= askMs && infoMs >= infoAskedMs;
+    // A busy server replies with an error.
+    const hasReplied = infoMs >= infoAskedMs || contact.pending === 0;
+    const isDue = state.nowMs - infoAskedMs >= askMs && hasReplied;
     const isNew = infoAskedMs < primary.attemptSinceMs;
     if ((isDue || isNew) && contact.openedMs.commands !== 0) askInfoNow(state, server);
   }

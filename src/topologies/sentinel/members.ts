@@ -189,7 +189,6 @@ export function resetPrimary(state: State, primary: Primary, keepsPeers: boolean
   primary.isForced = false;
   primary.handover = 'none';
   primary.pause = undefined;
-  primary.lacksBeforeOption = false;
   primary.fence = undefined;
   primary.runId = '';
   primary.role = 'master';

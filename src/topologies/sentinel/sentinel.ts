@@ -123,9 +123,11 @@ export class Sentinel {
     contact.localHost = localHost;
     contact.isConnecting[channel] = false;
     if (channel === 'messages') contact.lastMessageMs = this.state.nowMs;
+    else contact.isRefused = false;
   }
 
   lost(contact: Contact, channel: Channel): void {
+    if (channel === 'commands') contact.isRefused = contact.isConnecting.commands;
     lostChannel(contact, channel);
   }
 

@@ -20,6 +20,8 @@ export class Contact {
   readonly openedMs = { commands: 0, messages: 0 };
   /** Whether each connection is still being established. */
   readonly isConnecting: Record<Channel, boolean> = { commands: false, messages: false };
+  /** The latest attempt to open the command connection failed, rather than timed out. */
+  isRefused = false;
   /** Number of unanswered requests. */
   pending = 0;
   lastMessageMs = 0;
@@ -189,10 +191,10 @@ export class Primary extends DataServer {
   /** The error with which the primary last refused a handover. */
   refusal = '';
   refusedMs = 0;
+  /** When a handover last had to wait for the primary to answer. */
+  silentMs = 0;
   /** The primary's wall-clock time minus this Sentinel's `nowMs`. */
   clockAheadMs = 0;
-  /** The primary runs an older version whose FAILOVER command has no BEFORE option. */
-  lacksBeforeOption = false;
   /**
    * When the replicas were first fenced, and when the fence was last renewed. A fenced replica
    * stops acknowledging this primary's writes (fence.ts).

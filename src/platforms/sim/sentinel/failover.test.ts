@@ -380,7 +380,7 @@ test('a primary that hangs when asked to hand over does not hand over when it re
   const hungUs = group.world.nowUs;
   group.until(() => group.servers.some((server) => server !== old && server.isPrimary));
   const tookMs = (group.world.nowUs - hungUs) / 1000;
-  assert.ok(tookMs < 1000, `${tookMs} ms`);
+  assert.ok(tookMs < 2 * group.plan.downAfterMs + 200, `${tookMs} ms`);
   old.machine.resume();
   group.until(() => group.isAgreed());
   assert.ok(!old.isPrimary);

@@ -184,3 +184,39 @@ test('a primary without replicas is asked for INFO every 10 seconds', () => {
   }
   assert.ok(times.size === 6 || times.size === 7, `${times.size} requests`);
 });
+
+for (const method of ['FAILOVER', 'CLIENT PAUSE']) {
+  test(`a handover with ${method} waits for a busy primary and keeps its writes`, () => {
+    // The primary stops before the request, or at some step of the handover.
+    for (const lines of ['', '+failover-state-send-failover', '+failover-state-send-slaveof']) {
+      if (method === 'FAILOVER' && lines.endsWith('slaveof')) continue;
+      const group = pairWith(method === 'FAILOVER' ? [] : [noFailover]);
+      const [old, successor] = group.servers;
+      const writer = startWriter(group);
+      group.advance(20);
+      requestFailover(group);
+      group.until(() => logOf(group).includes(lines));
+      old.machine.pause();
+      group.advance(12_000);
+      assert.equal(successor.isPrimary, false);
+      old.machine.resume();
+      group.until(() => successor.isPrimary && group.isAgreed(), 5_000_000);
+      const keys = successor.server?.engine.keyspace.databases[0].size ?? 0;
+      assert.ok(writer.acknowledged > 0 && keys >= writer.acknowledged);
+      assert.doesNotMatch(logOf(group), /without-handover/);
+    }
+  });
+}
+
+for (const [fault, limitMs] of [
+  ['stop', 2000],
+  ['pause', 32_000],
+] as const) {
+  test(`a Sentinel without a quorum forces out a primary after a ${fault}`, () => {
+    const group = pairWith([]);
+    for (const { machine } of group.sentinels.slice(1)) machine.stop();
+    group.servers[0].machine[fault]();
+    requestFailover(group);
+    group.until(() => group.servers[1].isPrimary, limitMs * 1000);
+  });
+}
