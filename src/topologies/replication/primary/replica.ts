@@ -166,6 +166,15 @@ export class Replica {
     return this.state === 'sent' || this.state === 'online';
   }
 
+  /**
+   * False for a tool that only reads the stream, such as `starling-backup run`. It can never
+   * replace this server, so it does not count for WAIT, `repl-sync-replicas` or
+   * `min-replicas-to-write`.
+   */
+  get isServer(): boolean {
+    return !this.isOld && !(this.preferences.makesBackups && this.port === 0);
+  }
+
   /** True if the backlog must keep the data after `offset` for this replica. */
   get holdsBacklog(): boolean {
     return this.state !== 'waiting' && !this.preferences.wantsDataOnly;

@@ -62,7 +62,7 @@ export class Replicas {
     const lagMax = this.#server.config.integer('min-replicas-max-lag');
     let count = 0;
     for (const replica of this.#all.values()) {
-      if (replica.isLoaded && this.lagSeconds(replica) <= lagMax) count++;
+      if (replica.isServer && replica.isLoaded && this.lagSeconds(replica) <= lagMax) count++;
     }
     return count;
   }
@@ -88,7 +88,8 @@ export class Replicas {
   #count(counts: (replica: Replica) => boolean): number {
     let count = 0;
     for (const replica of this.#all.values()) {
-      if (replica.isOnline && counts(replica) && !this.#isCounted(replica, counts)) count++;
+      const isMatch = replica.isServer && replica.isOnline && counts(replica);
+      if (isMatch && !this.#isCounted(replica, counts)) count++;
     }
     return count;
   }
