@@ -216,10 +216,7 @@ const replication: Field[] = [
     'If the latest FAILOVER was aborted because of a problem with the chosen replica, such as a refused login: the cause',
   ],
   ['master_link_setback', 'On a replica: the error that has delayed or stopped replication'],
-  [
-    'master_link_retry_seconds',
-    'Seconds until the replica tries to sync again; -1 if an operator has to intervene',
-  ],
+  ['master_link_retry_seconds', 'Seconds until the replica tries to sync again'],
   [
     'master_rollback',
     'On a replica that keeps data which its primary lost in a restart: `failover` while it waits for a failover, otherwise `refused`',

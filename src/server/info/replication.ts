@@ -64,7 +64,7 @@ function linkFields({ config, engine, replication }: Server, link: PrimaryLink):
     const waitMs = link.syncFailures.waitMs(nowMs);
     fields.push(
       ['master_link_setback', reason.replace(/[^ -~]/g, '?')],
-      ['master_link_retry_seconds', link.syncFailures.isFinal ? -1 : Math.ceil(waitMs / secondMs)],
+      ['master_link_retry_seconds', Math.ceil(waitMs / secondMs)],
     );
   }
   if (link.rollback.state !== undefined) fields.push(['master_rollback', link.rollback.state]);

@@ -6,12 +6,13 @@ import type { Config } from '../../database/engine/config/config.ts';
 import type { RoleGuard } from '../../database/engine/engine.ts';
 import { replyErrors } from '../../database/engine/reply-error.ts';
 import type { GroupSource } from './group-source.ts';
-import type { LinkState } from './replica/link-state-machine.ts';
-import type { PrimaryAddress, Role } from './role.ts';
+import type { UpstreamLink } from './replica/upstream-link.ts';
+import type { Role } from './role.ts';
 
 const readOnly = "READONLY You can't write against a read only replica.";
 const noPrimary =
   "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
+const stalled = 'MASTERDOWN Replication has stopped at a command that this replica cannot execute.';
 const tooFewReplicas = 'NOREPLICAS Not enough good replicas to write.';
 
 /** The directives that the guards depend on. */
@@ -25,7 +26,7 @@ export const accessDirectives = [
 /** Returns undefined if the role neither refuses nor redirects anything. */
 export function guardOf(
   config: Config,
-  role: Role<PrimaryAddress & { readonly state: LinkState }>,
+  role: Role<UpstreamLink>,
   replicas: { readonly goodCount: number },
 ): RoleGuard | undefined {
   if (role.is === 'replica') return replicaGuard(config, role.link);
@@ -50,13 +51,10 @@ function primaryGuard(
   return { primary: undefined, readRefusal: undefined, writeRefusal: tooFewReplicas };
 }
 
-function replicaGuard(
-  config: Config,
-  link: PrimaryAddress & { readonly state: LinkState },
-): RoleGuard | undefined {
+function replicaGuard(config: Config, link: UpstreamLink): RoleGuard | undefined {
   const writeRefusal = config.bool('replica-read-only') ? readOnly : undefined;
   const refusesReads = link.state !== 'connected' && !config.bool('replica-serve-stale-data');
-  const readRefusal = refusesReads ? noPrimary : undefined;
+  const readRefusal = link.syncFailures.isStalled ? stalled : refusesReads ? noPrimary : undefined;
   // In cluster mode the guard does not name the primary, because MOVED already redirects clients.
   const primary = config.bool('cluster-enabled') ? undefined : `${link.host}:${link.port}`;
   const isFree = [primary, readRefusal, writeRefusal].every((each) => each === undefined);

@@ -256,7 +256,7 @@ export class Replication {
 
   /** True if replication stopped at a failed command. The data is consistent but stale. */
   get isStalled(): boolean {
-    return this.hasData && this.link?.syncFailures.isFinal === true;
+    return this.hasData && this.link?.syncFailures.isStalled === true;
   }
 
   /** Adopts another server's replication ID and offset together with its data set. */

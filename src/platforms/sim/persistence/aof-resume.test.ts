@@ -138,7 +138,7 @@ test('a stalled replica gets a full sync after a restart', () => {
   const pair = syncedPair(1);
   const primary = pair.server(pair.primary);
   primary.event(() => primary.replication.producer.inject(encodeRequest(['NO-SUCH-COMMAND'])));
-  pair.advance(2000);
+  pair.advance(900);
   assert.ok(pair.server(pair.replica).replication.isStalled);
   pair.replica.stop();
   pair.bootReplica();

@@ -306,12 +306,12 @@ for (const [what, request] of [
     assert.ok(server.isReady());
     const { address } = server.world.machineAt('10.0.0.3') ?? { address: '' };
     server.ask('REPLICAOF', address, port);
-    server.advance(timeoutMs);
-    assert.equal(server.ask('GET', 'old'), 'new');
+    server.advance(500);
+    assert.match(String(server.ask('GET', 'old')), /^-MASTERDOWN Replication has stopped/);
     assert.equal(primary.connections, 1);
     const info = infoOf(server);
     assert.match(info, /master_link_status:down/);
-    assert.match(info, /master_link_setback:ERR [^\r]+\r\nmaster_link_retry_seconds:-1\r\n/);
+    assert.match(info, /master_link_setback:ERR [^\r]+\r\nmaster_link_retry_seconds:1\r\n/);
     assert.match(info, /slave_priority:0\r\n/);
     assert.match(info, new RegExp(`slave_repl_offset:${before.length}\r\n`));
     assert.match(String(server.ask('INFO', 'stats')), /unexpected_error_replies:1\r\n/);

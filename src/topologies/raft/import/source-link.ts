@@ -81,7 +81,7 @@ export class SourceLink extends UpstreamLink {
 
   /** True if replication has stopped at a command that cannot be run. */
   get isStopped(): boolean {
-    return this.machine.syncFailures.isFinal;
+    return this.machine.syncFailures.isStalled;
   }
 
   get #state(): SourceState {
@@ -140,7 +140,7 @@ export class SourceLink extends UpstreamLink {
     const { config, ownPort } = this.#raft.host;
     return new Handshake({
       ...identityOf({ config, ownPort, cluster: undefined }),
-      known: this.machine.canResume ? this.#state.position : undefined,
+      known: this.hasUsablePosition ? this.#state.position : undefined,
       handsOver: false,
       asksLineage: this.machine.canResume,
       makesBackups: false,

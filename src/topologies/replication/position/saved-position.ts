@@ -118,7 +118,7 @@ export class SavedPosition {
     const { id, link } = this.#replication;
     if (link === undefined) return;
     // A restart must not lead a stalled replica back to the command that failed.
-    if (link.syncFailures.isFinal) log.revokeResumePoint();
+    if (link.syncFailures.isStalled) log.revokeResumePoint();
     else if (link.canResume && log.lacksResumePoint(id)) this.#writeResumePoint();
   }
 

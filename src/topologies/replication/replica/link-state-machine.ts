@@ -11,6 +11,7 @@
  *   protocol error          reconnect immediately, at most once a second
  *   primary unreachable     retry 10 times a second, logging only at debug level
  *   RDB payload unusable    retry with exponential backoff (`sync-failures.ts`)
+ *   a command fails         the same, with a full sync
  */
 
 import type { LogTopic } from '../../../database/engine/engine.ts';
@@ -173,8 +174,14 @@ export class LinkStateMachine {
   }
 
   /** The stream contains a command that cannot be run. Replication stops before that command. */
-  refused({ isTorn, text }: StreamRefusal, offset: number): LinkEffect[] {
-    const line = log('warning', this.syncFailures.stop(text, offset));
+  refused({ isTorn, text }: StreamRefusal, offset: number, nowMs: number): LinkEffect[] {
+    this.syncFailures.stall(text, nowMs);
+    const line = log(
+      'warning',
+      `Replication stopped at offset ${offset}, before a command that this server cannot ` +
+        `execute: ${text}. Requesting a full sync in ${this.syncFailures.waitMs(nowMs) / secondMs} ` +
+        'seconds. Set propagation-error-behavior to ignore to skip such commands instead.',
+    );
     return isTorn ? [{ do: 'forget' }, disconnect, line] : [disconnect, line];
   }
 

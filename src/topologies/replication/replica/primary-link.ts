@@ -140,14 +140,6 @@ export class PrimaryLink extends UpstreamLink {
     return this.machine.canResume;
   }
 
-  /**
-   * Like `canResume`, but false if replication stopped at a failing command. A partial resync on a
-   * new link would only deliver that command again.
-   */
-  get hasUsablePosition(): boolean {
-    return this.canResume && !this.syncFailures.isFinal;
-  }
-
   /** Called when the local data is dropped for a full sync. */
   disown(): void {
     this.hasOwnData = false;
@@ -186,7 +178,7 @@ export class PrimaryLink extends UpstreamLink {
     const mayPipeline = !handsOver && !this.#avoidsPipelining && identity.user === '';
     return new Handshake({
       ...identity,
-      known: this.canResume ? { id: history.id, offset: history.offset } : undefined,
+      known: this.hasUsablePosition ? { id: history.id, offset: history.offset } : undefined,
       handsOver,
       asksLineage: ledger.asksLineage,
       declines: (report) => this.#declines(report),
@@ -194,7 +186,7 @@ export class PrimaryLink extends UpstreamLink {
       syncBufferBytes: this.syncBuffer.renewLimit(),
       filesVersion: ownFiles.primaryVersion,
       makesBackups: this.#server.backups.isOn,
-      isPipelined: this.downSinceMs > 0 && this.canResume && mayPipeline,
+      isPipelined: this.downSinceMs > 0 && this.hasUsablePosition && mayPipeline,
     });
   }
 
@@ -255,13 +247,13 @@ export class PrimaryLink extends UpstreamLink {
   #record(outcome: Exclude<HandshakeOutcome, { readonly is: 'failed' | 'refused' }>): void {
     const { engine, replication } = this.#server;
     const { history, journal } = replication;
-    const askedOffset = this.canResume ? history.offset + 1 : -1;
+    const askedOffset = this.hasUsablePosition ? history.offset + 1 : -1;
     const resync: Resync = {
       atMs: engine.keyspace.nowMs,
       role: 'replica',
       peer: `${this.host}:${this.port}`,
       reason: outcome.is === 'continue' ? 'continue' : reasonOf('refused', askedOffset),
-      askedId: this.canResume ? history.id : '?',
+      askedId: this.hasUsablePosition ? history.id : '?',
       askedOffset,
       missingBytes: 0,
       id: outcome.id === '' ? history.id : outcome.id,

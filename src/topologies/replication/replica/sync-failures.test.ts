@@ -16,21 +16,20 @@ test('failed full syncs are retried with backoff until one succeeds', () => {
   }
   assert.deepEqual(pauses, [0, 1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300]);
   assert.equal(syncFailures.reason, 'it is strange');
-  assert.equal(syncFailures.isFinal, false);
+  assert.equal(syncFailures.isStalled, false);
   syncFailures.clear();
   syncFailures.fullSyncFailed('again', nowMs);
   assert.equal(syncFailures.waitMs(nowMs), 0);
 });
 
-test('after a failed command there is no retry until one is requested', () => {
+test('the delay after a stall doubles, until replication has run for a long time', () => {
   const syncFailures = new SyncFailures();
-  assert.match(
-    syncFailures.stop('ERR unknown command', 77),
-    /at offset 77, .*: ERR unknown command/,
-  );
-  assert.equal(syncFailures.isFinal, true);
-  assert.equal(syncFailures.waitMs(Number.MAX_SAFE_INTEGER), Number.POSITIVE_INFINITY);
-  syncFailures.clear();
-  assert.equal(syncFailures.waitMs(0), 0);
-  assert.equal(syncFailures.reason, undefined);
+  const stall = (nowMs: number): number => {
+    syncFailures.stall('ERR unknown command', nowMs);
+    assert.equal(syncFailures.isStalled, true);
+    const waitMs = syncFailures.waitMs(nowMs);
+    syncFailures.clear();
+    return waitMs;
+  };
+  assert.deepEqual([0, 5000, 10_000, 3_600_000].map(stall), [1000, 2000, 4000, 1000]);
 });

@@ -93,9 +93,17 @@ export abstract class UpstreamLink {
     return this.machine.syncFailures;
   }
 
-  /** Lets replication retry after it stopped because of `propagation-error-behavior`. */
+  /**
+   * True if a partial resync may be attempted. After a stall, it would only deliver the failing
+   * command again.
+   */
+  get hasUsablePosition(): boolean {
+    return this.machine.canResume && !this.syncFailures.isStalled;
+  }
+
+  /** Ends a stall without a full sync, because `propagation-error-behavior` has changed. */
   retryAfterPropagationError(): void {
-    if (this.syncFailures.isFinal) this.syncFailures.clear();
+    if (this.syncFailures.isStalled) this.syncFailures.clear();
   }
 
   connect(isQuiet = false): void {
@@ -209,7 +217,9 @@ export abstract class UpstreamLink {
     const { machine } = this;
     const { refusal } = this.stream;
     this.perform(
-      refusal === undefined ? machine.protocolError() : machine.refused(refusal, offset),
+      refusal === undefined
+        ? machine.protocolError()
+        : machine.refused(refusal, offset, this.nowMs),
     );
   }
 
