@@ -86,10 +86,9 @@ function deniedKey(request: DryRun): string | undefined {
   return undefined;
 }
 
-/** The key specs of two JSON commands omit keys, as in Redis. */
+/** The key spec of JSON.MGET omits keys, as in Redis. */
 function keysOf({ args, command }: DryRun): number[] {
   if (command.name === 'json.mget') return Array.from({ length: args.count - 2 }, (_, i) => i + 1);
-  if (command.name === 'json.debug') return args.count > 2 && args.is(1, 'memory') ? [2] : [];
   const keys = new KeyPositions();
   findRoutedKeys(command, args, keys);
   return Array.from({ length: keys.count }, (_, i) => keys.indexes[i]);

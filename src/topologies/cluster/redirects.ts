@@ -1,7 +1,8 @@
 /**
  * Decides whether this node runs a request or redirects the client.
  *
- * (1) All keys of a request or transaction must hash to one slot.
+ * (1) All keys of a request or transaction must hash to one slot. JSON.MGET, which clients route by
+ *     its first key, may also read other slots of the same node, unless a slot is being moved.
  * (2) While a slot is migrating, each key is served by whichever of the two nodes has it. If the
  *     source does not have the key, it redirects the client to the target for that request only
  *     (ASK).
@@ -49,6 +50,8 @@ interface KeySummary {
   /** The slot of the first key, or -1 if the request has no keys. */
   slot: number;
   isCrossSlot: boolean;
+  /** The request reads several slots of one node, and one of them is being moved; see (1). */
+  isUnsettled: boolean;
   /** Whether there are at least two distinct keys. Computed only while the slot is migrating. */
   isMultiple: boolean;
   missing: number;
@@ -82,7 +85,7 @@ export class Redirects {
       return empties ? this.#wait(session, command) : undefined;
     }
     const { args } = this.#engine.context;
-    const quickSlot = this.#quickSlot(command, args);
+    const quickSlot = readsAnySlot(command) ? -1 : this.#quickSlot(command, args);
     if (quickSlot >= 0 && this.#isStableLocalSlot(quickSlot)) return undefined;
     const summary = this.#summarize(session, command, args);
     if (summary.slot < 0) return undefined;
@@ -133,6 +136,7 @@ export class Redirects {
       database: session.database,
       slot: -1,
       isCrossSlot: false,
+      isUnsettled: false,
       isMultiple: false,
       missing: 0,
       present: 0,
@@ -155,14 +159,19 @@ export class Redirects {
     const { bounds, bytes } = request;
     findRoutedKeys(command, request, positions);
     if (command.name === 'exec') execKeys(request, positions);
+    if (readsAnySlot(command)) for (let i = 2; i < request.count - 1; i++) positions.add(i, 0);
     for (let i = 0; i < positions.count; i++) {
       const start = bounds[2 * positions.indexes[i]];
       const end = bounds[2 * positions.indexes[i] + 1];
       const slot = keySlot(bytes, start, end);
       if (summary.slot < 0) summary.slot = slot;
       else if (summary.slot !== slot) {
-        summary.isCrossSlot = true;
-        return;
+        const { owners } = this.#cluster.slots;
+        summary.isCrossSlot ||=
+          !readsAnySlot(command) || i === 0 || owners[slot] !== owners[summary.slot];
+        if (summary.isCrossSlot) return;
+        summary.isUnsettled ||= this.#isMoving(slot) || this.#isMoving(summary.slot);
+        continue;
       }
       if (!this.#isMigratingOrImporting(slot) || isShardPubSub(command)) continue;
       const { first } = summary;
@@ -173,6 +182,10 @@ export class Redirects {
       if (this.#isHere(summary.database, bytes, start, end)) summary.present++;
       else summary.missing++;
     }
+  }
+
+  #isMoving(slot: number): boolean {
+    return this.#isMigratingOrImporting(slot) || this.#cluster.handovers.holds(slot) !== undefined;
   }
 
   #isMigratingOrImporting(slot: number): boolean {
@@ -203,6 +216,7 @@ export class Redirects {
     if (summary.isCrossSlot) return crossSlot;
     const refusal = this.#refusalWhenDown(session, command);
     if (refusal !== undefined) return refusal;
+    if (summary.isUnsettled) return tryAgain;
     const { handovers, myself } = this.#cluster;
     const held = owner === myself ? handovers.holds(slot) : undefined;
     if (held === 'overdue') return overdue;
@@ -308,6 +322,11 @@ function forgetAsking(session: Session, { name }: Command): void {
 function publishesToShard({ transaction }: Session, command: Command): boolean {
   if (command.name !== 'exec') return isShardPubSub(command);
   return transaction?.queue.commands.some(isShardPubSub) === true;
+}
+
+/** See (1). */
+function readsAnySlot({ name }: Command): boolean {
+  return name === 'json.mget';
 }
 
 function isShardPubSub({ name }: Command): boolean {

@@ -4,7 +4,7 @@
  * handlers make the remaining ACL checks.
  */
 import type { CommandRows } from '../../engine/command.ts';
-import { keyRange } from '../../engine/registry/key-specs.ts';
+import { keyAt, keyRange } from '../../engine/registry/key-specs.ts';
 import { rowBuilder } from '../../engine/registry/row-builder.ts';
 
 const row = rowBuilder({ group: 'json', categories: 'json' });
@@ -17,7 +17,8 @@ export const jsonRows = {
   'json.arrpop': row(-2, 'write module', { since: '1.0.0', key: 'RW' }),
   'json.arrtrim': row(5, 'write module', { since: '1.0.0', key: 'RW' }),
   'json.clear': row(-2, 'write module', { since: '2.0.0', key: 'RW' }),
-  'json.debug': row(-2, 'readonly module', { since: '1.0.0' }),
+  // Unlike Redis, we declare the key of JSON.DEBUG MEMORY, so that a cluster routes the command.
+  'json.debug': row(-2, 'readonly module', { since: '1.0.0', keys: [keyAt(2, 'RO')] }),
   'json.del': row(-2, 'write module', { since: '1.0.0', key: 'RW' }),
   'json.forget': row(-2, 'write module', { since: '1.0.0', key: 'RW' }),
   'json.get': row(-2, 'readonly module', { since: '1.0.0', key: 'RO' }),
