@@ -290,6 +290,8 @@ test('cluster nodes use TLS with each other, and give clients the TLS ports', as
   }
   await assert.rejects(one.redis.get('foo'), { message: `MOVED 12182 127.0.0.1:${other.port}` });
   assert.equal(await other.redis.set('foo', 'bar'), 'OK');
+  const firstPort = "return redis.call('CLUSTER', 'SLOTS')[1][3][2]";
+  assert.equal(await one.redis.eval(firstPort, 0), one.port);
 });
 
 test('MIGRATE moves a key over TLS', async (t) => {

@@ -179,7 +179,7 @@ test('a read-only REST token allows only commands that are known to read', () =>
   const reviewed = words(`
     bf.scandump cf.scandump dbsize echo ft._list ft.aggregate ft.aliaslist ft.cursor ft.dictdump
     ft.explain ft.explaincli ft.hybrid ft.info ft.mget ft.profile ft.search ft.spellcheck ft.syndump
-    ft.tagvals json.debug lolwut pfcount ping psubscribe subscribe time ts.mget ts.mrange
+    ft.tagvals lolwut pfcount ping psubscribe subscribe time ts.mget ts.mrange
     ts.mrevrange ts.queryindex`);
   assert.deepEqual(names(allowed.filter((command) => !readsKeys(command))), reviewed);
 });
@@ -209,4 +209,20 @@ test("scores in a shared index follow the user's documents and patterns as they 
   }
   run('ACL SETUSER app resetkeys ~b*');
   assert.equal(search('shared'), search('b'));
+});
+
+test('a write that replies with stream entries or a score needs read access', () => {
+  const client = new TestServer().connect();
+  const ask = (line: string): string => JSON.stringify(client.ask(...line.split(' ')));
+  ask('XADD s 1 f secret');
+  ask('XGROUP CREATE s g 0');
+  ask('XREADGROUP GROUP g first STREAMS s >');
+  ask('ACL SETUSER u on nopass +@all %W~*');
+  ask('AUTH u any');
+  for (const line of ['XCLAIM s g c 0 1', 'XAUTOCLAIM s g c 0 0', 'ZADD z XX INCR 0 a']) {
+    assert.match(ask(line), /NOPERM/, line);
+  }
+  for (const line of ['XCLAIM s g c 0 1 JUSTID', 'XAUTOCLAIM s g c 0 0 JUSTID', 'ZADD z 1 incr']) {
+    assert.doesNotMatch(ask(line), /NOPERM|ERR|secret/, line);
+  }
 });

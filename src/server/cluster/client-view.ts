@@ -6,7 +6,9 @@ import type { ClientView, EndpointType } from '../../topologies/cluster/topology
 import { addressFor } from '../../topologies/cluster/views.ts';
 import type { Server } from '../server.ts';
 
-export function clientViewOf({ clients, config }: Server, session: Session): ClientView {
+export function clientViewOf({ clients, config, engine }: Server, asker: Session): ClientView {
+  // A script's commands run in a session that has no connection.
+  const session = asker.isScript ? (engine.running ?? asker) : asker;
   const { remoteAddress } = session.carrier;
   const isTls = clients.connectionOf(session)?.isTls ?? false;
   const host = remoteAddress.slice(0, remoteAddress.lastIndexOf(':')).replace(/^\[|\]$/g, '');

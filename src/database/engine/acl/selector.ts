@@ -19,6 +19,7 @@ import type { Registry } from '../registry/registry.ts';
 import { type Channels, channelsOf } from './channels.ts';
 import { CommandRules } from './command-rules.ts';
 import { type DatabaseContext, deniedDatabaseAt, parseDatabases } from './databases.ts';
+import { revealsData } from './revealing-writes.ts';
 import { hasSpaces, type RuleError } from './rule-errors.ts';
 
 export const access = { read: 1, write: 2, all: 3 } as const;
@@ -304,9 +305,8 @@ export class Selector {
     const { bounds, bytes } = request;
     for (let i = 0; i < keys.count; i++) {
       const at = keys.indexes[i];
-      if (this.#allowsKey(bytes, bounds[2 * at], bounds[2 * at + 1], accessOf(keys.flags[i]))) {
-        continue;
-      }
+      const wanted = accessOf(keys.flags[i]) | (revealsData(command, request) ? access.read : 0);
+      if (this.#allowsKey(bytes, bounds[2 * at], bounds[2 * at + 1], wanted)) continue;
       this.deniedAt = at;
       return false;
     }

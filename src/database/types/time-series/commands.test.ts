@@ -242,6 +242,16 @@ test('the directives of a replica do not apply to the series of its primary', ()
   assertReplicated(primary, replica);
 });
 
+test('a series without a duplicate policy gets the same samples on a replica', () => {
+  const primary = testSeries();
+  configure(primary, 'ts-compaction-policy', 'max:10m:0m');
+  configure(primary, 'ts-duplicate-policy', 'sum');
+  primary.ask('TS.ADD k 1 1');
+  for (const value of [1, 2]) primary.ask(`TS.ADD k_MAX_10 0 ${value}`);
+  primary.ask('TS.MADD k 20 5 k_MAX_10 0 4 k 21 6');
+  assertReplicated(primary, testSeries());
+});
+
 test('options that the creation of a series ignores do not stop its first sample on a replica', () => {
   const primary = testSeries();
   configure(primary, 'ts-chunk-size-bytes', '64');

@@ -6,6 +6,8 @@
  *     the command follows without its creation options.
  * (2) A sample that is dropped because of the IGNORE setting does not count as a change and is not
  *     propagated.
+ * (3) A series without a duplicate policy follows `ts-duplicate-policy`, which may differ on a
+ *     replica or after a restart. Its samples are propagated with ON_DUPLICATE.
  */
 
 import { parseDouble } from '../../../common/base/number.ts';
@@ -103,8 +105,9 @@ export function add(ctx: Context): void {
 function addInGeneral(ctx: Context, ref: number, { time, value }: Sample): void {
   const { args, keyspace } = ctx;
   requireLinkedKeys(ctx);
-  const policy = ref === 0 ? undefined : parsePolicy(args, 'on_duplicate', 4);
+  const given = ref === 0 ? undefined : parsePolicy(args, 'on_duplicate', 4);
   const root = ref === 0 ? createImplicitly(ctx, 4) : rootOf(keyspace.arena, ref);
+  const policy = given ?? configuredPolicy(ctx, root);
   const outcome = addSample(ctx, root, time, value, policy);
   if (outcome === ignored) {
     ctx.notify(1, eventClasses.module, 'ts.add');
@@ -112,7 +115,7 @@ function addInGeneral(ctx: Context, ref: number, { time, value }: Sample): void 
     return;
   }
   if (outcome !== undefined) refuse(outcome);
-  if (ctx.isFed && (args.is(2, '*') || ref === 0)) {
+  if (ctx.isFed && (args.is(2, '*') || ref === 0 || policy !== given)) {
     const options = policy === undefined ? [] : ['ON_DUPLICATE', policy];
     ctx.propagateAs(args.slice(0), args.slice(1), String(time), args.slice(3), ...options);
   }
@@ -126,7 +129,7 @@ export function multiAdd(ctx: Context): void {
   if (args.count % 3 !== 1) refuseArity(ctx);
   requireLinkedKeys(ctx);
   const { series } = storeOf(ctx);
-  const propagated = ctx.isFed ? RequestBuilder.of('TS.MADD') : undefined;
+  let propagated = ctx.isFed ? RequestBuilder.of('TS.MADD') : undefined;
   reply.array((args.count - 1) / 3);
   for (let i = 1; i < args.count; i += 3) {
     const value = valueAt(args, i + 2);
@@ -138,12 +141,21 @@ export function multiAdd(ctx: Context): void {
     const ref = ctx.write(i);
     const isSeries = ref !== 0 && typeOf(keyspace.arena, ref) === timeSeriesTag;
     const root = isSeries ? rootOf(keyspace.arena, ref) : 0;
-    const outcome = isSeries ? addSample(ctx, root, time, value, undefined) : notSeries;
+    const policy = isSeries ? configuredPolicy(ctx, root) : undefined;
+    const outcome = isSeries ? addSample(ctx, root, time, value, policy) : notSeries;
     if (outcome === undefined) {
-      propagated
-        ?.addArgument(args, i)
-        .add(String(time))
-        .addArgument(args, i + 2);
+      if (policy === undefined) {
+        propagated
+          ?.addArgument(args, i)
+          .add(String(time))
+          .addArgument(args, i + 2);
+      } else if (propagated !== undefined) {
+        // The order matters, because an earlier sample may have reached this series by a rule.
+        if (propagated.count > 1) propagated.propagate(ctx);
+        propagated = RequestBuilder.of('TS.MADD');
+        const sample = [args.slice(i), String(time), args.slice(i + 2)];
+        ctx.propagateAs('TS.ADD', ...sample, 'ON_DUPLICATE', policy);
+      }
       ctx.changed(i, eventClasses.module, 'ts.add');
       replyTime(reply, time);
     } else if (outcome === ignored) {
@@ -213,9 +225,15 @@ function createImplicitly(ctx: Context, optionsAt: number): number {
   return root;
 }
 
+/** Returns `ts-duplicate-policy` if the series has no policy of its own; see (3). */
+function configuredPolicy({ engine, keyspace }: Context, root: number): Policy | undefined {
+  const hasOwn = policyNames[keyspace.arena.i32(root, rootWords.policy)] !== undefined;
+  return hasOwn ? undefined : defaultPolicy(engine.config);
+}
+
 /**
  * Stores a sample and applies the compaction rules. Returns undefined on success, `ignored` if
- * IGNORE dropped the sample, or an error message.
+ * IGNORE dropped the sample, or an error message. A series without a policy needs `override`.
  *
  * @hot bench/time-series.ts
  */
@@ -229,8 +247,7 @@ function addSample(
   const { compactor, series } = storeOf(ctx);
   if (typeof time === 'number' && series.appendPlainly(root, time, value)) return undefined;
   const { arena } = series;
-  const policy =
-    override ?? policyNames[arena.i32(root, rootWords.policy)] ?? defaultPolicy(ctx.engine.config);
+  const policy = override ?? policyNames[arena.i32(root, rootWords.policy)]!;
   const hasRules = arena.i32(root, rootWords.rules) !== 0;
   const isEmpty = series.isEmpty(root);
   const lastTime = series.lastTime(root);

@@ -252,16 +252,15 @@ test('a source that cannot be used leaves the data alone, and INFO says why', ()
   assert.match(String(group.ask(sentinel, 'REPLICAOF', 'other', 6379)), /^-ERR .* Sentinel/);
 });
 
-test('replication stops at a command that cannot run, until REPLICAOF forces a full sync', () => {
+test('replication stops at a command that cannot run, and recovers with a full sync', () => {
   const { group, source } = setUp(7);
   follow(group, source);
   group.until('the link is up', () => isUp(group));
   source.ask('SET', 'a', 1);
   source.ask('DEBUG', 'REPLICATE', 'NOSUCHCOMMAND');
   source.ask('SET', 'a', 2);
-  assert.equal(source.ask('WAIT', 1, 3000), 0);
+  assert.equal(source.ask('WAIT', 1, 500), 0);
   assert.equal(group.ask(group.leader, 'GET', 'a'), '1');
   assert.match(fieldOf(group, group.leader, 'master_link_setback'), /unknown command/);
-  follow(group, source);
   assertSame(group, source);
 });
