@@ -33,7 +33,7 @@ import type { InfoSection } from '../database/engine/info/info.ts';
 import { shareFamilies } from '../database/engine/registry/registry.ts';
 import { dumpFamily } from '../database/persistence/dump-commands.ts';
 import { decodeLibraries, encodeLibraries } from '../database/persistence/rdb/library-payload.ts';
-import { portablePayload } from '../database/persistence/rdb/portable-payload.ts';
+import { portableLibraries } from '../database/persistence/rdb/portable-payload.ts';
 import { functionFamily } from '../database/scripting/function-commands.ts';
 import { scriptFamily } from '../database/scripting/script-commands.ts';
 import { commandsOf, registeredTypes } from '../database/types/registry.ts';
@@ -141,7 +141,7 @@ export function adminFamilies(server: () => Server): (readonly CommandDefinition
       {
         runner: () => server().scripting.runner,
         functions: () => server().scripting.functions,
-        codec: { encode: encodeLibraries, decode: decodeLibraries, portable: portablePayload },
+        codec: { encode: encodeLibraries, decode: decodeLibraries, portable: portableLibraries },
       },
       replyHelp,
     ),

@@ -5,7 +5,8 @@
 export const choices = {
   /** Its name never reaches a replica. The handler propagates its effects as other commands. */
   rewritten: `
-    blmove blmovem blmpop blpop brpop brpoplpush bucket.take bzmove bzmpop bzpopmax bzpopmin
+    bitconvert bitroarop blmove blmovem blmpop blpop brpop brpoplpush bucket.take bzmove bzmpop
+    bzpopmax bzpopmin
     cluster|flushslot delex delifeq expire expireat geoadd getdel getex getset hexpire hexpireat
     hgetdel hgetex himport|set hincrbyfloat hpexpire incrbyfloat increx lmpop migrate pexpire psetex
     replication|replay setex sexpire sexpireat shardlink|data spexpire spop stock.take trimslots
@@ -16,7 +17,7 @@ export const choices = {
    * diverges, and a replica of a release without the command stops replicating.
    */
   needsCurrentReplicas: `
-    bitconvert bitroarop bless|clear bless|set ft._sync lmovem saddex spersist spexpireat zmove
+    bless|clear bless|set ft._sync lmovem saddex spersist spexpireat zmove
     zmovemember`,
 
   /** It may reach a replica under its own name. Redis 8.8 or its module has the command. */

@@ -22,6 +22,8 @@ export interface TimedKind {
   /** The commands that are propagated for a deletion and for a new expiry time. */
   readonly deletion: string;
   readonly timeSetter: string;
+  /** `timeSetter` in lower case. */
+  readonly timeCommand: string;
   readonly eventClass: number;
   readonly events: Readonly<Record<'deleted' | 'expire' | 'persisted', string>>;
 }

@@ -16,6 +16,7 @@ import { firstExpiryMs } from '../../storage/values/timed-root.ts';
 import type { Handler } from '../engine/command.ts';
 import type { Context } from '../engine/context.ts';
 import { RequestBuilder } from '../engine/large-requests/request-builder.ts';
+import { requireOnReplicas } from '../engine/replica-support.ts';
 import { fail } from '../engine/reply-error.ts';
 import {
   type FieldRange,
@@ -130,6 +131,7 @@ function setTimes(ctx: Context, kind: TimedKind, baseMs: number, unitMs: number)
   const had = ctx.writeType(1, kind.type);
   const atMs = fieldTimeAt(ctx, 2, baseMs, unitMs);
   const { fields, required } = readExpireOptions(ctx, kind);
+  if (!isPast(ctx, atMs)) requireOnReplicas(ctx, kind.timeCommand);
   const ref = liveFields(ctx, had, fields.first, fields.end);
   const times = keyspace.values.timesOf(kind.type);
   const isDeletion = isPast(ctx, atMs);

@@ -38,6 +38,7 @@ import { Pause, type PauseReason, type PauseScope } from './pause.ts';
 import { Propagation } from './propagation.ts';
 import { PubSub } from './pubsub.ts';
 import type { Registry } from './registry/registry.ts';
+import type { ReplicaSupport } from './replica-support.ts';
 import { ClientTime } from './scheduling/client-time.ts';
 import { Freeing } from './scheduling/freeing.ts';
 import { LongReads } from './scheduling/long-reads.ts';
@@ -146,6 +147,8 @@ export class Engine implements KeyspaceListener {
   scriptGuard: ScriptGuard | undefined;
   /** Notified of client writes, if set. */
   writeWatch: WriteWatch | undefined;
+  /** Undefined in an engine without replication. */
+  replicaSupport: ReplicaSupport | undefined;
   /**
    * Handles metadata that the primary or the AOF sends as the argument of a PING. Returns true if
    * the PING should be propagated to this server's replicas and AOF.

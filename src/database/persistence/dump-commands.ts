@@ -28,8 +28,8 @@ import { fail, replyErrors } from '../engine/reply-error.ts';
 import { backLengthSetting } from './back-length.ts';
 import { dumpRows } from './dump-rows.ts';
 import { isPayload, PayloadReader, PayloadWriter } from './rdb/payload.ts';
-import { canLowerVersion, lowerVersion } from './rdb/portable-payload.ts';
 import { rdbVersions } from './rdb/types.ts';
+import { propagateRestore, requireSupport } from './restore-propagation.ts';
 
 const frequencyMax = 255;
 
@@ -39,11 +39,6 @@ interface RestoreOptions {
   /** Negative if not specified. */
   idleSeconds: number;
   frequency: number;
-}
-
-interface Restored {
-  readonly atMs: bigint;
-  readonly isFromNow: boolean;
 }
 
 class Dumps {
@@ -103,6 +98,7 @@ class Dumps {
     }
     const made = this.#read(ctx);
     refuseCrossSlotLink(ctx, made);
+    requireSupport(ctx, made);
     const isTypeChanged = had !== 0 && typeOf(keyspace.arena, had) !== typeOf(keyspace.arena, made);
     if (had !== 0 && isNoEvict(keyspace.arena, had)) setNoEvict(keyspace.arena, made, true);
     if (had !== 0) keyspace.remove(db, had, false);
@@ -115,7 +111,7 @@ class Dumps {
     db.add(made);
     let ref = made;
     if (ttl !== 0n) ref = db.setExpiryHalves(ref, loOfBigint(atMs), hiOfBigint(atMs));
-    if (ctx.isFed) propagateRestore(ctx, { atMs, isFromNow });
+    propagateRestore(ctx, { atMs, isFromNow, ref });
     setClock(keyspace, ref, options);
     ctx.changed(1, eventClasses.generic, 'restore');
     if (had !== 0) {
@@ -215,21 +211,6 @@ function announceLoss(ctx: Context): void {
   const { args, keyspace } = ctx;
   ctx.propagateAs(keyspace.settings.lazyServerDel ? 'UNLINK' : 'DEL', args.copy(1));
   ctx.changed(1, eventClasses.generic, 'del');
-}
-
-/**
- * Replaces the request in the stream if replicas need another payload, or an absolute expiry time
- * so that they and the AOF use the same deadline.
- */
-function propagateRestore(ctx: Context, { atMs, isFromNow }: Restored): void {
-  const { args } = ctx;
-  const lowers = canLowerVersion(args.bytes, args.start(3), args.end(3));
-  if (!isFromNow && !lowers) return;
-  const request = RequestBuilder.of(args.slice(0), args.slice(1), atMs.toString(), args.slice(3))
-    .addRange(args, 4)
-    .add('ABSTTL');
-  if (lowers) lowerVersion(request.bytes, request.start(3), request.end(3));
-  request.propagate(ctx);
 }
 
 /** Sets the LRU or LFU clock, whichever `maxmemory-policy` uses. */

@@ -9,11 +9,13 @@ import { addStoredType } from '../../storage/values/type-registry.ts';
 import {
   addAclCategory,
   type CommandDefinition,
+  type CommandRow,
   type Handler,
   type SubcommandRow,
 } from '../engine/command.ts';
 import type { CommandDoc } from '../engine/command-doc.ts';
 import { addModule } from '../engine/modules.ts';
+import { requireOnReplicas } from '../engine/replica-support.ts';
 import { addTypeCodec } from '../persistence/type-codecs.ts';
 import { arrayType } from './array/descriptor.ts';
 import { bloomType } from './bloom/descriptor.ts';
@@ -48,7 +50,12 @@ registerType(timeSeriesType);
  */
 export function registerType(type: TypeDescriptor): void {
   all.push(type);
-  addStoredType({ ...type, createStore: (host) => type.implementation().createStore(host) });
+  const [command] = Object.keys(type.rows);
+  addStoredType({
+    ...type,
+    command,
+    createStore: (host) => type.implementation().createStore(host),
+  });
   addTypeCodec({
     ...type,
     createReader: (builder, input) => type.implementation().createReader(builder, input),
@@ -78,7 +85,9 @@ export function commandsOf(type: TypeDescriptor): CommandDefinition[] {
       return { name: sub, row: subRow, group, run, subcommands: [] };
     };
     const run =
-      subcommands === undefined || runsWithoutSubcommand ? onFirstCall(loaded) : undefined;
+      subcommands === undefined || runsWithoutSubcommand
+        ? onFirstCall(loaded, needOf(name, row))
+        : undefined;
     return {
       name,
       row,
@@ -94,9 +103,15 @@ function named(definitions: readonly CommandDefinition[], name: string): Command
   return definitions.find((definition) => definition.name === name)!;
 }
 
-function onFirstCall(load: () => CommandDefinition): Handler {
+/** Returns the command that replicas must have. Servers send each other the internal ones. */
+function needOf(name: string, { docFlags, flags }: CommandRow): string | undefined {
+  return flags.includes('write') && docFlags !== 'syscmd' ? name : undefined;
+}
+
+function onFirstCall(load: () => CommandDefinition, need?: string): Handler {
   let run: Handler | undefined;
   return (ctx) => {
+    if (need !== undefined) requireOnReplicas(ctx, need);
     run ??= load().run!;
     run(ctx);
   };

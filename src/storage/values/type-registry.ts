@@ -77,6 +77,8 @@ export interface StoredType {
   readonly redisTypeNumber: number;
   /** The reply of OBJECT ENCODING. */
   encodingName(view: View, ref: number): string;
+  /** One of the type's commands. A server that has it supports the type. */
+  readonly command: string;
   /** How messages refer to the type, and which replicas can load it. */
   readonly support: TypeSupport;
   createStore(host: ValueHost): TypeStore;

@@ -10,7 +10,12 @@ import type { Continuation, History } from './history.ts';
  * `oldProtocol` means that the replica used SYNC. `refused` means that our primary refused a
  * partial resync, for a reason that we cannot see.
  */
-export type ResyncReason = Continuation | 'oldProtocol' | 'refused' | SyncFailure;
+export type ResyncReason =
+  | Continuation
+  | 'oldProtocol'
+  | 'refused'
+  | 'unsupportedWrite'
+  | SyncFailure;
 
 /** Why a full sync did not finish. */
 export type SyncFailure = 'outputLimit' | 'spillLimit' | 'spillFailed' | 'timeout' | 'interrupted';
@@ -35,6 +40,7 @@ export const reasonNames: Readonly<Record<ResyncReason, string>> = {
   behindBacklog: 'fell_out_of_backlog',
   beyondBacklog: 'ahead_of_primary',
   refused: 'refused_by_primary',
+  unsupportedWrite: 'unsupported_write',
   outputLimit: 'output_buffer_limit',
   spillLimit: 'spill_limit',
   spillFailed: 'spill_failed',
@@ -106,7 +112,7 @@ export function reasonOf(
 }
 
 /** Returns the number of bytes by which the requested offset is out of range. */
-export function missingBytes(history: History, answer: Continuation, wanted: number): number {
+export function missingBytes(history: History, answer: ResyncReason, wanted: number): number {
   const { backlog, secondOffset } = history;
   if (answer === 'behindSecondId') return wanted - secondOffset;
   if (backlog === undefined) return 0;
@@ -133,6 +139,8 @@ export function explain({ askedId, askedOffset, missingBytes: bytes, reason }: R
       return `offset ${askedOffset} is ${bytes} bytes ahead of this server`;
     case 'refused':
       return `the primary refused a partial resync from offset ${askedOffset} of ${askedId}`;
+    case 'unsupportedWrite':
+      return 'the backlog has a write that the replica cannot apply';
     case 'continue':
       return 'a partial resync is possible';
     default:

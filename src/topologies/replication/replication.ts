@@ -494,6 +494,7 @@ export class Replication {
     this.handover.advance();
     this.logSynced();
     this.link?.poll();
+    this.replicas.foreign.tick();
     this.savedPosition.updateResumePoint();
     this.checkFollowed();
     this.firstWrites.tick(this.startupData.isSettled);

@@ -59,6 +59,7 @@ function bitconvert(ctx: Context): void {
   if (ctx.writeType(1, types.string) === 0) {
     db.addZeros(args.bytes, args.start(1), args.end(1), 0);
     ctx.changed(1, eventClasses.string, 'setbit');
+    ctx.propagateAs('SET', args.slice(1), '');
   }
   reply.ok();
 }

@@ -58,9 +58,8 @@ export function bitop(ctx: Context): void {
   if (length === 0) removeTarget(ctx);
   else storeResult(ctx, operation, refs, length);
   // Older servers and tools do not know the newer operations, so propagate their result instead.
-  if (ctx.isFed && !(plainOperations as readonly string[]).includes(operation)) {
-    propagateResult(ctx, length);
-  }
+  const isPlain = (plainOperations as readonly string[]).includes(operation);
+  if (ctx.isFed && (!isPlain || ctx.command.name !== 'bitop')) propagateResult(ctx, length);
   reply.integer(length);
 }
 

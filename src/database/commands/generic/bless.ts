@@ -6,6 +6,7 @@
 import { eventClasses } from '../../../storage/keyspace/events.ts';
 import { isNoEvict } from '../../../storage/values/value.ts';
 import type { Context } from '../../engine/context.ts';
+import { requireOnReplicas } from '../../engine/replica-support.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { replyHelp } from '../help.ts';
 import { beginScanReply, scanCursor } from './scan.ts';
@@ -17,6 +18,7 @@ function change(ctx: Context, isOn: boolean): void {
   if (!ctx.args.is(3, 'no-evict')) fail(replyErrors.syntax);
   const ref = ctx.write(2);
   if (ref === 0) fail(replyErrors.noSuchKey);
+  if (isOn) requireOnReplicas(ctx, 'bless');
   const isChanged = ctx.db.sizes.setNoEvict(ref, isOn);
   if (isChanged) ctx.changed(2, eventClasses.generic, isOn ? 'bless' : 'unbless');
   ctx.reply.integer(isChanged ? 1 : 0);

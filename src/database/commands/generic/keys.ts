@@ -139,6 +139,11 @@ export function move(ctx: Context): void {
   db.detach(ref);
   target.attach(ref);
   announceTwo(ctx, [db, 1, 'move_from'], [target, 1, 'move_to']);
+  if (args.count === 4) {
+    // Only Valkey 9.2 has the option REPLACE.
+    if (other !== 0) engine.propagation.replace(target.index, ['DEL', args.slice(1)]);
+    ctx.propagateAs('MOVE', args.slice(1), target.index);
+  }
   reply.integer(1);
 }
 

@@ -352,7 +352,8 @@ function storeFound(
   zsets.convertToSmall(stored);
   store(ctx, target, stored, form.isSearch ? 'geosearchstore' : 'georadiusstore');
   // Exact replicas must agree on the last bit of a distance, but JavaScript runtimes
-  // round trigonometric functions differently.
-  if (ctx.isFed && ctx.engine.mode.hasExactReplicas) propagateValue(ctx, target);
+  // round trigonometric functions differently. Redis replicas know no polygons.
+  const needsResult = ctx.engine.mode.hasExactReplicas || query.shape === 'polygon';
+  if (ctx.isFed && needsResult) propagateValue(ctx, target);
   if (order.length > 1) ctx.dirty(order.length - 1);
 }

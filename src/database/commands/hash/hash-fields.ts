@@ -21,6 +21,7 @@ export const hashKind: TimedKind = {
   countName: 'numFields',
   deletion: 'HDEL',
   timeSetter: 'HPEXPIREAT',
+  timeCommand: 'hpexpireat',
   eventClass: eventClasses.hash,
   events: { deleted: 'hdel', expire: 'hexpire', persisted: 'hpersist' },
 };

@@ -5,10 +5,12 @@
 
 import { eventClasses } from '../../../storage/keyspace/events.ts';
 import { noTime } from '../../../storage/values/hash.ts';
+import { hasTimes } from '../../../storage/values/timed-root.ts';
 import { types } from '../../../storage/values/value.ts';
 import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
 import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
+import { requireOnReplicas } from '../../engine/replica-support.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import {
   type FieldRange,
@@ -64,6 +66,7 @@ export function hgetex(ctx: Context): void {
   const { args, reply } = ctx;
   const had = ctx.writeType(1, types.hash);
   const { atMs, end, first, keepsOrClears: isPersist } = readOptions(ctx, 'persist');
+  if (atMs !== noTime && !isPast(ctx, atMs)) requireOnReplicas(ctx, hashKind.timeCommand);
   const ref = liveFields(ctx, had, first, end);
   const { hashes } = ctx.keyspace.values;
   const found: number[] = [];
@@ -141,11 +144,15 @@ export function hsetex(ctx: Context): void {
     reply.integer(0);
     return;
   }
+  const isDeletion = atMs !== noTime && isPast(ctx, atMs);
+  const expires = atMs !== noTime && !isDeletion;
+  if (expires) requireOnReplicas(ctx, hashKind.timeCommand);
+  else if (keepsTimes && had !== 0 && hasTimes(ctx.keyspace.arena, had)) {
+    requireOnReplicas(ctx, 'hsetex');
+  }
   const ref = hashToFill(ctx, had, first, fieldsEnd);
   const { hashes } = ctx.keyspace.values;
   const { bytes } = args;
-  const isDeletion = atMs !== noTime && isPast(ctx, atMs);
-  const expires = atMs !== noTime && !isDeletion;
   const fields: number[] = [];
   const reserved = reserveTable(ctx.keyspace, ref, (fieldsEnd - first) >> 1);
   let isKept = false;

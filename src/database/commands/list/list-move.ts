@@ -5,6 +5,7 @@ import { Element } from '../../../storage/structures/element.ts';
 import { type Lists, listLength } from '../../../storage/values/list.ts';
 import { encodingOf, encodings, types } from '../../../storage/values/value.ts';
 import type { Context } from '../../engine/context.ts';
+import { requireOnReplicas } from '../../engine/replica-support.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { addList, isLeft, lengthened, popped, touched } from './list-changes.ts';
 import { replyRange } from './list-range.ts';
@@ -101,6 +102,7 @@ export function moveMany(ctx: Context, move: ManyMove): number {
   const count = source === 0 ? 0 : Math.min(move.countMax, listLength(arena, source));
   if (count < move.countMin) return 0;
   const found = ctx.writeType(2, types.list);
+  requireOnReplicas(ctx, 'lmovem');
   // The elements wait in a temporary list, because both keys can be the same.
   const carrier = values.records.createCollection(
     kept,

@@ -12,6 +12,7 @@ import { noTime } from '../../../storage/values/hash.ts';
 import { types } from '../../../storage/values/value.ts';
 import type { Context } from '../../engine/context.ts';
 import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
+import { requireOnReplicas } from '../../engine/replica-support.ts';
 import { fail } from '../../engine/reply-error.ts';
 import {
   type FieldRange,
@@ -32,6 +33,7 @@ export const setKind: TimedKind = {
   countName: 'numMembers',
   deletion: 'SREM',
   timeSetter: 'SPEXPIREAT',
+  timeCommand: 'spexpireat',
   eventClass: eventClasses.set,
   events: { deleted: 'srem', expire: 'sexpire', persisted: 'spersist' },
 };
@@ -63,6 +65,7 @@ export function saddex(ctx: Context): void {
   const { bytes } = args;
   const options = readOptions(ctx);
   const { atMs, condition, end, first } = options;
+  requireOnReplicas(ctx, 'saddex');
   const had = liveFields(ctx, ctx.writeType(1, types.set), first, end);
   const found: number[] = [];
   for (let i = first; i < end && had !== 0; i++) {

@@ -6,10 +6,13 @@
  * (2) The reply lists member-score pairs. It is a null array if nothing moves, which includes the
  *     case that both keys are the same.
  */
+
 import { isInt64 } from '../../../common/base/number.ts';
 import { eventClasses } from '../../../storage/keyspace/events.ts';
 import { types } from '../../../storage/values/value.ts';
 import type { Context } from '../../engine/context.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
+import { requireOnReplicas } from '../../engine/replica-support.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import type { FieldRange } from '../element-arguments.ts';
 import { timeoutArgument } from '../timeout-argument.ts';
@@ -150,7 +153,9 @@ class Move {
   static begin(ctx: Context): Move | undefined {
     const source = ctx.writeType(1, types.zset);
     const target = source === 0 ? 0 : ctx.writeType(2, types.zset);
-    return source === target ? undefined : new Move(ctx, source, target);
+    if (source === target) return undefined;
+    requireOnReplicas(ctx, ctx.command.name === 'zmovemember' ? 'zmovemember' : 'zmove');
+    return new Move(ctx, source, target);
   }
 
   get isEmpty(): boolean {

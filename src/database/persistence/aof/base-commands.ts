@@ -169,6 +169,11 @@ export class BaseCommands {
     }
   }
 
+  /** Starts the commands of a single record. Use it instead of `begin`. */
+  beginKey(ref: number): void {
+    this.#record(ref);
+  }
+
   #ping(text: string): void {
     this.#output.head(2);
     this.#output.text('PING');

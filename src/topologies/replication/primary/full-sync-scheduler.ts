@@ -17,7 +17,7 @@ import type { ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';
 import { SyncFile } from '../sync-file.ts';
 import { DiskSync, type FullSync, SocketSync, type SyncOwner } from './full-sync.ts';
-import { IncompatibleReplicas } from './incompatible-replicas.ts';
+import { commandOf, IncompatibleReplicas } from './incompatible-replicas.ts';
 import { isSamePayloadKind } from './preferences.ts';
 import type { Replica } from './replica.ts';
 
@@ -176,14 +176,18 @@ export class FullSyncScheduler implements SyncOwner {
   }
 
   /** Returns true if the replica can load the data set; otherwise rejects it. */
-  #canLoad({ connection, name, preferences }: Replica): boolean {
-    const required = this.#incompatible.requiredCapabilityOf(
+  #canLoad(replica: Replica): boolean {
+    const { connection, name, preferences } = replica;
+    const { replicas } = this.#replication;
+    const all = this.#incompatible.requiredCapabilitiesOf(
       preferences,
       this.#server.engine.keyspace,
     );
-    if (required === undefined) return true;
-    const { capability, needs, why } = required;
-    if (preferences.canLoad(capability) === 'maybe' && !this.#incompatible.has(name, this.#nowMs)) {
+    if (all.length === 0) return true;
+    const denied = all.find((each) => replicas.foreign.hasDenied(replica, commandOf(each)));
+    const { capability, needs, why } = denied ?? all[0];
+    const mayLoad = denied === undefined && preferences.canLoad(capability) === 'maybe';
+    if (mayLoad && !this.#incompatible.has(name, this.#nowMs)) {
       this.#log('notice', `Replica ${name} must run ${needs} or newer: ${why}`);
       return true;
     }
@@ -191,11 +195,10 @@ export class FullSyncScheduler implements SyncOwner {
       'warning',
       `Refusing the synchronization with replica ${name}: ${why}, and it cannot load them.`,
     );
-    const { session } = connection;
-    this.#replication.replicas.reject(session);
+    replicas.reject(replica);
     // A Redis replica waits a second before it retries after NOMASTERLINK. After other errors it
     // retries at once.
-    session.reply.error(`NOMASTERLINK This replica cannot load the data set: ${why}`);
+    connection.session.reply.error(`NOMASTERLINK This replica cannot load the data set: ${why}`);
     connection.close('afterReplies');
     return false;
   }
@@ -246,7 +249,7 @@ export class FullSyncScheduler implements SyncOwner {
         'sync',
       );
       const { keyspace } = this.#server.engine;
-      const required = this.#incompatible.requiredCapabilityOf(replica.preferences, keyspace);
+      const [required] = this.#incompatible.requiredCapabilitiesOf(replica.preferences, keyspace);
       const wasOffered88 = replica.preferences.rdbVersion === rdbVersions.redis88;
       if (wasOffered88 && keyspace.values.streams.needRedis88)
         this.#incompatible.addBefore88(replica.name);

@@ -57,6 +57,12 @@ export function newerTypesIn(keyspace: Keyspace): string {
   return clauses.length === 0 ? '' : ` Here ${clauses.join(', and ')}.`;
 }
 
+/** Returns a command that every server with this capability has. */
+export function commandOf({ capability }: RequiredCapability): string {
+  if (capability === fieldExpiryCapability) return 'hpexpireat';
+  return storedTypes.find(({ support }) => support.capability === capability)?.command ?? 'saddex';
+}
+
 const pauseMs = { first: 60_000, longest: 3_600_000 } as const;
 const namesMax = 1000;
 
@@ -69,19 +75,16 @@ export class IncompatibleReplicas {
   readonly #failures = new Map<string, Failure>();
   readonly #before88 = new Set<string>();
 
-  /** Returns the first capability that the data set needs and the replica is not known to have. */
-  requiredCapabilityOf(
-    preferences: Preferences,
-    keyspace: Keyspace,
-  ): RequiredCapability | undefined {
-    if (preferences.wantsNoKeys) return undefined;
+  /** Returns the capabilities that the data set needs and the replica has not announced. */
+  requiredCapabilitiesOf(preferences: Preferences, keyspace: Keyspace): RequiredCapability[] {
+    if (preferences.wantsNoKeys) return [];
     const required = [
       ...(keyspace.needsRedis812 ? [rdb17] : []),
       ...(keyspace.hasTimedHashes ? [fieldExpiry] : []),
       ...typeCapabilitiesIn(keyspace),
       ...stateCapabilitiesIn(keyspace),
     ];
-    return required.find(({ capability }) => preferences.canLoad(capability) !== 'yes');
+    return required.filter(({ capability }) => preferences.canLoad(capability) !== 'yes');
   }
 
   add(name: string, nowMs: number): void {

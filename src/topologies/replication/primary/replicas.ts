@@ -14,6 +14,7 @@ import { logUnexpectedError } from '../../../database/engine/unexpected-error.ts
 import { rdbVersions } from '../../../database/persistence/rdb/types.ts';
 import type { HostConnection, ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';
+import { ForeignReplicas } from './foreign-replicas.ts';
 import { FullSyncScheduler } from './full-sync-scheduler.ts';
 import { Preferences } from './preferences.ts';
 import type { Replica } from './replica.ts';
@@ -32,6 +33,7 @@ export class Replicas {
   readonly requests: SyncRequests;
   readonly fullSyncs: FullSyncScheduler;
   readonly spill: Spill;
+  readonly foreign: ForeignReplicas;
   readonly #server: ReplicationHost;
   readonly #replication: Replication;
   readonly #all = new Map<Session, Replica>();
@@ -43,6 +45,8 @@ export class Replicas {
     this.requests = new SyncRequests(server, replication);
     this.fullSyncs = new FullSyncScheduler(server, replication);
     this.spill = new Spill(server, replication);
+    this.foreign = new ForeignReplicas(server, replication);
+    server.engine.replicaSupport = this.foreign;
     this.noneSinceMs = server.startedMs;
   }
 
@@ -124,11 +128,13 @@ export class Replicas {
       this.fullSyncs.limitRdbVersion(replica);
     }
     this.#all.set(connection.session, replica);
+    this.foreign.added(replica);
   }
 
   /** Removes a replica whose full sync is refused. */
-  reject(session: Session): void {
-    this.#all.delete(session);
+  reject(replica: Replica): void {
+    this.#all.delete(replica.connection.session);
+    this.foreign.removed(replica);
     if (this.#all.size === 0) this.noneSinceMs = this.#nowMs;
   }
 
@@ -236,6 +242,7 @@ export class Replicas {
     const replica = this.#all.get(session);
     if (replica === undefined) return;
     this.#all.delete(session);
+    this.foreign.removed(replica);
     this.spill.remove(replica);
     this.requests.disconnected(replica);
     this.fullSyncs.disconnected(replica);

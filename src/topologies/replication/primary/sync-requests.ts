@@ -1,12 +1,12 @@
 /** Answers SYNC and PSYNC: chooses a partial or a full resync, and records the reason. */
 import type { LogTopic } from '../../../database/engine/engine.ts';
 import type { Session } from '../../../database/engine/session.ts';
-import type { Continuation } from '../history.ts';
 import type { ReplicationHost } from '../host.ts';
 import {
   explain,
   missingBytes,
   type Resync,
+  type ResyncReason,
   reasonNames,
   reasonOf,
   type SyncFailure,
@@ -44,6 +44,7 @@ export class SyncRequests {
     const replica = this.#replicaOf(session, wanted === undefined);
     if (replica === undefined) return;
     this.#replication.producer.flush();
+    this.#replication.replicas.foreign.ask(replica);
     if (wanted === undefined) this.#record(replica, { id: '', offset: -1 }, 'oldProtocol');
     else if (this.#tryPartialResync(replica, wanted)) return;
     this.#server.engine.stats.fullSyncs++;
@@ -92,6 +93,7 @@ export class SyncRequests {
     return replica;
   }
 
+  /** Returns false if the replica needs a full sync. */
   #tryPartialResync(replica: Replica, wanted: PsyncRequest): boolean {
     const { history } = this.#replication;
     const answer = history.continuation(wanted.id, wanted.offset);
@@ -102,10 +104,20 @@ export class SyncRequests {
       this.#record(replica, wanted, answer);
       return false;
     }
+    const { session } = replica.connection;
+    const canResume = this.#replication.replicas.foreign.canResume(replica, wanted.offset - 1);
+    if (canResume === 'pending') {
+      session.reply.error("NOMASTERLINK Can't SYNC until this replica has listed its commands");
+      return true;
+    }
+    if (!canResume) {
+      this.#server.engine.stats.refusedSyncs++;
+      this.#record(replica, wanted, 'unsupportedWrite');
+      return false;
+    }
     this.#server.engine.stats.partialSyncs++;
     this.#record(replica, wanted, answer);
     this.#replication.replicas.add(replica);
-    const { session } = replica.connection;
     replica.offset = wanted.offset - 1;
     replica.state = 'online';
     replica.isLoaded = true;
@@ -123,7 +135,7 @@ export class SyncRequests {
   /**
    * Records the kind of sync and its reason in the statistics and the journal of recent resyncs.
    */
-  #record({ name }: Replica, wanted: PsyncRequest, answer: Continuation | 'oldProtocol'): void {
+  #record({ name }: Replica, wanted: PsyncRequest, answer: ResyncReason): void {
     const { history, journal } = this.#replication;
     const reason = reasonOf(answer, wanted.offset, this.failureOf(name));
     this.#failures.delete(name);
@@ -134,7 +146,7 @@ export class SyncRequests {
       reason,
       askedId: wanted.id,
       askedOffset: wanted.offset,
-      missingBytes: answer === 'oldProtocol' ? 0 : missingBytes(history, answer, wanted.offset),
+      missingBytes: missingBytes(history, answer, wanted.offset),
       id: history.id,
       offset: history.offset,
     };
