@@ -33,6 +33,11 @@ export function isDatabaseDirectory(directory: string): boolean {
   return fs.existsSync(join(directory, privateName));
 }
 
+/** Returns true if the path has a form that `socketAddress` returns. */
+export function isDatabaseSocket(path: string): boolean {
+  return /(?:\.starling\/|[\\/-][0-9a-f]{16}[/-])socket$/.test(path);
+}
+
 /** Returns the path for `net.connect`. Throws if the private directory is inaccessible. */
 export function socketAddress(directory: string, name: SocketName = 'socket'): string {
   const home = canonicalPath(join(directory, privateName));

@@ -127,13 +127,13 @@ const apart = [
 ];
 const skip = spawnSync('unshare', [...apart, 'true']).status !== 0 && 'needs namespaces';
 
-test("the presets warn of a hard-coded address, but not of a test's own server", { skip }, () => {
+test("the presets refuse a hard-coded address, but not a test's own server", { skip }, () => {
   const packages = { ...latest, iovalkey: 'iovalkey', redis4: 'redis4', vitest: 'vitest' };
   const directory = project('presets', packages, []);
   cpSync(join(samples, 'presets'), directory, { recursive: true });
   const warned = (...args: readonly string[]): string[] => {
     const output = run(directory, 'unshare', ...apart, process.execPath, ...args);
-    const warnings = output.matchAll(/STARLING_REAL_CONNECTION.* at (\S+) .*REDIS_URL/g);
+    const warnings = output.matchAll(/STARLING_REAL_CONNECTION\].* at (\S+), .*REDIS_URL/g);
     return [...warnings].map(([, address]) => address);
   };
   const jest = [join(libraries, 'jest', 'bin', 'jest.js'), '--env=starling/jest', '--no-cache'];
@@ -144,6 +144,7 @@ test("the presets warn of a hard-coded address, but not of a test's own server",
     assert.deepEqual(warned('stand-ins.mjs', ...runner, timeout, 'stray'), [
       ...hard.map((host) => `${host}:6379`),
       '192.0.2.1:6380',
+      'localhost:40000',
     ]);
   }
   assert.deepEqual(warned(...jest, timeout, 'own-server'), []);

@@ -1,7 +1,8 @@
 /** Tests the data API of embedded servers: forks, snapshots, resets and loading. */
 
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -276,4 +277,28 @@ testBoth('a local file is loaded', async (t, world) => {
   const file = fileURLToPath(new URL('../../../test/golden/rdb/redis-7.2.rdb', import.meta.url));
   await server.load(file);
   assert.ok((await client.dbsize()) > 0);
+});
+
+testBoth('load runs the commands of an AOF, also after a preamble', async (t, world) => {
+  const directory = mkdtempSync(join(tmpdir(), 'starling-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const path = join(directory, 'appendonly.aof');
+  const request = (line: string): string => {
+    const words = line.split(' ');
+    return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
+  };
+  // An RDB file without a checksum, with the strings `n` and `gone`.
+  const preamble = `REDIS0009\xfe\0\0\x01n\x011\0\x04gone\x01x\xff${'\0'.repeat(8)}`;
+  const log = ['INCR n', 'DEL gone', 'SET old x PXAT 1', 'RPUSH list a'].map(request).join('');
+  const server = await started(t, {}, world);
+  const client = clientOf(t, server);
+  await client.mset('n', 40, 'gone', 'mine');
+  writeFileSync(path, preamble + log, 'latin1');
+  await server.load(path);
+  assert.deepEqual(await client.mget('n', 'gone', 'old'), ['2', 'mine', null]);
+  await server.load(Buffer.from(log));
+  assert.deepEqual([await client.get('n'), await client.lrange('list', 0, -1)], ['1', ['a']]);
+  const invalid = Buffer.from(preamble + log + request('NOSUCH'), 'latin1');
+  await assert.rejects(server.load(invalid), /load: the bytes: Unknown command 'NOSUCH'/);
+  assert.equal(await client.get('n'), '1');
 });

@@ -4,8 +4,7 @@
  * (1) An RDB file is put on the server's disk and loaded by the usual start-up, so the server
  *     accepts the same files as on Node.js. The disk is memory, so each file is deleted after use.
  * (2) SHUTDOWN and a failed assertion end only this server, and are reported to `onEnd`.
- * (3) A single-file AOF may begin with a complete RDB file, and only the commands after that tell
- *     them apart. If the loader leaves commands unread, the file is loaded again as an AOF.
+ * (3) If the loader of an RDB file leaves commands unread, the file is loaded again as an AOF.
  */
 
 import { assert } from '../../common/base/assert.ts';
@@ -15,6 +14,7 @@ import { Failure } from '../../common/platform/failure.ts';
 import type { Platform } from '../../common/platform/platform.ts';
 import { useFallbackLoader } from '../../database/lua/code-loader.ts';
 import { LuaError } from '../../database/lua/error.ts';
+import { aofHeadBytes, beginsAof } from '../../host/data-file.ts';
 import { type Begin, launch } from '../../host/launch.ts';
 import { directiveArgument, hostedDirectives } from '../../host/options/directives.ts';
 import type { Machine } from '../../platforms/sim/machine.ts';
@@ -256,9 +256,8 @@ async function textAt(source: Source, at: number): Promise<string> {
   return String.fromCharCode(...(await bytesOf(source, at, at + 256)));
 }
 
-/** Returns true if a command or an annotation of an AOF begins at this position. */
 async function hasCommandAt(source: Source, at: number): Promise<boolean> {
-  return /^(?:\*\d+|#[ -~]*)\r\n/.test(await textAt(source, at));
+  return beginsAof(await bytesOf(source, at, at + aofHeadBytes));
 }
 
 function argumentsOf({ directives }: BrowserOptions): string[] {

@@ -249,7 +249,7 @@ export interface RunningServer extends RunningNode {
    * Loads data, replacing keys of the same name. The source is one of:
    *
    * - an object of values (see `Value`), such as `{ 'user:1': { name: 'Ada' }, visits: 41 }`;
-   * - an RDB file, as a path such as `'fixtures/dump.rdb'` or as bytes;
+   * - an RDB file or a single-file AOF, as a path such as `'fixtures/dump.rdb'` or as bytes;
    * - the URL of a running server, such as `'redis://localhost:6379'`. Its data is fetched through
    *   replication and is not modified.
    *

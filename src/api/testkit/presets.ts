@@ -114,7 +114,7 @@ export async function setUpVitest(
   const known = Reflect.get(globalThis, presetKey) as Preset | undefined;
   const preset = known ?? (await Preset.start(globalThis));
   preset.exportTo(globalThis);
-  watchConnections();
+  watchConnections(globalThis);
   beforeEach(async ({ onTestFinished, task }) => {
     onTestFinished(async () => {
       const report = task.result?.state === 'fail' ? preset.report : '';
@@ -153,7 +153,7 @@ export function jestEnvironment(NodeEnvironment: JestEnvironmentClass): JestEnvi
 
     override async setup(): Promise<void> {
       await super.setup();
-      this.#endWatch = watchConnections();
+      this.#endWatch = watchConnections(this.global);
       this.#preset = await Preset.start(this.global);
       this.#preset.exportTo(this.global);
     }

@@ -57,6 +57,7 @@ export function withServerMethods<Base extends NodeClass>(base: Base) {
     protected abstract isOfApplication(session: Session): boolean;
     /** Starts an empty server with this server's directives and time. */
     protected abstract startFork(options: StartServerOptions): Promise<RunningServer & Holder>;
+    abstract startTemporary(): Promise<RunningServer & Holder>;
     protected abstract removeDump(): void;
 
     /** Waits for work of the server. */

@@ -1,57 +1,66 @@
 /**
- * Warns if a test that runs under a preset reaches another Redis server, such as the developer's
+ * Keeps a test that runs under a preset from reaching another Redis server, such as the developer's
  * own at a hard-coded port 6379. A FLUSHDB of the test would empty that server.
  *
- * (1) Any connection to port 6379 counts, whichever library makes it. So does a connection of a
- *     known client library to another host. Other local ports and the ephemeral ports, which
- *     containers get, are assumed to belong to servers that the test has started.
- * (2) The local port 6379 no longer counts once this process or `starling-lab run` has listened on
- *     it.
- * (3) The decision is made when the connection is established, because a client may be created
+ * (1) A connection counts if it goes to port 6379 or begins with a RESP request, whichever library
+ *     makes it. It is closed before any request is sent, unless the tests have started its server
+ *     or STARLING_REAL_SERVERS names it.
+ * (2) The decision is made when the connection is established, because a client may be created
  *     before the test starts its server.
- * (4) The state is kept on Node's `net` module, which all sandboxes and copies of this package
+ * (3) The state is kept on Node's `net` module, which all sandboxes and copies of this package
  *     share.
  */
-import type { AddressInfo, Server, Socket } from 'node:net';
+import type { Server, Socket } from 'node:net';
+import { isDatabaseSocket } from '../../host/local-socket.ts';
 import { builtin } from '../../platforms/node/builtin.ts';
-import { callersOf, libraryIn } from './drop-in/interception.ts';
+import { ephemeralPortMin, isStartedByTests, redisPort } from './own-servers.ts';
 
 interface Watch {
-  /** See (2). */
-  ownsPort: boolean;
+  /** The local ports and socket paths that are known to belong to the tests. */
+  readonly own: Set<number | string>;
   readonly intended: Set<string>;
-  /** The addresses that the current test file was warned of. Undefined between files. */
-  warned: Set<string> | undefined;
+  /** Undefined between test files. */
+  file: TestFile | undefined;
 }
 
-const watchKey = Symbol.for('starling.strayConnections');
-const redisPort = 6379;
-const ephemeralPortMin = 32_768;
-const localHost = /^(?:localhost|(?:::ffff:)?127\.[\d.]+|0\.0\.0\.0|::1?)$/i;
+interface TestFile {
+  /** Jest gives each file a copy of the environment. */
+  readonly scope: { readonly process: Pick<NodeJS.Process, 'env'> };
+  /** The addresses that the file was warned of. */
+  readonly warned: Set<string>;
+}
+
+interface Target {
+  readonly host: string;
+  readonly port: number;
+  readonly path: string | undefined;
+  readonly name: string;
+}
+
+const watchKey = Symbol.for('starling.strayConnections.2');
+const loopback = /^(?:localhost|(?:::ffff:)?127\.[\d.]+|0\.0\.0\.0|\[?::1?\]?)$/i;
+/** Tests that run in a container reach the other containers through such an address. */
+const privateAddress = /^(?:10|172\.(?:1[6-9]|2\d|3[01])|192\.168)\./;
+const request = /^\*\d+\r\n(?:\$|$)/;
 
 /** Watches the connections of a test file. Returns a function that ends this. */
-export function watchConnections(): () => void {
+export function watchConnections(scope: TestFile['scope']): () => void {
   const watch = installed() ?? install();
-  const warned = new Set<string>();
-  watch.warned = warned;
+  const file = { scope, warned: new Set<string>() };
+  watch.file = file;
   return () => {
-    if (watch.warned === warned) watch.warned = undefined;
+    if (watch.file === file) watch.file = undefined;
   };
 }
 
-/** For a server on another thread. A client can reach it before `started` has settled. */
-export function noteOwnPort(port: number, started: Promise<unknown>): void {
-  const watch = installed();
-  if (watch === undefined || watch.ownsPort || port !== redisPort) return;
-  watch.ownsPort = true;
-  started.catch(() => {
-    watch.ownsPort = false;
-  });
+/** For a server on another thread, whose sockets this thread does not see. */
+export function noteOwnPort(port: number): void {
+  installed()?.own.add(port);
 }
 
 /** Exempts the next connection to this address, as for `server.load('redis://localhost:6379')`. */
-export function noteIntendedConnection(host: string, port: number): void {
-  installed()?.intended.add(`${host}:${port}`);
+export function noteIntendedConnection(host: string, port: number, path?: string): void {
+  installed()?.intended.add(path || `${host}:${port}`);
 }
 
 function installed(): Watch | undefined {
@@ -60,59 +69,110 @@ function installed(): Watch | undefined {
 
 function install(): Watch {
   const net = builtin('node:net');
-  const { REDIS_NODES = '', STARLING_CONTROL_PORT } = process.env;
-  const isOfLab =
-    STARLING_CONTROL_PORT !== undefined &&
-    REDIS_NODES.split(',').includes(`127.0.0.1:${redisPort}`);
-  const watch: Watch = { ownsPort: isOfLab, intended: new Set(), warned: undefined };
+  const watch: Watch = { own: new Set(portsOfLab()), intended: new Set(), file: undefined };
   Object.defineProperty(net, watchKey, { value: watch });
   net.Server.prototype.listen = new Proxy(net.Server.prototype.listen, {
     apply(listen, server: Server, args) {
       server.prependOnceListener('listening', () => {
-        const address = server.address() as Partial<AddressInfo> | null;
-        watch.ownsPort ||= address?.port === redisPort;
+        const address = server.address();
+        if (address !== null) watch.own.add(typeof address === 'string' ? address : address.port);
       });
       return Reflect.apply(listen, server, args);
     },
   });
-  const apply = (connect: Socket['connect'], socket: Socket, args: unknown[]): unknown => {
-    const { host, port } = targetOf(args);
-    const isLocal = localHost.test(host);
-    const address = `${host}:${port}`;
-    const isToRedis =
-      port === redisPort ||
-      (!isLocal && port < ephemeralPortMin && libraryIn(callersOf(apply)) !== undefined);
-    if (!watch.intended.delete(address) && isToRedis) {
-      socket.once('connect', () => {
-        if (!(isLocal && watch.ownsPort)) warn(watch, address);
-      });
-    }
-    return Reflect.apply(connect, socket, args);
-  };
-  net.Socket.prototype.connect = new Proxy(net.Socket.prototype.connect, { apply });
+  net.Socket.prototype.connect = new Proxy(net.Socket.prototype.connect, {
+    apply(connect, socket: Socket, args) {
+      const target = targetOf(args);
+      if (!watch.intended.delete(target.name)) guard(socket, target, watch);
+      return Reflect.apply(connect, socket, args);
+    },
+  });
   return watch;
 }
 
-/** Reads the arguments of `Socket.connect`. The port of a Unix socket is NaN. */
-function targetOf(args: readonly unknown[]): { readonly host: string; readonly port: number } {
+/** The ports of `starling-lab run`, which is older than the runner that it starts. */
+function portsOfLab(): number[] {
+  const { REDIS_NODES, REDIS_PORT, REDIS_SENTINELS, STARLING_CONTROL_PORT } = process.env;
+  if (STARLING_CONTROL_PORT === undefined) return [];
+  const addresses = [REDIS_NODES, REDIS_PORT, REDIS_SENTINELS, STARLING_CONTROL_PORT].join();
+  return addresses.split(',').map((address) => Number(address.replace(/^.*:/, '')));
+}
+
+/** Reads the arguments of `Socket.connect`. */
+function targetOf(args: readonly unknown[]): Target {
   // `net.connect` passes its own arguments as one array.
   const [first, second] = args.flat();
-  const { host, path, port } = (
-    typeof first === 'object' && first !== null ? first : { port: first, host: second }
-  ) as Record<string, unknown>;
-  return {
-    host: typeof host === 'string' && host !== '' ? host : 'localhost',
-    port: path ? Number.NaN : Number(port),
+  const plain = Number.isNaN(Number(first)) ? { path: first } : { port: first, host: second };
+  const given = (typeof first === 'object' && first !== null ? first : plain) as Record<
+    string,
+    unknown
+  >;
+  const host = typeof given.host === 'string' && given.host !== '' ? given.host : 'localhost';
+  const path = typeof given.path === 'string' && given.path !== '' ? given.path : undefined;
+  const port = path === undefined ? Number(given.port) : 0;
+  return { host, port, path, name: path ?? `${host}:${port}` };
+}
+
+/** See (1). What a socket is given while it connects waits for its `connect` event. */
+function guard(socket: Socket, target: Target, watch: Watch): void {
+  let isToRedis = target.port === redisPort;
+  let isConnected = false;
+  const isRefused = (): boolean => isConnected && isToRedis && refuse(socket, target, watch);
+  const { emit, write } = socket;
+  socket.emit = (...args: [name: string | symbol]): boolean => {
+    isConnected ||= args[0] === 'connect';
+    return !(args[0] === 'connect' && isRefused()) && Reflect.apply(emit, socket, args);
+  };
+  let isKnown = isToRedis;
+  socket.write = (...args: [data: string | Uint8Array]): boolean => {
+    if (isKnown) return Reflect.apply(write, socket, args);
+    isKnown = true;
+    const head = args[0]?.slice?.(0, 16) ?? '';
+    isToRedis = request.test(typeof head === 'string' ? head : String.fromCharCode(...head));
+    return !isRefused() && Reflect.apply(write, socket, args);
   };
 }
 
-function warn({ warned }: Watch, address: string): void {
-  if (warned === undefined || warned.has(address)) return;
-  warned.add(address);
-  process.emitWarning(
-    `A test has connected to the server at ${address} instead of the preset's, and can change or ` +
-      "delete its data. Give the client process.env.REDIS_URL, or load Starling's intercept " +
-      'module instead of the preset, which connects clients in memory whatever their address.',
-    { code: 'STARLING_REAL_CONNECTION' },
+/** Returns true if it has closed the socket. */
+function refuse(socket: Socket, target: Target, watch: Watch): boolean {
+  const { file } = watch;
+  const { name } = target;
+  if (file === undefined || isNamed(target, file) || isOwn(socket, target, watch)) return false;
+  const error = new Error(
+    `The test may not use the server at ${name}, whose data it could change or delete. Give the ` +
+      "client process.env.REDIS_URL, or load Starling's intercept module instead of the preset. " +
+      `To allow that server, set STARLING_REAL_SERVERS=${name}`,
   );
+  const code = 'STARLING_REAL_CONNECTION';
+  // A client may retry in silence until the test times out.
+  if (!file.warned.has(name)) process.emitWarning(error.message, { code });
+  file.warned.add(name);
+  socket.destroy(Object.assign(error, { code }));
+  return true;
+}
+
+function isNamed({ host, name, port }: Target, { scope }: TestFile): boolean {
+  return (scope.process.env.STARLING_REAL_SERVERS ?? '').split(',').some((entry) => {
+    const given = entry.trim();
+    const [, itsHost = '', itsPort = redisPort] =
+      /^(?:\w+:\/\/)?(?:.*@)?(\[.*\]|[^:/]+)(?::(\d+))?(?:\/.*)?$/.exec(given) ?? [];
+    const isSameHost = itsHost === host || (loopback.test(itsHost) && loopback.test(host));
+    return given === name || (isSameHost && Number(itsPort) === port);
+  });
+}
+
+function isOwn(
+  { localAddress, remoteAddress = '' }: Socket,
+  target: Target,
+  watch: Watch,
+): boolean {
+  const { path, port } = target;
+  // The socket of an embedded database leads to a directory that the test has opened.
+  if (path !== undefined && isDatabaseSocket(path)) return true;
+  if (path === undefined && !loopback.test(remoteAddress) && remoteAddress !== localAddress) {
+    return privateAddress.test(remoteAddress) && port >= ephemeralPortMin;
+  }
+  const at = path ?? port;
+  if (!watch.own.has(at) && isStartedByTests(at)) watch.own.add(at);
+  return watch.own.has(at);
 }

@@ -128,7 +128,7 @@ export function promote(server: Server): void {
 const emptyKeyspaces = new Map<string, Keyspace>();
 const emptySeed = 1;
 
-function emptyKeyspaceFor(server: Server): Keyspace {
+export function emptyKeyspaceFor(server: Server): Keyspace {
   const { databases, knowsSlots } = server.engine.keyspace;
   const name = `${databases.length} ${knowsSlots}`;
   const known = emptyKeyspaces.get(name) ?? keyspaceFor(server, new Arena(), new Prng(emptySeed));

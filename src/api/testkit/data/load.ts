@@ -6,38 +6,52 @@
 import { isUint8Array } from 'node:util/types';
 import { unicodeText } from '../../../common/base/byte-text.ts';
 import { RdbReader } from '../../../database/persistence/rdb/rdb-reader.ts';
+import { aofHeadBytes, beginsAof } from '../../../host/data-file.ts';
 import { addKeys } from '../../../server/image.ts';
 import { OwnRequests } from '../../../server/own-requests.ts';
 import type { Server } from '../../../server/server.ts';
 import type { Keyspace } from '../../../storage/keyspace/keyspace.ts';
 import { addressText } from '../../../tools/client/address.ts';
 import type { Data, LoadOptions, LoadSource } from '../index.ts';
+import { rdbOfAof } from './aof.ts';
 import { changed, type Holder, inEvent, keyspaceFor, type Turns } from './change.ts';
+import { emptyKeyspaceFor } from './fork.ts';
 import { fileBytes, reasonOf, serverBytes, serverOf } from './sources.ts';
 import { rdbOf } from './values.ts';
 
 /** The loader yields to the event loop after this many bytes. */
 const pieceBytes = 1024 * 1024;
 
+interface Target extends Holder {
+  /** Starts a standalone server that has only this server's modules, databases and time. */
+  startTemporary(): Promise<Holder & { close(): Promise<void> }>;
+}
+
 export async function loadInto(
-  holder: Holder,
+  holder: Target,
   source: LoadSource,
   options: LoadOptions,
 ): Promise<void> {
   const { database } = options;
   const { server } = holder;
   if (database !== undefined) checkDatabase(server, database);
-  if (isUint8Array(source)) await take(holder, [source], { name: 'the bytes', database });
+  if (isUint8Array(source)) await takeFile(holder, source, { name: 'the bytes', database });
   else if (typeof source === 'string' || source instanceof URL) {
     const endpoint = serverOf(String(source), options);
     if (endpoint !== undefined) {
       const only = database ?? (Number.isNaN(endpoint.database) ? undefined : endpoint.database);
       const name = unicodeText(addressText(endpoint.address));
-      await take(holder, serverBytes(endpoint), { name, database: only });
-    } else await take(holder, fileBytes(source), { name: String(source), database });
+      await take(holder, (into) => read(into, serverBytes(endpoint), holder.turns), {
+        name,
+        database: only,
+      });
+    } else await takeFile(holder, source, { name: String(source), database });
   } else {
     const bytes = rdbOf(source as Data, database ?? 0, server.platform.clock.nowMs());
-    await take(holder, [bytes], { name: 'the values', database });
+    await take(holder, (into) => read(into, [bytes], holder.turns), {
+      name: 'the values',
+      database,
+    });
   }
 }
 
@@ -75,15 +89,43 @@ interface Origin {
   readonly database: number | undefined;
 }
 
+/** What an RDB file has besides its keys. */
+interface Contents {
+  /** The source code of its function libraries. */
+  readonly libraries: readonly string[];
+  readonly sizeBytes: number;
+}
+
+function takeFile(holder: Target, file: Uint8Array | string | URL, origin: Origin): Promise<void> {
+  const { turns } = holder;
+  const from = (at: number): Iterable<Uint8Array> =>
+    isUint8Array(file) ? [file.subarray(at)] : fileBytes(file, at);
+  const hasCommandAt = (at: number): boolean => {
+    const [piece] = from(at);
+    return piece !== undefined && beginsAof(piece.subarray(0, aofHeadBytes));
+  };
+  const fill = async (into: Keyspace): Promise<Contents> => {
+    if (!hasCommandAt(0)) {
+      const contents = await read(into, from(0), turns);
+      if (!hasCommandAt(contents.sizeBytes)) return contents;
+      into.become(emptyKeyspaceFor(holder.server));
+    }
+    const temporary = await holder.startTemporary();
+    const rdb = await rdbOfAof(temporary, from(0)).finally(() => temporary.close());
+    return read(into, [rdb], turns);
+  };
+  return take(holder, fill, origin);
+}
+
 async function take(
   holder: Holder,
-  pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  fill: (keyspace: Keyspace) => Promise<Contents>,
   { database, name }: Origin,
 ): Promise<void> {
-  const { arenas, server, turns } = holder;
+  const { arenas, server } = holder;
   const keyspace = keyspaceFor(server, arenas.take());
   try {
-    const libraries = await read(keyspace, pieces, turns);
+    const { libraries } = await fill(keyspace);
     for (const db of keyspace.databases) {
       if (database !== undefined && db.index !== database) keyspace.empty(db, false);
     }
@@ -113,21 +155,22 @@ function keepOwnSlots({ cluster, shard }: Server, keyspace: Keyspace): void {
   }
 }
 
-/** Reads an RDB file into `keyspace` and returns the source code of its function libraries. */
+/** Reads an RDB file into `keyspace`. */
 async function read(
   keyspace: Keyspace,
   pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   turns: Turns,
-): Promise<readonly string[]> {
+): Promise<Contents> {
   const libraries: string[] = [];
   const reader = readerInto(keyspace, libraries);
   for await (const piece of pieces) {
     reader.feed(piece, 0, piece.length);
-    while (reader.step(pieceBytes) === 'more') await turns.next();
-    if (reader.error !== undefined) break;
+    let progress = reader.step(pieceBytes);
+    for (; progress === 'more'; progress = reader.step(pieceBytes)) await turns.next();
+    if (progress !== 'hungry') break;
   }
   finish(reader);
-  return libraries;
+  return { libraries, sizeBytes: reader.position };
 }
 
 function readerInto(keyspace: Keyspace, libraries: string[]): RdbReader {

@@ -39,13 +39,14 @@ export function serverOf(source: string, options: LoadOptions): Endpoint | undef
 /**
  * Yields a file in chunks. It reads synchronously, because the simulator cannot wait for real I/O.
  */
-export function* fileBytes(path: string | URL): Iterable<Uint8Array> {
+export function* fileBytes(path: string | URL, start: number): Iterable<Uint8Array> {
   const file = openSync(path, 'r');
   try {
-    for (;;) {
+    for (let at = start; ; ) {
       const piece = Buffer.allocUnsafe(filePieceBytes);
-      const length = readSync(file, piece);
+      const length = readSync(file, piece, 0, piece.length, at);
       if (length === 0) return;
+      at += length;
       yield piece.subarray(0, length);
     }
   } finally {
@@ -59,7 +60,7 @@ export function* fileBytes(path: string | URL): Iterable<Uint8Array> {
  */
 export async function* serverBytes({ address, login }: Endpoint): AsyncIterable<Uint8Array> {
   const target = targetOf(address, login.tls);
-  noteIntendedConnection(target.host, target.port);
+  noteIntendedConnection(target.host, target.port, target.socketPath);
   const connection = await Connection.open(target);
   const attempt = async (words: readonly string[]): Promise<string | undefined> => {
     connection.send(words);

@@ -157,12 +157,12 @@ function rootOf(value: object): object {
 }
 
 /** Returns the client library whose connecting file is among these stack frames. */
-export function libraryIn(callers: string): Library | undefined {
+function libraryIn(callers: string): Library | undefined {
   return connectingFiles.find(([, file]) => file.test(callers))?.[0];
 }
 
 /** Returns the nearest stack frames that have led to the running function `called`. */
-export function callersOf(called: (...args: never[]) => unknown): string {
+function callersOf(called: (...args: never[]) => unknown): string {
   const { stackTraceLimit } = Error;
   const trace = new Error();
   Error.stackTraceLimit = framesMax;

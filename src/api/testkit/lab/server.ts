@@ -162,6 +162,14 @@ export class SimServer extends withServerMethods(SimNode<Server>) implements Run
     return fork;
   }
 
+  async startTemporary(): Promise<SimServer> {
+    const { modules, startServer } = this.#plan;
+    const directives = { databases: this.server.config.integer('databases'), save: '' };
+    const temporary = await startServer({ directives, modules });
+    temporary.clock.beginAs(this.clock);
+    return temporary;
+  }
+
   protected removeDump(): void {
     this.machine.disk.unlink('/dump.rdb');
   }

@@ -181,6 +181,12 @@ export class LiveServer extends withServerMethods(LiveNode<Server>) implements R
     return startLive(optionsOfFork(this.#plan.options, options), this.world.time);
   }
 
+  startTemporary(): Promise<LiveServer> {
+    const directives = { databases: this.server.config.integer('databases') };
+    const { modules } = this.#plan.options;
+    return startLive({ listen: false, directives, modules }, this.world.time);
+  }
+
   protected removeDump(): void {
     if (!this.server.saving.isRunning) this.scratch?.removeFile('dump.rdb');
   }

@@ -82,8 +82,10 @@ export function startThreaded(options: StartServerOptions): Promise<ThreadedServ
   });
   const remote = new Remote(worker, typeof log === 'function' ? log : () => {});
   if (others.keepsProcess !== true && (others.port ?? 0) === 0) worker.unref();
-  noteOwnPort(others.port ?? 0, remote.started);
-  return held(remote.started);
+  return held(remote.started).then((server) => {
+    noteOwnPort(server.port);
+    return server;
+  });
 }
 
 /**
